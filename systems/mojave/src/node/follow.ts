@@ -50,7 +50,7 @@ export class Follower {
   async #ask(source: Source): Promise<void> {
     const { logger, penaltyMs = PENALTY_MS } = this.#options;
     try {
-      const { height } = await this.#fetch(source, this.#options.blocks.next);
+      const height = await this.#fetch(source, this.#options.blocks.next);
       if (source.height === undefined) logger.info("a source answers", { source: source.name, height: `${height}` });
       source.height = height;
       source.failure = undefined;
@@ -63,16 +63,17 @@ export class Follower {
     }
   }
 
-  async #fetch(source: Source, from: bigint): Promise<BlocksResponse> {
+  /** Resolves with the source's height, as do `#take`, `#add` and `#trackHeight`: it may rise while a block waits. */
+  async #fetch(source: Source, from: bigint): Promise<bigint> {
     if (source.height !== undefined && source.height > from + FEW) this.#fetching = source;
     try {
       const response = await source.client.blocks(from);
-      await this.#take(source, response, from);
+      const height = await this.#take(source, response, from);
       const isIdle = response.blocks.length === 0;
       // One empty answer at the same height is usual between two blocks.
-      if (isIdle && (source.wasIdle || response.height !== source.height)) await this.#compare(source, response.height);
+      if (isIdle && (source.wasIdle || height !== source.height)) await this.#compare(source, height);
       source.wasIdle = isIdle;
-      return response;
+      return height;
     } finally {
       if (this.#fetching === source) this.#fetching = undefined;
     }
@@ -85,28 +86,31 @@ export class Follower {
     if (newest && blocks.has(height)) blocks.add(height, newest);
   }
 
-  async #take(source: Source, { height, blocks }: BlocksResponse, from: bigint): Promise<void> {
+  async #take(source: Source, { height, blocks }: BlocksResponse, from: bigint): Promise<bigint> {
     // Treat this as an error. Otherwise the source's height would make this node seem behind.
     if (blocks.length === 0 && from <= height)
       throw new MojaveError(
         "missing",
         `It has block ${height}, but not block ${from}. If all sources have pruned it, empty this node's folder.`,
       );
+    let latest = height;
     for (const [index, block] of blocks.entries()) {
-      await this.#add(source, height, from + BigInt(index), block);
+      latest = await this.#add(source, latest, from + BigInt(index), block);
       // Let JSON-RPC calls and probes run between blocks.
       await new Promise((resolve) => setImmediate(resolve));
     }
     // The disk sets the pace, or the blocks would pile up in memory.
     if (blocks.length > 0) await this.#options.blocks.flush();
+    return latest;
   }
 
   /** The checker may have to read Bitcoin first, and find a transaction overdue only then. */
-  async #add(source: Source, height: bigint, number: bigint, block: SealedBlock): Promise<void> {
+  async #add(source: Source, known: bigint, number: bigint, block: SealedBlock): Promise<bigint> {
     const { blocks } = this.#options;
-    for (let attempt = 1; ; attempt++) {
+    for (let attempt = 1, height = known; ; attempt++) {
       try {
-        return blocks.add(number, block, height);
+        blocks.add(number, block, height);
+        return height;
       } catch (error) {
         if (!(error instanceof BlockRejectedError)) throw error;
         // The source is not at fault, and still takes transactions.
@@ -115,20 +119,28 @@ export class Follower {
         this.#heardAt = performance.now();
         if (attempt === 3) throw error;
         const fetch = async (from: bigint) => (from > height ? [] : (await source.client.blocks(from)).blocks);
-        await this.#trackHeight(source, height, blocks.investigate(error, fetch));
+        height = await this.#trackHeight(source, height, blocks.investigate(error, fetch));
       }
     }
   }
 
   /** Keeps the source's height current until `work` is done. Otherwise a node that stands still would seem in sync. */
-  async #trackHeight(source: Source, known: bigint, work: Promise<void>): Promise<void> {
-    for (let height = known; ; ) {
-      const response = await Promise.race([work, source.client.blocks(height + 1n)]);
-      if (!response) return;
-      height = response.height;
-      source.height = height;
-      this.#heardAt = performance.now();
-    }
+  async #trackHeight(source: Source, known: bigint, work: Promise<void>): Promise<bigint> {
+    const done = new AbortController();
+    let height = known;
+    const poll = async () => {
+      // Without the pause, each short wait would leave a request behind, and a source takes only a few at once.
+      while (await pause(RETRY_MS, done.signal)) {
+        const response = await source.client.blocks(height + 1n);
+        if (done.signal.aborted) return;
+        height = response.height;
+        source.height = height;
+        this.#heardAt = performance.now();
+      }
+    };
+    // A race for each answer would keep its blocks in memory until `work` is done, which may take hours.
+    await Promise.race([work, poll()]).finally(() => done.abort());
+    return height;
   }
 
   async #hold(source: Source, { code, message: reason }: BlockRejectedError): Promise<void> {
