@@ -72,7 +72,7 @@ describe("the writes of several clients", () => {
       scratch: () => expect.fail("nothing is planned"),
     };
     const proposer = new Proposer({ propose, readBarrier: async () => {} }, store, () => null, NO_LIMITS, {
-      attempt: async () => {},
+      prepareEntry: () => expect.fail("nothing is long"),
     });
     const send = (sizeBytes: number) =>
       proposer.propose(write(sizeBytes), { acknowledged: () => {}, failed: expect.fail });

@@ -245,3 +245,32 @@ it("every member precomputes a long write, and a primary whose worker thread han
   const leads = (member: (typeof group.members)[number]) => member.replica.log.status().role === "primary";
   await until(() => group.members.some((member) => member.replica !== replica && leads(member)), "the other to lead");
 });
+
+it.each(["2", "3"])(
+  "a long XREADGROUP runs on the thread, and delivers each entry once, in RESP%s",
+  async (version) => {
+    const ids = keys(400).map((_, n) => `${n + 1}-1`);
+    await run(...ids.map((id) => ["xadd", "long", id, "f", "v".repeat(50)]), ["xadd", "short", "1-1", "f", "v"]);
+    await run(...["long", "short", "empty"].map((key) => ["xgroup", "create", key, "g", "0", "mkstream"]));
+    const hello = ["hello", version];
+    const [, expected] = await run(hello, ["xread", "streams", "short", "long", "empty", "0", "0", "0"]);
+    const runIn = vi.spyOn(LongWrites.prototype, "runIn");
+    const read = ["xreadgroup", "group", "g", "c", "streams", "short", "long", "empty", ">", ">", ">"];
+    const [, first, second, pending] = await run(hello, read, read, ["xpending", "long", "g"]);
+    expect(runIn).toHaveBeenCalled();
+    expect(first).toBe(expected);
+    expect(second).toBe((await run(hello, ["xread", "streams", "empty", "0"]))[1]);
+    expect(pending).toMatch(/^\*4 \[:400, /);
+  },
+);
+
+it("a long XREADGROUP that is ended delivers nothing", async () => {
+  await run(...keys(400).map((key) => ["xadd", "long", "*", key, "v"]), ["xgroup", "create", "long", "g", "0"]);
+  const { runIn } = LongWrites.prototype;
+  vi.spyOn(LongWrites.prototype, "runIn").mockImplementationOnce(async function (this: LongWrites, ...args) {
+    await run(["script", "kill"]);
+    return runIn.apply(this, args);
+  });
+  const replies = await run(["xreadgroup", "group", "g", "c", "streams", "long", ">"], ["xpending", "long", "g"]);
+  expect(replies).toEqual([expect.stringContaining("killed"), expect.stringMatching(/^\*4 \[:0, /)]);
+});

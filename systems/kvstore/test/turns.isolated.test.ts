@@ -216,3 +216,24 @@ it.each([
   expect(await sendLines(line)).toEqual([":2500"]);
   expect(attempt).toHaveBeenCalledOnce();
 });
+
+it("requests of very many words lose none when they are read and encoded in turns", async () => {
+  const keys = Array.from({ length: 60_000 }, (_, i) => `wide${i}`);
+  await sendLines("mset wide0 a wide1024 b wide59999 c");
+  const isOver = endEveryTurn();
+  // A connection goes on reading only in a turn that is not over as it begins.
+  const begun = new WeakSet<Turn>();
+  isOver.mockImplementation(function (this: Turn) {
+    return begun.has(this) || !begun.add(this);
+  });
+  const replies = await send(solo.server.port, ["exists", ...keys], ["del", ...keys], ["exists", "wide59999"]);
+  expect(replies).toEqual([":3", ":3", ":0"]);
+});
+
+it("a read of very many words moves to another thread, though it touches no row", async () => {
+  const long = vi.spyOn(LongReads.prototype, "run");
+  const wide = ["smismember", "absent", ...Array<string>(50_000).fill("m")];
+  const replies = await send(solo.server.port, ["exists", "absent"], wide, ["get", "absent"]);
+  expect(replies).toEqual([":0", expect.stringMatching(/^\*50000 \[:0, /), "$-1"]);
+  expect(long).toHaveBeenCalledOnce();
+});

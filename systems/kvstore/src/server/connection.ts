@@ -48,7 +48,7 @@ const CLOSE_TIMEOUT_MS = 100;
 /** After a protocol error, a client has this long to finish sending its request. Only then will it read the error. */
 const LINGER_MS = 2000;
 
-/** After this time, the further requests of a client wait until others have had their turn. */
+/** After this time, the further requests of a client, or the rest of a large one, wait until others have had their turn. */
 const TURN_MS = 10;
 
 /** How much is read ahead while a group is being executed. */
@@ -202,7 +202,7 @@ export class Connection {
         if (!this.#hasRequests) break;
         if (this.#yields()) return;
       }
-      this.#pause();
+      if (this.pendingBytes < LARGE_BYTES || !this.#yields()) this.#pause();
     } catch (error) {
       this.session.server.logger.warn("connection dropped", { client: this.session.address, error });
       this.#socket.destroy();

@@ -43,8 +43,11 @@ export type LongPlan = (space: Keyspace, now: number, offload: Offload) => Promi
 /** How a long plan keeps a long command off the thread that serves clients. */
 export interface Offload {
   isLong(operation: Operation): boolean;
-  /** Runs the operation on another thread. Then the plan's `space` has its changes. */
-  run(operation: Operation): Promise<Reply>;
+  /**
+   * Runs the operation on another thread. Then the plan's `space` has its changes. With `respVersion`, a large answer
+   * comes encoded.
+   */
+  run(operation: Operation, respVersion?: RespVersion): Promise<Reply>;
 }
 
 export interface QueuedWrite {

@@ -66,7 +66,7 @@ export class Proposer {
   readonly #store: ProposerStore;
   readonly #query: Query;
   readonly #limits: WorkLimits;
-  readonly #longWrites: Pick<LongWrites, "attempt" | "runIn">;
+  readonly #longWrites: Pick<LongWrites, "prepareEntry" | "runIn">;
   readonly #blockedClients: BlockedClients | undefined;
   #waiting: QueuedWrite[] = [];
   #waitingBytes = 0;
@@ -87,7 +87,7 @@ export class Proposer {
     store: ProposerStore,
     query: Query,
     limits: WorkLimits,
-    longWrites: Pick<LongWrites, "attempt" | "runIn">,
+    longWrites: Pick<LongWrites, "prepareEntry" | "runIn">,
     blockedClients?: BlockedClients,
     now: () => number = Date.now,
   ) {
@@ -224,18 +224,17 @@ export class Proposer {
         failed: (error) => refuse(proposal, error),
       },
     };
-    const entry = encodeEntry(now, marked.operations);
     this.#sent = [marked];
     this.#startedAt = performance.now();
     this.#hasLongWrite = true;
-    const done = this.#longWrites.attempt(entry, answers).then(() => this.#log.propose(entry, { isGathered: true }));
-    this.#await(this.#sent, done);
+    const done = this.#longWrites.prepareEntry(now, marked.operations, answers);
+    this.#await(this.#sent, done.then(this.#propose));
   }
 
   #sendLongPlan(plan: LongPlan, proposal: Proposal, now: number): void {
     const dryRun = this.#dryRun(now);
-    const offload: Offload = { isLong: (one) => dryRun.isLong(one), run: (one) => this.#longWrites.runIn(dryRun, one) };
-    plan(dryRun.space, now, offload).then(
+    const run: Offload["run"] = (operation, version) => this.#longWrites.runIn(dryRun, operation, version);
+    plan(dryRun.space, now, { isLong: (operation) => dryRun.isLong(operation), run }).then(
       (operations) => {
         if (dryRun.areLong(operations)) return this.#sendLongWrite({ operations, proposal }, now, "none");
         const batch: PlannedWrite[] = [{ operations, proposal }];
@@ -285,12 +284,12 @@ export class Proposer {
     this.#sent = batch;
     this.#startedAt = performance.now();
     // If the plans only read, the replies are valid if this member is still the primary.
-    const done: Promise<unknown> =
-      operations.length === 0
-        ? this.#log.readBarrier().then(() => [])
-        : this.#log.propose(encodeEntry(now, operations), { isGathered: true });
+    const done =
+      operations.length === 0 ? this.#log.readBarrier().then(() => []) : this.#propose(encodeEntry(now, operations));
     this.#await(batch, done);
   }
+
+  readonly #propose = (entry: Buffer): Promise<unknown> => this.#log.propose(entry, { isGathered: true });
 
   #await(batch: readonly PlannedWrite[], done: Promise<unknown>): void {
     done.then(

@@ -16,6 +16,7 @@ const VERSION = 1;
 const HEADER_BYTES = 7;
 const IN_DATABASE = 20;
 const DATABASE_BYTES = 4;
+const WORDS_PER_STEP = 1024;
 
 export interface Operation {
   /** A row of the table in operations.ts. */
@@ -47,10 +48,33 @@ export function operationSize({ args, database }: Operation): number {
 export function encodeEntry(timeMs: number, operations: readonly Operation[]): Buffer {
   let size = HEADER_BYTES;
   for (const operation of operations) size += operationSize(operation);
+  const entry = newEntry(timeMs, size);
+  let at = HEADER_BYTES;
+  for (const operation of operations) at = writeOperation(entry, operation, at);
+  return entry;
+}
+
+/** Like `encodeEntry`, for very many words. Yields wherever it can be interrupted. */
+export function* encodeEntryInSteps(timeMs: number, operations: readonly Operation[]): Generator<void, Buffer, void> {
+  let size = HEADER_BYTES;
+  for (const operation of operations) size += operationSize(operation);
+  const entry = newEntry(timeMs, size);
+  let at = HEADER_BYTES;
+  let words = 0;
+  for (const operation of operations) {
+    at = writeHead(entry, operation, at);
+    for (const arg of operation.args) {
+      if (++words % WORDS_PER_STEP === 0) yield;
+      at = writeSized(entry, arg, at);
+    }
+  }
+  return entry;
+}
+
+function newEntry(timeMs: number, size: number): Buffer {
   const entry = Buffer.allocUnsafe(size);
   entry[0] = VERSION;
-  let at = entry.writeUIntBE(timeMs, 1, 6);
-  for (const operation of operations) at = writeOperation(entry, operation, at);
+  entry.writeUIntBE(timeMs, 1, 6);
   return entry;
 }
 
@@ -60,13 +84,18 @@ export function encodeOperation(operation: Operation): Buffer {
   return bytes;
 }
 
-function writeOperation(target: Buffer, { code, args, database }: Operation, offset: number): number {
-  if (database !== undefined) target.set([IN_DATABASE, 1, 1, database], offset);
-  let at = database === undefined ? offset : offset + DATABASE_BYTES;
-  target[at] = code;
-  at = writeVarint(target, args.length, at + 1);
-  for (const arg of args) at = writeSized(target, arg, at);
+function writeOperation(target: Buffer, operation: Operation, offset: number): number {
+  let at = writeHead(target, operation, offset);
+  for (const arg of operation.args) at = writeSized(target, arg, at);
   return at;
+}
+
+/** Writes what comes before the arguments. */
+function writeHead(target: Buffer, { code, args, database }: Operation, offset: number): number {
+  if (database !== undefined) target.set([IN_DATABASE, 1, 1, database], offset);
+  const at = database === undefined ? offset : offset + DATABASE_BYTES;
+  target[at] = code;
+  return writeVarint(target, args.length, at + 1);
 }
 
 /** Throws `newer-version` for an entry in a newer format, `corrupt` for bytes that are not an entry. */

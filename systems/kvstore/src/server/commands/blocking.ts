@@ -2,14 +2,15 @@
  * Commands that wait until a key has something to return. Inside transactions and scripts they try once and do not
  * wait.
  */
+import { ScriptLimitError } from "../../lua/machine.ts";
 import { itemsOf, NO_LIST, type Reply, ReplyError } from "../../reply.ts";
 import { type CollectionType, typeOf } from "../../store/collections/head.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { metered, WorkMeter } from "../../store/meter.ts";
+import { LONG, MAX_ATTEMPT_MS, metered, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
 import { type Args, at, type CommandResult, type ExecutionContext, keysCounted } from "../command.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
-import type { FindCommand, SessionCommand } from "../session/command.ts";
+import type { FindCommand, LongPlanCommand, PlanCommand, SessionCommand } from "../session/command.ts";
 import { runPlanned, writeNow } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 
@@ -27,6 +28,8 @@ export interface BlockingRequest {
    * Takes something, or returns undefined if there is nothing. A client that already waits ignores keys of other types.
    */
   take(session: Session, context: ExecutionContext, isWaiting: boolean): CommandResult | undefined;
+  /** Replaces a first `take` that is long, in a long plan. Returns `timeoutReply` if there is nothing. */
+  readonly takeLong?: (session: Session, context: ExecutionContext) => Promise<CommandResult>;
 }
 
 export interface BlockingRow extends Omit<SessionCommand, "kind" | "run" | "plan"> {
@@ -62,7 +65,7 @@ export function blocking({ read, ...row }: BlockingRow): SessionCommand {
     run: async (session, args) => {
       const wanted = read(args);
       if (wanted instanceof ReplyError) return wanted;
-      const first = await runPlanned((_, __, context) => once(wanted, session, args, context), session, args);
+      const first = await firstAttempt(wanted, session, (context) => once(wanted, session, args, context));
       if (first !== wanted.timeoutReply || wanted.timeoutMs < 0 || session.hasLeft) return first;
       const tryServe = (context: ExecutionContext): CommandResult | undefined => {
         // The user may have lost its rights while it waited.
@@ -75,6 +78,28 @@ export function blocking({ read, ...row }: BlockingRow): SessionCommand {
     },
   };
   return command;
+}
+
+/** If it turns out to be long, it starts again as a long plan, which counts as a script, like a long transaction. */
+function firstAttempt(
+  { takeLong }: BlockingRequest,
+  session: Session,
+  take: (context: ExecutionContext) => CommandResult,
+): Promise<Reply> {
+  if (!takeLong) return runPlanned((_, __, context) => take(context), session, []);
+  const { longScript, workLimits } = session.server;
+  const plan: PlanCommand = (_, __, context) => {
+    const outcome = unlessLong(workLimits, () => take(context), MAX_ATTEMPT_MS);
+    if (outcome !== LONG) return outcome;
+    longScript.expect({ name: session.lastCommand, isFunction: false, words: [] }, performance.now());
+    throw new ScriptLimitError();
+  };
+  const planLong: LongPlanCommand = async (_, __, context) => {
+    const outcome = await takeLong(session, context);
+    longScript.check();
+    return outcome;
+  };
+  return runPlanned(plan, session, [], planLong);
 }
 
 export function isOfKind(space: ReadableKeyspace, key: Buffer, kind: CollectionType): boolean {

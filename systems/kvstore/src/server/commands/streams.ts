@@ -9,10 +9,10 @@ import { readStream, type StreamReader } from "../../store/collections/streams/s
 import type { Operation } from "../../store/entry.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { refusalOf } from "../../store/operations.ts";
-import type { CommandResult, ExecutionContext, ReadCommand, WriteCommand } from "../command.ts";
+import type { CommandResult, ReadCommand, WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
-import { writeNow } from "../session/planned.ts";
-import type { Session } from "../session/session.ts";
+import { writeNow, writeOrOffload } from "../session/planned.ts";
+import { andThen, type MaybePromise, mapInTurns } from "../turns.ts";
 import { type BlockingRequest, blocking, isOfKind } from "./blocking.ts";
 import { container, type Subcommands } from "./container.ts";
 import { edit } from "./edits.ts";
@@ -89,7 +89,7 @@ const unbalanced = (name: string, symbol: string): string =>
   `Unbalanced '${name}' list of streams: for each stream key an ID or '${symbol}' must be specified.`;
 
 /** Returns the error if `take` finds an invalid argument. */
-const orReplyError = (take: () => BlockingRequest): BlockingRequest | ReplyError => {
+const orReplyError = <T>(take: () => T): T | ReplyError => {
   try {
     return take();
   } catch (error) {
@@ -182,27 +182,37 @@ function wasSeenLately(space: ReadableKeyspace, key: Buffer, group: Buffer, cons
   return known !== undefined && space.now - known.seenAt < SEEN_EVERY_MS;
 }
 
+function checkGroups({ keys, ids, group }: ReadWords, space: ReadableKeyspace): void {
+  for (const [i, key] of keys.entries()) checkGroup(space, key, group?.[0], ids[i]);
+}
+
+/** Reads the stream at index `i`. The outcome is only a promise if that of `write` is. */
 function readForGroup(
   words: ReadWords,
-  session: Session,
-  context: ExecutionContext,
+  i: number,
+  space: ReadableKeyspace,
   isWaiting: boolean,
-): CommandResult {
+  write: (args: Args) => MaybePromise<CommandResult>,
+): MaybePromise<CommandResult> {
+  const key = words.keys[i] as Buffer;
   const [group, consumer] = words.group as NonNullable<ReadWords["group"]>;
   const options = [Buffer.from(String(words.count ?? 0)), Buffer.from(words.noAck ? "NOACK" : "")];
-  const read = (key: Buffer, id: Buffer): CommandResult =>
-    writeNow(session, groupCommand, [key, group, consumer, id, ...options], context);
-  for (const [i, key] of words.keys.entries()) checkGroup(context.space, key, group, words.ids[i]);
+  const read = (id: Buffer) => write([key, group, consumer, id, ...options]);
+  return andThen(read(words.ids[i] as Buffer), (outcome) => {
+    if (outcome.reply !== NO_LIST) return outcome;
+    if (isWaiting || wasSeenLately(space, key, group, consumer)) return { reply: NO_LIST, operations: [] };
+    return andThen(read(BEHIND_ALL), ({ operations }): CommandResult => ({ reply: NO_LIST, operations }));
+  }) as MaybePromise<CommandResult>;
+}
+
+/** Joins the outcomes of the streams. An error is about the consumer or this member, so all of them have it. */
+function joined(keys: Args, outcomes: readonly CommandResult[]): CommandResult {
   const found: [Reply, Reply][] = [];
   const operations: Operation[] = [];
-  for (const [i, key] of words.keys.entries()) {
-    const { reply, operations: logged } = read(key, words.ids[i] as Buffer);
+  for (const [i, { reply, operations: logged }] of outcomes.entries()) {
     if (reply instanceof ReplyError) return { reply, operations: [] };
-    if (reply !== NO_LIST) {
-      found.push([key, reply]);
-      operations.push(...logged);
-    } else if (!isWaiting && !wasSeenLately(context.space, key, group, consumer))
-      operations.push(...read(key, BEHIND_ALL).operations);
+    if (reply !== NO_LIST) found.push([keys[i] as Buffer, reply]);
+    operations.push(...logged);
   }
   return { reply: found.length > 0 ? new ReplyByKey(found) : NO_LIST, operations };
 }
@@ -217,11 +227,24 @@ const xreadgroup = blocking({
   read: (args) =>
     orReplyError(() => {
       const words = readWords(true, args);
-      const take: BlockingRequest["take"] = (session, context, isWaiting) =>
-        readForGroup(words, session, context, isWaiting);
+      const take: BlockingRequest["take"] = (session, context, isWaiting) => {
+        checkGroups(words, context.space);
+        const write = (one: Args) => writeNow(session, groupCommand, one, context);
+        const outcomes = words.keys.map((_, i) => readForGroup(words, i, context.space, isWaiting, write));
+        return joined(words.keys, outcomes as CommandResult[]);
+      };
+      const takeLong: BlockingRequest["takeLong"] = async (session, context) => {
+        const { space } = context;
+        // The writes before this one in the first attempt's batch may have failed.
+        const refused = orReplyError(() => checkGroups(words, space));
+        if (refused) return { reply: refused, operations: [] };
+        const write = (one: Args) => writeOrOffload(session, groupCommand, one, context, session.respVersion);
+        const outcomes = await mapInTurns([...words.keys.keys()], (i) => readForGroup(words, i, space, false, write));
+        return joined(words.keys, outcomes);
+      };
       const isNew = words.ids.every((id) => String(id) === ">");
       const timeoutMs = isNew ? timeoutOf(words) : -1;
-      return { keys: words.keys, timeoutMs, timeoutReply: NO_LIST, noticesRemoval: true, take };
+      return { keys: words.keys, timeoutMs, timeoutReply: NO_LIST, noticesRemoval: true, take, takeLong };
     }),
 });
 

@@ -12,12 +12,12 @@ import { fromLatin1 } from "../../buffers.ts";
 import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
 import { EncodedReply, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
-import { encodeEntry, inDatabase } from "../../store/entry.ts";
+import { encodeEntryInSteps, inDatabase } from "../../store/entry.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import type { Store } from "../../store/store.ts";
 import type { Args } from "../command.ts";
 import type { ScanCursors } from "../cursors.ts";
-import { mapInTurns } from "../turns.ts";
+import { inTurns, mapInTurns, nextTurn } from "../turns.ts";
 
 /** Nobody but other long reads waits for the thread, so a read may take some minutes there. */
 const MAX_STEPS = 250_000_000;
@@ -95,10 +95,12 @@ export class LongReads {
    */
   async run(wanted: readonly LongRead[], options: ReadOptions): Promise<readonly Reply[] | undefined> {
     const store = this.#store;
+    // The first attempt has just used up its time.
+    await nextTurn();
     const operations = await mapInTurns(wanted, ({ name, args, database }) =>
       inDatabase({ code: 0, args: [fromLatin1(name)].concat(args) }, database),
     );
-    const reads = encodeEntry(0, operations);
+    const reads = await inTurns(encodeEntryInSteps(0, operations));
     // LMDB is only not ready if a large entry was applied meanwhile, which the next flush completes.
     while (!this.#isStopped && !store.isRestoring) {
       const { index } = store.applied();

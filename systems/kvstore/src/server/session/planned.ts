@@ -6,6 +6,7 @@ import type { LeaseLogError } from "@coracle/lease-log";
 import { EMPTY } from "../../buffers.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
 import { OK, type Reply, ReplyError } from "../../reply.ts";
+import type { RespVersion } from "../../resp/encode.ts";
 import { type DecodedOperation, inDatabase, type Operation } from "../../store/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
 import { operationOn, runOperation } from "../../store/operations.ts";
@@ -108,14 +109,15 @@ export function writeNow(
   return write(session, command, args, context, undefined) as CommandResult;
 }
 
-/** The same, but in a long plan, a long write runs on another thread. */
+/** The same, but in a long plan, a long write runs on another thread. With `respVersion`, its reply may come encoded. */
 export function writeOrOffload(
   session: Session,
   command: WriteCommand,
   args: Args,
   context: ExecutionContext,
+  respVersion?: RespVersion,
 ): MaybePromise<CommandResult> {
-  return write(session, command, args, context, context.offload);
+  return write(session, command, args, context, context.offload, respVersion);
 }
 
 function write(
@@ -124,10 +126,12 @@ function write(
   args: Args,
   { space, now }: ExecutionContext,
   offload: Offload | undefined,
+  respVersion?: RespVersion,
 ): MaybePromise<CommandResult> {
   const operation = session.planWrite(command, args, now, space.index);
   if (operation instanceof ReplyError) return { reply: operation, operations: [] };
-  if (offload?.isLong(operation)) return offload.run(operation).then((reply) => outcomeOf(command, operation, reply));
+  if (offload?.isLong(operation))
+    return offload.run(operation, respVersion).then((reply) => outcomeOf(command, operation, reply));
   return outcomeOf(command, operation, runOperation(space, operation as DecodedOperation, session.server.query));
 }
 

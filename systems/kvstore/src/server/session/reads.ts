@@ -69,6 +69,8 @@ function inSlice(session: Session, calls: readonly Call[]): Outcome {
   let sizeBytes = 0;
   const answerAll = (): void => {
     for (const call of calls) {
+      // Words take time even if they touch no row, as for a key that does not exist.
+      if (call.kind === "read" && call.args.length > SLICE_STEPS) break;
       const reply = call.kind === "read" ? answerRead(call.command, space, call.args, cursors) : replyOf(call);
       replies.push(reply);
       if (call.kind === "read") eviction.used(session, call.command, call.args);
@@ -83,8 +85,8 @@ function inSlice(session: Session, calls: readonly Call[]): Outcome {
     else if (unlessLong(SLICE_LIMITS, () => metered(meter, answerAll), MAX_ATTEMPT_MS) === LONG) return "long";
   } catch (error) {
     if (!isTooLarge(error)) throw error;
-    if (replies.length === 0) return "long";
   }
+  if (replies.length === 0) return "long";
   if (sizeBytes > SMALL_BYTES && outputBudget.isFull && !session.isClosed) return "no room";
   if (session.client.tracking) tracking.readAll(session, calls.slice(0, replies.length));
   return replies;

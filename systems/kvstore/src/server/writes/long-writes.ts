@@ -11,13 +11,14 @@ import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import type { DryRun } from "../../store/dry-run.ts";
-import { encodeEntry, type Operation } from "../../store/entry.ts";
+import { encodeEntry, encodeEntryInSteps, type Operation } from "../../store/entry.ts";
 import type { KeyspaceChanges } from "../../store/layered-keyspace.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import { OPERATIONS } from "../../store/operations.ts";
 import { buffersOf, copyOfOverlay } from "../../store/overlay.ts";
 import { type BaseState, isLongEntry } from "../../store/prepared.ts";
 import type { Store } from "../../store/store.ts";
+import { inTurns, nextTurn } from "../turns.ts";
 import { type PackedReply, unpackReply } from "./packed-reply.ts";
 
 /** More changes than this are written to LMDB first, rather than copied for the thread. */
@@ -106,6 +107,15 @@ export class LongWrites implements LongEntryPreparer {
     void this.#thread.end();
   }
 
+  /** Encodes the operations in turns, and resolves with their entry once `attempt` has prepared it. */
+  async prepareEntry(now: number, operations: readonly Operation[], replies: ReplyMode): Promise<Buffer> {
+    // Reading the request, or a first attempt, has used up this turn.
+    await nextTurn();
+    const entry = await inTurns(encodeEntryInSteps(now, operations));
+    await this.attempt(entry, replies);
+    return entry;
+  }
+
   /** Prepares an entry that is not logged yet. Rejects with `too-large` if it exceeds a limit. */
   attempt(command: Uint8Array, replies: ReplyMode = "values"): Promise<void> {
     return this.#inTurn(async () => {
@@ -115,13 +125,13 @@ export class LongWrites implements LongEntryPreparer {
   }
 
   /** Runs one command of a script on the data of the script's dry run, which then has its changes. */
-  runIn(dryRun: DryRun, operation: Operation): Promise<Reply> {
+  runIn(dryRun: DryRun, operation: Operation, replies: ReplyMode = "values"): Promise<Reply> {
     return this.#inTurn(async () => {
       const base = await this.#base();
       const { rows, parts } = dryRun.space.changes;
       const generations = [...base.generations, { rows: copyOfOverlay(rows), parts: copyOfOverlay(parts) }];
       const command = encodeEntry(dryRun.space.now, [operation]);
-      const result = resultOf(await this.#call({ command, base: { ...base, generations }, replies: "values" }));
+      const result = resultOf(await this.#call({ command, base: { ...base, generations }, replies }));
       if (operation.code !== OPERATIONS.query.code) dryRun.absorb(result, result.steps);
       return unpackReply(result.replies[0]);
     });
