@@ -77,6 +77,18 @@ describe("thesis 4.1: one change at a time", () => {
     expect(change(group, { kind: "remove", id: "b" }).refused?.code).toBe("busy");
   });
 
+  it("a later leader waits for an entry of its term too, although the last change is committed", () => {
+    const group = new Cores("abc");
+    group.elect("a");
+    group.cores.delete("a");
+    const leader = group.elect("b", ({ message }) => message.type === "append");
+    expect(leader.committedMembership).toEqual(leader.membership);
+    expect(change(group, learner("d"), "b").refused?.code).toBe("busy");
+    group.tick("b", 2);
+    group.settle();
+    expect(change(group, learner("d"), "b").refused).toBeUndefined();
+  });
+
   it("takes effect when it is appended, and is undone when it is truncated", () => {
     const group = new Cores("abc");
     group.elect("a");
