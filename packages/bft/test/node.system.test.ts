@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { BlockStore } from "../src/driver/block-store.ts";
 import { Peers } from "../src/driver/peers.ts";
 import { type Application, type Bft, type BftOptions, createKey, nodeIdOf, openBft } from "../src/index.ts";
 
@@ -239,6 +240,23 @@ describe("a single validator", () => {
     await reach((await start(0, [], alone)).node, 1);
     expect(new Set(sent.map(({ type }) => type))).toEqual(new Set(Object.keys(steps)));
     expect(sent.filter(({ isStored }) => !isStored)).toEqual([]);
+  });
+
+  it("gives the application a block only once the disk has it", async () => {
+    const events: string[] = [];
+    const { append } = BlockStore.prototype;
+    using stored = vi.spyOn(BlockStore.prototype, "append");
+    stored.mockImplementation(async function (this: BlockStore, block) {
+      await append.call(this, block);
+      events.push(`stored ${block.commit.height}`);
+    });
+    const application = new Ledger();
+    application.commit = async (_, { height }) => {
+      events.push(`applied ${height}`);
+      return { appHash: Buffer.from(String(height)) };
+    };
+    await reach((await start(0, [], { ...alone, application })).node, 2);
+    expect(events.slice(0, 4)).toEqual(["stored 1", "applied 1", "stored 2", "applied 2"]);
   });
 
   it("does not sign with a lost or outdated last-signed state until the operator allows it", async () => {
