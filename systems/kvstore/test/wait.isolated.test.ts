@@ -1,5 +1,5 @@
 /** WAIT and WAITAOF count the replicas that have all acknowledged writes on their disks. */
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { send, wordsOf } from "./support/conversation.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 import { TestConnection } from "./support/test-connection.ts";
@@ -34,6 +34,21 @@ it("WAITAOF blocks until enough replicas have caught up", async () => {
   await expect.poll(() => solo.server.stats.commands).toBeGreaterThan(commands);
   withReplicasAt(7, 7);
   expect(await answer).toEqual(["*2 [:1, :2]"]);
+});
+
+it("WAIT counts no replica once the epoch has changed, since the same index may then be another write", async () => {
+  withReplicasAt(7, 6);
+  using line = await TestConnection.open(solo.server.port);
+  const { commands } = solo.server.stats;
+  const answer = line.sendLine("wait 2 0");
+  await expect.poll(() => solo.server.stats.commands).toBeGreaterThan(commands);
+  withReplicasAt(7, 7);
+  solo.log.become({ epoch: 2 });
+  // Skip to the longest timeout.
+  const now = performance.now.bind(performance);
+  using clock = vi.spyOn(performance, "now");
+  clock.mockImplementation(() => now() + 60_000);
+  expect(await answer).toEqual([":0"]);
 });
 
 it("WAITAOF is refused by a replica", async () => {
