@@ -125,6 +125,21 @@ describe("a request for a range", () => {
 });
 
 describe("a lagging member", () => {
+  const reading = (serializable) => ({ requestRange: { key: "b", serializable } });
+
+  it.each([
+    ["a range", (kv) => kv.range({ key: "b" })],
+    ["a transaction", (kv) => kv.txn({ success: [reading(false)] })],
+    ["a transaction that compares", (kv) => kv.txn({ compare: [{ key: "b" }], failure: [reading(false)] })],
+    ["a transaction that is serializable in part", (kv) => kv.txn({ success: [reading(true), reading(false)] })],
+    ["a lease's time", (kv) => kv.leaseTimeToLive(5n, false)],
+    ["the list of leases", (kv) => kv.leases()],
+  ])("catches up before it reads %s", async (_, read) => {
+    const [ahead, behind] = [group.member(), group.member()];
+    const { header } = await ahead.kv.put({ key: "b", value });
+    expect((await read(behind.kv)).header.revision).toBe(header.revision);
+  });
+
   it("accepts tokens and permissions that it has not applied yet", async () => {
     const [ahead, behind] = [group.member(), group.member()];
     await enable(ahead);
