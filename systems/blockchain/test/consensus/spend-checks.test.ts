@@ -150,6 +150,23 @@ describe("checkBlockSpends", () => {
     expect(wrong).toMatchObject({ reason: "bad-txns-premature-spend-of-coinbase", blame: "consensus" });
   });
 
+  test.each([
+    [1, 109, undefined],
+    [2, 108, undefined],
+    [2, 109, "bad-txns-nonfinal"],
+    [3, 109, "bad-txns-nonfinal"],
+    [0xffffffff, 109, "bad-txns-nonfinal"],
+  ])("for a lock of three blocks in version %i, on a coin of height %i, gives %s", (version, height, expected) => {
+    const locked = transactionOf({ version, inputs: [inputOf(pointOf(1), { sequence: 3 })] });
+    expect(reason([taking(50e8), locked], [coin(1000, { height })])).toBe(expected);
+  });
+
+  test("rejects fees that add up to more than all the money", () => {
+    const transactions = [taking(50e8), paying(0), paying(0)];
+    expect(reason(transactions, [coin(MAX_MONEY - 1)], [coin(1)])).toBeUndefined();
+    expect(reason(transactions, [coin(MAX_MONEY)], [coin(1)])).toBe("bad-txns-accumulated-fee-outofrange");
+  });
+
   test("enforces relative lock times and the limit on P2SH signature operations", () => {
     const locked = transactionOf({ inputs: [inputOf(pointOf(1), { sequence: 3 })] });
     expect(reason([taking(50e8), locked], [coin(1000, { height: 109 })])).toBe("bad-txns-nonfinal");
