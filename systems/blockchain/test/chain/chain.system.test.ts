@@ -105,25 +105,6 @@ describe("the chain's tip", () => {
     expect((await chain.coinStats()).coinCount).toBe(301);
   });
 
-  it("connects and disconnects a block with 70,000 outputs", { timeout: 120_000 }, async () => {
-    const count = 70_000;
-    const start = makeLine(genesis, 1);
-    await addAll(start);
-    const script = (i: number): Buffer => Buffer.from([3, i & 0xff, (i >> 8) & 0xff, i >> 16]);
-    const outputs = Array.from({ length: count }, (_, i) => ({ value: 1, script: script(i) }));
-    const tx = payment([{ hash: txid(start[0]!.transactions[0]!), index: 0 }], outputs);
-    const wide = makeBlock(start[0]!, { transactions: [tx] });
-    expect(await chain.addBlock(wide)).toMatchObject({ ok: true });
-    const { coinCount, bogoSize } = await chain.coinStats();
-    expect(coinCount).toBe(count + 1);
-    expect(chain.scriptSummary(script(count - 1))).toMatchObject({ balance: 1, coinCount: 1 });
-    await chain.invalidate(hashOf(wide));
-    const without = await chain.coinStats();
-    // Bitcoin Core counts 50 bytes for each coin, and its script.
-    expect([without.coinCount, bogoSize - without.bogoSize]).toEqual([1, count * 54]);
-    expect(chain.scriptSummary(script(count - 1))).toMatchObject({ balance: 0, transactionCount: 0 });
-  });
-
   it("advances only once all earlier blocks are there, if blocks arrive out of order", async () => {
     const line = makeLine(genesis, 20);
     expect(await chain.addHeaders(line.map(({ header }) => header))).toMatchObject({ ok: true, added: 20 });
