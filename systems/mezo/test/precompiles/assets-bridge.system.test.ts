@@ -45,7 +45,8 @@ it("the bridge precompile burns withdrawals within its limits, and records their
     { status: 1 },
     { status: 1 },
   ]);
-  await refused(inputOf(assetsBridge, "setOutflowLimit", btc.address, 1n)).toThrow("only the owner");
+  for (const setter of ["setOutflowLimit", "setMinBridgeOutAmount"])
+    await refused(inputOf(assetsBridge, setter, btc.address, 1n)).toThrow("only the owner");
   await refused(out(4n)).toThrow("at least 5 can be withdrawn");
   await refused(out(101n)).toThrow("only 100 can leave");
   await refused(out(5n, { to: new Uint8Array(20) })).toThrow("no address on Ethereum");

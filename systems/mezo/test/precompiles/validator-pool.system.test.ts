@@ -61,6 +61,7 @@ describe("the validator pool", () => {
       ["cleanupApplications"],
       ["transferOwnership", accounts[stranger]],
       ["addPrivilege", [accounts[third]], 1n],
+      ["removePrivilege", [accounts[third]], 1n],
     ])
       expect(await attempt(stranger, method, ...values)).toContain("only the pool's owner");
     expect(await attempt(stranger, "acceptOwnership")).toContain("only the account that the owner has named");
