@@ -1,3 +1,4 @@
+import { setImmediate as turn } from "node:timers/promises";
 import { toHex } from "@coracle/evm";
 import { describe, expect } from "vitest";
 import { decodePayout } from "../../src/bridge/payout.ts";
@@ -60,6 +61,26 @@ describe("deposits", () => {
 });
 
 describe("withdrawals", () => {
+  it("are sent to Bitcoin only once the log has committed their payout", async ({ fixture }) => {
+    await fixture.credited(1_000_000n);
+    await fixture.stop();
+    const term = fixture.term.next();
+    let commit: (() => void) | undefined;
+    const record = async (changes) => {
+      if (!commit && changes.some(([name]) => name === recordNames.payout(1n)))
+        await new Promise<void>((resolve) => (commit = resolve));
+      await term.record(changes);
+    };
+    await fixture.lead({ ...term, record });
+    withdraw(fixture.node, payer, 200_000n, someone.address);
+    await expect.poll(() => commit).toBeDefined();
+    await turn();
+    const sentBefore = fixture.bitcoin.waiting.length;
+    commit!();
+    expect(sentBefore).toBe(0);
+    await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
+  });
+
   it("are paid once, less the fee, across leader changes; one without a valid address is refunded", async ({
     fixture,
   }) => {

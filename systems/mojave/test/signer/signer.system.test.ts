@@ -9,12 +9,15 @@ import { readNetwork } from "../../src/network/network.ts";
 import { Signer } from "../../src/signer/signer.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 
-it("a signer reads Bitcoin's newest blocks before it answers a request", async () => {
+it.each([
+  [1, 3],
+  [3, 1],
+])("before it answers, a signer that needs %i confirmations reads %i of 3 new blocks", async (confirmations, read) => {
   const dir = await mkdtemp(join(tmpdir(), "mojave-signer-"));
   const privateKey = new Uint8Array(32).fill(1);
   const key = { privateKey, publicKey: publicKeyOf(privateKey) };
   const bitcoin = new FakeBitcoin();
-  const options = { dir, key, custody: custodyText(0, 1, [key.publicKey]), bitcoin, confirmations: 1 };
+  const options = { dir, key, custody: custodyText(0, 1, [key.publicKey]), bitcoin, confirmations };
   const signer = new Signer({ ...options, network: await readNetwork("chain:4242"), logger: silentLogger } as never);
   const stopping = new AbortController();
   const running = signer.run(stopping.signal);
@@ -27,5 +30,5 @@ it("a signer reads Bitcoin's newest blocks before it answers a request", async (
   await until(() => signer.lag === undefined);
   bitcoin.mine(3);
   await signer.sign({ kind: "accept", address: "any" });
-  expect(signer.status().vault?.bitcoinHeight).toBe(3);
+  expect(signer.status().vault?.bitcoinHeight).toBe(read);
 });
