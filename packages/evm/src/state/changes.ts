@@ -14,6 +14,7 @@ import {
   hashedHex,
   hexOf,
   Overlay,
+  preimageKey,
   type RowReader,
   slotKey,
   slotNodeKey,
@@ -26,9 +27,22 @@ export interface AppliedChanges {
   readonly state: Overlay;
 }
 
+/** The rows that are being changed. */
+interface Target {
+  readonly rows: Overlay;
+  /** Whether a new account or slot gets a row with its address or key. */
+  readonly keepsPreimages: boolean;
+}
+
 /** `parentRoot` is the root of the state in `parent`. */
-export function applyChanges(parent: RowReader, parentRoot: Hash, { accounts, codes }: StateChanges): AppliedChanges {
+export function applyChanges(
+  parent: RowReader,
+  parentRoot: Hash,
+  { accounts, codes }: StateChanges,
+  keepsPreimages = false,
+): AppliedChanges {
   const rows = new Overlay(parent);
+  const target = { rows, keepsPreimages };
   for (const { hash, code } of codes) {
     const key = codeKey(hexOf(hash));
     if (!rows.get(key)) rows.rows.set(key, code);
@@ -36,7 +50,7 @@ export function applyChanges(parent: RowReader, parentRoot: Hash, { accounts, co
   const changes: Change[] = [];
   for (const change of accounts) {
     const account = hashedHex(change.address);
-    const value = changeAccount(rows, account, change);
+    const value = changeAccount(target, account, change);
     if (value !== "same") changes.push([account, value]);
   }
   if (changes.length === 0) return { root: parentRoot, state: rows };
@@ -46,20 +60,23 @@ export function applyChanges(parent: RowReader, parentRoot: Hash, { accounts, co
 }
 
 /** Returns the account's new value in the trie, or undefined if the account was deleted. */
-function changeAccount(rows: Overlay, account: string, change: AccountChange): Bytes | undefined | "same" {
+function changeAccount(target: Target, account: string, change: AccountChange): Bytes | undefined | "same" {
+  const { rows, keepsPreimages } = target;
   const key = accountKey(account);
   const old = rows.get(key);
   const oldRoot = old ? decodeAccountRow(old).storageRoot : EMPTY_ROOT;
-  const storageRoot = changeSlots(rows, account, change, oldRoot);
+  const storageRoot = changeSlots(target, account, change, oldRoot);
   const changed = change.account && { ...change.account, storageRoot };
   const row = changed && encodeAccountRow(changed);
   if (row === old || (row && old && areEqual(row, old))) return "same";
   rows.rows.set(key, row);
+  if (keepsPreimages && !old) rows.rows.set(preimageKey(account), change.address);
   return changed && encodeAccount(changed);
 }
 
-function changeSlots(rows: Overlay, account: string, change: AccountChange, oldRoot: Hash): Hash {
-  const changes = slotChanges(rows, account, change, oldRoot);
+function changeSlots(target: Target, account: string, change: AccountChange, oldRoot: Hash): Hash {
+  const { rows } = target;
+  const changes = slotChanges(target, account, change, oldRoot);
   if (changes.length === 0) return oldRoot;
   const { root, nodes } = updateTrie(slotTrie(rows, account), inOrder(changes));
   for (const [path, row] of nodes) rows.rows.set(slotNodeKey(account, path), row);
@@ -67,21 +84,25 @@ function changeSlots(rows: Overlay, account: string, change: AccountChange, oldR
 }
 
 /** Writes the rows of changed slots. Returns the changes of their trie. */
-function slotChanges(rows: Overlay, account: string, change: AccountChange, oldRoot: Hash): Change[] {
-  const values = new Map<string, Bytes | undefined>();
+function slotChanges(
+  { rows, keepsPreimages }: Target,
+  account: string,
+  change: AccountChange,
+  oldRoot: Hash,
+): Change[] {
+  const written = new Map<string, AccountChange["storage"][number] | undefined>();
   if ((change.isStorageCleared || !change.account) && !areEqual(oldRoot, EMPTY_ROOT))
-    for (const slot of keysOf(slotTrie(rows, account))) values.set(slot, undefined);
-  if (change.account)
-    for (const { key, value } of change.storage) {
-      const word = withoutLeadingZeros(value);
-      values.set(hashedHex(key), word.length ? word : undefined);
-    }
+    for (const slot of keysOf(slotTrie(rows, account))) written.set(slot, undefined);
+  if (change.account) for (const write of change.storage) written.set(hashedHex(write.key), write);
   const changes: Change[] = [];
-  for (const [slot, value] of values) {
+  for (const [slot, write] of written) {
+    const word = write && withoutLeadingZeros(write.value);
+    const value = word?.length ? word : undefined;
     const key = slotKey(account, slot);
     const old = rows.get(key);
     if (value === old || (value && old && areEqual(value, old))) continue;
     rows.rows.set(key, value);
+    if (keepsPreimages && write && !old) rows.rows.set(preimageKey(slot), write.key);
     changes.push([slot, value && encodeRlp(value)]);
   }
   return changes;

@@ -1,13 +1,13 @@
 /**
  * Hash preimages. The state knows accounts and slots only by the hashes of their addresses and keys. A store that also
- * keeps the preimages can list its accounts.
+ * keeps the preimages (changes.ts) can list its accounts.
  */
 import { EMPTY } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
 import { keysOf } from "../trie/read.ts";
-import type { Account, Address, Bytes, Hash, StateChanges } from "../types.ts";
+import type { Account, Address, Bytes, Hash } from "../types.ts";
 import { decodeAccountRow } from "./account.ts";
-import { accountKey, codeKey, hashedHex, hexOf, type Overlay, preimageKey, type RowReader, slotKey } from "./rows.ts";
+import { accountKey, codeKey, hexOf, preimageKey, type RowReader, slotKey } from "./rows.ts";
 import { accountTrie, requireRow, slotTrie } from "./tries.ts";
 
 export interface ListedAccount extends Account {
@@ -15,14 +15,6 @@ export interface ListedAccount extends Account {
   readonly code: Bytes;
   /** Values have no leading zeros. */
   readonly storage: Iterable<readonly [key: Hash, value: Bytes]>;
-}
-
-export function addPreimages(state: Overlay, { accounts }: StateChanges): void {
-  for (const { address, storage } of accounts)
-    for (const preimage of [address, ...storage.map(({ key }) => key)]) {
-      const key = preimageKey(hashedHex(preimage));
-      if (!state.get(key)) state.rows.set(key, preimage);
-    }
 }
 
 /** Throws `unsupported` at an account or slot that was stored without its preimage. */

@@ -10,7 +10,7 @@ import { applyChanges } from "./changes.ts";
 import { openDisk } from "./disk.ts";
 import { Draft } from "./draft.ts";
 import { openMemory } from "./memory.ts";
-import { accountsOf, addPreimages, type ListedAccount } from "./preimages.ts";
+import { accountsOf, type ListedAccount } from "./preimages.ts";
 import { type AccountProof, proveAccount, readerOf } from "./reader.ts";
 import { StateRestorer } from "./restore.ts";
 import type { RowKey, RowReader } from "./rows.ts";
@@ -151,9 +151,7 @@ export class StateStore {
   /** Calculates the state after these changes, including its root. Writes nothing. The draft exists only in memory. */
   draft(parent: Hash | Draft, changes: StateChanges): Draft {
     const [root, view] = parent instanceof Draft ? [parent.root, parent] : [parent, this.#viewOf(parent)];
-    const outcome = applyChanges(view, root, changes);
-    if (this.#keepsPreimages) addPreimages(outcome.state, changes);
-    return new Draft(outcome, root);
+    return new Draft(applyChanges(view, root, changes, this.#keepsPreimages), root);
   }
 
   /**
