@@ -4,10 +4,10 @@ import type { MessagePort } from "node:worker_threads";
  * Returns a function that posts several items as one message, because waking another thread costs more than sending
  * most items. The receiver gets arrays.
  *
- * A message leaves once the running callback and its promises are done. If `isReceiverBusy` at its first item, nothing
- * is gained by haste, and it takes the items of the whole turn of the event loop.
+ * A message takes the items of one turn of the event loop. If `isUrgent` at its first item, it leaves as soon as the
+ * running callback and its promises are done.
  */
-export function batchedPost<T>(port: MessagePort, isReceiverBusy = () => false): (item: T) => void {
+export function batchedPost<T>(port: MessagePort, isUrgent: () => boolean): (item: T) => void {
   let items: T[] = [];
   const flush = () => {
     port.postMessage(items);
@@ -17,8 +17,8 @@ export function batchedPost<T>(port: MessagePort, isReceiverBusy = () => false):
   const flushAfterMicrotasks = () => process.nextTick(flush);
   return (item) => {
     if (items.push(item) > 1) return;
-    if (isReceiverBusy()) setImmediate(flush);
-    else void resolved.then(flushAfterMicrotasks);
+    if (isUrgent()) void resolved.then(flushAfterMicrotasks);
+    else setImmediate(flush);
   };
 }
 

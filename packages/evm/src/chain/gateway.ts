@@ -97,16 +97,20 @@ type Reply =
 
 /** Answers calls from the port until the returned function is called. */
 export function serveNode(service: NodeService, port: MessagePort): () => void {
-  const post = batchedPost<Reply>(port);
+  let openCalls = 0;
+  const post = batchedPost<Reply>(port, () => openCalls > 0);
   const reply = afterWrites(service, holdingUpdates(service, post));
   const stopMirror = service.mirroredPool && feedMirror(service, service.mirroredPool, post, reply);
   const answer = async ([id, call, ...values]: Request) => {
+    openCalls++;
     try {
       const run = calls[call] as (service: NodeService, ...values: readonly unknown[]) => unknown;
       reply({ id, result: await run(service, ...values) });
     } catch (error) {
       const { code, message, data } = error as { code?: unknown; message: string; data?: unknown };
       reply({ id, error: { code, message, data } });
+    } finally {
+      openCalls--;
     }
   };
   port.on("message", (requests: readonly Request[]) => {
@@ -283,7 +287,8 @@ export function connectNode(
 /** Sends calls. Pass their answers to `settle`. */
 function callerOf(port: MessagePort) {
   const waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
-  const post = batchedPost<Request>(port, () => waiting.size > 1);
+  // While other calls are under way, more are likely to come in this turn.
+  const post = batchedPost<Request>(port, () => waiting.size === 1);
   let count = 0;
   const call: Call = (call, ...values) =>
     new Promise((resolve, reject) => {
