@@ -105,10 +105,32 @@ export type Statement =
 
 const OPTIONS = { luaVersion: "5.1", encodingMode: "pseudo-latin1", locations: true, comments: false } as const;
 
+/**
+ * The most nodes of syntax trees in one script, in all cached scripts, and in all libraries. Compiled code takes memory
+ * by its nodes, not by its bytes: these are about 2 MiB of dense code, and take 150 MiB once they are compiled.
+ */
+export const MAX_NODES = 500_000;
+
+/** `parse` counts the nodes here, and stops above `max`. */
+export interface NodeCount {
+  count: number;
+  readonly max: number;
+}
+
+/** Each program has its own globals, which take as much memory as this many nodes. */
+const GLOBALS_NODES = 100;
+
+export const nodeCountUpTo = (max = Number.POSITIVE_INFINITY): NodeCount => ({ count: GLOBALS_NODES, max });
+
 /** `source` has one character per byte. Throws a LuaError with the location and reason in Lua's format. */
-export function parse(source: string, name: string): readonly Statement[] {
+export function parse(source: string, name: string, nodes: NodeCount): readonly Statement[] {
+  const onCreateNode = () => {
+    if (++nodes.count > nodes.max)
+      throw new LuaError(`${name}: the code has more than ${nodes.max} expressions and statements; split it`);
+  };
   try {
-    return (luaparse.parse(source, OPTIONS) as unknown as { readonly body: readonly Statement[] }).body;
+    const chunk = luaparse.parse(source, { ...OPTIONS, onCreateNode });
+    return (chunk as unknown as { readonly body: readonly Statement[] }).body;
   } catch (error) {
     if (error instanceof RangeError) throw new LuaError(`${name}:1: chunk has too many syntax levels`);
     if (!(error instanceof SyntaxError)) throw error;

@@ -10,6 +10,7 @@ import {
   type FunctionNode,
   type Identifier,
   type Local,
+  nodeCountUpTo,
   parse,
   type Statement,
   type TableNode,
@@ -34,10 +35,16 @@ import { isMethod, type Reference, Scopes } from "./scopes.ts";
 import { LuaTable } from "./table.ts";
 import { isTrue, LuaError, type LuaFunction, NOTHING, typeOf, type Value } from "./values.ts";
 
-/** Returns the program as a function. Throws a LuaError if the source is invalid. */
-export function compile(source: string, name: string, machine: Machine, globals: LuaTable): LuaFunction {
+/** Returns the program as a function. Throws a LuaError if the source is invalid, or has too many nodes. */
+export function compile(
+  source: string,
+  name: string,
+  machine: Machine,
+  globals: LuaTable,
+  nodes = nodeCountUpTo(),
+): LuaFunction {
   try {
-    const program = parse(source, name);
+    const program = parse(source, name, nodes);
     const scopes = new Scopes(program);
     return new Compiler(scopes, machine, globals).main(program);
   } catch (error) {

@@ -3,6 +3,7 @@
  * still there after a failover.
  */
 import { KvStoreError } from "../../errors.ts";
+import { MAX_NODES } from "../../lua/ast.ts";
 import { librariesIn, payloadOfLibraries } from "../../rdb/libraries.ts";
 import { OK, type Reply, ReplyError, ReplyMap, ReplySet, SimpleString } from "../../reply.ts";
 import { refusal } from "../../store/collections/arguments.ts";
@@ -13,7 +14,7 @@ import { callCheckOf } from "../cluster/scripts.ts";
 import { type Args, asCommandResult, at, type CommandResult, type ExecutionContext, keyword } from "../command.ts";
 import { compileGlob } from "../glob.ts";
 import { ENGINE, type FunctionLibrary } from "../scripts/function-library.ts";
-import { LibrarySet } from "../scripts/libraries.ts";
+import { LibrarySet, nodesOf } from "../scripts/libraries.ts";
 import type { LongScript } from "../scripts/long-script.ts";
 import type { Command, PlanCommand, SessionCommand } from "../session/command.ts";
 import { runPlanned } from "../session/planned.ts";
@@ -25,6 +26,8 @@ import { countedKeysIn, keysAndArguments, resolver } from "./scripts.ts";
 
 /** The limit for all libraries together, because every member keeps them compiled. */
 const MAX_BYTES = 16 * 1024 * 1024;
+
+const TOO_MANY_NODES = `all libraries together may have ${MAX_NODES} expressions and statements`;
 
 const BAD_PAYLOAD = new ReplyError("ERR failed loading the given functions payload");
 
@@ -45,6 +48,8 @@ function save(
   if (refused) return { reply: refused, operations: [] };
   const sizeBytes = libraries.reduce((sum, { code }) => sum + code.length, 0);
   if (sizeBytes > MAX_BYTES) throw refusal(`all libraries together may have ${MAX_BYTES / 1024 / 1024} MiB`);
+  // Libraries from a version without this limit can still be deleted one by one.
+  if (nodesOf(libraries) > Math.max(MAX_NODES, nodesOf(before.libraries.values()))) throw refusal(TOO_MANY_NODES);
   const after = new Map(libraries.map((library) => [library.name, library]));
   const changes: MetadataChange[] = [...before.libraries.keys()].flatMap((name) =>
     after.has(name) ? [] : [[name, undefined]],
@@ -87,7 +92,8 @@ const load: Handler = (session, [, ...words], context) => {
 /** FUNCTION LOAD as a part of a restore, where no other libraries can conflict. */
 export function libraryToRestore({ server }: Session, args: Args): Operation | ReplyError {
   try {
-    const { name, code } = server.libraries.compile(args.at(-1) as Buffer);
+    // A backup must come back whole, also from a version without a limit.
+    const { name, code } = server.libraries.compile(args.at(-1) as Buffer, Number.POSITIVE_INFINITY);
     return server.metadata.refusal() ?? server.metadata.change("libraries", [[name, code]]);
   } catch (error) {
     const reply = refusalOf(error);
@@ -182,10 +188,14 @@ const restore: Handler = (session, args, context) => {
     throw refusal("Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
   const codes = librariesIn(at(args, 1));
   if (!codes) throw refusal("DUMP payload version or checksum are wrong");
-  const added = joined(
-    [],
-    codes.map((code) => session.server.libraries.compile(code)),
-  );
+  let nodes = 0;
+  const compiled = codes.map((code) => {
+    const library = session.server.libraries.compile(code);
+    nodes += library.nodes;
+    if (nodes > MAX_NODES) throw refusal(TOO_MANY_NODES);
+    return library;
+  });
+  const added = joined([], compiled);
   const before = current(session, context);
   if (policy === "FLUSH") return save(session, context, added, OK);
   const known = policy === "APPEND" && added.find(({ name }) => before.libraries.has(name));

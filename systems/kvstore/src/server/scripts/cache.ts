@@ -2,6 +2,7 @@
  * The scripts that this member has compiled, by checksum: those that it has run, and those that clients have loaded
  * (loaded.ts). After a failover, the new primary only knows the loaded ones.
  */
+import { MAX_NODES } from "../../lua/ast.ts";
 import { LuaError } from "../../lua/values.ts";
 import { ReplyError } from "../../reply.ts";
 import type { ReadablePartsTable } from "../../store/keyspace.ts";
@@ -9,13 +10,13 @@ import { loadedSource } from "./loaded.ts";
 import { Script, shaOf } from "./script.ts";
 import { shebangOf } from "./shebang.ts";
 
-const MAX_SCRIPTS = 10_000;
 const MAX_BYTES = 64 * 1024 * 1024;
 
 export class ScriptCache {
   /** The most recently used script comes last. */
   readonly #scripts = new Map<string, Script>();
   #sizeBytes = 0;
+  #nodes = 0;
 
   get count(): number {
     return this.#scripts.size;
@@ -37,16 +38,17 @@ export class ScriptCache {
   }
 
   /** Returns the cached script, or compiles it. Returns an error if the source does not compile. */
-  add(source: Buffer): Script | ReplyError {
+  add(source: Buffer, maxNodes = MAX_NODES): Script | ReplyError {
     const sha = shaOf(source);
     const known = this.#known(sha);
     if (known) return known;
     const shebang = shebangOf(source.toString("latin1"));
     if (shebang instanceof ReplyError) return shebang;
     try {
-      const script = new Script(source, sha, shebang);
+      const script = new Script(source, sha, shebang, maxNodes);
       this.#scripts.set(sha, script);
       this.#sizeBytes += script.source.length;
+      this.#nodes += script.nodes;
       this.#forgetOldest();
       return script;
     } catch (error) {
@@ -58,6 +60,7 @@ export class ScriptCache {
   clear(): void {
     this.#scripts.clear();
     this.#sizeBytes = 0;
+    this.#nodes = 0;
   }
 
   #known(sha: string): Script | undefined {
@@ -68,17 +71,18 @@ export class ScriptCache {
     return script;
   }
 
-  /** The script was compiled when it was loaded, but perhaps by another version. */
+  /** The script was compiled when it was loaded, but perhaps by another version, which may have had no limit. */
   #open(source: Buffer | undefined): Script | undefined {
-    const script = source && this.add(source);
+    const script = source && this.add(source, Number.POSITIVE_INFINITY);
     return script instanceof Script ? script : undefined;
   }
 
   #forgetOldest(): void {
     for (const script of this.#scripts.values()) {
-      if (this.#scripts.size <= MAX_SCRIPTS && this.#sizeBytes <= MAX_BYTES) return;
+      if (this.#scripts.size === 1 || (this.#sizeBytes <= MAX_BYTES && this.#nodes <= MAX_NODES)) return;
       this.#scripts.delete(script.sha);
       this.#sizeBytes -= script.source.length;
+      this.#nodes -= script.nodes;
     }
   }
 }

@@ -4,6 +4,7 @@
  */
 import { KvStoreError } from "../../errors.ts";
 import { type Arguments, tableOf } from "../../lua/arguments.ts";
+import { type NodeCount, nodeCountUpTo } from "../../lua/ast.ts";
 import { compile } from "../../lua/compile.ts";
 import { globalsFor } from "../../lua/globals.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
@@ -35,15 +36,22 @@ export class FunctionLibrary {
   readonly code: Buffer;
   readonly functions = new Map<string, LibraryFunction>();
   readonly #program = new Program("user_function");
+  readonly #nodes: NodeCount;
   #isLoaded = false;
 
   /** Throws `bad-arguments` with Redis' error text if the code is not a valid library. */
-  constructor(code: Buffer) {
+  constructor(code: Buffer, maxNodes?: number) {
+    this.#nodes = nodeCountUpTo(maxNodes);
     this.code = code;
     const text = code.toString("latin1");
     this.name = nameIn(text);
     this.#load(text.slice(text.indexOf("\n")));
     if (this.functions.size === 0) throw refusal("No functions registered");
+  }
+
+  /** The nodes of its syntax tree. */
+  get nodes(): number {
+    return this.#nodes.count;
   }
 
   run({ name, callback }: LibraryFunction, run: RunContext): Result {
@@ -71,7 +79,7 @@ export class FunctionLibrary {
 
   #compile(source: string, scope: LuaTable): LuaFunction {
     try {
-      return compile(source, "user_function", this.#program.machine, scope);
+      return compile(source, "user_function", this.#program.machine, scope, this.#nodes);
     } catch (error) {
       if (!(error instanceof LuaError)) throw error;
       throw refusal(`Error compiling function: ${error.message}`);

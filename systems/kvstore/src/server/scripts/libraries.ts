@@ -3,6 +3,7 @@
  */
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
+import { MAX_NODES } from "../../lua/ast.ts";
 import type { ReadablePartsTable } from "../../store/keyspace.ts";
 import { readAllMetadata, versionOf } from "../../store/metadata.ts";
 import { FunctionLibrary, type LibraryFunction } from "./function-library.ts";
@@ -11,6 +12,9 @@ export interface FoundFunction {
   readonly library: FunctionLibrary;
   readonly callee: LibraryFunction;
 }
+
+export const nodesOf = (libraries: Iterable<FunctionLibrary>): number =>
+  [...libraries].reduce((sum, { nodes }) => sum + nodes, 0);
 
 /** All libraries at one moment. */
 export class LibrarySet {
@@ -47,6 +51,8 @@ export class Libraries {
   readonly #logger: Pick<Logger, "warn">;
   /** Compiled libraries by their code: those in the data, and those that were compiled for loading. */
   #compiled = new Map<string, FunctionLibrary>();
+  /** The nodes of the libraries that were compiled since only those in the data were kept. */
+  #addedNodes = 0;
   #mark: Buffer | undefined;
   #current = NONE;
 
@@ -55,13 +61,14 @@ export class Libraries {
   }
 
   /** Throws `bad-arguments` if the code is not a valid library. */
-  compile(code: Buffer): FunctionLibrary {
+  compile(code: Buffer, maxNodes = MAX_NODES): FunctionLibrary {
     const id = code.toString("latin1");
     const known = this.#compiled.get(id);
     if (known) return known;
-    const library = new FunctionLibrary(Buffer.from(code));
-    if (this.#compiled.size >= this.#current.libraryCount + MAX_UNUSED)
-      this.#keepOnly(this.#current.libraries.values());
+    const library = new FunctionLibrary(Buffer.from(code), maxNodes);
+    const unused = { count: this.#compiled.size - this.#current.libraryCount, nodes: this.#addedNodes + library.nodes };
+    if (unused.count >= MAX_UNUSED || unused.nodes > MAX_NODES) this.#keepOnly(this.#current.libraries.values());
+    this.#addedNodes += library.nodes;
     this.#compiled.set(id, library);
     return library;
   }
@@ -78,13 +85,14 @@ export class Libraries {
   }
 
   #keepOnly(libraries: Iterable<FunctionLibrary>): void {
+    this.#addedNodes = 0;
     this.#compiled = new Map([...libraries].map((library) => [library.code.toString("latin1"), library]));
   }
 
-  /** The library could be loaded once, but perhaps by another version. */
+  /** The library could be loaded once, but perhaps by another version, which may have had no limit. */
   #open(name: string, code: Buffer): readonly FunctionLibrary[] {
     try {
-      return [this.compile(code)];
+      return [this.compile(code, Number.POSITIVE_INFINITY)];
     } catch (error) {
       this.#logger.warn("a library of functions can't be used", { library: name, reason: messageOf(error) });
       return [];

@@ -1,5 +1,6 @@
 /** A Lua script for EVAL, compiled once and run as often as it is called. */
 import { hash } from "node:crypto";
+import { nodeCountUpTo } from "../../lua/ast.ts";
 import { compile } from "../../lua/compile.ts";
 import { globalsFor } from "../../lua/globals.ts";
 import type { LuaTable } from "../../lua/table.ts";
@@ -12,6 +13,8 @@ export const shaOf = (source: Buffer): string => hash("sha1", source);
 export class Script {
   readonly sha: string;
   readonly source: Buffer;
+  /** The nodes of its syntax tree. */
+  readonly nodes: number;
   readonly isReadonly: boolean;
   readonly flags: readonly string[];
   readonly declaresFlags: boolean;
@@ -20,7 +23,7 @@ export class Script {
   readonly #main: LuaFunction;
 
   /** Throws LuaError if the source does not compile. */
-  constructor(source: Buffer, sha: string, { flags, length }: Shebang) {
+  constructor(source: Buffer, sha: string, { flags, length }: Shebang, maxNodes?: number) {
     this.sha = sha;
     // A copy, because the source is a view of the client's request, which would otherwise stay in memory.
     this.source = Buffer.from(source);
@@ -30,8 +33,10 @@ export class Script {
     this.flags = length === 0 ? ["allow-cross-slot-keys"] : [...flags];
     const { machine, redis } = this.#program;
     this.#globals = globalsFor(machine, { redis, server: redis });
+    const nodes = nodeCountUpTo(maxNodes);
     // Keep the line break of the first line, so that the numbers of the other lines stay right.
-    this.#main = compile(source.toString("latin1", length), "user_script", machine, this.#globals);
+    this.#main = compile(source.toString("latin1", length), "user_script", machine, this.#globals, nodes);
+    this.nodes = nodes.count;
   }
 
   run(run: RunContext): Result {
