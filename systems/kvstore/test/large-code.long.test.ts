@@ -27,9 +27,10 @@ it("a script or library with too many nodes is refused, and a long string is not
     ["eval", dense(9_000_000), "0"],
     ["script", "load", dense(600_000)],
     ["function", "load", library("a", 600_000)],
+    ["eval", "return select(2, loadstring(string.rep('a=1 ', 200000)))", "0"],
     ["eval", `return #'${"x".repeat(4 << 20)}'`, "0"],
   );
-  expect(answers).toEqual([tooMany, tooMany, tooMany, `:${4 << 20}`]);
+  expect(answers).toEqual([tooMany, tooMany, tooMany, tooMany, `:${4 << 20}`]);
 });
 
 it("libraries that have too many nodes together are refused, and those before them stay", async () => {

@@ -3,6 +3,7 @@
  * has one character per byte.
  */
 import luaparse from "luaparse";
+import { type ParsedNode, parenthesesMarker } from "./parentheses.ts";
 import { LuaError } from "./values.ts";
 
 interface Located {
@@ -103,11 +104,17 @@ export type Statement =
   | Node<"ReturnStatement", { readonly arguments: readonly Expression[] }>
   | Node<"BreakStatement">;
 
-const OPTIONS = { luaVersion: "5.1", encodingMode: "pseudo-latin1", locations: true, comments: false } as const;
+const OPTIONS = {
+  luaVersion: "5.1",
+  encodingMode: "pseudo-latin1",
+  locations: true,
+  ranges: true,
+  comments: false,
+} as const;
 
 /**
  * The most nodes of syntax trees in one script, in all cached scripts, and in all libraries. Compiled code takes memory
- * by its nodes, not by its bytes: these are about 2 MiB of dense code, and take 150 MiB once they are compiled.
+ * by its nodes, not by its bytes: these are about 2 MiB of dense code, and take up to 150 MiB once they are compiled.
  */
 export const MAX_NODES = 500_000;
 
@@ -124,7 +131,15 @@ export const nodeCountUpTo = (max = Number.POSITIVE_INFINITY): NodeCount => ({ c
 
 /** `source` has one character per byte. Throws a LuaError with the location and reason in Lua's format. */
 export function parse(source: string, name: string, nodes: NodeCount): readonly Statement[] {
-  const onCreateNode = () => {
+  const markParentheses = parenthesesMarker(source);
+  let shared: Located["loc"] = { start: { line: 0 } };
+  const onCreateNode = (created: object) => {
+    markParentheses(created as ParsedNode);
+    // Positions take more memory than their nodes, and only the line is needed later.
+    const node = created as { loc: Located["loc"]; range: unknown };
+    if (node.loc.start.line !== shared.start.line) shared = { start: { line: node.loc.start.line } };
+    node.loc = shared;
+    node.range = undefined;
     if (++nodes.count > nodes.max)
       throw new LuaError(`${name}: the code has more than ${nodes.max} expressions and statements; split it`);
   };

@@ -1,5 +1,7 @@
 /** The stack frame of a Lua function call, and how compiled code accesses its variables. */
+
 import type { Expression, Identifier } from "./ast.ts";
+import { MULTI_VALUE_TYPES } from "./parentheses.ts";
 import type { Reference, Variable } from "./scopes.ts";
 import type { Value } from "./values.ts";
 
@@ -40,9 +42,7 @@ export const boxOf = (reference: Reference, { slots, captured }: Frame): Box =>
     ? captured[reference.index]
     : slots[(reference as Extract<Reference, { kind: "local" }>).variable.slot]) as Box;
 
-const CALLS = new Set(["CallExpression", "TableCallExpression", "StringCallExpression", "VarargLiteral"]);
-
-export const isMultiValue = (node: Expression): boolean => CALLS.has(node.type) && !node.inParens;
+export const isMultiValue = (node: Expression): boolean => MULTI_VALUE_TYPES.has(node.type) && !node.inParens;
 
 /** How Lua's error messages name the source of a value; empty if they don't. */
 export function describe(node: Expression, referenceOf: (name: Identifier) => Reference): string {

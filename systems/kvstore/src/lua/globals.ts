@@ -3,6 +3,7 @@
  * anything for each other.
  */
 import { Arguments, type Library, tableOf } from "./arguments.ts";
+import { MAX_NODES, nodeCountUpTo } from "./ast.ts";
 import { compile } from "./compile.ts";
 import { BASE_LIBRARY } from "./libraries/base.ts";
 import { JSON_LIBRARY, JSON_NULL } from "./libraries/json.ts";
@@ -54,7 +55,8 @@ function* globalsIn(globals: LuaTable): Generator<LuaTable> {
 /** Implements `loadstring`. Returns nil and the reason if the text is not a valid program. */
 function load(args: Arguments, globals: LuaTable): readonly Value[] {
   try {
-    return [compile(args.text(1), args.at(2) === undefined ? "string" : args.text(2), args.machine, globals)];
+    const [source, name] = [args.text(1), args.at(2) === undefined ? "string" : args.text(2)];
+    return [compile(source, name, args.machine, globals, nodeCountUpTo(MAX_NODES))];
   } catch (error) {
     if (error instanceof LuaError) return [undefined, error.value];
     throw error;
