@@ -237,3 +237,48 @@ it("a read of very many words moves to another thread, though it touches no row"
   expect(replies).toEqual([":0", expect.stringMatching(/^\*50000 \[:0, /), "$-1"]);
   expect(long).toHaveBeenCalledOnce();
 });
+
+/** Ends every turn, and calls `between` at the first one after a write with the word `first` was planned. */
+function afterPlanningFirst(between: (session: Session) => void): void {
+  const { refusal } = Session.prototype;
+  let planner: Session | undefined;
+  vi.spyOn(Session.prototype, "refusal").mockImplementation(function (this: Session, command, args, ...rest) {
+    if (args.some((word) => String(word) === "first")) planner = this;
+    return refusal.call(this, command, args, ...rest);
+  });
+  vi.spyOn(Turn.prototype, "isOver").mockImplementation(() => {
+    if (planner) between(planner);
+    planner = undefined;
+    return true;
+  });
+}
+
+it.each([
+  ["ping", "$1 1"],
+  ['eval "return 1" 0', "$-1"],
+])("a disk that fills up during a turn of a transaction with %s does not split it", async (line, value) => {
+  await sendLines("del first last");
+  afterPlanningFirst(({ server }) => vi.spyOn(server.backend.disk, "refusal").mockReturnValue("the disk is full"));
+  await sendLines("multi", line, "incr first", "incr last", "exec");
+  expect(await sendLines("get first", "get last")).toEqual([value, value]);
+});
+
+it("the times to live of a transaction that takes turns count from one moment", async () => {
+  const later = Date.now() + 3000;
+  afterPlanningFirst(({ server }) => vi.spyOn(server.backend.store, "timeMs", "get").mockReturnValueOnce(later));
+  await sendLines("multi", "set first 1 px 500000", "set last 1 px 500000", "exec");
+  const [first, last] = await sendLines("pexpiretime first", "pexpiretime last");
+  expect(last).toBe(first);
+});
+
+it("a transaction with FLUSHALL is proposed in the turn in which it was planned", async () => {
+  const between = vi.fn();
+  const { commit } = Session.prototype;
+  afterPlanningFirst(() => between("turn"));
+  vi.spyOn(Session.prototype, "commit").mockImplementation(function (this: Session, ...all) {
+    between("commit");
+    return commit.apply(this, all);
+  });
+  await sendLines("multi", "flushall", "incr first", "incr last", "exec");
+  expect(between.mock.calls[0]).toEqual(["commit"]);
+});

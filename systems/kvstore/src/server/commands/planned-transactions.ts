@@ -7,6 +7,7 @@ import { NO_LIST, type Reply, SimpleString } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
 import { guardHolds } from "../../store/watch-guards.ts";
+import { refuseWrite } from "../access.ts";
 import { abortIfWrongSlot } from "../cluster/wrong-slot.ts";
 import { asCommandResult, type CommandResult, contextIn, type ExecutionContext } from "../command.ts";
 import type { LongPlanCommand, PlanCommand, SessionCommand } from "../session/command.ts";
@@ -78,15 +79,20 @@ export class PlannedTransaction {
   readonly #planLong: LongPlanCommand = async (session, _, context) => {
     const areUnchanged = await mapInTurns(this.#watched, (one) => isAsWatched(one, context));
     if (session.transaction.hasChanged || areUnchanged.includes(false)) return asCommandResult(NO_LIST);
-    const { longScript, connectionOf } = session.server;
+    const { backend, longScript, connectionOf } = session.server;
     const budget = new ReplyBudget(session, this.#queued);
+    const atStart = refuseWrite(backend, undefined);
+    /** Set if this member has begun or ceased to refuse writes between two turns, which would split the transaction. */
+    let refusal: Reply | undefined;
     try {
       const outcomes = await mapInTurns(this.#queued, (item) => {
         longScript.check();
-        return this.#runOne(item, context, budget);
+        const now = refuseWrite(backend, undefined);
+        if (!now !== !atStart) refusal ??= now ?? atStart;
+        return refusal ? asCommandResult(refusal) : this.#runOne(item, context, budget);
       });
       longScript.check();
-      return this.#combined(outcomes);
+      return refusal ? asCommandResult(refusal) : this.#combined(outcomes);
     } catch (error) {
       if (error instanceof ScriptLimitError && !this.#needsThreads) return asCommandResult(START_AGAIN);
       throw error;

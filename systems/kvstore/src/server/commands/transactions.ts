@@ -4,7 +4,7 @@
  */
 import { NO_LIST, OK, type Reply, ReplyError } from "../../reply.ts";
 import { DIGESTED_PER_STEP, digestAt } from "../../store/digest.ts";
-import { encodeOperation } from "../../store/entry.ts";
+import { encodeOperation, type Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES, type ReadableKeyspace } from "../../store/keyspace.ts";
 import { LONG, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { transactionOfEncoded } from "../../store/operations.ts";
@@ -258,10 +258,14 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
       : undefined;
   if (refusal) return refusal;
   const now = Date.now();
-  const planning = mapInTurns(queued, (item) => plan(session, item, now));
-  const planned = planning instanceof Promise ? await planning : planning;
-  const transaction = transactionOfEncoded(watched, planned.filter(isOperation));
-  if (planning instanceof Promise || watched.length > MANY_COMMANDS) {
+  // In one piece: the time, and whether this member takes writes, must be the same for all commands.
+  const planned = queued.map((item) => plan(session, item, now));
+  const operations = planned.filter(isOperation);
+  // The form of a flush depends on whether there are users or libraries, so nobody may add one until it is proposed.
+  const mayTakeTurns = !queued.some(({ command }) => command.kind === "write" && command.frees === "all");
+  const encoding = mayTakeTurns ? mapInTurns(operations, encodeOperation) : operations.map(encodeOperation);
+  const transaction = transactionOfEncoded(watched, encoding instanceof Promise ? await encoding : encoding);
+  if (mayTakeTurns && (encoding instanceof Promise || watched.length > MANY_COMMANDS)) {
     await nextTurn();
     if (session.server.pause.holdsAny(session, queued)) return PAUSED;
   }
@@ -283,15 +287,12 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
  */
 function plan(session: Session, { command, args, database }: QueuedInDatabase, now: number): Planned {
   if (command.kind === "session") return LATER;
-  const operation =
-    command.kind === "write" ? session.planWrite(command, args, now, database) : queryOf(command, args, database);
-  return operation instanceof ReplyError ? operation : encodeOperation(operation);
+  return command.kind === "write" ? session.planWrite(command, args, now, database) : queryOf(command, args, database);
 }
 
-/** An operation is already encoded. */
-type Planned = Buffer | ReplyError | typeof LATER;
+type Planned = Operation | ReplyError | typeof LATER;
 
-const isOperation = (item: Planned): item is Buffer => item instanceof Uint8Array;
+const isOperation = (item: Planned): item is Operation => typeof item === "object" && "code" in item;
 
 function answer(queued: QueuedCommand | undefined, reply: Reply): Reply {
   if (queued?.command.kind !== "write" || reply instanceof ReplyError) return reply;
