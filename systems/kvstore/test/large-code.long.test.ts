@@ -33,6 +33,13 @@ it("a script or library with too many nodes is refused, and a long string is not
   expect(answers).toEqual([tooMany, tooMany, tooMany, tooMany, `:${4 << 20}`]);
 });
 
+it("a script that compiles code in a loop is ended at its limit of memory", async () => {
+  await using solo = await startSolo();
+  const source = "local s, t = string.rep('a=1 ', 160000), {} for i = 1, 100 do t[i] = loadstring(s) end";
+  const answers = await send(solo.server.port, ["eval", source, "0"], ["ping"]);
+  expect(answers).toEqual([expect.stringContaining("MiB of memory"), "+PONG"]);
+});
+
 it("libraries that have too many nodes together are refused, and those before them stay", async () => {
   await using solo = await startSolo();
   const [a, b] = [library("a", 300_000), library("b", 300_000)];

@@ -54,6 +54,9 @@ function* globalsIn(globals: LuaTable): Generator<LuaTable> {
 
 /** Implements `loadstring`. Returns nil and the reason if the text is not a valid program. */
 function load(args: Arguments, globals: LuaTable): readonly Value[] {
+  // One step that can take a second and many MiB.
+  args.machine.checkMemory(0);
+  args.machine.checkDeadline();
   try {
     const [source, name] = [args.text(1), args.at(2) === undefined ? "string" : args.text(2)];
     return [compile(source, name, args.machine, globals, nodeCountUpTo(MAX_NODES))];

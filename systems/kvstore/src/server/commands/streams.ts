@@ -236,10 +236,19 @@ const xreadgroup = blocking({
       const takeLong: BlockingRequest["takeLong"] = async (session, context) => {
         const { space } = context;
         // The writes before this one in the first attempt's batch may have failed.
-        const refused = orReplyError(() => checkGroups(words, space));
+        const indexes = [...words.keys.keys()];
+        const { longScript } = session.server;
+        const refusals = await mapInTurns(indexes, (i) => {
+          longScript.check();
+          return orReplyError(() => checkGroup(space, words.keys[i] as Buffer, words.group?.[0], words.ids[i]));
+        });
+        const refused = refusals.find((refusal) => refusal instanceof ReplyError);
         if (refused) return { reply: refused, operations: [] };
         const write = (one: Args) => writeOrOffload(session, groupCommand, one, context, session.respVersion);
-        const outcomes = await mapInTurns([...words.keys.keys()], (i) => readForGroup(words, i, space, false, write));
+        const outcomes = await mapInTurns(indexes, (i) => {
+          longScript.check();
+          return readForGroup(words, i, space, false, write);
+        });
         return joined(words.keys, outcomes);
       };
       const isNew = words.ids.every((id) => String(id) === ">");
