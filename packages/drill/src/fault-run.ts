@@ -133,7 +133,10 @@ export class FaultRun {
       report(skippedText("it", error.message));
       return this.#waitUntilSettled();
     }
+    const healedAt = this.#recorder.now();
     await this.#waitUntilSettled();
+    // Members that look settled may still refuse writes, and a leader may have stepped down at the last moment.
+    await this.#wait(() => this.#missingWrite(Math.max(healedAt, this.#terms.after(before)?.atMs ?? 0)));
     const done = this.#reportOf(name, input, injection, atMs, before);
     this.#current = undefined;
     this.#reports.push(done);
@@ -234,9 +237,12 @@ export class FaultRun {
       if (hasRestarted({ pod, container: plugin.container }, this.#members.pod(leader.name)))
         restartedAt ??= this.#recorder.now();
       const since = this.#terms.after(before)?.atMs ?? restartedAt;
-      if (since === undefined) return `another member to lead in place of ${leader.name}`;
-      return (this.#recorder.writeTimes.at(-1) ?? 0) > since ? undefined : "a write to be acknowledged";
+      return since === undefined ? `another member to lead in place of ${leader.name}` : this.#missingWrite(since);
     });
+  }
+
+  #missingWrite(since: number): string | undefined {
+    return (this.#recorder.writeTimes.at(-1) ?? 0) > since ? undefined : "a write to be acknowledged";
   }
 
   #wait(missing: PendingReason, timeoutMs = this.#options.timeoutMs): Promise<void> {

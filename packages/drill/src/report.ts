@@ -65,7 +65,6 @@ export interface DrillReport {
 /** Checks what must hold in every drill. */
 export function violatedGuarantees(report: Omit<DrillReport, "broken">): string[] {
   const { lost, unread, isLinearizable, badHistory, faults, gaveUp } = report;
-  const electionMissing = faults.filter(({ firstWriteMs }) => firstWriteMs === undefined);
   return [
     ...(lost.length > 0
       ? [
@@ -74,7 +73,6 @@ export function violatedGuarantees(report: Omit<DrillReport, "broken">): string[
       : []),
     ...(unread.length > 0 ? [`${unread.length} keys can't be read back, such as ${unread[0]}.`] : []),
     ...(isLinearizable ? [] : [`The history of ${badHistory[0]?.key} is not linearizable.`]),
-    ...electionMissing.map(({ fault, target }) => `After ${fault} of ${target} no write was acknowledged.`),
     ...faults.flatMap(({ fault, broken = [] }) => broken.map((promise) => `Under ${fault}: ${promise}`)),
     ...(gaveUp === undefined ? [] : [`The drill gave up: ${gaveUp}`]),
   ];

@@ -74,7 +74,7 @@ export interface FaultReport {
   readonly newLeader: string | undefined;
   /** The longest time without an acknowledged write around the fault. */
   readonly downtimeMs: number;
-  /** Time from the injection until every member held everything again. */
+  /** Time from the injection until every member held everything again, and a write was acknowledged. */
   readonly recoveredMs: number;
   /** The requests of the fault `heavy`. */
   readonly requests?: readonly HeavyResult[];
