@@ -13,8 +13,8 @@ const SETTLE_MS = 200;
 const POLL_MS = 500;
 
 /**
- * `note` gets what the user should know about the file, or undefined if everything in it applies. Returns the stop
- * function.
+ * `note` gets what the user should know about the file, or undefined if everything in it applies, whenever that
+ * changes. Returns the stop function.
  */
 export function watchSettings(
   path: string,
@@ -23,11 +23,18 @@ export function watchSettings(
   note: (text: string | undefined) => void,
 ): () => void {
   let timer: NodeJS.Timeout | undefined;
-  const apply = async () => note(await applySettings(path, first, cluster));
-  const unwatch = watchOrPoll(path, () => {
+  let lastNote: string | undefined;
+  const apply = async () => {
+    const text = await applySettings(path, first, cluster);
+    if (text !== lastNote) note(text);
+    lastNote = text;
+  };
+  const changed = () => {
     clearTimeout(timer);
     timer = setTimeout(() => void apply(), SETTLE_MS).unref();
-  });
+  };
+  const unwatch = watchOrPoll(path, changed);
+  changed(); // the file may have changed since `first` was read
   return () => {
     clearTimeout(timer);
     unwatch();
@@ -44,7 +51,6 @@ function watchOrPoll(path: string, changed: () => void): () => void {
     return () => watcher.close();
   } catch {
     watchFile(path, { persistent: false, interval: POLL_MS }, changed);
-    changed(); // polling only reports what happens after its first look
     return () => unwatchFile(path, changed);
   }
 }

@@ -1,7 +1,7 @@
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { watchSettings } from "../src/settings-watch.ts";
 
 it("changed images in config.yaml apply at once; other changes and errors are reported", async () => {
@@ -38,4 +38,18 @@ it("config.yaml is polled if its folder can't be watched", async () => {
   await mkdir(dirname(path));
   await writeFile(path, "images: { tool: { command: [sh] } }\n");
   await expect.poll(() => mapped.at(-1)).toEqual({ tool: { command: ["sh"] } });
+});
+
+it("a change of config.yaml while the cluster was starting is applied", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "coracle-settings-"));
+  const path = join(folder, "config.yaml");
+  await writeFile(path, "images: { tool: { command: [sh] } }\nnodes: 3\n");
+  const [mapImages, note] = [vi.fn(), vi.fn()];
+  const stop = watchSettings(path, { nodes: 1 }, { mapImages }, note);
+  onTestFinished(async () => {
+    stop();
+    await rm(folder, { recursive: true });
+  });
+  await expect.poll(() => note.mock.calls).toEqual([["changes of nodes apply after the next start"]]);
+  expect(mapImages).toHaveBeenCalledWith({ tool: { command: ["sh"] } });
 });
