@@ -1,4 +1,6 @@
 /** Tests interactive use: stdin, terminals and attach. */
+
+import { eventually } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { findProgram } from "../../src/kubelet/images/find-program.ts";
 import { hasProc } from "../../src/kubelet/process/proc.ts";
@@ -107,6 +109,23 @@ describe.each(isolationLevels)("exec and attach with isolation %s", (isolation) 
     await fixture.run("screen", { volumes: [{ name: "info", downwardAPI }], containers: [main] });
     await fixture.until("screen", isReady);
     expect(await fixture.exec("screen", "cat", "/info/name")).toMatchObject({ stdout: "screen", exitCode: 0 });
+  });
+
+  it.runIf(hasScript)("sends TERM to a container on a terminal, and keeps its exit code", async () => {
+    const script = "trap 'exit 9' TERM; echo up; while :; do sleep 0.05; done";
+    const containers = [{ ...sh("main", script), stdin: true, tty: true }];
+    await fixture.run(
+      "ending",
+      { terminationGracePeriodSeconds: 10, containers },
+      { finalizers: ["test.example/keep"] },
+    );
+    await eventually(
+      () => fixture.logs("ending"),
+      (log) => log.includes("up"),
+    );
+    await fixture.registry.delete("pods", "default", "ending");
+    const { status } = await fixture.until("ending", phaseIs("Failed"));
+    expect(status?.containerStatuses?.[0]?.state?.terminated?.exitCode).toBe(9);
   });
 
   it("attaches to the main process: replays its output, passes input, and exits with 0 as in Kubernetes", async () => {

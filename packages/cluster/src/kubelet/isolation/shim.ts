@@ -15,7 +15,7 @@
  * code, or 127 if the first one already returned it.
  *
  * With a TTY, the program runs in the foreground. Background commands of a shell ignore SIGINT, but Ctrl-C must work
- * there.
+ * there. A shell runs no trap while it waits for a foreground command, so the kubelet signals the program itself.
  */
 import { existsSync } from "node:fs";
 

@@ -61,8 +61,8 @@ export class RunningContainer {
    */
   terminate(): void {
     const settlesIn = this.startedAt + SETTLE_MS - this.#clock.now();
-    if (settlesIn <= 0) this.process.terminate();
-    else this.#clock.after(settlesIn, () => this.#hasEnded || this.process.terminate());
+    if (settlesIn <= 0) this.process.terminate(this.spec.hasTty);
+    else this.#clock.after(settlesIn, () => this.#hasEnded || this.process.terminate(this.spec.hasTty));
   }
 
   /**

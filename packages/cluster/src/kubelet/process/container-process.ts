@@ -30,7 +30,7 @@ export interface ContainerProcess {
    */
   readonly stdin?: Writable;
   /** Asks the program to end, with TERM. */
-  terminate(): void;
+  terminate(hasTty?: boolean): void;
   /** Kills everything that belongs to the container. */
   kill(): void;
 }
@@ -152,7 +152,8 @@ export function recordedExit(path: string): number | undefined {
 function hold(containerID: string, identity: ProcessIdentity, exit: Promise<Exit>, clock: Clock): ContainerProcess {
   // If there is a PID namespace, the kernel ends all its processes together with the first one. Otherwise, search for
   // processes that outlive the shim or left its group.
-  const below = isUnshare(identity.pid) ? treeOf(identity.pid)[1] : undefined;
+  // unshare(1) waits for the shim as its child.
+  const below = nameOf(identity.pid) === "unshare" ? treeOf(identity.pid)[1] : undefined;
   const first = below && identityOf(below.pid);
   const kill = (): void => signalGroup(identity, "SIGKILL");
   const ending = new AbortController();
@@ -167,9 +168,10 @@ function hold(containerID: string, identity: ProcessIdentity, exit: Promise<Exit
       await (first === undefined ? killAllProcesses(containerID) : endOf(first, clock));
       return how;
     }),
-    terminate: () => {
-      const asked = first ?? identity;
-      if (isAlive(asked)) signal(asked.pid, "SIGTERM");
+    terminate: (hasTty) => {
+      const shim = first ?? identity;
+      if (!isAlive(shim)) return;
+      signal(hasTty ? -foregroundGroup(identity.pid) : shim.pid, "SIGTERM");
     },
     kill,
   };
@@ -189,11 +191,21 @@ function endOf(process: ProcessIdentity, clock: Clock): Promise<void> {
   });
 }
 
-/** Whether the started process is unshare(1), which waits for the shim as its child, and not the shim itself. */
-function isUnshare(pid: number): boolean {
+/**
+ * The process group of a program that runs in the shim's foreground, where the shim can't pass on a signal. Above the
+ * shim may be script(1), which would kill the container two seconds after a TERM, and unshare(1).
+ */
+function foregroundGroup(root: number): number {
+  const tree = treeOf(root);
+  const shimAt = tree.findIndex(({ pid }) => !["script", "unshare"].includes(nameOf(pid)));
+  return (tree[shimAt + 1] ?? tree[shimAt])?.group ?? root;
+}
+
+/** The name of the process's program. Empty if it is unknown. */
+function nameOf(pid: number): string {
   try {
-    return readFileSync(`/proc/${pid}/comm`, "latin1").trim() === "unshare";
+    return readFileSync(`/proc/${pid}/comm`, "latin1").trim();
   } catch {
-    return false;
+    return "";
   }
 }
