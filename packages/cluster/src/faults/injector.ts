@@ -6,6 +6,7 @@
 import { messageOf } from "../kubelet/errors.ts";
 import { FAULT_RESOURCE, type FaultStatus } from "../machinery/fault-spec/api.ts";
 import type { FaultSpec } from "../machinery/fault-spec/table.ts";
+import { Retries } from "../machinery/retries.ts";
 import { timestamp } from "../machinery/time.ts";
 import type { Change, Fault, Stored } from "../machinery/types.ts";
 import { FaultError } from "./errors.ts";
@@ -27,11 +28,15 @@ export class FaultInjector {
   readonly #workByFault = new Map<string, Promise<void>>();
   readonly #active = new Map<string, ActiveFault>();
   readonly #timers = new Map<string, () => void>();
+  /** What failed writes were to add to the statuses, by uid. */
+  readonly #unwritten = new Map<string, FaultStatus>();
+  readonly #retries: Retries;
   #unsubscribe: (() => void) | undefined;
 
   constructor(environment: FaultEnvironment, report: (error: unknown) => void = console.error) {
     this.#environment = environment;
     this.#report = report;
+    this.#retries = new Retries(environment.clock);
   }
 
   /** Removes the faults of an earlier run of the cluster, then begins to follow new ones. */
@@ -60,6 +65,7 @@ export class FaultInjector {
   /** Undoes and removes all faults. */
   async stop(): Promise<void> {
     const { registry } = this.#environment;
+    this.#retries.stop();
     await Promise.all(
       registry.list(FAULT_RESOURCE).map(({ metadata }) => registry.delete(FAULT_RESOURCE, "", metadata.name)),
     );
@@ -137,15 +143,25 @@ export class FaultInjector {
     this.#timers.set(metadata.uid, clock.after(KEEP_MS, forget));
   }
 
-  async #write({ metadata: { name, uid } }: Stored<Fault>, status: FaultStatus): Promise<void> {
+  /** Never rejects: the fault is in effect, and must be undone later, whether or not its status could be written. */
+  async #write(fault: Stored<Fault>, update?: FaultStatus): Promise<void> {
+    const { name, uid } = fault.metadata;
+    const unwritten = this.#unwritten.get(uid);
+    const status = update ? { ...unwritten, ...update } : unwritten;
+    if (!status) return;
     const change = (draft: Fault): false | undefined => {
       if (draft.metadata?.uid !== uid) return false;
       draft.status = { ...draft.status, ...status };
       return undefined;
     };
-    await this.#environment.registry.modify(FAULT_RESOURCE, "", name, change, {
-      subresource: "status",
-      fieldManager: "fault-injector",
-    });
+    const options = { subresource: "status", fieldManager: "fault-injector" } as const;
+    try {
+      await this.#environment.registry.modify(FAULT_RESOURCE, "", name, change, options);
+      this.#unwritten.delete(uid);
+    } catch (error) {
+      if (!unwritten) this.#report(error);
+      this.#unwritten.set(uid, status);
+      this.#retries.schedule(uid, () => this.#queue(uid, () => this.#write(fault)));
+    }
   }
 }

@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { type FaultInjection, openFaultInjection } from "../../src/faults/injection.ts";
 import type { ProcessControl } from "../../src/kubelet/types.ts";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
@@ -80,6 +80,33 @@ test("a fault is undone after its duration, stays listed for a minute, and is th
   await removed;
   expect(faults.list()).toEqual([]);
   expect(done).toHaveLength(2);
+});
+
+test("a fault whose status can't be written stays active, and gets its status a second later", async () => {
+  const faults = await injection.start(processes);
+  vi.spyOn(registry, "modify").mockRejectedValueOnce(new Error("no space left"));
+  await faults.add({ kind: "pause", pods: ["a"] });
+  const written = changeOf((fault) => fault.status !== undefined);
+  time.advance(1000);
+  await written;
+  expect(faults.list()).toMatchObject([{ status: { phase: "Active", affected: ["default/a"] } }]);
+  await faults.clear();
+  expect(done).toEqual(["freeze default/a", "thaw default/a"]);
+});
+
+test("the end of a fault is written a second after a failed write, and the fault is then deleted", async () => {
+  const faults = await injection.start(processes);
+  await faults.add({ kind: "pause", pods: ["a"], durationMs: 5000 });
+  const modify = vi.spyOn(registry, "modify").mockRejectedValueOnce(new Error("no space left"));
+  time.advance(5000);
+  await expect.poll(() => modify.mock.settledResults).toMatchObject([{ type: "rejected" }]);
+  const over = changeOf((fault) => fault.status?.phase === "Over");
+  time.advance(1000);
+  await over;
+  const removed = changeOf((_, type) => type === "DELETED");
+  time.advance(60_000);
+  await removed;
+  expect(faults.list()).toEqual([]);
 });
 
 /** Resolves after the next change that `isWanted` accepts, once its consequences are done. */

@@ -8,8 +8,10 @@ import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import type { Ingress, IngressClass } from "kubernetes-types/networking/v1.js";
 import type { AddressPlan } from "../../machinery/address-plan.ts";
 import { inNextTurn } from "../../machinery/background.ts";
+import { systemClock } from "../../machinery/clock.ts";
 import type { EventRecorder } from "../../machinery/events.ts";
-import type { Change, Registry, Stored } from "../../machinery/types.ts";
+import { Retries } from "../../machinery/retries.ts";
+import type { Change, Clock, Registry, Stored } from "../../machinery/types.ts";
 import type { DataPathThread } from "../proxy/data-path-thread.ts";
 import type { FrontendReport, IngressCertificate, IngressTable } from "../proxy/ingress-table.ts";
 import { SliceIndex } from "../slices.ts";
@@ -33,6 +35,7 @@ export interface IngressOptions {
   /** Issues a certificate of the cluster's own authority. */
   issueCertificate(hosts: readonly string[]): Omit<IngressCertificate, "names">;
   readonly recordEvent?: EventRecorder;
+  readonly clock?: Clock;
 }
 
 /** Resolves when the class `coracle` exists and all present Ingresses are served. */
@@ -66,6 +69,7 @@ async function createClass(registry: IngressOptions["registry"]): Promise<void> 
 class IngressController {
   readonly #options: IngressOptions;
   readonly #statuses: IngressStatuses;
+  readonly #retries: Retries;
   readonly #addresses: readonly string[];
   readonly #slices = new SliceIndex((service) => this.#refreshIfUsed(`services/${service}`));
   readonly #reports = new Map<string, FrontendReport>();
@@ -78,7 +82,9 @@ class IngressController {
   constructor(options: IngressOptions) {
     this.#options = options;
     this.#addresses = addressesOfIngress(options.plan.loadBalancers);
-    this.#statuses = new IngressStatuses(options.registry, options.recordEvent);
+    this.#retries = new Retries(options.clock ?? systemClock);
+    const retry = () => this.#retries.schedule("statuses", () => this.#scheduleRefresh());
+    this.#statuses = new IngressStatuses(options.registry, options.recordEvent, retry);
     this.#fallback = rememberLast(options.issueCertificate);
   }
 
@@ -105,6 +111,7 @@ class IngressController {
     return () => {
       for (const stop of stops) stop();
       clearImmediate(this.#scheduled);
+      this.#retries.stop();
     };
   }
 

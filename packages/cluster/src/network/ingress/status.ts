@@ -8,11 +8,13 @@ const COMPONENT = "ingress-controller";
 export class IngressStatuses {
   readonly #registry: Pick<Registry, "modify">;
   readonly #recordEvent: EventRecorder | undefined;
+  readonly #onFailedWrite: () => void;
   /** The last event text for each Ingress, by uid and reason. */
   readonly #lastEvents = new Map<string, string>();
   #writing: Promise<void> = Promise.resolve();
 
-  constructor(registry: Pick<Registry, "modify">, recordEvent: EventRecorder | undefined) {
+  constructor(registry: Pick<Registry, "modify">, recordEvent: EventRecorder | undefined, onFailedWrite: () => void) {
+    this.#onFailedWrite = onFailedWrite;
     this.#registry = registry;
     this.#recordEvent = recordEvent;
   }
@@ -65,6 +67,7 @@ export class IngressStatuses {
         await this.#registry.modify("ingresses.networking.k8s.io", namespace, name, change, options);
       } catch (error) {
         this.#recordEvent?.({ kind: "Ingress", namespace, name }, "Warning", "SyncFailed", String(error), COMPONENT);
+        this.#onFailedWrite();
       }
     });
   }

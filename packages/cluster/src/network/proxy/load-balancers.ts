@@ -4,7 +4,8 @@
  */
 import type { Service } from "kubernetes-types/core/v1.js";
 import type { AddressRange } from "../../machinery/address-plan.ts";
-import type { Change, Registry } from "../../machinery/types.ts";
+import { Retries } from "../../machinery/retries.ts";
+import type { Change, Clock, Registry } from "../../machinery/types.ts";
 
 /** The last addresses of the range are reserved for the Ingress. */
 export const INGRESS_ADDRESSES = 64;
@@ -17,10 +18,12 @@ export class LoadBalancers {
   readonly #registry: Pick<Registry, "get" | "modify">;
   readonly #range: AddressRange;
   readonly #report: ReportProblem;
+  readonly #retries: Retries;
   readonly #pending = new Set<string>();
   #working: Promise<void> | undefined;
 
-  constructor(registry: Pick<Registry, "get" | "modify">, range: AddressRange, report: ReportProblem) {
+  constructor(registry: Pick<Registry, "get" | "modify">, range: AddressRange, report: ReportProblem, clock: Clock) {
+    this.#retries = new Retries(clock);
     this.#registry = registry;
     this.#range = range;
     this.#report = report;
@@ -33,14 +36,23 @@ export class LoadBalancers {
     const address = isGone ? undefined : ipOf(object);
     for (const [held, holder] of this.#holders) if (holder === key && held !== address) this.#holders.delete(held);
     if (address && !this.#holders.has(address)) this.#holders.set(address, key);
-    if (isGone || !this.#needsWrite(key, object)) return;
-    this.#pending.add(key);
-    this.#working ??= this.#work();
+    if (!isGone && this.#needsWrite(key, object)) this.#enqueue(key);
   }
 
   /** Resolves when all pending writes are finished. */
   async idle(): Promise<void> {
     await this.#working;
+  }
+
+  /** Like `idle`, but failed writes are no longer retried. */
+  stop(): Promise<void> {
+    this.#retries.stop();
+    return this.idle();
+  }
+
+  #enqueue(key: string): void {
+    this.#pending.add(key);
+    this.#working ??= this.#work();
   }
 
   #needsWrite(key: string, service: Service): boolean {
@@ -80,6 +92,7 @@ export class LoadBalancers {
     } catch (error) {
       if (ip) this.#holders.delete(ip);
       this.#report(ref, "SyncLoadBalancerFailed", String(error));
+      this.#retries.schedule(key, () => this.#enqueue(key));
     }
   }
 

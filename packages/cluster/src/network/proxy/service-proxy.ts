@@ -1,5 +1,6 @@
 import type { AddressPlan } from "../../machinery/address-plan.ts";
 import { reportError } from "../../machinery/background.ts";
+import { systemClock } from "../../machinery/clock.ts";
 import type { EventRecorder } from "../../machinery/events.ts";
 import type { Registry } from "../../machinery/types.ts";
 import type { NetworkError } from "../errors.ts";
@@ -34,7 +35,7 @@ export async function startServiceProxy(options: ServiceProxyOptions): Promise<S
     onFailure,
     onRefused: (refusal) => reportRefusal(refusal, report),
   });
-  const balancers = new LoadBalancers(registry, plan.loadBalancers, report);
+  const balancers = new LoadBalancers(registry, plan.loadBalancers, report, systemClock);
   const reconciler = new TableReconciler(options.loopbackLoadBalancer, thread.change);
   const unfollow = reconciler.follow(registry, (change) => balancers.observe(change));
   await balancers.idle();
@@ -46,7 +47,7 @@ export async function startServiceProxy(options: ServiceProxyOptions): Promise<S
     stop() {
       stopped ??= (async () => {
         unfollow();
-        await balancers.idle();
+        await balancers.stop();
         await thread.stop();
       })();
       return stopped;
