@@ -60,13 +60,15 @@ export class PoolMirror {
   readonly #senders = new Map<string, PoolUpdate>();
   readonly #transactions = new Map<string, PoolUpdate>();
   #newest: PoolUpdate | undefined;
+  /** An index of `#transactions`. A sender without any has no entry. */
+  readonly #bySender = new Map<string, Map<string, PoolUpdate>>();
 
   apply(update: PoolUpdate): void {
     const [version, , , sender, nextNonce, hashes] = update;
     const isNewerThan = (known: PoolUpdate | undefined) => known === undefined || known[0] < version;
     if (isNewerThan(this.#newest)) this.#newest = update;
-    if (typeof hashes === "string") this.#transactions.set(hashes, update);
-    else for (const hash of hashes) if (isNewerThan(this.#transactions.get(hash))) this.#transactions.delete(hash);
+    if (typeof hashes === "string") this.#add(sender, hashes, update);
+    else for (const hash of hashes) if (isNewerThan(this.#transactions.get(hash))) this.#remove(sender, hash);
     if (!isNewerThan(this.#senders.get(sender))) return;
     if (nextNonce === undefined) this.#senders.delete(sender);
     else this.#senders.set(sender, update);
@@ -89,14 +91,12 @@ export class PoolMirror {
     return added && (isCopied(added) ? transactionOf(added) : "not-copied");
   }
 
-  /**
-   * Like `Pool.content`. Returns undefined if only the chain's thread can tell. It walks all transactions even for one
-   * sender, because an index would cost time for each that is sent.
-   */
+  /** Like `Pool.content`. Returns undefined if only the chain's thread can tell. */
   content(address: Address | undefined, storedNonce: (address: Address) => bigint | undefined) {
-    const wanted = address && toHex(address);
-    const listed = [...this.#transactions.values()].filter(([, , , sender]) => !wanted || sender === wanted);
-    if (listed.length > MAX_LISTED || !listed.every(isCopied)) return undefined;
+    const additions = address ? this.#bySender.get(toHex(address)) : this.#transactions;
+    if (additions && additions.size > MAX_LISTED) return undefined;
+    const listed = [...(additions?.values() ?? [])];
+    if (!listed.every(isCopied)) return undefined;
     const content = { pending: [] as Transaction[], queued: [] as Transaction[] };
     for (const [sender, byNonce] of bySenderAndNonce(listed)) {
       const stored = storedNonce(fromHex(sender));
@@ -109,6 +109,17 @@ export class PoolMirror {
       }
     }
     return content;
+  }
+
+  #add(sender: string, hash: string, update: PoolUpdate): void {
+    this.#transactions.set(hash, update);
+    this.#bySender.set(sender, (this.#bySender.get(sender) ?? new Map()).set(hash, update));
+  }
+
+  #remove(sender: string, hash: string): void {
+    this.#transactions.delete(hash);
+    const own = this.#bySender.get(sender);
+    if (own?.delete(hash) && own.size === 0) this.#bySender.delete(sender);
   }
 }
 

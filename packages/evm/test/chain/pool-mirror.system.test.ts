@@ -144,6 +144,19 @@ it("a list follows a block that the files have and the mirror has not heard of",
   expect(mirror.content(undefined, () => undefined)).toBeUndefined();
 });
 
+it("one sender's list reads no transaction of another sender", () => {
+  const mirror = new PoolMirror();
+  const [own, other] = [transfer(alice, 0), transfer(bob, 0)];
+  const added = (version: number, { sender, hash, encoded }: Transaction) =>
+    [version, version, version, toHex(sender), 1n, toHex(hash), Buffer.from(encoded).toString("latin1")] as const;
+  const read = vi.fn(Reflect.get);
+  mirror.apply(added(1, own));
+  mirror.apply(new Proxy(added(2, other), { get: read }));
+  read.mockClear();
+  expect(hashesOf(mirror.content(alice.address, () => 0n)!)).toEqual(hashesOf({ pending: [own], queued: [] }));
+  expect(read.mock.calls.length).toBe(0);
+});
+
 it("a list with a large transaction is fetched from the chain's thread, and other senders' lists are not", async () => {
   const { node, pool } = await connected();
   using asked = vi.spyOn(node.pool, "content");
