@@ -64,6 +64,7 @@ export type {
 } from "./election/types.ts";
 export { type EnsureSecretOptions, ensureSecret } from "./ensure-secret.ts";
 export { ElectionError, PodError, type PodErrorCode } from "./errors.ts";
+export { registerRpcMetrics } from "./health/rpc-metrics.ts";
 export { createHealth, serveHealth } from "./health/server.ts";
 export type { HealthCheck, HealthOptions, HealthReport, HealthServer } from "./health/types.ts";
 export { type PodIdentity, podIdentity } from "./identity.ts";

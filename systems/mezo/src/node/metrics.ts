@@ -1,6 +1,8 @@
 /** The node's metrics. If a metric means the same as in CometBFT, it has the name that CometBFT's dashboards use. */
+
 import type { StoredBlock } from "@coracle/bft";
-import { type MethodCalls, splitRlpList } from "@coracle/evm";
+import { splitRlpList } from "@coracle/evm";
+import { registerRpcMetrics } from "@coracle/pod";
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import { validatorAddress } from "../comet/format/encodings.ts";
 import type { MezoNode } from "./open.ts";
@@ -95,19 +97,7 @@ export function registerMetrics(options: MetricsOptions): (stored: StoredBlock) 
 }
 
 /** Returns a function that must be called with the call statistics of Ethereum's JSON-RPC. */
-export function registerCalls(registry: Registry): (calls: readonly MethodCalls[]) => void {
-  const metric = (name: string, help: string, labelNames: readonly string[]) =>
-    new Counter({ name: `mezo_json_rpc_${name}`, help, labelNames, registers: [registry] });
-  const count = metric("requests_total", "Requests of JSON-RPC", ["method", "result"]);
-  const seconds = metric("seconds_total", "Time that their answers took", ["method"]);
-  return (calls) => {
-    for (const { method, count: all, failed, ms } of calls) {
-      count.inc({ method, result: "ok" }, all - failed);
-      count.inc({ method, result: "refused" }, failed);
-      seconds.inc({ method }, ms / 1000);
-    }
-  };
-}
+export const registerCalls = (registry: Registry) => registerRpcMetrics([registry], "mezo");
 
 const powerOf = (members: readonly { readonly power: number }[]): number =>
   members.reduce((sum, { power }) => sum + power, 0);

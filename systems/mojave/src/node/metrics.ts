@@ -1,6 +1,6 @@
 /** A node's Prometheus metrics. */
-import type { MethodCalls } from "@coracle/evm";
-import { Counter, Gauge, type Registry } from "prom-client";
+import { registerRpcMetrics } from "@coracle/pod";
+import { Gauge, type Registry } from "prom-client";
 import type { MojaveNode } from "./open.ts";
 
 /** Values that are read when Prometheus asks. */
@@ -37,16 +37,4 @@ export function registerMetrics(registers: readonly Registry[], node: MojaveNode
 }
 
 /** Returns a function that counts calls of JSON-RPC. */
-export function registerCalls(registers: readonly Registry[]): (calls: readonly MethodCalls[]) => void {
-  const metric = (name: string, help: string, labelNames: readonly string[]) =>
-    new Counter({ name: `mojave_json_rpc_${name}`, help, labelNames, registers: [...registers] });
-  const count = metric("requests_total", "Requests of JSON-RPC", ["method", "result"]);
-  const seconds = metric("seconds_total", "Time that their answers took", ["method"]);
-  return (calls) => {
-    for (const { method, count: all, failed, ms } of calls) {
-      count.inc({ method, result: "ok" }, all - failed);
-      count.inc({ method, result: "refused" }, failed);
-      seconds.inc({ method }, ms / 1000);
-    }
-  };
-}
+export const registerCalls = (registers: readonly Registry[]) => registerRpcMetrics(registers, "mojave");
