@@ -49,7 +49,7 @@ export async function rpcMethods() {
     ),
     "## Ethereum's JSON-RPC",
     "Of mezo, mojave and the development chain. A port serves only [its namespaces](../guides/evm-limits.md#namespaces). " +
-      "Each chain's own methods are in its README.",
+      "The guides of the two bridges have each chain's own methods.",
     byNamespace(await ethereumMethods("methods", "rpc/")),
     "## CometBFT's RPC",
     "Of mezo.",
