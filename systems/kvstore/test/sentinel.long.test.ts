@@ -1,5 +1,6 @@
 /** Clients that are set up for Sentinel follow a real group, with passwords and mutual TLS. */
 import { execFile } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -35,7 +36,8 @@ it.runIf(redisCli && program("openssl"))(
       name: "mymaster",
       // It learns of the other members from this one.
       sentinels: [{ host: HOST, port: first.replica.sentinel?.port }],
-      ...{ password: "of the store", sentinelPassword: "of the sentinel", failoverDetector: true },
+      // No `failoverDetector`, with which ioredis can end for good (see sentinel.system.test.ts).
+      ...{ password: "of the store", sentinelPassword: "of the sentinel" },
       ...{ tls, sentinelTLS: tls, enableTLSForSentinelMode: true, maxRetriesPerRequest: null },
     }).on("error", () => undefined);
     onTestFinished(() => client.disconnect());
@@ -46,6 +48,15 @@ it.runIf(redisCli && program("openssl"))(
     expect(await writeOnPrimary("first")).toBe(first.id);
 
     const commands = group.members.find(({ id }) => id !== first.id);
+    const subscriber = new Redis({
+      host: HOST,
+      port: commands?.replica.sentinel?.port,
+      password: "of the sentinel",
+      tls,
+    });
+    onTestFinished(() => subscriber.disconnect());
+    const switches: string[] = [];
+    await subscriber.on("message", (_, text) => switches.push(text)).subscribe("+switch-master");
     let former = first;
     const failover = async () => {
       former = await group.settled();
@@ -68,6 +79,8 @@ it.runIf(redisCli && program("openssl"))(
     const second = await group.settled();
     expect(await writeOnPrimary("second")).toBe(second.id);
     expect(second.id).not.toBe(former.id);
+    while (!switches.at(-1)?.endsWith(` ${HOST} ${second.replica.server.port}`)) await once(subscriber, "message");
+    subscriber.disconnect();
 
     await second.stop();
     await former.stop();

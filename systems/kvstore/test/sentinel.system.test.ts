@@ -3,7 +3,8 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { silentLogger } from "@coracle/pod";
 import { until } from "@coracle/testing";
-import { expect, it, vi } from "vitest";
+import { Redis } from "ioredis";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { Client, formatReply } from "../src/client/client.ts";
 import { locateInCluster } from "../src/node/addresses.ts";
 import { itemsOf, type Reply } from "../src/reply.ts";
@@ -12,6 +13,7 @@ import { Sentinel, type SentinelOptions } from "../src/sentinel/sentinel.ts";
 import { DOWN_AFTER_MS } from "../src/sentinel/view.ts";
 import { resp, talk } from "./support/raw.ts";
 import { soloLog } from "./support/solo-log.ts";
+import { startSolo } from "./support/solo-server.ts";
 
 const HOST = "127.0.0.1";
 const ADDRESS = ["SENTINEL", "get-master-addr-by-name", "mymaster"];
@@ -228,4 +230,39 @@ it("Sentinel at its client limit evicts non-subscribers first, then the newest s
   await expect(late.next()).rejects.toThrow("closed the connection");
   member.log.become({ primary: "c" });
   expect(textOf(await member.client.next())).toMatch(/^message \+switch-master/);
+});
+
+/** ioredis with its failover detector, connected to "b". Both servers take themselves for the primary. */
+async function startWithDetector() {
+  const servers = { b: await startSolo(), c: await startSolo() };
+  const member = await start({}, { locate: (id) => ({ host: HOST, port: servers[id]?.server.port ?? 0 }) });
+  const sentinels = [{ host: HOST, port: member.sentinel.port }];
+  const redis = new Redis({ name: "mymaster", sentinels, updateSentinels: false, failoverDetector: true });
+  onTestFinished(async () => {
+    redis.disconnect();
+    for (const one of [member, servers.b, servers.c]) await one[Symbol.asyncDispose]();
+  });
+  /** Unlike `once`, this does not reject on the event `error`. */
+  const event = (name: string) => new Promise((resolve) => redis.once(name, resolve));
+  await Promise.all([event("failoverSubscribed"), event("ready")]);
+  return { ...servers, redis, event, switchPrimary: () => member.log.become({ primary: "c", epoch: 2 }) };
+}
+
+it("ioredis with failoverDetector leaves a primary that keeps its connections open, on +switch-master", async () => {
+  const { c, redis, event, switchPrimary } = await startWithDetector();
+  switchPrimary();
+  await event("ready");
+  expect(redis.stream.remotePort).toBe(c.server.port);
+});
+
+// This is a fault of ioredis, of which the guide warns.
+it("ioredis with failoverDetector ends if +switch-master comes while it asks Sentinel, until it is connected again", async () => {
+  const { b, c, redis, event, switchPrimary } = await startWithDetector();
+  const errors: Error[] = [];
+  redis.on("error", (error) => errors.push(error)).once("connecting", switchPrimary);
+  b.server.retireClients();
+  await event("end");
+  expect(errors).toMatchObject([{ message: "Connection is closed." }]);
+  await redis.connect();
+  expect(redis.stream.remotePort).toBe(c.server.port);
 });
