@@ -1,8 +1,11 @@
 /** Users' rights apply to every command, wherever it comes from. */
-import { afterAll, beforeAll, expect, it } from "vitest";
-import { encodeEntry } from "../src/store/entry.ts";
+import { until } from "@coracle/testing";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { decodeEntry, encodeEntry } from "../src/store/entry.ts";
 import { metadataArguments } from "../src/store/metadata.ts";
-import { operationOn } from "../src/store/operations.ts";
+import { OPERATIONS, operationOn } from "../src/store/operations.ts";
+import { METADATA_VERSION } from "../src/store/versions.ts";
+import { send } from "./support/conversation.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 import { TestConnection } from "./support/test-connection.ts";
 
@@ -138,4 +141,31 @@ it("an ACL user stored by an earlier version keeps its flags, and a new one gets
   const old = String(await admin.sendLine("acl getuser old"));
   expect(old).toContain("flags");
   expect(old).not.toContain("sanitize-payload");
+});
+
+it.each(["flushall", "flushdb"])("a %s that waits behind the first ACL SETUSER keeps the user", async (flush) => {
+  await using fresh = await startSolo();
+  const { log, server } = fresh;
+  const { propose } = log;
+  const proposals = vi.spyOn(server.proposer, "propose");
+  let replies: Promise<string[][]> | undefined;
+  // Both wait for the next batch while this entry is under way.
+  vi.spyOn(log, "propose").mockImplementationOnce(async (...entry) => {
+    const created = send(server.port, ["acl", "setuser", "first"]);
+    await until(() => proposals.mock.calls.length === 2);
+    replies = Promise.all([created, send(server.port, [flush])]);
+    await until(() => proposals.mock.calls.length === 3);
+    return propose(...entry);
+  });
+  await send(server.port, ["set", "a", "1"]);
+  expect(await replies).toEqual([["+OK"], ["+OK"]]);
+  expect(await send(server.port, ["acl", "users"], ["dbsize"])).toEqual(["*2 [$7 default, $5 first]", ":0"]);
+});
+
+it("FLUSHALL is logged in the oldest form while a member knows no users", async () => {
+  await using fresh = await startSolo();
+  fresh.log.commandsVersion = () => METADATA_VERSION - 1;
+  const propose = vi.spyOn(fresh.log, "propose");
+  expect(await send(fresh.server.port, ["flushall"])).toEqual(["+OK"]);
+  expect(decodeEntry(propose.mock.calls[0][0]).operations).toMatchObject([{ code: OPERATIONS.clear.code }]);
 });

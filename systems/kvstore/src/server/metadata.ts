@@ -46,12 +46,15 @@ export class MetadataWriter {
   }
 
   /**
-   * The operation that removes the keys of one database or of all. While there is nothing else that must stay, it has
-   * the form that members of every version know.
+   * The operation that removes the keys of one database or of all. The form that members of every version know removes
+   * the metadata too. It is only used while there is none and none is accepted, since a command that waits in the queue
+   * may add some before this operation runs.
    */
   clearKeys(scope: "database" | "all"): Operation {
     const args = scope === "all" ? [] : [scope];
-    const areThere = this.#wereChanged || hasMetadata(this.#backend.store.reader().parts);
-    return areThere ? operation("edit", "clear-keys", ...args) : operation("clear", ...args);
+    const { log, store } = this.#backend;
+    const mayHaveMetadata =
+      log.commandsVersion() >= METADATA_VERSION || this.#wereChanged || hasMetadata(store.reader().parts);
+    return mayHaveMetadata ? operation("edit", "clear-keys", ...args) : operation("clear", ...args);
   }
 }
