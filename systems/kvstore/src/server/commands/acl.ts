@@ -2,9 +2,9 @@
 import { randomBytes } from "node:crypto";
 import { EMPTY, fromLatin1 } from "../../buffers.ts";
 import { messageOf } from "../../errors.ts";
-import { ScriptLimitError } from "../../lua/machine.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyDouble, ReplyError, ReplyMap, ReplySet } from "../../reply.ts";
 import { MAX_METADATA_NAME_BYTES, type MetadataChange } from "../../store/metadata.ts";
+import { LONG } from "../../store/meter.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { CATEGORIES } from "../acl/categories.ts";
 import type { Selector } from "../acl/selector.ts";
@@ -23,7 +23,7 @@ import { encoded } from "../encoded-reply.ts";
 import { countOf } from "../session/channels.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
 import type { SessionCommand } from "../session/command.ts";
-import { runPlanned } from "../session/planned.ts";
+import { type FirstAttempt, runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import { checked, checkMeterFor } from "../session/users.ts";
 import { andThen, atOnce, inTurns, type MaybePromise, mapInSteps, type Steps } from "../turns.ts";
@@ -320,10 +320,8 @@ const showing =
 const changing =
   (change: Change): Handler =>
   (session, args) => {
-    const plan = (_: Session, __: Args, context: ExecutionContext): CommandResult => {
-      if (takesTurns(session, args)) throw new ScriptLimitError();
-      return atOnce(change(session, args, context));
-    };
+    const plan: FirstAttempt = (_, __, context) =>
+      takesTurns(session, args) ? LONG : atOnce(change(session, args, context));
     return runPlanned(plan, session, args, async (_, __, context) => inTurns(change(session, args, context)));
   };
 

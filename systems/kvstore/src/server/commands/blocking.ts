@@ -2,7 +2,6 @@
  * Commands that wait until a key has something to return. Inside transactions and scripts they try once and do not
  * wait.
  */
-import { ScriptLimitError } from "../../lua/machine.ts";
 import { itemsOf, NO_LIST, type Reply, ReplyError } from "../../reply.ts";
 import { type CollectionType, typeOf } from "../../store/collections/head.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
@@ -10,8 +9,8 @@ import { LONG, MAX_ATTEMPT_MS, metered, unlessLong, WorkMeter } from "../../stor
 import { refusalOf } from "../../store/operations.ts";
 import { type Args, at, type CommandResult, type ExecutionContext, keysCounted } from "../command.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
-import type { FindCommand, LongPlanCommand, PlanCommand, SessionCommand } from "../session/command.ts";
-import { runPlanned, writeNow } from "../session/planned.ts";
+import type { FindCommand, LongPlanCommand, SessionCommand } from "../session/command.ts";
+import { type FirstAttempt, runPlanned, writeNow } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 
 /** What a call waits for. */
@@ -88,11 +87,11 @@ function firstAttempt(
 ): Promise<Reply> {
   if (!takeLong) return runPlanned((_, __, context) => take(context), session, []);
   const { longScript, workLimits } = session.server;
-  const plan: PlanCommand = (_, __, context) => {
+  const plan: FirstAttempt = (_, __, context) => {
     const outcome = unlessLong(workLimits, () => take(context), MAX_ATTEMPT_MS);
     if (outcome !== LONG) return outcome;
     longScript.expect({ name: session.lastCommand, isFunction: false, words: [] }, performance.now());
-    throw new ScriptLimitError();
+    return LONG;
   };
   const planLong: LongPlanCommand = async (_, __, context) => {
     const outcome = await takeLong(session, context);

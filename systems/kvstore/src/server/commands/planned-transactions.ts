@@ -10,8 +10,8 @@ import { guardHolds } from "../../store/watch-guards.ts";
 import { refuseWrite } from "../access.ts";
 import { abortIfWrongSlot } from "../cluster/wrong-slot.ts";
 import { asCommandResult, type CommandResult, contextIn, type ExecutionContext } from "../command.ts";
-import type { LongPlanCommand, PlanCommand, SessionCommand } from "../session/command.ts";
-import { readOrOffload, runPlanned, runSessionCommand, writeOrOffload } from "../session/planned.ts";
+import type { LongPlanCommand, SessionCommand } from "../session/command.ts";
+import { type FirstAttempt, readOrOffload, runPlanned, runSessionCommand, writeOrOffload } from "../session/planned.ts";
 import { type Session, stopMessages } from "../session/session.ts";
 import type { WatchedKey } from "../session/transaction.ts";
 import { andThen, type MaybePromise, mapInTurns, Turn } from "../turns.ts";
@@ -47,7 +47,7 @@ export class PlannedTransaction {
     return runPlanned(() => this.#giveUp(), this.#session, [], this.#planLong);
   }
 
-  readonly #plan: PlanCommand = (session, _, context) => {
+  readonly #plan: FirstAttempt = (session, _, context) => {
     const turn = new Turn(FIRST_ATTEMPT_MS);
     const isUnchanged =
       !session.transaction.hasChanged &&
@@ -71,9 +71,9 @@ export class PlannedTransaction {
     return outcomes === LONG ? this.#giveUp() : this.#combined(outcomes);
   };
 
-  #giveUp(): never {
+  #giveUp(): typeof LONG {
     this.#session.server.longScript.expect({ name: "exec", isFunction: false, words: [] }, performance.now());
-    throw new ScriptLimitError();
+    return LONG;
   }
 
   readonly #planLong: LongPlanCommand = async (session, _, context) => {

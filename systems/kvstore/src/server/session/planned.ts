@@ -4,6 +4,7 @@
  */
 import type { LeaseLogError } from "@coracle/lease-log";
 import { EMPTY } from "../../buffers.ts";
+import { KvStoreError } from "../../errors.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
 import { OK, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
@@ -32,12 +33,18 @@ function refusalOfPlans({ log }: Backend): LeaseLogError | undefined {
   return refusal?.code === "blocked" ? undefined : refusal;
 }
 
+/** Like a PlanCommand, but it may return LONG to start again as a long plan. Its changes to the overlay are dropped. */
+export type FirstAttempt = (...parameters: Parameters<PlanCommand>) => CommandResult | typeof LONG;
+
+/** Only a plan that throws makes the proposer drop the overlay. */
+const RESTART = new KvStoreError("ended", "ERR the command must start again as a long plan");
+
 /**
- * Runs the plan, and resolves with its reply once everything that it wrote is safe. If it takes too long, `planLong`
- * runs instead. Never rejects.
+ * Runs the plan, and resolves with its reply once everything that it wrote is safe. If it returns LONG, or has a script
+ * that exceeds its limits, `planLong` runs instead. Never rejects.
  */
 export function runPlanned(
-  plan: PlanCommand,
+  plan: FirstAttempt,
   session: Session,
   args: Args,
   planLong?: LongPlanCommand,
@@ -51,7 +58,9 @@ export function runPlanned(
     const run: Plan = (all, now) => {
       const space = all.database(session.database);
       const turn = Turn.byClock(longScript.timeSliceMs / 2);
-      outcome = plan(session, args, { space, now, deadline: performance.now() + longScript.timeSliceMs });
+      const result = plan(session, args, { space, now, deadline: performance.now() + longScript.timeSliceMs });
+      if (result === LONG) throw RESTART;
+      outcome = result;
       // A plan that writes nothing is acknowledged before anybody else is served.
       if (outcome.afterCommit?.length && outcome.operations.length === 0 && turn.isOver())
         outcome = { ...outcome, afterCommit: [nextTurn, ...outcome.afterCommit] };
@@ -72,7 +81,7 @@ export function runPlanned(
       }
     };
     const failed = (error: unknown): void => {
-      if (planLong && error instanceof ScriptLimitError) proposer.proposeLong(runLong, proposal);
+      if (planLong && (error === RESTART || error instanceof ScriptLimitError)) proposer.proposeLong(runLong, proposal);
       else proposal.failed(error);
     };
     proposer.propose(run, { ...proposal, failed });
