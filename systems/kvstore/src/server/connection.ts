@@ -17,6 +17,7 @@ import { writePlain, writeReply } from "../resp/encode.ts";
 import { ARGUMENT_BYTES, type RequestLimits, UNAUTHENTICATED_LIMITS } from "../resp/limits.ts";
 import { LARGE_BYTES, OutputBuffer } from "../resp/output.ts";
 import { type Request, RequestParser } from "../resp/parser.ts";
+import { nextTurn, Turn } from "../turns.ts";
 import { callOf } from "./calls.ts";
 import { hasFlag } from "./command.ts";
 import { MIN_COUNTED_BYTES } from "./output-budget.ts";
@@ -26,7 +27,6 @@ import { isLeftUnanswered } from "./session/read-access.ts";
 import { MAX_PUSHED_BYTES, type Session } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 import { drained } from "./sockets.ts";
-import { nextTurn, Turn } from "./turns.ts";
 
 /** The most calls in one group. */
 const MAX_GROUP_CALLS = 1024;

@@ -1,4 +1,4 @@
-/** For work in turns: it encodes its replies one by one, since encoding all of them at its end would take one long turn. */
+/** Encodes a reply ahead of time, in a turn or on another thread, where encoding all replies at the end would take long. */
 import { EncodedReply, type Reply } from "../reply.ts";
 import { type RespVersion, writeReply } from "../resp/encode.ts";
 import { OutputBuffer } from "../resp/output.ts";

@@ -2,8 +2,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { EncodedReply, type Reply, replyBytes } from "../reply.ts";
-import { type RespVersion, writeReply } from "../resp/encode.ts";
-import { OutputBuffer } from "../resp/output.ts";
+import type { RespVersion } from "../resp/encode.ts";
 import { DryRun } from "../store/dry-run.ts";
 import { decodeEntry } from "../store/entry.ts";
 import { reportGarbage } from "../store/garbage.ts";
@@ -16,6 +15,7 @@ import { NotificationBuffer } from "../store/prepared.ts";
 import { isRestoreOperation } from "../store/staged-restore.ts";
 import { queriesWith } from "./commands/commands.ts";
 import { ScanCursors } from "./cursors.ts";
+import { encoded } from "./encoded-reply.ts";
 import type { ReplyMode, ThreadData, WriteAnswer, WriteJob } from "./writes/long-writes.ts";
 import { packReply } from "./writes/packed-reply.ts";
 
@@ -68,10 +68,7 @@ function queryFor(replies: ReplyMode): Query {
 }
 
 function encodedIfLarge(reply: Reply, version: RespVersion): Reply {
-  if (reply instanceof EncodedReply || replyBytes(reply) <= SMALL_REPLY_BYTES) return reply;
-  const output = new OutputBuffer();
-  writeReply(output, reply, version);
-  return new EncodedReply(Buffer.concat(output.take()));
+  return reply instanceof EncodedReply || replyBytes(reply) <= SMALL_REPLY_BYTES ? reply : encoded(reply, version);
 }
 
 function prepare({ command, base, replies: wanted }: WriteJob): WriteAnswer {

@@ -9,6 +9,7 @@
  * would change every function that touches data.
  */
 import { KvStoreError } from "../errors.ts";
+import { Turn } from "../turns.ts";
 
 export interface WorkLimits {
   /** The memory for what a command has read and written, until it ends. */
@@ -131,12 +132,11 @@ export function unlessLong<T>(
 /** The time counts from the first check. */
 function interruptAfter(maxSteps: number, maxCpuMs: number): (takenSteps: number) => void {
   let leftSteps = maxSteps;
-  let start: NodeJS.CpuUsage | undefined;
+  let turn: Turn | undefined;
   return (takenSteps) => {
     leftSteps -= takenSteps;
-    start ??= process.cpuUsage();
-    const { user, system } = process.cpuUsage(start);
-    if (leftSteps <= 0 || user + system > maxCpuMs * 1000) interrupt();
+    turn ??= new Turn(maxCpuMs, 0);
+    if (leftSteps <= 0 || turn.isOver()) interrupt();
   };
 }
 

@@ -5,7 +5,7 @@
 import { KvStoreError } from "../../errors.ts";
 import type { ReadablePartsTable } from "../../store/keyspace.ts";
 import { MAX_METADATA_NAME_BYTES, readMetadata, versionOf, walkMetadata } from "../../store/metadata.ts";
-import { atOnce, mapInSteps, type Steps } from "../turns.ts";
+import { atOnce, mapInSteps, type Steps } from "../../turns.ts";
 import type { CommandCatalog } from "./catalog.ts";
 import { User } from "./user.ts";
 

@@ -3,8 +3,8 @@
  * create it.
  */
 import { createHash, timingSafeEqual } from "node:crypto";
+import { mapInSteps, type Steps } from "../../turns.ts";
 import type { Args, CommandSpec } from "../command.ts";
-import { mapInSteps, type Steps } from "../turns.ts";
 import { CheckedCall } from "./access.ts";
 import type { CommandCatalog } from "./catalog.ts";
 import { wrongRule } from "./rule-errors.ts";

@@ -6,6 +6,7 @@ import { NOT_AN_INTEGER, OK, type Reply, ReplyDouble, ReplyError, ReplyMap, Repl
 import { MAX_METADATA_NAME_BYTES, type MetadataChange } from "../../store/metadata.ts";
 import { LONG } from "../../store/meter.ts";
 import { parseInteger } from "../../store/numbers.ts";
+import { andThen, atOnce, inTurns, type MaybePromise, mapInSteps, type Steps } from "../../turns.ts";
 import { CATEGORIES } from "../acl/categories.ts";
 import type { Selector } from "../acl/selector.ts";
 import { storedUser, textOfRules, type UserTotals } from "../acl/stored-users.ts";
@@ -26,7 +27,6 @@ import type { SessionCommand } from "../session/command.ts";
 import { type FirstAttempt, runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import { checked, checkMeterFor } from "../session/users.ts";
-import { andThen, atOnce, inTurns, type MaybePromise, mapInSteps, type Steps } from "../turns.ts";
 import { container, type Subcommands } from "./container.ts";
 
 const latin1 = (word: Buffer | undefined): string => word?.toString("latin1") ?? "";

@@ -1,13 +1,13 @@
 /** Commands about the connection itself. */
 import { OK, type Reply, ReplyError, ReplyMap, SimpleString, WRONG_PASSWORD, wrongArity } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
+import { andThen, type MaybePromise } from "../../turns.ts";
 import { type Args, at, keyword } from "../command.ts";
 import { isOneOf } from "../passwords.ts";
 import { isSubscribed } from "../session/channels.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
 import { type SessionCommand, sessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
-import { andThen, type MaybePromise } from "../turns.ts";
 import { VERSION } from "../version.ts";
 import { CLIENT_COMMAND, refuseName } from "./client.ts";
 

@@ -7,6 +7,7 @@ import { NO_LIST, type Reply, SimpleString } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
 import { guardHolds } from "../../store/watch-guards.ts";
+import { andThen, type MaybePromise, mapInTurns, Turn } from "../../turns.ts";
 import { refuseWrite } from "../access.ts";
 import { abortIfWrongSlot } from "../cluster/wrong-slot.ts";
 import { asCommandResult, type CommandResult, contextIn, type ExecutionContext } from "../command.ts";
@@ -14,7 +15,6 @@ import type { LongPlanCommand, SessionCommand } from "../session/command.ts";
 import { type FirstAttempt, readOrOffload, runPlanned, runSessionCommand, writeOrOffload } from "../session/planned.ts";
 import { type Session, stopMessages } from "../session/session.ts";
 import type { WatchedKey } from "../session/transaction.ts";
-import { andThen, type MaybePromise, mapInTurns, Turn } from "../turns.ts";
 import { MANY_COMMANDS, type QueuedInDatabase, ReplyBudget, someTakeTurns, takesTurns } from "./transaction-replies.ts";
 
 /** Longer than other turns, since what was done until then is done again. */

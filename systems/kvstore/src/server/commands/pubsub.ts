@@ -1,6 +1,7 @@
 /** SUBSCRIBE, PUBLISH and related commands. */
 import { fromLatin1, latin1 } from "../../buffers.ts";
 import { MultipleReplies, PushMessage, type Reply, ReplyError } from "../../reply.ts";
+import { andThen, type MaybePromise, mapInTurns } from "../../turns.ts";
 import { refuseUnlessPrimary } from "../access.ts";
 import { activeShards } from "../backend.ts";
 import { forward } from "../cluster/messages.ts";
@@ -10,7 +11,6 @@ import { compileGlob } from "../glob.ts";
 import { type ChannelKind, countOf, FEW_CHANNELS, isSubscribed } from "../session/channels.ts";
 import { type SessionCommand, sessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
-import { andThen, type MaybePromise, mapInTurns } from "../turns.ts";
 import { container, type Subcommands } from "./container.ts";
 
 const total = (session: Session, kind: ChannelKind): number =>

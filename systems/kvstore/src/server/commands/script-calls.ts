@@ -12,6 +12,7 @@ import type { RespVersion } from "../../resp/encode.ts";
 import { ARGUMENT_BYTES } from "../../resp/limits.ts";
 import { type Operation, operationSize } from "../../store/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
+import { andThen, type MaybePromise } from "../../turns.ts";
 import type { CallCheck } from "../cluster/scripts.ts";
 import { abortIfWrongSlot } from "../cluster/wrong-slot.ts";
 import { type Args, type CommandResult, contextIn, type ExecutionContext, type WriteCommand } from "../command.ts";
@@ -21,7 +22,6 @@ import type { Command } from "../session/command.ts";
 import { mayWrite } from "../session/may-write.ts";
 import { readOrOffload, runSessionCommand, writeOrOffload } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
-import { andThen, type MaybePromise } from "../turns.ts";
 
 /** Returns the command with that name, or the reason why scripts may not call it. */
 export type Resolve = (name: string, args: Args) => Command | ReplyError;

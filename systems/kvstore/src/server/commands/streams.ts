@@ -9,10 +9,10 @@ import { readStream, type StreamReader } from "../../store/collections/streams/s
 import type { Operation } from "../../store/entry.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { refusalOf } from "../../store/operations.ts";
+import { andThen, type MaybePromise, mapInTurns } from "../../turns.ts";
 import type { CommandResult, ReadCommand, WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { writeNow, writeOrOffload } from "../session/planned.ts";
-import { andThen, type MaybePromise, mapInTurns } from "../turns.ts";
 import { type BlockingRequest, blocking, isOfKind } from "./blocking.ts";
 import { container, type Subcommands } from "./container.ts";
 import { edit } from "./edits.ts";

@@ -1,11 +1,11 @@
 /** The commands of a transaction that is being executed, and the bounds on their replies. */
 import { MAX_REPLY_BYTES, type Reply, ReplyError, replyBytes, SimpleString, TOO_LARGE_A_REPLY } from "../../reply.ts";
 import { metered, WorkMeter } from "../../store/meter.ts";
+import { andThen, type MaybePromise } from "../../turns.ts";
 import { encoded } from "../encoded-reply.ts";
 import { countOf, FEW_CHANNELS } from "../session/channels.ts";
 import type { Session } from "../session/session.ts";
 import type { QueuedCommand } from "../session/transaction.ts";
-import { andThen, type MaybePromise } from "../turns.ts";
 
 /** With more commands or watched keys, each pass over them takes long enough to serve others in between. */
 export const MANY_COMMANDS = 10_000;

@@ -8,6 +8,7 @@ import { encodeOperation, type Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES, type ReadableKeyspace } from "../../store/keyspace.ts";
 import { LONG, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { transactionOfEncoded } from "../../store/operations.ts";
+import { andThen, type MaybePromise, mapInTurns, nextTurn, Turn } from "../../turns.ts";
 import { refuseDatabases } from "../access.ts";
 import type { User } from "../acl/user.ts";
 import { type Args, fullNameOf, hasFlag } from "../command.ts";
@@ -20,7 +21,6 @@ import { answerLongReads } from "../session/reads.ts";
 import { type Session, stopMessages } from "../session/session.ts";
 import type { QueuedCommand } from "../session/transaction.ts";
 import { checkStepsFor } from "../session/users.ts";
-import { andThen, type MaybePromise, mapInTurns, nextTurn, Turn } from "../turns.ts";
 import { PlannedTransaction } from "./planned-transactions.ts";
 import { MANY_COMMANDS, type QueuedInDatabase, ReplyBudget, takesTurns } from "./transaction-replies.ts";
 

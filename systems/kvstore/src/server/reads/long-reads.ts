@@ -15,9 +15,9 @@ import type { RespVersion } from "../../resp/encode.ts";
 import { encodeEntryInSteps, inDatabase } from "../../store/entry.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import type { Store } from "../../store/store.ts";
+import { inTurns, mapInTurns, nextTurn } from "../../turns.ts";
 import type { Args } from "../command.ts";
 import type { ScanCursors } from "../cursors.ts";
-import { inTurns, mapInTurns, nextTurn } from "../turns.ts";
 
 /** Nobody but other long reads waits for the thread, so a read may take some minutes there. */
 const MAX_STEPS = 250_000_000;

@@ -10,7 +10,7 @@ import { KvStoreError, messageOf } from "../../errors.ts";
 import { type Cloneable, fromCloneable, toCloneable } from "../../lua/cloneable.ts";
 import { ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
-import { nextTurn, Turn } from "../turns.ts";
+import { nextTurn, Turn } from "../../turns.ts";
 import type { ThreadHost } from "./library.ts";
 import type { Result } from "./program.ts";
 

@@ -4,9 +4,9 @@
  */
 import { fromLatin1, latin1 } from "../../buffers.ts";
 import { PushMessage, type Reply, ReplyError } from "../../reply.ts";
+import { type MaybePromise, mapInTurns } from "../../turns.ts";
 import { compileGlob, type Glob } from "../glob.ts";
 import { GlobIndex } from "../glob-index.ts";
-import { type MaybePromise, mapInTurns } from "../turns.ts";
 import type { Session } from "./session.ts";
 
 /** Channels by name, channel patterns, and the channels of SSUBSCRIBE, which are separate from the others. */

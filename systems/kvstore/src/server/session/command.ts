@@ -1,5 +1,6 @@
 /** The types of command table entries that need the client's session, such as CLIENT and EVAL. */
 import type { Reply } from "../../reply.ts";
+import type { MaybePromise } from "../../turns.ts";
 import type {
   Args,
   CommandResult,
@@ -8,7 +9,6 @@ import type {
   SessionCommandSpec,
   WriteCommand,
 } from "../command.ts";
-import type { MaybePromise } from "../turns.ts";
 import type { Session } from "./session.ts";
 
 /** A command about the connection or the server, not about the data. */

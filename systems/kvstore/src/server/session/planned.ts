@@ -11,6 +11,7 @@ import type { RespVersion } from "../../resp/encode.ts";
 import { type DecodedOperation, inDatabase, type Operation } from "../../store/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
 import { operationOn, runOperation } from "../../store/operations.ts";
+import { type MaybePromise, mapInTurns, nextTurn, Turn } from "../../turns.ts";
 import { failureReply } from "../access.ts";
 import type { Backend } from "../backend.ts";
 import {
@@ -23,7 +24,6 @@ import {
 } from "../command.ts";
 import { selectedBy } from "../databases.ts";
 import type { LongPlan, Offload, Plan, Proposal } from "../proposal.ts";
-import { type MaybePromise, mapInTurns, nextTurn, Turn } from "../turns.ts";
 import type { LongPlanCommand, PlanCommand, SessionCommand } from "./command.ts";
 import type { Session } from "./session.ts";
 

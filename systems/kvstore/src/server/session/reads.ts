@@ -5,10 +5,10 @@
  */
 import { type Reply, ReplyError, replyBytes } from "../../reply.ts";
 import { isTooLarge, LONG, MAX_ATTEMPT_MS, metered, NO_LIMITS, unlessLong, WorkMeter } from "../../store/meter.ts";
+import { nextTurn } from "../../turns.ts";
 import { canReadNow } from "../access.ts";
 import { answerRead, hasFlag } from "../command.ts";
 import type { LongRead } from "../reads/long-reads.ts";
-import { nextTurn } from "../turns.ts";
 import type { Call, OnReplies } from "./call.ts";
 import { admitRead } from "./read-access.ts";
 import type { Session } from "./session.ts";

@@ -6,6 +6,7 @@
 import { ReplyError } from "../../reply.ts";
 import { metadataNames } from "../../store/metadata.ts";
 import { isTooLarge, metered, WorkMeter } from "../../store/meter.ts";
+import type { Steps } from "../../turns.ts";
 import { AclLog, type DeniedCall, type LoggedDenial } from "../acl/acl-log.ts";
 import { CommandCatalog } from "../acl/catalog.ts";
 import type { Denial } from "../acl/selector.ts";
@@ -15,7 +16,6 @@ import type { Backend } from "../backend.ts";
 import { type Args, type CommandSpec, keyword } from "../command.ts";
 import type { Passwords } from "../passwords.ts";
 import type { RuntimeConfig } from "../runtime-config.ts";
-import type { Steps } from "../turns.ts";
 import { clientLine } from "./client-line.ts";
 import { DEFAULT_USER } from "./client-state.ts";
 import type { Command } from "./command.ts";

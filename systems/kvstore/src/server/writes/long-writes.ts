@@ -18,7 +18,7 @@ import { OPERATIONS } from "../../store/operations.ts";
 import { buffersOf, copyOfOverlay } from "../../store/overlay.ts";
 import { type BaseState, isLongEntry } from "../../store/prepared.ts";
 import type { Store } from "../../store/store.ts";
-import { inTurns, nextTurn } from "../turns.ts";
+import { inTurns, nextTurn } from "../../turns.ts";
 import { type PackedReply, unpackReply } from "./packed-reply.ts";
 
 /** More changes than this are written to LMDB first, rather than copied for the thread. */
