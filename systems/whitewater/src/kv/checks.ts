@@ -116,5 +116,11 @@ function* branchesOf({ success, failure }: TxnRequest): Steps<Writes> {
 export const isReadOnly = ({ success, failure }: TxnRequest): boolean =>
   [...success, ...failure].every(({ requestRange }) => requestRange !== undefined);
 
-export const isSerializable = ({ success, failure }: TxnRequest): boolean =>
-  [...success, ...failure].every(({ requestRange }) => requestRange?.serializable === true);
+/**
+ * Whether the client has asked for a stale read, which it does in each range. etcd also takes a transaction without
+ * any operation for one, and then compares keys on a member that may be behind.
+ */
+export function isSerializable({ success, failure }: TxnRequest): boolean {
+  const ops = [...success, ...failure];
+  return ops.length > 0 && ops.every(({ requestRange }) => requestRange?.serializable === true);
+}

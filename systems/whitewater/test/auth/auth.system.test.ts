@@ -131,6 +131,8 @@ describe("a lagging member", () => {
     ["a range", (kv) => kv.range({ key: "b" })],
     ["a transaction", (kv) => kv.txn({ success: [reading(false)] })],
     ["a transaction that compares", (kv) => kv.txn({ compare: [{ key: "b" }], failure: [reading(false)] })],
+    ["a transaction that only compares", (kv) => kv.txn({ compare: [{ key: "b" }] })],
+    ["an empty transaction", (kv) => kv.txn({})],
     ["a transaction that is serializable in part", (kv) => kv.txn({ success: [reading(true), reading(false)] })],
     ["a lease's time", (kv) => kv.leaseTimeToLive(5n, false)],
     ["the list of leases", (kv) => kv.leases()],
@@ -138,6 +140,13 @@ describe("a lagging member", () => {
     const [ahead, behind] = [group.member(), group.member()];
     const { header } = await ahead.kv.put({ key: "b", value });
     expect((await read(behind.kv)).header.revision).toBe(header.revision);
+  });
+
+  it("answers a transaction from its own state if all its reads are serializable", async () => {
+    const [ahead, behind] = [group.member(), group.member()];
+    const { header } = await ahead.kv.put({ key: "b", value });
+    const stale = await behind.kv.txn({ compare: [{ key: "b" }], success: [reading(true)] });
+    expect(stale.header.revision).toBe(header.revision - 1);
   });
 
   it("accepts tokens and permissions that it has not applied yet", async () => {
