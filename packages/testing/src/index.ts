@@ -16,4 +16,5 @@ export { libraries, ownProgram, program, programIn } from "./programs.ts";
 export { type Relay, startRelay } from "./relay.ts";
 export { isQuickRun, seedCount, testSeed } from "./seeds.ts";
 export { importsOf, readSources, root, type SourceFile } from "./sources.ts";
+export { memoryTmpdir, tempDir } from "./temp-dir.ts";
 export { eventually, poll, until } from "./wait.ts";
