@@ -1,8 +1,8 @@
 /** Runs real nodes on loopback, with real disks and keys. */
 import { existsSync, readFileSync } from "node:fs";
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { memoryTmpdir, poll, tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { BlockStore } from "../src/driver/block-store.ts";
 import { Peers } from "../src/driver/peers.ts";
@@ -13,7 +13,8 @@ const ids = [1, 2, 3, 4];
 const validatorKeys = ids.map((n) => createKey(secretOf(n)));
 const nodeKeys = ids.map((n) => createKey(secretOf(n + 100)));
 const genesis = { chainId: "test", validators: validatorKeys.map(({ publicKey }) => ({ publicKey, power: 10 })) };
-const timing = { proposeMs: 400, voteMs: 200, pauseMs: 5, tickMs: 30 };
+/** Each validator that is down costs these timeouts. If they prove too short, later rounds have longer ones. */
+const timing = { proposeMs: 100, voteMs: 50, pauseMs: 5, tickMs: 30 };
 
 /** Records what the node tells it. It outlives its node. */
 class Ledger implements Application {
@@ -43,16 +44,12 @@ class Ledger implements Application {
   }
 }
 
-let dir: string;
+const dir = tempDir(beforeEach, afterEach, memoryTmpdir());
 const open = new Set<Bft>();
 
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "bft-"));
-});
 afterEach(async () => {
   await Promise.all([...open].map((node) => node.stop()));
   open.clear();
-  await rm(dir, { recursive: true, force: true });
 });
 
 /** The addresses of the first `count` nodes are known once they listen, so each node dials those before it. */
@@ -87,7 +84,8 @@ async function startAll(count: number) {
   return nodes;
 }
 
-const reach = (node: Bft, height: number) => expect.poll(() => node.status().height).toBeGreaterThanOrEqual(height);
+const reach = (node: Bft, height: number) =>
+  expect.poll(() => node.status().height, { interval: 5 }).toBeGreaterThanOrEqual(height);
 
 it("passes a broadcast to the applications of peers, also by the deprecated names `tell` and `told`", async () => {
   const received = new Set<string>();
@@ -165,10 +163,12 @@ describe("a node that joins late", () => {
         const parts: Uint8Array[] = [];
         for await (const chunk of chunks) parts.push(chunk);
         this.blocks.splice(0, Infinity, ...JSON.parse(Buffer.concat(parts).toString()));
+        this.isRestored = true;
         return Buffer.from(this.isForged ? "another" : String(height));
       },
     };
     isForged = false;
+    isRestored = false;
   }
   const alone = {
     genesis: { chainId: "alone", validators: [{ publicKey: validatorKeys[0]?.publicKey as string, power: 1 }] },
@@ -202,7 +202,13 @@ describe("a node that joins late", () => {
 
     const application = new Archive();
     application.isForged = true;
-    await expect(join1(source.address, application, { timeoutMs: 2000 })).rejects.toMatchObject({ code: "failed" });
+    // A node that reaches no peer in time begins at the first block instead. It is then removed, and tried again.
+    const attempt = () =>
+      join1(source.address, application, { timeoutMs: 300 }).then(
+        ({ node }) => node.stop().then(() => rm(join(dir, "1"), { recursive: true })),
+        (error: unknown) => error,
+      );
+    expect(await poll(attempt, () => application.isRestored)).toMatchObject({ code: "failed" });
     await expect(join1(source.address, application, undefined)).rejects.toMatchObject({ code: "failed" });
   });
 });

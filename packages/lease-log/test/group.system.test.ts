@@ -65,6 +65,15 @@ describe("a group of three in sync mode", () => {
     await stopped;
   });
 
+  it("stops when all members stop at once, although nobody takes the Lease", async () => {
+    group = await Group.open(["a", "b", "c"]);
+    await group.primaryWith(3);
+    const members = [...group.members.values()];
+    for (const { election } of members) election.kill();
+    await Promise.all(members.map(({ log }) => log.stop()));
+    for (const { log } of members) expect(log.refusal()).toMatchObject({ code: "closed" });
+  });
+
   it("settles every proposal that is made while the primary stops", async () => {
     group = await Group.open(["a"]);
     const { log } = await group.primaryWith(1);

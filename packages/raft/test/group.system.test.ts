@@ -8,18 +8,21 @@ import { Duplex, pipeline, Transform } from "node:stream";
 import { until } from "@coracle/testing";
 import type { WirePeer } from "@coracle/wire";
 import { afterEach, describe, expect, it } from "vitest";
-import type { Raft } from "../src/index.ts";
+import type { Raft, RaftOptions } from "../src/index.ts";
 import { bytes, Group, idOf } from "./support/group.ts";
 
 let group: Group | undefined;
 
-async function open(...args: Parameters<typeof Group.open>): Promise<Group> {
-  group = await Group.open(...args);
+/** With a `connect` of its own, a member starts no thread for busy signals, which takes longer than most tests here. */
+const NO_BUSY_THREAD = { connect: async ({ host, port }: WirePeer) => connect({ host, port }) };
+
+async function open(size: number, options: Partial<RaftOptions> = {}): Promise<Group> {
+  group = await Group.open(size, { ...NO_BUSY_THREAD, ...options });
   return group;
 }
 
 async function openSteady(size: number): Promise<Group> {
-  group = await Group.openSteady(size);
+  group = await Group.openSteady(size, NO_BUSY_THREAD);
   return group;
 }
 
@@ -44,7 +47,7 @@ describe("a group of one", () => {
 
 describe("a group of three", () => {
   it("takes proposals at every member, in one order", async () => {
-    const three = await open(3);
+    const three = await open(3, { connect: undefined });
     await Promise.all(
       three.all.flatMap(({ raft, id }) => [raft.propose(bytes(`${id}-1`)), raft.propose(bytes(`${id}-2`))]),
     );
@@ -305,8 +308,8 @@ describe("leadership", () => {
     await expect(three.get(leader).raft.propose(bytes("x"))).rejects.toMatchObject({ code: "indeterminate" });
     await Promise.all(crashes);
     await until(() => three.get(leader).raft.status().role !== "leader", "check-quorum");
-    await expect(three.get(leader).raft.propose(bytes("y"))).rejects.toMatchObject({ code: "no-leader" });
-    await expect(three.get(leader).raft.readBarrier()).rejects.toMatchObject({ code: "no-leader" });
+    const calls = [three.get(leader).raft.propose(bytes("y")), three.get(leader).raft.readBarrier()];
+    await Promise.all(calls.map((call) => expect(call).rejects.toMatchObject({ code: "no-leader" })));
   });
 
   it("a proposal or read that waits for a leader rejects when its signal aborts", async () => {
@@ -410,15 +413,18 @@ describe("a full disk", () => {
         .raft.transferLeadership(idOf(full))
         .catch(() => {});
       spawnSync("dd", ["if=/dev/zero", `of=${join(disk, "filler")}`, "bs=4k"]);
-      await fill(three, full, 60, 2000).catch((error: unknown) =>
+      // These wait until there is room, or for their timeout.
+      const filled = fill(three, full, 60, 2000).catch((error: unknown) =>
         expect(error).toMatchObject({ code: expect.stringMatching(/disk-full|indeterminate/) }),
       );
+      await until(() => three.get(full).raft.refusal()?.code === "disk-full", "the full disk noticed");
+      await until(() => three.get(full).raft.status().role !== "leader", "the handover", 5000);
       const [other = 0] = [1, 2, 3].filter((number) => number !== full);
       await three.get(other).raft.propose(bytes("still"));
-      await until(() => three.get(full).raft.refusal()?.code === "disk-full", "the full disk noticed");
       expect(three.get(full).raft.status().role).not.toBe("leader");
       await rm(join(disk, "filler"));
       await until(() => three.get(full).raft.refusal() === undefined, "room again");
+      await filled;
       await three.get(full).raft.propose(bytes("again"));
       await converged(three);
     } finally {

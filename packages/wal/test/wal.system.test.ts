@@ -1,15 +1,11 @@
 import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { memoryTmpdir, tempDir } from "@coracle/testing";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { openWal, type Wal, type WalOptions } from "../src/index.ts";
 
-let dir: string;
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "wal-"));
-});
-afterEach(() => rm(dir, { recursive: true, force: true }));
+const dir = tempDir(beforeEach, afterEach, memoryTmpdir());
 
 const text = (value: string): Uint8Array => Buffer.from(value);
 const open = (options: Partial<WalOptions> = {}): Promise<Wal> => openWal({ dir, ...options });
@@ -233,7 +229,7 @@ describe("recovery", () => {
     );
     await fc.assert(
       fc.asyncProperty(fc.array(operation, { maxLength: 25 }), async (operations) => {
-        const own = await mkdtemp(join(tmpdir(), "wal-model-"));
+        const own = await mkdtemp(join(dir, "model-"));
         const options = { dir: own, segmentBytes: 120 };
         let wal = await openWal(options);
         let model: string[] = [];

@@ -1,8 +1,7 @@
 /** A group of real logs in this process: loopback sockets, files in a temporary folder, a Lease in memory. */
 import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { until } from "@coracle/testing";
+import { memoryTmpdir, until } from "@coracle/testing";
 import {
   type OpenReplicatedLog,
   openReplicatedLog,
@@ -66,12 +65,14 @@ export class Group {
     options: Partial<ReplicatedLogOptions> | ((id: string) => Partial<ReplicatedLogOptions>) = {},
   ): Promise<Group> {
     const optionsOf = typeof options === "function" ? options : () => options;
-    const group = new Group(await mkdtemp(join(tmpdir(), "lease-log-")), optionsOf);
+    const group = new Group(await mkdtemp(join(memoryTmpdir(), "lease-log-")), optionsOf);
     for (const id of ids) await group.start(id);
     return group;
   }
 
   async start(id: string, options: Partial<ReplicatedLogOptions> = {}): Promise<Member> {
+    // If all members were down, they come back after the Lease has expired.
+    if (this.members.size === 0) this.lease.expiresAt = Number.NEGATIVE_INFINITY;
     const machine = new ListMachine(this.#disks.get(id));
     this.#disks.set(id, machine.disk);
     const election = new MemoryElection(id, this.lease);
@@ -138,9 +139,9 @@ export class Group {
     return primary;
   }
 
+  /** Crashes the members: a graceful stop would wait for a successor, which never comes. */
   async close(): Promise<void> {
-    for (const member of this.members.values()) member.election.kill();
-    await Promise.all([...this.members.values()].map((member) => member.log.stop()));
+    await Promise.all([...this.members.keys()].map((id) => this.crash(id)));
     await rm(this.dir, { recursive: true, force: true });
   }
 }

@@ -41,8 +41,9 @@ export class ListMachine implements StateMachine {
     this.#checkIsWhole();
     const at = this.#at;
     const text = Buffer.from(JSON.stringify(this.list));
+    const size = Math.max(1000, text.length >> 8);
     async function* chunks() {
-      for (let i = 0; i < text.length; i += 1000) yield text.subarray(i, i + 1000);
+      for (let i = 0; i < text.length; i += size) yield text.subarray(i, i + size);
     }
     return { at, chunks: chunks() };
   }

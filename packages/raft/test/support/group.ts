@@ -1,8 +1,7 @@
 /** A group of real members in this process: loopback sockets, files in a temporary folder. */
 import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort, until } from "@coracle/testing";
+import { freePort, memoryTmpdir, until } from "@coracle/testing";
 import { type OpenRaft, openRaft, type RaftOptions } from "../../src/index.ts";
 import { ListMachine } from "./machine.ts";
 
@@ -32,7 +31,7 @@ export class Group {
   }
 
   static async open(size: number, options: Partial<RaftOptions> = {}): Promise<Group> {
-    const group = new Group(await mkdtemp(join(tmpdir(), "raft-")), options);
+    const group = new Group(await mkdtemp(join(memoryTmpdir(), "raft-")), options);
     group.#bootstrap = Array.from({ length: size }, (_, i) => i + 1);
     for (const number of group.#bootstrap) group.#ports.set(number, await freePort());
     for (const number of group.#bootstrap) await group.start(number);
@@ -40,8 +39,8 @@ export class Group {
   }
 
   /** Opens a group with a long election timeout, which is also the time that a transfer of leadership may take. */
-  static async openSteady(size: number): Promise<Group> {
-    const group = await Group.open(size, { timing: STEADY });
+  static async openSteady(size: number, options: Partial<RaftOptions> = {}): Promise<Group> {
+    const group = await Group.open(size, { ...options, timing: STEADY });
     // Saves waiting for that timeout: one member wins with a short one, and the others elect at once when it crashes.
     for (const timing of [FAST, STEADY]) {
       await group.crash(1);
