@@ -10,7 +10,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Raft } from "@coracle/raft";
 import { MAX_ACCOUNTS_BYTES } from "../accounts/accounts.ts";
 import { withAuthInfo } from "../accounts/commands.ts";
-import { toClientError } from "../kv/failure.ts";
+import { throwClientError } from "../kv/failure.ts";
 import type { Kv } from "../kv/types.ts";
 import { refuse } from "../refusals.ts";
 import { Refused } from "../refused.ts";
@@ -57,6 +57,8 @@ export interface CallerServices {
   readonly administration: Administration;
 }
 
+type GuardedServices = CallerServices & { readonly guard: CallerGuard };
+
 export interface Auth {
   /** For callers that have not signed in, or need not. */
   readonly nobody: CallerServices;
@@ -77,14 +79,16 @@ const DEFAULT_COST = 10;
 export function createAuth(options: AuthOptions): Auth {
   const { kv, store, raft, checkMembers = async () => undefined } = options;
   const { nowMs = () => performance.now(), tokenTtlMs: ttlMs = DEFAULT_TTL_MS } = options;
-  const barrier = (signal?: AbortSignal): Promise<void> => raft.readBarrier(signal).catch(fail);
+  const barrier = (signal?: AbortSignal): Promise<void> => raft.readBarrier(signal).catch(throwClientError);
 
   const change: AdministrationOptions["change"] = async (name, request, guard, signal) => {
     if (store.accounts.isUntouched) await checkMembers(signal);
     if (ADDITIONS.has(name) && store.accounts.sizeBytes > MAX_ACCOUNTS_BYTES) throw refuse("accounts-too-large");
     const { authInfo } = guard;
     const command = encodeCommand(name, request);
-    const result = await raft.propose(authInfo ? withAuthInfo(command, authInfo) : command, signal).catch(fail);
+    const result = await raft
+      .propose(authInfo ? withAuthInfo(command, authInfo) : command, signal)
+      .catch(throwClientError);
     if (result instanceof Refused) throw result.toError();
   };
 
@@ -111,20 +115,20 @@ export function createAuth(options: AuthOptions): Auth {
     onWrongPassword: options.onWrongPassword ?? (() => undefined),
   });
 
-  const servicesByCaller = new Map<string, CallerServices & { readonly guard: CallerGuard }>();
+  const servicesByCaller = new Map<string, GuardedServices>();
   const unfollow = store.followAccounts({
     signedIn: () => undefined,
     signedOut: () => undefined,
     permissionsChanged: () => watches.check(),
   });
 
-  function visitOf(identity: Identity | undefined): CallerServices & { readonly guard: CallerGuard } {
+  function visitOf(identity: Identity | undefined): GuardedServices {
     const guard = new CallerGuard(guardOptions, identity);
     const administration = new Administration({ guard, passwords, change, barrier });
     return { guard, administration, kv: callerKv(kv, guard, watches) };
   }
 
-  function known(identity: Identity): CallerServices & { readonly guard: CallerGuard } {
+  function known(identity: Identity): GuardedServices {
     const name = `${identity.revision ?? ""}/${identity.user}`;
     const found = servicesByCaller.get(name);
     if (found !== undefined) return found;
@@ -145,10 +149,7 @@ export function createAuth(options: AuthOptions): Auth {
     return foundLater;
   }
 
-  function check(
-    rule: RequiredAccess,
-    services: CallerServices & { readonly guard: CallerGuard },
-  ): CallerServices | Promise<CallerServices> {
+  function check(rule: RequiredAccess, services: GuardedServices): CallerServices | Promise<CallerServices> {
     const need = needs[rule];
     return need === undefined ? services : services.guard.admit(need, undefined).then(() => services);
   }
@@ -169,8 +170,4 @@ export function createAuth(options: AuthOptions): Auth {
       await passwords.stop();
     },
   };
-}
-
-function fail(cause: unknown): never {
-  throw toClientError(cause);
 }

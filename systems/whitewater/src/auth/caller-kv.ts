@@ -1,7 +1,7 @@
 /** Wraps the key-value service with one caller's permission checks. */
 
 import type { AuthInfo } from "../accounts/access.ts";
-import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, MAX_TXN_OPS } from "../kv/checks.ts";
+import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly } from "../kv/checks.ts";
 import type { Kv, WatchOptions } from "../kv/types.ts";
 import { deleteRangeRequest, putRequest, rangeRequest, type TxnRequest, txnRequest } from "../proto/kv.ts";
 import type { Draft, Message } from "../proto/message.ts";
@@ -34,7 +34,7 @@ const ranges = checkRequest(checkRange, authorizeRange);
 const puts = checkRequest(checkPut, authorizePut);
 const deletions = checkRequest(checkDelete, authorizeDelete);
 const txns: PermissionCheck<TxnRequest> = function* (access, leases, request) {
-  yield* checkTxn(request, MAX_TXN_OPS);
+  yield* checkTxn(request);
   yield* authorizeTxn(access, leases, request);
 };
 

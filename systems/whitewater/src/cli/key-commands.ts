@@ -1,4 +1,6 @@
 /** Defines the commands `whitewater get`, `put`, `del` and `watch`. */
+
+import { buffer } from "node:stream/consumers";
 import type { Command } from "commander";
 import { open, readResponse, requestJson, sendRequest } from "./client.ts";
 import { responseError } from "./http-response.ts";
@@ -39,17 +41,11 @@ async function get(globals: GlobalOptions, [key = ""]: Arguments, options: KeyOp
 }
 
 async function put(globals: GlobalOptions, [key = "", value]: Arguments, options: KeyOptions): Promise<number> {
-  const body = value ?? (await standardInput());
+  const body = value ?? (await buffer(process.stdin));
   const path = pathOf("kv", key, { "if-revision": options.ifRevision, lease: options.lease });
   const answer = await requestJson<{ readonly revision: number }>(globals.target, { method: "PUT", path, body });
   print(globals.json ? JSON.stringify(answer) : "OK");
   return 0;
-}
-
-async function standardInput(): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of process.stdin) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks);
 }
 
 async function del(globals: GlobalOptions, [key = ""]: Arguments, { prefix, ifRevision }: KeyOptions): Promise<number> {

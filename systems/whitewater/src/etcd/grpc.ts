@@ -36,6 +36,13 @@ export type Method = Unary | Streaming;
 /** By path: `/package.Service/Method`. */
 export type Methods = ReadonlyMap<string, Method>;
 
+/** The methods of one gRPC service, each with its path. */
+export type Service = readonly (readonly [path: string, method: Method])[];
+
+/** `name` includes the package, as in `etcdserverpb.KV`. */
+export const service = (name: string, methods: Readonly<Record<string, Method>>): Service =>
+  Object.entries(methods).map(([method, handler]) => [`/${name}/${method}`, handler]);
+
 /** `encoded` is the request as it arrived. */
 export const unary = <Q, A>(
   request: Message<Q>,

@@ -1,4 +1,6 @@
 /** The HTTP routes that get, put and delete keys. */
+
+import { isUtf8 } from "node:buffer";
 import { WhitewaterError } from "../errors.ts";
 import { bytesOfKey, keyOf, prefixEnd } from "../kv/keys.ts";
 import { whilePinned } from "../kv/revision-pins.ts";
@@ -148,8 +150,6 @@ const conflict = (key: string, wanted: number, actual: number): WhitewaterError 
 
 const printable = (key: string): string => JSON.stringify(bytesOfKey(key).toString());
 
-const decoder = new TextDecoder("utf-8", { fatal: true });
-
 /** Shows key and value as text if both are valid UTF-8, and otherwise in base64, marked as such. */
 export function keyValueJson({ key, value, lease, ...each }: KeyValue, encoding: Encoding): object {
   // Copy field by field, because the store keeps further fields for itself.
@@ -166,13 +166,4 @@ export function keyValueJson({ key, value, lease, ...each }: KeyValue, encoding:
     ...(lease !== 0n && { lease: String(lease) }),
     ...(!isText && { encoding: "base64" }),
   };
-}
-
-function isUtf8(bytes: Uint8Array): boolean {
-  try {
-    decoder.decode(bytes);
-    return true;
-  } catch {
-    return false;
-  }
 }

@@ -26,13 +26,13 @@ export function checkDelete(request: { readonly key: string }): void {
 }
 
 /** Operations allowed in a transaction; the same as etcd's default. */
-export const MAX_TXN_OPS = 128;
+const MAX_TXN_OPS = 128;
 
 /** Conditions and operations of a transaction and all that it contains. Each takes memory on every member. */
 export const MAX_NESTED_OPS = 16_384;
 
-export function* checkTxn(request: TxnRequest, maxOps: number): Steps<void> {
-  if (checkOps(request, maxOps) > Math.max(MAX_NESTED_OPS, 3 * maxOps)) throw refuse("too-many-ops");
+export function* checkTxn(request: TxnRequest): Steps<void> {
+  if (checkOps(request, MAX_TXN_OPS) > MAX_NESTED_OPS) throw refuse("too-many-ops");
   for (const ops of [request.success, request.failure])
     if (ops.length > 1 || ops[0]?.requestTxn !== undefined) yield* writesOf(ops);
 }

@@ -22,3 +22,7 @@ export function toClientError(cause: unknown): WhitewaterError {
   if (cause instanceof Error && cause.name === "AbortError") return refuse("canceled", { cause });
   return refuse("unhealthy", { cause });
 }
+
+export function throwClientError(cause: unknown): never {
+  throw toClientError(cause);
+}

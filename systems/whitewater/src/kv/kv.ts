@@ -15,7 +15,7 @@ import { byKey, sorted } from "../store/sort.ts";
 import { runInSlices } from "../store/steps.ts";
 import type { Store } from "../store/types.ts";
 import { backupOf } from "./backup.ts";
-import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, isSerializable, MAX_TXN_OPS } from "./checks.ts";
+import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, isSerializable } from "./checks.ts";
 import { COST_OF_LEASE, costOfDeletion, costOfPut, costOfRevocation, costOfTxn, scansTooMuch } from "./cost.ts";
 import { Maintenance } from "./maintenance.ts";
 import { type MemoryLimits, memoryLimits } from "./memory.ts";
@@ -32,8 +32,6 @@ export interface KvOptions {
   readonly store: Store;
   /** Default 1.5 MiB, as in etcd. Raft must accept more than this. */
   readonly maxRequestBytes?: number;
-  /** Default 128. */
-  readonly maxTxnOps?: number;
   /** Default 2 GiB; 0 means no limit. */
   readonly quotaBytes?: number;
   /** Default: what follows from this process's limits. */
@@ -42,14 +40,14 @@ export interface KvOptions {
   readonly onFull?: (reason: string) => void;
   /** Compacts history that is older. Default 0: only what clients ask for. */
   readonly keptHistoryMs?: number;
-  /** The shortest TTL of a lease, in seconds. Default 2 s. */
-  readonly minLeaseTtl?: number;
   /** Monotonic. */
   readonly nowMs?: () => number;
 }
 
 /** Every write looks at all alarms, and clients may raise them for members that don't exist. */
 const MAX_ALARMS = 256;
+/** In seconds. */
+const MIN_LEASE_TTL = 2;
 
 interface KvDependencies {
   readonly store: Store;
@@ -59,8 +57,8 @@ interface KvDependencies {
 
 export function createKv(options: KvOptions): Kv {
   const { raft, store } = options;
-  const { maxRequestBytes = 1.5 * 1024 * 1024, maxTxnOps = MAX_TXN_OPS, quotaBytes = 2 * 1024 ** 3 } = options;
-  const { minLeaseTtl = 2, keptHistoryMs = 0, nowMs = () => performance.now() } = options;
+  const { maxRequestBytes = 1.5 * 1024 * 1024, quotaBytes = 2 * 1024 ** 3 } = options;
+  const { keptHistoryMs = 0, nowMs = () => performance.now() } = options;
   const hub = new WatchHub(store);
   const proposer = new Proposer({ raft, maxRequestBytes });
   const { memory = memoryLimits(), onFull = () => {} } = options;
@@ -70,8 +68,8 @@ export function createKv(options: KvOptions): Kv {
   const maintenance = new Maintenance({ store, proposer, quota, pins, hub, restores, keptHistoryMs, nowMs });
   const parts = { store, proposer, quota };
   return {
-    ...rangesOf(parts, maxTxnOps),
-    ...leasesOf(parts, maintenance, minLeaseTtl),
+    ...rangesOf(parts),
+    ...leasesOf(parts, maintenance),
     compact: (revision, signal) => proposer.propose("compact", { revision }, { signal }),
     checkWatch: () => undefined,
     watch: (watched, sink) => hub.watch(watched, sink),
@@ -116,10 +114,11 @@ export function createKv(options: KvOptions): Kv {
 }
 
 /** Reads and writes of keys. */
-function rangesOf(
-  { store, proposer, quota }: KvDependencies,
-  maxTxnOps: number,
-): Pick<Kv, "range" | "rangePart" | "put" | "deleteRange" | "txn"> {
+function rangesOf({
+  store,
+  proposer,
+  quota,
+}: KvDependencies): Pick<Kv, "range" | "rangePart" | "put" | "deleteRange" | "txn"> {
   return {
     async range(draft, signal, encoded) {
       const request = complete(rangeRequest, draft, encoded);
@@ -145,7 +144,7 @@ function rangesOf(
     },
     async txn(draft, signal, encoded, by) {
       const request = complete(txnRequest, draft, encoded);
-      const checking = runInSlices(checkTxn(request, maxTxnOps));
+      const checking = runInSlices(checkTxn(request));
       if (checking instanceof Promise) await checking;
       if (scansTooMuch(store, request)) throw refuse("txn-too-wide");
       if (isReadOnly(request)) {
@@ -161,7 +160,6 @@ function rangesOf(
 function leasesOf(
   { store, proposer, quota }: KvDependencies,
   { clock }: Maintenance,
-  minLeaseTtl: number,
 ): Pick<Kv, "leaseGrant" | "leaseRevoke" | "leaseKeepAlive" | "leaseTimeToLive" | "leases"> {
   const renewals = new RenewalBatcher((ids) => proposer.propose("leaseRenew", { leases: ids.map((id) => ({ id })) }));
   const header = (): Header => ({ revision: store.revision });
@@ -170,7 +168,7 @@ function leasesOf(
       // Check this before the request is encoded: the protocol's largest numbers are rounded up here, and would be
       // negative when read from the log.
       if (ttl > MAX_TTL) throw refuse("lease-ttl-too-large");
-      const request = { id: id === 0n ? freshId() : id, ttl: Math.max(ttl, minLeaseTtl) };
+      const request = { id: id === 0n ? freshId() : id, ttl: Math.max(ttl, MIN_LEASE_TTL) };
       return quota.admit(COST_OF_LEASE, () => proposer.propose("leaseGrant", request, { signal, by }));
     },
     leaseRevoke: (id, signal, by) =>

@@ -7,7 +7,7 @@ import { refuse } from "../refusals.ts";
 import { Refused } from "../refused.ts";
 import type { Results } from "../store/apply.ts";
 import { type CommandName, encodeCommand, type Request, wrapCommand } from "../store/commands.ts";
-import { toClientError } from "./failure.ts";
+import { throwClientError } from "./failure.ts";
 
 export interface ProposerOptions {
   readonly raft: Pick<Raft, "propose" | "readBarrier" | "status">;
@@ -62,17 +62,13 @@ export class Proposer {
   ): Promise<Results[N]> {
     if (command.length - 1 > maxBytes) throw refuse("request-too-large");
     const signed = by === undefined ? command : withAuthInfo(command, by);
-    const result = await this.#options.raft.propose(signed, signal).catch(rethrow);
+    const result = await this.#options.raft.propose(signed, signal).catch(throwClientError);
     if (result instanceof Refused) throw result.toError();
     return result as Results[N];
   }
 
   /** Resolves once this member has applied everything that was acknowledged before the call. */
   barrier(signal?: AbortSignal): Promise<void> {
-    return this.#options.raft.readBarrier(signal).catch(rethrow);
+    return this.#options.raft.readBarrier(signal).catch(throwClientError);
   }
-}
-
-function rethrow(cause: unknown): never {
-  throw toClientError(cause);
 }

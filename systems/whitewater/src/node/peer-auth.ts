@@ -6,7 +6,9 @@
  * So a new disk can't join members that have no secret yet, and members without one can't come back later. If they
  * must, the operator makes proof optional for the moment.
  */
-import { rm, stat } from "node:fs/promises";
+
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { replaceFile } from "@coracle/base/files";
 import type { Logger } from "@coracle/pod";
@@ -46,7 +48,7 @@ export class PeerAuth {
   static async open(options: PeerAuthOptions): Promise<PeerAuth> {
     const note = join(options.dataDir, FILE);
     if (options.isOptional) await rm(note, { force: true });
-    const [isNoted, isOldDisk] = await Promise.all([isThere(note), isThere(options.raftDir)]);
+    const [isNoted, isOldDisk] = [existsSync(note), existsSync(options.raftDir)];
     const peerAuth = new PeerAuth(options, isNoted);
     // The others may demand proof from the start.
     if (options.secret.values().length === 0) await options.secret.looked();
@@ -124,9 +126,3 @@ export class PeerAuth {
     return true;
   }
 }
-
-const isThere = (path: string): Promise<boolean> =>
-  stat(path).then(
-    () => true,
-    () => false,
-  );

@@ -41,11 +41,6 @@ export class JsonSplitter {
     this.#maxBytes = maxBytes;
   }
 
-  /** Bytes of a value that is not complete yet. */
-  get keptBytes(): number {
-    return this.#buffered.sizeBytes;
-  }
-
   /** Returns the values that end in this chunk. Throws WhitewaterError `bad-json` or `request-too-large`. */
   push(chunk: Buffer): unknown[] {
     const values: unknown[] = [];

@@ -1,14 +1,14 @@
 /** etcdserverpb.Auth without `Authenticate`, which depends on where a call comes from (see auth-interceptor.ts). */
 import * as messages from "../../proto/auth.ts";
 import type { EtcdContext } from "../context.ts";
-import { type Method, unary } from "../grpc.ts";
+import { type Service, service, unary } from "../grpc.ts";
 
-export function authMethods({ administration, header }: EtcdContext): readonly (readonly [string, Method])[] {
+export function authMethods({ administration, header }: EtcdContext): Service {
   const done = async (change: Promise<void>) => {
     await change;
     return { header: header() };
   };
-  const methods: Readonly<Record<string, Method>> = {
+  return service("etcdserverpb.Auth", {
     AuthStatus: unary(messages.authStatusRequest, messages.authStatusResponse, async () => ({
       header: header(),
       ...administration.status(),
@@ -66,6 +66,5 @@ export function authMethods({ administration, header }: EtcdContext): readonly (
       messages.roleRevokePermissionResponse,
       (request) => done(administration.change("roleRevokePermission", request)),
     ),
-  };
-  return Object.entries(methods).map(([name, method]) => [`/etcdserverpb.Auth/${name}`, method] as const);
+  });
 }

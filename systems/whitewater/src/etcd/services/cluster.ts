@@ -3,13 +3,13 @@ import { randomBytes } from "node:crypto";
 import { isIP } from "node:net";
 import { type MemberChange, RaftError } from "@coracle/raft";
 import { WhitewaterError } from "../../errors.ts";
-import { toClientError } from "../../kv/failure.ts";
+import { throwClientError, toClientError } from "../../kv/failure.ts";
 import * as messages from "../../proto/cluster.ts";
 import { refuse } from "../../refusals.ts";
 import { type EtcdContext, hexOf, idOf } from "../context.ts";
-import { type Method, unary } from "../grpc.ts";
+import { type Service, service, unary } from "../grpc.ts";
 
-export function clusterMethods(context: EtcdContext): readonly (readonly [string, Method])[] {
+export function clusterMethods(context: EtcdContext): Service {
   const { raft, header, clientUrls } = context;
 
   const members = () =>
@@ -25,60 +25,43 @@ export function clusterMethods(context: EtcdContext): readonly (readonly [string
     if (found === undefined) throw refuse("member-not-found");
     return found;
   };
-  const change = async (
-    wanted: MemberChange,
-  ): Promise<{ header: ReturnType<typeof header>; members: ReturnType<typeof members> }> => {
+  const change = async (wanted: MemberChange) => {
     await raft.changeMembers(wanted).catch((error: unknown) => {
       throw changeFailure(error, wanted);
     });
     return { header: header(), members: members() };
   };
 
-  return [
-    [
-      "/etcdserverpb.Cluster/MemberList",
-      unary(messages.memberListRequest, messages.memberListResponse, async ({ linearizable }) => {
-        if (linearizable) await raft.readBarrier().catch(rethrow);
-        return { header: header(), members: members() };
-      }),
-    ],
-    [
-      "/etcdserverpb.Cluster/MemberAdd",
-      // Every new member begins as a learner, even if the request says otherwise. It is promoted once it has the log,
-      // so that adding a member never costs the quorum.
-      unary(messages.memberAddRequest, messages.memberAddResponse, async ({ peerUrls }) => {
-        const address = addressOf(peerUrls);
-        if (raft.status().members.some((member) => member.address === address)) throw refuse("peer-url-exists");
-        const id = randomBytes(8).toString("hex");
-        const host = address.slice(0, address.lastIndexOf(":"));
-        // A pod's host name begins with the pod's name. An IP address contains no name.
-        const name = isIP(host.replace(/^\[|\]$/g, "")) === 0 ? (host.split(".")[0] ?? host) : address;
-        const answer = await change({ kind: "add-learner", member: { id, name, address } });
-        return { ...answer, member: answer.members.find((member) => member.id === idOf(id)) };
-      }),
-    ],
-    [
-      "/etcdserverpb.Cluster/MemberRemove",
-      unary(messages.memberRemoveRequest, messages.memberRemoveResponse, async ({ id }) =>
-        change({ kind: "remove", id: find(id).id }),
-      ),
-    ],
-    [
-      "/etcdserverpb.Cluster/MemberUpdate",
-      unary(messages.memberUpdateRequest, messages.memberUpdateResponse, async ({ id, peerUrls }) => {
-        const { id: hex, name } = find(id);
-        return change({ kind: "update", id: hex, name, address: addressOf(peerUrls) });
-      }),
-    ],
-    [
-      "/etcdserverpb.Cluster/MemberPromote",
-      unary(messages.memberPromoteRequest, messages.memberPromoteResponse, async ({ id }) => {
-        const { id: hex, isLearner } = find(id);
-        if (!isLearner) throw refuse("member-not-learner");
-        return change({ kind: "promote", id: hex });
-      }),
-    ],
-  ];
+  return service("etcdserverpb.Cluster", {
+    MemberList: unary(messages.memberListRequest, messages.memberListResponse, async ({ linearizable }) => {
+      if (linearizable) await raft.readBarrier().catch(throwClientError);
+      return { header: header(), members: members() };
+    }),
+    // Every new member begins as a learner, even if the request says otherwise. It is promoted once it has the log,
+    // so that adding a member never costs the quorum.
+    MemberAdd: unary(messages.memberAddRequest, messages.memberAddResponse, async ({ peerUrls }) => {
+      const address = addressOf(peerUrls);
+      if (raft.status().members.some((member) => member.address === address)) throw refuse("peer-url-exists");
+      const id = randomBytes(8).toString("hex");
+      const host = address.slice(0, address.lastIndexOf(":"));
+      // A pod's host name begins with the pod's name. An IP address contains no name.
+      const name = isIP(host.replace(/^\[|\]$/g, "")) === 0 ? (host.split(".")[0] ?? host) : address;
+      const answer = await change({ kind: "add-learner", member: { id, name, address } });
+      return { ...answer, member: answer.members.find((member) => member.id === idOf(id)) };
+    }),
+    MemberRemove: unary(messages.memberRemoveRequest, messages.memberRemoveResponse, async ({ id }) =>
+      change({ kind: "remove", id: find(id).id }),
+    ),
+    MemberUpdate: unary(messages.memberUpdateRequest, messages.memberUpdateResponse, async ({ id, peerUrls }) => {
+      const { id: hex, name } = find(id);
+      return change({ kind: "update", id: hex, name, address: addressOf(peerUrls) });
+    }),
+    MemberPromote: unary(messages.memberPromoteRequest, messages.memberPromoteResponse, async ({ id }) => {
+      const { id: hex, isLearner } = find(id);
+      if (!isLearner) throw refuse("member-not-learner");
+      return change({ kind: "promote", id: hex });
+    }),
+  });
 }
 
 /** Returns the address in a list of URLs, which must have exactly one. Throws `member-bad-urls`. */
@@ -99,8 +82,4 @@ function changeFailure(cause: unknown, { kind }: MemberChange): unknown {
       ? refuse("member-not-enough-started", { cause })
       : new WhitewaterError("member-exists", `whitewater: ${cause.message}`, { cause });
   return toClientError(cause);
-}
-
-function rethrow(cause: unknown): never {
-  throw toClientError(cause);
 }

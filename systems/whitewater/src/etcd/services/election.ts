@@ -7,13 +7,13 @@ import type { KeyValue, Kv } from "../../kv/types.ts";
 import * as messages from "../../proto/concurrency.ts";
 import { refuse } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
-import { type Method, type Streaming, unary } from "../grpc.ts";
+import { type Service, type Streaming, service, unary } from "../grpc.ts";
 import { changeIfOwner, firstInQueue, joinQueue, prefixOf, waitForEvent, waitUntilFirst } from "./queue.ts";
 import { serverStream } from "./server-stream.ts";
 
 type LeaderKey = ReturnType<typeof messages.leaderKey.decode>;
 
-export function electionMethods(context: EtcdContext): readonly (readonly [string, Method])[] {
+export function electionMethods(context: EtcdContext): Service {
   const { kv, header } = context;
 
   /** Sets the leader's value. Throws if the caller is not the leader that it claims to be. */
@@ -24,41 +24,30 @@ export function electionMethods(context: EtcdContext): readonly (readonly [strin
     return { header: header(at.revision) };
   }
 
-  return [
-    [
-      "/v3electionpb.Election/Campaign",
-      unary(messages.campaignRequest, messages.campaignResponse, async ({ name, lease, value }, _, asking) => {
-        const signal = asking.signal();
-        const entry = await joinQueue(kv, name, lease, value);
-        const leader = { name, key: entry.key, rev: entry.revision, lease: entry.lease };
-        if (entry.before !== undefined && Buffer.compare(entry.before.value, value) !== 0)
-          await asLeader(leader, value);
-        await waitUntilFirst(kv, name, entry, signal);
-        return { header: header(entry.header.revision), leader };
-      }),
-    ],
-    [
-      "/v3electionpb.Election/Proclaim",
-      unary(messages.proclaimRequest, messages.proclaimResponse, ({ leader, value }) => asLeader(leader, value)),
-    ],
-    [
-      "/v3electionpb.Election/Leader",
-      unary(messages.leaderRequest, messages.leaderResponse, async ({ name }) => {
-        const { holder, header: at } = await firstInQueue(kv, name);
-        if (holder === undefined) throw refuse("no-election-leader");
-        return { header: header(at.revision), kv: holder };
-      }),
-    ],
-    ["/v3electionpb.Election/Observe", observe(context)],
-    [
-      "/v3electionpb.Election/Resign",
-      unary(messages.resignRequest, messages.resignResponse, async ({ leader }) => {
-        if (leader === undefined) throw refuse("no-leader-key");
-        const { header: at } = await changeIfOwner(kv, leader);
-        return { header: header(at.revision) };
-      }),
-    ],
-  ];
+  return service("v3electionpb.Election", {
+    Campaign: unary(messages.campaignRequest, messages.campaignResponse, async ({ name, lease, value }, _, asking) => {
+      const signal = asking.signal();
+      const entry = await joinQueue(kv, name, lease, value);
+      const leader = { name, key: entry.key, rev: entry.revision, lease: entry.lease };
+      if (entry.before !== undefined && Buffer.compare(entry.before.value, value) !== 0) await asLeader(leader, value);
+      await waitUntilFirst(kv, name, entry, signal);
+      return { header: header(entry.header.revision), leader };
+    }),
+    Proclaim: unary(messages.proclaimRequest, messages.proclaimResponse, ({ leader, value }) =>
+      asLeader(leader, value),
+    ),
+    Leader: unary(messages.leaderRequest, messages.leaderResponse, async ({ name }) => {
+      const { holder, header: at } = await firstInQueue(kv, name);
+      if (holder === undefined) throw refuse("no-election-leader");
+      return { header: header(at.revision), kv: holder };
+    }),
+    Observe: observe(context),
+    Resign: unary(messages.resignRequest, messages.resignResponse, async ({ leader }) => {
+      if (leader === undefined) throw refuse("no-leader-key");
+      const { header: at } = await changeIfOwner(kv, leader);
+      return { header: header(at.revision) };
+    }),
+  });
 }
 
 /** Reports every leader, and every value that it proclaims, in order. */

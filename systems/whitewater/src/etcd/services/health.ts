@@ -1,12 +1,12 @@
 /** grpc.health.v1.Health: reports "serving" while there is a leader. */
 import { healthCheckRequest, healthCheckResponse } from "../../proto/maintenance.ts";
 import type { EtcdContext } from "../context.ts";
-import { type Method, streaming, unary } from "../grpc.ts";
+import { type Service, service, streaming, unary } from "../grpc.ts";
 
 const SERVING = 1;
 const NOT_SERVING = 2;
 
-export function healthMethods({ raft }: EtcdContext): readonly (readonly [string, Method])[] {
+export function healthMethods({ raft }: EtcdContext): Service {
   const now = () => ({ status: raft.status().leader === undefined ? NOT_SERVING : SERVING });
   const watch = streaming(healthCheckRequest, healthCheckResponse, (call) => {
     let unsubscribe = (): void => {};
@@ -24,8 +24,8 @@ export function healthMethods({ raft }: EtcdContext): readonly (readonly [string
       closed: () => unsubscribe(),
     };
   });
-  return [
-    ["/grpc.health.v1.Health/Check", unary(healthCheckRequest, healthCheckResponse, async () => now())],
-    ["/grpc.health.v1.Health/Watch", watch],
-  ];
+  return service("grpc.health.v1.Health", {
+    Check: unary(healthCheckRequest, healthCheckResponse, async () => now()),
+    Watch: watch,
+  });
 }

@@ -15,49 +15,37 @@ import {
 } from "../../proto/lease.ts";
 import { grpc } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
-import { type Method, refuseCall, type Streaming, streaming, unary, unaryLarge } from "../grpc.ts";
+import { refuseCall, type Service, type Streaming, service, streaming, unary, unaryLarge } from "../grpc.ts";
 import { LargeResponse } from "../large-response.ts";
 import { requiringLeader } from "./leader-guard.ts";
 
 /** How many renewals of one stream may wait for the log. A client sends one per lease every few seconds. */
 const MAX_PENDING = 10_000;
 
-export function leaseMethods(context: EtcdContext): readonly (readonly [string, Method])[] {
+export function leaseMethods(context: EtcdContext): Service {
   const { kv, header } = context;
-  return [
-    [
-      "/etcdserverpb.Lease/LeaseGrant",
-      unary(leaseGrantRequest, leaseGrantResponse, async (request) => {
-        const { id, ttl, header: at } = await kv.leaseGrant(request);
-        return { header: header(at.revision), id, ttl };
-      }),
-    ],
-    [
-      "/etcdserverpb.Lease/LeaseRevoke",
-      unary(leaseRevokeRequest, leaseRevokeResponse, async ({ id }) => {
-        const at = await kv.leaseRevoke(id);
-        return { header: header(at.revision) };
-      }),
-    ],
-    ["/etcdserverpb.Lease/LeaseKeepAlive", requiringLeader(context, keepAlive(context))],
-    [
-      "/etcdserverpb.Lease/LeaseTimeToLive",
-      unaryLarge(leaseTimeToLiveRequest, leaseTimeToLiveResponse, async ({ id, keys: withKeys }) => {
-        const { ttl, grantedTtl, keys, header: at } = await kv.leaseTimeToLive(id, withKeys);
-        const draft = { header: header(at.revision), id, ttl, grantedTtl, keys };
-        if (!withKeys) return leaseTimeToLiveResponse.encode(draft);
-        return LargeResponse.of(leaseTimeToLiveResponse, [draft], kv, keys.length);
-      }),
-    ],
-    [
-      "/etcdserverpb.Lease/LeaseLeases",
-      unaryLarge(leaseLeasesRequest, leaseLeasesResponse, async () => {
-        const { ids, header: at } = await kv.leases();
-        const draft = { header: header(at.revision), leases: mapLazily(ids, (id) => ({ id })) };
-        return LargeResponse.of(leaseLeasesResponse, [draft], kv, ids.length);
-      }),
-    ],
-  ];
+  return service("etcdserverpb.Lease", {
+    LeaseGrant: unary(leaseGrantRequest, leaseGrantResponse, async (request) => {
+      const { id, ttl, header: at } = await kv.leaseGrant(request);
+      return { header: header(at.revision), id, ttl };
+    }),
+    LeaseRevoke: unary(leaseRevokeRequest, leaseRevokeResponse, async ({ id }) => {
+      const at = await kv.leaseRevoke(id);
+      return { header: header(at.revision) };
+    }),
+    LeaseKeepAlive: requiringLeader(context, keepAlive(context)),
+    LeaseTimeToLive: unaryLarge(leaseTimeToLiveRequest, leaseTimeToLiveResponse, async ({ id, keys: withKeys }) => {
+      const { ttl, grantedTtl, keys, header: at } = await kv.leaseTimeToLive(id, withKeys);
+      const draft = { header: header(at.revision), id, ttl, grantedTtl, keys };
+      if (!withKeys) return leaseTimeToLiveResponse.encode(draft);
+      return LargeResponse.of(leaseTimeToLiveResponse, [draft], kv, keys.length);
+    }),
+    LeaseLeases: unaryLarge(leaseLeasesRequest, leaseLeasesResponse, async () => {
+      const { ids, header: at } = await kv.leases();
+      const draft = { header: header(at.revision), leases: mapLazily(ids, (id) => ({ id })) };
+      return LargeResponse.of(leaseLeasesResponse, [draft], kv, ids.length);
+    }),
+  });
 }
 
 const keepAlive = ({ kv, header, onFault }: EtcdContext): Streaming =>

@@ -6,13 +6,12 @@ import { lockRequest, lockResponse, unlockRequest, unlockResponse } from "../../
 import { noBytes } from "../../proto/fields.ts";
 import { refuse } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
-import { type Method, unary } from "../grpc.ts";
+import { type Service, service, unary } from "../grpc.ts";
 import { joinQueue, waitUntilFirst } from "./queue.ts";
 
-export const lockMethods = ({ kv, header }: EtcdContext): readonly (readonly [string, Method])[] => [
-  [
-    "/v3lockpb.Lock/Lock",
-    unary(lockRequest, lockResponse, async ({ name, lease }, _, asking) => {
+export const lockMethods = ({ kv, header }: EtcdContext): Service =>
+  service("v3lockpb.Lock", {
+    Lock: unary(lockRequest, lockResponse, async ({ name, lease }, _, asking) => {
       const signal = asking.signal();
       const entry = await joinQueue(kv, name, lease, noBytes);
       await waitUntilFirst(kv, name, entry, signal);
@@ -21,12 +20,8 @@ export const lockMethods = ({ kv, header }: EtcdContext): readonly (readonly [st
       if (kvs.length === 0) throw refuse("session-expired");
       return { header: header(at.revision), key: entry.key };
     }),
-  ],
-  [
-    "/v3lockpb.Lock/Unlock",
-    unary(unlockRequest, unlockResponse, async ({ key }) => {
+    Unlock: unary(unlockRequest, unlockResponse, async ({ key }) => {
       const { header: at } = await kv.deleteRange({ key });
       return { header: header(at.revision) };
     }),
-  ],
-];
+  });

@@ -1,62 +1,45 @@
 /** etcd's gRPC service for status, alarms, hashes and snapshots (etcdserverpb.Maintenance). */
-import { toClientError } from "../../kv/failure.ts";
+import { throwClientError } from "../../kv/failure.ts";
 import * as messages from "../../proto/maintenance.ts";
 import { refuse } from "../../refusals.ts";
 import { type EtcdContext, hexOf, idOf } from "../context.ts";
-import { type Method, type Streaming, unary } from "../grpc.ts";
+import { type Method, type Service, type Streaming, service, unary } from "../grpc.ts";
 import { API_VERSION, CLUSTER_VERSION } from "../version.ts";
 import { serverStream } from "./server-stream.ts";
 
 const alarmNames = ["NONE", "NOSPACE", "CORRUPT"] as const;
 
-export function maintenanceMethods(context: EtcdContext): readonly (readonly [string, Method])[] {
+export function maintenanceMethods(context: EtcdContext): Service {
   const { kv, raft, header } = context;
-  return [
-    ["/etcdserverpb.Maintenance/Alarm", alarm(context)],
-    [
-      "/etcdserverpb.Maintenance/Status",
-      unary(messages.statusRequest, messages.statusResponse, async () => status(context)),
-    ],
-    [
-      "/etcdserverpb.Maintenance/Defragment",
-      // The memory of compacted revisions is freed without being asked for, so this only waits until that is done.
-      unary(messages.defragmentRequest, messages.defragmentResponse, async () => {
-        await kv.settled();
-        return { header: header() };
-      }),
-    ],
-    [
-      "/etcdserverpb.Maintenance/Hash",
-      unary(messages.hashRequest, messages.hashResponse, async () => ({
-        header: header(),
-        hash: (await kv.hash(0)).hash,
-      })),
-    ],
-    [
-      "/etcdserverpb.Maintenance/HashKV",
-      unary(messages.hashKvRequest, messages.hashKvResponse, async ({ revision }) => {
-        const { hash, compactRevision, revision: at } = await kv.hash(revision);
-        return { header: header(), hash, compactRevision, hashRevision: revision === 0 ? at : revision };
-      }),
-    ],
-    ["/etcdserverpb.Maintenance/Snapshot", snapshot(context)],
-    [
-      "/etcdserverpb.Maintenance/MoveLeader",
-      unary(messages.moveLeaderRequest, messages.moveLeaderResponse, async ({ targetId }) => {
-        const { id, role, members } = raft.status();
-        if (role !== "leader") throw refuse("not-leader");
-        const target = members.find((member) => member.id === hexOf(targetId));
-        if (target === undefined || target.isLearner) throw refuse("bad-leader-transferee");
-        // As in etcd, succeeds if the target already leads.
-        if (target.id === id) return { header: header() };
-        await raft.transferLeadership(target.id).catch((error: unknown) => {
-          throw toClientError(error);
-        });
-        return { header: header() };
-      }),
-    ],
-    ["/etcdserverpb.Maintenance/Downgrade", unary(messages.downgradeRequest, messages.downgradeResponse, downgrade)],
-  ];
+  return service("etcdserverpb.Maintenance", {
+    Alarm: alarm(context),
+    Status: unary(messages.statusRequest, messages.statusResponse, async () => status(context)),
+    // The memory of compacted revisions is freed without being asked for, so this only waits until that is done.
+    Defragment: unary(messages.defragmentRequest, messages.defragmentResponse, async () => {
+      await kv.settled();
+      return { header: header() };
+    }),
+    Hash: unary(messages.hashRequest, messages.hashResponse, async () => ({
+      header: header(),
+      hash: (await kv.hash(0)).hash,
+    })),
+    HashKV: unary(messages.hashKvRequest, messages.hashKvResponse, async ({ revision }) => {
+      const { hash, compactRevision, revision: at } = await kv.hash(revision);
+      return { header: header(), hash, compactRevision, hashRevision: revision === 0 ? at : revision };
+    }),
+    Snapshot: snapshot(context),
+    MoveLeader: unary(messages.moveLeaderRequest, messages.moveLeaderResponse, async ({ targetId }) => {
+      const { id, role, members } = raft.status();
+      if (role !== "leader") throw refuse("not-leader");
+      const target = members.find((member) => member.id === hexOf(targetId));
+      if (target === undefined || target.isLearner) throw refuse("bad-leader-transferee");
+      // As in etcd, succeeds if the target already leads.
+      if (target.id === id) return { header: header() };
+      await raft.transferLeadership(target.id).catch(throwClientError);
+      return { header: header() };
+    }),
+    Downgrade: unary(messages.downgradeRequest, messages.downgradeResponse, downgrade),
+  });
 }
 
 /** Data is stored in only one format, so there is never anything to downgrade. */

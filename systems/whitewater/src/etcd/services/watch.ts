@@ -5,7 +5,7 @@ import { type LazyList, mapLazily } from "../../proto/chunked.ts";
 import { watchRequest, watchResponse } from "../../proto/watch.ts";
 import { grpc } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
-import { goErrorText, type Method, streaming } from "../grpc.ts";
+import { goErrorText, type Service, service, streaming } from "../grpc.ts";
 import type { CallHandler, ServerCall } from "../http2/call.ts";
 import { LargeResponse } from "../large-response.ts";
 import { fragmentsOf } from "./fragments.ts";
@@ -208,8 +208,8 @@ const rangeOf = ({ key, rangeEnd }: CreateRequest) => ({ key: key === "" ? "\0" 
 
 const isEmpty = ({ key, rangeEnd }: CreateRequest): boolean => rangeEnd !== "" && rangeEnd !== "\0" && rangeEnd <= key;
 
-export const watchMethods = (context: EtcdContext): readonly (readonly [string, Method])[] => {
+export const watchMethods = (context: EtcdContext): Service => {
   const shared = new SharedEvents(context.maxRequestBytes);
   const watch = streaming(watchRequest, watchResponse, (call) => new WatchStream(context, call, shared));
-  return [["/etcdserverpb.Watch/Watch", requiringLeader(context, watch)]];
+  return service("etcdserverpb.Watch", { Watch: requiringLeader(context, watch) });
 };
