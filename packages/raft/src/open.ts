@@ -73,31 +73,12 @@ async function recover(
 
 function coreConfig({ id, timing, limits, random }: Settings): CoreConfig {
   const ticks = (ms: number) => Math.max(1, Math.round(ms / timing.tickMs));
-  const {
-    maxAppendBytes,
-    maxInflight,
-    maxInflightBytes,
-    maxUncommittedBytes,
-    maxReads,
-    promoteLagEntries,
-    catchUpEntries,
-    catchUpBytes,
-    maxMembers,
-  } = limits;
   return {
+    ...limits,
     id,
     random,
     electionTicks: ticks(timing.electionMs),
     heartbeatTicks: ticks(timing.heartbeatMs),
     maxStallTicks: ticks(timing.maxStallMs),
-    maxAppendBytes,
-    maxInflight,
-    maxInflightBytes,
-    maxUncommittedBytes,
-    maxReads,
-    promoteLagEntries,
-    catchUpEntries,
-    catchUpBytes,
-    maxMembers,
   };
 }

@@ -1,5 +1,7 @@
 /** The requesting side of state sync: finds the first block for a node without blocks. `snapshots.ts` answers. */
-import { access, rm, writeFile } from "node:fs/promises";
+
+import { existsSync } from "node:fs";
+import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import type { ValidationConfig } from "../core/check.ts";
@@ -50,25 +52,19 @@ async function firstBlock(
   genesis: ChainState,
   marker: string,
 ): Promise<SnapshotOffer | undefined> {
-  const isHalf = await exists(marker);
+  const isHalf = existsSync(marker);
   const height = Number((await application.lastHeight?.()) ?? genesis.height);
   // The application may already have committed the first block. It then gets that block again and changes nothing.
   const isAtBeginning = !isHalf && (height === genesis.height || height === genesis.height + 1);
   const known = !isHalf && height > genesis.height + 1 ? await joining.blockAt(height) : undefined;
   const found = known ?? (stateSync && application.snapshots && (await joining.snapshot()));
-  if (found || (isAtBeginning && !(await exists(marker)))) return found;
+  if (found || (isAtBeginning && !existsSync(marker))) return found;
   const why =
-    isHalf || (await exists(marker))
+    isHalf || existsSync(marker)
       ? "a snapshot was begun and not finished, so the application's state may be half of one"
       : `the application has the state of height ${height}, the chain begins at ${genesis.height + 1}, and no peer has shown the blocks between them`;
   throw new BftError("failed", `${why}. Start again with state sync and a peer that has a snapshot.`);
 }
-
-const exists = (path: string): Promise<boolean> =>
-  access(path).then(
-    () => true,
-    () => false,
-  );
 
 /** Asks one peer after the other until one gives an answer that validators vouch for. */
 class StateSyncClient {

@@ -38,10 +38,6 @@ export class Proposals {
     return this.#staged.length > 0;
   }
 
-  get pendingEntries(): number {
-    return this.#entries;
-  }
-
   /** Accepts commands for the next batch, or throws `too-large` or `overloaded`. */
   stage(commands: readonly Uint8Array[], now: number): Promise<readonly unknown[]> {
     let sizeBytes = 0;

@@ -74,64 +74,28 @@ const NUMBER_BYTES = 6;
 
 type FixedSizeType = Exclude<Message["type"], "append">;
 type Field = readonly [name: string, type: "number" | "boolean"];
+type Shape = readonly [type: FixedSizeType, fields: readonly Field[]];
+
+const shapeOf = (type: FixedSizeType, fields: Readonly<Record<string, Field[1]>>): Shape => [
+  type,
+  Object.entries(fields),
+];
 /**
  * The fields of each message except appends; every number is a term, an index or a round. On the wire, a message's kind
- * is its position in this list, counted from 1. Its fields follow, as u48 or u8.
+ * is its position in this list, counted from 1. Its fields follow in their order, as u48 or u8.
  */
-const SHAPES: readonly (readonly [FixedSizeType, readonly Field[]])[] = [
-  [
-    "vote",
-    [
-      ["term", "number"],
-      ["isPre", "boolean"],
-      ["isTransfer", "boolean"],
-      ["lastIndex", "number"],
-      ["lastTerm", "number"],
-    ],
-  ],
-  [
-    "vote-reply",
-    [
-      ["term", "number"],
-      ["isPre", "boolean"],
-      ["isGranted", "boolean"],
-    ],
-  ],
-  [
-    "append-reply",
-    [
-      ["term", "number"],
-      ["match", "number"],
-    ],
-  ],
-  [
-    "append-reject",
-    [
-      ["term", "number"],
-      ["prevIndex", "number"],
-      ["hintIndex", "number"],
-      ["hintTerm", "number"],
-    ],
-  ],
-  [
-    "heartbeat",
-    [
-      ["term", "number"],
-      ["commit", "number"],
-      ["round", "number"],
-    ],
-  ],
-  [
-    "heartbeat-reply",
-    [
-      ["term", "number"],
-      ["round", "number"],
-    ],
-  ],
-  ["timeout-now", [["term", "number"]]],
-  ["stale", [["term", "number"]]],
-  ["removed", [["term", "number"]]],
+const SHAPES = [
+  shapeOf("vote", { term: "number", isPre: "boolean", isTransfer: "boolean", lastIndex: "number", lastTerm: "number" }),
+  shapeOf("vote-reply", { term: "number", isPre: "boolean", isGranted: "boolean" }),
+  shapeOf("append-reply", { term: "number", match: "number" }),
+  shapeOf("append-reject", { term: "number", prevIndex: "number", hintIndex: "number", hintTerm: "number" }),
+  shapeOf("heartbeat", { term: "number", commit: "number", round: "number" }),
+  shapeOf("heartbeat-reply", { term: "number", round: "number" }),
+  shapeOf("timeout-now", { term: "number" }),
+  shapeOf("stale", { term: "number" }),
+  shapeOf("removed", { term: "number" }),
 ];
+
 const KINDS = new Map<string, number>(SHAPES.map(([type], at) => [type, at + 1]));
 
 const sizeOfField = ([, type]: Field): number => (type === "number" ? NUMBER_BYTES : 1);
@@ -148,7 +112,7 @@ export function encodeMessage(message: Message): Buffer {
 
 function encodeSmall(message: Message): Buffer {
   const kind = KINDS.get(message.type) as number;
-  const [, fields] = SHAPES[kind - 1] as (typeof SHAPES)[number];
+  const [, fields] = SHAPES[kind - 1] as Shape;
   const bytes = Buffer.allocUnsafe(SIZES[kind - 1] as number);
   const values = message as unknown as Readonly<Record<string, number | boolean>>;
   let at = bytes.writeUInt8(kind, 0);
@@ -173,7 +137,7 @@ export function decodeMessage(bytes: Buffer): Message {
   }
 }
 
-function decodeSmall(bytes: Buffer, [type, fields]: (typeof SHAPES)[number]): Message {
+function decodeSmall(bytes: Buffer, [type, fields]: Shape): Message {
   const message: Record<string, unknown> = { type };
   let at = 1;
   for (const field of fields) {

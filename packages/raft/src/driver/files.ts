@@ -18,6 +18,3 @@ export function syncPiecewise(file: Pick<FileHandle, "datasync">): (writtenBytes
     await file.datasync();
   };
 }
-
-export const isMissing = (error: unknown): boolean =>
-  error instanceof Error && "code" in error && error.code === "ENOENT";

@@ -4,9 +4,9 @@
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { codeOf } from "@coracle/base";
 import { replaceFile } from "@coracle/base/files";
 import { RaftError } from "../errors.ts";
-import { isMissing } from "./files.ts";
 
 interface Identity {
   readonly id: string;
@@ -47,7 +47,7 @@ async function readIdentity(path: string): Promise<Identity | undefined> {
     const { version, id, clusterId } = JSON.parse(await readFile(path, "utf8")) as Record<string, unknown>;
     if (version === VERSION && typeof id === "string" && typeof clusterId === "string") return { id, clusterId };
   } catch (cause) {
-    if (isMissing(cause)) return undefined;
+    if (codeOf(cause) === "ENOENT") return undefined;
     throw new RaftError("corrupt", `${path} can't be read`, { cause });
   }
   throw new RaftError("corrupt", `${path} is corrupt`);

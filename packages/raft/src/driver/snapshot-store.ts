@@ -1,11 +1,12 @@
 /** Keeps the newest snapshot in the folder, and the one that is being received. */
 import { mkdir, open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { codeOf } from "@coracle/base";
 import { diskSpace } from "@coracle/base/disk";
 import { renameDurably, replaceFile } from "@coracle/base/files";
 import type { SnapshotMeta } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
-import { isMissing, syncPiecewise } from "./files.ts";
+import { syncPiecewise } from "./files.ts";
 import { checkSnapshot, readChunks, readHead, type SnapshotHead, writeSnapshot } from "./snapshot-file.ts";
 
 const NAME = /^([0-9a-f]{14})\.snapshot$/;
@@ -167,7 +168,7 @@ async function sizeOf(path: string): Promise<number> {
   try {
     return (await stat(path)).size;
   } catch (error) {
-    if (isMissing(error)) return 0;
+    if (codeOf(error) === "ENOENT") return 0;
     throw error;
   }
 }
