@@ -2,8 +2,7 @@
  * The Kubernetes API becomes unavailable for all members and returns late, while members stall now and then, as on a
  * machine with too little processor time. Nothing else happens, so members that can talk to each other must continue.
  */
-import type { Random } from "@coracle/sim";
-import { type FaultSource, GOOD_API, GOOD_NETWORK, type Group } from "./faults.ts";
+import { FaultSource, GOOD_API, GOOD_NETWORK } from "./fault-source.ts";
 
 /**
  * The longest stall, which is three fifths of a term. Only one member stalls at a time. In between, all members have
@@ -13,64 +12,42 @@ const STALL_MS = 1200;
 const BETWEEN_MS = 400;
 const LATE_API = { ...GOOD_API, minDelayMs: 1500, maxDelayMs: 4000 };
 
-export class ApiOutage implements FaultSource {
-  readonly log: string[] = [];
-  readonly hasWiped = false;
-  readonly #group: Group;
-  readonly #random: Random;
-  #isHealed = false;
-
-  constructor(group: Group, random: Random) {
-    this.#group = group;
-    this.#random = random;
-  }
-
+export class ApiOutage extends FaultSource {
   start(): void {
     this.#stall();
-    this.#later(5000, 6000, () => this.#leave());
+    this.later(5000, 6000, () => this.#leave());
   }
 
-  heal(): void {
-    this.#isHealed = true;
-    this.#group.network.faults = GOOD_NETWORK;
+  protected repair(): void {
+    this.group.network.faults = GOOD_NETWORK;
     this.#back();
-    for (const id of this.#group.ids) this.#group.node(id)?.wake();
+    for (const id of this.group.ids) this.group.node(id)?.wake();
   }
 
   #leave(): void {
-    this.#note("API away");
-    for (const id of this.#group.ids) this.#group.lease.setAway(id, true);
-    this.#later(5000, 9000, () => {
+    this.note("API away");
+    for (const id of this.group.ids) this.group.lease.setAway(id, true);
+    this.later(5000, 9000, () => {
       this.#back();
-      this.#note("API late");
-      this.#group.lease.faults = LATE_API;
+      this.note("API late");
+      this.group.lease.faults = LATE_API;
     });
   }
 
   #back(): void {
-    this.#group.lease.faults = GOOD_API;
-    for (const id of this.#group.ids) this.#group.lease.setAway(id, false);
+    this.group.lease.faults = GOOD_API;
+    for (const id of this.group.ids) this.group.lease.setAway(id, false);
   }
 
   #stall(): void {
-    this.#later(BETWEEN_MS, 3 * BETWEEN_MS, () => {
-      const id = this.#random.pick(this.#group.ids);
-      this.#note(`stall ${id}`);
-      this.#group.node(id)?.sleep();
-      this.#later(STALL_MS / 2, STALL_MS, () => {
-        this.#group.node(id)?.wake();
+    this.later(BETWEEN_MS, 3 * BETWEEN_MS, () => {
+      const id = this.random.pick(this.group.ids);
+      this.note(`stall ${id}`);
+      this.group.node(id)?.sleep();
+      this.later(STALL_MS / 2, STALL_MS, () => {
+        this.group.node(id)?.wake();
         this.#stall();
       });
-    });
-  }
-
-  #note(what: string): void {
-    this.log.push(`${Math.round(this.#group.scheduler.now)} ${what}`);
-  }
-
-  #later(minMs: number, maxMs: number, task: () => void): void {
-    this.#group.scheduler.after(this.#random.between(minMs, maxMs), () => {
-      if (!this.#isHealed) task();
     });
   }
 }

@@ -1,48 +1,10 @@
 /** Faults of a simulated group, drawn from a seed, and their end. */
-import type { ApiFaults, Network, NetworkFaults, Random, Scheduler, VersionedObject } from "@coracle/sim";
-import type { LeaseValue } from "./elector.ts";
+import type { ApiFaults, NetworkFaults, Random } from "@coracle/sim";
+import { FaultSource, GOOD_API, GOOD_NETWORK, type Group, ORDINARY_API, ORDINARY_NETWORK } from "./fault-source.ts";
 import type { SimNode } from "./node.ts";
 
-export const ORDINARY_NETWORK: NetworkFaults = { loss: 0.02, duplicate: 0.02, minDelayMs: 0.2, maxDelayMs: 15 };
-export const ORDINARY_API: ApiFaults = { lostRequest: 0.02, lostAnswer: 0.03, minDelayMs: 1, maxDelayMs: 40 };
 const BAD_NETWORK: NetworkFaults = { loss: 0.3, duplicate: 0.2, minDelayMs: 1, maxDelayMs: 400 };
 const SLOW_API: ApiFaults = { lostRequest: 0.2, lostAnswer: 0.3, minDelayMs: 50, maxDelayMs: 1500 };
-export const GOOD_NETWORK: NetworkFaults = { loss: 0, duplicate: 0, minDelayMs: 0.2, maxDelayMs: 5 };
-export const GOOD_API: ApiFaults = { lostRequest: 0, lostAnswer: 0, minDelayMs: 1, maxDelayMs: 5 };
-
-/** The group that faults are applied to. */
-export interface Group {
-  readonly scheduler: Scheduler;
-  readonly network: Network;
-  readonly lease: VersionedObject<LeaseValue>;
-  readonly ids: readonly string[];
-  readonly canDeleteLease: boolean;
-  node(id: string): SimNode | undefined;
-  crash(id: string): void;
-  /** Does nothing if the node is running. */
-  boot(id: string): void;
-  /**
-   * What the node's disk holds: nothing, a part of the state that a primary is sending, or everything that it has ever
-   * acknowledged.
-   */
-  contents(id: string): "empty" | "copying" | "whole";
-  /** Crashes the node, empties its disk and boots it. */
-  wipe(id: string): void;
-  /** Replaces the Lease by an older state, as happens when somebody restores etcd or applies a saved object. */
-  putLeaseBack(): void;
-}
-
-/** What happens to a group during a run, until it is healed. */
-export interface FaultSource {
-  /** The time of each fault, for people who read a failed run. */
-  readonly log: readonly string[];
-  /** Whether a disk was emptied. If it was the last one that the record trusts, the group rightly stops. */
-  readonly hasWiped: boolean;
-  /** Where the group did not react to a fault as promised. */
-  readonly problems?: readonly string[];
-  start(): void;
-  heal(): void;
-}
 
 /** How fast faults follow each other. */
 export interface FaultPace {
@@ -65,38 +27,28 @@ interface Target {
 type Table = readonly (readonly [string, (target: Target) => void])[];
 
 /** All kinds of faults except full disks, in random order. */
-export class Faults implements FaultSource {
-  readonly log: string[] = [];
-  readonly #group: Group;
-  readonly #random: Random;
+export class Faults extends FaultSource {
   readonly #pace: FaultPace;
-  #wiped: string | undefined;
   #isLeaseDeleted = false;
-  #isHealed = false;
 
   constructor(group: Group, random: Random, pace: FaultPace) {
-    this.#group = group;
-    this.#random = random;
+    super(group, random);
     this.#pace = pace;
   }
 
-  get hasWiped(): boolean {
-    return this.#wiped !== undefined;
-  }
-
   start(): void {
-    this.#later(...this.#pace.firstMs, () => this.#next());
+    this.later(...this.#pace.firstMs, () => this.#next());
   }
 
   #next(): void {
-    const { ids, scheduler } = this.#group;
-    const id = this.#random.pick(ids);
-    const primary = ids.map((each) => this.#group.node(each)).find((node) => node?.core.isLeading);
-    const [name, fault] = this.#random.pick(this.table);
-    fault({ id, node: this.#group.node(id), primary, others: ids.filter((other) => other !== id) });
-    this.log.push(`${Math.round(scheduler.now)} ${name} ${id}${primary ? ` (primary ${primary.id})` : ""}`);
-    if (this.#random.chance(this.#pace.burst)) this.#later(5, 400, () => this.#next());
-    else this.#later(...this.#pace.gapMs, () => this.#next());
+    const { ids } = this.group;
+    const id = this.random.pick(ids);
+    const primary = ids.map((each) => this.group.node(each)).find((node) => node?.core.isLeading);
+    const [name, fault] = this.random.pick(this.table);
+    fault({ id, node: this.group.node(id), primary, others: ids.filter((other) => other !== id) });
+    this.note(`${name} ${id}${primary ? ` (primary ${primary.id})` : ""}`);
+    if (this.random.chance(this.#pace.burst)) this.later(5, 400, () => this.#next());
+    else this.later(...this.#pace.gapMs, () => this.#next());
   }
 
   protected get table(): Table {
@@ -108,72 +60,71 @@ export class Faults implements FaultSource {
     ["crash the primary", () => this.#crashPrimary()],
     ["crash all", () => this.#crashAll()],
     ["slow disk", ({ node }) => this.#slowDisk(node)],
-    ["isolate", ({ id, others }) => this.#group.network.isolate(id, others)],
+    ["isolate", ({ id, others }) => this.group.network.isolate(id, others)],
     [
       "isolate the primary",
-      ({ primary }) => primary && this.#group.network.isolate(primary.id, this.#except(primary.id)),
+      ({ primary }) => primary && this.group.network.isolate(primary.id, this.#except(primary.id)),
     ],
-    ["cut one way", ({ id, others }) => this.#group.network.cut(id, this.#random.pick(others))],
-    ["heal the network", () => this.#group.network.heal()],
-    ["heal the network", () => this.#group.network.heal()],
+    ["cut one way", ({ id, others }) => this.group.network.cut(id, this.random.pick(others))],
+    ["heal the network", () => this.group.network.heal()],
+    ["heal the network", () => this.group.network.heal()],
     ["pause", ({ node }) => this.#pause(node)],
     ["pause the primary", ({ primary }) => this.#pause(primary)],
-    ["API away", () => this.#away(this.#group.ids)],
+    ["API away", () => this.#away(this.group.ids)],
     ["API away for one", ({ id }) => this.#away([id])],
     ["slow API", () => this.#slowApi()],
     ["bad network", () => this.#badNetwork()],
-    ["replay", ({ id, others }) => this.#replay(this.#random.pick(others), id)],
+    ["replay", ({ id, others }) => this.#replay(this.random.pick(others), id)],
     ["depose, and replay", ({ primary }) => primary && this.#depose(primary.id)],
     ["switchover", ({ primary, id }) => primary?.handOver(id)],
     ["release", ({ primary }) => primary?.releaseLease()],
     ["wipe", ({ id }) => this.#wipe(id)],
     ["delete the Lease", () => this.#deleteLease()],
-    ["put the Lease back", () => this.#group.putLeaseBack()],
+    ["put the Lease back", () => this.group.putLeaseBack()],
     ["put the Lease back twice", () => this.#putLeaseBackTwice()],
     ["leave behind, put back", ({ id }) => this.#leaveBehind(id)],
   ];
 
-  heal(): void {
-    const { network, lease, ids } = this.#group;
-    this.#isHealed = true;
+  protected repair(): void {
+    const { network, lease, ids } = this.group;
     network.heal();
     network.faults = GOOD_NETWORK;
     lease.faults = GOOD_API;
     for (const id of ids) {
       lease.setAway(id, false);
-      const node = this.#group.node(id);
+      const node = this.group.node(id);
       if (node) node.diskDelay = 1;
       node?.setFull(false);
       node?.wake();
-      this.#group.boot(id);
+      this.group.boot(id);
     }
   }
 
   #crash(id: string, maxDownMs: number): void {
-    if (!this.#group.node(id)) return;
-    this.#group.crash(id);
-    this.#later(10, maxDownMs, () => this.#group.boot(id));
+    if (!this.group.node(id)) return;
+    this.group.crash(id);
+    this.later(10, maxDownMs, () => this.group.boot(id));
   }
 
   #crashAll(): void {
-    for (const id of this.#group.ids) this.#crash(id, 3000);
+    for (const id of this.group.ids) this.#crash(id, 3000);
   }
 
   #crashPrimary(): void {
-    const primary = this.#group.ids.find((id) => this.#group.node(id)?.core.isLeading);
+    const primary = this.group.ids.find((id) => this.group.node(id)?.core.isLeading);
     if (primary !== undefined) this.#crash(primary, 6000);
   }
 
   #slowDisk(node: SimNode | undefined): void {
     if (node) node.diskDelay = 30;
-    this.#later(1000, 6000, () => {
+    this.later(1000, 6000, () => {
       if (node) node.diskDelay = 1;
     });
   }
 
   protected fillDisk(node: SimNode | undefined): void {
     node?.setFull(true);
-    this.#later(2000, 12_000, () => node?.setFull(false));
+    this.later(2000, 12_000, () => node?.setFull(false));
   }
 
   #pause(node: SimNode | undefined): void {
@@ -182,29 +133,29 @@ export class Faults implements FaultSource {
 
   protected stall(node: SimNode | undefined, minMs: number, maxMs: number): void {
     node?.sleep();
-    this.#later(minMs, maxMs, () => node?.wake());
+    this.later(minMs, maxMs, () => node?.wake());
   }
 
   protected block(node: SimNode | undefined, minMs: number, maxMs: number): void {
     node?.block();
-    this.#later(minMs, maxMs, () => node?.wake());
+    this.later(minMs, maxMs, () => node?.wake());
   }
 
   /** Says that the node is busy, whatever it does, even after a crash. */
   protected signalFalsely(node: SimNode | undefined, times: number): void {
     node?.signalBusy();
-    if (times > 0) this.#later(50, 200, () => this.signalFalsely(node, times - 1));
+    if (times > 0) this.later(50, 200, () => this.signalFalsely(node, times - 1));
   }
 
   /** Restarts the node before those that count on it know that it was away. */
   protected restart(id: string): void {
-    if (!this.#group.node(id)) return;
-    this.#group.crash(id);
-    this.#later(5, 200, () => this.#group.boot(id));
+    if (!this.group.node(id)) return;
+    this.group.crash(id);
+    this.later(5, 200, () => this.group.boot(id));
   }
 
   #replay(from: string, to: string): void {
-    this.#group.network.replay(from, to, 1 + this.#random.int(60));
+    this.group.network.replay(from, to, 1 + this.random.int(60));
   }
 
   /**
@@ -212,40 +163,40 @@ export class Faults implements FaultSource {
    * before it has corrected their effect.
    */
   #depose(id: string): void {
-    this.#group.network.isolate(id, this.#except(id));
-    this.#group.lease.setAway(id, true);
-    this.#later(7000, 9000, () => this.#group.lease.setAway(id, false));
+    this.group.network.isolate(id, this.#except(id));
+    this.group.lease.setAway(id, true);
+    this.later(7000, 9000, () => this.group.lease.setAway(id, false));
     this.#whenLed(id, 400, (next) => {
       for (const to of this.#except(id)) if (to !== next) this.#replay(id, to);
-      if (this.#random.chance(0.7)) this.#later(1, 120, () => this.#crashPrimary());
+      if (this.random.chance(0.7)) this.later(1, 120, () => this.#crashPrimary());
     });
   }
 
   /** Runs `task` as soon as a node other than `former` leads. Gives up after looking `looks` times. */
   #whenLed(former: string, looks: number, task: (next: string) => void): void {
-    const next = this.#except(former).find((id) => this.#group.node(id)?.core.isLeading);
-    if (next !== undefined) this.#later(0, 60, () => task(next));
-    else if (looks > 0) this.#later(20, 20, () => this.#whenLed(former, looks - 1, task));
+    const next = this.#except(former).find((id) => this.group.node(id)?.core.isLeading);
+    if (next !== undefined) this.later(0, 60, () => task(next));
+    else if (looks > 0) this.later(20, 20, () => this.#whenLed(former, looks - 1, task));
   }
 
   #away(clients: readonly string[]): void {
-    for (const client of clients) this.#group.lease.setAway(client, true);
-    this.#later(500, 8000, () => {
-      for (const client of clients) this.#group.lease.setAway(client, false);
+    for (const client of clients) this.group.lease.setAway(client, true);
+    this.later(500, 8000, () => {
+      for (const client of clients) this.group.lease.setAway(client, false);
     });
   }
 
   #slowApi(): void {
-    this.#group.lease.faults = SLOW_API;
-    this.#later(1000, 5000, () => {
-      this.#group.lease.faults = ORDINARY_API;
+    this.group.lease.faults = SLOW_API;
+    this.later(1000, 5000, () => {
+      this.group.lease.faults = ORDINARY_API;
     });
   }
 
   #badNetwork(): void {
-    this.#group.network.faults = BAD_NETWORK;
-    this.#later(500, 4000, () => {
-      this.#group.network.faults = ORDINARY_NETWORK;
+    this.group.network.faults = BAD_NETWORK;
+    this.later(500, 4000, () => {
+      this.group.network.faults = ORDINARY_NETWORK;
     });
   }
 
@@ -255,20 +206,20 @@ export class Faults implements FaultSource {
    * of the other two at that time.
    */
   #wipe(id: string): void {
-    if (this.#wiped !== undefined || this.#isLeaseDeleted) return;
-    const text = this.#group.lease.current.value?.annotations["in-sync"] ?? '{"members":[]}';
+    if (this.hasWiped || this.#isLeaseDeleted) return;
+    const text = this.group.lease.current.value?.annotations["in-sync"] ?? '{"members":[]}';
     const { members } = JSON.parse(text) as { members: string[] };
-    const whole = members.filter((member) => member !== id && this.#group.contents(member) === "whole");
+    const whole = members.filter((member) => member !== id && this.group.contents(member) === "whole");
     if (whole.length < 2) return;
-    this.#wiped = id;
-    this.#group.wipe(id);
-    if (this.#random.chance(0.5)) this.#later(100, 1500, () => this.#crashPrimary());
+    this.hasWiped = true;
+    this.group.wipe(id);
+    if (this.random.chance(0.5)) this.later(100, 1500, () => this.#crashPrimary());
     else this.#whenCopying(id, 200);
   }
 
   #whenCopying(id: string, looks: number): void {
-    if (this.#group.contents(id) === "copying") for (const other of this.#except(id)) this.#crash(other, 9000);
-    else if (looks > 0) this.#later(5, 5, () => this.#whenCopying(id, looks - 1));
+    if (this.group.contents(id) === "copying") for (const other of this.#except(id)) this.#crash(other, 9000);
+    else if (looks > 0) this.later(5, 5, () => this.#whenCopying(id, looks - 1));
   }
 
   /**
@@ -276,14 +227,14 @@ export class Faults implements FaultSource {
    * one.
    */
   #deleteLease(): void {
-    if (this.#wiped !== undefined || !this.#group.canDeleteLease || !this.#random.chance(0.3)) return;
+    if (this.hasWiped || !this.group.canDeleteLease || !this.random.chance(0.3)) return;
     this.#isLeaseDeleted = true;
-    this.#group.lease.delete();
+    this.group.lease.delete();
   }
 
   #putLeaseBackTwice(): void {
-    this.#group.putLeaseBack();
-    this.#later(10, 1500, () => this.#group.putLeaseBack());
+    this.group.putLeaseBack();
+    this.later(10, 1500, () => this.group.putLeaseBack());
   }
 
   /**
@@ -292,21 +243,14 @@ export class Faults implements FaultSource {
    */
   #leaveBehind(id: string): void {
     this.#crash(id, 4000);
-    this.#later(800, 3000, () => {
-      this.#group.putLeaseBack();
-      if (this.#random.chance(0.7)) this.#later(0, 600, () => this.#crashPrimary());
+    this.later(800, 3000, () => {
+      this.group.putLeaseBack();
+      if (this.random.chance(0.7)) this.later(0, 600, () => this.#crashPrimary());
     });
   }
 
   #except(id: string): readonly string[] {
-    return this.#group.ids.filter((other) => other !== id);
-  }
-
-  /** Runs the task after a random time, unless everything has been healed by then. */
-  #later(minMs: number, maxMs: number, task: () => void): void {
-    this.#group.scheduler.after(this.#random.between(minMs, maxMs), () => {
-      if (!this.#isHealed) task();
-    });
+    return this.group.ids.filter((other) => other !== id);
   }
 }
 

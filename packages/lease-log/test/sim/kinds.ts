@@ -1,4 +1,13 @@
 /** The kinds of runs: what happens in each, and how much a run does at least. */
+
+import { ApiOutage } from "./api-outage.ts";
+import { CpuStarvation } from "./cpu-starvation.ts";
+import { Failovers } from "./failovers.ts";
+import { BusyMembers, FullDisks } from "./faults.ts";
+import { LeaseDisputes } from "./lease-disputes.ts";
+import { LongWork } from "./long-work.ts";
+import { LostMembers } from "./lost-members.ts";
+import { ReplicaRestarts } from "./replica-restarts.ts";
 import { LONG, type RunOptions, type RunResult, SHORT } from "./world.ts";
 
 export interface RunKind {
@@ -19,23 +28,23 @@ export const FAST: RunKind["options"] = { fastFailover: "all", pace: SHORT };
 export const MIXED: RunKind["options"] = { fastFailover: "some", pace: SHORT };
 export const DISPUTED: RunKind["options"] = {
   fastFailover: "all",
-  isDisputed: true,
+  faults: LeaseDisputes,
   pace: { ...SHORT, faultyMs: 15_000, pauseMs: 500 },
 };
 export const FAILING_OVER: RunKind["options"] = {
   fastFailover: "all",
-  isFailingOver: true,
+  faults: Failovers,
   pace: { ...SHORT, faultyMs: 20_000, pauseMs: 300 },
 };
-const BUSY: RunKind["options"] = { fastFailover: "all", isBusy: true, pace: { ...LONG, pauseMs: 300 } };
+const BUSY: RunKind["options"] = { fastFailover: "all", faults: ReplicaRestarts, pace: { ...LONG, pauseMs: 300 } };
 export const STUTTERING: RunKind["options"] = {
   fastFailover: "all",
-  isStuttering: true,
+  faults: CpuStarvation,
   pace: { ...LONG, faultyMs: 60_000, pauseMs: 500 },
 };
 export const LONG_WORK: RunKind["options"] = {
   fastFailover: "all",
-  hasLongWork: true,
+  faults: LongWork,
   pace: { ...SHORT, faultyMs: 55_000, pauseMs: 500 },
 };
 
@@ -46,7 +55,7 @@ export const LONG_ENTRIES: RunKind["options"] = {
 };
 export const LOST_MEMBER: RunKind["options"] = {
   fastFailover: "some",
-  hasLostMember: true,
+  faults: LostMembers,
   pace: { ...SHORT, faultyMs: 20_000, pauseMs: 500 },
 };
 
@@ -62,7 +71,7 @@ export const KINDS: readonly RunKind[] = [
   {
     name: "full disks",
     oneIn: 40,
-    options: { hasFullDisks: true },
+    options: { faults: FullDisks },
     does: { acknowledged: 200, reads: 100, epochs: 3, crashes: 1 },
   },
   { name: "fast failover", oneIn: 10, options: FAST, does: { acknowledged: 4, reads: 3, epochs: 2, crashes: 2 } },
@@ -91,13 +100,13 @@ export const KINDS: readonly RunKind[] = [
   {
     name: "long work without fast failover",
     oneIn: 200,
-    options: { hasLongWork: true, pace: { ...SHORT, faultyMs: 55_000, pauseMs: 500 } },
+    options: { faults: LongWork, pace: { ...SHORT, faultyMs: 55_000, pauseMs: 500 } },
     does: { acknowledged: 40, reads: 20, epochs: 2, crashes: 0 },
   },
   {
     name: "busy among all faults",
     oneIn: 20,
-    options: { fastFailover: "some", hasBusyMembers: true, pace: { ...SHORT, faultyMs: 14_000, pauseMs: 300 } },
+    options: { fastFailover: "some", faults: BusyMembers, pace: { ...SHORT, faultyMs: 14_000, pauseMs: 300 } },
     does: { acknowledged: 4, reads: 2, epochs: 2, crashes: 1 },
   },
   {
@@ -115,23 +124,20 @@ export const KINDS: readonly RunKind[] = [
   {
     name: "fast while away",
     oneIn: 200,
-    options: { fastFailover: "all", hasApiOutage: true, pace: { ...LONG, faultyMs: 18_000 } },
+    options: { fastFailover: "all", faults: ApiOutage, pace: { ...LONG, faultyMs: 18_000 } },
     does: { acknowledged: 200, reads: 100, epochs: 1, crashes: 0 },
   },
   {
     name: "away",
     oneIn: 80,
-    options: { hasApiOutage: true, pace: { ...LONG, faultyMs: 18_000 } },
+    options: { faults: ApiOutage, pace: { ...LONG, faultyMs: 18_000 } },
     does: { acknowledged: 200, reads: 100, epochs: 1, crashes: 0 },
   },
 ];
 
 /** The problems of a run, including promises that only this kind of run makes. */
-export function problemsOf(
-  { options }: RunKind,
-  { problems, leaderlessMs: unledMs, failovers }: RunResult,
-): readonly string[] {
-  if (options.hasApiOutage && unledMs > 0) return [...problems, `nobody led for ${unledMs} ms`];
-  if (options.isBusy && failovers > 0) return [...problems, "a primary was replaced that was well"];
+export function problemsOf({ options }: RunKind, { problems, leaderlessMs, failovers }: RunResult): readonly string[] {
+  if (options.faults === ApiOutage && leaderlessMs > 0) return [...problems, `nobody led for ${leaderlessMs} ms`];
+  if (options.faults === ReplicaRestarts && failovers > 0) return [...problems, "a primary was replaced that was well"];
   return problems;
 }

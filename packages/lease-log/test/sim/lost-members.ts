@@ -3,84 +3,57 @@
  * and the operator gives that member up while the others come back one by one. Another disk always holds all
  * acknowledged writes, so none may be lost.
  */
-import type { Random } from "@coracle/sim";
 import { readRecord } from "../../src/core/in-sync-record.ts";
-import { type FaultSource, GOOD_API, GOOD_NETWORK, type Group } from "./faults.ts";
+import { FaultsOnGoodNetwork } from "./fault-source.ts";
 
 const POLL_MS = 50;
 
-export class LostMembers implements FaultSource {
-  readonly log: string[] = [];
+export class LostMembers extends FaultsOnGoodNetwork {
   /** The group must recover although a disk is emptied. */
-  readonly hasWiped = false;
-  readonly #group: Group;
-  readonly #random: Random;
-  #isHealed = false;
-
-  constructor(group: Group, random: Random) {
-    this.#group = group;
-    this.#random = random;
-    group.network.faults = GOOD_NETWORK;
-    group.lease.faults = GOOD_API;
-  }
+  override readonly hasWiped = false;
 
   start(): void {
-    this.#when(
-      () => this.#members.length === this.#group.ids.length && this.#group.canDeleteLease,
-      () => this.#shuffle(1 + this.#random.int(3)),
+    this.when(
+      POLL_MS,
+      () => this.#members.length === this.group.ids.length && this.group.canDeleteLease,
+      () => this.#shuffle(1 + this.random.int(3)),
     );
   }
 
-  heal(): void {
-    this.#isHealed = true;
-    for (const id of this.#group.ids) this.#group.boot(id);
+  protected repair(): void {
+    for (const id of this.group.ids) this.group.boot(id);
   }
 
   /** One member goes, and the one that went before returns. */
   #shuffle(roundsLeft: number, away?: string): void {
-    if (roundsLeft === 0) return void this.#when(this.#canLose, () => this.#lose());
-    const id = this.#random.pick(this.#group.ids.filter((other) => other !== away));
-    this.#note(`crash ${id}`);
-    this.#group.crash(id);
-    if (away !== undefined) this.#later(0, 1000, () => this.#group.boot(away));
-    this.#later(1500, 4000, () => this.#shuffle(roundsLeft - 1, id));
+    if (roundsLeft === 0) return void this.when(POLL_MS, this.#canLose, () => this.#lose());
+    const id = this.random.pick(this.group.ids.filter((other) => other !== away));
+    this.note(`crash ${id}`);
+    this.group.crash(id);
+    if (away !== undefined) this.later(0, 1000, () => this.group.boot(away));
+    this.later(1500, 4000, () => this.#shuffle(roundsLeft - 1, id));
   }
 
-  readonly #canLose = (): boolean => this.#members.filter((id) => this.#group.contents(id) === "whole").length >= 2;
+  readonly #canLose = (): boolean => this.#members.filter((id) => this.group.contents(id) === "whole").length >= 2;
 
   #lose(): void {
-    const { ids, lease } = this.#group;
-    const lost = this.#random.pick(this.#members);
-    this.#note(`all crash; the Lease and the disk of ${lost} are lost`);
-    this.#group.wipe(lost);
-    for (const id of ids) this.#group.crash(id);
+    const { ids, lease } = this.group;
+    const lost = this.random.pick(this.#members);
+    this.note(`all crash; the Lease and the disk of ${lost} are lost`);
+    this.group.wipe(lost);
+    for (const id of ids) this.group.crash(id);
     lease.delete();
     const annotations = { "in-sync-without": lost };
-    this.#later(0, 500, () => {
-      this.#note(`give up ${lost}`);
+    this.later(0, 500, () => {
+      this.note(`give up ${lost}`);
       lease.overwrite({ holder: undefined, epoch: 0, renewal: 0, handTo: undefined, annotations });
-      for (const id of ids) if (id !== lost) this.#later(0, 3000, () => this.#group.boot(id));
+      for (const id of ids) if (id !== lost) this.later(0, 3000, () => this.group.boot(id));
       // An empty member that reaches nobody would start a new group.
-      this.#later(3000, 6000, () => this.#group.boot(lost));
+      this.later(3000, 6000, () => this.group.boot(lost));
     });
   }
 
   get #members(): readonly string[] {
-    return readRecord(this.#group.lease.current.value, "in-sync")?.members ?? [];
-  }
-
-  #note(what: string): void {
-    this.log.push(`${Math.round(this.#group.scheduler.now)} ${what}`);
-  }
-
-  #when(isSo: () => boolean, task: () => void): void {
-    if (isSo()) task();
-    else this.#later(POLL_MS, POLL_MS, () => this.#when(isSo, task));
-  }
-
-  #later(minMs: number, maxMs: number, task: () => void): void {
-    this.#group.scheduler.after(this.#random.between(minMs, maxMs), () => {
-      if (!this.#isHealed) task();
-    });
+    return readRecord(this.group.lease.current.value, "in-sync")?.members ?? [];
   }
 }

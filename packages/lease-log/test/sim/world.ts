@@ -17,58 +17,30 @@ import { readRecord } from "../../src/core/in-sync-record.ts";
 import { leaseVersionOnDisk } from "../../src/core/lease-rollback.ts";
 import type { CoreConfig } from "../../src/core/types.ts";
 import type { Position, ReplicationMode } from "../../src/index.ts";
-import { ApiOutage } from "./api-outage.ts";
-import { CpuStarvation } from "./cpu-starvation.ts";
 import type { LeaseValue } from "./elector.ts";
-import { Failovers } from "./failovers.ts";
-import {
-  BusyMembers,
-  type FaultPace,
-  type FaultSource,
-  Faults,
-  FullDisks,
-  type Group,
-  ORDINARY_API,
-  ORDINARY_NETWORK,
-  Stalls,
-} from "./faults.ts";
+import { type FaultSource, type Group, ORDINARY_API, ORDINARY_NETWORK } from "./fault-source.ts";
+import { type FaultPace, Faults, Stalls } from "./faults.ts";
 import { holds } from "./invariants.ts";
-import { LeaseDisputes } from "./lease-disputes.ts";
-import { LongWork } from "./long-work.ts";
-import { LostMembers } from "./lost-members.ts";
 import { NodeDisk, SimNode, type World } from "./node.ts";
-import { ReplicaRestarts } from "./replica-restarts.ts";
 
 export interface RunOptions {
   readonly seed: number;
   readonly mode?: ReplicationMode;
   /** Default: long. */
   readonly pace?: Pace;
-  /** Only the API becomes unavailable. Default: all faults. */
-  readonly hasApiOutage?: boolean;
+  /** Default: all faults but full disks, and with fast failover also stalls. */
+  readonly faults?: new (
+    group: Group,
+    random: Random,
+    pace: FaultPace,
+  ) => FaultSource;
   /**
    * Silent primaries are replaced before their Lease ends. Either all members do this, or only some, as in the middle
    * of an upgrade or of a change of the setting.
    */
   readonly fastFailover?: "all" | "some";
-  /** Two members claim the lead, and nothing else happens. */
-  readonly isDisputed?: boolean;
-  /** Each primary is lost as soon as it leads. */
-  readonly isFailingOver?: boolean;
-  /** Members other than the primary go and return on a busy machine. */
-  readonly isBusy?: boolean;
-  /** Members get no processor time now and then. Nothing else happens. */
-  readonly isStuttering?: boolean;
-  /** Members are busy for long, and in the end one is lost or hangs. Nothing else happens. */
-  readonly hasLongWork?: boolean;
-  /** Members are also busy, hang, or only say that they are busy. */
-  readonly hasBusyMembers?: boolean;
-  /** Disks also become full. */
-  readonly hasFullDisks?: boolean;
   /** Replicas take their time to prepare some of the entries. */
   readonly hasLongEntries?: boolean;
-  /** The Lease and a disk are lost, and the operator gives that member up. */
-  readonly hasLostMember?: boolean;
 }
 
 export interface RunResult {
@@ -137,32 +109,6 @@ export function run(options: RunOptions): RunResult {
   return new Run(options).result();
 }
 
-type FaultKind = new (group: Group, random: Random, pace: FaultPace) => FaultSource;
-
-function faultsOf({
-  hasApiOutage,
-  isDisputed,
-  isFailingOver,
-  isBusy,
-  isStuttering,
-  hasFullDisks,
-  hasLongWork,
-  hasBusyMembers,
-  hasLostMember,
-  fastFailover,
-}: RunOptions): FaultKind {
-  if (hasApiOutage) return ApiOutage;
-  if (isDisputed) return LeaseDisputes;
-  if (isFailingOver) return Failovers;
-  if (isBusy) return ReplicaRestarts;
-  if (isStuttering) return CpuStarvation;
-  if (hasLongWork) return LongWork;
-  if (hasBusyMembers) return BusyMembers;
-  if (hasLostMember) return LostMembers;
-  if (hasFullDisks) return FullDisks;
-  return fastFailover ? Stalls : Faults;
-}
-
 class Run implements World, Group {
   readonly scheduler = new Scheduler();
   readonly random: Random;
@@ -196,7 +142,7 @@ class Run implements World, Group {
   readonly #copies: LeaseValue[] = [];
   #putBack: LeaseValue | undefined;
   #crashes = 0;
-  #unledMs = 0;
+  #leaderlessMs = 0;
   #failovers = 0;
   #led: { readonly epoch: number; readonly by: string | undefined } = { epoch: 0, by: undefined };
   #isHealed = false;
@@ -215,7 +161,8 @@ class Run implements World, Group {
       ...CLIENTS,
       pauseMs: this.#pace.pauseMs,
     });
-    this.#faults = new (faultsOf(options))(this, this.random.fork(), this.#pace);
+    const Kind = options.faults ?? (options.fastFailover ? Stalls : Faults);
+    this.#faults = new Kind(this, this.random.fork(), this.#pace);
     for (const id of NODES) this.#disks.set(id, this.#newDisk());
     for (const id of NODES) this.boot(id);
   }
@@ -249,9 +196,9 @@ class Run implements World, Group {
       epochs,
       crashes: this.#crashes,
       failovers: this.#failovers,
-      leaderlessMs: this.#unledMs,
+      leaderlessMs: this.#leaderlessMs,
       faults: this.#faults.log,
-      problems: [...this.#problems, ...(this.#faults.problems ?? [])],
+      problems: [...this.#problems, ...this.#faults.problems],
     };
   }
 
@@ -300,7 +247,7 @@ class Run implements World, Group {
       isLed ||= node.core.isLeading;
       if (node.core.hasOpened) this.#noteLed(node.id, node.core.leadingEpoch ?? 0);
     }
-    if (!isLed && this.#acknowledged.index > 0 && !this.#isHealed) this.#unledMs += WATCH_MS;
+    if (!isLed && this.#acknowledged.index > 0 && !this.#isHealed) this.#leaderlessMs += WATCH_MS;
     this.scheduler.after(WATCH_MS, () => this.#watch());
   }
 
