@@ -1,6 +1,5 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { type Bft, createKey, type EquivocationMonitor, nodeIdOf, openBft, watchValidators } from "../src/index.ts";
 
@@ -15,11 +14,10 @@ const application = {
   commit: async () => ({ appHash: Buffer.alloc(0) }),
 };
 
-let dir = "";
+const dir = tempDir(beforeEach, afterEach);
 let node: Bft | undefined;
 let witness: EquivocationMonitor;
 beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "bft-"));
   witness = watchValidators({
     chainId: "test",
     validators: [validatorKey.publicKey],
@@ -27,10 +25,7 @@ beforeEach(async () => {
     locate: () => (node ? { host: "127.0.0.1", port: node.port } : undefined),
   });
 });
-afterEach(async () => {
-  await Promise.all([witness.stop(), node?.stop()]);
-  await rm(dir, { recursive: true, force: true });
-});
+afterEach(() => Promise.all([witness.stop(), node?.stop()]));
 
 async function start(name: string): Promise<Bft> {
   node = await openBft({

@@ -13,6 +13,9 @@ const ids = [1, 2, 3, 4];
 const validatorKeys = ids.map((n) => createKey(secretOf(n)));
 const nodeKeys = ids.map((n) => createKey(secretOf(n + 100)));
 const genesis = { chainId: "test", validators: validatorKeys.map(({ publicKey }) => ({ publicKey, power: 10 })) };
+const alone = {
+  genesis: { chainId: "alone", validators: [{ publicKey: validatorKeys[0]?.publicKey as string, power: 1 }] },
+};
 /** Each validator that is down costs these timeouts. If they prove too short, later rounds have longer ones. */
 const timing = { proposeMs: 100, voteMs: 50, pauseMs: 5, tickMs: 30 };
 
@@ -72,15 +75,11 @@ async function start(n: number, peers: readonly string[], options: Partial<BftOp
   return { node, application: (options.application ?? application) as Ledger, address };
 }
 
+const addressesOf = (nodes: readonly { address: string }[]) => nodes.map(({ address }) => address);
+
 async function startAll(count: number) {
   const nodes: Awaited<ReturnType<typeof start>>[] = [];
-  for (let n = 0; n < count; n++)
-    nodes.push(
-      await start(
-        n,
-        nodes.map(({ address }) => address),
-      ),
-    );
+  for (let n = 0; n < count; n++) nodes.push(await start(n, addressesOf(nodes)));
   return nodes;
 }
 
@@ -106,12 +105,7 @@ describe("four validators", () => {
   it("agree, continue with three, halt with two, and continue when the third returns", async () => {
     const nodes = await startAll(4);
     for (const { node } of nodes) await reach(node, 3);
-    const [first, second, third, fourth] = nodes as [
-      (typeof nodes)[0],
-      (typeof nodes)[0],
-      (typeof nodes)[0],
-      (typeof nodes)[0],
-    ];
+    const [first, second, third, fourth] = nodes;
     expect(new Set(nodes.map(({ application }) => application.blocks.slice(0, 3).join())).size).toBe(1);
     expect(first.application.extensions[2]?.length).toBeGreaterThanOrEqual(3);
     expect(first.application.extensions[2]?.[0]).toBe("at 2");
@@ -121,8 +115,7 @@ describe("four validators", () => {
     await reach(first.node, first.node.status().height + 2);
     await third.node.stop();
     const halted = Math.max(...[first, second].map(({ node }) => node.status().height));
-    const peers = [first, second].map(({ address }) => address);
-    const back = await start(2, peers);
+    const back = await start(2, addressesOf([first, second]));
     await reach(back.node, halted + 3);
     await reach(first.node, halted + 3);
     expect(first.node.status().height).toBeLessThan(halted + 1000);
@@ -133,11 +126,7 @@ describe("four validators", () => {
   it("let a validator that was down catch up, and a non-voting node follow", async () => {
     const nodes = await startAll(3);
     await reach(nodes[0]?.node as Bft, 12);
-    const follower = await start(
-      3,
-      nodes.map(({ address }) => address),
-      { validatorKey: undefined },
-    );
+    const follower = await start(3, addressesOf(nodes), { validatorKey: undefined });
     await reach(follower.node, 14);
     expect(follower.application.blocks.slice(0, 12)).toEqual(nodes[0]?.application.blocks.slice(0, 12));
     const proven = await follower.node.block(5);
@@ -170,9 +159,6 @@ describe("a node that joins late", () => {
     isForged = false;
     isRestored = false;
   }
-  const alone = {
-    genesis: { chainId: "alone", validators: [{ publicKey: validatorKeys[0]?.publicKey as string, power: 1 }] },
-  };
   const join1 = (address: string, application: Archive, stateSync: BftOptions["stateSync"]) =>
     start(1, [address], { ...alone, validatorKey: undefined, application, stateSync });
 
@@ -214,10 +200,6 @@ describe("a node that joins late", () => {
 });
 
 describe("a single validator", () => {
-  const alone = {
-    genesis: { chainId: "alone", validators: [{ publicKey: validatorKeys[0]?.publicKey as string, power: 1 }] },
-  };
-
   it("continues after a restart, and replays the last block to the application", async () => {
     const before = await start(0, [], alone);
     await reach(before.node, 3);

@@ -1,7 +1,6 @@
 /** Tests what operators can ask a node and tell it to do. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createValidators } from "../src/core/validators.ts";
 import { failedRound } from "../src/driver/failed-round.ts";
@@ -16,15 +15,11 @@ const application = {
   commit: async () => ({ appHash: Buffer.alloc(0) }),
 };
 
-let dir = "";
+const dir = tempDir(beforeEach, afterEach);
 const running = new Set();
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "bft-"));
-});
 afterEach(async () => {
   await Promise.all([...running].map((node) => node.stop()));
   running.clear();
-  await rm(dir, { recursive: true, force: true });
 });
 
 /** Starts a validator that decides alone, unless the options make it a follower. */
@@ -56,11 +51,9 @@ describe("a node with a halt height", () => {
     expect([first.status().height, first.status().error]).toEqual([3, undefined]);
 
     await first.stop();
-    running.delete(first);
     const still = await start("first", { halt: { height: 3 } });
     expect(still.status().isHalted).toBe(true);
     await still.stop();
-    running.delete(still);
     const again = await start("first");
     await expect.poll(() => again.status().height).toBeGreaterThan(3);
   });
@@ -79,7 +72,6 @@ it("a node distinguishes peers that are down from a network outage", async () =>
   await expect.poll(() => node.status().peers).toHaveLength(1);
   expect(node.status().arePeersDown).toBe(false);
   await other.stop();
-  running.delete(other);
   await expect.poll(() => node.status().arePeersDown).toBe(true);
 });
 

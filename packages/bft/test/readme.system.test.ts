@@ -1,9 +1,10 @@
 /** Checks that the README's example is the one that is compiled and run here. */
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { expect, it } from "vitest";
+import { readFile } from "node:fs/promises";
+import { tempDir } from "@coracle/testing";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import { example } from "./example.ts";
+
+const dir = tempDir(beforeEach, afterEach);
 
 const read = (path: string): Promise<string> => readFile(new URL(path, import.meta.url), "utf8");
 
@@ -14,10 +15,5 @@ it("the README's example is the one that is compiled", async () => {
 });
 
 it("the README's example runs", async () => {
-  const dir = await mkdtemp(join(tmpdir(), "bft-example-"));
-  try {
-    expect(await example(dir)).toEqual(["word 1", "word 2"]);
-  } finally {
-    await rm(dir, { recursive: true, force: true });
-  }
+  expect(await example(dir)).toEqual(["word 1", "word 2"]);
 });

@@ -1,20 +1,15 @@
 /** A meta file is only believed if it is complete. */
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Meta } from "../src/core/types.ts";
 import { emptyMeta, readMeta, writeMeta } from "../src/driver/meta-file.ts";
 import { MetaWriter } from "../src/driver/meta-writer.ts";
 
-let root: string;
-let path: string;
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), "lease-log-meta-"));
-  await mkdir(join(root, "own"));
-  path = join(root, "own", "meta.json");
-});
-afterEach(() => rm(root, { recursive: true, force: true }));
+const root = tempDir(beforeEach, afterEach);
+const path = join(root, "own", "meta.json");
+beforeEach(() => mkdir(join(root, "own")));
 
 describe("a meta file", () => {
   it("is read back as it was written", async () => {

@@ -2,9 +2,9 @@
  * Tests what a node finds on its disk when it starts: whether log, state and meta file fit together, and what it then
  * holds in memory.
  */
-import { mkdtemp, readdir, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { openWal } from "@coracle/wal";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Meta } from "../src/core/types.ts";
@@ -22,11 +22,7 @@ const META: Meta = {
   inSync: { epoch: 9, version: 0, members: ["a"] },
 };
 
-let dir: string;
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "lease-log-disk-"));
-});
-afterEach(() => rm(dir, { recursive: true, force: true }));
+const dir = tempDir(beforeEach, afterEach);
 
 const metaPath = () => join(dir, "meta.json");
 const entry = (epoch: number, sizeBytes = 10) => recordsOf(encodeBlock(1, epoch, [Buffer.alloc(sizeBytes)]));

@@ -1,7 +1,7 @@
 /** Tests what the disk holds after a crash, and which folders and snapshots a member refuses. */
-import { appendFile, cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { appendFile, cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { EMPTY_MEMBERSHIP } from "../src/core/membership.ts";
 import { SnapshotStore } from "../src/driver/snapshot-store.ts";
@@ -11,16 +11,10 @@ import { entry } from "./support/cores.ts";
 import { bytes, idOf } from "./support/group.ts";
 import { ListMachine } from "./support/machine.ts";
 
-let dir: string;
+const dir = tempDir(beforeEach, afterEach);
 const opened: OpenRaft[] = [];
 
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "raft-storage-"));
-});
-afterEach(async () => {
-  await Promise.all(opened.splice(0).map((raft) => raft.abandon()));
-  await rm(dir, { recursive: true, force: true });
-});
+afterEach(() => Promise.all(opened.splice(0).map((raft) => raft.abandon())));
 
 const openStorage = () => Storage.open(dir, 1 << 20, () => {});
 const snapshotAt = (index: number, term: number) => ({ index, term, membership: EMPTY_MEMBERSHIP });

@@ -1,11 +1,11 @@
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { openWal, type Wal } from "../src/index.ts";
 
 const RECORDS = ["a", "b", "c", "d", "e"];
-let dir: string;
+const dir = tempDir(beforeEach, afterEach);
 /** One file for each record. */
 let files: string[];
 let wal: Wal;
@@ -14,17 +14,13 @@ const open = (segmentBytes = 20) => openWal({ dir, segmentBytes, scansLazily: tr
 const recordAt = async (index: number) => String((await wal.read(index, 0))[0]);
 
 beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "wal-"));
   wal = await open();
   for (const record of RECORDS) await wal.append([Buffer.from(record)]);
   await wal.close();
   const names = (await readdir(dir)).filter((name) => name.endsWith(".wal"));
   files = names.sort().map((name) => join(dir, name));
 });
-afterEach(async () => {
-  await wal.close();
-  await rm(dir, { recursive: true });
-});
+afterEach(() => wal.close());
 
 it("a log that is scanned lazily has all its records", async () => {
   wal = await open();

@@ -2,10 +2,10 @@
  * Tests a loss of power at any moment: acknowledged records must survive, and dropped ones must stay away. Also tests
  * writes that fail completely or in part.
  */
-import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Random } from "@coracle/sim";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { openWal, type Wal } from "../src/index.ts";
 import { disk, type Image } from "./support/watched-disk.ts";
@@ -15,13 +15,8 @@ vi.mock("node:fs/promises", async (original) =>
 );
 vi.mock("node:fs", async (original) => (await import("./support/watched-disk.ts")).watchedFs(await original()));
 
-let root: string;
-let dir: string;
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), "wal-power-"));
-  dir = join(root, "log");
-});
-afterEach(() => rm(root, { recursive: true, force: true }));
+const root = tempDir(beforeEach, afterEach);
+const dir = join(root, "log");
 
 /** What a log may hold: all records from `first` on, at least up to `min`. */
 interface Bounds {

@@ -1,8 +1,8 @@
 /** A file is replaced as a whole, and the disk only needs as much room as the file grows by. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdir, mkdtemp, readFile, rm, statfs } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, mkdtemp, readFile, statfs } from "node:fs/promises";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { replaceFile } from "../src/replace.ts";
 import { disk, type Image } from "./support/watched-disk.ts";
@@ -11,14 +11,9 @@ vi.mock("node:fs/promises", async (original) =>
   (await import("./support/watched-disk.ts")).watchedPromises(await original()),
 );
 
-let root: string;
-let path: string;
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), "replace-"));
-  await mkdir(join(root, "own"));
-  path = join(root, "own", "file");
-});
-afterEach(() => rm(root, { recursive: true, force: true }));
+const root = tempDir(beforeEach, afterEach);
+const path = join(root, "own", "file");
+beforeEach(() => mkdir(join(root, "own")));
 
 const replace = (text: string) =>
   replaceFile(

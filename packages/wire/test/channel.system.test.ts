@@ -6,25 +6,16 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import { type Relay, startRelay } from "@coracle/testing";
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { acceptChannel, type Channel, dialChannel } from "../src/channel.ts";
 import { type Frame, FrameParser, FrameType, frameHeader } from "../src/frame.ts";
 import { type Answer, beginAccepting, beginDialling, type Step } from "../src/handshake.ts";
 import { encodeHello } from "../src/hello.ts";
-import {
-  createEndpoint,
-  type WireEndpoint,
-  type WireIdentity,
-  type WireOptions,
-  type WireProof,
-} from "../src/index.ts";
+import type { WireEndpoint, WireIdentity, WireOptions, WireProof } from "../src/index.ts";
+import { startEndpoint } from "./start-endpoint.ts";
 
 const secret: WireProof = { secrets: () => ["the-secret-of-this-cluster"] };
 const HOST = "127.0.0.1";
-const things: { stop(): Promise<unknown> }[] = [];
-afterEach(async () => {
-  await Promise.all(things.splice(0).map((thing) => thing.stop()));
-});
 
 interface Member {
   readonly endpoint: WireEndpoint;
@@ -36,22 +27,14 @@ interface Member {
 
 async function member(id: string, options: Partial<WireOptions> = {}): Promise<Member> {
   const [messages, downs, proven]: [string[], string[], boolean[]] = [[], [], []];
-  const endpoint = createEndpoint({
-    protocol: "t/1",
-    cluster: "c",
-    id,
-    host: HOST,
-    port: 0,
+  const endpoint = await startEndpoint(id, {
     proof: { ...secret, dialled: (_, isProven) => proven.push(isProven) },
     handlers: {
       message: (_, bytes) => messages.push(bytes.toString()),
       down: (_, reason) => downs.push(reason.message),
     },
     ...options,
-    limits: { retryMinMs: 5, retryMaxMs: 20, ...options.limits },
   });
-  things.push(endpoint);
-  await endpoint.start();
   return { endpoint, messages, downs, proven };
 }
 
@@ -60,7 +43,7 @@ const lead = (from: Member, id: string, port: number): void => from.endpoint.set
 
 async function relayTo(to: Member): Promise<Relay> {
   const relay = await startRelay(() => to.endpoint.port);
-  things.push(relay);
+  onTestFinished(() => relay.stop());
   return relay;
 }
 
@@ -159,11 +142,10 @@ async function listen(server: Server): Promise<void> {
     socket.on("error", () => {});
   });
   await new Promise<void>((resolve) => server.listen(0, HOST, resolve));
-  const stop = async (): Promise<void> => {
+  onTestFinished(() => {
     for (const socket of sockets) socket.destroy();
     server.close();
-  };
-  things.push({ stop });
+  });
 }
 
 describe("a man in the middle", () => {

@@ -1,27 +1,10 @@
 import { type AddressInfo, connect, createServer, Socket } from "node:net";
-import { afterEach, describe, expect, it } from "vitest";
-import { createEndpoint, type WireEndpoint, type WireHandlers, type WireOptions } from "../src/index.ts";
+import { describe, expect, it } from "vitest";
+import type { WireHandlers, WireOptions } from "../src/index.ts";
+import { startEndpoint } from "./start-endpoint.ts";
 
-const open: WireEndpoint[] = [];
-afterEach(async () => {
-  await Promise.all(open.splice(0).map((endpoint) => endpoint.stop()));
-});
-
-async function endpoint(id: string, handlers: WireHandlers = {}, more: Partial<WireOptions> = {}) {
-  const made = createEndpoint({
-    protocol: "test/1",
-    cluster: "blue",
-    id,
-    host: "127.0.0.1",
-    port: 0,
-    handlers,
-    ...more,
-    limits: { retryMinMs: 5, retryMaxMs: 20, ...more.limits },
-  });
-  open.push(made);
-  await made.start();
-  return made;
-}
+const endpoint = (id: string, handlers: WireHandlers = {}, more: Partial<WireOptions> = {}) =>
+  startEndpoint(id, { protocol: "test/1", cluster: "blue", handlers, ...more });
 
 /** Resolves with the arguments of the first call of the returned function. */
 function once<A extends unknown[]>(): { readonly call: (...args: A) => void; readonly called: Promise<A> } {

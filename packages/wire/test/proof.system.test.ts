@@ -1,21 +1,17 @@
 /** Members that share a secret are let in. Nobody else is, whatever they send. */
 import { createPublicKey, generateKeyPairSync, sign, verify } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import fc from "fast-check";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { type Frame, FrameParser, FrameType, frameHeader } from "../src/frame.ts";
 import { type Answer, beginAccepting, beginDialling, type Step } from "../src/handshake.ts";
-import {
-  createEndpoint,
-  readSecrets,
-  type WireEndpoint,
-  type WireHandlers,
-  type WireIdentity,
-  type WireProof,
-} from "../src/index.ts";
+import { readSecrets, type WireEndpoint, type WireHandlers, type WireIdentity, type WireProof } from "../src/index.ts";
+import { startEndpoint } from "./start-endpoint.ts";
+
+const dir = tempDir(beforeEach, afterEach);
 
 const OLD = "the-old-secret-of-this-cluster";
 const NEW = "the-new-secret-of-this-cluster";
@@ -149,27 +145,8 @@ describe("the handshake", () => {
   });
 });
 
-const open: WireEndpoint[] = [];
-const sockets: Socket[] = [];
-afterEach(async () => {
-  for (const socket of sockets.splice(0)) socket.destroy();
-  await Promise.all(open.splice(0).map((endpoint) => endpoint.stop()));
-});
-
-async function endpoint(id: string, proof: WireProof | undefined, handlers: WireHandlers = {}, limits = {}) {
-  const host = "127.0.0.1";
-  const made = createEndpoint({
-    ...helloOf(id),
-    host,
-    port: 0,
-    proof,
-    handlers,
-    limits: { retryMinMs: 5, retryMaxMs: 20, ...limits },
-  });
-  open.push(made);
-  await made.start();
-  return made;
-}
+const endpoint = (id: string, proof: WireProof | undefined, handlers: WireHandlers = {}, limits = {}) =>
+  startEndpoint(id, { proof, handlers, limits });
 
 const at = ({ port }: WireEndpoint, id = "b") => [{ id, host: "127.0.0.1", port }];
 
@@ -179,7 +156,7 @@ const at = ({ port }: WireEndpoint, id = "b") => [{ id, host: "127.0.0.1", port 
  */
 async function stranger({ port }: WireEndpoint, allowHalfOpen = false) {
   const socket = connect({ port, host: "127.0.0.1", allowHalfOpen });
-  sockets.push(socket);
+  onTestFinished(() => void socket.destroy());
   const said: Frame[] = [];
   const parser = new FrameParser(() => 1 << 20);
   socket.on("data", (chunk) => parser.push(chunk, (one) => said.push(one)));
@@ -254,20 +231,15 @@ describe("an endpoint with a secret", () => {
   });
 
   it("rereads the secret's file for each connection, and refuses all peers while it is invalid", async () => {
-    const dir = mkdtempSync(join(tmpdir(), "wire-"));
-    try {
-      const file = join(dir, "secret");
-      expect(readSecrets(file)).toEqual([]);
-      writeFileSync(file, "short\n");
-      const reasons: string[] = [];
-      const a = await endpoint("a", { secrets: () => readSecrets(file) }, { down: (_, e) => reasons.push(e.message) });
-      const b = await endpoint("b", knows(OLD));
-      a.setPeers(at(b));
-      await expect.poll(() => reasons[0]).toMatch(/a secret is too short/);
-      writeFileSync(file, `${NEW}\n${OLD}\n`);
-      await expect.poll(() => a.isConnected("b")).toBe(true);
-    } finally {
-      rmSync(dir, { recursive: true });
-    }
+    const file = join(dir, "secret");
+    expect(readSecrets(file)).toEqual([]);
+    writeFileSync(file, "short\n");
+    const reasons: string[] = [];
+    const a = await endpoint("a", { secrets: () => readSecrets(file) }, { down: (_, e) => reasons.push(e.message) });
+    const b = await endpoint("b", knows(OLD));
+    a.setPeers(at(b));
+    await expect.poll(() => reasons[0]).toMatch(/a secret is too short/);
+    writeFileSync(file, `${NEW}\n${OLD}\n`);
+    await expect.poll(() => a.isConnected("b")).toBe(true);
   });
 });

@@ -11,7 +11,7 @@ import type { HttpContext } from "../src/http/context.ts";
 import { findRoute, routes } from "../src/http/routes.ts";
 import { KeyVersion } from "../src/store/version.ts";
 import { type Bound, callBounds, type Heavy, routeBounds } from "./bounds.ts";
-import { RawClient, type RunningServer, startServer } from "./etcd/testing.ts";
+import { type RawClient, type RunningServer, startServer } from "./etcd/testing.ts";
 
 const KEYS = 128 * 120;
 /** A turn runs several kinds of work, each with about 2500 keys. */
@@ -110,11 +110,8 @@ it.each([...heavyOf(callBounds), ...heavyOf(routeBounds)])(
   { timeout: 120_000 },
   async (name, _, { request, after, waits }) => {
     const server = await filled();
-    const client = new RawClient(server.port);
-    onTestFinished(async () => {
-      client.close();
-      await server.stop();
-    });
+    const { client } = server;
+    onTestFinished(() => server.stop());
     const seen = meter();
     const { begun, done, events } =
       typeof request === "string" ? beginRoute(server, name, request) : beginCall(client, name, request);

@@ -1,27 +1,19 @@
 /** The drill's client, where members serve TLS and ask who comes. */
 import { readFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KubeError } from "@coracle/kube";
-import { program } from "@coracle/testing";
+import { program, tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { drill } from "../src/drill.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
 import { makeCertificates } from "./certificates.ts";
 import { RawClient } from "./etcd/testing.ts";
 
-let dir: string;
+const dir = tempDir(beforeEach, afterEach);
 let group: ProcessGroup | undefined;
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-drill-"));
-});
-afterEach(async () => {
-  await group?.[Symbol.asyncDispose]();
-  await rm(dir, { recursive: true, force: true });
-});
+afterEach(() => group?.[Symbol.asyncDispose]());
 
 it.runIf(program("openssl") !== undefined)(
   "the drill's client logs in with the Secret's credentials, and again after a member restarts",

@@ -1,11 +1,10 @@
 /** Nobody can read the traffic between members, unless a setting turns encryption off. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { type Relay, startRelay } from "@coracle/testing";
-import { expect, it } from "vitest";
+import { type Relay, startRelay, tempDir } from "@coracle/testing";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import { sendRequest } from "../src/cli/client.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
+
+const dir = tempDir(beforeEach, afterEach);
 
 it.each([
   ["speak TLS, also without a secret", "true", false],
@@ -13,7 +12,6 @@ it.each([
 ])(
   "members, seen through a relay that records their traffic, %s",
   async (_, tls, isReadable) => {
-    const dir = await mkdtemp(join(tmpdir(), "whitewater-encryption-"));
     const relays: Relay[] = [];
     const reachedAt = async (port: number): Promise<number> => {
       const relay = await startRelay(() => port);
@@ -31,7 +29,6 @@ it.each([
     } finally {
       await group[Symbol.asyncDispose]();
       await Promise.all(relays.map((relay) => relay.stop()));
-      await rm(dir, { recursive: true, force: true });
     }
   },
   120_000,

@@ -1,25 +1,18 @@
 /** Real processes on loopback: first boot in any order, restarts, lost disks, foreign disks. */
-import { execFileSync } from "node:child_process";
-import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { pathsOpenToOthers, program } from "@coracle/testing";
+import { pathsOpenToOthers, tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { requestJson, sendRequest, type Target } from "../src/cli/client.ts";
 import { restore, save } from "../src/cli/snapshot.ts";
 import { freePort, ProcessGroup, type ProcessGroupOptions } from "../src/testing/process-group.ts";
+import { etcdctl, etcdctlOutput } from "./etcd/etcdctl.ts";
 
-const etcdctl = program("etcdctl");
-
-let dir: string;
+const dir = tempDir(beforeEach, afterEach);
 let open: ProcessGroup[] = [];
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-"));
-});
 afterEach(async () => {
   await Promise.all(open.map((group) => group[Symbol.asyncDispose]()));
   open = [];
-  await rm(dir, { recursive: true, force: true });
 });
 
 function groupIn(name: string, options: Partial<ProcessGroupOptions> = {}): ProcessGroup {
@@ -154,17 +147,13 @@ it.runIf(etcdctl)(
   async () => {
     const group = groupIn("a", { size: 1 });
     await group.startAll(1);
-    const run = (...args: string[]): string =>
-      execFileSync(etcdctl as string, ["--endpoints", group.members[0]?.etcdAddress ?? "", ...args], {
-        env: { ...process.env, ETCDCTL_API: "3" },
-        encoding: "utf8",
-      });
+    const run = (...args: string[]) => etcdctlOutput("--endpoints", group.members[0]?.etcdAddress ?? "", ...args);
     const file = join(dir, "backup.db");
-    run("put", "saved", "yes");
-    run("snapshot", "save", file);
-    run("put", "saved", "overwritten");
+    await run("put", "saved", "yes");
+    await run("snapshot", "save", file);
+    await run("put", "saved", "overwritten");
     expect(await restore(target(group), file, true)).toMatchObject({ keys: 1 });
-    expect(run("get", "saved")).toBe("saved\nyes\n");
+    expect(await run("get", "saved")).toBe("saved\nyes\n");
   },
   60_000,
 );

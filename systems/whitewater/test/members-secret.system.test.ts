@@ -1,26 +1,17 @@
 /** A new cluster's members demand proof of each other, although nobody gave them a secret. */
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { type KubeClient, KubeError } from "@coracle/kube";
 import { silentLogger as logger } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
-import { afterEach, beforeEach, expect, it } from "vitest";
-import { type MembersSecret, membersSecret } from "../src/node/members-secret.ts";
+import { tempDir } from "@coracle/testing";
+import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
+import { membersSecret } from "../src/node/members-secret.ts";
 import { PeerAuth } from "../src/node/peer-auth.ts";
 
-let dir: string;
-let opened: MembersSecret[];
-beforeEach(async () => {
-  opened = [];
-  dir = await mkdtemp(join(tmpdir(), "whitewater-secret-"));
-});
-afterEach(async () => {
-  for (const secret of opened) secret.stop();
-  await rm(dir, { recursive: true, force: true });
-});
+const dir = tempDir(beforeEach, afterEach);
 
 /** An API with one Secret, which the manifests created empty. */
 function emptySecret() {
@@ -38,7 +29,7 @@ function emptySecret() {
 async function admissionOf(kube: Pick<KubeClient, "get" | "replace">, name: string, file?: string, isOptional = false) {
   const secret = membersSecret({ file, name: "members", kube, namespace: "x", logger });
   if (!secret) throw new RangeError("no secret");
-  opened.push(secret);
+  onTestFinished(() => secret.stop());
   const dataDir = join(dir, name);
   await mkdir(dataDir, { recursive: true });
   const peerAuth = await PeerAuth.open({ secret, dataDir, raftDir: join(dataDir, "raft"), isOptional, logger });

@@ -1,8 +1,7 @@
 /** Restores a copy into a running cluster. Either all of it is restored or nothing, whatever fails in between. */
-import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { requestJson, sendRequest } from "../src/cli/client.ts";
 import { restore, save } from "../src/cli/snapshot.ts";
@@ -10,8 +9,8 @@ import { ProcessGroup } from "../src/testing/process-group.ts";
 
 /** The longest value that fits into a request, beside the path and a short key. */
 const longest = 1536 * 1024 - 16;
-let dir: string;
-let group: ProcessGroup;
+const dir = tempDir(beforeAll, afterAll);
+const group = new ProcessGroup({ dir });
 const target = () => ({ endpoints: group.endpoints, timeoutMs: 10_000 });
 const put = (key, body) => sendRequest(target(), { method: "PUT", path: `/v1/kv/${key}`, body });
 const sizes = async () => {
@@ -19,15 +18,8 @@ const sizes = async () => {
   return Object.fromEntries(kvs.map(({ key, value }) => [key, value.length]));
 };
 
-beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-restore-"));
-  group = new ProcessGroup({ dir });
-  await group.startAll();
-}, 60_000);
-afterAll(async () => {
-  await group[Symbol.asyncDispose]();
-  await rm(dir, { recursive: true, force: true });
-});
+beforeAll(() => group.startAll(), 60_000);
+afterAll(() => group[Symbol.asyncDispose]());
 beforeEach(async () => {
   await group.startAll();
   await sendRequest(target(), { method: "DELETE", path: "/v1/kv/?prefix" });

@@ -3,9 +3,9 @@
  * leader, nor read the log, nor add to it.
  */
 import { existsSync } from "node:fs";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { dialRaft } from "../src/http/dial.ts";
@@ -13,19 +13,16 @@ import { ProcessGroup } from "../src/testing/process-group.ts";
 
 const WAIT = { timeout: 60_000, interval: 50 };
 
-let dir: string;
-let secretFile: string;
+const dir = tempDir(beforeEach, afterEach);
+const secretFile = join(dir, "secret");
 let group: ProcessGroup;
 let wire: WireEndpoint | undefined;
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-strangers-"));
-  secretFile = join(dir, "secret");
+beforeEach(() => {
   group = new ProcessGroup({ dir: join(dir, "group"), env: { MEMBERS_SECRET_FILE: secretFile } });
 });
 afterEach(async () => {
   await wire?.stop();
   await group[Symbol.asyncDispose]();
-  await rm(dir, { recursive: true, force: true });
 });
 
 /** Speaks Raft to the leader under another member's name. The returned list collects what comes of it. */

@@ -1,30 +1,21 @@
 /** Mutual TLS between members. Only those with a certificate of the cluster's CA are accepted as members. */
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
 import { request } from "node:https";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
-import { program } from "@coracle/testing";
+import { program, tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { requestJson, sendRequest } from "../src/cli/client.ts";
 import type { ClusterAnswer } from "../src/cli/text.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
 import { makeCertificates, makeOther, renewCertificate } from "./certificates.ts";
+import { etcdctl, etcdctlOutput } from "./etcd/etcdctl.ts";
 
 const hasOpenssl = program("openssl") !== undefined;
-const etcdctl = program("etcdctl");
 
-let dir: string;
+const dir = tempDir(beforeEach, afterEach);
 let group: ProcessGroup | undefined;
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-"));
-});
-afterEach(async () => {
-  await group?.[Symbol.asyncDispose]();
-  await rm(dir, { recursive: true, force: true });
-});
+afterEach(() => group?.[Symbol.asyncDispose]());
 
 /** Returns the serial number of the certificate that this address presents. */
 function serialAt(address: string): Promise<string> {
@@ -72,7 +63,7 @@ it.runIf(hasOpenssl)(
     await expect(sendRequest({ endpoints: [address], timeoutMs: 2000 }, { path: "/v1/kv/a" })).rejects.toThrow();
 
     const [member] = group.members;
-    if (etcdctl !== undefined) speakToEtcdPort(etcdctl, member?.etcdAddress ?? "", caFile);
+    if (etcdctl !== undefined) await speakToEtcdPort(member?.etcdAddress ?? "", caFile);
     const ports = [member?.address ?? "", member?.etcdAddress ?? ""];
     const old = await serialAt(address);
     expect(await Promise.all(ports.map(serialAt))).toEqual([old, old]);
@@ -83,18 +74,16 @@ it.runIf(hasOpenssl)(
 );
 
 /** Runs etcd's client, which needs no certificate of its own, but must use TLS and know the CA. */
-function speakToEtcdPort(tool: string, address: string, caFile: string): void {
-  const run = (...args: string[]): string =>
-    execFileSync(tool, [...args], {
-      env: { ...process.env, ETCDCTL_API: "3" },
-      encoding: "utf8",
-      stdio: "pipe",
-    });
+async function speakToEtcdPort(address: string, caFile: string): Promise<void> {
   const trusted = [`--endpoints=https://${address}`, `--cacert=${caFile}`];
-  expect(run(...trusted, "put", "by-tls", "yes")).toBe("OK\n");
-  expect(run(...trusted, "get", "by-tls", "--print-value-only")).toBe("yes\n");
-  expect(() => run(`--endpoints=https://${address}`, "--command-timeout=2s", "get", "by-tls")).toThrow();
-  expect(() => run(`--endpoints=http://${address}`, "--command-timeout=2s", "get", "by-tls")).toThrow();
+  expect(await etcdctlOutput(...trusted, "put", "by-tls", "yes")).toBe("OK\n");
+  expect(await etcdctlOutput(...trusted, "get", "by-tls", "--print-value-only")).toBe("yes\n");
+  await expect(
+    etcdctlOutput(`--endpoints=https://${address}`, "--command-timeout=2s", "get", "by-tls"),
+  ).rejects.toThrow();
+  await expect(
+    etcdctlOutput(`--endpoints=http://${address}`, "--command-timeout=2s", "get", "by-tls"),
+  ).rejects.toThrow();
 }
 
 /** Sends a malformed request that only members may make. Returns the status of the answer. */

@@ -1,22 +1,14 @@
 /** Users on a running cluster: members come and go, and each must know who may do what. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+
+import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { ProcessGroup } from "../../src/testing/process-group.ts";
 import { type Outcome, RawClient } from "../etcd/testing.ts";
 
-let dir: string;
-let group: ProcessGroup;
-beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-users-"));
-  group = new ProcessGroup({ dir, flags: ["--bcrypt-cost", "4"] });
-  await group.startAll();
-}, 90_000);
-afterAll(async () => {
-  await group?.[Symbol.asyncDispose]();
-  await rm(dir, { recursive: true, force: true });
-});
+const dir = tempDir(beforeAll, afterAll);
+const group = new ProcessGroup({ dir, flags: ["--bcrypt-cost", "4"] });
+beforeAll(() => group.startAll(), 90_000);
+afterAll(() => group[Symbol.asyncDispose]());
 
 async function ask(name: string, path: string, request: object, token?: string): Promise<Outcome> {
   const address = group.members.find((member) => member.name === name)?.etcdAddress ?? "";

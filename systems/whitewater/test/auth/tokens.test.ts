@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from "node:crypto";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { AccountEvents } from "../../src/accounts/changes.ts";
 import { openJwt } from "../../src/auth/jwt.ts";
@@ -57,10 +57,9 @@ describe("simple tokens", () => {
 });
 
 describe("JWT", () => {
-  let dir: string;
+  const dir = tempDir(beforeAll, afterAll);
   const at = (name) => join(dir, name);
   beforeAll(async () => {
-    dir = await mkdtemp(join(tmpdir(), "whitewater-jwt-"));
     const pairs = {
       rsa: generateKeyPairSync("rsa", { modulusLength: 2048 }),
       ec: generateKeyPairSync("ec", { namedCurve: "P-256" }),
@@ -72,7 +71,6 @@ describe("JWT", () => {
     }
     await writeFile(at("secret"), "a secret of some length, as long as the hash\n");
   });
-  afterAll(() => rm(dir, { recursive: true, force: true }));
 
   const open = (text, nowMs) => openJwt(parseTokenOption(text.replaceAll("@", `${dir}/`)), nowMs);
 

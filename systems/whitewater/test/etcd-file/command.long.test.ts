@@ -1,28 +1,20 @@
 /** The commands as people and pods run them: with standard streams, and while others write to the store. */
 import { spawn } from "node:child_process";
 import { createReadStream, createWriteStream } from "node:fs";
-import { mkdtemp, rm, stat } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { ownProgram } from "@coracle/testing";
+import { ownProgram, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { requestJson, sendRequest } from "../../src/cli/client.ts";
 import { ProcessGroup } from "../../src/testing/process-group.ts";
 import { startServer } from "../etcd/testing.ts";
 
 const program = ownProgram("systems/whitewater/bin/whitewater.js");
-let dir = "";
-let group: ProcessGroup;
-beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-command-"));
-  group = new ProcessGroup({ dir, size: 1 });
-  await group.startAll(1);
-}, 60_000);
-afterAll(async () => {
-  await group[Symbol.asyncDispose]();
-  await rm(dir, { recursive: true, force: true });
-});
+const dir = tempDir(beforeAll, afterAll);
+const group = new ProcessGroup({ dir, size: 1 });
+beforeAll(() => group.startAll(1), 60_000);
+afterAll(() => group[Symbol.asyncDispose]());
 
 const target = () => ({ endpoints: group.endpoints, timeoutMs: 10_000 });
 const put = (key) => sendRequest(target(), { method: "PUT", path: `/v1/kv/${key}`, body: "1" });

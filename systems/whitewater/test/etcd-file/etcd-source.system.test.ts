@@ -1,21 +1,15 @@
 /** Takes snapshots of a running etcd, or of other servers at its address. */
-import { execFileSync } from "node:child_process";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:http2";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { program } from "@coracle/testing";
+import { makeCertificate, program, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { checkFile, summaryOf } from "../../src/cli/backup-file.ts";
 import { snapshotOf, watchChanges } from "../../src/cli/etcd-source.ts";
 import { startServer } from "../etcd/testing.ts";
 
 const openssl = program("openssl");
-let dir = "";
-beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-source-"));
-});
-afterAll(() => rm(dir, { recursive: true, force: true }));
+const dir = tempDir(beforeAll, afterAll);
 
 async function saved(source) {
   const file = join(dir, "snapshot");
@@ -32,10 +26,7 @@ it("a snapshot of a running server is complete, also with values of 1 MB", async
 });
 
 it.skipIf(openssl === undefined)("a snapshot is fetched over TLS with a client certificate", async () => {
-  const own = ["-keyout", "own.key", "-out", "own.crt", "-subj", "/CN=own", "-addext", "subjectAltName=IP:127.0.0.1"];
-  const curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"];
-  execFileSync(openssl, ["req", "-x509", ...curve, ...own], { cwd: dir, stdio: "ignore" });
-  const [certFile, keyFile] = [join(dir, "own.crt"), join(dir, "own.key")];
+  const { certFile, keyFile } = makeCertificate(dir, "own", { altNames: "IP:127.0.0.1" });
   const cert = await readFile(certFile);
   const server = await startServer({ tls: { cert, key: await readFile(keyFile), ca: cert } });
   const url = `https://127.0.0.1:${server.port}`;

@@ -1,20 +1,18 @@
 /** Moves data from a real etcd to whitewater and back. Keys, revisions, history and leases must stay the same. */
-import { execFile } from "node:child_process";
-import { copyFile, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { copyFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { Random } from "@coracle/sim";
-import { program } from "@coracle/testing";
+import { program, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { checkFile, contentOf, summaryOf } from "../../src/cli/backup-file.ts";
 import { snapshotOf } from "../../src/cli/etcd-source.ts";
 import { followChanges } from "../../src/cli/live-migration.ts";
+import { etcdctl, etcdctlOutput } from "../etcd/etcdctl.ts";
 import { startEtcd } from "../etcd/real-etcd.ts";
 import { RawClient, type RunningServer, startServer } from "../etcd/testing.ts";
 import { restoreInto } from "./copying.ts";
 
-const [etcd, etcdctl] = [program("etcd"), program("etcdctl")];
+const etcd = program("etcd");
 const all = { key: Buffer.from("\0"), rangeEnd: Buffer.from("\0") };
 
 const compacted = 40;
@@ -67,18 +65,10 @@ async function seen(port) {
 }
 
 describe.skipIf(etcd === undefined || etcdctl === undefined)("migration between etcd and whitewater", () => {
-  let dir = "";
+  const dir = tempDir(beforeAll, afterAll);
   let server: RunningServer;
   const file = (name) => join(dir, name);
-  const control = async (port, ...args) => {
-    const env = { ...process.env, ETCDCTL_API: "3" };
-    const { stdout } = await promisify(execFile)(
-      etcdctl,
-      [`--endpoints=127.0.0.1:${port}`, "--command-timeout=60s", ...args],
-      { env },
-    );
-    return stdout;
-  };
+  const control = (port, ...args) => etcdctlOutput(`--endpoints=127.0.0.1:${port}`, "--command-timeout=60s", ...args);
   const restored = async (name, follow = (content) => content) => {
     const target = await startServer();
     await checkFile(file(name));
@@ -89,14 +79,10 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("migration between 
   };
 
   beforeAll(async () => {
-    dir = await mkdtemp(join(tmpdir(), "whitewater-moving-"));
     server = await startServer();
     await fill(server.port, 2);
   });
-  afterAll(async () => {
-    await server?.stop();
-    await rm(dir, { recursive: true, force: true });
-  });
+  afterAll(() => server?.stop());
 
   it("imports all of etcd's data from a snapshot file, a database file, or a running server", async () => {
     const source = await startEtcd(etcd);
@@ -167,7 +153,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("migration between 
     await check(middle.port);
     await writeFile(file("back"), snapshotOf({ ...from, url: `http://127.0.0.1:${middle.port}`, user }));
     await middle.stop();
-    const target = await startEtcd(etcd, { etcdctl, snapshot: file("back") });
+    const target = await startEtcd(etcd, file("back"));
     await check(target.port).finally(() => target.stop());
   }, 60_000);
 
@@ -184,7 +170,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("migration between 
     expect(await alarms(middle.port)).toBe("memberID:3 alarm:NOSPACE");
     await control(middle.port, "snapshot", "save", file("alarmed-back"));
     await middle.stop();
-    const target = await startEtcd(etcd, { etcdctl, snapshot: file("alarmed-back") });
+    const target = await startEtcd(etcd, file("alarmed-back"));
     try {
       expect(await alarms(target.port)).toBe("memberID:3 alarm:NOSPACE");
       await control(target.port, "alarm", "disarm");
@@ -204,7 +190,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("migration between 
       revision: server.kv.status().revision,
       keys: server.kv.status().keys,
     });
-    const target = await startEtcd(etcd, { etcdctl, snapshot: file("ours") });
+    const target = await startEtcd(etcd, file("ours"));
     try {
       expect(await seen(target.port)).toEqual(expected);
       // New writes continue from the copied revision.

@@ -1,12 +1,12 @@
 /** Users with different rights send the same requests to a real etcd and to us. Answers and codes must be the same. */
-import { spawn } from "node:child_process";
 import { program } from "@coracle/testing";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { etcdctl, runEtcdctl } from "./etcdctl.ts";
 import { startEtcd } from "./real-etcd.ts";
 import { type Outcome, RawClient, type RunningServer, startServer } from "./testing.ts";
 
-const [etcd, etcdctl] = [program("etcd"), program("etcdctl")];
+const etcd = program("etcd");
 const bytes = (text: string): Buffer => Buffer.from(text);
 
 const user = fc.constantFrom("root", "ann", "ben", "");
@@ -188,14 +188,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("users and roles, c
     for (const name of ["root", "ann", "ben"]) await both("Auth/UserDelete", { name });
     for (const name of ["root", "reader", "writer"]) await both("Auth/RoleDelete", { role: name });
     const run = async (port: number, args: string): Promise<object> => {
-      const child = spawn(etcdctl!, [`--endpoints=127.0.0.1:${port}`, ...args.split(" ")], {
-        env: { ...process.env, ETCDCTL_API: "3" },
-        stdio: ["ignore", "pipe", "pipe"],
-      });
-      let [out, err] = ["", ""];
-      child.stdout.on("data", (chunk) => (out += chunk));
-      child.stderr.on("data", (chunk) => (err += chunk));
-      const code = await new Promise((resolve) => child.once("close", resolve));
+      const { out, err, code } = await runEtcdctl([`--endpoints=127.0.0.1:${port}`, ...args.split(" ")]);
       return { args, code, out, err: /^Error: .*$/m.exec(err)?.[0] };
     };
     for (const args of [

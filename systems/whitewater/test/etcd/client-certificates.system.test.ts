@@ -1,54 +1,34 @@
 /** A client's certificate tells which user it is. Tested with etcd's own client. */
-import { execFileSync, spawn } from "node:child_process";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { program } from "@coracle/testing";
+import { makeCertificate, program, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { etcdctl, runEtcdctl } from "./etcdctl.ts";
 import { type RunningServer, startServer } from "./testing.ts";
 
-const [openssl, etcdctl] = [program("openssl"), program("etcdctl")];
-let dir: string;
+const openssl = program("openssl");
+const dir = tempDir(beforeAll, afterAll);
 let server: RunningServer | undefined;
 
-beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-certificates-"));
-});
-afterAll(async () => {
-  await server?.stop();
-  await rm(dir, { recursive: true, force: true });
-});
-
-function certify(...names: readonly string[]): void {
-  const run = (...args: string[]) => execFileSync(openssl!, args, { cwd: dir, stdio: "ignore" });
-  const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"];
-  run("req", "-x509", ...key, "-keyout", "ca.key", "-out", "ca", "-subj", "/CN=ca", "-days", "2");
-  for (const name of names) {
-    const own = ["-subj", `/CN=${name}`, "-addext", "subjectAltName=IP:127.0.0.1"];
-    run("req", ...key, "-keyout", `${name}.key`, "-out", `${name}.csr`, ...own);
-    const sign = ["-CA", "ca", "-CAkey", "ca.key", "-CAcreateserial", "-copy_extensions", "copy", "-days", "2"];
-    run("x509", "-req", "-in", `${name}.csr`, ...sign, "-out", name);
-  }
-}
+afterAll(() => server?.stop());
 
 it.skipIf(openssl === undefined || etcdctl === undefined)(
   "a client certificate's common name authenticates a user, and a login takes precedence over it",
   async () => {
-    certify("server", "root", "ann");
+    makeCertificate(dir, "ca");
+    for (const name of ["server", "root", "ann"]) makeCertificate(dir, name, { by: "ca", altNames: "IP:127.0.0.1" });
     const read = (name: string) => readFile(join(dir, name));
-    const [cert, key, ca] = await Promise.all(["server", "server.key", "ca"].map(read));
+    const [cert, key, ca] = await Promise.all(["server.crt", "server.key", "ca.crt"].map(read));
     server = await startServer({ tls: { cert, key, ca }, namesClients: true });
     const { port } = server;
     const run = async (name: string, args: string): Promise<string> => {
-      const files = [`--cacert=${join(dir, "ca")}`, `--cert=${join(dir, name)}`, `--key=${join(dir, `${name}.key`)}`];
-      const child = spawn(etcdctl!, [`--endpoints=https://127.0.0.1:${port}`, ...files, ...args.split(" ")], {
-        env: { ...process.env, ETCDCTL_API: "3" },
-        stdio: ["ignore", "pipe", "pipe"],
-      });
-      let said = "";
-      for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (said += chunk));
-      await new Promise((resolve) => child.once("close", resolve));
-      return said;
+      const files = [
+        `--cacert=${join(dir, "ca.crt")}`,
+        `--cert=${join(dir, name)}.crt`,
+        `--key=${join(dir, name)}.key`,
+      ];
+      const { out, err } = await runEtcdctl([`--endpoints=https://127.0.0.1:${port}`, ...files, ...args.split(" ")]);
+      return out + err;
     };
     for (const args of [
       "user add root --no-password",

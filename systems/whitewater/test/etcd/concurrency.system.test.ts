@@ -1,18 +1,15 @@
 /** Locks and elections as a service, for clients that leave the waiting to the server. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { RawClient, type RunningServer, startServer } from "./testing.ts";
+import { type RawClient, type RunningServer, startServer } from "./testing.ts";
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 let server: RunningServer;
 let client: RawClient;
 beforeAll(async () => {
   server = await startServer();
-  client = new RawClient(server.port);
+  client = server.client;
 });
-afterAll(async () => {
-  client.close();
-  await server.stop();
-});
+afterAll(() => server.stop());
 
 const lease = async (): Promise<string> => (await client.answer<{ ID: string }>("Lease/LeaseGrant", { TTL: "600" })).ID;
 const keysBelow = async (name: string): Promise<number> =>

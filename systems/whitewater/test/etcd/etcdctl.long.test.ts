@@ -1,47 +1,21 @@
-import { spawn } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { program } from "@coracle/testing";
+import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { etcdctl, runEtcdctl, spawnEtcdctl } from "./etcdctl.ts";
 import { type RunningServer, startServer } from "./testing.ts";
-
-const etcdctl = program("etcdctl");
 
 describe.skipIf(etcdctl === undefined)("etcdctl", () => {
   let server: RunningServer;
-  let dir: string;
+  const dir = tempDir(beforeAll, afterAll);
 
   beforeAll(async () => {
     server = await startServer();
-    dir = await mkdtemp(join(tmpdir(), "whitewater-etcdctl-"));
   });
-  afterAll(async () => {
-    await server?.stop();
-    await rm(dir, { recursive: true, force: true });
-  });
+  afterAll(() => server?.stop());
 
-  function start(args: readonly string[]) {
-    return spawn(etcdctl!, [`--endpoints=127.0.0.1:${server.port}`, "--command-timeout=60s", ...args], {
-      env: { ...process.env, ETCDCTL_API: "3" },
-      stdio: ["pipe", "pipe", "pipe"],
-    });
-  }
-
-  async function run(args: string, input = ""): Promise<{ out: string; err: string; code: number | null }> {
-    const child = start(args.split(" "));
-    let out = "";
-    let err = "";
-    child.stdout.on("data", (chunk) => {
-      out += chunk;
-    });
-    child.stderr.on("data", (chunk) => {
-      err += chunk;
-    });
-    child.stdin.end(input);
-    const code = await new Promise<number | null>((resolve) => child.once("close", resolve));
-    return { out, err, code };
-  }
+  const flags = () => [`--endpoints=127.0.0.1:${server.port}`, "--command-timeout=60s"];
+  const start = (args: readonly string[]) => spawnEtcdctl([...flags(), ...args]);
+  const run = (args: string, input = "") => runEtcdctl([...flags(), ...args.split(" ")], input);
 
   const ok = async (args: string, input = ""): Promise<string> => {
     const { out, err, code } = await run(args, input);

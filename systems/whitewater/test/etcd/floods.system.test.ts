@@ -17,12 +17,9 @@ let server: RunningServer;
 let client: RawClient;
 beforeAll(async () => {
   server = await startServer({ limits: { maxKeptBytes } });
-  client = new RawClient(server.port);
+  client = server.client;
 });
-afterAll(async () => {
-  client.close();
-  await server.stop();
-});
+afterAll(() => server.stop());
 
 const number = (value: number): Buffer => {
   const bytes = Buffer.alloc(4);

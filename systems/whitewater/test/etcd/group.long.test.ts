@@ -1,42 +1,19 @@
 /** Uses etcd's own tool with three members in processes of their own. */
-import { execFile } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { promisify } from "node:util";
-import { program } from "@coracle/testing";
+import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ProcessGroup } from "../../src/testing/process-group.ts";
-
-const etcdctl = program("etcdctl");
-const execute = promisify(execFile);
+import { etcdctl, etcdctlOutput } from "./etcdctl.ts";
 
 describe.skipIf(etcdctl === undefined)("etcdctl and three members", () => {
-  let dir: string;
-  let group: ProcessGroup;
+  const dir = tempDir(beforeAll, afterAll);
+  // The election timeout also limits a transfer of leadership. A killed leader is noticed without it.
+  const group = new ProcessGroup({ dir, flags: ["--election-ms", "3000"] });
 
-  beforeAll(async () => {
-    dir = await mkdtemp(join(tmpdir(), "whitewater-etcdctl-group-"));
-    // The election timeout also limits a transfer of leadership. A killed leader is noticed without it.
-    group = new ProcessGroup({ dir, flags: ["--election-ms", "3000"] });
-    await group.startAll();
-  }, 60_000);
-  afterAll(async () => {
-    await group?.[Symbol.asyncDispose]();
-    await rm(dir, { recursive: true, force: true });
-  });
+  beforeAll(() => group.startAll(), 60_000);
+  afterAll(() => group[Symbol.asyncDispose]());
 
-  async function run(endpoints: readonly string[], ...args: string[]): Promise<string> {
-    const env = { ...process.env, ETCDCTL_API: "3" };
-    const { stdout } = await execute(
-      etcdctl!,
-      [`--endpoints=${endpoints.join(",")}`, "--command-timeout=30s", ...args],
-      {
-        env,
-      },
-    );
-    return stdout;
-  }
+  const run = (endpoints: readonly string[], ...args: string[]): Promise<string> =>
+    etcdctlOutput(`--endpoints=${endpoints.join(",")}`, "--command-timeout=30s", ...args);
   const all = (): string[] => group.members.map(({ etcdAddress }) => etcdAddress);
 
   /** Takes ids from the tool's text output, because they are too large for JSON's numbers. */

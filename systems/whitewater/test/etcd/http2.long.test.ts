@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { decodeHuffman } from "../../src/etcd/http2/huffman.ts";
 import { fragmentsOf } from "../../src/etcd/services/fragments.ts";
 import { call, dataBytes, frame, goaway, preface, sendTo, settings } from "./frames.ts";
-import { RawClient, type RunningServer, startServer } from "./testing.ts";
+import { type RawClient, type RunningServer, startServer } from "./testing.ts";
 
 let server: RunningServer;
 let client: RawClient;
@@ -12,15 +12,12 @@ const sockets: Socket[] = [];
 
 beforeAll(async () => {
   server = await startServer({ limits: { maxStreams: 20 } });
-  client = new RawClient(server.port);
+  client = server.client;
 });
 afterEach(() => {
   for (const socket of sockets.splice(0)) socket.destroy();
 });
-afterAll(async () => {
-  client.close();
-  await server.stop();
-});
+afterAll(() => server.stop());
 
 const send = (...parts: Buffer[]): Promise<Buffer> => sendTo(server.port, ...parts);
 

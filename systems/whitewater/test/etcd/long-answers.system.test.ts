@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { memoryLimits } from "../../src/kv/memory.ts";
 import { rangeRequest } from "../../src/proto/kv.ts";
 import { call, frame, preface, settings } from "./frames.ts";
-import { RawClient, type RunningServer, startServer } from "./testing.ts";
+import { type RawClient, type RunningServer, startServer } from "./testing.ts";
 
 const MIB = 1024 * 1024;
 const VALUES = 12;
@@ -21,15 +21,12 @@ const fill = async (): Promise<void> => {
 };
 beforeAll(async () => {
   server = await startServer({ memory, limits: { maxKeptBytes: 10 * MIB } });
-  client = new RawClient(server.port);
+  client = server.client;
   await fill();
   const puts = Array.from({ length: 300 }, (_, at) => server.kv.put({ key: `small/${at}`, value: Buffer.from("v") }));
   await Promise.all(puts);
 });
-afterAll(async () => {
-  client.close();
-  await server.stop();
-});
+afterAll(() => server.stop());
 
 interface Rows {
   readonly kvs: readonly { readonly value: Buffer }[];

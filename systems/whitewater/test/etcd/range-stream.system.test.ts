@@ -1,20 +1,17 @@
 /** Ranges in parts, as clients of etcd 3.7 read them. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { RawClient, type RunningServer, startServer } from "./testing.ts";
+import { type RawClient, type RunningServer, startServer } from "./testing.ts";
 
 let server: RunningServer;
 let client: RawClient;
 beforeAll(async () => {
   server = await startServer();
-  client = new RawClient(server.port);
+  client = server.client;
   // 1.2 MB, of which a part holds about a quarter.
   const value = Buffer.alloc(4000, "v");
   for (let at = 0; at < 300; at++) await server.kv.put({ key: `k${1000 + at}`, value });
 });
-afterAll(async () => {
-  client.close();
-  await server.stop();
-});
+afterAll(() => server.stop());
 
 interface Part {
   readonly header: { readonly revision: string } | null;

@@ -1,10 +1,10 @@
 /** Runs a real etcd of one member on loopback, in a folder of its own. */
-import { execFile, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { promisify } from "node:util";
-import { freePort } from "@coracle/testing";
+import { freePort, poll } from "@coracle/testing";
+import { etcdctlOutput } from "./etcdctl.ts";
 import { RawClient } from "./testing.ts";
 
 export interface RealEtcd {
@@ -13,20 +13,15 @@ export interface RealEtcd {
   stop(look?: (dir: string) => Promise<void>): Promise<void>;
 }
 
-/** `from` is a snapshot to start with, and the `etcdctl` that restores it. */
-export async function startEtcd(
-  path: string,
-  from?: { readonly etcdctl: string; readonly snapshot: string },
-  flags: readonly string[] = [],
-): Promise<RealEtcd> {
+/** `snapshot` is a file to start with. */
+export async function startEtcd(path: string, snapshot?: string, flags: readonly string[] = []): Promise<RealEtcd> {
   const home = await mkdtemp(join(tmpdir(), "real-etcd-"));
   const dir = join(home, "data");
   const [port, peerPort] = [await freePort(), await freePort()];
   const member = ["--name=m", `--data-dir=${dir}`, `--initial-cluster=m=http://127.0.0.1:${peerPort}`];
-  if (from !== undefined) {
+  if (snapshot !== undefined) {
     const where = [...member, `--initial-advertise-peer-urls=http://127.0.0.1:${peerPort}`];
-    const env = { ...process.env, ETCDCTL_API: "3" };
-    await promisify(execFile)(from.etcdctl, ["snapshot", "restore", from.snapshot, ...where], { env });
+    await etcdctlOutput("snapshot", "restore", snapshot, ...where);
   }
   const urls = (kind: string, at: number): string[] => [
     `--listen-${kind}-urls=http://127.0.0.1:${at}`,
@@ -51,15 +46,7 @@ const unavailable = 14;
 
 async function untilServing(port: number): Promise<void> {
   const client = new RawClient(port);
-  try {
-    for (let attempts = 0; attempts < 300; attempts++) {
-      const outcome = await client.call("KV/Range", { key: Buffer.from("a") });
-      // A refusal is an answer too, because etcd may have users.
-      if ("ok" in outcome || outcome.code !== unavailable) return;
-      await new Promise((resolve) => setTimeout(resolve, 100));
-    }
-    throw new TypeError("etcd does not answer");
-  } finally {
-    client.close();
-  }
+  const ask = () => client.call("KV/Range", { key: Buffer.from("a") });
+  // A refusal is an answer too, because etcd may have users.
+  await poll(ask, (outcome) => "ok" in outcome || outcome.code !== unavailable).finally(() => client.close());
 }

@@ -18,6 +18,8 @@ export interface RunningServer {
   readonly port: number;
   readonly kv: ReturnType<typeof createKv>;
   readonly store: ReturnType<typeof createStore>;
+  /** Connects with its first call, without TLS. `stop` closes it. */
+  readonly client: RawClient;
   stop(): Promise<void>;
 }
 
@@ -50,11 +52,14 @@ export async function startServer(overrides: Overrides = {}): Promise<RunningSer
   };
   const auth = createAuth({ kv, store, raft, bcryptCost: 4, ...overrides });
   const server = await serveEtcd({ kv, auth, raft, host: "127.0.0.1", port: 0, onFault, ...overrides });
+  const client = new RawClient(server.port);
   return {
     port: server.port,
+    client,
     kv,
     store,
     async stop() {
+      client.close();
       await server.stop(100);
       await auth.stop();
       kv.stop();

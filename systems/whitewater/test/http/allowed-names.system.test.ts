@@ -1,19 +1,12 @@
 /** Which certificates of the CA belong to members. */
 import { readFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { createSecureContext, TLSSocket } from "node:tls";
-import { program } from "@coracle/testing";
+import { program, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { allowedNames, isAllowed } from "../../src/http/allowed-names.ts";
 import { makeCertificates, makeOther } from "../certificates.ts";
 
-let dir: string;
-beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-"));
-});
-afterAll(() => rm(dir, { recursive: true, force: true }));
+const dir = tempDir(beforeAll, afterAll);
 
 /** The certificate as the other side of a connection would get it. */
 function read(files: { cert: string; key: string }) {

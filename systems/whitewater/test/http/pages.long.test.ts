@@ -2,32 +2,24 @@
  * Pages of other sites, in a real browser on a machine that can reach a member. They must be able neither to read nor
  * to write.
  */
-import { mkdtemp, rm } from "node:fs/promises";
 import { createServer, request } from "node:http";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { program } from "@coracle/testing";
+import { program, tempDir } from "@coracle/testing";
 import { chromium } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { sendRequest } from "../../src/cli/client.ts";
 import { type MemberProcess, ProcessGroup } from "../../src/testing/process-group.ts";
 
 const executablePath = program("chromium");
-let dir: string;
-let group: ProcessGroup;
+const dir = tempDir(beforeAll, afterAll);
+const group = new ProcessGroup({ dir, size: 1, env: { ALLOWED_ORIGINS: "http://friend.test" } });
 let member: MemberProcess;
 
 beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-"));
-  group = new ProcessGroup({ dir, size: 1, env: { ALLOWED_ORIGINS: "http://friend.test" } });
   await group.startAll(1);
   member = group.members[0];
   await sendRequest(target(), { method: "PUT", path: "/v1/kv/secret", body: "treasure" });
 }, 60_000);
-afterAll(async () => {
-  await group?.[Symbol.asyncDispose]();
-  await rm(dir, { recursive: true, force: true });
-});
+afterAll(() => group[Symbol.asyncDispose]());
 const target = () => ({ endpoints: group.endpoints, timeoutMs: 10_000 });
 
 /** Resolves with the status of a request whose headers `fetch` would not allow. */

@@ -1,10 +1,7 @@
 /** TLS sessions that clients resume. Node.js counts such a client as authorized even if it has no certificate. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { connect } from "node:tls";
-import { program } from "@coracle/testing";
+import { program, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { serveHttp } from "../../src/http/server.ts";
 import { makeCertificates } from "../certificates.ts";
@@ -23,11 +20,7 @@ async function ask(port: number, session: Buffer | undefined) {
   return { answer, isResumed, session: next };
 }
 
-let dir: string;
-beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-"));
-});
-afterAll(() => rm(dir, { recursive: true }));
+const dir = tempDir(beforeAll, afterAll);
 
 it.runIf(program("openssl") !== undefined)(
   "a resumed TLS session without a client certificate is still refused as a peer",

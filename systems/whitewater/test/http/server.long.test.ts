@@ -1,30 +1,23 @@
 /** The HTTP interface against one real member: what it answers, and what it refuses. */
-import { mkdtemp, rm } from "node:fs/promises";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ProcessGroup } from "../../src/testing/process-group.ts";
 
-let dir: string;
-let group: ProcessGroup;
-let impatient: ProcessGroup;
+const dir = tempDir(beforeAll, afterAll);
+const group = new ProcessGroup({ dir, size: 1, flags: ["--max-request-kib", "64"] });
+const impatient = new ProcessGroup({ dir: join(dir, "hasty"), size: 1, flags: ["--request-timeout", "1s"] });
 let base: string;
 /** The address of a member whose requests time out after a second. */
 let hasty: string;
 beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-"));
-  group = new ProcessGroup({ dir, size: 1, flags: ["--max-request-kib", "64"] });
   await group.startAll(1);
   base = `http://${group.endpoints[0]}`;
-  impatient = new ProcessGroup({ dir: join(dir, "hasty"), size: 1, flags: ["--request-timeout", "1s"] });
   await impatient.startAll(1);
   hasty = `http://${impatient.endpoints[0]}`;
 }, 60_000);
-afterAll(async () => {
-  await Promise.all([group, impatient].map((each) => each?.[Symbol.asyncDispose]()));
-  await rm(dir, { recursive: true, force: true });
-});
+afterAll(() => Promise.all([group, impatient].map((each) => each?.[Symbol.asyncDispose]())));
 
 interface Answer {
   readonly status: number;

@@ -1,22 +1,19 @@
 /** Users and roles in the HTTP interface and the `whitewater` command. */
 import { execFile } from "node:child_process";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ownProgram } from "@coracle/testing";
+import { ownProgram, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { routes } from "../../src/http/routes.ts";
 import { ProcessGroup } from "../../src/testing/process-group.ts";
 import { RawClient } from "../etcd/testing.ts";
 
 const command = ownProgram("systems/whitewater/bin/whitewater.js");
-let dir: string;
-let group: ProcessGroup;
+const dir = tempDir(beforeAll, afterAll);
+const group = new ProcessGroup({ dir, size: 1, flags: ["--bcrypt-cost", "4"] });
 let base: string;
 
 beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "whitewater-users-"));
-  group = new ProcessGroup({ dir, size: 1, flags: ["--bcrypt-cost", "4"] });
   await group.startAll(1);
   base = `http://${group.endpoints[0]}`;
   const client = new RawClient(Number(group.members[0]?.etcdAddress.split(":")[1]));
@@ -34,10 +31,7 @@ beforeAll(async () => {
   await writeFile(join(dir, "password"), "some\n");
   await writeFile(join(dir, "user"), "ann");
 }, 60_000);
-afterAll(async () => {
-  await group?.[Symbol.asyncDispose]();
-  await rm(dir, { recursive: true, force: true });
-});
+afterAll(() => group[Symbol.asyncDispose]());
 
 async function call(method: string, path: string, body?: string, token?: string) {
   const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };

@@ -1,10 +1,8 @@
-import { afterEach, describe, expect, it } from "vitest";
-import { createKv } from "../../src/kv/kv.ts";
+import { describe, expect, it } from "vitest";
 import { LeaseClock } from "../../src/kv/lease-clock.ts";
 import { RenewalBatcher } from "../../src/kv/renewals.ts";
-import type { Kv } from "../../src/kv/types.ts";
 import { Leases } from "../../src/store/leases.ts";
-import { localRaft } from "./local-raft.ts";
+import { localKv } from "./local-raft.ts";
 
 function clocked() {
   const leases = new Leases();
@@ -87,18 +85,8 @@ describe("the lease expiry timer", () => {
   });
 });
 
-const opened: Kv[] = [];
-afterEach(() => {
-  for (const kv of opened.splice(0)) kv.stop();
-});
-
 describe("leases", () => {
-  const open = () => {
-    const local = localRaft();
-    const kv = createKv({ ...local, nowMs: () => 0 });
-    opened.push(kv);
-    return { ...local, kv };
-  };
+  const open = () => localKv({ nowMs: () => 0 });
 
   it("delete their keys when they are revoked, in one revision", async () => {
     const { kv } = open();

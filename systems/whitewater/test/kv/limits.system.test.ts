@@ -1,18 +1,9 @@
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { keyOf, prefixEnd, textOfKey } from "../../src/kv/keys.ts";
-import { createKv } from "../../src/kv/kv.ts";
 import type { Kv } from "../../src/kv/types.ts";
-import { localRaft } from "./local-raft.ts";
+import { localKv } from "./local-raft.ts";
 
-const opened: Kv[] = [];
-afterEach(() => {
-  for (const kv of opened.splice(0)) kv.stop();
-});
-const open = (quotaBytes = 0): Kv => {
-  const kv = createKv({ ...localRaft(), quotaBytes });
-  opened.push(kv);
-  return kv;
-};
+const open = (quotaBytes = 0): Kv => localKv({ quotaBytes }).kv;
 
 describe("the key-value service", () => {
   it("refuses a request above 1.5 MiB with etcd's messages", async () => {
@@ -61,23 +52,19 @@ describe("the key-value service", () => {
   });
 
   it("gives memory back after a compaction", async () => {
-    const local = localRaft();
-    const kv = createKv(local);
-    opened.push(kv);
+    const { kv, store } = localKv();
     for (let count = 0; count < 20_000; count++) await kv.put({ key: `k${count % 10}`, value: Buffer.alloc(100) });
     const before = kv.status().sizeBytes;
     await kv.compact(20_001);
-    await local.store.settled();
+    await store.settled();
     expect(kv.status().sizeBytes).toBeLessThan(before / 1000);
     expect((await kv.range({ key: "k", rangeEnd: "l" })).count).toBe(10);
-    expect(local.store.history(1, 100_000).found.length).toBe(10);
+    expect(store.history(1, 100_000).found.length).toBe(10);
   });
 
   it("hashes identically whatever has been reclaimed", async () => {
-    const one = localRaft();
-    const other = localRaft();
-    const kvs = [createKv(one), createKv(other)];
-    opened.push(...kvs);
+    const one = localKv();
+    const kvs = [one.kv, localKv().kv];
     for (const kv of kvs) {
       for (let count = 0; count < 100; count++) await kv.put({ key: `k${count % 7}`, value: Buffer.from(`${count}`) });
       await kv.compact(50);

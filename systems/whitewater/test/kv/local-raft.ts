@@ -1,6 +1,7 @@
 /** Replaces Raft in tests that are not about it. It applies entries at once, and can be told to refuse them. */
 import type { RaftStatus } from "@coracle/raft";
-import type { KvOptions } from "../../src/kv/kv.ts";
+import { onTestFinished } from "vitest";
+import { createKv, type KvOptions } from "../../src/kv/kv.ts";
 import { createStore } from "../../src/store/store.ts";
 
 const id = "00000000000000a1";
@@ -32,4 +33,12 @@ export function localRaft(store = createStore()) {
     }),
   };
   return { raft, store, status, proposed };
+}
+
+/** The key-value service on such a log. It is stopped at the end of the test. */
+export function localKv(options: Partial<KvOptions> = {}) {
+  const local = localRaft(options.store);
+  const kv = createKv({ ...local, ...options });
+  onTestFinished(() => kv.stop());
+  return { ...local, kv };
 }

@@ -1,13 +1,13 @@
 /** Writes are refused before memory runs out, whatever the quota. */
 import { eventually } from "@coracle/testing";
-import { describe, expect, it, onTestFinished } from "vitest";
-import { createKv, type KvOptions } from "../../src/kv/kv.ts";
+import { describe, expect, it } from "vitest";
+import type { KvOptions } from "../../src/kv/kv.ts";
 import { type MemoryLimits, memoryLimits } from "../../src/kv/memory.ts";
 import type { Kv } from "../../src/kv/types.ts";
 import { rangeRequest } from "../../src/proto/kv.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
 import { createStore } from "../../src/store/store.ts";
-import { localRaft } from "./local-raft.ts";
+import { localKv, localRaft } from "./local-raft.ts";
 
 const MIB = 1024 * 1024;
 const manifests = memoryLimits({ heapBytes: 1024 * MIB, totalBytes: 2048 * MIB });
@@ -20,15 +20,13 @@ const everything = { key: "\0", rangeEnd: "\0" };
 const keyAt = (at: number): string => `k${String(at).padStart(6, "0")}`;
 
 function open(options: Partial<KvOptions> = {}) {
-  const local = localRaft();
   const reasons: string[] = [];
-  const kv = createKv({ ...local, memory, quotaBytes: 0, onFull: (reason) => reasons.push(reason), ...options });
-  onTestFinished(() => kv.stop());
+  const local = localKv({ memory, quotaBytes: 0, onFull: (reason) => reasons.push(reason), ...options });
   /** Writes as another member would, without asking this one. */
   const fill = async (count: number, lease = 0n): Promise<void> => {
     for (let at = 0; at < count; at++) await local.raft.propose(encodeCommand("put", { key: keyAt(at), lease }));
   };
-  return { ...local, kv, reasons, fill };
+  return { ...local, reasons, fill };
 }
 
 describe.each<[string, (kv: Kv, at: number) => Promise<unknown>]>([

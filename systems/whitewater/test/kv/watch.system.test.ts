@@ -1,22 +1,10 @@
 import fc from "fast-check";
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { prefixEnd } from "../../src/kv/keys.ts";
 import { createKv } from "../../src/kv/kv.ts";
 import type { Kv, WatchEvent, Watcher, WatchOptions } from "../../src/kv/types.ts";
 import { FIRST_KEYS, TURN_KEYS } from "../../src/store/steps.ts";
-import { localRaft } from "./local-raft.ts";
-
-const opened: Kv[] = [];
-afterEach(() => {
-  for (const kv of opened.splice(0)) kv.stop();
-});
-
-function open() {
-  const local = localRaft();
-  const kv = createKv(local);
-  opened.push(kv);
-  return { ...local, kv };
-}
+import { localKv, localRaft } from "./local-raft.ts";
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -61,7 +49,7 @@ describe("very many watches, or very many changes", () => {
   const mostAtOnce = FIRST_KEYS + TURN_KEYS;
 
   it("on one key are notified over several event-loop turns, each of every change in order", async () => {
-    const { kv } = open();
+    const { kv } = localKv();
     const readers = Array.from({ length: many }, () => new Reader(kv, { key: "a" }));
     const toldOf = (): number => readers.reduce((sum, { seen }) => sum + seen.length, 0);
     await kv.put({ key: "a" });
@@ -85,7 +73,7 @@ describe("very many watches, or very many changes", () => {
   });
 
   it("that lag far behind catch up over several event-loop turns", async () => {
-    const { kv } = open();
+    const { kv } = localKv();
     for (let at = 0; at < 500; at++) await kv.put({ key: "a" });
     const readers = Array.from({ length: 100 }, () => new Reader(kv, { key: "a", startRevision: 1 }));
     const toldOf = (): number => readers.reduce((sum, { seen }) => sum + seen.length, 0);
@@ -100,7 +88,7 @@ describe("very many watches, or very many changes", () => {
   });
 
   it("of one revision reach a watch as one batch, before those of the next", async () => {
-    const { kv, store } = open();
+    const { kv, store } = localKv();
     const puts = Array.from({ length: many }, (_, at) => ({ key: `k${String(at).padStart(5, "0")}` }));
     for (const put of puts) await kv.put(put);
     const reader = new Reader(kv, { key: "k", rangeEnd: "l" });
@@ -117,7 +105,7 @@ describe("very many watches, or very many changes", () => {
 
 describe("a watch", () => {
   it("replays history, continues with live events, and includes previous values", async () => {
-    const { kv } = open();
+    const { kv } = localKv();
     await kv.put({ key: "a", value: Buffer.from("1") });
     await kv.put({ key: "b" });
     await kv.deleteRange({ key: "a" });
@@ -133,14 +121,14 @@ describe("a watch", () => {
   });
 
   it("ahead of the store waits for its revision", async () => {
-    const { kv } = open();
+    const { kv } = localKv();
     const reader = new Reader(kv, { key: "a", startRevision: 4 });
     for (let count = 0; count < 4; count++) await kv.put({ key: "a" });
     expect(reader.story).toEqual(["put a@4", "put a@5"]);
   });
 
   it("filters puts or deletions", async () => {
-    const { kv } = open();
+    const { kv } = localKv();
     const deletions = new Reader(kv, { key: "a", noPut: true });
     const puts = new Reader(kv, { key: "a", noDelete: true });
     await kv.put({ key: "a" });
@@ -150,7 +138,7 @@ describe("a watch", () => {
   });
 
   it("from a compacted revision is told that it was compacted", async () => {
-    const { kv } = open();
+    const { kv } = localKv();
     for (let count = 0; count < 5; count++) await kv.put({ key: "a" });
     await kv.compact(4);
     const reader = new Reader(kv, { key: "a", startRevision: 3 });
@@ -160,7 +148,7 @@ describe("a watch", () => {
   });
 
   it("from the compacted revision on is told of a deletion made at that very revision", async () => {
-    const { kv, store } = open();
+    const { kv, store } = localKv();
     await kv.put({ key: "a" });
     await kv.deleteRange({ key: "a" });
     await kv.compact(3);
@@ -169,7 +157,7 @@ describe("a watch", () => {
     await until(() => reader.seen.length === 1);
     expect(reader.story).toEqual(["delete a@3"]);
     const { index, chunks } = store.snapshot();
-    const copied = open();
+    const copied = localKv();
     await copied.store.restore(index, chunks);
     const other = new Reader(copied.kv, { key: "a", startRevision: 3 });
     await until(() => other.seen.length === 1);
@@ -177,7 +165,7 @@ describe("a watch", () => {
   });
 
   it("gets one revision's changes together even where its reader is slow", async () => {
-    const { kv } = open();
+    const { kv } = localKv();
     const reader = new Reader(kv, { key: "k", rangeEnd: "l" });
     reader.accepts = false;
     await kv.put({ key: "k" });
@@ -195,7 +183,7 @@ describe("a watch", () => {
   });
 
   it("whose reader is slow for longer than history lasts ends with the compaction", async () => {
-    const { kv } = open();
+    const { kv } = localKv();
     const reader = new Reader(kv, { key: "a" });
     reader.accepts = false;
     for (let count = 0; count < 9; count++) await kv.put({ key: "a" });
@@ -206,7 +194,7 @@ describe("a watch", () => {
   });
 
   it("continues over a restored state without a gap", async () => {
-    const { kv, store } = open();
+    const { kv, store } = localKv();
     const reader = new Reader(kv, { key: "a", rangeEnd: "\0" });
     await kv.put({ key: "a" });
     const ahead = localRaft();
@@ -222,12 +210,12 @@ describe("a watch", () => {
   });
 
   it("on a store restored from a snapshot gets the same history as on the original", async () => {
-    const { kv, store } = open();
+    const { kv, store } = localKv();
     for (const value of ["1", "2", "3"]) await kv.put({ key: "a", value: Buffer.from(value) });
     await kv.deleteRange({ key: "a" });
     await kv.txn({ success: [{ requestPut: { key: "b" } }, { requestPut: { key: "a" } }] });
     await kv.compact(3);
-    const copied = open();
+    const copied = localKv();
     const { index, chunks } = store.snapshot();
     await copied.store.restore(index, chunks);
     const told = async (from: Kv, startRevision: number) => {
@@ -241,7 +229,7 @@ describe("a watch", () => {
   });
 
   it("that is cancelled gets no more events", async () => {
-    const { kv } = open();
+    const { kv } = localKv();
     const reader = new Reader(kv, { key: "a" });
     reader.watcher.cancel();
     await kv.put({ key: "a" });
@@ -269,7 +257,7 @@ describe("watches", () => {
   it("see exactly what happened in their range, in order, however slow their readers are", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(action, { minLength: 10, maxLength: 80, size: "max" }), async (actions) => {
-        const { kv } = open();
+        const { kv } = localKv();
         const all = new Reader(kv, { key: "\0", rangeEnd: "\0" });
         const readers: { reader: Reader; covers: (event: WatchEvent) => boolean }[] = [];
         for (const one of actions) {

@@ -1,21 +1,15 @@
 /** A copy that replaces all keys, with its revisions and leases. */
 import { describe, expect, it } from "vitest";
-import { createKv } from "../../src/kv/kv.ts";
 import { backupPart } from "../../src/store/backup-restore.ts";
 import { createStore } from "../../src/store/store.ts";
 import { sumOf } from "../etcd-file/copying.ts";
-import { localRaft } from "../kv/local-raft.ts";
+import { localKv } from "../kv/local-raft.ts";
 
 const rowOf = (key, modRevision, more = {}) => ({ key, createRevision: modRevision, modRevision, version: 1, ...more });
 const totalsOf = (revision, compactRevision) => ({
   revision,
   ...(compactRevision !== undefined && { compactRevision, hasBeenCompacted: true }),
 });
-
-function started() {
-  const { raft, store } = localRaft();
-  return { store, kv: createKv({ raft, store }) };
-}
 
 async function restore(kv, ...parts) {
   const bodies = parts.map((part) => backupPart.encode(part));
@@ -38,7 +32,7 @@ const firstOf = (kv, options) =>
 
 describe("a restored backup", () => {
   it("keeps its revisions and history in an empty store, also for watches", async () => {
-    const { kv, store } = started();
+    const { kv, store } = localKv();
     const first = firstOf(kv, { key: "a" });
     expect(await restore(kv, { versions: [rowOf("a", 5), rowOf("b", 6)] }, { totals: totalsOf(9) })).toMatchObject({
       revision: 9,
@@ -47,33 +41,30 @@ describe("a restored backup", () => {
     expect([store.revision, store.compactRevision]).toEqual([9, -1]);
     expect(await first).toEqual(["a@5"]);
     expect(await firstOf(kv, { key: "b", startRevision: 3 })).toEqual(["b@6"]);
-    kv.stop();
   });
 
   it("ends the old store's watches as compacted, and lets the original's watches resume", async () => {
-    const { kv, store } = started();
+    const { kv, store } = localKv();
     for (const value of ["1", "2"]) await kv.put({ key: "old", value: Buffer.from(value) });
     const first = firstOf(kv, { key: "a" });
     await restore(kv, { versions: [rowOf("a", 4), rowOf("b", 60)], totals: totalsOf(70, 2) });
     expect([store.revision, store.compactRevision]).toEqual([70, 5]);
     expect(await first).toBe(5);
     expect(await firstOf(kv, { key: "b", startRevision: 50 })).toEqual(["b@60"]);
-    kv.stop();
   });
 
   it("never lets the revision go back", async () => {
-    const { kv, store } = started();
+    const { kv, store } = localKv();
     for (let count = 0; count < 10; count++) await kv.put({ key: "old" });
     await restore(kv, { versions: [rowOf("a", 4)], totals: totalsOf(4) });
     expect([store.revision, store.compactRevision]).toEqual([13, 13]);
     const { kvs } = await kv.range({ key: "a" });
     expect(kvs).toMatchObject([{ modRevision: 4 }]);
     expect((await kv.put({ key: "a" })).header.revision).toBe(14);
-    kv.stop();
   });
 
   it("restores its leases with their keys, and existing leases lose their old keys", async () => {
-    const { kv, store } = started();
+    const { kv, store } = localKv();
     await kv.leaseGrant({ id: 7n, ttl: 100 });
     await kv.leaseGrant({ id: 8n, ttl: 100 });
     await kv.put({ key: "old", lease: 8n });
@@ -94,7 +85,6 @@ describe("a restored backup", () => {
     expect((await kv.leaseTimeToLive(9n, true)).ttl).toBeGreaterThan(50);
     await kv.leaseRevoke(9n);
     expect((await kv.range({ key: "b" })).count).toBe(0);
-    kv.stop();
   });
 
   it.each([
@@ -106,15 +96,14 @@ describe("a restored backup", () => {
     ["nobody could administer it", [{ accounts: { isEnabled: true }, users: [{ name: "ann" }], totals: totalsOf(4) }]],
     ["a lease has no id", [{ leases: [{ ttl: 5 }], totals: totalsOf(4) }]],
   ])("is refused whole when %s", async (_, parts) => {
-    const { kv } = started();
+    const { kv } = localKv();
     await kv.put({ key: "old" });
     await expect(restore(kv, ...parts)).rejects.toMatchObject({ code: "malformed" });
     expect(await kv.range({ key: "\0", rangeEnd: "\0" })).toMatchObject({ count: 1, kvs: [{ key: "old" }] });
-    kv.stop();
   });
 
   it("restores its users and roles, and never turns authentication off", async () => {
-    const { kv, store } = started();
+    const { kv, store } = localKv();
     const users = [{ name: "root", password: Buffer.from("hash"), roles: ["root"] }];
     const accounts = { isEnabled: true, revision: 7 };
     await restore(kv, { accounts, users }, { roles: [{ name: "some" }], totals: totalsOf(4) });
@@ -124,11 +113,10 @@ describe("a restored backup", () => {
     await restore(kv, { accounts: { isEnabled: false, revision: 9 }, users: [{ name: "ann" }], totals: totalsOf(4) });
     await restore(kv, { totals: totalsOf(4) });
     expect(seen()).toEqual([true, 8, "root"]);
-    kv.stop();
   });
 
   it("reaches the same state on a member that loaded a snapshot in the middle of the restore", async () => {
-    const { kv, store } = started();
+    const { kv, store } = localKv();
     const id = await kv.restores.begin(undefined, true);
     const parts = [0, 1, 2].map((part) =>
       backupPart.encode({
@@ -148,13 +136,11 @@ describe("a restored backup", () => {
     const late = createStore();
     await Promise.all([adding, late.restore(index, chunks)]);
     expect(late.stagedRestore.parts).toBe(1);
-    const other = localRaft(late);
-    const lateKv = createKv({ raft: other.raft, store: late });
+    const { kv: lateKv } = localKv({ store: late });
     await lateKv.restores.add({ id, number: 1, body: parts[1] });
     for (const one of [kv, lateKv]) {
       await one.restores.add({ id, number: 2, body: parts[2] });
       await one.restores.finish({ id, parts: 3, sum: sumOf(parts), isFirst: true });
-      one.stop();
     }
     const summary = async (one) => [
       await one.hash(0),

@@ -1,11 +1,10 @@
 import { crc32 } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { createKv } from "../../src/kv/kv.ts";
 import { rangeRequest } from "../../src/proto/kv.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
 import { rows } from "../../src/store/staged-restore.ts";
 import { createStore } from "../../src/store/store.ts";
-import { localRaft } from "../kv/local-raft.ts";
+import { localKv } from "../kv/local-raft.ts";
 
 const all = rangeRequest.decode(rangeRequest.encode({ key: "\0", rangeEnd: "\0" }));
 const id = "0123456789abcdef";
@@ -100,21 +99,18 @@ describe("a staged restore", () => {
   });
 
   it("ends existing watches as compacted", async () => {
-    const { raft, store } = localRaft();
-    const kv = createKv({ raft, store });
+    const { kv } = localKv();
     const compacted = new Promise((resolve) => {
       kv.watch({ key: "a" }, { events: () => true, compacted: resolve });
     });
     const begun = await kv.restores.begin();
     await kv.restores.finish({ id: begun, parts: 0, sum: 0, isFirst: false });
     expect(await compacted).toBe(3);
-    kv.stop();
   });
 
   it("is given up a minute after its client's last part, and not before", async () => {
     let now = 0;
-    const { raft, store } = localRaft();
-    const kv = createKv({ raft, store, nowMs: () => now });
+    const { kv, store } = localKv({ nowMs: () => now });
     const begun = await kv.restores.begin();
     kv.restores.tick();
     now = 59_000;
@@ -126,13 +122,11 @@ describe("a staged restore", () => {
     now = 119_000;
     kv.restores.tick();
     expect(store.stagedRestore).toBeUndefined();
-    kv.stop();
   });
 
   it("takes every value that can be written, and no more than the quota", async () => {
-    const { raft, store } = localRaft();
     const maxRequestBytes = 1.5 * 1024 * 1024;
-    const kv = createKv({ raft, store, quotaBytes: 4 * 1024 * 1024 });
+    const { kv } = localKv({ quotaBytes: 4 * 1024 * 1024 });
     const value = Buffer.alloc(maxRequestBytes - 7);
     await kv.put({ key: "k", value });
     await expect(kv.put({ key: "kk", value })).rejects.toMatchObject({ code: "request-too-large" });
@@ -140,7 +134,6 @@ describe("a staged restore", () => {
     const body = rows.encode({ rows: [{ key: "k", value }] });
     for (const number of [0, 1]) await kv.restores.add({ id: begun, number, body });
     await expect(kv.restores.add({ id: begun, number: 2, body })).rejects.toMatchObject({ code: "no-space" });
-    kv.stop();
   });
 });
 
