@@ -10,7 +10,7 @@ type Bytes =
   | "request"
   /** It is admitted by its cost (`kv/quota.ts`). A long answer is streamed. */
   | "admitted"
-  /** The answer is made as it is read, under a hold (`kv/revision-pins.ts`). */
+  /** The answer is made as it is read, from pinned revisions (`kv/revision-pins.ts`). */
   | "streamed"
   /** The limits on users and roles, on members, and on alarms. */
   | "accounts"

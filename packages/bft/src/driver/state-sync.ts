@@ -33,34 +33,34 @@ export async function syncState(
   genesis: ChainState,
   store: BlockStore,
 ): Promise<void> {
-  const marker = join(settings.dir, "restoring");
+  const markerPath = join(settings.dir, "restoring");
   if (store.lastHeight < store.firstHeight) {
     const offer = await firstBlock(
       settings,
-      new StateSyncClient(settings, rules, genesis.validators, marker),
+      new StateSyncClient(settings, rules, genesis.validators, markerPath),
       genesis,
-      marker,
+      markerPath,
     );
     if (offer) await store.begin({ block: offer.block, commit: offer.commit, before: offer.before });
   }
-  await rm(marker, { force: true });
+  await rm(markerPath, { force: true });
 }
 
 async function firstBlock(
   { application, stateSync }: Settings,
-  joining: StateSyncClient,
+  client: StateSyncClient,
   genesis: ChainState,
-  marker: string,
+  markerPath: string,
 ): Promise<SnapshotOffer | undefined> {
-  const isHalf = existsSync(marker);
+  const isPartial = existsSync(markerPath);
   const height = Number((await application.lastHeight?.()) ?? genesis.height);
   // The application may already have committed the first block. It then gets that block again and changes nothing.
-  const isAtBeginning = !isHalf && (height === genesis.height || height === genesis.height + 1);
-  const known = !isHalf && height > genesis.height + 1 ? await joining.blockAt(height) : undefined;
-  const found = known ?? (stateSync && application.snapshots && (await joining.snapshot()));
-  if (found || (isAtBeginning && !existsSync(marker))) return found;
+  const isAtBeginning = !isPartial && (height === genesis.height || height === genesis.height + 1);
+  const known = !isPartial && height > genesis.height + 1 ? await client.blockAt(height) : undefined;
+  const found = known ?? (stateSync && application.snapshots && (await client.snapshot()));
+  if (found || (isAtBeginning && !existsSync(markerPath))) return found;
   const why =
-    isHalf || existsSync(marker)
+    isPartial || existsSync(markerPath)
       ? "a snapshot was begun and not finished, so the application's state may be half of one"
       : `the application has the state of height ${height}, the chain begins at ${genesis.height + 1}, and no peer has shown the blocks between them`;
   throw new BftError("failed", `${why}. Start again with state sync and a peer that has a snapshot.`);
@@ -71,16 +71,16 @@ class StateSyncClient {
   readonly #settings: Settings;
   readonly #rules: ValidationConfig;
   readonly #genesis: ValidatorSet;
-  readonly #marker: string;
+  readonly #markerPath: string;
   /** The peer that was asked for a snapshot, and the validators whose signatures count for it. */
   #asked: { readonly peer: string; readonly trusted: ValidatorSet } | undefined;
   #restored: SnapshotOffer | undefined;
 
-  constructor(settings: Settings, rules: ValidationConfig, genesis: ValidatorSet, marker: string) {
+  constructor(settings: Settings, rules: ValidationConfig, genesis: ValidatorSet, markerPath: string) {
     this.#settings = settings;
     this.#rules = rules;
     this.#genesis = genesis;
-    this.#marker = marker;
+    this.#markerPath = markerPath;
   }
 
   /** Returns the block at this height and its signers. */
@@ -158,7 +158,7 @@ class StateSyncClient {
     const { trusted } = this.#asked;
     this.#asked = undefined;
     const offer = readOffer(this.#rules, trusted, header);
-    await writeFile(this.#marker, "");
+    await writeFile(this.#markerPath, "");
     const { height, appHash } = offer.before;
     const restored = await application.snapshots.restore(BigInt(height), chunks, Buffer.from(appHash, "hex"));
     const hash = Buffer.from(restored).toString("hex");

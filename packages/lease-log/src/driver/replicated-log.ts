@@ -167,7 +167,7 @@ export class LogDriver implements OpenReplicatedLog {
       isConnected: (peer: string) => this.#endpoint.isConnected(peer),
       handOver: (to: string, withinMs: number) => this.#handOver(to, withinMs),
       announce: () => this.#stepper.submit({ type: "leave" }),
-      stepDown: () => this.#letGo("stopping"),
+      stepDown: () => this.#stepDown("stopping"),
     };
     const problem = await leaveGroup(node, clock, timing.tickMs);
     if (problem !== undefined) logger.warn({ error: problem }, "stopping without a hand-over");
@@ -299,17 +299,17 @@ export class LogDriver implements OpenReplicatedLog {
     if (this.#compaction.isDue) this.#compact();
     const isFull = this.#diskFull.pollChange(this.#settings.isFull());
     if (isFull !== undefined) this.#stepper.submit({ type: "disk", isFull });
-    if (this.#diskFull.isFullForLong(this.#settings.timing)) this.#yieldToRoom();
+    if (this.#diskFull.isFullForLong(this.#settings.timing)) this.#stepDownForFullDisk();
   }
 
   /** While the disk is full, writes wait or are refused here. Hands over to a replica that has everything, and room. */
-  #yieldToRoom(): void {
+  #stepDownForFullDisk(): void {
     const to = successors(this.status()).find(({ lagEntries, isFull }) => lagEntries === 0 && !isFull);
     if (!this.#core.isLeading || !to) return;
-    void this.#letGo("the disk is full", to.id);
+    void this.#stepDown("the disk is full", to.id);
   }
 
-  #letGo(reason: string, to?: string): Promise<void> {
+  #stepDown(reason: string, to?: string): Promise<void> {
     return releaseLease(this.#settings, this.#core, (input) => this.#stepper.submit(input), reason, to);
   }
 
@@ -329,7 +329,7 @@ export class LogDriver implements OpenReplicatedLog {
     const { logger } = this.#settings;
     if (batch.record) writeRecord(this.#settings, this.#meta, batch.record, this.#stepper);
     for (const { to, session, epoch } of batch.snapshots) void this.#sendSnapshot(to, session, epoch);
-    if (batch.stepDown) void this.#letGo(batch.stepDown.reason, batch.stepDown.to);
+    if (batch.stepDown) void this.#stepDown(batch.stepDown.reason, batch.stepDown.to);
     if (batch.handoverFailed !== undefined) {
       if (input.type !== "handover") this.#handover?.giveUp(batch.handoverFailed);
       if (this.#proposals.hasStaged) this.#scheduleFlush();
@@ -393,6 +393,6 @@ export class LogDriver implements OpenReplicatedLog {
     void this.#stepper.halt();
     this.#lose(error.message);
     this.#roles.update({ role: "replica", primary: undefined, epoch: this.#roles.epoch });
-    void this.#letGo(error.message);
+    void this.#stepDown(error.message);
   }
 }

@@ -5,7 +5,7 @@
 import type { WireEndpoint, WirePeer } from "@coracle/wire";
 import type { Member } from "../types.ts";
 
-const FAREWELL_MS = 1000;
+const DISCONNECT_DELAY_MS = 1000;
 
 export class Peers {
   readonly #ownId: string;
@@ -25,7 +25,7 @@ export class Peers {
     clearTimeout(this.#disconnectTimer);
     this.#endpoint.setPeers([...wanted, ...leaving]);
     if (leaving.length === 0) return;
-    this.#disconnectTimer = setTimeout(() => this.#endpoint.setPeers(this.#current), FAREWELL_MS);
+    this.#disconnectTimer = setTimeout(() => this.#endpoint.setPeers(this.#current), DISCONNECT_DELAY_MS);
     this.#disconnectTimer.unref();
   }
 

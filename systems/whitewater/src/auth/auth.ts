@@ -72,7 +72,7 @@ export interface Auth {
 
 const needs = { open: undefined, content: undefined, user: requireUser, root: requireRoot } as const;
 const ADDITIONS: ReadonlySet<string> = new Set(["userAdd", "userGrantRole", "roleAdd", "roleGrantPermission"]);
-const MAX_VISITS = 10_000;
+const MAX_CACHED_CALLERS = 10_000;
 const DEFAULT_TTL_MS = 300_000;
 const DEFAULT_COST = 10;
 
@@ -95,7 +95,7 @@ export function createAuth(options: AuthOptions): Auth {
   const passwords = new PasswordHasher(options.bcryptCost ?? DEFAULT_COST);
   const watches = new GuardedWatches();
   const guardOptions: CallerGuardOptions = { store, barrier };
-  const nobody = visitOf(undefined);
+  const nobody = createServices(undefined);
   const tokens =
     options.tokens ??
     createSimpleTokens({
@@ -111,7 +111,7 @@ export function createAuth(options: AuthOptions): Auth {
     barrier,
     passwords,
     tokens,
-    guesses: new LoginThrottle({ nowMs, wait: options.wait ?? delay }),
+    throttle: new LoginThrottle({ nowMs, wait: options.wait ?? delay }),
     onWrongPassword: options.onWrongPassword ?? (() => undefined),
   });
 
@@ -122,18 +122,18 @@ export function createAuth(options: AuthOptions): Auth {
     permissionsChanged: () => watches.check(),
   });
 
-  function visitOf(identity: Identity | undefined): GuardedServices {
+  function createServices(identity: Identity | undefined): GuardedServices {
     const guard = new CallerGuard(guardOptions, identity);
     const administration = new Administration({ guard, passwords, change, barrier });
     return { guard, administration, kv: callerKv(kv, guard, watches) };
   }
 
-  function known(identity: Identity): GuardedServices {
+  function cachedServices(identity: Identity): GuardedServices {
     const name = `${identity.revision ?? ""}/${identity.user}`;
     const found = servicesByCaller.get(name);
     if (found !== undefined) return found;
-    if (servicesByCaller.size >= MAX_VISITS) servicesByCaller.clear();
-    const made = visitOf(identity);
+    if (servicesByCaller.size >= MAX_CACHED_CALLERS) servicesByCaller.clear();
+    const made = createServices(identity);
     servicesByCaller.set(name, made);
     return made;
   }
@@ -158,10 +158,12 @@ export function createAuth(options: AuthOptions): Auth {
     nobody,
     enter(rule, { token, commonName }) {
       if (rule === "open" || !store.accounts.isEnabled) return nobody;
-      if (token === undefined) return check(rule, commonName ? known({ user: commonName }) : nobody);
+      if (token === undefined) return check(rule, commonName ? cachedServices({ user: commonName }) : nobody);
       const found = tokens.find(token);
-      if (found !== undefined && !(found instanceof Promise)) return check(rule, known(found));
-      return identify(token).then((identity) => check(rule, identity === undefined ? nobody : known(identity)));
+      if (found !== undefined && !(found instanceof Promise)) return check(rule, cachedServices(found));
+      return identify(token).then((identity) =>
+        check(rule, identity === undefined ? nobody : cachedServices(identity)),
+      );
     },
     authenticate: (...credentials) => signIn.authenticate(...credentials),
     async stop() {

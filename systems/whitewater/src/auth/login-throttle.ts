@@ -25,36 +25,36 @@ const MAX_KEYS = 10_000;
 
 export class LoginThrottle {
   readonly #options: LoginThrottleOptions;
-  readonly #wrong = new Map<string, FailedLogins>();
+  readonly #failures = new Map<string, FailedLogins>();
 
   constructor(options: LoginThrottleOptions) {
     this.#options = options;
   }
 
   /** Resolves when the password may be checked. Rejects with `too-many-requests`. */
-  async turn(key: string): Promise<void> {
-    const wrong = this.#wrong.get(key);
-    if (wrong === undefined) return;
+  async waitForAttempt(key: string): Promise<void> {
+    const failed = this.#failures.get(key);
+    if (failed === undefined) return;
     const now = this.#options.nowMs();
-    if (now > wrong.nextMs + FORGOTTEN_AFTER_MS) return void this.#wrong.delete(key);
-    const waitMs = Math.max(0, wrong.nextMs - now);
+    if (now > failed.nextMs + FORGOTTEN_AFTER_MS) return void this.#failures.delete(key);
+    const waitMs = Math.max(0, failed.nextMs - now);
     if (waitMs > MAX_WAIT_MS) throw refuse("too-many-requests");
-    wrong.nextMs = now + waitMs + pauseMs(wrong.count);
+    failed.nextMs = now + waitMs + pauseMs(failed.count);
     if (waitMs > 0) await this.#options.wait(waitMs);
   }
 
-  wrong(key: string): void {
-    const count = (this.#wrong.get(key)?.count ?? 0) + 1;
+  recordFailure(key: string): void {
+    const count = (this.#failures.get(key)?.count ?? 0) + 1;
     const soonest = this.#options.nowMs() + pauseMs(count);
-    const nextMs = Math.max(soonest, this.#wrong.get(key)?.nextMs ?? 0);
-    this.#wrong.delete(key);
-    this.#wrong.set(key, { count, nextMs });
-    const [oldest] = this.#wrong.keys();
-    if (this.#wrong.size > MAX_KEYS && oldest !== undefined) this.#wrong.delete(oldest);
+    const nextMs = Math.max(soonest, this.#failures.get(key)?.nextMs ?? 0);
+    this.#failures.delete(key);
+    this.#failures.set(key, { count, nextMs });
+    const [oldest] = this.#failures.keys();
+    if (this.#failures.size > MAX_KEYS && oldest !== undefined) this.#failures.delete(oldest);
   }
 
-  right(key: string): void {
-    this.#wrong.delete(key);
+  recordSuccess(key: string): void {
+    this.#failures.delete(key);
   }
 }
 

@@ -47,7 +47,7 @@ export class PasswordHasher {
   async isRight(password: string, hash: Uint8Array): Promise<boolean> {
     const text = Buffer.from(hash).toString();
     const isUsable = Number(BCRYPT_HASH.exec(text)?.[1]) <= MAX_COST;
-    const compared = isUsable ? text : `$2b$${String(this.#cost).padStart(2, "0")}$${NOBODYS}`;
+    const compared = isUsable ? text : `$2b$${String(this.#cost).padStart(2, "0")}$${DUMMY_HASH}`;
     const isSame = await this.#ask<boolean>(password.slice(0, MAX_PASSWORD_BYTES), { hash: compared });
     return isSame && isUsable && password !== "";
   }
@@ -87,4 +87,4 @@ export class PasswordHasher {
 
 const BCRYPT_HASH = /^\$2[aby]?\$(\d\d)\$[\w./]{53}$/;
 /** Compared with if there is no hash, so that the time taken does not reveal which users exist. */
-const NOBODYS = "abcdefghijklmnopqrstuuM1C1l4s0CJOZ0N0hKQw3YiSX5lWYy2O";
+const DUMMY_HASH = "abcdefghijklmnopqrstuuM1C1l4s0CJOZ0N0hKQw3YiSX5lWYy2O";

@@ -14,7 +14,7 @@ export interface SignInDependencies {
   readonly barrier: (signal?: AbortSignal) => Promise<void>;
   readonly passwords: Pick<PasswordHasher, "isRight">;
   readonly tokens: Pick<Tokens, "issue">;
-  readonly guesses: LoginThrottle;
+  readonly throttle: LoginThrottle;
   readonly onWrongPassword: (user: string, address: string) => void;
 }
 
@@ -53,14 +53,14 @@ export class SignIn {
   }
 
   async #isRight(user: User | undefined, name: string, password: string, address: string): Promise<boolean> {
-    const { guesses, passwords, onWrongPassword } = this.#deps;
+    const { throttle, passwords, onWrongPassword } = this.#deps;
     const key = `${address} ${name}`;
-    await guesses.turn(key);
+    await throttle.waitForAttempt(key);
     if (await passwords.isRight(password, user?.password ?? new Uint8Array())) {
-      guesses.right(key);
+      throttle.recordSuccess(key);
       return true;
     }
-    guesses.wrong(key);
+    throttle.recordFailure(key);
     onWrongPassword(name, address);
     return false;
   }

@@ -24,7 +24,7 @@ const PAUSE_MS = 200;
  * Temporary errors, for example while there is no leader or while a member restarts. The request is repeated until its
  * time is over.
  */
-const PASSING: ReadonlySet<string | undefined> = new Set<WhitewaterErrorCode | undefined>([
+const TRANSIENT_CODES: ReadonlySet<string | undefined> = new Set<WhitewaterErrorCode | undefined>([
   "unreachable",
   "timeout",
   "indeterminate",
@@ -131,7 +131,7 @@ async function finish(
     if (systemCode(error) === "not-empty")
       throw new WhitewaterError("conflict", "There are keys by now; --replace replaces them all.", { cause: error });
     // If no answer was lost, a refusal means that the restore did not take place.
-    if (!client.wasLost && !PASSING.has(systemCode(error))) throw error;
+    if (!client.wasLost && !TRANSIENT_CODES.has(systemCode(error))) throw error;
     throw new WhitewaterError(
       "unknown",
       `No member says whether the copy took the place of all keys: ${messageOf(error)}. Either all of it is there or nothing has changed. ` +
@@ -162,7 +162,7 @@ class RetryingClient {
       } catch (error) {
         const code = systemCode(error);
         this.wasLost ||= code === "timeout" || code === "indeterminate";
-        if (!PASSING.has(code) || performance.now() > deadline) throw error;
+        if (!TRANSIENT_CODES.has(code) || performance.now() > deadline) throw error;
       }
       await delay(PAUSE_MS);
     }

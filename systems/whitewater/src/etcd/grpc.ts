@@ -23,7 +23,7 @@ export interface CallContext {
 
 /** A method with one request and one answer. */
 export interface Unary extends MethodTypes {
-  run(body: Buffer, asking: CallContext): Promise<Buffer | LargeResponse>;
+  run(body: Buffer, context: CallContext): Promise<Buffer | LargeResponse>;
 }
 
 /** A method with a stream on at least one side. */
@@ -47,11 +47,11 @@ export const service = (name: string, methods: Readonly<Record<string, Method>>)
 export const unary = <Q, A>(
   request: Message<Q>,
   answer: Message<A>,
-  run: (request: Q, encoded: Buffer, asking: CallContext) => Promise<Draft<A>>,
+  run: (request: Q, encoded: Buffer, context: CallContext) => Promise<Draft<A>>,
 ): Unary => ({
   request: request as Message<unknown>,
   answer: answer as Message<unknown>,
-  run: async (body, asking) => answer.encode(await run(request.decode(body), body, asking)),
+  run: async (body, context) => answer.encode(await run(request.decode(body), body, context)),
 });
 
 /** Like `unary`, for a method that encodes its answer itself, because that may be long. */
@@ -125,13 +125,13 @@ function bufferUntilResolved(
   callStats: CallStats,
   onFault: (error: unknown) => void,
 ): void {
-  const held = new BufferedCall(call);
-  call.handler = held;
+  const buffered = new BufferedCall(call);
+  call.handler = buffered;
   admitted.then(
     (method) => {
       call.worked();
       const handler = call.isClosed ? undefined : handlerOf(call, method, callStats, onFault);
-      if (handler !== undefined) held.release(handler);
+      if (handler !== undefined) buffered.release(handler);
     },
     (error: unknown) => {
       call.worked();

@@ -9,7 +9,7 @@ import { refuse } from "../refusals.ts";
 import { runInSlices, STEP_KEYS, type Steps } from "../store/steps.ts";
 
 export interface ResponseSink {
-  /** Returns false if nothing more should be written until `Spool.drained`. */
+  /** Returns false if nothing more should be written until `ResponseQueue.drained`. */
   write(bytes: Buffer): boolean;
   /** Reports that this many more bytes wait here, or fewer if negative. */
   keep(bytes: number): void;

@@ -32,12 +32,12 @@ interface Deadline {
 }
 
 const MAX_AT_ONCE = 1000;
-const MAX_DETOUR_MS = 60_000;
+const MAX_EXTENSION_MS = 60_000;
 /**
  * Additional time, because clients of a frozen member need longer than their lease's TTL. etcd adds its election
  * timeout, after an election that takes longer than ours.
  */
-const SPARE_MS = 3000;
+const GRACE_MS = 3000;
 
 export class LeaseClock {
   readonly #deadlines = new Map<bigint, Deadline>();
@@ -78,7 +78,7 @@ export class LeaseClock {
     const leaderTerm = this.#options.leaderTerm();
     if (leaderTerm === undefined) return;
     this.#addLeaderless(now);
-    if (leaderTerm !== this.#leaderTerm) this.#grantAnew(now);
+    if (leaderTerm !== this.#leaderTerm) this.#extendAll(now);
     this.#leaderTerm = leaderTerm;
     if (!this.#options.isLeader() || this.#isExpiring) return;
     const over = this.#overdue(now);
@@ -100,9 +100,9 @@ export class LeaseClock {
     for (const deadline of this.#deadlines.values()) deadline.atMs += lost;
   }
 
-  #grantAnew(now: number): void {
+  #extendAll(now: number): void {
     for (const deadline of this.#deadlines.values())
-      deadline.atMs = Math.max(deadline.atMs, now + Math.min(deadline.ttlMs, MAX_DETOUR_MS) + SPARE_MS);
+      deadline.atMs = Math.max(deadline.atMs, now + Math.min(deadline.ttlMs, MAX_EXTENSION_MS) + GRACE_MS);
   }
 
   #overdue(now: number): { id: bigint; renewals: number }[] {

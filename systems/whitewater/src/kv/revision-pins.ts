@@ -19,7 +19,7 @@ export class RevisionPins {
   readonly #store: Pick<Store, "footprint" | "freed">;
   readonly #peak: Memory;
   /** Oldest first. */
-  readonly #holders = new Set<Pin>();
+  readonly #pins = new Set<Pin>();
 
   constructor(store: Pick<Store, "footprint" | "freed">, peak: Memory) {
     this.#store = store;
@@ -27,23 +27,23 @@ export class RevisionPins {
   }
 
   readonly add: Kv["pinRevisions"] = (drop) => {
-    const holder = { freed: this.#store.freed, drop };
-    this.#holders.add(holder);
-    return () => void this.#holders.delete(holder);
+    const pin = { freed: this.#store.freed, drop };
+    this.#pins.add(pin);
+    return () => void this.#pins.delete(pin);
   };
 
-  /** Call this a few times a second. Assumes that a holder refers to everything that was freed since it began. */
+  /** Call this a few times a second. Assumes that a pin refers to everything that was freed since it began. */
   tick(): void {
-    for (const holder of this.#holders) {
-      const held = minus(this.#store.freed, holder.freed);
-      if (held.heapBytes === 0 || shareOf(plus(this.#store.footprint, held), this.#peak) <= 1) return;
-      this.#holders.delete(holder);
-      holder.drop();
+    for (const pin of this.#pins) {
+      const pinned = minus(this.#store.freed, pin.freed);
+      if (pinned.heapBytes === 0 || shareOf(plus(this.#store.footprint, pinned), this.#peak) <= 1) return;
+      this.#pins.delete(pin);
+      pin.drop();
     }
   }
 }
 
-/** Passes chunks on under a hold. Throws WhitewaterError `answer-dropped`. */
+/** Yields the chunks while their revisions are pinned. Throws WhitewaterError `answer-dropped`. */
 export const whilePinned = <T>(
   pinRevisions: Kv["pinRevisions"],
   chunks: AsyncIterable<T>,

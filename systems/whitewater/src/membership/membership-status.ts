@@ -2,7 +2,7 @@
 import type { Raft } from "@coracle/raft";
 import type { MembershipStatus } from "./types.ts";
 
-const VERDICT_MS = 1000;
+const BARRIER_TIMEOUT_MS = 1000;
 
 /**
  * A pod that is told `removed` empties its disk. So the removal must be committed, and a majority must have confirmed
@@ -19,7 +19,7 @@ export async function membershipStatusOf(
   };
   if (isMember()) return "member";
   try {
-    await raft.readBarrier(AbortSignal.timeout(VERDICT_MS));
+    await raft.readBarrier(AbortSignal.timeout(BARRIER_TIMEOUT_MS));
     if (isMember()) return "member";
     return raft.status().committed.removed.includes(id) ? "removed" : "absent";
   } catch {

@@ -15,7 +15,7 @@ import type {
   Vote,
 } from "./types.ts";
 
-const MAX_SEATS = 1000;
+const MAX_LIST_LENGTH = 1000;
 const MAX_TEXT = 300;
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -39,7 +39,9 @@ const count = (value: unknown, what: string): number =>
   Number.isSafeInteger(value) && (value as number) >= 0 ? (value as number) : bad(`${what} is not a number`);
 
 function list<T>(value: unknown, what: string, parse: (item: unknown) => T): readonly T[] {
-  return Array.isArray(value) && value.length <= MAX_SEATS ? value.map(parse) : bad(`${what} is not a short list`);
+  return Array.isArray(value) && value.length <= MAX_LIST_LENGTH
+    ? value.map(parse)
+    : bad(`${what} is not a short list`);
 }
 
 /** Older versions leave this out. */

@@ -140,7 +140,7 @@ export class Reconciler {
   }
 
   /** Moves a refused request behind the others. */
-  #putOff(action: Action): void {
+  #requeue(action: Action): void {
     const id = action.kind === "change" && action.change.kind === "add-learner" ? action.change.member.id : "";
     const request = this.#joinRequests.get(id);
     if (!request) return;
@@ -157,7 +157,7 @@ export class Reconciler {
       logger.info("membership changed", { ...described(action), reason: action.reason });
       this.#lastProblem = "";
     } catch (error) {
-      this.#putOff(action);
+      this.#requeue(action);
       const problem = `${systemCode(error) ?? ""} ${messageOf(error)}`;
       if (problem !== this.#lastProblem)
         logger.warn("a change of members did not take place; tried again", { ...described(action), error });

@@ -21,7 +21,7 @@ export class EtcdPorts {
 
   constructor(raft: Pick<Raft, "status" | "request">) {
     this.#raft = raft;
-    this.#timer = setInterval(() => void this.look(), POLL_MS);
+    this.#timer = setInterval(() => void this.check(), POLL_MS);
     this.#timer.unref();
   }
 
@@ -31,7 +31,7 @@ export class EtcdPorts {
   }
 
   /** Asks all members that have not answered recently. Never rejects. */
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     if (this.#isAsking) return;
     this.#isAsking = true;
     const { id: self, members } = this.#raft.status();

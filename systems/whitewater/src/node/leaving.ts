@@ -22,7 +22,7 @@ export async function leaveIfScaledDown(
   ordinal: () => number | undefined,
   wanted: DesiredReplicas,
   logger: Logger,
-  hurry: AbortSignal,
+  signal: AbortSignal,
 ): Promise<void> {
   const replicas = ordinal() === undefined ? undefined : await wanted.refresh();
   const own = ordinal();
@@ -33,7 +33,7 @@ export async function leaveIfScaledDown(
     const { id, members, role } = raft.status();
     return role !== "removed" && members.some((each) => each.id === id);
   };
-  while (isMember() && performance.now() < giveUpAt && !hurry.aborted) await delay(POLL_MS);
+  while (isMember() && performance.now() < giveUpAt && !signal.aborted) await delay(POLL_MS);
 }
 
 /** Leaves enough of the default grace period to stop cleanly. */
@@ -57,10 +57,10 @@ export interface WaitOptions {
 export async function waitForOthers(
   { isClusterComplete: isWhole, nowMs, pause }: WaitOptions,
   logger: Logger,
-  hurry: AbortSignal,
+  signal: AbortSignal,
 ) {
   const startMs = nowMs();
-  for (let ledMs = startMs; !hurry.aborted && nowMs() - startMs < OTHERS_MS; await pause()) {
+  for (let ledMs = startMs; !signal.aborted && nowMs() - startMs < OTHERS_MS; await pause()) {
     const answer = await isWhole();
     if (answer === true) return;
     if (answer === false) ledMs = nowMs();

@@ -101,7 +101,7 @@ class Server {
           name: "member",
           start: (pod) =>
             pod.supervise("member", (signal) => this.#attachCluster(resources, pod, signal).catch(ignoreAbort(signal))),
-          stop: (hurry) => this.#leave(hurry),
+          stop: (signal) => this.#leave(signal),
         },
       ],
     });
@@ -343,7 +343,7 @@ class Server {
     void pod.stop("removed from the cluster; starts again to join it with an empty disk", 1);
   }
 
-  async #leave(hurry: AbortSignal): Promise<void> {
+  async #leave(signal: AbortSignal): Promise<void> {
     const member = this.#member;
     if (!member) return;
     await leaveIfScaledDown(
@@ -351,14 +351,14 @@ class Server {
       () => this.#relativeOrdinalOf(this.#self.name),
       this.#wanted,
       this.#logger,
-      hurry,
+      signal,
     );
     const nowMs = (): number => performance.now();
     if (this.#self.inKubernetes && nowMs() - this.#probedAtMs > PROBED_MS && member.raft.status().role !== "removed")
       await waitForOthers(
         { isClusterComplete: member.isClusterComplete, nowMs, pause: () => delay(100) },
         this.#logger,
-        hurry,
+        signal,
       );
     await member.stop();
   }

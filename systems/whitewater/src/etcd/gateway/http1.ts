@@ -12,7 +12,7 @@ const POLL_MS = 1000;
 export class Http1Server {
   readonly #server: Server;
   readonly #budget: MemoryBudget;
-  readonly #visitors = new WeakMap<Duplex, Http1Connection>();
+  readonly #connections = new WeakMap<Duplex, Http1Connection>();
 
   constructor(limits: Http2Limits, budget: MemoryBudget) {
     this.#budget = budget;
@@ -27,7 +27,7 @@ export class Http1Server {
         connectionsCheckingInterval: Math.min(POLL_MS, greetingMs),
         maxHeaderSize: maxHeaderBytes,
       },
-      (request, response) => this.#visitors.get(request.socket)?.ask(request, response),
+      (request, response) => this.#connections.get(request.socket)?.beginExchange(request, response),
     );
     this.#server.on("clientError", (_error, socket) => refuseBroken(socket));
     // This event makes the server start to check for requests whose headers arrive too slowly.
@@ -37,7 +37,7 @@ export class Http1Server {
   /** `first` was already read from the socket. */
   take(socket: Duplex, first: Buffer, open: (exchange: Exchange) => void): LimitedConnection {
     const connection = new Http1Connection(socket, new ConnectionBudget(this.#budget), open);
-    this.#visitors.set(socket, connection);
+    this.#connections.set(socket, connection);
     socket.pause();
     socket.unshift(first);
     this.#server.emit("connection", socket);
@@ -56,41 +56,40 @@ function refuseBroken(socket: Duplex): void {
   else socket.destroy();
 }
 
-/** One connection. */
 class Http1Connection implements LimitedConnection {
   movedBytes = 0;
-  readonly account: ConnectionBudget;
+  readonly budget: ConnectionBudget;
   readonly #socket: Duplex;
   readonly #open: (exchange: Exchange) => void;
-  #underWay = 0;
-  isLeaving = false;
+  #openExchanges = 0;
+  isDraining = false;
 
-  constructor(socket: Duplex, account: ConnectionBudget, open: (exchange: Exchange) => void) {
+  constructor(socket: Duplex, budget: ConnectionBudget, open: (exchange: Exchange) => void) {
     this.#socket = socket;
-    this.account = account;
+    this.budget = budget;
     this.#open = open;
   }
 
   get isIdle(): boolean {
-    return this.#underWay === 0;
+    return this.#openExchanges === 0;
   }
 
   get keptBytes(): number {
-    return this.account.usedBytes;
+    return this.budget.usedBytes;
   }
 
-  ask(request: IncomingMessage, response: ServerResponse): void {
-    this.#underWay++;
+  beginExchange(request: IncomingMessage, response: ServerResponse): void {
+    this.#openExchanges++;
     this.#open(new Http1Exchange(request, response, this));
   }
 
-  left(): void {
-    this.#underWay--;
-    if (this.isLeaving) this.drain();
+  endExchange(): void {
+    this.#openExchanges--;
+    if (this.isDraining) this.drain();
   }
 
   drain(): void {
-    this.isLeaving = true;
+    this.isDraining = true;
     if (this.isIdle) this.#socket.end();
   }
 
@@ -106,7 +105,7 @@ class Http1Exchange implements Exchange {
   handler: ExchangeHandler | undefined;
   isClosed = false;
   readonly #response: ServerResponse;
-  readonly #visitor: Http1Connection;
+  readonly #connection: Http1Connection;
   #reservedBytes = 0;
   /** Bytes that are written but not yet taken by the client. */
   #waitingBytes = 0;
@@ -116,7 +115,7 @@ class Http1Exchange implements Exchange {
     this.target = request.url ?? "/";
     this.headers = new Map(Object.entries(request.headers).map(([name, value]) => [name, String(value)]));
     this.#response = response;
-    this.#visitor = connection;
+    this.#connection = connection;
     request.on("data", (bytes: Buffer) => {
       connection.movedBytes += bytes.length;
       if (!this.isClosed) this.handler?.data(bytes);
@@ -133,23 +132,23 @@ class Http1Exchange implements Exchange {
   work(): void {}
 
   reserve(bytes: number): void {
-    if (!this.#visitor.account.hasRoomFor(bytes)) throw refuse("answers-unread");
+    if (!this.#connection.budget.hasRoomFor(bytes)) throw refuse("answers-unread");
     this.#reservedBytes += bytes;
-    this.#visitor.account.keep(bytes);
+    this.#connection.budget.keep(bytes);
   }
 
   keep(bytes: number): void {
-    this.#visitor.account.keep(bytes);
+    this.#connection.budget.keep(bytes);
   }
 
   worked(): void {
-    this.#visitor.account.keep(-this.#reservedBytes);
+    this.#connection.budget.keep(-this.#reservedBytes);
     this.#reservedBytes = 0;
   }
 
   begin(status: number, headers: HttpHeaders): void {
     if (this.isClosed) return;
-    this.#response.writeHead(status, { ...headers, ...(this.#visitor.isLeaving && { connection: "close" }) });
+    this.#response.writeHead(status, { ...headers, ...(this.#connection.isDraining && { connection: "close" }) });
   }
 
   write(bytes: Buffer): boolean {
@@ -167,14 +166,14 @@ class Http1Exchange implements Exchange {
   #wait(bytes: number): void {
     if (this.isClosed) return;
     this.#waitingBytes += bytes;
-    this.#visitor.account.keep(bytes);
-    if (bytes < 0) this.#visitor.movedBytes -= bytes;
+    this.#connection.budget.keep(bytes);
+    if (bytes < 0) this.#connection.movedBytes -= bytes;
   }
 
   #closed(): void {
     this.#wait(-this.#waitingBytes);
     this.isClosed = true;
     this.handler?.closed();
-    this.#visitor.left();
+    this.#connection.endExchange();
   }
 }

@@ -18,7 +18,7 @@ export class HeaderBlocks {
     this.#maxBytes = maxBytes;
   }
 
-  /** Throws Fault if another frame arrives in the middle of a block. */
+  /** Throws ConnectionError if another frame arrives in the middle of a block. */
   checkOrder(type: number, stream: number): void {
     const expectsMore = this.#open !== undefined;
     if (expectsMore !== (type === frameType.continuation)) throw new ConnectionError(http2Error.protocol);

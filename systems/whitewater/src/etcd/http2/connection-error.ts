@@ -1,6 +1,6 @@
 /** Thrown if a client violated the protocol or asked for too much. Its connection ends with this code. */
 export class ConnectionError extends Error {
-  override readonly name = "Fault";
+  override readonly name = "ConnectionError";
   readonly code: number;
 
   constructor(code: number) {

@@ -43,9 +43,9 @@ export interface RequestHandlers {
 }
 
 /** In idle frames: this walks every open call, so it costs more of the allowance than one frame. */
-const WINDOW_CHANGE_PRICE = 10;
+const WINDOW_CHANGE_COST = 10;
 /** How long a client has to notice the end before it is disconnected. */
-const PARTING_MS = 1000;
+const CLOSE_TIMEOUT_MS = 1000;
 
 export class Connection implements StreamConnection, LimitedConnection {
   readonly limits: Http2Limits;
@@ -63,8 +63,8 @@ export class Connection implements StreamConnection, LimitedConnection {
   #initialWindow = DEFAULT_WINDOW;
   #unacknowledged = 0;
   #lastStream = 0;
-  readonly #account: ConnectionBudget;
-  readonly #allowance = new ControlFrameLimiter();
+  readonly #budget: ConnectionBudget;
+  readonly #controlFrames = new ControlFrameLimiter();
   /** Number of calls that were cancelled while work on them was under way. */
   #lingering = 0;
   /** Whether a call was told to wait until there is room. */
@@ -80,7 +80,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     this.limits = limits;
     this.#open = open;
     this.#blocks = new HeaderBlocks(limits.maxHeaderBytes);
-    this.#account = new ConnectionBudget(budget);
+    this.#budget = new ConnectionBudget(budget);
     const keep = (bytes: number): void => this.keep(bytes);
     this.#writeBatcher = new WriteBatcher(socket, limits.maxUnsentBytes, keep, () => this.#onDrained());
     this.#idleTimer = setTimeout(() => socket.destroy(), limits.greetingMs).unref();
@@ -100,7 +100,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   }
 
   get keptBytes(): number {
-    return this.#account.usedBytes;
+    return this.#budget.usedBytes;
   }
 
   /** Accepts no new calls. Those under way may finish, then the connection ends. */
@@ -120,7 +120,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   }
 
   answer(...parts: readonly Buffer[]): void {
-    this.#allowance.earn();
+    this.#controlFrames.earn();
     for (const part of parts) {
       this.movedBytes += part.length;
       this.#open.callStats.sentBytes += part.length;
@@ -129,11 +129,11 @@ export class Connection implements StreamConnection, LimitedConnection {
   }
 
   hasRoomFor(bytes: number): boolean {
-    return this.#account.hasRoomFor(bytes);
+    return this.#budget.hasRoomFor(bytes);
   }
 
   keep(bytes: number): void {
-    this.#account.keep(bytes);
+    this.#budget.keep(bytes);
   }
 
   linger(calls: 1 | -1): void {
@@ -221,7 +221,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     else if (type === frameType.ping) this.#ping(flags, payload);
     else if (type === frameType.push) throw new ConnectionError(http2Error.protocol);
     else {
-      this.#allowance.spend();
+      this.#controlFrames.spend();
       if (type === frameType.goaway) this.#isDraining = true;
     }
   }
@@ -234,7 +234,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     this.movedBytes += content.length;
     this.#open.callStats.receivedBytes += content.length;
     if (content.length > 0) call?.receive(content);
-    else if (!endsStream(flags)) this.#allowance.spend();
+    else if (!endsStream(flags)) this.#controlFrames.spend();
     this.#acknowledge(call, payload.length);
     if (endsStream(flags)) call?.endedByClient();
   }
@@ -270,11 +270,11 @@ export class Connection implements StreamConnection, LimitedConnection {
     // Cancelled calls count until work on them has ended. Otherwise a client could exceed its limit by cancelling.
     if (this.#isDraining || this.#calls.size + this.#lingering >= this.limits.maxStreams) {
       this.write(numberFrame(frameType.reset, stream, http2Error.refused));
-      this.#allowance.spend();
+      this.#controlFrames.spend();
       return;
     }
     if (isTooLarge || !headers.has(":path")) {
-      this.#allowance.spend();
+      this.#controlFrames.spend();
       this.write(plainReply(stream, isTooLarge ? 431 : 400));
       return;
     }
@@ -301,7 +301,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   }
 
   #windowUpdate(stream: number, payload: Buffer): void {
-    this.#allowance.spend();
+    this.#controlFrames.spend();
     const increment = numberIn(payload) & 0x7fffffff;
     if (increment === 0) throw new ConnectionError(http2Error.protocol);
     if (stream === 0) this.#growWindow(increment);
@@ -333,7 +333,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     const call = this.#calls.get(stream);
     // Cancelling a stream that was already answered is free: etcd's clients do that for each lease that they renew
     // once.
-    if (call?.hasAnswered !== true) this.#allowance.spend();
+    if (call?.hasAnswered !== true) this.#controlFrames.spend();
     if (call === undefined) return;
     this.#calls.delete(stream);
     this.#waiting.delete(call);
@@ -343,7 +343,7 @@ export class Connection implements StreamConnection, LimitedConnection {
 
   #settings(flags: number, stream: number, payload: Buffer): void {
     if (stream !== 0) throw new ConnectionError(http2Error.protocol);
-    this.#allowance.spend();
+    this.#controlFrames.spend();
     if ((flags & flag.ack) !== 0) return;
     if (payload.length % 6 !== 0) throw new ConnectionError(http2Error.frameSize);
     this.#setInitialWindow(initialWindowOf(payload) ?? this.#initialWindow);
@@ -355,7 +355,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     const change = size - this.#initialWindow;
     this.#initialWindow = size;
     if (change === 0) return;
-    if (this.#calls.size > 0) this.#allowance.spend(WINDOW_CHANGE_PRICE);
+    if (this.#calls.size > 0) this.#controlFrames.spend(WINDOW_CHANGE_COST);
     for (const call of [...this.#calls.values()]) {
       call.sendWindow += change;
       call.pump();
@@ -364,7 +364,7 @@ export class Connection implements StreamConnection, LimitedConnection {
 
   #ping(flags: number, payload: Buffer): void {
     if (payload.length !== 8) throw new ConnectionError(http2Error.frameSize);
-    this.#allowance.spend();
+    this.#controlFrames.spend();
     if ((flags & flag.ack) === 0) this.write(frame(frameType.ping, flag.ack, 0, payload));
   }
 
@@ -384,7 +384,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     this.#writeBatcher.flush();
     this.#closed();
     this.#socket.end();
-    setTimeout(() => this.#socket.destroy(), PARTING_MS).unref();
+    setTimeout(() => this.#socket.destroy(), CLOSE_TIMEOUT_MS).unref();
   }
 }
 

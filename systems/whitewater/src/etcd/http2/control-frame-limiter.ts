@@ -21,7 +21,7 @@ export class ControlFrameLimiter {
     this.#refilledMs = nowMs();
   }
 
-  /** Throws Fault if nothing is left. */
+  /** Throws ConnectionError if nothing is left. */
   spend(count = 1): void {
     this.#left -= count;
     if (this.#left >= 0) return;

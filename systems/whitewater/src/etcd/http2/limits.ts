@@ -11,7 +11,7 @@ export interface Http2Limits {
    * and it is disconnected. Default 64 MiB.
    */
   readonly maxUnsentBytes: number;
-  /** Bytes kept for all clients together, see `Budget`. Default 512 MiB. */
+  /** Bytes kept for all clients together, see `MemoryBudget`. Default 512 MiB. */
   readonly maxKeptBytes: number;
   readonly maxHeaderBytes: number;
   /** Time from the connection to the end of the client's preface. A slower client is disconnected. Default 10 s. */

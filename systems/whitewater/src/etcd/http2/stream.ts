@@ -36,7 +36,7 @@ export interface StreamHandler {
 }
 
 /** Memory that a stream takes besides its headers. */
-const PRICE_BYTES = 2048;
+const OVERHEAD_BYTES = 2048;
 
 export abstract class Stream<H extends StreamHandler = StreamHandler> {
   readonly id: number;
@@ -54,7 +54,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   protected hasOpened = false;
   /** The frame that ends the answer, once it is known. */
   protected last: Buffer | undefined;
-  readonly #priceBytes: number;
+  readonly #overheadBytes: number;
   #isWorking = false;
   /** Whether the client left while work was under way. */
   #isLingering = false;
@@ -69,9 +69,9 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     this.headers = headers;
     this.connection = connection;
     this.sendWindow = sendWindow;
-    this.#priceBytes = PRICE_BYTES;
-    for (const [name, value] of headers) this.#priceBytes += name.length + value.length;
-    connection.keep(this.#priceBytes);
+    this.#overheadBytes = OVERHEAD_BYTES;
+    for (const [name, value] of headers) this.#overheadBytes += name.length + value.length;
+    connection.keep(this.#overheadBytes);
   }
 
   /** Whether anything was sent for it. */
@@ -113,7 +113,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     this.connection.keep(-this.#reservedBytes);
     this.#reservedBytes = 0;
     if (!this.isClosed) return;
-    this.connection.keep(-this.#priceBytes);
+    this.connection.keep(-this.#overheadBytes);
     if (this.#isLingering) this.connection.linger(-1);
   }
 
@@ -203,7 +203,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   }
 
   protected release(): void {
-    this.connection.keep(-this.#queuedBytes - (this.#isWorking ? 0 : this.#priceBytes));
+    this.connection.keep(-this.#queuedBytes - (this.#isWorking ? 0 : this.#overheadBytes));
     this.#queue.length = 0;
     this.#queuedBytes = 0;
   }
