@@ -159,8 +159,17 @@ const DEFAULT_LIMITS: RaftLimits = {
   maxReads: 65_536,
 };
 
-export interface Settings extends RaftOptions {
+export interface Settings {
+  readonly id: string;
+  readonly clusterId: string;
+  readonly dir: string;
+  readonly stateMachine: StateMachine;
   readonly bootstrap: readonly Member[] | undefined;
+  readonly listen: RaftOptions["listen"];
+  readonly connect: RaftOptions["connect"];
+  readonly busyConnect: WireConnectModule | undefined;
+  readonly tls: WireTls | false | undefined;
+  readonly proof: WireProof | undefined;
   readonly onRequest: NonNullable<RaftOptions["onRequest"]>;
   readonly timing: RaftTiming;
   readonly limits: RaftLimits;
@@ -174,11 +183,19 @@ const silent: LogSink = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** Throws RaftError `invalid`. */
 export function resolveSettings(options: RaftOptions): Settings {
-  const { id, clusterId, dir } = options;
+  const { id, clusterId, dir, stateMachine, listen, connect, busyConnect, tls, proof } = options;
   if (!ID.test(id)) throw invalid(`the id "${id}" is not 16 hex digits`);
   if (clusterId === "" || dir === "") throw invalid("clusterId and dir must be given");
   return {
-    ...options,
+    id,
+    clusterId,
+    dir,
+    stateMachine,
+    listen,
+    connect,
+    busyConnect,
+    tls,
+    proof,
     bootstrap: options.bootstrap && checkedBootstrap(options.bootstrap, id),
     onRequest: options.onRequest ?? ((_, method) => Promise.reject(invalid(`there is no method "${method}"`))),
     timing: resolveNumbers(DEFAULT_TIMING, options.timing, "timing"),

@@ -1,4 +1,4 @@
-import type { WireLimits } from "@coracle/wire";
+import type { WireLimits, WireProof, WireTls } from "@coracle/wire";
 import { LeaseLogError } from "../errors.ts";
 import {
   DEFAULT_LIMITS,
@@ -12,17 +12,27 @@ import {
   type ReplicatedLogOptions,
   resolveNumbers,
 } from "../options.ts";
-import type { LeaderElection } from "../types.ts";
+import type { LeaderElection, LongEntryPreparer, PeerDirectory, ReplicationMode, StateMachine } from "../types.ts";
 import { silentLogger, systemClock } from "./clock.ts";
 
 export const DEFAULT_ANNOTATION = "coracle.dev/in-sync";
 
 /** The options with every default filled in. */
-export interface Settings extends ReplicatedLogOptions {
+export interface Settings {
+  readonly id: string;
+  readonly dir: string;
   readonly election: LeaderElection;
+  readonly peers: PeerDirectory;
+  readonly stateMachine: StateMachine;
+  readonly longEntries: LongEntryPreparer | undefined;
+  readonly mode: ReplicationMode;
   readonly minInSync: number;
   readonly listen: boolean;
+  readonly host: string;
+  readonly port: number;
   readonly cluster: string;
+  readonly tls: WireTls | false | undefined;
+  readonly proof: WireProof | undefined;
   readonly failsafe: boolean;
   readonly fastFailover: boolean;
   readonly isFull: () => boolean;
@@ -51,11 +61,20 @@ export function resolveSettings(options: ReplicatedLogOptions): Settings {
   const fastFailover = options.mode === "sync" && (options.fastFailover ?? false);
   const defaults = fastFailover ? { ...DEFAULT_TIMING, heartbeatMs: FAST_HEARTBEAT_MS } : DEFAULT_TIMING;
   return {
-    ...options,
+    id: options.id,
+    dir: options.dir,
     election: options.arbiter,
+    peers: options.peers,
+    stateMachine: options.stateMachine,
+    longEntries: options.longEntries,
+    mode: options.mode,
     minInSync,
     listen: options.listen ?? true,
+    host: options.host,
+    port: options.port,
     cluster: options.cluster ?? "default",
+    tls: options.tls,
+    proof: options.proof,
     failsafe: options.failsafe ?? true,
     fastFailover,
     isFull: options.isFull ?? (() => false),
