@@ -14,6 +14,15 @@ export const refuse = (reason: string): never => {
   throw new MezoError("invalid", reason);
 };
 
+const MAX_LISTED_MISTAKES = 20;
+
+/** Formats the first mistakes as indented lines, to follow the colon of a message. */
+export function listMistakes(mistakes: readonly string[]): string {
+  const lines = mistakes.slice(0, MAX_LISTED_MISTAKES);
+  if (mistakes.length > lines.length) lines.push(`and ${mistakes.length - lines.length} more`);
+  return lines.map((line) => `\n  ${line}`).join("");
+}
+
 /** A provider has refused a request because of their number. That says nothing about the request itself. */
 export class RateLimited extends MezoError {
   constructor(message: string) {

@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Entry } from "@coracle/bridge";
-import { fromHex, keccak256, toHex } from "@coracle/evm";
+import { fromHex, keccak256, toHex, toQuantity } from "@coracle/evm";
 import { bitcoinBridge } from "../bridge/attestation.ts";
 import { PrecompileClient } from "../bridge/contract-client.ts";
 import { type BlockHead, readHead, readSequence, readTokenBalance, stalenessOf } from "../bridge/contract-state.ts";
@@ -12,12 +12,11 @@ import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import type { LockedEvent } from "../bridge/events.ts";
 import type { EthereumIdentity } from "../bridge/identity.ts";
 import { LockSearch } from "../bridge/lock-search.ts";
-import { LogRanges, quantity } from "../bridge/log-ranges.ts";
-import { ASSETS_LOCKED } from "../bridge/logs.ts";
+import { LogRanges } from "../bridge/log-ranges.ts";
+import { ASSETS_LOCKED, ASSETS_UNLOCK_CONFIRMED } from "../bridge/logs.ts";
 import { networkOf } from "../bridge/networks.ts";
 import { MezoError } from "../errors.ts";
 
-const PAID = toHex(keccak256(Buffer.from("AssetsUnlockConfirmed(uint256,bytes,address,uint256,uint8)")));
 const BATCH_SIZE = 10_000;
 const TRIES = 4;
 /** Ten blocks of Ethereum. A deposit is minted only after more than sixty. */
@@ -90,7 +89,7 @@ export class EthereumSide {
 
   /** Resolves with all payouts from block `first` on, and with older ones if the contract has paid more of these. */
   async payouts(withdrawals: readonly Entry[], first: number | undefined): Promise<readonly Entry[]> {
-    const ranges = this.#ranges(PAID);
+    const ranges = this.#ranges(ASSETS_UNLOCK_CONFIRMED);
     const byId = new Map(withdrawals.map((withdrawal) => [withdrawal.id, withdrawal]));
     const unseen = new Set(byId.keys());
     const found: Entry[] = [];
@@ -124,7 +123,7 @@ export class EthereumSide {
 
   async #isPaid(id: string, block: number): Promise<boolean> {
     const { node, identity } = this.#options;
-    const client = new PrecompileClient(node, quantity(block));
+    const client = new PrecompileClient(node, toQuantity(block));
     const call = () => client.view(bitcoinBridge(identity.bridge), "confirmedUnlocks", BigInt(id));
     return (await retrying(this.#options, call))[0];
   }

@@ -4,7 +4,6 @@ import type { Entry } from "@coracle/bridge";
 import { fromHex, SYSTEM_SENDER, toHex, toQuantity } from "@coracle/evm";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import type { EthereumIdentity } from "../bridge/identity.ts";
-import { quantity } from "../bridge/log-ranges.ts";
 import { codeOf, MezoError } from "../errors.ts";
 import { mintedBy } from "../precompiles/assets-bridge/assets-bridge.ts";
 
@@ -101,7 +100,7 @@ async function creditsIn(
   signal: AbortSignal,
 ): Promise<readonly Entry[] | undefined> {
   try {
-    const answer = await mezo.request("eth_getTransactionByBlockNumberAndIndex", [quantity(block), "0x0"], signal);
+    const answer = await mezo.request("eth_getTransactionByBlockNumberAndIndex", [toQuantity(block), "0x0"], signal);
     const first = answer as { readonly from: string; readonly input: string } | null;
     return (first?.from === toHex(SYSTEM_SENDER) ? mintedBy(fromHex(first.input)) : []).map(
       ({ sequenceNumber, recipient, amount }) => ({ id: String(sequenceNumber), to: toHex(recipient), amount }),

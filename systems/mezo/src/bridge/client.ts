@@ -7,7 +7,7 @@ import { MezoError } from "../errors.ts";
 import { addressOf } from "../keys/bech32.ts";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 import type { PayoutContract } from "./attestation.ts";
-import { callError } from "./call-error.ts";
+import { callError } from "./grpc-errors.ts";
 import type { PayoutsReport, PayoutsRequest } from "./payout-report.ts";
 import { type ReportMessage, reportOf, requestMessage, withdrawalMessage } from "./payout-wire.ts";
 import { METHODS } from "./protocol.ts";
@@ -53,17 +53,15 @@ export function connectSidecar(address: string, timeoutMs: number): SidecarClien
     // gRPC's pauses grow to two minutes, for which transfers would wait after the sidecar is back.
     "grpc.max_reconnect_backoff_ms": 3000,
   });
-  const call = async <T>(name: keyof typeof METHODS, request: object): Promise<T> => {
-    const { path, requestSerialize, responseDeserialize } = METHODS[name];
-    const options = { deadline: Date.now() + timeoutMs };
-    const answer = await new Promise<object>((resolve, reject) => {
+  const call = <T>(name: keyof typeof METHODS, request: object): Promise<T> =>
+    new Promise((resolve, reject) => {
+      const { path, requestSerialize, responseDeserialize } = METHODS[name];
+      const options = { deadline: Date.now() + timeoutMs };
       client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, options, (error, value) => {
-        if (value) resolve(value);
+        if (value) resolve(value as T);
         else reject(callError(error, address));
       });
     });
-    return answer as T;
-  };
   return {
     ...readerClient(client, address, timeoutMs),
     async locksFrom(first, max) {

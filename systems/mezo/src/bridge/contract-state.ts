@@ -1,12 +1,11 @@
 /** Reads Ethereum's blocks, and the bridge's counter and coins in one of them. */
-import { fromHex } from "@coracle/evm";
+import { fromHex, toQuantity } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import { btc } from "../precompiles/btc.ts";
 import { bitcoinBridge } from "./attestation.ts";
 import { inputOf } from "./contract-client.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 import type { EthereumIdentity } from "./identity.ts";
-import { quantity } from "./log-ranges.ts";
 import { quantityOf } from "./logs.ts";
 
 export interface BlockHead {
@@ -48,7 +47,7 @@ export const readTokenBalance = (
 
 /** Blocks are named by number, so that a node that lags behind refuses, where it would answer for an older block. */
 async function readNumber(node: EthereumNode, call: object, block: number, signal: AbortSignal): Promise<bigint> {
-  const answer = await node.request("eth_call", [call, quantity(block)], signal);
+  const answer = await node.request("eth_call", [call, toQuantity(block)], signal);
   // The contract is newer than the block.
   if (answer === "0x") return 0n;
   if (typeof answer === "string" && /^0x[0-9a-f]{64}$/i.test(answer)) return BigInt(answer);

@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { withTimeout } from "@coracle/base/async";
-import { encodeRequest } from "@coracle/base/json-rpc";
+import { encodeRequest, JsonRpcError, jsonRpc } from "@coracle/base/json-rpc";
 import { MezoError, messageOf, RateLimited } from "../errors.ts";
 
 export interface EthereumNode {
@@ -34,7 +34,7 @@ export interface EthereumNodeOptions {
 /** The logs of half a million locks would exceed this. The caller then asks for fewer blocks at once. */
 export const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 /** HTTP's status, which providers also use as the code of an error over WebSocket. */
-export const TOO_MANY_REQUESTS = 429;
+const TOO_MANY_REQUESTS = 429;
 const TIMEOUT_MS = 30_000;
 
 /** Throws MezoError `config` if the address is not ws, wss, http or https. */
@@ -47,7 +47,7 @@ export async function connectEthereum(options: EthereumNodeOptions): Promise<Eth
   }
   const transport: Transport = isWebSocket
     ? (await import("./web-socket.ts")).webSocketTransport(url)
-    : (await import("./http.ts")).httpTransport(url, timeoutMs);
+    : httpTransport(url, timeoutMs);
   const who = `The ${name} node at ${url.host}`;
   const pauseMs = 60_000 / requestsPerMinute;
   let id = 0;
@@ -72,6 +72,21 @@ export async function connectEthereum(options: EthereumNodeOptions): Promise<Eth
       return resultOf(answer, method, who);
     },
     close: () => transport.close(),
+  };
+}
+
+function httpTransport(url: URL, timeoutMs: number): Transport {
+  const client = jsonRpc(url, { timeoutMs, maxResponseBytes: MAX_ANSWER_BYTES });
+  return {
+    async send(body, _id, signal) {
+      const response = await client.send(body, signal).catch((error: unknown) => {
+        if (error instanceof JsonRpcError && error.status === TOO_MANY_REQUESTS) return error;
+        throw error;
+      });
+      if (response.status === TOO_MANY_REQUESTS) throw new RateLimited("HTTP status 429");
+      return response;
+    },
+    close() {},
   };
 }
 

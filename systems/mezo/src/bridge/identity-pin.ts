@@ -1,6 +1,7 @@
 /** Pins a validator to one Ethereum chain and bridge contract: those that its genesis names and that it saw first. */
-import { MezoError } from "../errors.ts";
-import { differenceOf, type EthereumIdentity } from "./identity.ts";
+import { codeOf, MezoError } from "../errors.ts";
+import { jsonText, readJson, replaceFile } from "../files.ts";
+import { differenceOf, type EthereumIdentity, isIdentity } from "./identity.ts";
 
 /** Where the identity of the first contact is kept. */
 export interface IdentityRecord {
@@ -67,3 +68,16 @@ export class IdentityPin {
     this.#recorded = found;
   }
 }
+
+/** The file in which a node records the Ethereum chain and bridge contract that it saw first. */
+export const identityFile = (path: string): IdentityRecord => ({
+  async read() {
+    const value = await readJson(path).catch((error: unknown) => {
+      if (codeOf(error) === "missing") return undefined;
+      throw error;
+    });
+    if (value === undefined || isIdentity(value)) return value;
+    throw new MezoError("invalid", `${path} does not name an Ethereum. Copy it from another validator.`);
+  },
+  write: (identity) => replaceFile(path, jsonText(identity)),
+});

@@ -3,7 +3,8 @@
  * which Ethereum can't undo. The contract's `sequence()` says which locks exist, and logs are read until all of them
  * are found.
  */
-import { setTimeout as delay } from "node:timers/promises";
+
+import { pause } from "@coracle/base/async";
 import type { Logger } from "@coracle/pod";
 import { codeOf, MezoError, messageOf } from "../errors.ts";
 import { readHead, readSequence, readTokenBalance, stalenessOf } from "./contract-state.ts";
@@ -143,7 +144,7 @@ export class LockFollower {
         pauseMs = Math.min(Math.max(pauseMs * 2, pollMs), 5 * pollMs, MAX_PAUSE_MS);
         logger.warn("Ethereum could not be read; trying again", { reason: messageOf(error), pauseMs });
       }
-      await delay(pauseMs, undefined, { signal }).catch(() => undefined);
+      await pause(pauseMs, signal);
     }
   }
 

@@ -2,7 +2,8 @@
  * Prefetches the next locks (deposits on Ethereum) from the sidecar in the background, so that a vote never waits for
  * it. If the sidecar is slow or unavailable, the vote only lacks its locks.
  */
-import { setTimeout as delay } from "node:timers/promises";
+
+import { pause } from "@coracle/base/async";
 import type { BftLogger } from "@coracle/bft";
 import { fromHex } from "@coracle/evm";
 import { messageOf } from "../errors.ts";
@@ -70,7 +71,7 @@ export class LockWatch {
     const { pollMs = POLL_MS } = this.#options;
     while (!signal.aborted) {
       await this.ask();
-      await delay(pollMs, undefined, { signal }).catch(() => undefined);
+      await pause(pollMs, signal);
     }
   }
 

@@ -4,10 +4,9 @@
  * limit of 10000" (-32602), "You can make eth_getLogs requests with up to a 500 block range" (-32600). So no message is
  * parsed: every failure but a rate limit makes the range smaller, and successes make it larger again.
  */
+import { toQuantity } from "@coracle/evm";
 import { codeOf, RateLimited } from "../errors.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
-
-export const quantity = (number: number): string => `0x${number.toString(16)}`;
 
 export interface LogFilter {
   readonly address: string;
@@ -43,7 +42,7 @@ export class LogRanges {
     for (;;) {
       const from = Math.max(floor, to + 1 - this.#blocks);
       try {
-        const range = { fromBlock: quantity(from), toBlock: quantity(to) };
+        const range = { fromBlock: toQuantity(from), toBlock: toQuantity(to) };
         const answer = await this.#node.request("eth_getLogs", [{ ...this.#filter, ...range }], signal);
         if (++this.#answers % ANSWERS_BEFORE_GROWING === 0) this.#blocks = Math.min(this.#blocks * 2, MAX_BLOCKS);
         this.#rateLimits = 0;

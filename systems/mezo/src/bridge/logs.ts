@@ -4,7 +4,10 @@ import { hex } from "@scure/base";
 import { MezoError } from "../errors.ts";
 import type { LockedEvent } from "./events.ts";
 
-export const ASSETS_LOCKED = `0x${hex.encode(keccak_256(new TextEncoder().encode("AssetsLocked(uint256,address,uint256)")))}`;
+const topicOf = (signature: string): string => `0x${hex.encode(keccak_256(Buffer.from(signature)))}`;
+
+export const ASSETS_LOCKED = topicOf("AssetsLocked(uint256,address,uint256)");
+export const ASSETS_UNLOCK_CONFIRMED = topicOf("AssetsUnlockConfirmed(uint256,bytes,address,uint256,uint8)");
 
 const WORD = /^0x[0-9a-f]{64}$/;
 const QUANTITY = /^0x[0-9a-f]{1,13}$/;

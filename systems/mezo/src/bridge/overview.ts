@@ -2,6 +2,7 @@
 import type { BridgeHealth, Transfer } from "@coracle/bridge";
 import { type Deposit, transferOf } from "./deposits.ts";
 import type { LockWatch } from "./lock-watch.ts";
+import { thresholdOf } from "./payout-report.ts";
 import { Shortfall } from "./shortfall.ts";
 
 /** The bridge on the validators' chain, in its newest block. */
@@ -94,7 +95,7 @@ export class BridgeOverview {
 }
 
 const timeOf = ({ since }: Transfer): number => (since ? Date.parse(since) : Number.MAX_SAFE_INTEGER);
-const quorumOf = (count: number): string => `${Math.floor((count * 2) / 3) + 1} of the ${count}`;
+const quorumOf = (count: number): string => `${thresholdOf(count)} of the ${count}`;
 
 function needOf({ isInPaused, privileged, others }: BridgeChainState): string {
   if (isInPaused) return "the pool's owner to end the lockdown";

@@ -1,5 +1,5 @@
 /** Reads the bridge's payouts and sends its transactions over Ethereum's JSON-RPC. */
-import { type Address, concat, fromHex, keccak256, signTransaction, toHex } from "@coracle/evm";
+import { type Address, concat, fromHex, signTransaction, toHex, toQuantity } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
 import { address, array, bool, bytes, decodeValues, encodeValues, uint256 } from "../precompiles/abi.ts";
@@ -9,7 +9,7 @@ import { inputOf } from "./contract-client.ts";
 import { BridgeReader, PayoutBatch } from "./contracts.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 import { LogRanges } from "./log-ranges.ts";
-import { quantityOf } from "./logs.ts";
+import { ASSETS_UNLOCK_CONFIRMED, quantityOf } from "./logs.ts";
 import { NETWORKS } from "./networks.ts";
 import type {
   Block,
@@ -33,11 +33,8 @@ export interface PayoutRpcOptions {
   readonly signal: AbortSignal;
 }
 
-const UNLOCK_CONFIRMED = toHex(keccak256(Buffer.from("AssetsUnlockConfirmed(uint256,bytes,address,uint256,uint8)")));
 /** What contracts/BridgeReader.sol returns. */
 const STATE = [uint256, address, uint256, uint256, uint256, uint256, array(address), array(uint256)] as const;
-
-const hexOf = (number: number | bigint): string => `0x${number.toString(16)}`;
 
 function integerOf(value: unknown): bigint {
   if (typeof value === "string" && /^0x[0-9a-f]{1,64}$/i.test(value)) return BigInt(value);
@@ -67,7 +64,7 @@ export class PayoutRpc implements PayoutChain {
     const { node, bridge, batchSize = 1000 } = options;
     this.#options = options;
     this.#contract = bitcoinBridge(bridge);
-    this.#logs = new LogRanges(node, { address: bridge, topics: [UNLOCK_CONFIRMED] }, batchSize);
+    this.#logs = new LogRanges(node, { address: bridge, topics: [ASSETS_UNLOCK_CONFIRMED] }, batchSize);
     this.#from = options.account && toHex(options.account.address);
   }
 
@@ -115,8 +112,8 @@ export class PayoutRpc implements PayoutChain {
     this.#from ??= await this.#nodeAccount();
     if (this.#from === undefined) return undefined;
     const [count, balance] = await Promise.all([
-      this.#request("eth_getTransactionCount", this.#from, hexOf(block)),
-      this.#request("eth_getBalance", this.#from, hexOf(block)),
+      this.#request("eth_getTransactionCount", this.#from, toQuantity(block)),
+      this.#request("eth_getBalance", this.#from, toQuantity(block)),
     ]);
     return { address: this.#from, nonce: Math.max(quantityOf(count), this.#lastNonce), balance: integerOf(balance) };
   }
@@ -154,8 +151,8 @@ export class PayoutRpc implements PayoutChain {
 
   /** Others use the node's account too, and their transactions must not be replaced. So the node chooses new nonces. */
   async #sendByNode(job: PayoutJob, { nonce, gas, maxFee, tip }: TransactionTerms) {
-    const fees = { gas: hexOf(gas), maxFeePerGas: hexOf(maxFee), maxPriorityFeePerGas: hexOf(tip) };
-    const own = nonce === this.#lastNonce && { nonce: hexOf(nonce) };
+    const fees = { gas: toQuantity(gas), maxFeePerGas: toQuantity(maxFee), maxPriorityFeePerGas: toQuantity(tip) };
+    const own = nonce === this.#lastNonce && { nonce: toQuantity(nonce) };
     const hash = await this.#request("eth_sendTransaction", {
       from: this.#from,
       ...this.#callOf(job),
@@ -201,7 +198,7 @@ export class PayoutRpc implements PayoutChain {
 
   /** Runs a constructor without deploying anything, and returns its answer. */
   async #call(data: string, block: number): Promise<Uint8Array> {
-    return fromHex(String(await this.#request("eth_call", { data }, hexOf(block))));
+    return fromHex(String(await this.#request("eth_call", { data }, toQuantity(block))));
   }
 
   #request(method: string, ...params: readonly unknown[]): Promise<unknown> {

@@ -3,11 +3,12 @@
  * and passes on requests that only read Ethereum: validators don't have the provider's key and may not reach it, but an
  * audit runs next to one.
  */
-import { type Client, type handleUnaryCall, type Server, type ServiceError, status } from "@grpc/grpc-js";
-import { codeOf, MezoError, messageOf, refuse } from "../errors.ts";
-import { callError } from "./call-error.ts";
+
+import { type Client, type Server, type ServiceError, status } from "@grpc/grpc-js";
+import { MezoError, refuse } from "../errors.ts";
 import { type Deposit, type DepositReport, type DepositSource, isHash } from "./deposits.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
+import { callError, unaryHandler } from "./grpc-errors.ts";
 import { isIdentity } from "./identity.ts";
 
 export interface EthereumReader {
@@ -42,14 +43,7 @@ const decode = (bytes: Buffer): readonly unknown[] => JSON.parse(bytes.toString(
 
 export function addReader(server: Server, reader: EthereumReader): void {
   for (const [name, work] of Object.entries(ANSWERS)) {
-    const handle: handleUnaryCall<readonly unknown[], readonly unknown[]> = async ({ request }, answer) => {
-      try {
-        answer(null, [await work(reader, request)]);
-      } catch (error) {
-        const code = codeOf(error) === "invalid" ? status.INVALID_ARGUMENT : status.UNAVAILABLE;
-        answer({ code, details: messageOf(error) });
-      }
-    };
+    const handle = unaryHandler(async (values: readonly unknown[]) => [await work(reader, values)]);
     server.register(pathOf(name), handle, encode, decode, "unary");
   }
 }

@@ -3,11 +3,12 @@
  * proto/ethereum_sidecar.proto.
  */
 import { toHex } from "@coracle/evm";
-import { type handleUnaryCall, Server, ServerCredentials, status } from "@grpc/grpc-js";
+import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { hex } from "@scure/base";
-import { codeOf, MezoError, messageOf } from "../errors.ts";
+import { MezoError, refuse } from "../errors.ts";
 import { accountBech32 } from "../keys/bech32.ts";
 import type { LockedEvents } from "./events.ts";
+import { unaryHandler } from "./grpc-errors.ts";
 import { type RequestMessage, reportMessage, requestOf, type WithdrawalMessage, withdrawalOf } from "./payout-wire.ts";
 import type { Payouts } from "./payouts.ts";
 import { METHODS } from "./protocol.ts";
@@ -43,48 +44,39 @@ export interface SidecarService {
 }
 
 /** Rejects with MezoError `config` if it can't listen on the address. */
-export async function serveSidecar({
-  events,
-  payouts,
-  notReady,
-  reader,
-  version,
-  address,
-}: ServiceOptions): Promise<SidecarService> {
+export async function serveSidecar(options: ServiceOptions): Promise<SidecarService> {
+  const { events, payouts, notReady, reader, version, address } = options;
   const server = new Server({
     "grpc.max_receive_message_length": MAX_REQUEST_BYTES,
     "grpc.max_concurrent_streams": 100,
   });
-  const assetsLocked: handleUnaryCall<RangeRequest, object> = ({ request }, answer) => {
+  const assetsLocked = unaryHandler(async (request: RangeRequest) => {
     const range = rangeOf(request);
-    if (typeof range === "string") return answer({ code: status.INVALID_ARGUMENT, details: range });
     const reason = notReady(range[0]);
-    if (reason !== undefined) return answer({ code: status.UNAVAILABLE, details: reason });
-    const found = events.range(...range, MAX_EVENTS);
-    return answer(null, {
-      events: found.map(({ sequence, recipient, amount }) => ({
+    if (reason !== undefined) throw new MezoError("unreachable", reason);
+    return {
+      events: events.range(...range, MAX_EVENTS).map(({ sequence, recipient, amount }) => ({
         sequence: String(sequence),
         recipient: accountBech32(hex.decode(recipient)),
         amount: String(amount),
       })),
-    });
-  };
-  const contract = answering<object>(async () => {
+    };
+  });
+  const contract = unaryHandler(async () => {
     const { chainId, token, bridge, mezoChainId = "" } = await payouts.terms();
     const addresses = { token: toHex(token), bridge: bridge && toHex(bridge) };
     return { chain_id: String(chainId), ...addresses, mezo_chain_id: String(mezoChainId) };
   });
-  const attest = answering(async (request: WithdrawalMessage) => ({
+  const attest = unaryHandler(async (request: WithdrawalMessage) => ({
     is_confirmed: await payouts.offer(withdrawalOf(request), request.signature),
   }));
-  const exchange = answering(async (request: RequestMessage) => reportMessage(payouts.exchange(requestOf(request))));
-  const getVersion: handleUnaryCall<object, object> = (_call, answer) => answer(null, { version });
+  const exchange = unaryHandler(async (request: RequestMessage) => reportMessage(payouts.exchange(requestOf(request))));
   server.addService(METHODS, {
     AssetsLockedEvents: assetsLocked,
     Contract: contract,
     AttestAssetsUnlocked: attest,
     Payouts: exchange,
-    Version: getVersion,
+    Version: unaryHandler(async () => ({ version })),
   });
   if (reader) addReader(server, reader);
   const port = await new Promise<number>((resolve, reject) => {
@@ -97,19 +89,6 @@ export async function serveSidecar({
   return { port, stop: () => stopGracefully(server) };
 }
 
-/** Reports failures of requests to Ethereum to the validator, which tries again. */
-const answering =
-  <T>(work: (request: T) => Promise<object>): handleUnaryCall<T, object> =>
-  ({ request }, answer) => {
-    work(request).then(
-      (value) => answer(null, value),
-      (error: unknown) => {
-        const code = codeOf(error) === "invalid" ? status.INVALID_ARGUMENT : status.UNAVAILABLE;
-        answer({ code, details: messageOf(error) });
-      },
-    );
-  };
-
 /** Stops the server, but gives pending answers up to a second to finish. */
 const stopGracefully = (server: Server): Promise<void> =>
   new Promise((resolve) => {
@@ -120,16 +99,13 @@ const stopGracefully = (server: Server): Promise<void> =>
     });
   });
 
-/** Returns the range as numbers, or a text that says what is wrong with it. If an end is not set, that side is open. */
-function rangeOf({
-  sequence_start,
-  sequence_end,
-}: RangeRequest): readonly [bigint | undefined, bigint | undefined] | string {
+/** If an end is not set, that side is open. Throws MezoError `invalid`. */
+function rangeOf({ sequence_start, sequence_end }: RangeRequest): readonly [bigint | undefined, bigint | undefined] {
   const texts = [sequence_start, sequence_end];
-  if (!texts.every((text) => text === "" || /^\d{1,78}$/.test(text))) return "a sequence number is a text of digits";
+  if (!texts.every((text) => text === "" || /^\d{1,78}$/.test(text))) refuse("a sequence number is a text of digits");
   const [start, end] = texts.map((text) => (text === "" ? undefined : BigInt(text)));
-  if (start === 0n || end === 0n) return "sequence numbers begin with 1";
+  if (start === 0n || end === 0n) refuse("sequence numbers begin with 1");
   if (start !== undefined && end !== undefined && start >= end)
-    return "sequence_start must be below sequence_end, which is not part of the range";
+    refuse("sequence_start must be below sequence_end, which is not part of the range");
   return [start, end];
 }

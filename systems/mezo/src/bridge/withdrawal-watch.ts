@@ -2,7 +2,7 @@
  * Follows each withdrawal until it is paid on Ethereum, and signs what the sidecar needs for that. Runs next to the
  * chain and does not affect its blocks.
  */
-import { setTimeout as delay } from "node:timers/promises";
+import { pause } from "@coracle/base/async";
 import type { BftLogger } from "@coracle/bft";
 import type { Transfer } from "@coracle/bridge";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
@@ -143,7 +143,7 @@ export class WithdrawalWatch {
     while (!signal.aborted) {
       await this.offer();
       const { pollMs = this.#isBusy ? BUSY_POLL_MS : IDLE_POLL_MS } = this.#options;
-      await delay(pollMs, undefined, { signal }).catch(() => undefined);
+      await pause(pollMs, signal);
     }
   }
 

@@ -4,6 +4,7 @@ import { type Command, Option } from "commander";
 import { connectEthereum, type EthereumNode } from "../bridge/ethereum-node.ts";
 import { MezoError, messageOf } from "../errors.ts";
 import type { CommandContext } from "./shared.ts";
+import { withConnection } from "./shared.ts";
 
 const DEPLOY_TIMEOUT_MS = 1_800_000;
 const OWN_REQUESTS_PER_MINUTE = 1_000_000;
@@ -16,11 +17,6 @@ const ethereumOption = (about: string) =>
 function countOf(flag: string, text: string): number {
   if (/^[1-9]\d{0,11}$/.test(text)) return Number(text);
   throw new MezoError("usage", `${flag} is a whole number above 0`);
-}
-
-async function using<T>(opening: Promise<EthereumNode>, work: (node: EthereumNode) => Promise<T>): Promise<T> {
-  const node = await opening;
-  return work(node).finally(() => node.close());
 }
 
 const connectMezo = (address: string) =>
@@ -67,8 +63,8 @@ async function auditWith(flags: AuditFlags, { home }: CommandContext): Promise<A
     throw new MezoError("usage", "--bridge-address is an address, 0x and 40 digits");
   const { auditBridge } = await import("../audit/audit.ts");
   const { signal } = new AbortController();
-  return using(connectMezo(node), (mezo) =>
-    using(address ? connectEthereum({ address, requestsPerMinute }) : throughSidecar(home().dir), (ethereum) =>
+  return withConnection(connectMezo(node), (mezo) =>
+    withConnection(address ? connectEthereum({ address, requestsPerMinute }) : throughSidecar(home().dir), (ethereum) =>
       auditBridge({ mezo, ethereum, bridge, maxBlocks, signal }).catch((cause: unknown) => {
         throw new MezoError("unreachable", `The audit could not be made. ${messageOf(cause)}`, { cause });
       }),
@@ -100,7 +96,7 @@ export function addTransferCommand(program: Command, { print }: CommandContext):
           throw new MezoError("usage", "A transfer has a number from 1 on, or a transaction's hash: 0x and 64 digits");
         const { signal } = new AbortController();
         const call = (mezo: EthereumNode) => mezo.request("mezo_getTransfers", [id, flags.direction], signal);
-        const found = (await using(connectMezo(flags.node), call)) as readonly Transfer[];
+        const found = (await withConnection(connectMezo(flags.node), call)) as readonly Transfer[];
         if (found.length === 0 && !flags.json)
           throw new MezoError(
             "missing",
@@ -136,6 +132,6 @@ export function addDeployCommand(program: Command, { print, note }: CommandConte
       const onSent = (hash: string) => note(`Sent ${hash}. Waiting for its block.`);
       const signal = AbortSignal.timeout(DEPLOY_TIMEOUT_MS);
       const opening = connectEthereum({ address, requestsPerMinute: 600 });
-      print(await using(opening, (node) => deployFor({ node, genesis, account, onSent, signal })));
+      print(await withConnection(opening, (node) => deployFor({ node, genesis, account, onSent, signal })));
     });
 }

@@ -1,10 +1,11 @@
 /** `mezod testnet ...`: the Ethereum side of a test chain. */
 import type { Command } from "commander";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
-import { TEST_BRIDGE } from "../bridge/test-addresses.ts";
+import { TEST_BRIDGE } from "../bridge/networks.ts";
 import type { Contracts } from "../ethereum/coins.ts";
 import { evmChainId } from "../genesis/chain-id.ts";
 import type { CommandContext } from "./shared.ts";
+import { withConnection } from "./shared.ts";
 
 const LIMIT_MS = 60_000;
 const LIMIT_PER_MINUTE = 6000;
@@ -37,12 +38,8 @@ type Work<T> = (node: EthereumNode, signal: AbortSignal) => Promise<T>;
 
 async function withNode<T>(address: string, work: Work<T>): Promise<T> {
   const { connectEthereum } = await import("../bridge/ethereum-node.ts");
-  const node = await connectEthereum({ address, requestsPerMinute: LIMIT_PER_MINUTE });
-  try {
-    return await work(node, AbortSignal.timeout(LIMIT_MS));
-  } finally {
-    node.close();
-  }
+  const opening = connectEthereum({ address, requestsPerMinute: LIMIT_PER_MINUTE });
+  return withConnection(opening, (node) => work(node, AbortSignal.timeout(LIMIT_MS)));
 }
 
 /** Like `withNode`, but also gives `work` the bridge that the flags name and its token. */

@@ -15,7 +15,8 @@ interface Options {
 
 interface AddOptions extends Options {
   readonly recover?: boolean;
-  readonly noBackup?: boolean;
+  /** False with `--no-backup`. */
+  readonly backup: boolean;
 }
 
 /** Opens an existing keyring. Rejects with MezoError `missing` if there is none. */
@@ -56,7 +57,7 @@ export function addKeysCommands(program: Command, { home, print, note, withPromp
   command("add <name>", "make a key")
     .option("--recover", "derive the key from a recovery phrase of 24 words, which is asked for")
     .option("--no-backup", "do not show the new key's recovery phrase")
-    .action(async (name: string, given: AddOptions & { readonly backup: boolean }) => {
+    .action(async (name: string, given: AddOptions) => {
       const options = await withFormat(given);
       await withPrompter(async (prompter) => {
         const mnemonic = options.recover ? checkedMnemonic(await prompter.prompt("Your BIP-39 words")) : newMnemonic();

@@ -11,9 +11,11 @@ import type { Account } from "../keys/account.ts";
 import { accountBech32, consensusKeyBech32, operatorOrAccount } from "../keys/bech32.ts";
 import { readKey } from "../keys/node-keys.ts";
 import { validatorPool } from "../precompiles/validator-pool/pool.ts";
+import { BRIDGE_PRIVILEGE } from "../precompiles/validator-pool/state.ts";
 import { readSettings } from "../toml/read.ts";
 import { unlocked } from "./keys-commands.ts";
 import type { CommandContext } from "./shared.ts";
+import { withConnection } from "./shared.ts";
 
 interface Options {
   readonly node: string;
@@ -32,7 +34,6 @@ interface ApplicationOptions extends Options {
 type SentTransaction = Promise<string | undefined>;
 type Send = (client: PrecompileClient, account: Account, operators: readonly Address[]) => SentTransaction;
 
-const BRIDGE = 1n;
 /** The commands for operators and the owner. `<...>` is an account, `mezo1...` or `0x...`. */
 const CHANGES: readonly (readonly [usage: string, about: string, send: Send])[] = [
   [
@@ -55,7 +56,7 @@ const CHANGES: readonly (readonly [usage: string, about: string, send: Send])[] 
   [
     "remove-bridge <operators...>",
     "withdraw that permission (owner only)",
-    (client, account, operators) => client.send(account, validatorPool, "removePrivilege", operators, BRIDGE),
+    (client, account, operators) => client.send(account, validatorPool, "removePrivilege", operators, BRIDGE_PRIVILEGE),
   ],
   [
     "transfer-ownership <account>",
@@ -75,10 +76,10 @@ const CHANGES: readonly (readonly [usage: string, about: string, send: Send])[] 
  */
 async function approve(client: PrecompileClient, account: Account, operator: Address): Promise<string> {
   const [validators] = await client.view(validatorPool, "validators");
-  const [privileged] = await client.view(validatorPool, "validatorsByPrivilege", BRIDGE);
+  const [privileged] = await client.view(validatorPool, "validatorsByPrivilege", BRIDGE_PRIVILEGE);
   const hash = await client.send(account, validatorPool, "approveApplication", operator);
   if (privileged.length < validators.length) return hash;
-  await client.send(account, validatorPool, "addPrivilege", [operator], BRIDGE).catch((cause: unknown) => {
+  await client.send(account, validatorPool, "addPrivilege", [operator], BRIDGE_PRIVILEGE).catch((cause: unknown) => {
     const advice = `Until it has, deposits stop when it is down. Run: mezod poa add-bridge ${toHex(operator)}`;
     const message = `The validator was approved, but has no bridge privilege (${messageOf(cause)}). ${advice}`;
     throw new MezoError("invalid", message, { cause });
@@ -88,9 +89,11 @@ async function approve(client: PrecompileClient, account: Account, operator: Add
 
 /** Leaves out those who have the privilege, which the pool would refuse: `approve` may have given it. */
 async function addBridge(client: PrecompileClient, account: Account, operators: readonly Address[]): SentTransaction {
-  const [privileged] = await client.view(validatorPool, "validatorsByPrivilege", BRIDGE);
+  const [privileged] = await client.view(validatorPool, "validatorsByPrivilege", BRIDGE_PRIVILEGE);
   const lacking = operators.filter((operator) => !privileged.some((other) => areEqual(other, operator)));
-  return lacking.length === 0 ? undefined : client.send(account, validatorPool, "addPrivilege", lacking, BRIDGE);
+  return lacking.length === 0
+    ? undefined
+    : client.send(account, validatorPool, "addPrivilege", lacking, BRIDGE_PRIVILEGE);
 }
 
 export function addPoaCommands(program: Command, { home, print, withPrompter }: CommandContext): void {
@@ -104,14 +107,8 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
       .option("--node <url>", "address of a node's JSON-RPC", "http://127.0.0.1:8545");
   const change = (usage: string, about: string): Command =>
     command(usage, about).option("--from <key>", "a key of the keyring (default: its only one)");
-  const withClient = async <T>({ node }: Options, work: (client: PrecompileClient) => Promise<T>): Promise<T> => {
-    const connection = await connectEthereum({ address: node, requestsPerMinute: 60_000 });
-    try {
-      return await work(new PrecompileClient(connection));
-    } finally {
-      connection.close();
-    }
-  };
+  const withClient = <T>({ node: address }: Options, work: (client: PrecompileClient) => Promise<T>): Promise<T> =>
+    withConnection(connectEthereum({ address, requestsPerMinute: 60_000 }), (node) => work(new PrecompileClient(node)));
   const send = async (options: Options, work: (client: PrecompileClient, account: Account) => SentTransaction) => {
     const account = await withPrompter(async (prompter) => {
       const keyring = await unlocked(home().keyring, prompter);
@@ -125,7 +122,7 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
     command(name, about).action((options: Options) =>
       withClient(options, async (client) => {
         const [operators] = await client.view(validatorPool, name);
-        const [bridging] = await client.view(validatorPool, "validatorsByPrivilege", BRIDGE);
+        const [bridging] = await client.view(validatorPool, "validatorsByPrivilege", BRIDGE_PRIVILEGE);
         const privileged = new Set(bridging.map(toHex));
         for (const operator of operators) {
           const [publicKey, description] = await client.view(validatorPool, entry, operator);

@@ -1,3 +1,4 @@
+import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import type { Home } from "../home.ts";
 
 /** Asks for secrets that must not be on the command line, such as passwords and mnemonics. */
@@ -24,3 +25,12 @@ export interface CommandContext extends Terminal {
 
 /** Collects the values of an option that may be given more than once. */
 export const collectRepeated = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];
+
+/** Calls `work` with the connection, and closes that afterwards. */
+export async function withConnection<T>(
+  opening: Promise<EthereumNode>,
+  work: (node: EthereumNode) => Promise<T>,
+): Promise<T> {
+  const node = await opening;
+  return work(node).finally(() => node.close());
+}

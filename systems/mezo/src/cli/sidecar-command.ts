@@ -56,12 +56,8 @@ export function addSidecarCommand(program: Command): void {
     const network = checked("network", textOf("network"), networkPattern, Object.keys(NETWORKS).join(", ")) as Network;
     const file = textOf("mnemonic-file");
     const words = (file === "" ? (process.env[MNEMONIC] ?? "") : await readText(file)).trim();
-    const maxFeeGwei = checked(
-      "max-fee-gwei",
-      textOf("max-fee-gwei") || String(DEFAULT_MAX_FEE_GWEI),
-      COUNT,
-      "a whole number above 0",
-    );
+    const countOf = (name: Name, text = textOf(name)) => Number(checked(name, text, COUNT, "a whole number above 0"));
+    const maxFeeGwei = countOf("max-fee-gwei", textOf("max-fee-gwei") || String(DEFAULT_MAX_FEE_GWEI));
     const options = {
       account: file === "" && words === "" ? undefined : await accountFromMnemonic(words),
       maxFee: BigInt(maxFeeGwei) * 10n ** 9n,
@@ -74,10 +70,8 @@ export function addSidecarCommand(program: Command): void {
         "an address, 0x and 40 digits",
       ),
       network,
-      batchSize: Number(checked("batch-size", textOf("batch-size"), COUNT, "a whole number above 0")),
-      requestsPerMinute: Number(
-        checked("requests-per-minute", textOf("requests-per-minute"), COUNT, "a whole number above 0"),
-      ),
+      batchSize: countOf("batch-size"),
+      requestsPerMinute: countOf("requests-per-minute"),
       version: versionOf(),
     };
     const { runSidecar } = await import("../bridge/sidecar.ts");

@@ -1,8 +1,7 @@
 /** Converts requests to answers, for JSON-RPC and URLs, with CometBFT's error codes. */
 import { setImmediate as turn } from "node:timers/promises";
-import { RequestMemory } from "@coracle/evm";
+import { RawJson, RequestMemory } from "@coracle/evm";
 import { messageOf } from "../errors.ts";
-import { JsonText } from "./answers/json-text.ts";
 import type { Environment, EventClient } from "./environment.ts";
 import { type Kinds, type Values, valuesFromJson, valuesFromUrl } from "./parameters.ts";
 import { ROUTES, type Route } from "./routes.ts";
@@ -130,7 +129,7 @@ export class Dispatch {
     while (this.#workload.isCongested) await turn();
     try {
       const result = await route.answer(this.#environment, values, caller);
-      const text = result instanceof JsonText ? result.text : JSON.stringify(result ?? null);
+      const text = result instanceof RawJson ? result.text : JSON.stringify(result ?? null);
       this.#workload.answered(text.length);
       return { text: resultText(id, text), isFinal: route.isFinal?.(values) ?? false, isRefused: false };
     } catch (error) {

@@ -3,15 +3,7 @@
  * as it is.
  */
 import { readJson } from "../files.ts";
-
-interface File {
-  readonly genesis_time: string;
-  readonly chain_id: string;
-  readonly initial_height?: number | string;
-  readonly app_hash?: string | null;
-  readonly app_state: object;
-  readonly consensus: { readonly params: object };
-}
+import type { Genesis } from "../genesis/types.ts";
 
 export class GenesisDocument {
   readonly #path: string;
@@ -33,7 +25,7 @@ export class GenesisDocument {
   /** Reads the file only on the first request, because it can have a hundred megabytes. */
   #document() {
     this.#read ??= readJson(this.#path).then((json) => {
-      const { genesis_time, chain_id, initial_height, app_hash, app_state, consensus } = json as File;
+      const { genesis_time, chain_id, initial_height, app_hash, app_state, consensus } = json as Genesis;
       const document = {
         genesis_time,
         chain_id,

@@ -56,12 +56,7 @@ export type Values<K extends Kinds> = { readonly [Name in keyof K]?: K[Name] ext
 
 /** Throws MezoError `usage`. Like CometBFT, treats empty values as missing and ignores unknown parameters. */
 export function valuesFromUrl(kinds: Kinds, query: URLSearchParams): Values<Kinds> {
-  const given = Object.keys(kinds).map((name) => [name, query.get(name) ?? ""] as const);
-  return read(
-    kinds,
-    given.filter(([, value]) => value !== ""),
-    "fromUrl",
-  );
+  return read(kinds, "fromUrl", (name) => query.get(name) || undefined);
 }
 
 /** Accepts an object, or a list of all parameters in order. Throws MezoError `usage`. */
@@ -73,25 +68,20 @@ export function valuesFromJson(kinds: Kinds, params: unknown): Values<Kinds> {
     throw new MezoError("usage", `expected ${names.length} parameters (${names.join(", ")}), got ${params.length}`);
   const valueAt = (name: string, i: number): unknown =>
     Array.isArray(params) ? params[i] : (Object.getOwnPropertyDescriptor(params, name)?.value as unknown);
-  const given = names.map((name, i) => [name, valueAt(name, i)] as const);
-  return read(
-    kinds,
-    given.filter(([, value]) => value !== undefined && value !== null),
-    "fromJson",
-  );
+  return read(kinds, "fromJson", valueAt);
 }
 
 function read(
   kinds: Kinds,
-  given: readonly (readonly [string, unknown])[],
   from: "fromJson" | "fromUrl",
+  valueAt: (name: string, index: number) => unknown,
 ): Values<Kinds> {
-  return Object.fromEntries(
-    given.map(([name, value]) => {
-      const kind = kinds[name] as Kind<unknown>;
-      const result = kind[from](value as never);
-      if (result === undefined) throw new MezoError("usage", `${name} must be ${kind.expected}`);
-      return [name, result];
-    }),
-  );
+  const entries = Object.entries(kinds).flatMap(([name, kind], index) => {
+    const value = valueAt(name, index);
+    if (value === undefined || value === null) return [];
+    const result = kind[from](value as never);
+    if (result === undefined) throw new MezoError("usage", `${name} must be ${kind.expected}`);
+    return [[name, result]];
+  });
+  return Object.fromEntries(entries);
 }

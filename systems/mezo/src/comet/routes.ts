@@ -1,5 +1,4 @@
 /** The routes of CometBFT's RPC: the parameters of each, and the function that answers. */
-import { MezoError } from "../errors.ts";
 import * as blocks from "./answers/blocks.ts";
 import { consensusState, dumpConsensusState } from "./answers/consensus.ts";
 import * as node from "./answers/node.ts";
@@ -7,6 +6,7 @@ import { searchBlocks, searchTransactions } from "./answers/search.ts";
 import * as transactions from "./answers/transactions.ts";
 import type { Environment, EventClient } from "./environment.ts";
 import { bytes, flag, hexadecimal, integer, type Kinds, text, type Values } from "./parameters.ts";
+import type { Subscriptions } from "./subscriptions.ts";
 
 export interface Route {
   readonly takes: Kinds;
@@ -31,7 +31,18 @@ const paging = { page: integer, per_page: integer };
 const search = { ...paging, order_by: text };
 const final = { isFinal: () => true };
 const finalByHeight = { isFinal: (values: Values<Kinds>) => values.height !== undefined };
-const forSockets = { isForSockets: true };
+
+/** The dispatcher takes these routes only from WebSockets, so they always have a caller. */
+const socketRoute = <K extends Kinds>(
+  takes: K,
+  change: (subscriptions: Subscriptions, caller: EventClient, values: Values<K>) => void,
+): Route => {
+  const answer = ({ subscriptions }: Environment, values: Values<K>, caller?: EventClient) => {
+    change(subscriptions, caller as EventClient, values);
+    return {};
+  };
+  return route(takes, answer, { isForSockets: true });
+};
 
 export const ROUTES: Readonly<Record<string, Route>> = {
   health: route({}, () => ({})),
@@ -67,33 +78,7 @@ export const ROUTES: Readonly<Record<string, Route>> = {
     environment.searches.run((pause) => searchBlocks(environment, values, pause)),
   ),
 
-  subscribe: route(
-    { query: text },
-    ({ subscriptions }, { query = "" }, caller) => {
-      subscriptions.add(required(caller).client, query, required(caller));
-      return {};
-    },
-    forSockets,
-  ),
-  unsubscribe: route(
-    { query: text },
-    ({ subscriptions }, { query = "" }, caller) => {
-      subscriptions.remove(required(caller).client, query);
-      return {};
-    },
-    forSockets,
-  ),
-  unsubscribe_all: route(
-    {},
-    ({ subscriptions }, _, caller) => {
-      subscriptions.removeAll(required(caller).client);
-      return {};
-    },
-    forSockets,
-  ),
+  subscribe: socketRoute({ query: text }, (all, caller, { query = "" }) => all.add(caller.client, query, caller)),
+  unsubscribe: socketRoute({ query: text }, (all, { client }, { query = "" }) => all.remove(client, query)),
+  unsubscribe_all: socketRoute({}, (all, { client }) => all.removeAll(client)),
 };
-
-function required(caller: EventClient | undefined): EventClient {
-  if (caller) return caller;
-  throw new MezoError("usage", "events are only sent over WebSocket");
-}

@@ -1,5 +1,6 @@
 /** Queues the searches of CometBFT's RPC, and limits their time. */
 import { setImmediate as turn } from "node:timers/promises";
+import { createSerialQueue } from "@coracle/base/async";
 import { MezoError } from "../errors.ts";
 
 const MAX_WAITING = 100;
@@ -13,7 +14,7 @@ export type Pause = () => Promise<void>;
 /** Runs searches one at a time, because each may gather tens of megabytes over many turns of the event loop. */
 export class Searches {
   readonly #now: () => number;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #queue = createSerialQueue();
   #waiting = 0;
 
   constructor(now: () => number = () => performance.now()) {
@@ -34,11 +35,6 @@ export class Searches {
       await turn();
       turnEnd = this.#now() + TURN_MS;
     };
-    const found = this.#last.then(pause).then(() => search(pause));
-    this.#last = found.then(
-      () => this.#waiting--,
-      () => this.#waiting--,
-    );
-    return found;
+    return this.#queue(() => pause().then(() => search(pause))).finally(() => this.#waiting--);
   }
 }

@@ -1,4 +1,5 @@
 /** The server: URLs and JSON-RPC over HTTP, and JSON-RPC with events over WebSocket at /websocket. */
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
@@ -8,7 +9,7 @@ import { Backlog } from "@coracle/evm";
 import { type RequestGuard, requestGuard } from "@coracle/pod";
 import { WebSocketServer } from "ws";
 import type { Dispatch, Reply } from "./dispatch.ts";
-import { ROUTES } from "./routes.ts";
+import { ROUTES, type Route } from "./routes.ts";
 import { type SocketLimits, serveSocket } from "./socket.ts";
 
 /** The settings in the section `rpc` of config.toml. */
@@ -65,20 +66,15 @@ export async function listen(
   server.on("upgrade", (request, socket: Duplex, head) => {
     // Handle errors of the socket here until `ws` takes over.
     socket.on("error", () => socket.destroy());
-    const refused = pathOf(request) === "/websocket" ? guard(request) : { status: 404, message: "try /websocket" };
+    const refused =
+      urlOf(request)?.pathname === "/websocket" ? guard(request) : { status: 404, message: "try /websocket" };
     if (refused) socket.end(`HTTP/1.1 ${refused.status} Refused\r\nconnection: close\r\n\r\n${refused.message}\n`);
     else
       sockets.handleUpgrade(request, socket, head, (opened) =>
         serveSocket(opened, dispatch, { ...options, backlog }, left),
       );
   });
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(port, host, () => {
-      server.off("error", reject);
-      resolve();
-    });
-  });
+  await once(server.listen(port, host), "listening");
   return {
     host,
     port: (server.address() as AddressInfo).port,
@@ -96,7 +92,6 @@ const urlOf = ({ url = "/" }: IncomingMessage): URL | undefined => {
   // Clients can send any text as URL.
   return URL.canParse(url, "http://node") ? new URL(url, "http://node") : undefined;
 };
-const pathOf = (request: IncomingMessage): string | undefined => urlOf(request)?.pathname;
 
 class RequestHandler {
   readonly #dispatch: Dispatch;
@@ -178,14 +173,12 @@ class RequestHandler {
   }
 }
 
+const routeUsage = ([name, { takes }]: [string, Route]): string => {
+  const query = Object.keys(takes).map((key) => `${key}=_`);
+  return query.length === 0 ? `/${name}\n` : `/${name}?${query.join("&")}\n`;
+};
+
 const listOfRoutes: Reply = {
   status: 200,
-  text: `CometBFT's RPC. Routes:\n${Object.entries(ROUTES)
-    .map(
-      ([name, { takes }]) =>
-        `/${name}${Object.keys(takes)
-          .map((key, i) => `${i === 0 ? "?" : "&"}${key}=_`)
-          .join("")}`,
-    )
-    .join("\n")}\n`,
+  text: `CometBFT's RPC. Routes:\n${Object.entries(ROUTES).map(routeUsage).join("")}`,
 };

@@ -8,13 +8,8 @@ import { compiledUrl, superviseThread, type ThreadFailure } from "@coracle/base/
 import { backendSource, type NodeService, threadLimits } from "@coracle/evm";
 import { MezoError, messageOf } from "../errors.ts";
 import type { CometOptions } from "./serve.ts";
+import type { CometServer } from "./server.ts";
 import { type Consensus, extensionOf } from "./source.ts";
-
-export interface CometThread {
-  readonly host: string;
-  readonly port: number;
-  stop(): Promise<void>;
-}
 
 export interface ThreadOptions extends CometOptions {
   readonly consensus: Consensus;
@@ -34,13 +29,8 @@ const RESTART_MS = 1000;
 const STOP_MS = 5000;
 
 /** Rejects with MezoError `unreachable` if the port is in use. A thread that dies later is restarted. */
-export async function serveComet({
-  consensus,
-  service,
-  chain,
-  onExit,
-  ...options
-}: ThreadOptions): Promise<CometThread> {
+export async function serveComet(threadOptions: ThreadOptions): Promise<CometServer> {
+  const { consensus, service, chain, onExit, ...options } = threadOptions;
   // Don't forward events for new transactions: they are not needed here, and each would be a message.
   const quiet: NodeService = {
     ...service,
@@ -65,5 +55,5 @@ export async function serveComet({
   }).catch((error: unknown) => {
     throw new MezoError("unreachable", `CometBFT's RPC can't be served: ${messageOf(error)}`);
   });
-  return { host: ready.host, port: ready.port, stop };
+  return { host: ready.host, port: ready.port, close: stop };
 }

@@ -5,13 +5,9 @@
 import { TestTBTC } from "../bridge/contracts.ts";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { MezoError } from "../errors.ts";
+import type { Contracts } from "./coins.ts";
 import { bridgeCreation } from "./creation.ts";
 import { openSender } from "./sender.ts";
-
-export interface DeployedContracts {
-  readonly token: string;
-  readonly bridge: string;
-}
 
 /**
  * `validators` are the addresses of the validators that sign withdrawals. Rejects with MezoError `config` on mainnet
@@ -22,7 +18,7 @@ export async function deployBridge(
   validators: readonly string[],
   signal: AbortSignal,
   mezoChainId?: bigint,
-): Promise<DeployedContracts> {
+): Promise<Contracts> {
   const { send } = await openSender(node, signal);
   const deploy = async (data: string): Promise<string> => {
     const [receipt] = await send([{ data }]);

@@ -1,7 +1,7 @@
 /** The genesis of a test Ethereum chain, which contains the test token and the bridge from the first block on. */
 import { type DevelopmentSetup, developmentGenesis, fromHex, randomAccounts, withContracts } from "@coracle/evm";
 import { TestTBTC } from "../bridge/contracts.ts";
-import { TEST_TOKEN } from "../bridge/test-addresses.ts";
+import { TEST_TOKEN } from "../bridge/networks.ts";
 import { bridgeCreation } from "./creation.ts";
 
 /** The same id as on the chains of Hardhat and Foundry, because wallets and libraries know its name. */

@@ -1,6 +1,6 @@
 /** `mezod testnet ethereum`: runs a local Ethereum chain with the bridge's contracts, for tests. */
 import { createLogger, type PodRuntime, runPod, serveHealth } from "@coracle/pod";
-import { TEST_BRIDGE, TEST_TOKEN } from "../bridge/test-addresses.ts";
+import { TEST_BRIDGE, TEST_TOKEN } from "../bridge/networks.ts";
 import { type EthereumOptions, openEthereum, type TestEthereum } from "./open.ts";
 
 /** Resolves once the node is available. Stops at SIGTERM. */

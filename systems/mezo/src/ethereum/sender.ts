@@ -20,7 +20,6 @@ export interface Receipt {
 }
 
 export interface Sender {
-  readonly from: string;
   /**
    * Sends all transactions. Resolves with their receipts once they are in blocks. Rejects with MezoError `invalid` if
    * one failed.
@@ -50,7 +49,6 @@ export async function openSender(node: EthereumNode, signal: AbortSignal): Promi
     return node.request("eth_sendTransaction", [{ from, gas, value: wei, ...rest }], signal);
   };
   return {
-    from,
     async send(transactions) {
       const hashes: unknown[] = [];
       // Send them one after the other, so that their nonces are in this order.

@@ -1,12 +1,10 @@
 /** Functions that build a chain's genesis from an empty one. Each returns a changed copy. */
+import { EMPTY_CODE_HASH, toHex } from "@coracle/evm";
 import { hex } from "@scure/base";
 import { MezoError } from "../errors.ts";
 import { accountBech32, addressOf, operatorAddress } from "../keys/bech32.ts";
 import { DENOM } from "./default.ts";
 import type { AppState, Coin, Genesis, GenesisValidator } from "./types.ts";
-
-/** The Keccak-256 hash of empty code. */
-const EMPTY_CODE = "0xc5d2460186f7233c927e7db2dcc703c0e500b653ca82273b7bfad8045d85a470";
 
 /** Parses an amount such as `1000abtc`. Throws MezoError `usage`. */
 export function coinOf(text: string): Coin {
@@ -28,7 +26,7 @@ export function withAccount<G extends Genesis>(genesis: G, address: Uint8Array, 
   const account = {
     "@type": "/ethermint.types.v1.EthAccount",
     base_account: { address: name, pub_key: null, account_number: String(auth.accounts.length), sequence: "0" },
-    code_hash: EMPTY_CODE,
+    code_hash: toHex(EMPTY_CODE_HASH),
   };
   const balances = [...bank.balances, { address: name, coins: [coin] }];
   return withState(genesis, {

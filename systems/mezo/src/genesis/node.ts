@@ -97,14 +97,8 @@ export async function collectGenvals(home: Home, dir: string): Promise<readonly 
   }
   if (genvals.length === 0)
     throw new MezoError("missing", `There are no validators in ${dir}. mezod genesis genval creates the files.`);
-  const genesis = await readGenesis(home.genesis);
-  await writeGenesis(
-    home.genesis,
-    withValidators(
-      genesis,
-      genvals.map(({ validator }) => validator),
-    ),
-  );
+  const validators = genvals.map(({ validator }) => validator);
+  await writeGenesis(home.genesis, withValidators(await readGenesis(home.genesis), validators));
   const config = home.config("config.toml");
   const peers = genvals.map(({ memo }) => memo).join(",");
   await replaceFile(config, withValue(await readText(config), "p2p.persistent_peers", peers, config));

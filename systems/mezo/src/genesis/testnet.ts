@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { renameDurably } from "@coracle/base/files";
-import { TEST_BRIDGE, TEST_TOKEN } from "../bridge/test-addresses.ts";
+import { TEST_BRIDGE, TEST_TOKEN } from "../bridge/networks.ts";
 import { codeOf, MezoError } from "../errors.ts";
 import { createFile, jsonText, readText, replaceFile } from "../files.ts";
 import { type Home, homeAt } from "../home.ts";

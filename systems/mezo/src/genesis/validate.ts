@@ -1,5 +1,5 @@
 /** Finds all mistakes in a genesis file before a chain starts with it. */
-import { MezoError, messageOf } from "../errors.ts";
+import { listMistakes, MezoError, messageOf } from "../errors.ts";
 import { addressOf, consensusKey, operatorAddress } from "../keys/bech32.ts";
 import { addresses } from "../precompiles/addresses.ts";
 import { evmChainId } from "./chain-id.ts";
@@ -70,9 +70,6 @@ const SHAPE: Readonly<Record<string, readonly [Check, string]>> = {
   "consensus.params.abci.vote_extensions_enable_height": [isDigits, "digits in quotes"],
 };
 
-/** The maximum number of mistakes to show. */
-const MAX_MISTAKES = 20;
-
 /** Returns the value as a genesis if it has the right structure. Throws MezoError `invalid` with a list of mistakes. */
 export function genesisOf(value: unknown, path: string): Genesis {
   refuse(
@@ -123,15 +120,7 @@ export function validate(genesis: Genesis, path: string): void {
 }
 
 function refuse(mistakes: readonly string[], path: string): void {
-  if (mistakes.length === 0) return;
-  const more = mistakes.length > MAX_MISTAKES ? `\n  and ${mistakes.length - MAX_MISTAKES} more` : "";
-  throw new MezoError(
-    "invalid",
-    `${path} is not a valid genesis:${mistakes
-      .slice(0, MAX_MISTAKES)
-      .map((line) => `\n  ${line}`)
-      .join("")}${more}`,
-  );
+  if (mistakes.length > 0) throw new MezoError("invalid", `${path} is not a valid genesis:${listMistakes(mistakes)}`);
 }
 
 /** Returns all values at a path with their full names. If the path does not exist, returns a single undefined value. */

@@ -3,6 +3,8 @@
  * key) and `ADDRESS.address` (the encrypted name of the `.info` file). Encrypted files use JSON Web Encryption with the
  * password.
  */
+
+import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { base64, hex } from "@scure/base";
@@ -10,6 +12,7 @@ import { compare, hash } from "bcryptjs";
 import { CompactEncrypt, compactDecrypt } from "jose";
 import { codeOf, MezoError } from "../errors.ts";
 import { createFile, readText } from "../files.ts";
+import type { Home } from "../home.ts";
 import type { Account } from "./account.ts";
 import { decodeRecord, encodeRecord } from "./record.ts";
 
@@ -108,3 +111,15 @@ const listed = async (dir: string): Promise<readonly string[]> => {
     throw new MezoError("invalid", `The keyring ${dir} can't be read (${codeOf(error)})`, { cause: error });
   }
 };
+
+/**
+ * Returns the accounts in `keyring-file` if its password is in `keyring_password.txt`. `mezod testnet init-files`
+ * creates both. Returns an empty list if one of them is missing. The validator works without them, but then others must
+ * sign the payouts.
+ */
+export async function unlockedAccounts(home: Home): Promise<readonly Account[]> {
+  const file = join(home.dir, "keyring_password.txt");
+  if (!existsSync(file) || !existsSync(join(home.keyring, "keyhash"))) return [];
+  const keyring = await openKeyring({ dir: home.keyring, password: (await readText(file)).trim() });
+  return Promise.all((await keyring.names()).map((name) => keyring.get(name)));
+}

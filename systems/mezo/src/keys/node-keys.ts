@@ -75,7 +75,7 @@ export const loadOrCreateValidatorKey = (path: string, make: () => Ed25519Key = 
  */
 export async function readKey(path: string): Promise<Ed25519Key> {
   const file = await readJson(path, "mezod init makes it");
-  const value = textAt(textAt(file, "priv_key"), "value");
+  const value = (file as { readonly priv_key?: { readonly value?: unknown } } | null)?.priv_key?.value;
   const bytes = typeof value === "string" ? decoded(value) : undefined;
   if (bytes?.length === 64) {
     const key = keyFromSeed(bytes.slice(0, 32));
@@ -83,9 +83,6 @@ export async function readKey(path: string): Promise<Ed25519Key> {
   }
   throw new MezoError("invalid", `${path} holds no Ed25519 key of CometBFT. Take it from your backup.`);
 }
-
-const textAt = (value: unknown, name: string): unknown =>
-  typeof value === "object" && value !== null ? (value as Readonly<Record<string, unknown>>)[name] : undefined;
 
 const decoded = (text: string): Uint8Array | undefined => {
   try {

@@ -29,23 +29,17 @@ const VALUES: Readonly<Record<string, readonly [help: string, value: (status: St
 };
 
 export function registerBridgeMetrics(registry: Registry, node: () => Node | undefined): void {
+  const gauge = (name: string, help: string, value: (opened: Node | undefined) => number) =>
+    new Gauge({
+      name,
+      help,
+      registers: [registry],
+      collect() {
+        this.set(value(node()));
+      },
+    });
   for (const [name, [help, value]] of Object.entries(VALUES))
-    new Gauge({
-      name: `mezo_bridge_${name}`,
-      help,
-      registers: [registry],
-      collect() {
-        const opened = node();
-        this.set(opened ? value(opened.bridge.status(), opened) : 0);
-      },
-    });
+    gauge(`mezo_bridge_${name}`, help, (opened) => (opened ? value(opened.bridge.status(), opened) : 0));
   for (const [name, [help, value]] of Object.entries(bridgeGauges))
-    new Gauge({
-      name: `mezo_${name}`,
-      help,
-      registers: [registry],
-      collect() {
-        this.set(value(node()?.bridge.health() ?? { waiting: 0, problems: [] }, Date.now()));
-      },
-    });
+    gauge(`mezo_${name}`, help, (opened) => value(opened?.bridge.health() ?? { waiting: 0, problems: [] }, Date.now()));
 }

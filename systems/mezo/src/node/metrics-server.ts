@@ -1,5 +1,7 @@
 /** Serves metrics on the same ports as mezod, in addition to the health port. */
+import { once } from "node:events";
 import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import type { HealthServer } from "@coracle/pod";
 
 const CONNECTIONS = 16;
@@ -21,16 +23,9 @@ export async function serveMetrics(
     void health.handle(request, response);
   });
   server.maxConnections = CONNECTIONS;
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(port, host, () => {
-      server.off("error", reject);
-      resolve();
-    });
-  });
-  const address = server.address();
+  await once(server.listen(port, host), "listening");
   return {
-    port: typeof address === "object" && address ? address.port : port,
+    port: (server.address() as AddressInfo).port,
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());

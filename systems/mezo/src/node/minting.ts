@@ -18,11 +18,10 @@ import { mintingInput, revisionInput } from "../precompiles/assets-bridge/assets
 import { BridgeState } from "../precompiles/assets-bridge/state.ts";
 import { supplyOf } from "../precompiles/btc.ts";
 import { slotsAfter } from "../precompiles/storage.ts";
+import { BRIDGE_PRIVILEGE } from "../precompiles/validator-pool/state.ts";
 import { validatorPoolAfter } from "./validators.ts";
 
 const assetsBridge = fromHex(addresses.assetsBridge);
-/** The id of the privilege `bridge` in the validator pool. */
-const BRIDGE_PRIVILEGE = 1n;
 /** Minting ten locks takes less than a fifth of this. */
 const GAS_LIMIT = 500_000n;
 

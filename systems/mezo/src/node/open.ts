@@ -11,6 +11,7 @@ import {
 } from "@coracle/bft";
 import { type Bytes, ChainNode, type NodeService, openChain, type PoolLimits, withLagEvents } from "@coracle/evm";
 import { hex } from "@scure/base";
+import { identityFile } from "../bridge/identity-pin.ts";
 import { MezoError } from "../errors.ts";
 import { consensusStartOf } from "../genesis/consensus-start.ts";
 import type { Genesis } from "../genesis/types.ts";
@@ -21,7 +22,6 @@ import { Bridge, type BridgeOptions } from "./bridge.ts";
 import { bridgeMethods } from "./bridge-methods.ts";
 import { progressOf, syncStatusOf } from "./consensus.ts";
 import { chainOptions } from "./evm-genesis.ts";
-import { identityFile } from "./identity-file.ts";
 import { SnapshotFiles, type SnapshotSettings } from "./snapshots.ts";
 import { lagOf } from "./sync-status.ts";
 import { TransactionGossip } from "./transaction-gossip.ts";
@@ -108,7 +108,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
       watch: bridge.watch,
       waiting: () => node.pool.content().pending,
     });
-    const gossip = new TransactionGossip(node, chain, broadcasts, admit);
+    const gossip = new TransactionGossip(node, broadcasts, admit);
     const application = new EvmApplication({
       node,
       submit: (raw, senderOf) => gossip.addFromPeer(raw, senderOf),

@@ -1,5 +1,6 @@
 /** `mezod start`: runs a node from its home folder. Its interfaces run on separate threads. */
-import { type BftLogger, nodeIdOf } from "@coracle/bft";
+
+import type { BftLogger } from "@coracle/bft";
 import { backendSource, type RpcServer, serveRpc } from "@coracle/evm";
 import {
   createLogger,
@@ -14,14 +15,15 @@ import { hex } from "@scure/base";
 import type { SidecarClient } from "../bridge/client.ts";
 import { settledOf } from "../bridge/settled.ts";
 import type { NodeInfo } from "../comet/environment.ts";
-import { type CometThread, serveComet } from "../comet/thread.ts";
+import type { CometServer } from "../comet/server.ts";
+import { serveComet } from "../comet/thread.ts";
 import { MezoError } from "../errors.ts";
 import { readGenesis } from "../genesis/node.ts";
 import type { Genesis } from "../genesis/types.ts";
 import { validate } from "../genesis/validate.ts";
 import type { Home } from "../home.ts";
+import { unlockedAccounts } from "../keys/keyring.ts";
 import { type Ed25519Key, readKey } from "../keys/node-keys.ts";
-import { unlockedAccounts } from "../keys/operator.ts";
 import { listenerOf } from "../listener.ts";
 import { machineUrl } from "../precompiles/precompiles.ts";
 import type { Settings } from "../toml/keys.ts";
@@ -90,7 +92,7 @@ class RunningNode {
   readonly #sidecar: SidecarClient;
   #mezo: MezoNode | undefined;
   #ethereum: RpcServer | undefined;
-  #comet: CometThread | undefined;
+  #comet: CometServer | undefined;
   #metrics: readonly MetricsServer[] = [];
   #stopPermits: (() => void) | undefined;
 
@@ -110,7 +112,7 @@ class RunningNode {
       { name: "consensus", start: (pod) => this.#takePart(pod), stop: () => this.#stopPermits?.() },
       { name: "bridge", start: (pod) => this.#startBridge(pod), stop: () => this.#sidecar.close() },
       { name: "json-rpc", start: () => this.#startEthereum(), stop: () => this.#ethereum?.stop() },
-      { name: "comet-rpc", start: () => this.#startComet(), stop: () => this.#comet?.stop() },
+      { name: "comet-rpc", start: () => this.#startComet(), stop: () => this.#comet?.close() },
     ];
   }
 
@@ -220,7 +222,7 @@ class RunningNode {
     const { home, settings, genesis, keys } = this.#options;
     return {
       chainId: genesis.chain_id,
-      nodeId: nodeIdOf(hex.encode(keys.nodeKey.publicKey)),
+      nodeId: keys.nodeKey.id,
       moniker: settings.moniker || "mezod",
       version: versionOf(),
       publicKey: this.#publicKey,

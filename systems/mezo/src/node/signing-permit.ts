@@ -6,6 +6,7 @@
 import { existsSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { pause } from "@coracle/base/async";
 import { MezoError } from "../errors.ts";
 
 const POLL_MS = 1000;
@@ -37,6 +38,6 @@ export async function givePermit(signState: string): Promise<void> {
       await rm(file, { force: true });
       throw new MezoError("unreachable", `No node runs on ${dirname(signState)}. Nothing was allowed.`);
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS / 10));
+    await pause(POLL_MS / 10);
   }
 }

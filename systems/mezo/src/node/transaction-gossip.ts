@@ -3,27 +3,25 @@
  * reaches all nodes, and no message circulates forever.
  */
 import type { Bft } from "@coracle/bft";
-import { type Bytes, type Chain, type ChainNode, EvmError, type Hash, keccak256, PoolError } from "@coracle/evm";
+import { type Bytes, type ChainNode, EvmError, type Hash, keccak256, PoolError } from "@coracle/evm";
 import { Rebroadcaster } from "./rebroadcast.ts";
 
 type Admit = Parameters<ChainNode["submit"]>[2];
 
 export class TransactionGossip {
   readonly #node: ChainNode;
-  readonly #chain: Chain;
   readonly #broadcasts: boolean;
   readonly #rebroadcaster: Rebroadcaster;
   readonly #admit: Admit | undefined;
   #bft: Pick<Bft, "broadcast"> | undefined;
 
   /** `admit` throws to refuse a client's transaction. Those of peers were admitted there. */
-  constructor(node: ChainNode, chain: Chain, broadcasts: boolean, admit?: Admit) {
+  constructor(node: ChainNode, broadcasts: boolean, admit?: Admit) {
     this.#admit = admit;
     this.#node = node;
-    this.#chain = chain;
     this.#broadcasts = broadcasts;
     this.#rebroadcaster = new Rebroadcaster({
-      broadcast: (raw) => this.#notify(raw),
+      broadcast: (raw) => this.#broadcast(raw),
       isWaiting: (hash) => node.pool.get(hash) !== undefined,
     });
   }
@@ -31,13 +29,13 @@ export class TransactionGossip {
   /** Call this once there are peers. */
   begin(bft: Pick<Bft, "broadcast">): void {
     this.#bft = bft;
-    this.#chain.subscribe(() => this.#rebroadcaster.follow(this.#chain.head.number));
+    this.#node.chain.subscribe(() => this.#rebroadcaster.follow(this.#node.chain.head.number));
   }
 
   /** Adds a client's transaction to the pool, and repeats it to the peers until it is in a block. */
   add(raw: Bytes, sender?: Bytes): Hash {
     const hash = this.#submit(raw, sender, this.#admit);
-    this.#rebroadcaster.add(hash, raw, this.#chain.head.number);
+    this.#rebroadcaster.add(hash, raw, this.#node.chain.head.number);
     return hash;
   }
 
@@ -45,7 +43,7 @@ export class TransactionGossip {
     // Every peer sends the transaction. Calculate its hash first, because recovering the sender costs a hundred times as
     // much.
     const hash = keccak256(raw);
-    if (this.#node.pool.get(hash) || this.#chain.reader.position(hash)) return;
+    if (this.#node.pool.get(hash) || this.#node.chain.reader.position(hash)) return;
     try {
       this.#submit(raw, senderOf(hash));
     } catch (error) {
@@ -56,11 +54,11 @@ export class TransactionGossip {
 
   #submit(raw: Bytes, sender?: Bytes, admit?: Admit): Hash {
     const hash = this.#node.submit(raw, sender, admit);
-    this.#notify(raw);
+    this.#broadcast(raw);
     return hash;
   }
 
-  #notify(raw: Bytes): void {
+  #broadcast(raw: Bytes): void {
     if (this.#broadcasts) this.#bft?.broadcast(raw);
   }
 }

@@ -19,8 +19,6 @@ const precompiles: readonly { readonly address: Address; readonly run: HostPreco
   ...unimplementedPrecompiles,
 ];
 
-export const precompileAddresses: readonly string[] = precompiles.map(({ address }) => toHex(address));
-
 /** The value for `ChainOptions.machine`. */
 export const machine: MachineExtensions = {
   hostPrecompiles: new Map(precompiles.map(({ address, run }) => [toHex(address).slice(2), run])),

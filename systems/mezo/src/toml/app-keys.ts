@@ -3,6 +3,7 @@ import { choice, commaList, decimal, duration, flag, integer, list, text, unused
 
 const STORE = "Its store is another one here.";
 const REST = "The REST interface of the Cosmos SDK is not offered.";
+const GRPC = "The gRPC interface of the Cosmos SDK is not offered.";
 const ORACLE = "Prices of assets are not part of this chain.";
 
 export const APP_KEYS = {
@@ -49,11 +50,11 @@ export const APP_KEYS = {
   "api.rpc-max-body-bytes": unused(integer(1_000_000, REST)),
   "api.enabled-unsafe-cors": unused(flag(false, REST)),
 
-  "grpc.enable": unused(flag(true, "The gRPC interface of the Cosmos SDK is not offered.")),
-  "grpc.address": unused(text("localhost:9090", "The gRPC interface of the Cosmos SDK is not offered.")),
-  "grpc.max-recv-msg-size": unused(text("10485760", "The gRPC interface of the Cosmos SDK is not offered.")),
-  "grpc.max-send-msg-size": unused(text("2147483647", "The gRPC interface of the Cosmos SDK is not offered.")),
-  "grpc-web.enable": unused(flag(true, "The gRPC interface of the Cosmos SDK is not offered.")),
+  "grpc.enable": unused(flag(true, GRPC)),
+  "grpc.address": unused(text("localhost:9090", GRPC)),
+  "grpc.max-recv-msg-size": unused(text("10485760", GRPC)),
+  "grpc.max-send-msg-size": unused(text("2147483647", GRPC)),
+  "grpc-web.enable": unused(flag(true, GRPC)),
 
   "state-sync.snapshot-interval": integer(5000, "Heights between two snapshots for nodes that join; 0 makes none."),
   "state-sync.snapshot-keep-recent": integer(2, "Number of recent snapshots that are kept; 0 keeps all."),

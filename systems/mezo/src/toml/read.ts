@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { readText } from "@coracle/base/text";
-import { codeOf, MezoError } from "../errors.ts";
+import { codeOf, listMistakes, MezoError } from "../errors.ts";
 import { environmentValues } from "./environment.ts";
 import { allSpecs, FILE_NAMES, FILES, type FileName, type Settings, specOf, suggestion } from "./keys.ts";
 import { flatKeys } from "./parse.ts";
@@ -18,9 +18,6 @@ export interface ReadSettings {
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
-
-/** The maximum number of mistakes in one error. */
-const MAX_MISTAKES = 20;
 
 /**
  * Reads the settings of the node whose home folder is `home`. A missing file counts as empty. The environment overrides
@@ -70,9 +67,7 @@ function valuesOf(given: ReadonlyMap<string, TomlValue>, mistakes: string[]): Se
     if (settings[key] === undefined) mistakes.push(refusal(key, row, value).message);
   }
   if (mistakes.length === 0) return settings as Settings;
-  const more = mistakes.length > MAX_MISTAKES ? `\n  and ${mistakes.length - MAX_MISTAKES} more` : "";
-  const list = mistakes.slice(0, MAX_MISTAKES).map((mistake) => `\n  ${mistake}`);
-  throw new MezoError("config", `The settings can't be used:${list.join("")}${more}`);
+  throw new MezoError("config", `The settings can't be used:${listMistakes(mistakes)}`);
 }
 
 /** Don't warn about keys with their default value, because every file that mezod writes contains them. */

@@ -25,22 +25,11 @@ export type ValuesOf<R extends SettingSpecs> = {
   readonly [K in keyof R]: R[K] extends SettingSpec<infer T> ? T : never;
 };
 
-interface Kind<T> {
-  readonly expected: string;
-  readonly read: (value: TomlValue) => T | undefined;
-  readonly fromText: (text: string) => TomlValue | undefined;
-}
+type Kind<T> = Pick<SettingSpec<T>, "expected" | "read" | "fromText">;
 
 const kind =
-  <T>({ expected, read, fromText }: Kind<T>) =>
-  (value: TomlValue, about: string): SettingSpec<T> => ({
-    expected,
-    read,
-    fromText,
-    default: value,
-    about,
-    isUsed: true,
-  });
+  <T>(type: Kind<T>) =>
+  (value: TomlValue, about: string): SettingSpec<T> => ({ ...type, default: value, about, isUsed: true });
 
 const numberOf = (value: TomlValue): number | undefined => {
   // Mezod's own template writes some numbers as strings (`chunk_fetchers = "4"`).

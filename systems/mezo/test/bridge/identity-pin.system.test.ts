@@ -2,8 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { IdentityPin } from "../../src/bridge/identity-pin.ts";
-import { identityFile } from "../../src/node/identity-file.ts";
+import { IdentityPin, identityFile } from "../../src/bridge/identity-pin.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "mezo-binding-"));
 afterAll(() => rmSync(dir, { recursive: true }));

@@ -7,14 +7,14 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fromHex, keccak256, toHex } from "@coracle/evm";
+import { fromHex, toHex } from "@coracle/evm";
 import { freePort, ownProgram } from "@coracle/testing";
 import { afterAll, expect, it } from "vitest";
 import { auditBridge } from "../../src/audit/audit.ts";
 import { inputOf, PrecompileClient } from "../../src/bridge/contract-client.ts";
 import { TestTBTC } from "../../src/bridge/contracts.ts";
 import { connectEthereum } from "../../src/bridge/ethereum-node.ts";
-import { ASSETS_LOCKED } from "../../src/bridge/logs.ts";
+import { ASSETS_LOCKED, ASSETS_UNLOCK_CONFIRMED } from "../../src/bridge/logs.ts";
 import { runProgram } from "../../src/cli/program.ts";
 import { openSender } from "../../src/ethereum/sender.ts";
 import { accountFromMnemonic } from "../../src/keys/account.ts";
@@ -26,7 +26,6 @@ import { startProvider } from "./provider.ts";
 const MEZOD = ownProgram("systems/mezo/bin/mezod.js");
 const ETHER = 10n ** 18n;
 const SOON = { timeout: 90_000, interval: 100 };
-const PAID = toHex(keccak256(Buffer.from("AssetsUnlockConfirmed(uint256,bytes,address,uint256,uint8)")));
 const { signal } = new AbortController();
 
 const dir = mkdtempSync(join(tmpdir(), "mezo-production-"));
@@ -157,7 +156,7 @@ it("a new chain deposits and withdraws through an Ethereum provider, and refuses
   await expect.poll(status, SOON).toEqual({ waiting: 0, shortfall: "0", problems: [] });
   for (const [topic, message] of [
     [ASSETS_LOCKED, "left out lock 1"],
-    [PAID, "left out the payout of withdrawal 1"],
+    [ASSETS_UNLOCK_CONFIRMED, "left out the payout of withdrawal 1"],
   ]) {
     provider.hidden = new Set([topic]);
     await expect(auditBridge({ mezo, ethereum, maxBlocks: 1, retryMs: 1, signal })).rejects.toThrow(message);

@@ -33,7 +33,7 @@ it("an RPC thread that dies is restarted on the same port, and blocks continue m
   const before = chain.bft.status().height;
   isBroken = false;
   await expect.poll(height, { timeout: 30_000 }).toBeGreaterThan(before);
-  await thread.stop();
+  await thread.close();
   expect(await height()).toBe(0);
   await chain.stop();
 }, 60_000);

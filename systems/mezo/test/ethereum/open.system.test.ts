@@ -5,7 +5,7 @@ import { silentLogger } from "@coracle/pod";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { connectEthereum, type EthereumNode } from "../../src/bridge/ethereum-node.ts";
 import { LockFollower } from "../../src/bridge/lock-follower.ts";
-import { TEST_BRIDGE, TEST_TOKEN } from "../../src/bridge/test-addresses.ts";
+import { TEST_BRIDGE, TEST_TOKEN } from "../../src/bridge/networks.ts";
 import { runProgram } from "../../src/cli/program.ts";
 import { openEthereum, type TestEthereum } from "../../src/ethereum/open.ts";
 import { encodeCall } from "../../src/ethereum/sender.ts";

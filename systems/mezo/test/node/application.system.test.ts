@@ -100,7 +100,7 @@ it("the sender of a proposed transaction is not recovered again when a peer's br
   node.submit(proposed.encoded);
   const payload = await applicationOf().prepareProposal(contextOf());
   node.pool.remove(proposed);
-  const gossip = new TransactionGossip(node, node.chain, false);
+  const gossip = new TransactionGossip(node, false);
   const application = new EvmApplication({ node, submit: (...it) => gossip.addFromPeer(...it), publicKey: proposer });
   expect(await application.processProposal(payload, contextOf())).toEqual({ accept: true });
 

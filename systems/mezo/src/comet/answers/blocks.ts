@@ -1,7 +1,6 @@
 /** The routes of CometBFT's RPC that return blocks, headers, commits and validators. */
 import type { ValidatorSet } from "@coracle/bft";
 import { MezoError } from "../../errors.ts";
-import type { BlockIndex } from "../block-index.ts";
 import { type Environment, heightFrom } from "../environment.ts";
 import { blockIdJson, blockJson, commitJson, headerJson, metaJson } from "../format/block.ts";
 import { base64 } from "../format/encodings.ts";
@@ -34,7 +33,7 @@ export async function block(environment: Environment, { height }: AtHeight) {
  * here.
  */
 async function heightOf({ index, blocks }: Environment, hash: Uint8Array): Promise<number | undefined> {
-  const position: ReturnType<BlockIndex["find"]> = index.find(hash);
+  const position = index.find(hash);
   const decided = position && (await blocks.decided(position.height));
   return decided?.commit.hash === Buffer.from(hash).toString("hex") ? position?.height : undefined;
 }

@@ -1,8 +1,8 @@
 /** The routes of CometBFT's RPC about the node and its chain as a whole, such as `status` and `genesis`. */
+import { RawJson } from "@coracle/evm";
 import { MezoError } from "../../errors.ts";
 import { type Environment, heightFrom, type NodeInfo, RPC_VERSION } from "../environment.ts";
 import { base64, publicKeyJson, timeOf, validatorAddress } from "../format/encodings.ts";
-import { JsonText } from "./json-text.ts";
 
 const CHUNK_BYTES = 16 << 20;
 
@@ -61,11 +61,11 @@ export async function netInfo({ facts, blocks }: Environment) {
   };
 }
 
-export async function genesis({ genesis }: Environment): Promise<JsonText> {
+export async function genesis({ genesis }: Environment): Promise<RawJson> {
   const text = await genesis.text();
   if (text.length > CHUNK_BYTES)
     throw new MezoError("invalid", "genesis response is large, please use the genesis_chunked API instead");
-  return new JsonText(`{"genesis":${text}}`);
+  return new RawJson(`{"genesis":${text}}`);
 }
 
 export async function genesisChunked({ genesis }: Environment, { chunk = 0 }: { readonly chunk?: number }) {

@@ -44,7 +44,7 @@ export async function broadcastCommit(environment: Environment, { tx = NOTHING }
   try {
     const checked = await check(environment, tx);
     if (checked.code !== 0) return { check_tx: checked, tx_result: ACCEPTED, hash, height: "0" };
-    const { height, index } = await included.place;
+    const { height, index } = await included.position;
     const result = resultJson(environment.blocks.executed(height), index);
     return { check_tx: checked, tx_result: result, hash, height: String(height) };
   } finally {
@@ -68,7 +68,7 @@ function inclusion({ feed, facts }: Environment, hash: string) {
   });
   // Ignore the rejection if nobody is waiting any more.
   position.catch(() => undefined);
-  return { place: position, forget: () => forget() };
+  return { position, forget: () => forget() };
 }
 
 export async function unconfirmed({ blocks }: Environment, { limit }: { readonly limit?: number }) {

@@ -7,8 +7,9 @@ import { type Slots, Word, WordSet } from "../storage.ts";
 import { timeoutBlocksOf, type ValidatorCount } from "./liveness.ts";
 import { type Candidate, ValidatorList } from "./validator-list.ts";
 
+export const BRIDGE_PRIVILEGE = 1n;
 /** Privileges by their id. */
-export const privileges: ReadonlyMap<bigint, string> = new Map([[1n, "bridge"]]);
+export const privileges: ReadonlyMap<bigint, string> = new Map([[BRIDGE_PRIVILEGE, "bridge"]]);
 
 export class ValidatorPoolState {
   readonly owner: Word;

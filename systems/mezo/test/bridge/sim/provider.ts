@@ -1,9 +1,10 @@
 /** What a sidecar sees of the model of Ethereum: JSON-RPC for deposits, and a `PayoutChain` for withdrawals. */
+import { toQuantity } from "@coracle/evm";
 import type { Random } from "@coracle/sim";
 import { bitcoinBridge } from "../../../src/bridge/attestation.ts";
 import { inputOf } from "../../../src/bridge/contract-client.ts";
 import type { EthereumNode } from "../../../src/bridge/ethereum-node.ts";
-import { LogRanges, quantity } from "../../../src/bridge/log-ranges.ts";
+import { LogRanges } from "../../../src/bridge/log-ranges.ts";
 import { ASSETS_LOCKED } from "../../../src/bridge/logs.ts";
 import {
   PAID_TO_SOMEBODY,
@@ -59,14 +60,14 @@ function logsOf(view: View, { fromBlock, toBlock, topics }, { maxBlocks, pruned 
   return locks.flatMap((lock, index) => {
     if (!isIn(lock)) return [];
     const topics = [ASSETS_LOCKED, word(index + 1), word(lock.to)];
-    return { address: BRIDGE, topics, data: word(lock.amount), blockNumber: quantity(lock.block) };
+    return { address: BRIDGE, topics, data: word(lock.amount), blockNumber: toQuantity(lock.block) };
   });
 }
 
 const METHODS = {
-  eth_chainId: ({ ethereum }: View) => quantity(Number(ethereum.payoutContract.chainId)),
+  eth_chainId: ({ ethereum }: View) => toQuantity(Number(ethereum.payoutContract.chainId)),
   eth_getCode: () => "0x60",
-  eth_getBlockByNumber: (view: View, [tag]) => ({ number: quantity(stateAt(view, tag).number), hash: word(1) }),
+  eth_getBlockByNumber: (view: View, [tag]) => ({ number: toQuantity(stateAt(view, tag).number), hash: word(1) }),
   eth_call(view: View, [{ to, data }, block]) {
     const { held, locks } = stateAt(view, block);
     return word(to === TOKEN ? held : data === SEQUENCE ? locks.length : TOKEN);

@@ -1,5 +1,7 @@
-import { type ServiceError, status } from "@grpc/grpc-js";
-import { MezoError } from "../errors.ts";
+/** Converts errors to gRPC's status in the sidecar, and back in its clients. */
+
+import { type handleUnaryCall, type ServiceError, status } from "@grpc/grpc-js";
+import { codeOf, MezoError, messageOf } from "../errors.ts";
 
 /** What gRPC puts around the reason why it has no connection. */
 const WRAPPING = /^No connection established\. Last error: (?:Error: )?|\.? Resolution note:\s*$/g;
@@ -12,3 +14,15 @@ export function callError(cause: ServiceError | null, address: string): MezoErro
   const reason = cause?.details.replace(WRAPPING, "");
   return new MezoError("unreachable", `The Ethereum sidecar at ${address} ${what}: ${reason}`, { cause });
 }
+
+/** Reports failures of requests to Ethereum to the validator, which tries again. */
+export const unaryHandler =
+  <Request, Response>(work: (request: Request) => Promise<Response>): handleUnaryCall<Request, Response> =>
+  async ({ request }, answer) => {
+    try {
+      answer(null, await work(request));
+    } catch (error) {
+      const code = codeOf(error) === "invalid" ? status.INVALID_ARGUMENT : status.UNAVAILABLE;
+      answer({ code, details: messageOf(error) });
+    }
+  };
