@@ -1,12 +1,13 @@
 import { fromHex } from "../bytes/hex.ts";
 import type { Machine } from "../execute/machine.ts";
 import type { ChainRules } from "../forks/rules.ts";
+import { GAS_PER_BLOB } from "../forks/rules.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 import type { BlockContext, Hash, StateChanges, StateReader, TransactionResult } from "../types.ts";
 import type { Block } from "./block.ts";
 import { bloomOf, joinBlooms } from "./bloom.ts";
-import { blobBaseFee, GAS_PER_BLOB } from "./fees.ts";
+import { blobBaseFee } from "./fees.ts";
 import type { Header } from "./header.ts";
 import type { Receipt } from "./receipt.ts";
 import { payRewards } from "./rewards.ts";

@@ -2,10 +2,11 @@
 import { areEqual } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
 import type { ChainRules } from "../forks/rules.ts";
+import { GAS_PER_BLOB } from "../forks/rules.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
 import { ommersHashOf } from "./block.ts";
 import { nextDifficulty } from "./difficulty.ts";
-import { GAS_PER_BLOB, nextBaseFee, nextExcessBlobGas } from "./fees.ts";
+import { nextBaseFee, nextExcessBlobGas } from "./fees.ts";
 import { type Header, hashHeader } from "./header.ts";
 
 const MIN_GAS_LIMIT = 5000n;

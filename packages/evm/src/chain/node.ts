@@ -123,11 +123,7 @@ export class ChainNode {
   build(template: Partial<BlockTemplate>): Candidate {
     const timestamp = BigInt(Math.floor(this.#now() / 1000));
     const parent = this.chain.head.timestamp;
-    const candidate = this.chain.build(
-      { timestamp: timestamp > parent ? timestamp : parent + 1n, ...template },
-      this.pool,
-    );
-    return candidate;
+    return this.chain.build({ timestamp: timestamp > parent ? timestamp : parent + 1n, ...template }, this.pool);
   }
 
   /**

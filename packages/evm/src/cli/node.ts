@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { createReadStream, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -139,7 +140,7 @@ async function serve(values: Values, service: NodeService, resources: NodeResour
     dir: folder.isTemporary ? undefined : folder.path,
     accounts: beginning.accounts,
   });
-  await untilAborted(stop);
+  if (!stop.aborted) await once(stop, "abort");
   await server.stop();
 }
 
@@ -202,9 +203,3 @@ function stopSignal(): AbortSignal {
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => controller.abort());
   return controller.signal;
 }
-
-const untilAborted = (signal: AbortSignal): Promise<void> =>
-  new Promise((resolve) => {
-    if (signal.aborted) resolve();
-    signal.addEventListener("abort", () => resolve(), { once: true });
-  });

@@ -1,13 +1,16 @@
 /** The development chain, a local node like anvil or Hardhat Network. */
+
 import { randomBytes } from "node:crypto";
 import type { UnsignedTransaction } from "../backend.ts";
 import { toHex } from "../bytes/hex.ts";
+import { toWord } from "../bytes/integers.ts";
 import type { BlockTemplate } from "../chain/build.ts";
 import type { Chain, ChainPosition } from "../chain/chain.ts";
 import type { NodeService } from "../chain/gateway.ts";
 import type { ChainNode } from "../chain/node.ts";
 import { EMPTY_CODE_HASH, keccak256 } from "../crypto/keccak.ts";
 import { sign } from "../crypto/signature.ts";
+import { MAX_TRANSACTION_GAS } from "../forks/rules.ts";
 import { PoolError } from "../pool/errors.ts";
 import type { CallArguments } from "../rpc/call/arguments.ts";
 import { fieldsOf } from "../rpc/call/transaction.ts";
@@ -38,9 +41,6 @@ interface Snapshot {
   readonly next: Partial<BlockTemplate>;
   readonly waiting: readonly Transaction[];
 }
-
-/** The gas limit of a transaction since Osaka (EIP-7825). */
-const MAX_GAS = 1n << 24n;
 
 /** How many blocks one call may mine. */
 const MAX_BLOCKS = 100_000n;
@@ -216,7 +216,7 @@ export class DevelopmentNode {
     const isPriced = given.gasPrice !== undefined || given.maxFeePerGas !== undefined;
     const filled = {
       nonce: given.nonce ?? this.#node.pool.nextNonce(from),
-      gasLimit: given.gas ?? (ofBlock < MAX_GAS ? ofBlock : MAX_GAS),
+      gasLimit: given.gas ?? (ofBlock < MAX_TRANSACTION_GAS ? ofBlock : MAX_TRANSACTION_GAS),
       chainId: this.#chain.forks.chainId,
       baseFee,
     };
@@ -234,7 +234,7 @@ export class DevelopmentNode {
     const account = this.#keys.get(toHex(address));
     if (!account) throw failed(`unknown account ${toHex(address)}: this node has no key for it`);
     const { r, s, yParity } = sign(digest, account.privateKey);
-    return Uint8Array.from(Buffer.from(`${hex32(r)}${hex32(s)}${(27 + yParity).toString(16)}`, "hex"));
+    return Uint8Array.of(...toWord(r), ...toWord(s), 27 + yParity);
   }
 
   // Going back
@@ -367,6 +367,5 @@ export class DevelopmentNode {
 }
 
 const seconds = (): bigint => BigInt(Math.floor(Date.now() / 1000));
-const hex32 = (value: bigint): string => value.toString(16).padStart(64, "0");
 /** A fake signature. It contains the sender, so that the same transaction from two accounts has two hashes. */
 const unsignedBy = (sender: Address) => ({ r: BigInt(toHex(sender)) || 1n, s: 1n, yParity: 0 });

@@ -2,7 +2,7 @@
  * Parameters of the development methods. Scripts for Hardhat and Foundry write numbers as JSON numbers, in decimal, or
  * in hex with leading zeros. All of these are accepted.
  */
-import { padStart } from "../bytes/integers.ts";
+import { toWord } from "../bytes/integers.ts";
 import { bytes, type Parameter, ParameterTypeError, readBytes } from "../rpc/parameters.ts";
 import type { Bytes, Hash } from "../types.ts";
 
@@ -17,7 +17,7 @@ export const number: Parameter<bigint> = {
 /** A slot's key or value. Leading zeros may be left out. */
 export const word: Parameter<Hash> = {
   read(value) {
-    if (typeof value === "number") return padStart(fromNumber(number.read(value)), 32);
+    if (typeof value === "number") return toWord(number.read(value));
     const digits = typeof value === "string" ? value.replace(/^0x/i, "") : undefined;
     if (digits === undefined || digits.length > 64) throw new ParameterTypeError("a word has at most 32 bytes in hex");
     return readBytes(`0x${digits.padStart(64, "0")}`, "common.Hash", 32);
@@ -34,5 +34,3 @@ export const transactionWithBlockIndex: Parameter<readonly [raw: Bytes, index: b
     return [bytes.read(value[0]), number.read(value[1])];
   },
 };
-
-const fromNumber = (value: bigint) => Uint8Array.from(Buffer.from(value.toString(16).padStart(64, "0"), "hex"));

@@ -4,6 +4,7 @@ import { type Genesis, genesisBlock } from "../chain/genesis.ts";
 import { EvmError } from "../errors.ts";
 import { createMachine } from "../execute/create-machine.ts";
 import type { Machine } from "../execute/machine.ts";
+import { MAX_TRANSACTION_GAS } from "../forks/rules.ts";
 import { ForkSchedule } from "../forks/schedule.ts";
 import { precompiles } from "../precompiles/precompiles.ts";
 import type { Draft } from "../state/draft.ts";
@@ -11,9 +12,6 @@ import { type GenesisAccount, type GenesisAllocation, genesisChanges } from "../
 import { openStateStore } from "../state/store.ts";
 import { EMPTY_ROOT } from "../trie/node.ts";
 import type { AccountChange, Address, Bytes } from "../types.ts";
-
-/** The maximum for a transaction since Osaka. */
-const GAS_LIMIT = 16_777_216n;
 
 /**
  * Returns a genesis that already contains these contracts, so that nobody has to deploy them. Runs their constructors
@@ -23,9 +21,9 @@ const GAS_LIMIT = 16_777_216n;
  */
 export function withContracts(genesis: Genesis, creator: Address, codes: readonly Bytes[]): Genesis {
   const before = openStateStore().draft(EMPTY_ROOT, genesisChanges(genesis.alloc as GenesisAllocation));
-  const machine = machineAt(genesis, before, BigInt(codes.length) * GAS_LIMIT);
+  const machine = machineAt(genesis, before, BigInt(codes.length) * MAX_TRANSACTION_GAS);
   for (const [index, data] of codes.entries()) {
-    const fees = { gasLimit: GAS_LIMIT, maxFeePerGas: 0n, maxPriorityFeePerGas: 0n };
+    const fees = { gasLimit: MAX_TRANSACTION_GAS, maxFeePerGas: 0n, maxPriorityFeePerGas: 0n };
     const creation = { sender: creator, nonce: BigInt(index), to: undefined, value: 0n, data, ...fees };
     const { error } = machine.transact(creation);
     if (error) throw new EvmError("invalid-genesis", `The constructor of contract ${index} failed: ${error}`);

@@ -3,14 +3,13 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { fromHex, toHex } from "../bytes/hex.ts";
 import { addressOfKey } from "../crypto/signature.ts";
+import { MAX_TRANSACTION_GAS } from "../forks/rules.ts";
 import { signTransaction } from "../transaction/codec.ts";
 import { callAt, type PeerAddress } from "./peer.ts";
 
 const ANSWER_MS = 120_000;
 const POLL_MS = 250;
 const GIGA = 10n ** 9n;
-/** EIP-7825. Networks from before it allow a transaction all the gas of a block. */
-const GAS_CAP = 1n << 24n;
 /** The pool takes transactions of up to 128 KiB. */
 const DATA_BYTES = 127 << 10;
 
@@ -55,10 +54,12 @@ export class HeavyCalls {
 
   async #burnGas(): Promise<void> {
     const { result } = await this.#call<{ gasLimit: string }>("eth_getBlockByNumber", "latest", false);
-    const all = BigInt(result?.gasLimit ?? GAS_CAP);
+    const all = BigInt(result?.gasLimit ?? MAX_TRANSACTION_GAS);
     const call = { data: fromHex(MODEXP_LOOP) };
     const first = await this.#submit(call, all);
-    await this.#waitForInclusion(first.error && all > GAS_CAP ? await this.#submit(call, GAS_CAP) : first);
+    await this.#waitForInclusion(
+      first.error && all > MAX_TRANSACTION_GAS ? await this.#submit(call, MAX_TRANSACTION_GAS) : first,
+    );
   }
 
   async #sendData(): Promise<void> {

@@ -1,8 +1,8 @@
 import type { Core } from "../core/core.ts";
+import { GAS_PER_BLOB } from "../forks/rules.ts";
 import type { BlockContext, Executable, ForkRules, TransactionResult } from "../types.ts";
 import { authorize } from "./authorizations.ts";
 import { floorGas, intrinsicGas } from "./intrinsic.ts";
-import { BLOB_GAS } from "./validate.ts";
 
 /**
  * Executes a transaction that was already validated: fees, authorizations, the message itself, refunds, and the payment
@@ -18,7 +18,7 @@ export function transact(
   const price = priceOf(transaction, block);
   // A simulated transaction may offer less than the base fee. The producer then gets nothing.
   const tip = price > block.baseFee ? price - block.baseFee : 0n;
-  const blobs = BigInt(blobVersionedHashes.length) * BLOB_GAS * block.blobBaseFee;
+  const blobs = BigInt(blobVersionedHashes.length) * GAS_PER_BLOB * block.blobBaseFee;
   core.startTransaction(transaction, { price, blobs });
   for (const { address, storageKeys } of accessList) core.warm(address, storageKeys);
   if (transaction.authorizationList) authorize(core, transaction.authorizationList, block.chainId);

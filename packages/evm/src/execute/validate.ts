@@ -2,16 +2,12 @@
 import { areEqual } from "../bytes/bytes.ts";
 import { toChecksumAddress } from "../crypto/address.ts";
 import { EMPTY_CODE_HASH } from "../crypto/keccak.ts";
+import { GAS_PER_BLOB, MAX_INIT_CODE, MAX_TRANSACTION_GAS } from "../forks/rules.ts";
 import type { Account, BlockContext, Bytes, Executable, ForkRules, Hash } from "../types.ts";
 import { InvalidTransaction } from "./errors.ts";
 import { floorGas, intrinsicGas } from "./intrinsic.ts";
 import type { TransactOptions } from "./machine.ts";
 
-export const BLOB_GAS = 131_072n;
-/** EIP-7825. */
-const MAX_GAS = 1n << 24n;
-/** EIP-3860. */
-const MAX_INIT_CODE = 49_152;
 const MAX_NONCE = (1n << 64n) - 1n;
 
 export interface ValidationContext {
@@ -69,8 +65,8 @@ export const isDelegation = (code: Bytes): boolean =>
   code.length === 23 && code[0] === 0xef && code[1] === 1 && code[2] === 0;
 
 function checkGas({ gasLimit }: Executable, { rules, gasLeft, unchecked }: ValidationContext): void {
-  if (rules.isOsaka && gasLimit > MAX_GAS && !unchecked.code) {
-    throw new InvalidTransaction("GAS_LIMIT_TOO_HIGH", `cap ${MAX_GAS}, tx ${gasLimit}`);
+  if (rules.isOsaka && gasLimit > MAX_TRANSACTION_GAS && !unchecked.code) {
+    throw new InvalidTransaction("GAS_LIMIT_TOO_HIGH", `cap ${MAX_TRANSACTION_GAS}, tx ${gasLimit}`);
   }
   if (gasLimit > gasLeft) throw new InvalidTransaction("GAS_LIMIT_REACHED", `have ${gasLeft}, want ${gasLimit}`);
 }
@@ -112,7 +108,7 @@ function checkInitCode({ to, data }: Executable, { rules }: ValidationContext): 
 
 function checkFunds(transaction: Executable, { account }: ValidationContext): void {
   const { gasLimit, maxFeePerGas, value, maxFeePerBlobGas = 0n, blobVersionedHashes = [] } = transaction;
-  const blobGas = BigInt(blobVersionedHashes.length) * BLOB_GAS;
+  const blobGas = BigInt(blobVersionedHashes.length) * GAS_PER_BLOB;
   const want = gasLimit * maxFeePerGas + value + blobGas * maxFeePerBlobGas;
   const have = account?.balance ?? 0n;
   if (have >= want) return;

@@ -1,6 +1,13 @@
 /** Ethereum's hard forks, and the rules that each of them turns on. */
 import type { ForkRules } from "../types.ts";
 
+/** EIP-4844. */
+export const GAS_PER_BLOB = 131_072n;
+/** EIP-7825, since Osaka. Before it, a transaction may use all the gas of a block. */
+export const MAX_TRANSACTION_GAS = 1n << 24n;
+/** EIP-3860. */
+export const MAX_INIT_CODE = 49_152;
+
 /** The rules of a block, for the machine and for the checks of transactions and headers. A plain object. */
 export interface ChainRules extends ForkRules {
   readonly chainId: bigint;

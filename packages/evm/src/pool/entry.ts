@@ -1,3 +1,4 @@
+import { GAS_PER_BLOB } from "../forks/rules.ts";
 import type { Executable, Hash } from "../types.ts";
 
 /**
@@ -24,11 +25,10 @@ export interface Entry<T extends PoolTransaction = PoolTransaction> {
   readonly addedAt: number;
 }
 
-const BLOB_GAS = 131_072n;
-
 /** Returns the cost of gas, blobs and value at the highest prices that the transaction allows. */
 export function costOf(transaction: PoolTransaction): bigint {
-  const blobs = BigInt(transaction.blobVersionedHashes?.length ?? 0) * BLOB_GAS * (transaction.maxFeePerBlobGas ?? 0n);
+  const blobs =
+    BigInt(transaction.blobVersionedHashes?.length ?? 0) * GAS_PER_BLOB * (transaction.maxFeePerBlobGas ?? 0n);
   return transaction.gasLimit * transaction.maxFeePerGas + transaction.value + blobs;
 }
 

@@ -1,6 +1,8 @@
 /** The transaction pool's checks that do not depend on the sender's account. */
+
 import { floorGas, intrinsicGas } from "../execute/intrinsic.ts";
 import type { ChainRules } from "../forks/rules.ts";
+import { MAX_INIT_CODE, MAX_TRANSACTION_GAS } from "../forks/rules.ts";
 import type { ForkRules } from "../types.ts";
 import type { PoolTransaction } from "./entry.ts";
 import { PoolError, type PoolReason } from "./errors.ts";
@@ -19,9 +21,6 @@ export interface PoolHead {
 
 /** Includes the blob's commitment and the proofs of its cells. */
 const BYTES_PER_BLOB = 137_500;
-const MAX_INIT_CODE = 49_152;
-/** EIP-7825, since Osaka. */
-const MAX_TRANSACTION_GAS = 1n << 24n;
 
 type Check = (
   transaction: PoolTransaction,

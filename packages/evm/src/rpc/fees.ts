@@ -2,6 +2,7 @@
 import type { Block, ChainReader, Header, PoolAccess, Receipt } from "../backend.ts";
 import { blobBaseFee, nextBaseFee, nextExcessBlobGas } from "../block/fees.ts";
 import { toQuantity } from "../bytes/hex.ts";
+import { GAS_PER_BLOB } from "../forks/rules.ts";
 import type { Hash } from "../types.ts";
 import { type BlockNumber, isPending, latest, oldestNumber, requireHeader } from "./block-id.ts";
 import type { Deadline } from "./call/deadline.ts";
@@ -16,7 +17,6 @@ const SAMPLED_BLOCKS = 20n;
 const SAMPLES_OF_BLOCK = 3;
 const PERCENTILE = 0.6;
 const MAX_PERCENTILES = 100;
-const GAS_PER_BLOB = 131_072;
 
 /** Returns the base fee of the next block. Undefined before London. */
 export function baseFeeAfter(chain: ChainReader, header: Header): bigint | undefined {
@@ -132,7 +132,7 @@ export async function feeHistory(
 
 function feesOf(chain: ChainReader, { header, body }: Candidate, wanted: readonly number[]) {
   const { blobs } = chain.forks.rulesOf(header);
-  const maxBlobGas = (blobs?.max ?? 0) * GAS_PER_BLOB;
+  const maxBlobGas = (blobs?.max ?? 0) * Number(GAS_PER_BLOB);
   return {
     baseFee: header.baseFeePerGas ?? 0n,
     nextBaseFee: baseFeeAfter(chain, header) ?? 0n,

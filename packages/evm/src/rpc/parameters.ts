@@ -30,7 +30,7 @@ export class ParameterTypeError extends Error {
   }
 }
 
-type ValuesOf<P> = { [K in keyof P]: P[K] extends Parameter<infer T> ? T : never };
+export type ValuesOf<P> = { [K in keyof P]: P[K] extends Parameter<infer T> ? T : never };
 
 /** Reads all parameters of a call. Optional ones at the end may be missing and are undefined then. */
 export function readParameters<const P extends readonly Parameter<unknown>[]>(given: unknown, wanted: P): ValuesOf<P> {

@@ -1,5 +1,7 @@
 /** `eth_estimateGas`: searches for the lowest gas limit with which a call succeeds. */
+
 import { InvalidTransaction } from "../../execute/errors.ts";
+import { GAS_PER_BLOB, MAX_TRANSACTION_GAS } from "../../forks/rules.ts";
 import type { TransactionResult } from "../../types.ts";
 import { failed } from "../errors.ts";
 import type { CallArguments } from "./arguments.ts";
@@ -10,9 +12,6 @@ import { outputOf } from "./revert.ts";
 
 const TRANSFER_GAS = 21_000n;
 const CALL_STIPEND = 2_300n;
-/** EIP-7825, since Osaka. */
-const MAX_TRANSACTION_GAS = 1n << 24n;
-const GAS_PER_BLOB = 131_072n;
 /** Wallets add a fifth or more, so a more exact result would not be worth further executions. */
 const TOLERANCE = 0.015;
 

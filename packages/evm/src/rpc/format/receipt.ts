@@ -2,13 +2,11 @@
 import type { Header, Receipt } from "../../backend.ts";
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import { createdAddress } from "../../crypto/address.ts";
+import { GAS_PER_BLOB } from "../../forks/rules.ts";
 import type { Transaction } from "../../transaction/transaction.ts";
 import type { Hash, Log } from "../../types.ts";
 import type { Json } from "./header.ts";
 import { effectiveGasPrice } from "./transaction.ts";
-
-/** EIP-4844. */
-const GAS_PER_BLOB = 131_072n;
 
 export interface ReceiptContext {
   readonly header: Header;

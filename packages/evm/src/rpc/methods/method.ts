@@ -1,5 +1,5 @@
 import type { Context } from "../context.ts";
-import { type Parameter, readParameters } from "../parameters.ts";
+import { type Parameter, readParameters, type ValuesOf } from "../parameters.ts";
 
 /** The namespaces of the standard methods. */
 export const namespaces: readonly string[] = ["debug", "eth", "miner", "net", "personal", "rpc", "txpool", "web3"];
@@ -8,12 +8,10 @@ export const namespaces: readonly string[] = ["debug", "eth", "miner", "net", "p
 export type Method = (context: Context, params: unknown) => unknown;
 export type Methods = Readonly<Record<string, Method>>;
 
-type Values<P> = { [K in keyof P]: P[K] extends Parameter<infer T> ? T : never };
-
 export const method =
   <const P extends readonly Parameter<unknown>[]>(
     parameters: P,
-    run: (context: Context, ...values: Values<P>) => unknown,
+    run: (context: Context, ...values: ValuesOf<P>) => unknown,
   ): Method =>
   (context, params) =>
-    run(context, ...(readParameters(params, parameters) as Values<P>));
+    run(context, ...readParameters(params, parameters));

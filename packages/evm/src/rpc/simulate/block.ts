@@ -5,8 +5,9 @@ import { bloomOf, joinBlooms } from "../../block/bloom.ts";
 import { receiptsRootOf } from "../../block/receipt.ts";
 import { payRewards } from "../../block/rewards.ts";
 import { collectRequests, payWithdrawals, requestsHashOf, startBlock } from "../../block/system.ts";
-import { ExecutionAborted, InvalidTransaction } from "../../execute/errors.ts";
+import { ExecutionAborted, type InvalidReason, InvalidTransaction } from "../../execute/errors.ts";
 import type { ChainRules } from "../../forks/rules.ts";
+import { GAS_PER_BLOB } from "../../forks/rules.ts";
 import type { Transaction } from "../../transaction/transaction.ts";
 import type { Address, BlockContext, Bytes, Hash, StateChanges, TransactionResult } from "../../types.ts";
 import { logBytes, type ResponseBudget } from "../budget.ts";
@@ -16,10 +17,7 @@ import type { Deadline } from "../call/deadline.ts";
 import { fieldsOf, unsignedTransaction } from "../call/transaction.ts";
 import { codes, RpcError } from "../errors.ts";
 import type { SimulatedBlock } from "./plan.ts";
-import { refusal } from "./refusal.ts";
 import { type IndexedLog, SimulatedLogs } from "./transfers.ts";
-
-const GAS_PER_BLOB = 131_072n;
 
 /** The settings that all blocks of one request share. */
 export interface Settings {
@@ -163,3 +161,17 @@ const receiptOf = ({ type }: Transaction, { status, logs }: TransactionResult, c
   logsBloom: bloomOf(logs),
   logs,
 });
+
+/** The error codes of `eth_simulateV1` for invalid transactions. */
+const byReason: Partial<Record<InvalidReason, number>> = {
+  NONCE_TOO_LOW: codes.nonceTooLow,
+  NONCE_TOO_HIGH: codes.nonceTooHigh,
+  TIP_ABOVE_FEE_CAP: codes.invalidParameters,
+  FEE_CAP_TOO_LOW: codes.baseFeeTooLow,
+  INSUFFICIENT_FUNDS: codes.insufficientFunds,
+  INTRINSIC_GAS: codes.intrinsicGas,
+  INIT_CODE_TOO_LARGE: codes.initCodeTooLarge,
+};
+
+const refusal = ({ reason, message }: InvalidTransaction, gas: bigint): RpcError =>
+  new RpcError(byReason[reason] ?? codes.internal, `err: ${message} (supplied gas ${gas})`);

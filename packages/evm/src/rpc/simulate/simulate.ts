@@ -29,8 +29,10 @@ export function simulate(context: Context, base: StoredBlockState, wanted: Simul
     gasBudget: caller.capGas(undefined),
   };
   const simulated = new Map<string, Header>();
+  // Copy the fields one by one, because methods of a class can't be spread.
   const ancestry = {
-    ...ancestryOf(chain),
+    chainId: chain.chainId,
+    forks: chain.forks,
     header: (hash: Uint8Array) => simulated.get(toHex(hash)) ?? chain.header(hash),
   };
   let state = chain.draft(base.parent, { accounts: [], codes: [] });
@@ -59,9 +61,6 @@ export function simulate(context: Context, base: StoredBlockState, wanted: Simul
     caller.precompiles.move([], chain.forks.rulesOf(base.header));
   }
 }
-
-/** Copies the fields one by one, because methods of a class can't be spread. */
-const ancestryOf = ({ chainId, forks }: Context["chain"]) => ({ chainId, forks });
 
 function format({ block, calls }: SimulatedBlockResult, isFull: boolean): Json {
   const hash = hashHeader(block.header);
