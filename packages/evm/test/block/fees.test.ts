@@ -1,6 +1,6 @@
-import { GAS_PER_BLOB } from "../../src/forks/rules.ts";
 import { describe, expect, it } from "vitest";
 import { blobBaseFee, nextBaseFee, nextExcessBlobGas } from "../../src/block/fees.ts";
+import { GAS_PER_BLOB } from "../../src/forks/rules.ts";
 import { ForkSchedule } from "../../src/forks/schedule.ts";
 
 const header = (fields) => ({ gasLimit: 20_000_000n, gasUsed: 10_000_000n, baseFeePerGas: 1_000_000_000n, ...fields });

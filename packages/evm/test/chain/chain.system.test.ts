@@ -1,24 +1,11 @@
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { decodeBlock } from "../../src/block/block.ts";
 import { hashHeader } from "../../src/block/header.ts";
 import { toHex } from "../../src/bytes/hex.ts";
 import { importBlocks } from "../../src/chain/import.ts";
 import { ChainNode } from "../../src/chain/node.ts";
-import { type ChainOptions, openChain } from "../../src/chain/open.ts";
-import { accounts, folder, genesis, mineTransfers, transfer } from "./support.ts";
-
-const cleanups: (() => unknown)[] = [];
-afterEach(async () => {
-  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
-});
-
-async function open(options: Partial<ChainOptions> = {}) {
-  const { path, remove } = folder();
-  cleanups.push(remove);
-  const chain = await openChain({ dir: path, genesis, isTemporary: true, ...options });
-  cleanups.push(() => chain.close());
-  return chain;
-}
+import { openChain } from "../../src/chain/open.ts";
+import { accounts, genesis, mineTransfers, openTestChain, testFolder, transfer } from "./support.ts";
 
 const [alice, bob] = accounts;
 const chunksOf = async function* (bytes: Uint8Array, size: number) {
@@ -27,9 +14,9 @@ const chunksOf = async function* (bytes: Uint8Array, size: number) {
 
 describe("a chain", () => {
   it("imports another chain's exported blocks, and reaches the same head and state", async () => {
-    const source = await open();
+    const source = await openTestChain();
     const blocks = mineTransfers(source, 5);
-    const copy = await open();
+    const copy = await openTestChain();
     const stream = Buffer.concat(blocks);
     expect(await importBlocks(copy, chunksOf(stream, 100))).toEqual({ added: 5, known: 0 });
     expect(toHex(copy.headHash)).toBe(toHex(source.headHash));
@@ -39,8 +26,8 @@ describe("a chain", () => {
   });
 
   it("builds a block of given transactions, and none if one of them is invalid", async () => {
-    const { header, transactions } = decodeBlock(mineTransfers(await open(), 1)[0]!);
-    const node = new ChainNode(await open());
+    const { header, transactions } = decodeBlock(mineTransfers(await openTestChain(), 1)[0]!);
+    const node = new ChainNode(await openTestChain());
     node.submit(transfer(bob!, 0).encoded);
     const template = { timestamp: header.timestamp };
     expect(toHex(hashHeader(node.build({ ...template, transactions }).block.header))).toBe(toHex(hashHeader(header)));
@@ -51,7 +38,7 @@ describe("a chain", () => {
   });
 
   it("finds blocks, receipts and transactions", async () => {
-    const chain = await open();
+    const chain = await openTestChain();
     const block = decodeBlock(mineTransfers(chain, 2)[1]!);
     const { hash } = block.transactions[0]!;
     const position = chain.reader.position(hash);
@@ -62,9 +49,9 @@ describe("a chain", () => {
   });
 
   it("refuses a block that is changed, out of order or cut off, and keeps those before it", async () => {
-    const source = await open();
+    const source = await openTestChain();
     const [first, second, third] = mineTransfers(source, 3) as [Uint8Array, Uint8Array, Uint8Array];
-    const chain = await open();
+    const chain = await openTestChain();
     expect(() => chain.import(decodeBlock(second))).toThrow("Give the blocks in order");
     chain.import(decodeBlock(first));
     const block = decodeBlock(second);
@@ -77,7 +64,7 @@ describe("a chain", () => {
   });
 
   it("rewinds to an earlier block, and returns the undone transactions to the pool", async () => {
-    const chain = await open();
+    const chain = await openTestChain();
     mineTransfers(chain, 1);
     const { position } = chain;
     const node = new ChainNode(chain, { now: () => 1_000_000 });
@@ -96,7 +83,7 @@ describe("a chain", () => {
   });
 
   it("fills a block with the best-paying transactions, up to its gas limit", async () => {
-    const chain = await open();
+    const chain = await openTestChain();
     const node = new ChainNode(chain, { now: () => 1_000_000 });
     const tip = (gwei: bigint) => ({ maxPriorityFeePerGas: gwei * 10n ** 9n });
     const [low, high] = [transfer(alice!, 0, tip(1n)), transfer(bob!, 0, tip(3n))];
@@ -107,7 +94,7 @@ describe("a chain", () => {
   });
 
   it("rebuilds the pending block only when something has changed", async () => {
-    const node = new ChainNode(await open(), { now: () => 1_000_000 });
+    const node = new ChainNode(await openTestChain(), { now: () => 1_000_000 });
     const pending = () => node.service.pool.pendingBlock();
     const empty = await pending();
     expect(await pending()).toBe(empty);
@@ -118,7 +105,7 @@ describe("a chain", () => {
   });
 
   it("refuses transactions with geth's messages", async () => {
-    const node = new ChainNode(await open(), { now: () => 1_000_000 });
+    const node = new ChainNode(await openTestChain(), { now: () => 1_000_000 });
     const submit = (fields: Parameters<typeof transfer>[2]) => () => node.submit(transfer(alice!, 0, fields).encoded);
     expect(submit({ chainId: 8n })).toThrow("invalid sender: invalid chain id for signer: have 8 want 7");
     expect(submit({ type: 0, chainId: undefined })).toThrow("only replay-protected (EIP-155) transactions allowed");
@@ -130,8 +117,7 @@ describe("a chain", () => {
   });
 
   it("notices that a folder holds another chain", async () => {
-    const { path, remove } = folder();
-    cleanups.push(remove);
+    const path = testFolder();
     await (await openChain({ dir: path, genesis })).close();
     const other = { ...genesis, timestamp: "0x1" };
     await expect(openChain({ dir: path, genesis: other })).rejects.toThrow("Use that chain's file, or another folder");

@@ -1,14 +1,13 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { areEqual } from "../../src/bytes/bytes.ts";
-import { openChain } from "../../src/chain/open.ts";
 import { ChainStore } from "../../src/chain/store.ts";
-import { folder, genesis, mineTransfers } from "./support.ts";
+import { mineTransfers, openTestChain, testFolder } from "./support.ts";
 
 it("with manual refresh, a reader sees a block's receipts and its height together", async () => {
-  const { path, remove } = folder();
-  const chain = await openChain({ dir: path, genesis, isTemporary: true });
-  const reader = new ChainStore(join(path, "blocks"), { isReadOnly: true, manualRefresh: true });
+  const dir = testFolder();
+  const chain = await openTestChain({ dir });
+  const reader = new ChainStore(join(dir, "blocks"), { isReadOnly: true, manualRefresh: true });
   const before = reader.mark("latest");
   mineTransfers(chain, 1);
   const [transaction] = chain.reader.block(chain.headHash)!.transactions;
@@ -24,6 +23,4 @@ it("with manual refresh, a reader sees a block's receipts and its height togethe
   reader.refresh();
   expect(seen()).toEqual([true, true, true]);
   await reader.close();
-  await chain.close();
-  remove();
 });

@@ -5,13 +5,12 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { toHex } from "../../src/bytes/hex.ts";
 import { connectNode, serveNode } from "../../src/chain/gateway.ts";
 import { ChainNode } from "../../src/chain/node.ts";
-import { openChain } from "../../src/chain/open.ts";
 import { PoolMirror, sendUpdates } from "../../src/chain/pool-mirror.ts";
 import { WriteQueue } from "../../src/lmdb/write-queue.ts";
 import { PoolError } from "../../src/pool/errors.ts";
 import type { Transaction } from "../../src/transaction/transaction.ts";
 import type { Address } from "../../src/types.ts";
-import { accounts, folder, genesis, transfer } from "./support.ts";
+import { accounts, openTestChain, transfer } from "./support.ts";
 
 const [alice, bob] = [accounts[0]!, accounts[1]!];
 const HIGHER_PRICE = { maxFeePerGas: 10n ** 11n, maxPriorityFeePerGas: 10n ** 11n };
@@ -21,8 +20,7 @@ const hashesOf = ({ pending, queued }: Content) => [pending, queued].map((list) 
 
 /** A node with one waiting transaction, and its other thread. That one sees no state that the disk has not taken. */
 async function connected(transactions = 5) {
-  const dir = folder();
-  const chain = await openChain({ dir: dir.path, genesis, isTemporary: true });
+  const chain = await openTestChain();
   const node = new ChainNode(chain, { limits: { transactions } });
   node.submit(transfer(alice, 0).encoded);
   let stall: { readonly written: Promise<void>; readonly end: () => void; readonly head: Uint8Array } | undefined;
@@ -42,11 +40,7 @@ async function connected(transactions = 5) {
   const close = serveNode({ ...node.service, mirroredPool: node.pool, settled: () => stall?.written }, port1);
   const capabilities = { hasSigner: false, hasNetwork: false, methods: [] };
   const { pool, extension } = connectNode(port2, capabilities, () => undefined, storedNonce);
-  onTestFinished(async () => {
-    close();
-    await chain.close();
-    dir.remove();
-  });
+  onTestFinished(close);
   /** Resolves once everything that was sent before has arrived. */
   const caughtUp = () => extension!.call("nothing", []);
   await caughtUp();
@@ -72,8 +66,8 @@ it("a mined transaction keeps its nonce and stays in the mirror until the files 
 });
 
 it("a mined transaction stays in the mirror while the disk refuses its block, and calls are answered", async () => {
-  const [dir, queue] = [folder(), new WriteQueue()];
-  const chain = await openChain({ dir: dir.path, genesis, isTemporary: true, queue });
+  const queue = new WriteQueue();
+  const chain = await openTestChain({ queue });
   const node = new ChainNode(chain);
   const { port1, port2 } = new MessageChannel();
   const close = serveNode({ ...node.service, mirroredPool: node.pool }, port1);
@@ -81,11 +75,9 @@ it("a mined transaction stays in the mirror while the disk refuses its block, an
   const storedNonce = () => (isFull ? 0n : 1n);
   const capabilities = { hasSigner: false, hasNetwork: false, methods: [] };
   const { pool, extension } = connectNode(port2, capabilities, () => undefined, storedNonce);
-  onTestFinished(async () => {
+  onTestFinished(() => {
     isFull = false;
     close();
-    await chain.close();
-    dir.remove();
   });
   const hash = await pool.add(transfer(alice, 0).encoded);
   const seen = async () => {

@@ -1,12 +1,15 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { afterAll, onTestFinished } from "vitest";
 import { encodeBlock } from "../../src/block/block.ts";
 import type { Chain } from "../../src/chain/chain.ts";
 import type { Genesis } from "../../src/chain/genesis.ts";
 import { ChainNode } from "../../src/chain/node.ts";
+import { type ChainOptions, openChain } from "../../src/chain/open.ts";
 import { accountOf, type DevelopmentAccount } from "../../src/dev/accounts.ts";
 import { developmentGenesis } from "../../src/dev/genesis.ts";
+import { precompiles } from "../../src/precompiles/precompiles.ts";
 import { signTransaction } from "../../src/transaction/codec.ts";
 import type { TransactionFields } from "../../src/transaction/transaction.ts";
 import type { Bytes } from "../../src/types.ts";
@@ -26,6 +29,29 @@ export const genesis: Genesis = developmentGenesis({
 export function folder(): { readonly path: string; remove(): void } {
   const path = mkdtempSync(join(tmpdir(), "evm-test-"));
   return { path, remove: () => rmSync(path, { recursive: true, force: true }) };
+}
+
+/** A folder that is removed when the test ends. */
+export function testFolder(): string {
+  const { path, remove } = folder();
+  onTestFinished(remove);
+  return path;
+}
+
+/** A chain that is closed when the test ends. */
+export async function openTestChain(options: Partial<ChainOptions> = {}): Promise<Chain> {
+  const chain = await openChain({ dir: testFolder(), genesis, isTemporary: true, ...options });
+  onTestFinished(() => chain.close());
+  return chain;
+}
+
+/** A node, and the backend of JSON-RPC for it, that the tests of a file share. */
+export async function openSharedNode(genesis: Genesis) {
+  const { path, remove } = folder();
+  const chain = await openChain({ dir: path, genesis, isTemporary: true, history: 1_000, finalityDistance: 0n });
+  afterAll(() => chain.close().then(remove));
+  const node = new ChainNode(chain, { limits: { allowUnprotected: true }, callerShare: 1 });
+  return { node, backend: { ...node.service, chain: chain.reader, machine: { precompiles } } };
 }
 
 export function transfer(from: DevelopmentAccount, nonce: number, fields: Partial<TransactionFields> = {}) {

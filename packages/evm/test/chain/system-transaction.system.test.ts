@@ -1,6 +1,6 @@
 /** Tests transactions that the chain itself sends. */
 import { join } from "node:path";
-import { afterEach, expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { decodeBlock, encodeBlock } from "../../src/block/block.ts";
 import { bodyRootsOf } from "../../src/block/process.ts";
 import { concat } from "../../src/bytes/bytes.ts";
@@ -15,7 +15,7 @@ import { callMethod } from "../../src/rpc/methods/methods.ts";
 import { openStateStore } from "../../src/state/store.ts";
 import { signTransaction, withSignature } from "../../src/transaction/codec.ts";
 import { SYSTEM_SENDER, systemTransaction } from "../../src/transaction/system.ts";
-import { accounts, folder, genesis, transfer } from "./support.ts";
+import { accounts, genesis, openTestChain, testFolder, transfer } from "./support.ts";
 
 const [alice, bob] = accounts;
 const gwei = 10n ** 9n;
@@ -32,15 +32,8 @@ const mint = ({ caller, input, state }) => {
 const machine = { hostPrecompiles: new Map([[toHex(bank).slice(2), mint]]) };
 const systemCall = { to: bank, data: concat(bob.address, toWord(1_000n)), gasLimit: 100_000n };
 
-const cleanups = [];
-afterEach(async () => {
-  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
-});
 async function open(options = {}) {
-  const { path, remove } = folder();
-  cleanups.push(remove);
-  const chain = await openChain({ dir: path, genesis, machine, hasSystemTransactions: true, ...options });
-  cleanups.push(() => chain.close());
+  const chain = await openTestChain({ machine, hasSystemTransactions: true, ...options });
   return new ChainNode(chain, { now: () => 1_000_000 });
 }
 const balance = (node, { address }) => node.chain.state.account(address).balance;
@@ -83,8 +76,7 @@ it("a system transaction is refused if disabled, misplaced, malformed, or sent t
 });
 
 it("a system transaction is replayed after a crash, and does not enter the pool after a rewind", async () => {
-  const { path, remove } = folder();
-  cleanups.push(remove);
+  const path = testFolder();
   const options = { dir: path, genesis, machine, hasSystemTransactions: true };
   const chain = await openChain(options);
   const node = new ChainNode(chain, { now: () => 1_000_000 });
@@ -97,7 +89,7 @@ it("a system transaction is replayed after a crash, and does not enter the pool 
   await states.close();
 
   const repaired = await openChain(options);
-  cleanups.push(() => repaired.close());
+  onTestFinished(() => repaired.close());
   expect(toHex(repaired.head.stateRoot)).toBe(root);
   expect(repaired.state.account(bob.address).balance).toBe(10n ** 20n + 1_000n);
   const again = new ChainNode(repaired, { now: () => 1_000_000 });

@@ -3,8 +3,9 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { jsonRpc } from "@coracle/base/json-rpc";
 import { expect, it, onTestFinished } from "vitest";
-import { folder } from "../chain/support.ts";
+import { testFolder } from "../chain/support.ts";
 import { startChain } from "../tools/chain.ts";
 
 const { ANVIL } = process.env;
@@ -12,13 +13,7 @@ const contract = `0x${"c0".repeat(20)}`;
 /** Adds 1 to slot 0, and logs the sum. */
 const counter = "0x5f54600101805f555f5fa1";
 
-async function ask(url, method, ...params) {
-  const body = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params });
-  const answer = await fetch(url, { method: "POST", headers: { "content-type": "application/json" }, body });
-  const { result, error } = await answer.json();
-  expect(error, method).toBeUndefined();
-  return result;
-}
+const ask = (url, method, ...params) => jsonRpc(url).call(method, params);
 
 async function count(url, fields = {}) {
   const [from] = await ask(url, "eth_accounts");
@@ -68,10 +63,9 @@ it("evm_revert and anvil_reset still work after more than 1,000 blocks", async (
 }, 180_000);
 
 it("a chain continues from its state file, which can be exchanged with anvil in both directions", async () => {
-  const dir = folder();
-  onTestFinished(dir.remove);
-  const ours = () => startChain("--state", dir.path);
-  const theirs = ANVIL ? () => startAnvil("--state", join(dir.path, "state.json")) : ours;
+  const dir = testFolder();
+  const ours = () => startChain("--state", dir);
+  const theirs = ANVIL ? () => startAnvil("--state", join(dir, "state.json")) : ours;
   let before: Awaited<ReturnType<typeof seen>> | undefined;
   for (const [round, start] of [ours, theirs, ours].entries()) {
     const { url, stop } = await start();

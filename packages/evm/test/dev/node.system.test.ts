@@ -2,26 +2,19 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import type { Chain } from "../../src/chain/chain.ts";
 import { ChainNode } from "../../src/chain/node.ts";
-import { openChain } from "../../src/chain/open.ts";
 import { DevelopmentNode } from "../../src/dev/node.ts";
-import { accounts, folder, genesis, transfer } from "../chain/support.ts";
+import { accounts, genesis, openTestChain, transfer } from "../chain/support.ts";
 
 const [alice, bob] = accounts;
 const bobHex = toHex(bob!.address);
 let chain: Chain;
 let node: DevelopmentNode;
-let dir: ReturnType<typeof folder>;
 
 beforeEach(async () => {
-  dir = folder();
-  chain = await openChain({ dir: dir.path, genesis, isTemporary: true, finalityDistance: 2n, history: Infinity });
+  chain = await openTestChain({ genesis, finalityDistance: 2n, history: Infinity });
   node = new DevelopmentNode(new ChainNode(chain, { now: () => 2_000_000 }), { accounts, now: () => 2_000n });
 });
-afterEach(async () => {
-  node.stop();
-  await chain.close();
-  dir.remove();
-});
+afterEach(() => node.stop());
 
 const call = (method: string, ...parameters: unknown[]) => node.service.extension!.call(method, parameters);
 const send = (nonce: number, fields = {}) => node.service.pool.add(transfer(alice!, nonce, fields).encoded);

@@ -1,7 +1,6 @@
-import { join } from "node:path";
 import { MessageChannel } from "node:worker_threads";
 import { open } from "lmdb";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it } from "vitest";
 import { toHex } from "../../src/bytes/hex.ts";
 import { openCopy } from "../../src/chain/copy.ts";
 import { connectNode, serveNode } from "../../src/chain/gateway.ts";
@@ -9,13 +8,12 @@ import { ChainNode } from "../../src/chain/node.ts";
 import { openChain } from "../../src/chain/open.ts";
 import { WRITE_BEHIND_OPTIONS, WriteBehind } from "../../src/lmdb/write-behind.ts";
 import { WriteQueue } from "../../src/lmdb/write-queue.ts";
-import { accounts, folder, genesis, mineTransfers } from "../chain/support.ts";
+import { accounts, genesis, mineTransfers, testFolder } from "../chain/support.ts";
 
-let place: ReturnType<typeof folder>;
+let dir: string;
 beforeEach(() => {
-  place = folder();
+  dir = testFolder();
 });
-afterEach(() => place.remove());
 
 /** Makes the queue wait, like a disk that hangs, until the returned function is called. */
 function stall(queue: WriteQueue): () => void {
@@ -26,13 +24,13 @@ function stall(queue: WriteQueue): () => void {
 
 it("write-behind reads and ranges match a plain Map, whenever the transactions reach the file", async () => {
   const root = open<Uint8Array, string>({
-    path: place.path,
+    path: dir,
     encoding: "binary",
     noSync: true,
     ...WRITE_BEHIND_OPTIONS,
   });
   const queue = new WriteQueue();
-  const behind = new WriteBehind(root, { queue, dir: place.path, isTemporary: true });
+  const behind = new WriteBehind(root, { queue, dir, isTemporary: true });
   let twin = new Map<string, number>();
   let seed = 1;
   const below = (count: number) => {
@@ -91,7 +89,7 @@ it("a failed queued write is retried, and no later write overtakes it", async ()
 });
 
 it("a chain continues while its disk hangs, and other threads learn of blocks only once they are stored", async () => {
-  const [dir, queue] = [join(place.path, "chain"), new WriteQueue()];
+  const queue = new WriteQueue();
   const chain = await openChain({ dir, genesis, queue, history: 2 });
   const stored = () => {
     const copy = openCopy(dir);

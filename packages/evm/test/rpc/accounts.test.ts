@@ -5,21 +5,19 @@ import { toWord } from "../../src/bytes/integers.ts";
 import { addressOfKey, sign } from "../../src/crypto/signature.ts";
 import { developmentGenesis } from "../../src/dev/genesis.ts";
 import { typedData, typedDataDigest } from "../../src/rpc/accounts/typed-data.ts";
-import { CallExecutor } from "../../src/rpc/call/caller.ts";
+import { openContext } from "../../src/rpc/context.ts";
 import { resolveLimits } from "../../src/rpc/limits.ts";
 import { callMethod } from "../../src/rpc/methods/methods.ts";
 import { decodeTransaction, signTransaction } from "../../src/transaction/codec.ts";
-import { ExecutedChain } from "./executed-chain.ts";
+import { openSharedNode } from "../chain/support.ts";
 
 const key = new Uint8Array(32).fill(1);
 const address = addressOfKey(key);
 const [from, to] = [toHex(address), `0x${"ee".repeat(20)}`];
 const genesis = { chainId: 1337n, accounts: [{ address, privateKey: key }], balance: 10n ** 20n };
-const chain = new ExecutedChain(
+const { backend } = await openSharedNode(
   developmentGenesis({ ...genesis, gasLimit: 30_000_000n, timestamp: 0n, fork: "osaka" } as never),
 );
-const limits = resolveLimits();
-const backend = chain.backend();
 
 const signer = {
   accounts: async () => [address],
@@ -31,8 +29,7 @@ const signer = {
 };
 
 function askerOf(extra) {
-  const own = { ...backend, ...extra };
-  const context = { backend: own, chain, limits, caller: new CallExecutor(own as never, limits), client: undefined };
+  const context = openContext({ ...backend, ...extra }, resolveLimits());
   return async (method, ...params: unknown[]) => callMethod(context as never, undefined, method, params) as never;
 }
 const ask = askerOf({ signer });

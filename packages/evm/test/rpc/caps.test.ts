@@ -1,22 +1,19 @@
 /** Tests the limits that operators can set. */
 import { expect, it } from "vitest";
-import { Filters } from "../../src/rpc/events/filters.ts";
+import { openContext } from "../../src/rpc/context.ts";
 import { resolveLimits } from "../../src/rpc/limits.ts";
 import { callMethod } from "../../src/rpc/methods/methods.ts";
-import { ExecutedChain } from "./executed-chain.ts";
+import { openSharedNode } from "../chain/support.ts";
 
-const chain = new ExecutedChain({
+const { backend } = await openSharedNode({
   config: { chainId: 1337, terminalTotalDifficulty: 0 },
   gasLimit: "0x1c9c380",
   difficulty: "0x0",
   alloc: {},
 } as never);
 
-function call(given, method, params) {
-  const limits = resolveLimits(given);
-  const filters = new Filters({ chain, subscribe: chain.subscribe, limits } as never);
-  return callMethod({ backend: chain.backend(), chain, limits, filters } as never, undefined, method, params);
-}
+const call = (limits, method, params) =>
+  callMethod(openContext(backend, resolveLimits(limits)), undefined, method, params);
 
 const addresses = [1, 2, 3].map((byte) => `0x${`0${byte}`.repeat(20)}`);
 

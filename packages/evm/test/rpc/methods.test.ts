@@ -3,12 +3,12 @@ import { concat } from "../../src/bytes/bytes.ts";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import { addressOfKey } from "../../src/crypto/signature.ts";
 import { CallExecutor } from "../../src/rpc/call/caller.ts";
-import { Filters } from "../../src/rpc/events/filters.ts";
+import { openContext } from "../../src/rpc/context.ts";
 import { resolveLimits } from "../../src/rpc/limits.ts";
 import { callMethod } from "../../src/rpc/methods/methods.ts";
 import { createDispatch } from "../../src/rpc/server/dispatch.ts";
 import { signTransaction } from "../../src/transaction/codec.ts";
-import { ExecutedChain } from "./executed-chain.ts";
+import { openSharedNode } from "../chain/support.ts";
 
 const key = fromHex(`0x${"01".repeat(32)}`);
 const sender = toHex(addressOfKey(key));
@@ -45,7 +45,8 @@ const genesis = {
   },
 };
 
-const chain = new ExecutedChain(genesis);
+const { node, backend } = await openSharedNode(genesis);
+const { chain } = node;
 const transaction = signTransaction(
   {
     ...{ type: 2, chainId: 1337n, nonce: 0n, gasLimit: 100_000n, to: fromHex(counter), value: 0n },
@@ -53,14 +54,11 @@ const transaction = signTransaction(
   } as never,
   key,
 );
-chain.mine([transaction]);
+node.submit(transaction.encoded);
+node.mine({ timestamp: chain.head.timestamp + 12n });
 
-const backend = chain.backend();
 const limits = resolveLimits({ evmTimeoutMs: 0 });
-const context = {
-  ...{ backend, chain, limits, caller: new CallExecutor(backend as never, limits), client: undefined },
-  filters: new Filters({ chain, subscribe: chain.subscribe, limits } as never),
-};
+const context = openContext(backend, limits);
 const dispatch = createDispatch((name, params) => callMethod(context as never, undefined, name, params), limits);
 async function ask(method, ...params: unknown[]) {
   const { error, result } = JSON.parse(
@@ -127,9 +125,7 @@ describe("calls", () => {
     const answer = async () => callMethod({ ...context, caller } as never, undefined, "eth_call", [{ to: endless }]);
     await expect(answer()).rejects.toThrow("execution aborted (timeout = 0.001s)");
     // The machine can still be used for the next call.
-    expect(
-      caller.call({ header: chain.head, state: chain.state(chain.heads().latest) }, { to: fromHex(counter) }).status,
-    ).toBe(1);
+    expect(caller.call({ header: chain.head, state: chain.state }, { to: fromHex(counter) }).status).toBe(1);
   });
 
   it("list the storage that they access in eth_createAccessList", async () => {

@@ -2,15 +2,20 @@ import { setImmediate as turn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { SlowCallQueue } from "../../src/rpc/slow-call-queue.ts";
 
-it("slow methods yield to the event loop between calls, and keep their order", async () => {
+/** `slow(name)` is a call that takes 100 ms. */
+function setUp() {
   let now = 0;
-  const turns = new SlowCallQueue(() => now);
   const done: string[] = [];
   const slow = (name: string) => () => {
     now += 100;
     done.push(name);
     return name;
   };
+  return { turns: new SlowCallQueue(() => now), done, slow };
+}
+
+it("slow methods yield to the event loop between calls, and keep their order", async () => {
+  const { turns, done, slow } = setUp();
   expect(turns.take(() => "quick")).toBe("quick");
   expect(turns.take(slow("first"))).toBe("first");
   const rest = ["second", "third"].map((name) => turns.take(slow(name)));
@@ -27,13 +32,7 @@ it("slow methods yield to the event loop between calls, and keep their order", a
 });
 
 it("queued calls of disconnected clients are skipped", async () => {
-  let now = 0;
-  const turns = new SlowCallQueue(() => now);
-  const done: string[] = [];
-  const slow = (name: string) => () => {
-    now += 100;
-    done.push(name);
-  };
+  const { turns, done, slow } = setUp();
   turns.take(slow("first"));
   const left = [turns.take(slow("second"), () => true), turns.take(slow("third"), () => true)];
   const refused = Promise.allSettled(left);

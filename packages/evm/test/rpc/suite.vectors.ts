@@ -5,26 +5,25 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { decodeBlock } from "../../src/block/block.ts";
 import { loadFastCurves } from "../../src/precompiles/fast.ts";
 import { splitRlp } from "../../src/rlp/decode.ts";
-import { CallExecutor } from "../../src/rpc/call/caller.ts";
+import { openContext } from "../../src/rpc/context.ts";
 import { resolveLimits } from "../../src/rpc/limits.ts";
 import { callMethod } from "../../src/rpc/methods/methods.ts";
 import { createDispatch } from "../../src/rpc/server/dispatch.ts";
-import { ExecutedChain } from "./executed-chain.ts";
+import { openSharedNode } from "../chain/support.ts";
 
 const folder = join(process.env.ETHEREUM_TESTS ?? "", "ethereum-rpc");
 /** Methods that only nodes with an engine API have. */
 const others = /^(engine|testing)_/;
 
-function startSuite() {
-  const chain = new ExecutedChain(JSON.parse(readFileSync(join(folder, "genesis.json"), "utf8")));
-  for (const block of splitRlp(readFileSync(join(folder, "chain.rlp")))) chain.import(block);
-  const backend = chain.backend();
+async function startSuite() {
+  const { node, backend } = await openSharedNode(JSON.parse(readFileSync(join(folder, "genesis.json"), "utf8")));
+  for (const block of splitRlp(readFileSync(join(folder, "chain.rlp")))) node.chain.import(decodeBlock(block));
   // The expected answers contain geth's gas limit for calls.
   const limits = resolveLimits({ gasCap: 50_000_000n, evmTimeoutMs: 0 });
-  const caller = new CallExecutor(backend as never, limits);
-  const context = { backend, chain, limits, caller, client: undefined };
+  const context = openContext(backend, limits);
   return createDispatch((name, params) => callMethod(context as never, undefined, name, params), limits);
 }
 
@@ -61,7 +60,7 @@ function formOf(value) {
 if (!existsSync(folder)) it.skip(`there is no ${folder}`);
 else {
   await loadFastCurves();
-  const dispatch = startSuite();
+  const dispatch = await startSuite();
   const names = readdirSync(folder, { withFileTypes: true }).flatMap((entry) =>
     entry.isDirectory() ? entry.name : [],
   );

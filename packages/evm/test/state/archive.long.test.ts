@@ -4,7 +4,7 @@ import { EMPTY_CODE_HASH, EMPTY_ROOT, toHex, WriteQueue } from "../../src/index.
 import { openDisk } from "../../src/state/disk.ts";
 import { openMemory } from "../../src/state/memory.ts";
 import { StateStore } from "../../src/state/store.ts";
-import { folder } from "./stores.ts";
+import { testFolder } from "../chain/support.ts";
 import { addressOf, blockOf, expectSame, randomChanges, Twin } from "./twin.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
@@ -13,7 +13,7 @@ describe.each(["in memory", "on disk", "behind a queue"])("an archive %s", (wher
   /** Stores with different histories stand for runs of a program with different settings. */
   async function open(seed) {
     const queue = where === "behind a queue" ? new WriteQueue() : undefined;
-    const backend = where === "in memory" ? openMemory() : openDisk({ dir: await folder(), isTemporary: true, queue });
+    const backend = where === "in memory" ? openMemory() : openDisk({ dir: testFolder(), isTemporary: true, queue });
     onTestFinished(() => backend.close());
     const random = new Random(seed);
     const chain = [];

@@ -1,11 +1,12 @@
 import { Random } from "@coracle/sim";
 import { describe, expect, it } from "vitest";
 import { EMPTY_ROOT, toHex } from "../../src/index.ts";
-import { folder, opened } from "./stores.ts";
+import { testFolder } from "../chain/support.ts";
+import { opened } from "./stores.ts";
 import { addressOf, blockOf, expectSame, randomChanges, Twin } from "./twin.ts";
 
 describe.each(["in memory", "on disk"])("a state store %s", (where) => {
-  const open = async (options) => opened({ ...options, ...(where === "on disk" && { dir: await folder() }) });
+  const open = async (options) => opened({ ...options, ...(where === "on disk" && { dir: testFolder() }) });
 
   it.each([1, 2])("agrees with plain maps over blocks, forks and rewinds (seed %i)", async (seed) => {
     const random = new Random(seed);

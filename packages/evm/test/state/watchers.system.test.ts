@@ -6,7 +6,8 @@ import { Worker } from "node:worker_threads";
 import { Random } from "@coracle/sim";
 import { expect, it } from "vitest";
 import { EMPTY_CODE_HASH, EMPTY_ROOT, toWord } from "../../src/index.ts";
-import { folder, opened } from "./stores.ts";
+import { testFolder } from "../chain/support.ts";
+import { opened } from "./stores.ts";
 
 const script = (name) => fileURLToPath(new URL(name, import.meta.url));
 const addressOf = (index) => toWord(index).subarray(12);
@@ -18,7 +19,7 @@ const balancesIn = (reader) => [
 
 it("other processes read only complete blocks of the state store, even if its writer is killed", async () => {
   const random = new Random(3);
-  const dir = await folder();
+  const dir = testFolder();
   const watcher = opened({ dir, readOnly: true });
   let last = 0n;
   for (let round = 0; round < 2; round++) {
@@ -48,7 +49,7 @@ it("other processes read only complete blocks of the state store, even if its wr
 });
 
 it("other threads read only complete blocks of the state store", async () => {
-  const dir = await folder();
+  const dir = testFolder();
   const store = opened({ dir });
   const worker = new Worker(script("./watcher.js"), { workerData: { dir, last: 30n } });
   const seen = [];
@@ -71,7 +72,7 @@ it("other threads read only complete blocks of the state store", async () => {
 
 // `isTold` is the deprecated name of the option.
 it.for(["manualRefresh", "isTold"])("with %s, a reader keeps its view until refreshed", async (option) => {
-  const dir = await folder();
+  const dir = testFolder();
   const writer = opened({ dir });
   const commit = (number: bigint) => {
     const account = { nonce: 0n, balance: number, codeHash: EMPTY_CODE_HASH };
