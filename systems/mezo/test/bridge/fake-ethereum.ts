@@ -2,6 +2,7 @@
 
 import { once } from "node:events";
 import { createServer } from "node:http";
+import { toQuantity } from "@coracle/evm";
 import { WebSocketServer } from "ws";
 import { ASSETS_LOCKED } from "../../src/bridge/logs.ts";
 import { encodeCall } from "../../src/ethereum/sender.ts";
@@ -10,7 +11,6 @@ export const bridge = `0x${"b".repeat(40)}`;
 export const token = `0x${"c".repeat(40)}`;
 const [TBTC_TOKEN, BALANCE_OF] = ["tbtcToken()", "balanceOf(address)"].map((name) => encodeCall(name).slice(0, 10));
 const word = (number) => `0x${number.toString(16).padStart(64, "0")}`;
-const quantity = (number) => `0x${number.toString(16)}`;
 
 export async function fakeEthereum() {
   const fake = {
@@ -47,12 +47,12 @@ export async function fakeEthereum() {
     },
   };
   const methods = {
-    eth_chainId: () => quantity(fake.chainId),
+    eth_chainId: () => toQuantity(fake.chainId),
     eth_getCode: () => fake.code,
     eth_getBlockByNumber: ([tag]) => {
       if (tag === "0x0") return { hash: fake.genesisHash };
       if (fake.finalized === null) return null;
-      return { number: quantity(fake.finalized + (tag === "latest" ? 64 : 0)), timestamp: quantity(fake.time) };
+      return { number: toQuantity(fake.finalized + (tag === "latest" ? 64 : 0)), timestamp: toQuantity(fake.time) };
     },
     eth_call: ([{ data }, block]) => {
       if (data === TBTC_TOKEN) return word(BigInt(token));
@@ -72,8 +72,8 @@ export async function fakeEthereum() {
         address: bridge,
         topics: [ASSETS_LOCKED, word(sequence), word(0xabc)],
         data: word(amount),
-        blockNumber: quantity(block),
-        blockTimestamp: quantity(fake.time),
+        blockNumber: toQuantity(block),
+        blockTimestamp: toQuantity(fake.time),
         transactionHash: word(block),
       }));
     },

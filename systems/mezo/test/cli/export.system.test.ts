@@ -7,7 +7,8 @@ import { validate } from "../../src/genesis/validate.ts";
 import { operatorBech32 } from "../../src/keys/bech32.ts";
 import { validatorPoolAfter } from "../../src/node/validators.ts";
 import { btc } from "../../src/precompiles/btc.ts";
-import { genesisOf, members, Network, SOON, transactionOf } from "../node/network.ts";
+import { transactionOf } from "../genesis/fixtures.ts";
+import { genesisOf, members, Network, SOON } from "../node/network.ts";
 import { inputOf } from "../precompiles/chain.ts";
 
 const [staying, lost] = members;

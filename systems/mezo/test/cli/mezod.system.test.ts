@@ -7,22 +7,12 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { runProgram } from "../../src/cli/program.ts";
+import { runMezod } from "./run.ts";
 
 const here = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 const run = promisify(execFile);
 const kubectl = program("kubectl");
 let dir = "";
-
-/** Runs a command in this process. Resolves with what it printed. */
-async function mezod(args, answers = []) {
-  const lines = [];
-  const left = [...answers];
-  const print = (line) => void lines.push(line);
-  const withPrompter = (work) => work({ prompt: async () => left.shift() });
-  expect(await runProgram(args, { print, note: () => {}, withPrompter })).toBe(0);
-  return lines.join("\n");
-}
 
 beforeAll(async () => {
   dir = await mkdtemp(join(tmpdir(), "mezod-"));
@@ -44,7 +34,7 @@ describe("mezod testnet init-files", () => {
     const names = await readdir(join(dir, "net"));
     expect(names.sort()).toEqual(["genesis.json", "mezo-faucet", "mezo-node-0", "mezo-node-1", "seeds.txt"]);
     for (const name of names) expect((await stat(join(dir, "net", name))).mode & 0o077).toBe(0);
-    expect(await mezod(["genesis", "validate", join(dir, "net", "genesis.json")])).toContain("is valid");
+    expect(await runMezod(["genesis", "validate", join(dir, "net", "genesis.json")])).toContain("is valid");
   });
 
   it("shares the same settings among all validators, with their peers in them", async () => {
@@ -61,7 +51,7 @@ describe("mezod testnet init-files", () => {
   it("never overwrites existing files", async () => {
     const key = join(dir, "net", "mezo-node-0", "config", "priv_validator_key.json");
     const before = await readFile(key, "utf8");
-    const again = mezod(["testnet", "init-files", "--output-dir", join(dir, "net")]);
+    const again = runMezod(["testnet", "init-files", "--output-dir", join(dir, "net")]);
     await expect(again).rejects.toThrow("was not changed");
     expect(await readFile(key, "utf8")).toBe(before);
     expect(await readdir(dir)).toEqual(["net"]);
@@ -89,7 +79,7 @@ describe("a genesis made by hand", () => {
   it("takes a node from init to a valid genesis", async () => {
     const home = join(dir, "home");
     const password = "correct horse";
-    const step = (args, answers) => mezod([...args, "--home", home], answers);
+    const step = (args, answers) => runMezod([...args, "--home", home], answers);
     await step(["init", "alice", "--chain-id", "mezo_7-1"]);
     const { address, mnemonic } = JSON.parse(
       await step(["keys", "add", "alice-key", "--output", "json"], [password, password]),
@@ -109,7 +99,7 @@ describe("a genesis made by hand", () => {
 
   it("asks for no password where there is no keyring, and makes none", async () => {
     const home = join(dir, "nowhere");
-    await expect(mezod(["keys", "list", "--home", home])).rejects.toThrow("There is no keyring");
+    await expect(runMezod(["keys", "list", "--home", home])).rejects.toThrow("There is no keyring");
     expect(existsSync(home)).toBe(false);
   });
 });
@@ -118,22 +108,22 @@ describe("mezod toml", () => {
   it("changes a value, keeps comments, and reports invalid changes", async () => {
     const file = join(dir, "app.toml");
     await writeFile(file, '[json-rpc] # mine\napi = "eth"\n', { mode: 0o640 });
-    await mezod(["toml", "set", file, "-v", "json-rpc.api=eth,debug", "-v", "json-rpc.gas-cap=7"]);
+    await runMezod(["toml", "set", file, "-v", "json-rpc.api=eth,debug", "-v", "json-rpc.gas-cap=7"]);
     expect(await readFile(file, "utf8")).toBe('[json-rpc] # mine\napi = "eth,debug"\ngas-cap = 7\n');
     expect((await stat(file)).mode & 0o777).toBe(0o640);
-    expect(await mezod(["toml", "get", file, "-a"])).toBe('json-rpc.api = "eth,debug"\njson-rpc.gas-cap = 7');
+    expect(await runMezod(["toml", "get", file, "-a"])).toBe('json-rpc.api = "eth,debug"\njson-rpc.gas-cap = 7');
     const wrong = { "gas-cap=7": "did you mean json-rpc.gas-cap?", "json-rpc.gas-cap=x": "must be a whole number" };
     const home = join(dir, "net", "mezo-node-0");
-    expect(await mezod(["toml", "check", "--home", home])).toBe(`The settings in ${home} can be used.`);
+    expect(await runMezod(["toml", "check", "--home", home])).toBe(`The settings in ${home} can be used.`);
     for (const [value, message] of Object.entries(wrong)) {
-      await expect(mezod(["toml", "set", file, "-v", value])).rejects.toThrow(message);
+      await expect(runMezod(["toml", "set", file, "-v", value])).rejects.toThrow(message);
     }
   });
 });
 
 describe("mezod config", () => {
   it("changes the node's own files, and creates a missing one", async () => {
-    const config = (...args) => mezod(["config", ...args, "--home", join(dir, "new")]);
+    const config = (...args) => runMezod(["config", ...args, "--home", join(dir, "new")]);
     await config("set", "client", "chain-id", "mezo_9-1");
     expect(await config("get", "client", "chain-id")).toBe('"mezo_9-1"');
     await expect(config("set", "app", "chain-id", "x")).rejects.toThrow(

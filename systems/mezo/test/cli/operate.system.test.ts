@@ -5,19 +5,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { lockFolder } from "@coracle/wal";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { runProgram } from "../../src/cli/program.ts";
 import { homeAt } from "../../src/home.ts";
 import { readKey } from "../../src/keys/node-keys.ts";
 import { takePermits } from "../../src/node/signing-permit.ts";
 import { startChain } from "../comet/chain.ts";
+import { runMezod } from "./run.ts";
 
 let dir = "";
-async function mezod(...args) {
-  const lines = [];
-  const terminal = { print: (line) => void lines.push(line), note: () => {}, withPrompter: async () => {} };
-  expect(await runProgram([...args, "--home", dir], terminal as never)).toBe(0);
-  return lines.join("\n");
-}
+const mezod = (...args) => runMezod([...args, "--home", dir]);
 
 beforeAll(async () => {
   dir = await mkdtemp(join(tmpdir(), "mezod-operate-"));

@@ -3,11 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { toHex } from "@coracle/evm";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { runProgram } from "../../src/cli/program.ts";
 import { accountOf } from "../../src/keys/account.ts";
 import { accountBech32, operatorBech32 } from "../../src/keys/bech32.ts";
 import { openKeyring } from "../../src/keys/keyring.ts";
 import { accounts, keys, TestChain } from "../precompiles/chain.ts";
+import { runMezod } from "./run.ts";
 
 const password = "correct horse";
 let chain: TestChain;
@@ -30,13 +30,7 @@ afterAll(async () => {
 });
 
 /** Resolves with the lines that the command printed. */
-async function mezod(...args): Promise<readonly string[]> {
-  const lines: string[] = [];
-  const print = (line) => void lines.push(line);
-  const withPrompter = (work) => work({ prompt: async () => password });
-  expect(await runProgram([...args, "--home", home], { print, note: () => {}, withPrompter })).toBe(0);
-  return lines;
-}
+const mezod = async (...args) => (await runMezod([...args, "--home", home], [password])).split("\n");
 const poa = (...args) => mezod("poa", ...args, "--node", chain.url);
 
 it("mezod poa shows who votes, and brings a new validator in", async () => {

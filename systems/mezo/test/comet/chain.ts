@@ -2,53 +2,25 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { addressOfKey, signTransaction } from "@coracle/evm";
+import { addressOfKey } from "@coracle/evm";
 import { hex } from "@scure/base";
 import { serveOnThisThread } from "../../src/comet/serve.ts";
 import { extensionOf } from "../../src/comet/source.ts";
-import { withAccount, withValidators } from "../../src/genesis/change.ts";
-import { defaultGenesis } from "../../src/genesis/default.ts";
-import { consensusKeyBech32, operatorBech32 } from "../../src/keys/bech32.ts";
 import { keyFromSeed } from "../../src/keys/node-keys.ts";
 import { consensusOf } from "../../src/node/consensus.ts";
 import { openNode } from "../../src/node/open.ts";
+import { CHAIN_ID, ETHER, testGenesis, transactionOf } from "../genesis/fixtures.ts";
 
-const CHAIN_ID = "mezo_31611-1";
-const ETHER = 10n ** 18n;
 const secret = new Uint8Array(32).fill(7);
 export const payer = addressOfKey(secret);
 export const payee = new Uint8Array(20).fill(9);
 const nodeKey = keyFromSeed(new Uint8Array(32).fill(1));
 export const validatorKey = keyFromSeed(new Uint8Array(32).fill(2));
 
-const funded = withAccount(defaultGenesis(CHAIN_ID, new Date(0)), payer, {
-  denom: "abtc",
-  amount: String(10n * ETHER),
-});
-export const genesis = withValidators(funded, [
-  {
-    operator_bech32: operatorBech32(payee),
-    cons_pub_key_bech32: consensusKeyBech32(validatorKey.publicKey),
-    description: { moniker: "v0", identity: "", website: "", security_contact: "", details: "" },
-  },
-]);
+export const genesis = testGenesis([payer], 10n * ETHER, [[payee, validatorKey.publicKey]]);
 
 export const transfer = (nonce, data = new Uint8Array()) =>
-  signTransaction(
-    {
-      type: 2,
-      chainId: 31_611n,
-      nonce: BigInt(nonce),
-      maxPriorityFeePerGas: 10n ** 9n,
-      maxFeePerGas: 10n ** 10n,
-      gasLimit: 30_000n,
-      to: payee,
-      value: ETHER / 100n,
-      data,
-      accessList: [],
-    },
-    secret,
-  ).encoded;
+  transactionOf({ secret }, BigInt(nonce), { gasLimit: 30_000n, to: payee, value: ETHER / 100n, data }).encoded;
 
 export async function startChain(options = {}) {
   const dir = await mkdtemp(join(tmpdir(), "mezo-comet-"));

@@ -6,9 +6,9 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { connectEthereum, type EthereumNode } from "../../src/bridge/ethereum-node.ts";
 import { LockFollower } from "../../src/bridge/lock-follower.ts";
 import { TEST_BRIDGE, TEST_TOKEN } from "../../src/bridge/networks.ts";
-import { runProgram } from "../../src/cli/program.ts";
 import { openEthereum, type TestEthereum } from "../../src/ethereum/open.ts";
 import { encodeCall } from "../../src/ethereum/sender.ts";
+import { runMezod } from "../cli/run.ts";
 
 const ALICE = `0x${"0a".repeat(20)}`;
 const COIN = 10n ** 18n;
@@ -33,12 +33,8 @@ afterAll(async () => {
   await rm(dir, { recursive: true });
 });
 
-async function mezod(...args) {
-  const lines = [];
-  const address = ["--ethereum-node-address", `http://127.0.0.1:${ethereum.port}`];
-  await runProgram(["testnet", ...args, ...address], { print: (line) => void lines.push(line), note: () => {} });
-  return lines.join("\n");
-}
+const mezod = (...args) =>
+  runMezod(["testnet", ...args, "--ethereum-node-address", `http://127.0.0.1:${ethereum.port}`]);
 const ask = (method, ...params) => node.request(method, params, new AbortController().signal);
 const tokensOf = async (owner) =>
   BigInt(await ask("eth_call", { to: TEST_TOKEN, data: encodeCall("balanceOf(address)", owner) }, "latest"));

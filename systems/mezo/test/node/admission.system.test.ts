@@ -9,7 +9,8 @@ import { assetsBridge, mintingInput } from "../../src/precompiles/assets-bridge/
 import { btc } from "../../src/precompiles/btc.ts";
 import { maintenance } from "../../src/precompiles/maintenance.ts";
 import { validatorPool } from "../../src/precompiles/validator-pool/pool.ts";
-import { accounts, ETHER, inputOf, TestChain } from "../precompiles/chain.ts";
+import { ETHER } from "../genesis/fixtures.ts";
+import { accounts, inputOf, TestChain } from "../precompiles/chain.ts";
 
 const [token, bridge, listed, customer] = [0x7b, 0xb1, 0x11, 0xe7].map((byte) => new Uint8Array(20).fill(byte));
 const founders = accounts.slice(0, 5).map((account) => toHex(account));

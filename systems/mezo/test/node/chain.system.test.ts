@@ -1,6 +1,7 @@
 import { areEqual, toHex } from "@coracle/evm";
 import { afterEach, expect, it } from "vitest";
-import { ETHER, genesisOf, members, Network, SOON, transactionOf } from "./network.ts";
+import { ETHER, transactionOf } from "../genesis/fixtures.ts";
+import { genesisOf, members, Network, SOON } from "./network.ts";
 
 const payee = new Uint8Array(20).fill(9);
 const transfer = (nonce) => transactionOf(members[0], nonce, { to: payee, value: ETHER, gasLimit: 21_000n });

@@ -3,7 +3,8 @@ import { afterEach, expect, it } from "vitest";
 import { withHardfork } from "../../src/genesis/hardfork.ts";
 import { genesisOf as checked } from "../../src/genesis/validate.ts";
 import { evmGenesis } from "../../src/node/evm-genesis.ts";
-import { ETHER, genesisOf, members, Network, SOON } from "./network.ts";
+import { ETHER } from "../genesis/fixtures.ts";
+import { genesisOf, members, Network, SOON } from "./network.ts";
 
 const [validator, user] = members;
 const genesis = genesisOf(1);

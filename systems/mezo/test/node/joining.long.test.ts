@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { toHex } from "@coracle/evm";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { nextRevision } from "../../src/genesis/consensus-start.ts";
-import { ETHER, genesisOf, members, Network, SOON, transactionOf } from "./network.ts";
+import { ETHER, transactionOf } from "../genesis/fixtures.ts";
+import { genesisOf, members, Network, SOON } from "./network.ts";
 
 const payee = new Uint8Array(20).fill(9);
 const pay = (nonce) => transactionOf(members[0], nonce, { to: payee, value: ETHER, gasLimit: 21_000n });

@@ -5,17 +5,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { finished } from "node:stream/promises";
 import { nodeIdOf } from "@coracle/bft";
-import { addressOfKey, signTransaction } from "@coracle/evm";
+import { addressOfKey } from "@coracle/evm";
 import { hex } from "@scure/base";
-import { withAccount, withValidators } from "../../src/genesis/change.ts";
-import { defaultGenesis } from "../../src/genesis/default.ts";
 import { homeAt } from "../../src/home.ts";
-import { consensusKeyBech32, operatorBech32 } from "../../src/keys/bech32.ts";
 import { keyFromSeed } from "../../src/keys/node-keys.ts";
 import { restoreCopy, writeCopy } from "../../src/node/copies.ts";
 import { openNode } from "../../src/node/open.ts";
+import { ETHER, testGenesis } from "../genesis/fixtures.ts";
 
-export const ETHER = 10n ** 18n;
 /** Long enough for a busy machine. */
 export const SOON = { timeout: 150_000, interval: 50 };
 const timing = { pauseMs: 50, tickMs: 20, proposeMs: 1000, voteMs: 300 };
@@ -29,19 +26,9 @@ export const members = Array.from({ length: 5 }, (_, index) => {
 
 /** Each member has 10 BTC; the first `count` are validators. */
 export function genesisOf(count) {
-  const coin = { denom: "abtc", amount: String(10n * ETHER) };
-  const funded = members.reduce(
-    (genesis, { operator }) => withAccount(genesis, operator, coin),
-    defaultGenesis("mezo_31611-1", new Date(0)),
-  );
-  return withValidators(
-    funded,
-    members.slice(0, count).map(({ index, operator, validatorKey }) => ({
-      operator_bech32: operatorBech32(operator),
-      cons_pub_key_bech32: consensusKeyBech32(validatorKey.publicKey),
-      description: { moniker: `v${index}`, identity: "", website: "", security_contact: "", details: "" },
-    })),
-  );
+  const validators = members.slice(0, count).map(({ operator, validatorKey }) => [operator, validatorKey.publicKey]);
+  const accounts = members.map(({ operator }) => operator);
+  return testGenesis(accounts, 10n * ETHER, validators);
 }
 
 export class Network {
@@ -110,13 +97,3 @@ export class Network {
     await rm(this.dir, { recursive: true });
   }
 }
-
-/** A transaction that is signed by a member. */
-export const transactionOf = ({ secret }, nonce, { to, value = 0n, data = new Uint8Array(), gasLimit = 1_000_000n }) =>
-  signTransaction(
-    {
-      ...{ type: 2, chainId: 31_611n, nonce, to, value, data, gasLimit, accessList: [] },
-      ...{ maxPriorityFeePerGas: 10n ** 9n, maxFeePerGas: 10n ** 10n },
-    },
-    secret,
-  );

@@ -24,8 +24,9 @@ import { bridgeAfter } from "../../src/node/minting.ts";
 import { addresses } from "../../src/precompiles/addresses.ts";
 import { assetsBridge } from "../../src/precompiles/assets-bridge/assets-bridge.ts";
 import { btc } from "../../src/precompiles/btc.ts";
+import { ETHER, transactionOf } from "../genesis/fixtures.ts";
 import { inputOf } from "../precompiles/chain.ts";
-import { ETHER, genesisOf, members, Network, SOON, transactionOf } from "./network.ts";
+import { genesisOf, members, Network, SOON } from "./network.ts";
 
 const [validator] = members;
 const { app_state, ...rest } = genesisOf(1);

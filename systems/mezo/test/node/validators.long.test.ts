@@ -3,8 +3,9 @@ import { hex } from "@scure/base";
 import { afterEach, expect, it } from "vitest";
 import { validatorPoolAfter } from "../../src/node/validators.ts";
 import { validatorPool } from "../../src/precompiles/validator-pool/pool.ts";
+import { transactionOf } from "../genesis/fixtures.ts";
 import { inputOf } from "../precompiles/chain.ts";
-import { genesisOf, members, Network, SOON, transactionOf } from "./network.ts";
+import { genesisOf, members, Network, SOON } from "./network.ts";
 
 const [owner, leaver, , , newcomer] = members;
 const description = { moniker: "fifth", identity: "", website: "", securityContact: "", details: "" };

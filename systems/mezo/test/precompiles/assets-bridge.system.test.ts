@@ -6,7 +6,8 @@ import { BridgeState } from "../../src/precompiles/assets-bridge/state.ts";
 import { btc } from "../../src/precompiles/btc.ts";
 import { maintenance } from "../../src/precompiles/maintenance.ts";
 import { NewSlots } from "../../src/precompiles/storage.ts";
-import { accounts, ETHER, inputOf, TestChain } from "./chain.ts";
+import { ETHER } from "../genesis/fixtures.ts";
+import { accounts, inputOf, TestChain } from "./chain.ts";
 
 const token = `0x${"7b".repeat(20)}`;
 const [owner, friend] = accounts as [Uint8Array, Uint8Array];

@@ -2,6 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { jsonRpc } from "@coracle/base/json-rpc";
 import {
   addressOfKey,
   backendSource,
@@ -10,39 +11,26 @@ import {
   openChain,
   type Receipt,
   serveRpc,
-  signTransaction,
   toHex,
+  toQuantity,
 } from "@coracle/evm";
 import solc from "solc";
-import { withAccount, withValidators } from "../../src/genesis/change.ts";
-import { defaultGenesis } from "../../src/genesis/default.ts";
-import { consensusKeyBech32, operatorBech32 } from "../../src/keys/bech32.ts";
 import { keyFromSeed } from "../../src/keys/node-keys.ts";
 import { bridgeReads } from "../../src/node/bridge-reads.ts";
 import { evmGenesis } from "../../src/node/evm-genesis.ts";
 import { type AbiTypes, decodeValues, encodeValues, string } from "../../src/precompiles/abi.ts";
 import { selectorOf } from "../../src/precompiles/precompile.ts";
 import { machine, machineUrl } from "../../src/precompiles/precompiles.ts";
+import { ETHER, testGenesis, transactionOf } from "../genesis/fixtures.ts";
 
-export const ETHER = 10n ** 18n;
 export const keys = Array.from({ length: 6 }, (_, index) => new Uint8Array(32).fill(index + 1));
 export const accounts = keys.map(addressOfKey);
 export const publicKeyOf = (index) => keyFromSeed(new Uint8Array(32).fill(100 + index)).publicKey;
 
 /** The first `count` accounts are validators' operators, and the first one owns the pool. */
 export function genesisWith(count) {
-  const funded = accounts.reduce(
-    (genesis, account) => withAccount(genesis, account, { denom: "abtc", amount: String(100n * ETHER) }),
-    defaultGenesis("mezo_31611-1", new Date(0)) as never,
-  );
-  return withValidators(
-    funded,
-    accounts.slice(0, count).map((operator, index) => ({
-      operator_bech32: operatorBech32(operator),
-      cons_pub_key_bech32: consensusKeyBech32(publicKeyOf(index)),
-      description: { moniker: `v${index}`, identity: "", website: "", security_contact: "", details: "" },
-    })),
-  );
+  const validators = accounts.slice(0, count).map((operator, index) => [operator, publicKeyOf(index)]);
+  return testGenesis(accounts, 100n * ETHER, validators);
 }
 
 export class TestChain {
@@ -101,33 +89,22 @@ export class TestChain {
   send(sender, to, data = new Uint8Array(), value = 0n): Receipt {
     const { chain } = this.node;
     const nonce = chain.state.account(accounts[sender]!)?.nonce ?? 0n;
-    const fees = { maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 0n, gasLimit: 2_000_000n };
-    const fields = { type: 2, chainId: 31_611n, nonce, to, value, data, accessList: [], ...fees } as const;
-    this.node.submit(signTransaction(fields, keys[sender]!).encoded);
+    const fields = { to, value, data, maxPriorityFeePerGas: 0n, gasLimit: 2_000_000n };
+    this.node.submit(transactionOf({ secret: keys[sender] }, nonce, fields).encoded);
     this.mine();
     return chain.reader.receipts(chain.headHash)![0]!;
   }
 
   /** Calls JSON-RPC once its thread knows the newest block. If the call fails, rejects with the reason. */
   async ask(method, ...params) {
-    while (BigInt(await this.#post("eth_blockNumber")) < this.node.chain.head.number);
-    return this.#post(method, ...params);
-  }
-
-  async #post(method, ...params) {
-    const response = await fetch(this.url, {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }),
-    });
-    const { result, error } = await response.json();
-    if (error) throw new TypeError(error.message);
-    return result;
+    const { call } = jsonRpc(this.url);
+    while (BigInt(await call("eth_blockNumber", [])) < this.node.chain.head.number);
+    return call(method, params);
   }
 
   async call(sender, to, data, value = 0n) {
     const from = toHex(accounts[sender]!);
-    const call = { from, to: toHex(to), data: toHex(data), value: `0x${value.toString(16)}` };
+    const call = { from, to: toHex(to), data: toHex(data), value: toQuantity(value) };
     return fromHex(await this.ask("eth_call", call, "latest"));
   }
 

@@ -17,7 +17,8 @@ import {
 import { addresses } from "../../src/precompiles/addresses.ts";
 import { btc } from "../../src/precompiles/btc.ts";
 import { validatorPool } from "../../src/precompiles/validator-pool/pool.ts";
-import { accounts, callData, compile, ETHER, inputOf, keys, publicKeyOf, TestChain, textOf } from "./chain.ts";
+import { ETHER } from "../genesis/fixtures.ts";
+import { accounts, callData, compile, inputOf, keys, publicKeyOf, TestChain, textOf } from "./chain.ts";
 
 let chain: TestChain;
 /** The address of the first contract that the last account creates. */
