@@ -16,7 +16,7 @@ import { scenario } from "./drill/scenario.ts";
 import { apiUnavailable, injected, pause, restart, sidecarUnavailable } from "./drill/timed-faults.ts";
 import { PORTS } from "./drill/validators.ts";
 
-const HERE = "(embedded cluster only)";
+const EMBEDDED_ONLY = "(embedded cluster only)";
 
 export const drill: ScenarioPlugin<DrillMonitor> = {
   usual: ["kill", "halves", "outage", "wipe"],
@@ -32,10 +32,10 @@ export const drill: ScenarioPlugin<DrillMonitor> = {
     heavy: scenario("the largest and slowest legal requests: no pod restarts", heavy),
     restart: scenario("every validator restarted, one after the other", restart),
     "sidecar-away": scenario("the Ethereum sidecar gone", sidecarUnavailable),
-    "api-away": scenario(`the API server answers 503 to everybody ${HERE}`, apiUnavailable),
-    "clock-forward": scenario(`one validator's clock an hour ahead ${HERE}`, injected("clock-forward")),
-    "clock-back": scenario(`one validator's clock an hour behind ${HERE}`, injected("clock-back")),
-    "disk-full": scenario(`no room on one validator's disk: it signs nothing ${HERE}`, injected("disk-full")),
+    "api-away": scenario(`the API server answers 503 to everybody ${EMBEDDED_ONLY}`, apiUnavailable),
+    "clock-forward": scenario(`one validator's clock an hour ahead ${EMBEDDED_ONLY}`, injected("clock-forward")),
+    "clock-back": scenario(`one validator's clock an hour behind ${EMBEDDED_ONLY}`, injected("clock-back")),
+    "disk-full": scenario(`no room on one validator's disk: it signs nothing ${EMBEDDED_ONLY}`, injected("disk-full")),
   },
   begin: startMonitor,
   end: (context, watch) => checkFinalGuarantees(context, watch).finally(() => watch.stop()),

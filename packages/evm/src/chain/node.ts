@@ -46,17 +46,17 @@ export class ChainNode {
   readonly #listeners = new Set<(event: ChainEvent) => void>();
   #poolHead: PoolHead;
   #nextExpiry = 0;
-  readonly #share: TimeThrottle;
-  readonly #hasToHurry: boolean;
+  readonly #throttle: TimeThrottle;
+  readonly #hasBuildDeadline: boolean;
   #pending: { readonly candidate: Candidate; readonly until: number; readonly count: number } | undefined;
-  #coming: Promise<Candidate> | undefined;
+  #pendingBuild: Promise<Candidate> | undefined;
 
   constructor(chain: Chain, { limits = {}, now = Date.now, callerShare = 0.1 }: NodeOptions = {}) {
     this.chain = chain;
     this.#now = now;
     this.#limits = limits;
-    this.#share = new TimeThrottle({ part: callerShare, now });
-    this.#hasToHurry = callerShare < 1;
+    this.#throttle = new TimeThrottle({ part: callerShare, now });
+    this.#hasBuildDeadline = callerShare < 1;
     this.#poolHead = this.#nextPoolHead();
     this.pool = new Pool(this.#poolHead, (address) => chain.state.account(address), limits);
     chain.subscribe((event) => this.#follow(event));
@@ -76,7 +76,7 @@ export class ChainNode {
         transaction: async (hash) => pool.get(hash),
         nonce: async (address) => pool.nextNonce(address),
         status: async () => ({ pending: pool.size.pending, queued: pool.size.all - pool.size.pending }),
-        content: (address) => this.#share.run(() => pool.content(address)),
+        content: (address) => this.#throttle.run(() => pool.content(address)),
         pendingBlock: () => this.#pendingBlock(),
       },
       settled: () => this.chain.settled(),
@@ -133,17 +133,17 @@ export class ChainNode {
   async #pendingBlock(): Promise<Candidate> {
     const known = this.#pending;
     if (known && this.#now() < known.until && known.count === this.pool.size.all) return known.candidate;
-    this.#coming ??= this.#share
+    this.#pendingBuild ??= this.#throttle
       .run(() => this.#makePending())
       .finally(() => {
-        this.#coming = undefined;
+        this.#pendingBuild = undefined;
       });
-    return this.#coming;
+    return this.#pendingBuild;
   }
 
   #makePending(): Candidate {
     const end = this.#now() + PENDING_BUILD_MS;
-    const candidate = this.build(this.#hasToHurry ? { isTimeUp: () => this.#now() > end } : {});
+    const candidate = this.build(this.#hasBuildDeadline ? { isTimeUp: () => this.#now() > end } : {});
     this.#pending = { candidate, until: this.#now() + PENDING_FOR_MS, count: this.pool.size.all };
     return candidate;
   }
@@ -169,7 +169,7 @@ export class ChainNode {
     this.#pending = undefined;
     this.#poolHead = this.#nextPoolHead();
     this.pool.advance(this.#poolHead, changed);
-    for (const hash of event.disconnected.toReversed()) this.#takeBack(hash);
+    for (const hash of event.disconnected.toReversed()) this.#reinject(hash);
     if (this.#now() >= this.#nextExpiry) {
       this.pool.expire(this.#now());
       this.#nextExpiry = this.#now() + EXPIRY_EVERY_MS;
@@ -178,7 +178,7 @@ export class ChainNode {
   }
 
   /** Puts the transactions of an undone block back into the pool, except for those that are no longer valid. */
-  #takeBack(hash: Hash): void {
+  #reinject(hash: Hash): void {
     for (const transaction of this.chain.reader.block(hash)?.transactions ?? []) {
       if (transaction.isSystem) continue;
       try {

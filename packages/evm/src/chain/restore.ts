@@ -51,7 +51,7 @@ export async function restoreChain(
   chunks: AsyncIterable<Bytes>,
   expected?: Hash,
 ): Promise<Hash> {
-  beginAnew(store);
+  resetToGenesis(store);
   await store.flush();
   const restoring = new ChainRestorer(store, states, expected);
   for await (const item of rlpItems(chunks)) {
@@ -71,7 +71,7 @@ export async function restoreChain(
 }
 
 /** Deletes everything except the genesis block, and marks the chain as incomplete. */
-function beginAnew(store: ChainStore): void {
+function resetToGenesis(store: ChainStore): void {
   const genesis = store.mark("genesis") as Hash;
   const parts = {
     hash: genesis,

@@ -47,7 +47,7 @@ export class Miner {
   }
 
   /** If mining is automatic, resolves once the transaction's block is mined. */
-  transactionCame(): Promise<void> {
+  onTransaction(): Promise<void> {
     if (!this.#mode.isAutomatic) return Promise.resolve();
     this.#soon ??= new Promise((resolve, reject) => {
       setImmediate(() => {

@@ -1,5 +1,4 @@
 /** The development chain, a local node like anvil or Hardhat Network. */
-
 import { randomBytes } from "node:crypto";
 import type { UnsignedTransaction } from "../backend.ts";
 import { toHex } from "../bytes/hex.ts";
@@ -85,7 +84,7 @@ export class DevelopmentNode {
         ...pool,
         add: async (raw, sender) => {
           const hash = await pool.add(raw, sender);
-          await this.#miner.transactionCame();
+          await this.#miner.onTransaction();
           return hash;
         },
         pendingBlock: async () =>
@@ -226,7 +225,7 @@ export class DevelopmentNode {
 
   async #add(transaction: Transaction): Promise<Hash> {
     this.#node.add(transaction, transaction.encoded.length);
-    await this.#miner.transactionCame();
+    await this.#miner.onTransaction();
     return transaction.hash;
   }
 
@@ -271,7 +270,7 @@ export class DevelopmentNode {
   rollBack(depth: bigint): void {
     const waiting = this.#waiting;
     this.#undo(depth);
-    this.#waitAgain(waiting);
+    this.#reinject(waiting);
   }
 
   /** Replaces the last blocks. The new ones contain only these transactions, each in the block with its index. */
@@ -289,7 +288,7 @@ export class DevelopmentNode {
       }
     } finally {
       this.dropAll();
-      this.#waitAgain(waiting);
+      this.#reinject(waiting);
     }
   }
 
@@ -302,7 +301,7 @@ export class DevelopmentNode {
     if (!this.#chain.canRewind(this.#start)) this.#start = position;
   }
 
-  #waitAgain(transactions: readonly Transaction[]): void {
+  #reinject(transactions: readonly Transaction[]): void {
     for (const transaction of transactions)
       try {
         this.#node.add(transaction, transaction.encoded.length);
@@ -332,7 +331,7 @@ export class DevelopmentNode {
     const waiting = this.#waiting;
     this.#chain.load(dump.blocks, changesOf(dump, this.#chain.state));
     this.dropAll();
-    this.#waitAgain(waiting);
+    this.#reinject(waiting);
     this.clock.catchUp(this.#chain.head.timestamp);
   }
 

@@ -25,7 +25,7 @@ const PAYERS = 4;
 /** How many payments of one payer may wait for a block. */
 const MAX_WAITING = 10;
 /** After this time a payment is sent again, because the node that got it may be gone. */
-const AGAIN_MS = 5000;
+const RESEND_MS = 5000;
 /** How long an accepted payment may wait while blocks are made. */
 const TIMEOUT_MS = 20_000;
 
@@ -98,7 +98,7 @@ export class Payments {
   }
 
   #mayBeLost({ sentAt, takenAt }: Payment, now: number): boolean {
-    return now - sentAt > AGAIN_MS && !(this.#options.isAnswerFinal && takenAt !== undefined);
+    return now - sentAt > RESEND_MS && !(this.#options.isAnswerFinal && takenAt !== undefined);
   }
 
   #next({ secret, payments }: Payer): readonly Payment[] {

@@ -6,7 +6,7 @@ interface Candidate<T extends PoolTransaction> {
   readonly sender: SenderQueue<T>;
   readonly last: Entry<T>;
   readonly isPending: boolean;
-  readonly worth: bigint;
+  readonly effectiveTip: bigint;
 }
 
 /**
@@ -41,7 +41,8 @@ export class EvictionQueue<T extends PoolTransaction> {
       const first = this.#heap.peek();
       if (!first) return undefined;
       const now = this.#candidate(first.sender);
-      if (now?.last === first.last && now.isPending === first.isPending && now.worth === first.worth) return first.last;
+      if (now?.last === first.last && now.isPending === first.isPending && now.effectiveTip === first.effectiveTip)
+        return first.last;
       this.#heap.pop();
     }
   }
@@ -50,13 +51,13 @@ export class EvictionQueue<T extends PoolTransaction> {
     const { last } = sender;
     if (!last) return undefined;
     const isPending = sender.pendingCount === sender.entries.length;
-    const worth = isPending ? sender.floor(this.baseFee) : tipAt(last.transaction, this.baseFee);
-    return { sender, last, isPending, worth };
+    const effectiveTip = isPending ? sender.floor(this.baseFee) : tipAt(last.transaction, this.baseFee);
+    return { sender, last, isPending, effectiveTip };
   }
 }
 
 function isWorse<T extends PoolTransaction>(a: Candidate<T>, b: Candidate<T>): boolean {
   if (a.isPending !== b.isPending) return b.isPending;
-  if (a.worth !== b.worth) return a.worth < b.worth;
+  if (a.effectiveTip !== b.effectiveTip) return a.effectiveTip < b.effectiveTip;
   return a.last.order > b.last.order;
 }

@@ -7,7 +7,7 @@ import { PoolError } from "./errors.ts";
 import { EvictionQueue } from "./evict.ts";
 import { defaultLimits, type PoolLimits } from "./limits.ts";
 import { SenderQueue } from "./sender.ts";
-import { type PoolHead, requirePossible } from "./validate.ts";
+import { type PoolHead, validateStateless } from "./validate.ts";
 
 /** Returns an account's state after the newest block. */
 export type ReadAccount = (address: Address) => Account | undefined;
@@ -94,7 +94,7 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
   add(transaction: T, size: number, now: number): AddResult<T> {
     const hash = toHex(transaction.hash);
     if (this.#byHash.has(hash)) throw new PoolError("ALREADY_KNOWN");
-    requirePossible(transaction, size, this.#head, this.#limits);
+    validateStateless(transaction, size, this.#head, this.#limits);
     const address = toHex(transaction.sender);
     const cost = costOf(transaction);
     const entry = { transaction, sender: address, hash, size, cost, order: this.#order++, addedAt: now };

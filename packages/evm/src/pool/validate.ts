@@ -1,5 +1,4 @@
 /** The transaction pool's checks that do not depend on the sender's account. */
-
 import { floorGas, intrinsicGas } from "../execute/intrinsic.ts";
 import type { ChainRules } from "../forks/rules.ts";
 import { MAX_INIT_CODE, MAX_TRANSACTION_GAS } from "../forks/rules.ts";
@@ -76,7 +75,12 @@ const checks: readonly Check[] = [
 ];
 
 /** Throws a `PoolError` if the transaction can't be in the next block, whatever the sender's account is. */
-export function requirePossible(transaction: PoolTransaction, size: number, head: PoolHead, limits: PoolLimits): void {
+export function validateStateless(
+  transaction: PoolTransaction,
+  size: number,
+  head: PoolHead,
+  limits: PoolLimits,
+): void {
   for (const check of checks) {
     const refusal = check(transaction, size, head, limits);
     if (refusal) throw new PoolError(...refusal);

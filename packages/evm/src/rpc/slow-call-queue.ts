@@ -25,7 +25,7 @@ export class SlowCallQueue {
   take(run: () => unknown, isGone = () => false): unknown {
     if (this.#end === undefined) {
       this.#end = this.#now() + TURN_MS;
-      setImmediate(() => this.#goOn());
+      setImmediate(() => this.#runNext());
     }
     const isFree = this.#waiting.length === 0 && this.#now() <= this.#end;
     if (isFree || this.#waiting.length >= MAX_WAITING) return run();
@@ -43,12 +43,12 @@ export class SlowCallQueue {
     });
   }
 
-  #goOn(): void {
+  #runNext(): void {
     if (this.#waiting.length === 0) {
       this.#end = undefined;
       return;
     }
-    setImmediate(() => this.#goOn());
+    setImmediate(() => this.#runNext());
     let hasRun = false;
     while (!hasRun && this.#waiting.length > 0) hasRun = this.#waiting.shift()!();
   }

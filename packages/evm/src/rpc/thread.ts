@@ -52,7 +52,7 @@ export type FromThread =
 const MAX_DELAY_MS = 30_000;
 /** A thread that has not stopped after this time is in the middle of a call, and is terminated. */
 const STOP_MS = 2_000;
-const SIGNS_MISSED = 12;
+const MAX_MISSED_HEARTBEATS = 12;
 
 /**
  * Serves JSON-RPC on another thread, so that no client can delay a block. Rejects if a port is in use or the backend
@@ -68,7 +68,7 @@ export async function serveRpc({
 }: ThreadOptions): Promise<RpcServer> {
   const start = (serve: ServeOptions, restartDelayMs?: number): Worker => {
     const { data, transfer = [], close } = backend.connect();
-    const signMs = timeoutMs / SIGNS_MISSED;
+    const signMs = timeoutMs / MAX_MISSED_HEARTBEATS;
     const workerData: ThreadData = { module: backend.module, data, options: serve, restartDelayMs, signMs };
     const resourceLimits = threadLimits(resolveLimits(options.limits));
     return new Worker(threadUrl, { workerData, transferList: [...transfer], resourceLimits })

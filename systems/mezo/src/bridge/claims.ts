@@ -21,7 +21,7 @@ export class PayoutClaim {
   /** A final block in which it was not paid, or 0. */
   unpaidAt = 0;
   /** Whether the search for the log of its payout has begun. Most are found at once. */
-  isSought = false;
+  isLogSearchStarted = false;
   /** Set if the contract did not pay it in the last dry run. */
   refused: { readonly block: number; readonly held: bigint } | undefined;
 
@@ -73,7 +73,7 @@ export function progressOf(claim: PayoutClaim, { signers, sentIn, problem }: Pay
         "the operator, who must pay it and list it in bridge.settled-withdrawals: the contract has paid its number to another withdrawal, which the chain has lost in a restore",
     };
   }
-  if (claim.isSought) return { ...UNKNOWN, isSpent: true };
+  if (claim.isLogSearchStarted) return { ...UNKNOWN, isSpent: true };
   if (!signers || latest === undefined) return UNKNOWN;
   if (!claim.isOpen) {
     // Until more is known, this may be a payout of long ago.

@@ -29,8 +29,8 @@ export function decodeExtension(extension: Uint8Array): readonly Lock[] | undefi
   try {
     const items = decodeRlp(extension, LIMITS);
     const locks = Array.isArray(items) ? items.map(readLock) : [];
-    const isSound = locks.length > 0 && locks.length <= MAX_LOCKS && locks.every(isInOrder);
-    return isSound ? (locks as readonly Lock[]) : undefined;
+    const isValid = locks.length > 0 && locks.length <= MAX_LOCKS && locks.every(isInOrder);
+    return isValid ? (locks as readonly Lock[]) : undefined;
   } catch (error) {
     if (error instanceof EvmError) return undefined;
     throw error;

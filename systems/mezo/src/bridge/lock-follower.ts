@@ -3,7 +3,6 @@
  * which Ethereum can't undo. The contract's `sequence()` says which locks exist, and logs are read until all of them
  * are found.
  */
-
 import { pause } from "@coracle/base/async";
 import type { Logger } from "@coracle/pod";
 import { codeOf, MezoError, messageOf } from "../errors.ts";
@@ -52,7 +51,7 @@ export class LockFollower {
   /** A provider that refuses old blocks must not make the ranges for new ones small. */
   readonly #olderRanges: LogRanges;
   #identity: EthereumIdentity | undefined;
-  #stranger: string | undefined;
+  #identityMismatch: string | undefined;
   #final: FinalState | undefined;
   /** The first final state. Its locks are the older ones, and all after it the newer ones. */
   #start: FinalState | undefined;
@@ -91,7 +90,7 @@ export class LockFollower {
 
   /** The Ethereum of the first contact. Undefined before it, and while the node belongs to another one. */
   get identity(): EthereumIdentity | undefined {
-    return this.#stranger === undefined ? this.#identity : undefined;
+    return this.#identityMismatch === undefined ? this.#identity : undefined;
   }
 
   get final(): FinalState | undefined {
@@ -192,11 +191,12 @@ export class LockFollower {
       );
     this.#identity ??= await readIdentity(node, bridge, signal);
     const first = this.#identity;
-    this.#stranger = differenceOf(first, { ...first, chainId, genesisHash: await readGenesisHash(node, signal) });
-    if (this.#stranger === undefined) return first;
+    const genesisHash = await readGenesisHash(node, signal);
+    this.#identityMismatch = differenceOf(first, { ...first, chainId, genesisHash });
+    if (this.#identityMismatch === undefined) return first;
     throw new MezoError(
       "invalid",
-      `The Ethereum node has changed to another chain: ${this.#stranger}. Nothing is read until it is back.`,
+      `The Ethereum node has changed to another chain: ${this.#identityMismatch}. Nothing is read until it is back.`,
     );
   }
 

@@ -2,7 +2,6 @@
  * Prefetches the next locks (deposits on Ethereum) from the sidecar in the background, so that a vote never waits for
  * it. If the sidecar is slow or unavailable, the vote only lacks its locks.
  */
-
 import { pause } from "@coracle/base/async";
 import type { BftLogger } from "@coracle/bft";
 import { fromHex } from "@coracle/evm";
@@ -27,7 +26,7 @@ export interface LockWatchOptions {
 }
 
 /** How many locks to request in advance. Enough for several full blocks. */
-const AHEAD = 10 * MAX_LOCKS;
+const PREFETCHED_LOCKS = 10 * MAX_LOCKS;
 const POLL_MS = 1000;
 
 export class LockWatch {
@@ -80,8 +79,8 @@ export class LockWatch {
     const { sidecar, tip, logger, onLocks } = this.#options;
     const before = this.#failure;
     try {
-      this.#report = await this.#checkedReport(AHEAD);
-      this.#known = this.#report ? locksIn(this.#report) : await sidecar.locksFrom(tip() + 1n, AHEAD);
+      this.#report = await this.#checkedReport(PREFETCHED_LOCKS);
+      this.#known = this.#report ? locksIn(this.#report) : await sidecar.locksFrom(tip() + 1n, PREFETCHED_LOCKS);
       this.#failure = undefined;
       if (this.#known.length > 0) onLocks?.();
       if (before !== undefined) logger.info({}, "the Ethereum sidecar answers");

@@ -275,7 +275,7 @@ export class Payouts {
     await this.#search.step(sought, final);
     for (const claim of unnamed) {
       claim.final = this.#search.fingerprintOf(claim.withdrawal.sequence) ?? claim.final;
-      claim.isSought = true;
+      claim.isLogSearchStarted = true;
     }
   }
 

@@ -3,7 +3,6 @@
  * and passes on requests that only read Ethereum: validators don't have the provider's key and may not reach it, but an
  * audit runs next to one.
  */
-
 import { type Client, type Server, type ServiceError, status } from "@grpc/grpc-js";
 import { MezoError, refuse } from "../errors.ts";
 import { type Deposit, type DepositReport, type DepositSource, isHash } from "./deposits.ts";
@@ -67,7 +66,7 @@ export function readerClient(client: Client, address: string, timeoutMs: number)
   return {
     async report(first, limit) {
       const report = await call<DepositReport | undefined>("Report", [String(first), limit]);
-      if (report === undefined || isSound(report, first, limit)) return report;
+      if (report === undefined || isValidReport(report, first, limit)) return report;
       return refuse(`The Ethereum sidecar did not return the requested ${limit} locks from ${first} on.`);
     },
     find: (id) => call<readonly Deposit[]>("Find", [id]),
@@ -82,7 +81,7 @@ function errorOf(cause: ServiceError | null, address: string): MezoError {
 }
 
 /** The deposits become part of votes, so everything that can be checked is checked. */
-const isSound = ({ identity, sequence, held, deposits }: DepositReport, first: bigint, limit: number): boolean =>
+const isValidReport = ({ identity, sequence, held, deposits }: DepositReport, first: bigint, limit: number): boolean =>
   isIdentity(identity) &&
   [sequence, held].every((text) => text === "0" || isNumber(text)) &&
   deposits.length <= limit &&

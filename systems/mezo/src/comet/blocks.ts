@@ -5,12 +5,12 @@ import { MezoError } from "../errors.ts";
 import type { ExecutedBlock } from "./format/transaction.ts";
 import type { Consensus, DecidedSummary, NodeStatus } from "./source.ts";
 
-const KEPT = 500;
+const CACHED_BLOCKS = 500;
 /**
  * The maximum number of simultaneous requests to the thread of consensus. So callers never get more of its time than a
  * peer.
  */
-const MAX_QUESTIONS = 4;
+const MAX_CONCURRENT_REQUESTS = 4;
 /** The status is cached for this time. */
 const STATUS_MS = 100;
 
@@ -20,7 +20,7 @@ export class Blocks {
   readonly #decided = new Map<number, DecidedSummary>();
   readonly #lastKnown = new LastKnown(() => this.#readStatus());
   #status: { readonly answer: Promise<NodeStatus>; readonly until: number } | undefined;
-  #asking = 0;
+  #inFlight = 0;
   readonly #waiting: (() => void)[] = [];
 
   constructor(consensus: Consensus, chain: ChainReader) {
@@ -62,15 +62,15 @@ export class Blocks {
   };
 
   /** Sends a request to consensus when it is its turn. */
-  async ask<T>(question: (consensus: Consensus) => Promise<T>): Promise<T> {
-    if (this.#asking >= MAX_QUESTIONS) await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    else this.#asking++;
+  async ask<T>(request: (consensus: Consensus) => Promise<T>): Promise<T> {
+    if (this.#inFlight >= MAX_CONCURRENT_REQUESTS) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    else this.#inFlight++;
     try {
-      return await question(this.#consensus);
+      return await request(this.#consensus);
     } finally {
       const next = this.#waiting.shift();
       if (next) next();
-      else this.#asking--;
+      else this.#inFlight--;
     }
   }
 
@@ -80,7 +80,7 @@ export class Blocks {
     const block = await this.ask((consensus) => consensus.block(height));
     if (!block) return undefined;
     this.#decided.set(height, block);
-    if (this.#decided.size > KEPT) this.#decided.delete(this.#decided.keys().next().value as number);
+    if (this.#decided.size > CACHED_BLOCKS) this.#decided.delete(this.#decided.keys().next().value as number);
     return block;
   }
 

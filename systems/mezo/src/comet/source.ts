@@ -44,15 +44,15 @@ export interface Consensus {
   waiting(limit: number): Promise<UnconfirmedTransactions>;
 }
 
-const QUESTIONS = ["status", "block", "state", "waiting"] as const satisfies readonly (keyof Consensus)[];
+const CONSENSUS_METHODS = ["status", "block", "state", "waiting"] as const satisfies readonly (keyof Consensus)[];
 
 /** The two ends of the connection. They use the port through which JSON-RPC calls the chain's own methods. */
 export const extensionOf = (consensus: Consensus): Extension => {
   const answers = consensus as unknown as Readonly<Record<string, (...values: readonly unknown[]) => Promise<unknown>>>;
-  return { methods: [], call: async (question, values) => answers[question]?.(...values) };
+  return { methods: [], call: async (method, values) => answers[method]?.(...values) };
 };
 
 export const consensusClient = ({ call }: Extension): Consensus =>
   Object.fromEntries(
-    QUESTIONS.map((question) => [question, (...values: readonly unknown[]) => call(question, values)]),
+    CONSENSUS_METHODS.map((method) => [method, (...values: readonly unknown[]) => call(method, values)]),
   ) as unknown as Consensus;

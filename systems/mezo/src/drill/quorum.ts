@@ -11,7 +11,7 @@ import { setOf, type Validator } from "./validators.ts";
 const SETTLE_MS = 3000;
 
 /** Checks that no block is made during the hold time. */
-async function standStill({ context, monitor }: StepInput): Promise<{ readonly broken: readonly string[] }> {
+async function checkHalted({ context, monitor }: StepInput): Promise<{ readonly broken: readonly string[] }> {
   await context.pause(SETTLE_MS);
   const before = monitor.history.height;
   await context.pause(context.holdMs);
@@ -54,7 +54,7 @@ export const splitInHalves: FaultStep = async (input) => {
   const side = input.validators.slice(0, Math.floor(input.validators.length / 2));
   const heal = await cut(input, side);
   try {
-    return { facts: { "cut off": namesOf(side).join(", ") }, ...(await standStill(input)) };
+    return { facts: { "cut off": namesOf(side).join(", ") }, ...(await checkHalted(input)) };
   } finally {
     await heal();
   }
@@ -75,7 +75,7 @@ export const stopQuorum: FaultStep = async (input) => {
       return gone.every(({ name }) => !left.includes(name));
     });
     context.log(`${namesOf(gone).join(", ")} are gone`);
-    const seen = await standStill(input);
+    const seen = await checkHalted(input);
     const before = monitor.history.height;
     await resize(context, first, 1);
     await context.waitFor(`blocks with ${first.name}`, () => monitor.history.height > before + 1);

@@ -3,7 +3,6 @@
  * key) and `ADDRESS.address` (the encrypted name of the `.info` file). Encrypted files use JSON Web Encryption with the
  * password.
  */
-
 import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -18,7 +17,7 @@ import { decodeRecord, encodeRecord } from "./record.ts";
 
 const ALGORITHM = "PBES2-HS256+A128KW";
 /** OWASP's recommendation for PBKDF2 with SHA-256. Each file contains its own number of rounds; mezod uses 8,192. */
-const ROUNDS = 600_000;
+const PBKDF2_ITERATIONS = 600_000;
 const MAX_ROUNDS = 1_300_000;
 /** The Cosmos SDK's cost of `keyhash`, and bcrypt's least, for passwords that nobody can guess anyway. */
 const HASH_COST = { usual: 10, least: 4 };
@@ -46,10 +45,10 @@ export const hasPassword = async (dir: string): Promise<boolean> => (await liste
  * The first password that is used with a folder becomes its password. Later, any other password is rejected with
  * MezoError `config`.
  */
-export async function openKeyring({ dir, password, rounds = ROUNDS }: KeyringOptions): Promise<Keyring> {
+export async function openKeyring({ dir, password, rounds = PBKDF2_ITERATIONS }: KeyringOptions): Promise<Keyring> {
   if (password.length < MIN_PASSWORD_LENGTH)
     throw new MezoError("config", `A keyring's password must have at least ${MIN_PASSWORD_LENGTH} characters.`);
-  const cost = rounds < ROUNDS ? HASH_COST.least : HASH_COST.usual;
+  const cost = rounds < PBKDF2_ITERATIONS ? HASH_COST.least : HASH_COST.usual;
   if (!(await hasPassword(dir))) await createFile(join(dir, "keyhash"), await hash(password, cost));
   else if (!(await compare(password, (await readText(join(dir, "keyhash"))).trim()))) {
     throw new MezoError("config", `This is not the password of the keyring ${dir}.`);

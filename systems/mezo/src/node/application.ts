@@ -112,7 +112,7 @@ export class EvmApplication implements Application {
     try {
       const { candidate, surplus } = this.#execute(payload);
       const reason =
-        strangeField(candidate.block, this.#fixedHeaderFields(context.time, context.proposer)) ??
+        headerMismatch(candidate.block, this.#fixedHeaderFields(context.time, context.proposer)) ??
         (beginsWithCall(candidate.block.transactions, this.#systemCall(context))
           ? undefined
           : "it does not begin with the locks that two thirds of the validators have seen, or with the new revision") ??
@@ -224,11 +224,11 @@ const blockOf = ({ buffer, byteOffset, length }: Uint8Array): Block =>
   decodeBlock(new Uint8Array(buffer, byteOffset, length));
 
 /** Returns what is wrong with the fields that the proposer can't choose, or undefined. */
-function strangeField({ header, withdrawals = [] }: Block, frame: FixedHeaderFields): string | undefined {
-  if (header.timestamp !== frame.timestamp) return `its time is ${header.timestamp}, not ${frame.timestamp}`;
-  if (header.gasLimit !== frame.gasLimit) return `its gas limit is ${header.gasLimit}, not ${frame.gasLimit}`;
-  if (!areEqual(header.coinbase, frame.coinbase)) return "its fees go to somebody else than its proposer";
-  if (!areEqual(header.mixHash, frame.prevRandao)) return "its mixHash is not the parent's hash";
+function headerMismatch({ header, withdrawals = [] }: Block, expected: FixedHeaderFields): string | undefined {
+  if (header.timestamp !== expected.timestamp) return `its time is ${header.timestamp}, not ${expected.timestamp}`;
+  if (header.gasLimit !== expected.gasLimit) return `its gas limit is ${header.gasLimit}, not ${expected.gasLimit}`;
+  if (!areEqual(header.coinbase, expected.coinbase)) return "its fees go to somebody else than its proposer";
+  if (!areEqual(header.mixHash, expected.prevRandao)) return "its mixHash is not the parent's hash";
   // Withdrawals come from Ethereum's beacon chain, which does not exist here.
   if (withdrawals.length > 0) return "it pays withdrawals of a beacon chain";
   if (header.parentBeaconBlockRoot?.some((byte) => byte !== 0)) return "it names a block of a beacon chain";

@@ -66,7 +66,7 @@ export class Bridge {
     const tip = () => bridgeAfter(chain.state).lockedTip.number;
     this.#lockedStart = options.lockedStart ?? 0n;
     this.#settled = [...(options.settled ?? [])];
-    this.#identityPin = bindingOf(options);
+    this.#identityPin = identityPinOf(options);
     const onAsked = () => this.#overview.update();
     this.#locks = new LockWatch({ sidecar, identityPin: this.#identityPin, tip, onLocks, onAsked, ...polling });
     this.#withdrawals = new WithdrawalWatch({
@@ -139,7 +139,7 @@ export class Bridge {
   }
 }
 
-const bindingOf = ({ chain, record, ethereumChainId }: BridgeOptions): IdentityPin =>
+const identityPinOf = ({ chain, record, ethereumChainId }: BridgeOptions): IdentityPin =>
   new IdentityPin({
     record,
     named() {

@@ -19,7 +19,7 @@ export interface MetricsOptions {
 }
 
 /** Metrics whose values are read when somebody requests them. */
-const NOW: Readonly<Record<string, readonly [help: string, value: (node: MezoNode) => number]>> = {
+const GAUGES: Readonly<Record<string, readonly [help: string, value: (node: MezoNode) => number]>> = {
   consensus_height: ["Height that is being decided", ({ bft }) => bft.status().height + 1],
   consensus_rounds: ["Round of that height", ({ bft }) => Math.max(0, bft.status().round)],
   consensus_latest_block_height: ["Height of the newest block", ({ bft }) => bft.status().height],
@@ -43,7 +43,7 @@ export function registerMetrics(options: MetricsOptions): (stored: StoredBlock) 
         this.set(value());
       },
     });
-  for (const [name, [help, value]] of Object.entries(NOW))
+  for (const [name, [help, value]] of Object.entries(GAUGES))
     live(name, help, () => {
       const opened = node();
       return opened ? value(opened) : 0;

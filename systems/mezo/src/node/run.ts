@@ -1,5 +1,4 @@
 /** `mezod start`: runs a node from its home folder. Its interfaces run on separate threads. */
-
 import type { BftLogger } from "@coracle/bft";
 import { backendSource, type RpcServer, serveRpc } from "@coracle/evm";
 import {
@@ -109,7 +108,7 @@ class RunningNode {
       { name: "metrics", start: () => this.#startMetrics(), stop: () => this.#stopMetrics() },
       { name: "chain", start: () => this.#open(), stop: () => this.#mezo?.stop() },
       // Start consensus before the interfaces, because these take longer to start than a block may wait.
-      { name: "consensus", start: (pod) => this.#takePart(pod), stop: () => this.#stopPermits?.() },
+      { name: "consensus", start: (pod) => this.#joinConsensus(pod), stop: () => this.#stopPermits?.() },
       { name: "bridge", start: (pod) => this.#startBridge(pod), stop: () => this.#sidecar.close() },
       { name: "json-rpc", start: () => this.#startEthereum(), stop: () => this.#ethereum?.stop() },
       { name: "comet-rpc", start: () => this.#startComet(), stop: () => this.#comet?.close() },
@@ -155,7 +154,7 @@ class RunningNode {
     });
     registerBridgeMetrics(health.metrics, () => this.#mezo);
     health.tell("/status", () => this.#status);
-    const attend = logMissedBlocks(log);
+    const logMissed = logMissedBlocks(log);
     this.#mezo = await openNode({
       ...consensusOptions(settings),
       ...joiningOptions(settings),
@@ -174,7 +173,7 @@ class RunningNode {
       },
       onBlock: (stored) => {
         measure(stored);
-        attend(stored);
+        logMissed(stored);
       },
     });
   }
@@ -235,7 +234,7 @@ class RunningNode {
     };
   }
 
-  async #takePart(pod: PodRuntime): Promise<void> {
+  async #joinConsensus(pod: PodRuntime): Promise<void> {
     const { home, settings, log } = this.#options;
     const bft = this.#mezo?.bft;
     await bft?.start();

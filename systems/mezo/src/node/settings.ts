@@ -45,11 +45,11 @@ export function loggingOf(settings: Settings, env = process.env): Pick<LoggerOpt
 /** The maximum of setTimeout, 24 days. Used as "forever". */
 const FOREVER_MS = 2 ** 31 - 1;
 
-const someOf = (value: number): number | undefined => (value > 0 ? value : undefined);
+const positiveOrUndefined = (value: number): number | undefined => (value > 0 ? value : undefined);
 
 export function consensusOptions(settings: Settings) {
-  const haltSeconds = someOf(settings["halt-time"]);
-  const idleMs = someOf(settings["consensus.create_empty_blocks_interval"]) ?? FOREVER_MS;
+  const haltSeconds = positiveOrUndefined(settings["halt-time"]);
+  const idleMs = positiveOrUndefined(settings["consensus.create_empty_blocks_interval"]) ?? FOREVER_MS;
   return {
     listen: listenerOf(settings["p2p.laddr"]),
     tls: settings["p2p.members_tls"] ? undefined : false,
@@ -64,15 +64,15 @@ export function consensusOptions(settings: Settings) {
       pauseMs: settings["consensus.timeout_commit"],
       idleMs: settings["consensus.create_empty_blocks"] ? 0 : idleMs,
     },
-    limits: { retainedBlocks: someOf(settings["min-retain-blocks"]) ?? Number.MAX_SAFE_INTEGER },
+    limits: { retainedBlocks: positiveOrUndefined(settings["min-retain-blocks"]) ?? Number.MAX_SAFE_INTEGER },
     connections: {
       maxConnections: settings["p2p.max_num_inbound_peers"],
       handshakeMs: settings["p2p.dial_timeout"],
-      retryMaxMs: someOf(settings["p2p.persistent_peers_max_dial_period"]),
+      retryMaxMs: positiveOrUndefined(settings["p2p.persistent_peers_max_dial_period"]),
     },
     skipsPause: settings["consensus.skip_timeout_commit"],
     watchedHeights: settings["consensus.double_sign_check_height"],
-    halt: { height: someOf(settings["halt-height"]), time: haltSeconds && haltSeconds * 1000 },
+    halt: { height: positiveOrUndefined(settings["halt-height"]), time: haltSeconds && haltSeconds * 1000 },
   } satisfies Partial<BftOptions>;
 }
 

@@ -111,7 +111,7 @@ export function precompile<M extends Interface>(address: string, methods: M): Pr
     const gasUsed = () => (meter.used > price ? meter.used : price);
     try {
       if (!found) throw new MezoError("invalid", `${address} has no such method`);
-      refuseStrays(found.name, found.method, host);
+      checkCallContext(found.name, found.method, host);
       const values = decodeValues(found.method.inputs, input.subarray(4));
       const results = found.method.run(callOf(own, host, meter), ...values);
       return { output: encodeValues(found.method.outputs, results), gasUsed: gasUsed() };
@@ -129,7 +129,7 @@ export function precompile<M extends Interface>(address: string, methods: M): Pr
  * Refuses coins, because they would be lost. Refuses writes by static calls, and by delegated calls, because the caller
  * that they name may not know of them.
  */
-function refuseStrays(name: string, { isView }: Method, { value, isStatic, isDelegated }: HostCall): void {
+function checkCallContext(name: string, { isView }: Method, { value, isStatic, isDelegated }: HostCall): void {
   if (value > 0n && !isDelegated) throw new MezoError("invalid", `${name} takes no BTC`);
   if (!isView && (isStatic || isDelegated))
     throw new MezoError("invalid", `${name} changes the state, which a static or delegated call may not`);

@@ -1,5 +1,4 @@
 /** `eth_estimateGas`: searches for the lowest gas limit with which a call succeeds. */
-
 import { InvalidTransaction } from "../../execute/errors.ts";
 import { GAS_PER_BLOB, MAX_TRANSACTION_GAS } from "../../forks/rules.ts";
 import type { TransactionResult } from "../../types.ts";
@@ -60,12 +59,12 @@ function attemptOnce(call: PreparedCall, gas: bigint): TransactionResult | undef
     return call.run(gas);
   } catch (error) {
     if (!(error instanceof InvalidTransaction)) throw error;
-    if (tooFewGas.has(error.reason)) return undefined;
+    if (gasLimitErrors.has(error.reason)) return undefined;
     throw failed(error.message);
   }
 }
 
-const tooFewGas: ReadonlySet<string> = new Set(["INTRINSIC_GAS", "FLOOR_GAS", "GAS_LIMIT_TOO_HIGH"]);
+const gasLimitErrors: ReadonlySet<string> = new Set(["INTRINSIC_GAS", "FLOOR_GAS", "GAS_LIMIT_TOO_HIGH"]);
 
 function isTransfer(base: BlockState, { message }: PreparedCall, { state }: CallSettings): boolean {
   if (!message.to || (message.data?.length ?? 0) > 0) return false;

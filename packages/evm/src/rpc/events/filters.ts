@@ -15,7 +15,7 @@ const LIFETIME_MS = 5 * 60_000;
  * The number of hashes that are kept for all filters together. If a filter has missed some, it is deleted, and its
  * owner must read the chain again.
  */
-const NEWS_CAPACITY = 100_000;
+const HASH_LOG_CAPACITY = 100_000;
 /** A poll reads no further block after this time. */
 const POLL_MS = 100;
 
@@ -28,7 +28,7 @@ interface Filter {
   readonly kind: FilterKind;
   /** Only for log filters. */
   readonly test: LogTest | undefined;
-  /** How far the owner has read the news. Logs are read from their blocks only when the owner polls. */
+  /** How far the owner has read the log of hashes. Logs are read from their blocks only when the owner polls. */
   position: number;
   usedAt: number;
 }
@@ -43,8 +43,8 @@ export class Filters {
   readonly #options: FiltersOptions;
   readonly #now: () => number;
   readonly #filters = new Map<string, Filter>();
-  readonly #blocks = new HashLog(NEWS_CAPACITY);
-  readonly #pending = new HashLog(NEWS_CAPACITY);
+  readonly #blocks = new HashLog(HASH_LOG_CAPACITY);
+  readonly #pending = new HashLog(HASH_LOG_CAPACITY);
   readonly #unsubscribe: () => void;
 
   constructor(options: FiltersOptions) {
@@ -62,7 +62,7 @@ export class Filters {
       throw busy(`all filters together may name ${MAX_WATCHED_VALUES} addresses and topics`);
     const id = newId();
     const test = kind.type === "logs" ? logTest(kind.query) : undefined;
-    this.#filters.set(id, { kind, test, position: this.#newsFor(kind).end, usedAt: this.#now() });
+    this.#filters.set(id, { kind, test, position: this.#hashLogFor(kind).end, usedAt: this.#now() });
     return id;
   }
 
@@ -76,7 +76,7 @@ export class Filters {
   changes(id: string): readonly unknown[] {
     const filter = this.#get(id);
     const { kind, test, position } = filter;
-    const hashLog = this.#newsFor(kind);
+    const hashLog = this.#hashLogFor(kind);
     const items = hashLog.since(position);
     if (!items) {
       this.#filters.delete(id);
@@ -130,7 +130,7 @@ export class Filters {
     for (const [id, { usedAt }] of this.#filters) if (usedAt < oldest) this.#filters.delete(id);
   }
 
-  #newsFor({ type }: FilterKind): HashLog {
+  #hashLogFor({ type }: FilterKind): HashLog {
     return type === "pending" ? this.#pending : this.#blocks;
   }
 

@@ -69,12 +69,12 @@ function senderOf(transaction: Transaction): Address {
 }
 
 /** Time limits of `eth_sendRawTransactionSync` in milliseconds, as in geth. */
-const USUAL_WAIT = 20_000n;
+const DEFAULT_WAIT_MS = 20_000n;
 const MAX_WAIT_MS = 60_000n;
 
 /** Sends a transaction and returns its receipt (EIP-7966). */
 async function sendAndWait(context: Context, raw: Bytes, wantedMs = 0n): Promise<Json> {
-  const waitMs = Number(wantedMs === 0n ? USUAL_WAIT : wantedMs < MAX_WAIT_MS ? wantedMs : MAX_WAIT_MS);
+  const waitMs = Number(wantedMs === 0n ? DEFAULT_WAIT_MS : wantedMs < MAX_WAIT_MS ? wantedMs : MAX_WAIT_MS);
   const hash = await send(context, raw);
   return new Promise((resolve, reject) => {
     const end = () => {

@@ -34,7 +34,7 @@ export class QueryThread {
   readonly #source: BackendSource;
   readonly #limits: RpcLimits;
   readonly #thread = new JobThread<Query, QueryAnswer>(() => this.#start(), { idleMs: IDLE_MS });
-  readonly #inTurn = createSerialQueue();
+  readonly #serially = createSerialQueue();
   #waiting = 0;
   #isClosed = false;
 
@@ -48,7 +48,7 @@ export class QueryThread {
     if (this.#waiting >= MAX_WAITING) throw busy(`${MAX_WAITING} long queries are waiting`);
     this.#waiting++;
     const end = performance.now() + (this.#limits.httpTimeoutMs || Number.POSITIVE_INFINITY);
-    const answered = this.#inTurn(() => {
+    const answered = this.#serially(() => {
       if (this.#isClosed || isGone()) throw failed("the client has disconnected");
       if (performance.now() > end) throw busy("other long queries took too much time");
       return this.#run({ method, params });

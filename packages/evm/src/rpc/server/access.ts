@@ -44,7 +44,7 @@ export function createAccess({ hosts = ["localhost"], origins = [], guard }: Acc
     known = host;
     return false;
   };
-  const isFriend = (origin: string) => isListed(origin) || isLocal(origin);
+  const isAllowedOrigin = (origin: string) => isListed(origin) || isLocal(origin);
   return {
     refusal: (request) => {
       const refused = guard?.(request);
@@ -57,7 +57,7 @@ export function createAccess({ hosts = ["localhost"], origins = [], guard }: Acc
         };
       // Over HTTP, browsers hide answers from other origins' pages and ask for permission before they send JSON. For
       // WebSockets they do neither.
-      if (upgrade !== undefined && origin !== undefined && !isFriend(origin))
+      if (upgrade !== undefined && origin !== undefined && !isAllowedOrigin(origin))
         return {
           status: 403,
           message: `pages of ${quote(origin)} may not use this server: add it to the allowed origins if they should`,
@@ -65,7 +65,7 @@ export function createAccess({ hosts = ["localhost"], origins = [], guard }: Acc
       return undefined;
     },
     corsHeaders: ({ origin }): Readonly<Record<string, string>> =>
-      origin === undefined || !isFriend(origin)
+      origin === undefined || !isAllowedOrigin(origin)
         ? {}
         : {
             "access-control-allow-origin": isListed("*") ? "*" : origin,

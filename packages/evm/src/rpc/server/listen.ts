@@ -60,7 +60,7 @@ export async function listen(
   // This also ends connections of clients that do not read their answers.
   server.timeout = limits.httpIdleTimeoutMs;
   // With TLS, the data does not arrive in the pieces that clients have sent.
-  const endWhole = tls ? () => undefined : serveFastPath(server, dispatch, { access, backlog, height, limits });
+  const closeFastPath = tls ? () => undefined : serveFastPath(server, dispatch, { access, backlog, height, limits });
   if (limits.maxOpenConnections > 0) server.maxConnections = limits.maxOpenConnections;
   const sockets = new WebSocketServer({ noServer: true, maxPayload: limits.maxBodyBytes, perMessageDeflate: false });
   server.on("upgrade", (request, socket: Duplex, head) => {
@@ -75,7 +75,7 @@ export async function listen(
     return new Promise((resolve) => {
       server.close(() => resolve());
       server.closeAllConnections();
-      endWhole();
+      closeFastPath();
     });
   };
   await once(server.listen(port, host), "listening");

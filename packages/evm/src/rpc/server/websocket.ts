@@ -115,13 +115,13 @@ const sendAndFlush = (socket: WebSocket, backlog: Backlog, text: string): Promis
  * "Service restart" in IANA's list of close codes. With 1000 or 1001, web3.js and Python's websockets would not connect
  * again, and the subscription would stay silent.
  */
-const COME_AGAIN = 1012;
+const SERVICE_RESTART = 1012;
 /** How long the client has to answer the close message. */
 const CLOSE_TIMEOUT_MS = 500;
 
 /** Asks the client to connect again. Closes the connection soon afterwards, even if the client does not react. */
 export function closeForReconnect(socket: WebSocket, reason: string): void {
-  socket.close(COME_AGAIN, reason);
+  socket.close(SERVICE_RESTART, reason);
   const timer = setTimeout(() => socket.terminate(), CLOSE_TIMEOUT_MS);
   socket.once("close", () => clearTimeout(timer));
 }
