@@ -3,10 +3,10 @@
  * certificates.
  */
 
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, type Watch, watch } from "../harness/watch.ts";
+import { createOrUpdate } from "../harness/writes.ts";
 
 const watchNamespaces = (name: string): Watch =>
   watch("namespaces", ({ type, object }) => (type === "DELETED" ? [] : [`${object.metadata.name}/${name}`]));
@@ -50,12 +50,7 @@ export function rootCertificatesController(context: ControllerContext): Controll
   async function reconcile({ namespace, name }: ObjectKey): Promise<undefined> {
     if (!isOpen(context, namespace)) return undefined;
     const metadata = { name, namespace, annotations: { "kubernetes.io/description": description } };
-    if (!registry.get("configmaps", namespace, name))
-      await registry.create("configmaps", { apiVersion: "v1", kind: "ConfigMap", metadata, data });
-    else
-      await registry.modify("configmaps", namespace, name, (draft) => {
-        draft.data = data;
-      });
+    await createOrUpdate(registry, "configmaps", { apiVersion: "v1", kind: "ConfigMap", metadata }, { data });
     return undefined;
   }
 

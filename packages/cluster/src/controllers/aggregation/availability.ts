@@ -2,10 +2,9 @@
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import type { ApiObject } from "../../machinery/types.ts";
-import { withCondition } from "../harness/conditions.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { type Watch, watch, watchSelf } from "../harness/watch.ts";
+import { writeConditions } from "../harness/writes.ts";
 
 const RESOURCE = "apiservices.apiregistration.k8s.io";
 const SLICES = "endpointslices.discovery.k8s.io";
@@ -23,10 +22,7 @@ export function apiServiceController({ registry, clock, options }: ControllerCon
       if (!api?.spec.service) return undefined;
       const problem = problemOf(registry, api.spec.service) ?? (await discoveryFailureOf(name, options.discoverApi));
       const condition = { type: "Available", status: problem ? "False" : "True", ...(problem ?? passed) };
-      const change = (draft: ApiObject) => {
-        draft.status = { ...draft.status, conditions: withCondition(draft.status?.conditions, condition, clock.now()) };
-      };
-      await registry.modify(RESOURCE, "", name, change, { subresource: "status" });
+      await writeConditions({ registry, clock }, RESOURCE, api, condition);
       return problem ? againMs.silent : againMs.answered;
     },
   };

@@ -5,12 +5,12 @@ import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import { jsonEqual } from "../../machinery/json.ts";
 import { formatSelector, selectorOf } from "../../machinery/selectors.ts";
 import { timestamp } from "../../machinery/time.ts";
-import type { ApiObject, StoredObject } from "../../machinery/types.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { StoredObject } from "../../machinery/types.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { scalableResources } from "../harness/scale.ts";
 import { selects } from "../harness/selectors.ts";
 import { formatKey, keyOf, type ObjectKey, type Watch } from "../harness/watch.ts";
+import { modifyStatus } from "../harness/writes.ts";
 import { isMeasured, type Measurement, measure, type Sample, type Unmeasured } from "./measure.ts";
 import { pruneHistory, recommend, type ScalingHistory } from "./recommend.ts";
 import { createStatusReporter, type Hpa, NAME, type StatusReporter } from "./report.ts";
@@ -53,7 +53,9 @@ class Autoscaler {
     }
     const report = createStatusReporter(this.#context, hpa);
     const next = await this.#evaluate({ hpa, key, report });
-    await this.#writeStatus(hpa, { ...next, conditions: report.conditions() });
+    await modifyStatus<string>(this.#context.registry, RESOURCE, hpa, (draft) => {
+      draft.status = { desiredReplicas: 0, ...draft.status, ...next, conditions: report.conditions() };
+    });
     return this.#context.options.autoscalerPeriodMs;
   }
 
@@ -163,14 +165,6 @@ class Autoscaler {
     await registry.modify<string>(scalableResources[kind] ?? "", metadata.namespace ?? "", metadata.name, (draft) => {
       draft.spec.replicas = replicas;
     });
-  }
-
-  async #writeStatus({ metadata }: Hpa, status: Status): Promise<void> {
-    const change = (draft: ApiObject) => {
-      draft.status = { desiredReplicas: 0, ...draft.status, ...status };
-    };
-    const write = { subresource: "status", fieldManager: NAME } as const;
-    await this.#context.registry.modify<string>(RESOURCE, metadata.namespace ?? "", metadata.name, change, write);
   }
 }
 

@@ -2,7 +2,7 @@
 import type { HorizontalPodAutoscaler, HorizontalPodAutoscalerStatus } from "kubernetes-types/autoscaling/v2.js";
 import type { Stored } from "../../machinery/types.ts";
 import { withCondition } from "../harness/conditions.ts";
-import type { ControllerContext } from "../harness/context.ts";
+import type { ControllerContext } from "../harness/controller.ts";
 import type { Recommendation } from "./recommend.ts";
 
 export const NAME = "horizontal-pod-autoscaler";

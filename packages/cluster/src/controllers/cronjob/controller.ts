@@ -1,14 +1,14 @@
 /** The CronJob controller. */
-import type { CronJob, Job } from "kubernetes-types/batch/v1.js";
+import type { CronJob, CronJobStatus, Job } from "kubernetes-types/batch/v1.js";
 import type { ObjectReference } from "kubernetes-types/core/v1.js";
 import { isStatus } from "../../machinery/errors.ts";
 import { parseTime, timestamp } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { findCondition } from "../harness/conditions.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { controllerReference, isControlledBy, isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, watchOwned, watchSelf } from "../harness/watch.ts";
+import { modifyStatus } from "../harness/writes.ts";
 import { isFinished } from "../job/decide.ts";
 import { finishedAt } from "../job/ttl.ts";
 import { type DueRun, findDue, hasMissedTooMany, parseSchedule, type Schedule } from "./schedule.ts";
@@ -61,21 +61,15 @@ const reference = ({ apiVersion, kind, metadata }: Stored<Job>): ObjectReference
   return { apiVersion, kind, name: jobName, namespace, uid, resourceVersion };
 };
 
-async function updateStatus(
+const updateStatus = (
   { registry }: ControllerContext,
-  { metadata }: Stored<CronJob>,
-  change: (status: NonNullable<CronJob["status"]>) => void,
-) {
-  const write = (draft: CronJob) => {
-    const status = { ...draft.status };
-    change(status);
-    draft.status = status;
-  };
-  await registry.modify(RESOURCE, metadata.namespace ?? "", metadata.name, write, {
-    subresource: "status",
-    fieldManager: NAME,
+  cronJob: Stored<CronJob>,
+  change: (status: CronJobStatus) => void,
+) =>
+  modifyStatus(registry, RESOURCE, cronJob, (draft) => {
+    draft.status ??= {};
+    change(draft.status);
   });
-}
 
 /**
  * Removes finished and deleted jobs from `status.active`, and records the last success. Each finished job is reported
@@ -199,7 +193,7 @@ async function createJob(context: ControllerContext, cronJob: Stored<CronJob>, d
   const { namespace = "", name: jobName = "" } = wanted.metadata ?? {};
   let job: Stored<Job> | undefined;
   try {
-    job = await registry.create(JOBS, wanted, { fieldManager: NAME });
+    job = await registry.create(JOBS, wanted);
     record(cronJob, "Normal", "SuccessfulCreate", `Created job ${jobName}`, NAME);
   } catch (error) {
     if (!isStatus(error, "AlreadyExists")) {

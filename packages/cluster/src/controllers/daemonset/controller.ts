@@ -2,13 +2,13 @@ import type { DaemonSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
 import { claimChildren } from "../harness/adoption.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isControlledBy, isDeleting } from "../harness/owners.ts";
 import { podControl } from "../harness/pod-control.ts";
 import { availableInMs } from "../harness/pods.ts";
 import { shortestDelay } from "../harness/queue.ts";
 import { type ObjectKey, watchAll, watchOwned, watchSelf } from "../harness/watch.ts";
+import { modifyStatus } from "../harness/writes.ts";
 import { listRevisions, syncRevision, trimHistory } from "../revisions/history.ts";
 import { hashOf } from "../revisions/revisions.ts";
 import { daemonPod, daemonSetStatus, HASH_LABEL, planDaemonSet } from "./plan.ts";
@@ -44,14 +44,11 @@ export function daemonSetController(context: ControllerContext): Controller {
     return shortestDelay(present.map((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, observed.now)));
   }
 
-  async function writeStatus({ metadata }: Stored<DaemonSet>, status: DaemonSet["status"]): Promise<void> {
-    const change = (draft: DaemonSet) => {
+  const writeStatus = (set: Stored<DaemonSet>, status: DaemonSet["status"]) =>
+    modifyStatus(registry, RESOURCE, set, (draft) => {
       const { numberAvailable: _, numberUnavailable: __, ...others } = draft.status ?? {}; // omitted if zero
       Object.assign(draft, { status: { ...others, ...status } });
-    };
-    const write = { subresource: "status", fieldManager: NAME } as const;
-    await registry.modify(RESOURCE, metadata.namespace ?? "", metadata.name, change, write);
-  }
+    });
 
   return {
     name: NAME,

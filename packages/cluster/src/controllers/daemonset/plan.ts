@@ -1,10 +1,11 @@
 /** Decides on which nodes a DaemonSet's pods belong, and which to create and delete next. Pure. */
 import type { DaemonSet, DaemonSetStatus } from "kubernetes-types/apps/v1.js";
 import type { Node, Pod, PodTemplateSpec, Toleration } from "kubernetes-types/core/v1.js";
+import { isTerminated } from "../../machinery/pod-spec/phase.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { resolveIntOrPercent } from "../harness/int-or-percent.ts";
 import { isDeleting } from "../harness/owners.ts";
-import { isAvailable, isReady, isTerminated, podFromTemplate } from "../harness/pods.ts";
+import { isAvailable, isReady, podFromTemplate } from "../harness/pods.ts";
 import { matchesNodeAffinity } from "../scheduler/affinity.ts";
 import { tolerates } from "../scheduler/taints.ts";
 

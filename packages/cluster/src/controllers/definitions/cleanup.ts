@@ -4,10 +4,10 @@ import { ignoreNotFound } from "../../machinery/errors.ts";
 import { INSTANCES_FINALIZER } from "../../machinery/kinds/custom-resource-definition/custom-resource-definition.ts";
 import { keyOfResource } from "../../machinery/resources/resource-info.ts";
 import type { StoredObject } from "../../machinery/types.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { keyOf, type ObjectKey, type Watch } from "../harness/watch.ts";
+import { syncFinalizer } from "../harness/writes.ts";
 
 const RESOURCE: string = "customresourcedefinitions.apiextensions.k8s.io";
 /** How often to check whether the objects are gone, in milliseconds. Objects with finalizers can take a while. */
@@ -25,9 +25,7 @@ export function definitionCleanupController({ registry }: ControllerContext): Co
     const items = registry.list(instances).filter((item) => !isDeleting(item));
     await Promise.all(items.map((item) => remove(instances, item)));
     if (registry.list(instances).length > 0) return POLL_MS;
-    await registry.modify(RESOURCE, "", name, (draft) => {
-      draft.metadata!.finalizers = (draft.metadata?.finalizers ?? []).filter((each) => each !== INSTANCES_FINALIZER);
-    });
+    await syncFinalizer(registry, RESOURCE, definition, INSTANCES_FINALIZER);
     return undefined;
   }
 

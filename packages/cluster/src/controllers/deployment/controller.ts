@@ -3,10 +3,10 @@ import { isStatus } from "../../machinery/errors.ts";
 import { jsonEqual } from "../../machinery/json.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { claimChildren } from "../harness/adoption.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { controllerOf, isControlledBy, isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, type Watch, watch, watchOwned, watchSelf } from "../harness/watch.ts";
+import { modifyStatus } from "../harness/writes.ts";
 import {
   DESIRED_ANNOTATION,
   findNewSet,
@@ -21,7 +21,7 @@ import {
   setAnnotations,
   setsBeyondHistoryLimit,
 } from "./replica-sets.ts";
-import { bounds, planRollout, type ReplicasBySet } from "./rollout.ts";
+import { bounds, planRollout } from "./rollout.ts";
 import { deadlineInMs, deploymentStatus, type ObservedDeployment } from "./status.ts";
 
 const NAME = "deployment-controller";
@@ -83,14 +83,15 @@ async function rollOut(context: ControllerContext, deployment: Stored<Deployment
   const { namespace = "" } = deployment.metadata;
   const oldUids = new Set(oldSets.map(({ metadata }) => metadata.uid));
   const hasOldPods = registry.list("pods", { namespace }).some((pod) => oldUids.has(controllerOf(pod)?.uid ?? ""));
-  await scale(context, deployment, planRollout({ deployment, newSet, oldSets, hasOldPods }), annotations);
+  for (const [set, replicas] of planRollout({ deployment, newSet, oldSets, hasOldPods }))
+    await scaleSet(context, deployment, set, replicas, annotations);
   if (!found) return "created";
   return found !== newSet && revisionOf(found) !== (newSet ? revisionOf(newSet) : 0n) ? "found" : "known";
 
   async function createSet(): Promise<OwnedSet> {
     const empty = makeSet(deployment, 0, annotations);
     try {
-      return await registry.create(SETS_RESOURCE, empty, { fieldManager: NAME });
+      return await registry.create(SETS_RESOURCE, empty);
     } catch (error) {
       if (isStatus(error, "AlreadyExists")) await countCollision(context, deployment);
       throw error;
@@ -105,12 +106,10 @@ const annotationsFor = (deployment: Stored<Deployment>, oldSets: readonly OwnedS
 });
 
 /** A different template has the same hash. This counter changes the hash of the next attempt. */
-async function countCollision({ registry }: ControllerContext, { metadata }: Stored<Deployment>): Promise<void> {
-  const change = (draft: Deployment) => {
+const countCollision = ({ registry }: ControllerContext, deployment: Stored<Deployment>) =>
+  modifyStatus(registry, RESOURCE, deployment, (draft) => {
     draft.status = { ...draft.status, collisionCount: (draft.status?.collisionCount ?? 0) + 1 };
-  };
-  await registry.modify(RESOURCE, metadata.namespace ?? "", metadata.name, change, { subresource: "status" });
-}
+  });
 
 /**
  * Updates the revision and settings of the new set. Its annotations about replicas stay, since scaling compares them
@@ -134,15 +133,6 @@ async function refresh(
     spec!.minReadySeconds = minReadySeconds;
   });
   return updated ?? set;
-}
-
-async function scale(
-  context: ControllerContext,
-  deployment: Stored<Deployment>,
-  scaling: ReplicasBySet,
-  annotations: SetAnnotations,
-) {
-  for (const [set, replicas] of scaling) await scaleSet(context, deployment, set, replicas, annotations);
 }
 
 async function scaleSet(
@@ -172,11 +162,9 @@ async function syncRevisionAnnotation(
 ): Promise<void> {
   const revision = newSet.metadata.annotations?.[REVISION_ANNOTATION];
   if (!revision || metadata.annotations?.[REVISION_ANNOTATION] === revision) return;
-  const change = (draft: Deployment) => {
+  await modifyStatus(registry, RESOURCE, { metadata }, (draft) => {
     draft.metadata!.annotations = { ...draft.metadata?.annotations, [REVISION_ANNOTATION]: revision };
-  };
-  const write = { subresource: "status", fieldManager: NAME } as const;
-  await registry.modify(RESOURCE, metadata.namespace ?? "", metadata.name, change, write);
+  });
 }
 
 async function writeStatus(
@@ -184,12 +172,11 @@ async function writeStatus(
   deployment: Stored<Deployment>,
   observed: Omit<ObservedDeployment, "deployment">,
 ) {
-  const { namespace = "", name: deploymentName, generation } = deployment.metadata;
-  const change = (draft: Deployment) => {
+  const { generation } = deployment.metadata;
+  return modifyStatus(registry, RESOURCE, deployment, (draft) => {
     const seen = { ...draft, spec: deployment.spec, metadata: { ...draft.metadata, generation } };
     draft.status = deploymentStatus({ ...observed, deployment: seen });
-  };
-  return registry.modify(RESOURCE, namespace, deploymentName, change, { subresource: "status", fieldManager: NAME });
+  });
 }
 
 async function trim(

@@ -1,12 +1,12 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { isTerminated } from "../../machinery/pod-spec/phase.ts";
 import type { Stored } from "../../machinery/types.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { controllerOf } from "../harness/owners.ts";
-import { isTerminated } from "../harness/pods.ts";
 import { scaleOf } from "../harness/scale.ts";
 import { selects } from "../harness/selectors.ts";
 import { type ObjectKey, watchAll, watchSelected, watchSelf } from "../harness/watch.ts";
+import { modifyStatus } from "../harness/writes.ts";
 import { budgetStatus, DISRUPTION_TIMEOUT_MS } from "./budget.ts";
 
 const NAME = "controllermanager";
@@ -38,16 +38,7 @@ export function disruptionController({ registry, clock, record }: ControllerCont
     const isNew = budget.status?.observedGeneration !== budget.metadata.generation;
     if (pods.length === 0 && isNew) record(budget, "Normal", "NoPods", "No matching pods found", NAME);
     const status = budgetStatus({ budget, pods, expectedScale: expectedScale(namespace, pods), now: clock.now() });
-    const write = { subresource: "status", fieldManager: "disruption-controller" } as const;
-    await registry.modify(
-      RESOURCE,
-      namespace,
-      budgetName,
-      (draft) => {
-        draft.status = status;
-      },
-      write,
-    );
+    await modifyStatus(registry, RESOURCE, budget, (draft) => void Object.assign(draft, { status }));
     return status.disruptedPods ? DISRUPTION_TIMEOUT_MS : undefined;
   }
 

@@ -1,8 +1,9 @@
 /** Finds the pods and ports behind a service. Used for both Endpoints and EndpointSlices. */
 import type { Pod, Service, ServicePort } from "kubernetes-types/core/v1.js";
+import { isTerminated } from "../../machinery/pod-spec/phase.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { isDeleting } from "../harness/owners.ts";
-import { isReady, isTerminated } from "../harness/pods.ts";
+import { isReady } from "../harness/pods.ts";
 import { hasLabels } from "../harness/selectors.ts";
 
 export interface ResolvedPort {

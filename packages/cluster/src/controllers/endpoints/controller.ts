@@ -3,21 +3,12 @@ import type { Endpoints, Pod } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import type { Change, Stored } from "../../machinery/types.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { hasLabels } from "../harness/selectors.ts";
 import { keyOf, type ObjectKey, type Watch, watch, watchSelf } from "../harness/watch.ts";
 import { backendsOf, isSelecting } from "./addresses.ts";
 import { endpointsFor } from "./endpoints.ts";
-import {
-  diffSlices,
-  MANAGED_BY_LABEL,
-  newSlice,
-  SERVICE_LABEL,
-  SLICE_MANAGER,
-  type SliceContent,
-  sliceContents,
-} from "./slices.ts";
+import { diffSlices, MANAGED_BY_LABEL, newSlice, SERVICE_LABEL, SLICE_MANAGER, sliceContents } from "./slices.ts";
 
 /** The services that select a pod, or selected it before the change. */
 const servicesOfPod = ({ object, previous }: Change<Pod>, registry: ApiRegistry) =>
@@ -38,19 +29,17 @@ const watches: readonly Watch[] = [watchSelf("services"), watch("pods", services
 
 /** Maintains the Endpoints of services that select pods. */
 export function endpointsController({ registry }: ControllerContext): Controller {
-  const fieldManager = "endpoint-controller";
-
   async function reconcile({ namespace, name }: ObjectKey): Promise<undefined> {
     const service = registry.get("services", namespace, name);
     if (!service) return removeOrphan(registry, namespace, name);
     if (!isSelecting(service)) return undefined;
     const wanted = endpointsFor(service, backendsOf(service, registry.list("pods", { namespace })));
-    if (!registry.get("endpoints", namespace, name)) await registry.create("endpoints", wanted, { fieldManager });
-    else await registry.modify("endpoints", namespace, name, (draft) => copyEndpoints(wanted, draft), { fieldManager });
+    if (!registry.get("endpoints", namespace, name)) await registry.create("endpoints", wanted);
+    else await registry.modify("endpoints", namespace, name, (draft) => copyEndpoints(wanted, draft));
     return undefined;
   }
 
-  return { name: fieldManager, watches: [...watches, watch("endpoints", serviceOfEndpoints)], reconcile };
+  return { name: "endpoint-controller", watches: [...watches, watch("endpoints", serviceOfEndpoints)], reconcile };
 }
 
 function copyEndpoints({ metadata, subsets }: Endpoints, draft: Endpoints): void {
@@ -66,7 +55,6 @@ async function removeOrphan(registry: ApiRegistry, namespace: string, name: stri
 
 /** Maintains the EndpointSlices of services that select pods. */
 export function endpointSliceController({ registry }: ControllerContext): Controller {
-  const fieldManager = "endpointslice-controller";
   const resource = "endpointslices.discovery.k8s.io";
 
   async function reconcile({ namespace, name }: ObjectKey): Promise<undefined> {
@@ -78,17 +66,15 @@ export function endpointSliceController({ registry }: ControllerContext): Contro
     const { update, create, remove } = diffSlices(present, wanted);
     await Promise.all([
       ...update.map((change) =>
-        registry.modify(resource, namespace, change.name, (draft) => fill(draft, change.content), { fieldManager }),
+        registry.modify(resource, namespace, change.name, (draft) => void Object.assign(draft, change.content)),
       ),
-      ...(service
-        ? create.map((content) => registry.create(resource, filled(newSlice(service), content), { fieldManager }))
-        : []),
+      ...(service ? create.map((content) => registry.create(resource, { ...newSlice(service), ...content })) : []),
       ...remove.map((slice) => registry.delete(resource, namespace, slice)),
     ]);
     return undefined;
   }
 
-  return { name: fieldManager, watches: [...watches, watch(resource, serviceOfSlice)], reconcile };
+  return { name: "endpointslice-controller", watches: [...watches, watch(resource, serviceOfSlice)], reconcile };
 }
 
 /**
@@ -100,13 +86,3 @@ const serviceOfSlice = ({ object }: Change<EndpointSlice>) => {
   const service = labels?.[MANAGED_BY_LABEL] === SLICE_MANAGER ? labels[SERVICE_LABEL] : undefined;
   return service ? [`${namespace}/${service}`] : [];
 };
-
-function fill(draft: EndpointSlice, { ports, endpoints }: SliceContent): void {
-  draft.ports = [...ports];
-  draft.endpoints = [...endpoints];
-}
-
-function filled(slice: EndpointSlice, content: SliceContent): EndpointSlice {
-  fill(slice, content);
-  return slice;
-}

@@ -4,8 +4,7 @@
  */
 import type { EndpointSubset, Endpoints } from "kubernetes-types/core/v1.js";
 import type { Endpoint } from "kubernetes-types/discovery/v1.js";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { type ObjectKey, watchSelf } from "../harness/watch.ts";
 import { isSelecting } from "./addresses.ts";
 import { diffSlices, MANAGED_BY_LABEL, newSlice, SERVICE_LABEL, type SliceContent } from "./slices.ts";
@@ -40,11 +39,10 @@ export function endpointSliceMirroringController({ registry }: ControllerContext
     const wanted = isMirrored && endpoints ? mirroredContents(endpoints) : [];
     const labels = { [SERVICE_LABEL]: serviceName, [MANAGED_BY_LABEL]: MANAGER };
     const { update, create, remove } = diffSlices(registry.list(RESOURCE, { namespace, labels }), wanted);
-    const fill = ({ ports, endpoints }: SliceContent) => ({ ports: [...ports], endpoints: [...endpoints] });
     for (const { name: slice, content } of update)
-      await registry.modify(RESOURCE, namespace, slice, (draft) => void Object.assign(draft, fill(content)));
+      await registry.modify(RESOURCE, namespace, slice, (draft) => void Object.assign(draft, content));
     for (const content of service ? create : [])
-      await registry.create(RESOURCE, { ...newSlice(service!, MANAGER), ...fill(content) }, { fieldManager: NAME });
+      await registry.create(RESOURCE, { ...newSlice(service!, MANAGER), ...content });
     for (const slice of remove) await registry.delete(RESOURCE, namespace, slice);
     return undefined;
   }

@@ -16,8 +16,8 @@ const MAX_ENDPOINTS = 100;
 
 /** Ports and endpoints of one slice. */
 export interface SliceContent {
-  readonly ports: readonly EndpointPort[];
-  readonly endpoints: readonly Endpoint[];
+  readonly ports: EndpointPort[];
+  readonly endpoints: Endpoint[];
 }
 
 function endpointOf({ pod, address, hostname, isReady, isTerminating }: Backend, publishesNotReady: boolean): Endpoint {

@@ -1,7 +1,6 @@
 import { EVENT_LIFETIME_MS } from "../../machinery/events.ts";
 import { parseTime } from "../../machinery/time.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { type ObjectKey, watchSelf } from "../harness/watch.ts";
 
 /** Removes events an hour after they were last written. The times inside the event don't matter. */

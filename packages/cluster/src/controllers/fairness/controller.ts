@@ -1,9 +1,9 @@
 /** Keeps the default objects of API Priority and Fairness, and reports flow schemas whose priority level is missing. */
 import type { ApiObject } from "../../machinery/types.ts";
-import { type Condition, findCondition, withCondition } from "../harness/conditions.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import { type Condition, findCondition } from "../harness/conditions.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { watchAll, watchOnce, watchSelf } from "../harness/watch.ts";
+import { writeConditions } from "../harness/writes.ts";
 import { defaultLevels, defaultSchemas, LEVELS, SCHEMAS } from "./defaults.ts";
 
 const EVERY_DEFAULT = "/";
@@ -30,10 +30,7 @@ export function flowSchemaController({ registry, clock }: ControllerContext): Co
       const next = dangling(level, registry.get<string>(LEVELS, "", level) !== undefined);
       const conditions: readonly Condition[] | undefined = schema.status?.conditions;
       if (findCondition(conditions, next.type)?.message === next.message) return undefined;
-      const change = (draft: ApiObject): void => {
-        draft.status = { ...draft.status, conditions: withCondition(draft.status?.conditions, next, clock.now()) };
-      };
-      await registry.modify<string>(SCHEMAS, "", name, change, { subresource: "status" });
+      await writeConditions({ registry, clock }, SCHEMAS, schema, next);
       return undefined;
     },
   };

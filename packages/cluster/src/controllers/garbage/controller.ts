@@ -7,11 +7,10 @@ import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { ignoreNotFound } from "../../machinery/errors.ts";
 import { jsonEqual } from "../../machinery/json.ts";
-import { keyOfResource } from "../../machinery/resources/resource-info.ts";
+import { apiVersionOf, keyOfResource } from "../../machinery/resources/resource-info.ts";
 import type { ApiObject, Change, StoredObject } from "../../machinery/types.ts";
 import { subscribeAll } from "../harness/all-resources.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { formatKey, type ObjectKey, type Watch } from "../harness/watch.ts";
 import {
@@ -25,7 +24,7 @@ import {
 } from "./decide.ts";
 import { type ObjectRef, OwnerGraph, ownersOf } from "./graph.ts";
 
-const FIELD_MANAGER = "garbage-collector";
+const NAME = "garbage-collector";
 
 export function garbageCollector({ registry }: ControllerContext): Controller {
   const graph = new OwnerGraph();
@@ -40,7 +39,7 @@ export function garbageCollector({ registry }: ControllerContext): Controller {
     return undefined;
   }
 
-  return { name: FIELD_MANAGER, watches: [watchGraph(graph)], reconcile };
+  return { name: NAME, watches: [watchGraph(graph)], reconcile };
 }
 
 const refOf = (resource: ResourceDescriptor, { metadata }: StoredObject): ObjectRef => ({
@@ -84,9 +83,7 @@ function ownerRef(
   { apiVersion, kind, name }: OwnerReference,
   namespace: string,
 ): ObjectRef | undefined {
-  const descriptor = registry
-    .descriptors()
-    .find((row) => row.kind === kind && (row.group ? `${row.group}/${row.version}` : row.version) === apiVersion);
+  const descriptor = registry.descriptors().find((row) => row.kind === kind && apiVersionOf(row) === apiVersion);
   return descriptor && { resource: keyOfResource(descriptor), namespace: descriptor.namespaced ? namespace : "", name };
 }
 
@@ -114,7 +111,12 @@ async function collectIfOwnerless(
   if (action.do === "delete" && action.propagationPolicy === "Foreground" && mayBeInCycle(registry, graph, uid))
     await unblockOwners(registry, ref);
   if (action.do === "delete")
-    await removeObject(registry, ref, { propagationPolicy: action.propagationPolicy, preconditions: { uid } });
+    await registry
+      .delete(ref.resource, ref.namespace, ref.name, {
+        propagationPolicy: action.propagationPolicy,
+        preconditions: { uid },
+      })
+      .catch(ignoreNotFound);
 }
 
 /**
@@ -131,14 +133,6 @@ const unblockOwners = (registry: ApiRegistry, { resource, namespace, name }: Obj
   registry.modify(resource, namespace, name, ({ metadata }) => {
     for (const owner of metadata?.ownerReferences ?? []) owner.blockOwnerDeletion = false;
   });
-
-async function removeObject(
-  registry: ApiRegistry,
-  { resource, namespace, name }: ObjectRef,
-  options: Parameters<ApiRegistry["delete"]>[3],
-) {
-  await registry.delete(resource, namespace, name, options).catch(ignoreNotFound);
-}
 
 const dropOwners = (registry: ApiRegistry, { resource, namespace, name }: ObjectRef, uids: ReadonlySet<string>) =>
   registry.modify(resource, namespace, name, ({ metadata }) => {

@@ -1,6 +1,10 @@
 /** The interface of a controller, and the loop that runs it with a work queue. */
+
+import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import { isStatus } from "../../machinery/errors.ts";
-import type { ControllerContext } from "./context.ts";
+import type { EventRecorder } from "../../machinery/events.ts";
+import type { Clock } from "../../machinery/types.ts";
+import type { ControllerOptions } from "../options.ts";
 import { WorkQueue } from "./queue.ts";
 import { type ObjectKey, parseKey, type Watch } from "./watch.ts";
 
@@ -63,4 +67,14 @@ export function runController(
       return queue.stop();
     },
   };
+}
+
+/** What all controllers need. */
+export interface ControllerContext {
+  readonly registry: ApiRegistry;
+  readonly clock: Clock;
+  readonly record: EventRecorder;
+  /** The cluster's root certificates in PEM. They are published in every namespace. */
+  readonly caPem: string;
+  readonly options: ControllerOptions;
 }

@@ -1,4 +1,6 @@
 /** Hashes pod templates, for the names of ReplicaSets and ControllerRevisions. */
+
+import { isObject } from "../../machinery/json.ts";
 import { safeEncode } from "../../machinery/names.ts";
 
 /** FNV-1a, 32 bits. */
@@ -8,15 +10,12 @@ function fnv32a(text: string): number {
   return hash;
 }
 
-const isPlainObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-
 const sorted = (object: Record<string, unknown>) =>
   Object.fromEntries(Object.entries(object).sort(([a], [b]) => (a < b ? -1 : 1)));
 
 /** JSON with sorted keys, so that equal objects give the same text. */
 const canonicalJson = (value: unknown): string =>
-  JSON.stringify(value, (_, member) => (isPlainObject(member) ? sorted(member) : member));
+  JSON.stringify(value, (_, member) => (isObject(member) ? sorted(member) : member));
 
 /**
  * The hash in the names of revisions and replica sets: a decimal number that is encoded with safe letters, as in

@@ -1,7 +1,7 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { isNamespaceTerminating, isStatus } from "../../machinery/errors.ts";
 import type { Stored } from "../../machinery/types.ts";
-import type { ControllerContext } from "./context.ts";
+import type { ControllerContext } from "./controller.ts";
 
 /** Creates and deletes pods for an owner, and records the same events on the owner as Kubernetes. */
 export interface PodControl {
@@ -14,7 +14,7 @@ export function podControl({ registry, record }: ControllerContext, component: s
   return {
     async create(owner, pod) {
       try {
-        const created = await registry.create("pods", pod, { fieldManager: component });
+        const created = await registry.create("pods", pod);
         record(owner, "Normal", "SuccessfulCreate", `Created pod: ${created.metadata.name}`, component);
         return created;
       } catch (error) {

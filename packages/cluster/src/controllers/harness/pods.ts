@@ -1,5 +1,6 @@
 /** What controllers ask about pods (ready, available, active), and the creation of a pod from a template. */
 import type { Pod, PodCondition, PodTemplateSpec } from "kubernetes-types/core/v1.js";
+import { isTerminated } from "../../machinery/pod-spec/phase.ts";
 import { parseTime, SECOND_MS } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { findCondition } from "./conditions.ts";
@@ -25,9 +26,6 @@ export function availableInMs(pod: Pod, minReadySeconds: number, now: number): n
 
 export const isAvailable = (pod: Pod, minReadySeconds: number, now: number) =>
   availableInMs(pod, minReadySeconds, now) === 0;
-
-/** Whether the pod has ended for good: none of its containers will run again. */
-export const isTerminated = (pod: Pod) => pod.status?.phase === "Succeeded" || pod.status?.phase === "Failed";
 
 /** Whether the pod has neither ended nor is being deleted. */
 export const isActive = (pod: Pod) => !isTerminated(pod) && !isDeleting(pod);

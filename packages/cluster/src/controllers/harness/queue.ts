@@ -49,16 +49,16 @@ export class WorkQueue {
   add(key: string): void {
     if (this.#stopped) return;
     this.#ready.add(key);
-    this.#turn ??= setImmediate(() => this.#takeTurn());
+    this.#turn ??= setImmediate(() => this.#processReady());
   }
 
   /** Adds the key after `ms`. If the key is already scheduled, the earlier time stays. */
   addAfter(key: string, ms: number): void {
     if (this.#stopped) return;
     const dueMs = this.#options.clock.now() + ms;
-    const appointment = this.#delayed.get(key);
-    if (appointment && appointment.dueMs <= dueMs) return;
-    appointment?.cancel();
+    const scheduled = this.#delayed.get(key);
+    if (scheduled && scheduled.dueMs <= dueMs) return;
+    scheduled?.cancel();
     const cancel = this.#options.clock.after(ms, () => {
       this.#delayed.delete(key);
       this.add(key);
@@ -81,7 +81,7 @@ export class WorkQueue {
     await this.idle();
   }
 
-  #takeTurn(): void {
+  #processReady(): void {
     this.#turn = undefined;
     for (const key of this.#ready) {
       if (this.#processing.size >= this.#options.concurrency) break;
@@ -101,7 +101,7 @@ export class WorkQueue {
       this.#retry(key, error);
     }
     this.#processing.delete(key);
-    if (this.#ready.size > 0) this.#turn ??= setImmediate(() => this.#takeTurn());
+    if (this.#ready.size > 0) this.#turn ??= setImmediate(() => this.#processReady());
     if (this.isIdle) this.#wake();
   }
 

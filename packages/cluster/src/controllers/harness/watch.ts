@@ -95,3 +95,10 @@ export const watchOnce =
     for (const key of keys) add(key);
     return () => {};
   };
+
+/** The keys of the pods that are bound to a node. */
+export const podsOnNode = (registry: ApiRegistry, { metadata }: WithMetadata): string[] =>
+  registry
+    .list("pods")
+    .filter(({ spec }) => spec?.nodeName === metadata?.name)
+    .map(keyOf);

@@ -3,11 +3,11 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
 import { claimChildren } from "../harness/adoption.ts";
 import { findCondition } from "../harness/conditions.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { controllerOf, isControlledBy } from "../harness/owners.ts";
 import { podControl } from "../harness/pod-control.ts";
 import { type ObjectKey, watch, watchOwned, watchSelf } from "../harness/watch.ts";
+import { modifyStatus } from "../harness/writes.ts";
 import { type JobPlan, planJob } from "./decide.ts";
 import { jobPod } from "./pod.ts";
 import { isTracked, type PodTally, podOutcome, TRACKING_FINALIZER, tallyFinishedPods } from "./pod-tally.ts";
@@ -101,7 +101,7 @@ async function writeStatus(
   plan: JobPlan,
 ) {
   const { registry, clock } = context;
-  const { namespace = "", name: jobName, uid } = job.metadata;
+  const { namespace = "", uid } = job.metadata;
   const pods = registry.list("pods", { namespace }).filter((pod) => isControlledBy(pod, job));
   const change = (draft: Job) => {
     if (draft.metadata?.uid !== uid) return false;
@@ -109,10 +109,7 @@ async function writeStatus(
     draft.status = jobStatus({ job: current, pods, plan, isSettled, now: clock.now() });
     return undefined;
   };
-  const written = await registry.modify(RESOURCE, namespace, jobName, change, {
-    subresource: "status",
-    fieldManager: NAME,
-  });
+  const written = await modifyStatus(registry, RESOURCE, job, change);
   if (written) recordConditionEvents(context, job, written);
 }
 

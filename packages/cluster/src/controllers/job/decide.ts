@@ -6,6 +6,7 @@ import type { Stored } from "../../machinery/types.ts";
 import { findCondition } from "../harness/conditions.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { isActive } from "../harness/pods.ts";
+import { shortestDelay } from "../harness/queue.ts";
 import { freeIndexes, indexOf, isIndexed, parseIndexes } from "./indexes.ts";
 import { podOutcome, totals } from "./pod-tally.ts";
 import { countsByIndex, failureOutcome, isIgnored, successOutcome } from "./policies.ts";
@@ -85,8 +86,8 @@ function isComplete({ job, pods }: ObservedJob): boolean {
 const failedPods = ({ job, pods }: ObservedJob) => pods.filter((pod) => podOutcome(pod, job) === "failed");
 
 function decideOutcome(observed: ObservedJob): JobOutcome | undefined {
-  const bySaying = successOutcome(observed.job) ?? failureOutcome(observed.job, failedPods(observed));
-  if (bySaying) return bySaying;
+  const byPolicy = successOutcome(observed.job) ?? failureOutcome(observed.job, failedPods(observed));
+  if (byPolicy) return byPolicy;
   if (isPastBackOffLimit(observed))
     return { type: "Failed", reason: "BackoffLimitExceeded", message: "Job has reached the specified backoff limit" };
   if (deadlineInMs(observed) === 0)
@@ -147,9 +148,9 @@ function choosePastBackOff(observed: ObservedJob, count: number): { create: (num
     index,
     wait: backOffInMs({ ...observed, pods: observed.pods.filter((pod) => indexOf(pod) === index) }),
   }));
-  const rested = waits.filter(({ wait }) => wait === 0).slice(0, count);
-  const tired = waits.flatMap(({ wait }) => (wait > 0 ? [wait] : []));
-  return { create: rested.map(({ index }) => index), wait: Math.min(...tired, Number.MAX_SAFE_INTEGER) };
+  const due = waits.filter(({ wait }) => wait === 0).slice(0, count);
+  const waiting = waits.flatMap(({ wait }) => (wait > 0 ? [wait] : []));
+  return { create: due.map(({ index }) => index), wait: Math.min(...waiting, Number.MAX_SAFE_INTEGER) };
 }
 
 export function planJob(observed: ObservedJob): JobPlan {
@@ -161,12 +162,6 @@ export function planJob(observed: ObservedJob): JobPlan {
   const deadline = deadlineInMs(observed);
   const missing = wantedActive(observed) - active.length - pods.filter((pod) => blocksReplacement(pod, job)).length;
   const { create, wait } = missing > 0 ? choosePastBackOff(observed, missing) : { create: [], wait: 0 };
-  const timers = [deadline, wait > 0 && wait < Number.MAX_SAFE_INTEGER ? wait : undefined].filter(
-    (timer) => timer !== undefined,
-  ) as number[];
-  return {
-    create,
-    remove: missing < 0 ? active.slice(missing) : [],
-    ...(timers.length > 0 && { againInMs: Math.min(...timers) }),
-  };
+  const againInMs = shortestDelay([deadline, wait < Number.MAX_SAFE_INTEGER ? wait : undefined]);
+  return { create, remove: missing < 0 ? active.slice(missing) : [], ...(againInMs !== undefined && { againInMs }) };
 }

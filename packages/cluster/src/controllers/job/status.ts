@@ -1,10 +1,11 @@
 /** Computes a Job's status and conditions. */
 import type { Job, JobCondition, JobStatus } from "kubernetes-types/batch/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { isTerminated } from "../../machinery/pod-spec/phase.ts";
 import { timestamp } from "../../machinery/time.ts";
 import { findCondition, withCondition } from "../harness/conditions.ts";
 import { isDeleting } from "../harness/owners.ts";
-import { isActive, isReady, isTerminated } from "../harness/pods.ts";
+import { isActive, isReady } from "../harness/pods.ts";
 import type { JobOutcome, JobPlan } from "./decide.ts";
 
 interface JobStatusInputs {

@@ -2,8 +2,7 @@
 import type { Job } from "kubernetes-types/batch/v1.js";
 import { parseTime, SECOND_MS } from "../../machinery/time.ts";
 import { findCondition } from "../harness/conditions.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, watchSelf } from "../harness/watch.ts";
 

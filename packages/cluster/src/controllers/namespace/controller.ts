@@ -7,11 +7,10 @@ import { ignoreNotFound } from "../../machinery/errors.ts";
 import { keyOfResource } from "../../machinery/resources/resource-info.ts";
 import type { Stored, StoredObject } from "../../machinery/types.ts";
 import { subscribeAll } from "../harness/all-resources.ts";
-import { withCondition } from "../harness/conditions.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, type Watch, watchSelf } from "../harness/watch.ts";
+import { writeConditions } from "../harness/writes.ts";
 
 const NAME = "namespace-controller";
 
@@ -81,41 +80,27 @@ async function finalize(registry: ApiRegistry, namespace: Stored<Namespace>): Pr
   if (!namespaces) return undefined;
   const finalizers = (namespace.spec?.finalizers ?? []).filter((finalizer) => finalizer !== "kubernetes");
   const body = { ...namespace, spec: { ...namespace.spec, finalizers } };
-  await registry.put(namespaces, "", namespace.metadata.name, body, { subresource: "finalize", fieldManager: NAME });
+  await registry.put(namespaces, "", namespace.metadata.name, body, { subresource: "finalize" });
   return undefined;
 }
 
 /** Reports why a namespace is not deleted yet. `kubectl describe namespace` shows this. */
-async function report(
-  { registry, clock }: ControllerContext,
-  namespace: string,
-  contents: readonly Content[],
-): Promise<void> {
+async function report(context: ControllerContext, namespace: string, contents: readonly Content[]): Promise<void> {
   const kinds = contents.map(
     ({ resource, objects }) => `${keyOfResource(resource)}. has ${objects.length} resource instances`,
   );
   const finalizers = countFinalizers(contents);
-  const held = [...finalizers].map(([finalizer, count]) => `${finalizer} in ${count} resource instances`);
+  const pending = [...finalizers].map(([finalizer, count]) => `${finalizer} in ${count} resource instances`);
   const conditions = [
     remaining("NamespaceContentRemaining", "SomeResourcesRemain", "Some resources are remaining: ", kinds),
     remaining(
       "NamespaceFinalizersRemaining",
       "SomeFinalizersRemain",
       "Some content in the namespace has finalizers remaining: ",
-      held,
+      pending,
     ),
   ].filter((condition) => condition !== undefined);
-  await registry.modify(
-    "namespaces",
-    "",
-    namespace,
-    (draft) => {
-      let list = draft.status?.conditions;
-      for (const condition of conditions) list = withCondition(list, condition, clock.now());
-      draft.status = { ...draft.status, ...(list && { conditions: list }) };
-    },
-    { subresource: "status", fieldManager: NAME },
-  );
+  await writeConditions(context, "namespaces", { metadata: { name: namespace } }, ...conditions);
 }
 
 const remaining = (type: string, reason: string, prefix: string, items: readonly string[]) =>

@@ -2,11 +2,9 @@
  * Maintains the service `kubernetes` in the namespace `default`, through which programs in pods find the API server.
  */
 import type { Service } from "kubernetes-types/core/v1.js";
-import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
-import { jsonEqual } from "../../machinery/json.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { watch } from "../harness/watch.ts";
+import { createOrUpdate } from "../harness/writes.ts";
 import type { ApiServerAddress } from "../options.ts";
 
 const NAMESPACE = "default";
@@ -36,8 +34,8 @@ export function kubernetesServiceController({ registry, options }: ControllerCon
     const { apiServer } = options;
     if (!apiServer || !registry.get("namespaces", "", NAMESPACE)) return undefined;
     if (!registry.get("services", NAMESPACE, NAME)) await registry.create("services", serviceFor(apiServer));
-    await keepEndpoints(registry, apiServer);
-    await keepSlice(registry, apiServer);
+    await syncEndpoints(registry, apiServer);
+    await syncSlice(registry, apiServer);
     return undefined;
   }
 
@@ -52,31 +50,18 @@ export function kubernetesServiceController({ registry, options }: ControllerCon
   };
 }
 
-async function keepEndpoints(registry: ControllerContext["registry"], { host, port }: ApiServerAddress): Promise<void> {
+async function syncEndpoints(registry: ControllerContext["registry"], { host, port }: ApiServerAddress): Promise<void> {
   const subsets = [{ addresses: [{ ip: host }], ports: [{ name: "https", port, protocol: "TCP" }] }];
   const metadata = { name: NAME, namespace: NAMESPACE, labels: skipMirror };
-  if (!registry.get("endpoints", NAMESPACE, NAME))
-    await registry.create("endpoints", { apiVersion: "v1", kind: "Endpoints", metadata, subsets });
-  else
-    await registry.modify("endpoints", NAMESPACE, NAME, (draft) => {
-      draft.subsets = subsets;
-    });
+  await createOrUpdate(registry, "endpoints", { apiVersion: "v1", kind: "Endpoints", metadata }, { subsets });
 }
 
-async function keepSlice(registry: ControllerContext["registry"], { host, port }: ApiServerAddress): Promise<void> {
+async function syncSlice(registry: ControllerContext["registry"], { host, port }: ApiServerAddress): Promise<void> {
   const content = {
     endpoints: [{ addresses: [host], conditions: { ready: true } }],
     ports: [{ name: "https", port, protocol: "TCP" }],
   };
-  const slice: EndpointSlice = {
-    apiVersion: "discovery.k8s.io/v1",
-    kind: "EndpointSlice",
-    metadata: { name: NAME, namespace: NAMESPACE, labels: { "kubernetes.io/service-name": NAME } },
-    addressType: "IPv4",
-    ...content,
-  };
-  const present = registry.get(SLICES, NAMESPACE, NAME);
-  if (!present) await registry.create(SLICES, slice);
-  else if (!jsonEqual(present.endpoints, content.endpoints) || !jsonEqual(present.ports, content.ports))
-    await registry.modify(SLICES, NAMESPACE, NAME, (draft) => void Object.assign(draft, content));
+  const metadata = { name: NAME, namespace: NAMESPACE, labels: { "kubernetes.io/service-name": NAME } };
+  const slice = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", metadata, addressType: "IPv4" };
+  await createOrUpdate(registry, SLICES, slice, content);
 }

@@ -3,11 +3,10 @@
 import { isOwnAddress } from "../../machinery/kinds/service/addresses.ts";
 import { cidrContains } from "../../machinery/kinds/service/ranges.ts";
 import type { ApiObject, StoredObject } from "../../machinery/types.ts";
-import { withCondition } from "../harness/conditions.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
+import { syncFinalizer, writeConditions } from "../harness/writes.ts";
 
 const FINALIZER = "networking.k8s.io/service-cidr-finalizer";
 const RANGES = "servicecidrs.networking.k8s.io";
@@ -39,17 +38,8 @@ export function serviceRangeController({ registry, clock }: ControllerContext): 
     if (!range) return undefined;
     const isProtected = range.metadata.finalizers?.includes(FINALIZER) ?? false;
     if (isDeleting(range) !== isProtected) return undefined;
-    if (isProtected && isUsed(range)) {
-      const change = (draft: ApiObject): void => {
-        draft.status = { ...draft.status, conditions: withCondition(draft.status?.conditions, inUse, clock.now()) };
-      };
-      await registry.modify(RANGES, "", name, change, { subresource: "status" });
-      return undefined;
-    }
-    await registry.modify(RANGES, "", name, ({ metadata }) => {
-      const others = (metadata?.finalizers ?? []).filter((each) => each !== FINALIZER);
-      metadata!.finalizers = metadata?.deletionTimestamp ? others : [...others, FINALIZER];
-    });
+    if (isProtected && isUsed(range)) await writeConditions({ registry, clock }, RANGES, range, inUse);
+    else await syncFinalizer(registry, RANGES, range, FINALIZER);
     return undefined;
   }
 

@@ -1,7 +1,6 @@
 import { ignoreAlreadyExists } from "../../machinery/errors.ts";
 import { systemNamespaces } from "../../machinery/kinds/namespace.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { watchAs, watchOnce } from "../harness/watch.ts";
 
 /** Ensures that the namespaces that every cluster has exist. */
@@ -11,14 +10,10 @@ export function systemNamespacesController({ registry }: ControllerContext): Con
     watches: [watchAs("namespaces", "/"), watchOnce("/")],
     async reconcile() {
       const missing = systemNamespaces.filter((name) => !registry.get("namespaces", "", name));
-      await Promise.all(missing.map((name) => createNamespace(registry, name)));
+      const create = (name: string) =>
+        registry.create("namespaces", { apiVersion: "v1", kind: "Namespace", metadata: { name } });
+      await Promise.all(missing.map((name) => create(name).catch(ignoreAlreadyExists)));
       return undefined;
     },
   };
-}
-
-async function createNamespace(registry: ControllerContext["registry"], name: string): Promise<void> {
-  await registry
-    .create("namespaces", { apiVersion: "v1", kind: "Namespace", metadata: { name } })
-    .catch(ignoreAlreadyExists);
 }

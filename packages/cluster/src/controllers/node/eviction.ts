@@ -5,11 +5,10 @@ import { ignoreNotFound } from "../../machinery/errors.ts";
 import { lostNodeTaints } from "../../machinery/kinds/pod/admission.ts";
 import { parseTime, SECOND_MS } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { markDisrupted } from "../harness/disruption.ts";
 import { isDeleting } from "../harness/owners.ts";
-import { keyOf, type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
+import { type ObjectKey, podsOnNode, watch, watchSelf } from "../harness/watch.ts";
 import { tolerates } from "../scheduler/taints.ts";
 
 const NAME = "taint-eviction-controller";
@@ -75,12 +74,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
     watches: [
       watchSelf("pods"),
       watch("nodes", ({ object, previous }, registry) =>
-        (object.spec?.taints ?? previous?.spec?.taints)
-          ? registry
-              .list("pods")
-              .filter(({ spec }) => spec?.nodeName === object.metadata.name)
-              .map(keyOf)
-          : [],
+        (object.spec?.taints ?? previous?.spec?.taints) ? podsOnNode(registry, object) : [],
       ),
     ],
     reconcile,

@@ -1,11 +1,12 @@
 import type { Node, Pod } from "kubernetes-types/core/v1.js";
+import { isTerminated } from "../../machinery/pod-spec/phase.ts";
 import { timestamp } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { findCondition, withCondition } from "../harness/conditions.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
-import { isTerminated, podCondition } from "../harness/pods.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
+import { podCondition } from "../harness/pods.ts";
 import { type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
+import { modifyStatus, writeConditions } from "../harness/writes.ts";
 import { readinessOf, readyCondition, STATUS_UNKNOWN_REASON, unknownCondition, wantedTaints } from "./health.ts";
 
 const NAME = "node-controller";
@@ -19,17 +20,17 @@ const POD_REASON = "NodeNotReady";
 export function nodeLifecycleController(context: ControllerContext): Controller {
   const { registry, clock, record, options } = context;
   const { nodeGracePeriodMs } = options;
-  const heardAt = new Map<string, number>();
-  const greeted = new Set<string>();
+  const lastHeartbeatAt = new Map<string, number>();
+  const registered = new Set<string>();
 
   async function reconcile({ name: nodeName }: ObjectKey): Promise<number | undefined> {
     const node = registry.get("nodes", "", nodeName);
     if (!node) {
-      heardAt.delete(nodeName);
-      greeted.delete(nodeName);
+      lastHeartbeatAt.delete(nodeName);
+      registered.delete(nodeName);
       return undefined;
     }
-    if (!greeted.has(nodeName)) greet(node);
+    if (!registered.has(nodeName)) recordRegistration(node);
     const leftMs = graceLeftMs(nodeName);
     const isSilent = leftMs === 0;
     if (isSilent && readinessOf(node) !== "Unknown") await setReady(node, unknownCondition);
@@ -39,9 +40,9 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
     return isSilent ? undefined : leftMs;
   }
 
-  function greet(node: Stored<Node>): void {
+  function recordRegistration(node: Stored<Node>): void {
     const nodeName = node.metadata.name;
-    greeted.add(nodeName);
+    registered.add(nodeName);
     const message = `Node ${nodeName} event: Registered Node ${nodeName} in Controller`;
     record(node, "Normal", "RegisteredNode", message, NAME);
   }
@@ -49,12 +50,12 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
   /** Milliseconds until the node counts as silent. */
   function graceLeftMs(nodeName: string): number {
     const now = clock.now();
-    const silenceMs = now - (heardAt.get(nodeName) ?? now);
+    const silenceMs = now - (lastHeartbeatAt.get(nodeName) ?? now);
     // If this check runs far too late, the process itself was suspended (a closed laptop, for example). The node is
     // probably fine.
-    const isOurFault = silenceMs > 2 * nodeGracePeriodMs && !isKnownSilent(nodeName);
-    if (!heardAt.has(nodeName) || isOurFault) heardAt.set(nodeName, now);
-    return Math.max(0, (heardAt.get(nodeName) ?? now) + nodeGracePeriodMs - now);
+    const wasSuspended = silenceMs > 2 * nodeGracePeriodMs && !isKnownSilent(nodeName);
+    if (!lastHeartbeatAt.has(nodeName) || wasSuspended) lastHeartbeatAt.set(nodeName, now);
+    return Math.max(0, (lastHeartbeatAt.get(nodeName) ?? now) + nodeGracePeriodMs - now);
   }
 
   function isKnownSilent(nodeName: string): boolean {
@@ -64,16 +65,7 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
 
   async function setReady(node: Stored<Node>, condition: typeof unknownCondition): Promise<void> {
     const isReady = condition.status === "True";
-    await registry.modify(
-      "nodes",
-      "",
-      node.metadata.name,
-      (draft) => {
-        const conditions = withCondition(draft.status?.conditions, condition, clock.now());
-        Object.assign(draft, { status: { ...draft.status, conditions } });
-      },
-      { subresource: "status", fieldManager: NAME },
-    );
+    await writeConditions(context, "nodes", node, condition);
     const reason = isReady ? "NodeReady" : "NodeNotReady";
     record(node, "Normal", reason, `Node ${node.metadata.name} status is now: ${reason}`, NAME);
   }
@@ -96,7 +88,7 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
         const { namespace, name: nodeName } = object.metadata;
         if (namespace !== "kube-node-lease" || type === "DELETED") return [];
         if (object.spec?.renewTime === previous?.spec?.renewTime) return [];
-        heardAt.set(nodeName, clock.now());
+        lastHeartbeatAt.set(nodeName, clock.now());
         return [`/${nodeName}`];
       }),
     ],
@@ -125,13 +117,11 @@ async function setPodReady(
   pod: Stored<Pod>,
   isReady: boolean,
 ): Promise<void> {
-  const { namespace = "", name: podName } = pod.metadata;
-  const change = (draft: Pod) => {
+  await modifyStatus(registry, "pods", pod, (draft) => {
     const isServing = isReady && podCondition(draft, "ContainersReady")?.status !== "False";
     const condition = isServing ? { status: "True" } : { status: "False", reason: POD_REASON };
     const conditions = withCondition(draft.status?.conditions, { type: "Ready", ...condition }, clock.now());
     Object.assign(draft, { status: { ...draft.status, conditions } });
-  };
-  await registry.modify("pods", namespace, podName, change, { subresource: "status", fieldManager: NAME });
+  });
   if (!isReady) record(pod, "Warning", POD_REASON, "Node is not ready", NAME);
 }

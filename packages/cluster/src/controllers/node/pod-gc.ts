@@ -2,14 +2,13 @@
 
 import type { Node, Pod } from "kubernetes-types/core/v1.js";
 import { ignoreNotFound } from "../../machinery/errors.ts";
+import { isTerminated } from "../../machinery/pod-spec/phase.ts";
 import { SECOND_MS } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { markDisrupted } from "../harness/disruption.ts";
 import { isDeleting } from "../harness/owners.ts";
-import { isTerminated } from "../harness/pods.ts";
-import { keyOf, type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
+import { type ObjectKey, podsOnNode, watch, watchSelf } from "../harness/watch.ts";
 import { OUT_OF_SERVICE, readinessOf } from "./health.ts";
 
 const NAME = "pod-garbage-collector";
@@ -70,15 +69,7 @@ export function podGarbageCollector(context: ControllerContext): Controller {
 
   return {
     name: NAME,
-    watches: [
-      watchSelf("pods"),
-      watch("nodes", ({ object }, registry) =>
-        registry
-          .list("pods")
-          .filter(({ spec }) => spec?.nodeName === object.metadata.name)
-          .map(keyOf),
-      ),
-    ],
+    watches: [watchSelf("pods"), watch("nodes", ({ object }, registry) => podsOnNode(registry, object))],
     reconcile,
     // The surplus is counted over all pods, so two parallel runs would remove too many.
     concurrency: 1,

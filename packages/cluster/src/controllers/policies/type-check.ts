@@ -9,9 +9,9 @@ import { loadCel } from "../../machinery/cel/load.ts";
 import { items } from "../../machinery/defaulting.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import type { ApiObject } from "../../machinery/types.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { watchSelf } from "../harness/watch.ts";
+import { patchStatus } from "../harness/writes.ts";
 
 const RESOURCE = "validatingadmissionpolicies.admissionregistration.k8s.io";
 /** As in Kubernetes: an expression is checked against no more kinds than this. */
@@ -26,10 +26,7 @@ export const typeCheckController = ({ registry }: ControllerContext): Controller
     if (!policy || policy.status?.observedGeneration === generation) return undefined;
     const warnings = await warningsOf(registry, policy);
     const typeChecking = warnings.length > 0 ? { expressionWarnings: warnings } : {};
-    const change = (draft: ApiObject) => {
-      draft.status = { ...draft.status, observedGeneration: generation, typeChecking };
-    };
-    await registry.modify(RESOURCE, "", name, change, { subresource: "status" });
+    await patchStatus(registry, RESOURCE, policy, { observedGeneration: generation, typeChecking });
     return undefined;
   },
 });

@@ -1,12 +1,9 @@
-/** Maintains the status of ResourceQuotas: the limits, and how much is used. */
-import type { ResourceQuota } from "kubernetes-types/core/v1.js";
 import { jsonEqual } from "../../machinery/json.ts";
 import { type ListKind, usedOf, withoutOverdue } from "../../machinery/kinds/resource-quota/quota.ts";
-import type { ApiObject } from "../../machinery/types.ts";
 import { subscribeAll } from "../harness/all-resources.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { keyOf, type ObjectKey, type Watch } from "../harness/watch.ts";
+import { modifyStatus } from "../harness/writes.ts";
 
 const NAME = "resourcequota-controller";
 const RESOURCE: string = "resourcequotas";
@@ -19,10 +16,7 @@ export function quotaController({ registry, clock }: ControllerContext): Control
     const used = usedOf(quota, withoutOverdue(list, clock.now()));
     const status = { hard: quota.spec?.hard ?? {}, used };
     if (jsonEqual(quota.status ?? {}, status)) return undefined;
-    const change = (draft: ApiObject) => {
-      draft.status = status satisfies ResourceQuota["status"];
-    };
-    await registry.modify(RESOURCE, namespace, quotaName, change, { subresource: "status", fieldManager: NAME });
+    await modifyStatus(registry, RESOURCE, quota, (draft) => void Object.assign(draft, { status }));
     return undefined;
   }
 

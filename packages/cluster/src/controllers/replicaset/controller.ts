@@ -4,14 +4,15 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import type { ApiObject, Stored } from "../../machinery/types.ts";
 import { claimChildren } from "../harness/adoption.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isControlledBy, isDeleting } from "../harness/owners.ts";
 import { podControl } from "../harness/pod-control.ts";
-import { isActive, podFromTemplate } from "../harness/pods.ts";
+import { availableInMs, isActive, podFromTemplate } from "../harness/pods.ts";
+import { shortestDelay } from "../harness/queue.ts";
 import { type ObjectKey, watchOwned, watchSelected, watchSelf } from "../harness/watch.ts";
+import { modifyStatus } from "../harness/writes.ts";
 import { choosePodsToDelete } from "./deletion-order.ts";
-import { type Failure, nextAvailableMs, replicaSetStatus } from "./status.ts";
+import { type Failure, replicaSetStatus } from "./status.ts";
 
 /** The most pods that one reconcile creates or deletes, as in Kubernetes. */
 const BURST = 500;
@@ -58,7 +59,7 @@ function replicaController(context: ControllerContext, variant: ReplicatedKind):
     const now = clock.now();
     await writeStatus(set, active, now, failed?.failure);
     if (failed) throw failed.error;
-    return nextAvailableMs(set, active, now);
+    return shortestDelay(active.map((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, now)));
   }
 
   /** Creates or deletes pods until the number is right. Returns the first error, if any. */
@@ -77,13 +78,11 @@ function replicaController(context: ControllerContext, variant: ReplicatedKind):
   }
 
   async function writeStatus(set: Stored<ReplicaSet>, active: readonly Stored<Pod>[], now: number, failure?: Failure) {
-    const { namespace = "", name: setName } = set.metadata;
-    const change = (draft: ApiObject) => {
+    await modifyStatus<string>(registry, resource, set, (draft) => {
       // `observedGeneration` must be the generation that this reconcile has seen, not a newer one.
       const seen = { ...draft, metadata: { ...draft.metadata, generation: set.metadata.generation } } as ReplicaSet;
       Object.assign(draft, { status: replicaSetStatus(seen, active, now, failure) });
-    };
-    await registry.modify<string>(resource, namespace, setName, change, { subresource: "status", fieldManager: name });
+    });
   }
 
   return {

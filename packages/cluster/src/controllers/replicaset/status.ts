@@ -1,7 +1,7 @@
 import type { ReplicaSet, ReplicaSetCondition, ReplicaSetStatus } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { withCondition, withoutCondition } from "../harness/conditions.ts";
-import { availableInMs, isAvailable, isReady } from "../harness/pods.ts";
+import { isAvailable, isReady } from "../harness/pods.ts";
 import { hasLabels } from "../harness/selectors.ts";
 
 /**
@@ -44,12 +44,4 @@ function withFailure(conditions: ReplicaSetCondition[] | undefined, failure: Fai
 export interface Failure {
   readonly reason: "FailedCreate" | "FailedDelete";
   readonly message: string;
-}
-
-/** Milliseconds until the next ready pod becomes available. */
-export function nextAvailableMs(set: ReplicaSet, pods: readonly Pod[], now: number): number | undefined {
-  const waits = pods
-    .map((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, now))
-    .filter((wait) => wait !== undefined && wait > 0) as number[];
-  return waits.length > 0 ? Math.min(...waits) : undefined;
 }

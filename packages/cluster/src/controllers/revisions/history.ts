@@ -30,11 +30,11 @@ export async function syncRevision(
   revisions: readonly Revision[],
 ): Promise<Revision> {
   const newest = revisions.at(-1);
-  const kept = revisions.findLast((revision) => hasTemplate(revision, template));
-  if (kept && kept === newest) return kept;
+  const matching = revisions.findLast((revision) => hasTemplate(revision, template));
+  if (matching && matching === newest) return matching;
   const number = (newest?.revision ?? 0) + 1;
-  if (!kept) return createRevision(registry, owner, template, number);
-  const { namespace = "", name } = kept.metadata;
+  if (!matching) return createRevision(registry, owner, template, number);
+  const { namespace = "", name } = matching.metadata;
   const renumbered = await registry.modify(RESOURCE, namespace, name, (draft) => {
     draft.revision = number;
   });

@@ -2,7 +2,7 @@
 import type { Pod, PodCondition } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
 import { withCondition } from "../harness/conditions.ts";
-import type { ControllerContext } from "../harness/context.ts";
+import type { ControllerContext } from "../harness/controller.ts";
 import { markDisrupted } from "../harness/disruption.ts";
 import type { Preemption } from "./preempt.ts";
 

@@ -1,11 +1,10 @@
 import type { Node, Pod } from "kubernetes-types/core/v1.js";
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import { jsonEqual } from "../../machinery/json.ts";
+import { isTerminated } from "../../machinery/pod-spec/phase.ts";
 import type { Change, Stored } from "../../machinery/types.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isControlledBy, isDeleting } from "../harness/owners.ts";
-import { isTerminated } from "../harness/pods.ts";
 import { keyOf, type ObjectKey, watch } from "../harness/watch.ts";
 import { bindPod, preempt, setScheduled } from "./bind.ts";
 import { decideNode, withoutPreemption } from "./decide.ts";

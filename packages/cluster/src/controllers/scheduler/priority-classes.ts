@@ -1,7 +1,6 @@
 import { ignoreAlreadyExists } from "../../machinery/errors.ts";
 import { systemPriorityClasses } from "../../machinery/kinds/priority-class.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { watchOnce } from "../harness/watch.ts";
 
 /** Ensures that the priority classes that every cluster has exist. */

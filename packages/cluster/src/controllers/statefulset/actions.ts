@@ -2,7 +2,7 @@
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
-import type { ControllerContext } from "../harness/context.ts";
+import type { ControllerContext } from "../harness/controller.ts";
 import { type Revision, templateOf } from "../revisions/revisions.ts";
 import { createClaims } from "./claims.ts";
 import { newPod, POD_INDEX_LABEL, POD_NAME_LABEL, podNameOf } from "./identity.ts";
@@ -44,11 +44,11 @@ async function createPod(context: ControllerContext, view: SetWithHistory, { ord
   const { registry, record } = context;
   const { set, revisions } = view;
   await createClaims(context, set, ordinal);
-  const kept = revisions.find(({ metadata }) => metadata.name === revision);
-  const template = kept ? templateOf(kept) : set.spec!.template;
+  const matching = revisions.find(({ metadata }) => metadata.name === revision);
+  const template = matching ? templateOf(matching) : set.spec!.template;
   const about = `Create Pod ${podNameOf(set, ordinal)} in StatefulSet ${set.metadata.name}`;
   try {
-    await registry.create("pods", newPod(set, template, ordinal, revision), { fieldManager: NAME });
+    await registry.create("pods", newPod(set, template, ordinal, revision));
     record(set, "Normal", "SuccessfulCreate", `${about} successful`, NAME);
   } catch (error) {
     record(set, "Warning", "FailedCreate", `${about} failed error: ${(error as Error).message}`, NAME);

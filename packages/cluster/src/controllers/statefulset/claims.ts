@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
 import type { OwnerReference } from "kubernetes-types/meta/v1.js";
 import { isStatus, StatusError } from "../../machinery/errors.ts";
 import type { Stored } from "../../machinery/types.ts";
-import type { ControllerContext } from "../harness/context.ts";
+import type { ControllerContext } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { claimsOf, ordinalOf, ordinalRange, podNameOf } from "./identity.ts";
 
@@ -55,7 +55,7 @@ async function createClaim(
   if (present && !isDeleting(present)) return;
   try {
     if (present) throw new StatusError("Conflict", `pvc ${name} is being deleted`);
-    await registry.create("persistentvolumeclaims", claim, { fieldManager: COMPONENT });
+    await registry.create("persistentvolumeclaims", claim);
     record(set, "Normal", "SuccessfulCreate", `Create Claim ${name} ${pod} success`, COMPONENT);
   } catch (error) {
     if (isStatus(error, "AlreadyExists")) return;

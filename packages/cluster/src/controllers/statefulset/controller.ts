@@ -2,9 +2,11 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
 import { claimChildren } from "../harness/adoption.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
+import { isControlledBy } from "../harness/owners.ts";
+import { shortestDelay } from "../harness/queue.ts";
 import { keyOf, type ObjectKey, type Watch, watch, watchOwned, watchSelected, watchSelf } from "../harness/watch.ts";
+import { modifyStatus } from "../harness/writes.ts";
 import { listRevisions, syncRevision, trimHistory } from "../revisions/history.ts";
 import { performAction, type SetWithHistory } from "./actions.ts";
 import { alignClaimOwners } from "./claims.ts";
@@ -40,8 +42,7 @@ export function statefulSetController(context: ControllerContext): Controller {
     await writeStatus(context, view);
     for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
     await trim(context, view);
-    const again = [...waits.filter((ms) => ms > 0), ...(plan.againInMs === undefined ? [] : [plan.againInMs])];
-    return again.length > 0 ? Math.min(...again) : undefined;
+    return shortestDelay([...waits, plan.againInMs]);
   }
 
   return {
@@ -81,25 +82,14 @@ async function observe({ registry, clock }: ControllerContext, set: Stored<State
 
 /** Writes the status that results from the actions. */
 async function writeStatus({ registry, clock }: ControllerContext, view: View) {
-  const { namespace = "", name: setName, uid } = view.set.metadata;
-  const pods = registry
-    .list("pods", { namespace })
-    .filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.controller && owner.uid === uid));
-  await registry.modify(
-    RESOURCE,
-    namespace,
-    setName,
-    (draft) => {
-      if (draft.metadata?.uid !== uid) return false;
-      const seen = {
-        ...view,
-        set: { ...draft, metadata: { ...draft.metadata, generation: view.set.metadata.generation } },
-      };
-      draft.status = statusOf({ ...seen, pods, now: clock.now() });
-      return undefined;
-    },
-    { subresource: "status", fieldManager: NAME },
-  );
+  const { namespace = "", uid, generation } = view.set.metadata;
+  const pods = registry.list("pods", { namespace }).filter((pod) => isControlledBy(pod, view.set));
+  await modifyStatus(registry, RESOURCE, view.set, (draft) => {
+    if (draft.metadata?.uid !== uid) return false;
+    const set = { ...draft, metadata: { ...draft.metadata, generation } };
+    draft.status = statusOf({ ...view, set, pods, now: clock.now() });
+    return undefined;
+  });
 }
 
 async function trim({ registry }: ControllerContext, { set, pods, revisions, currentRevision, updateRevision }: View) {

@@ -6,10 +6,11 @@
 
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { isTerminated } from "../../machinery/pod-spec/phase.ts";
 import type { Stored } from "../../machinery/types.ts";
 import { resolveIntOrPercent } from "../harness/int-or-percent.ts";
 import { isDeleting } from "../harness/owners.ts";
-import { availableInMs, isRunningAndReady, isTerminated } from "../harness/pods.ts";
+import { availableInMs, isRunningAndReady } from "../harness/pods.ts";
 import { shortestDelay } from "../harness/queue.ts";
 import { ordinalOf, ordinalRange, POD_INDEX_LABEL, POD_NAME_LABEL, revisionOf } from "./identity.ts";
 
@@ -122,10 +123,12 @@ function rollOut(observed: ObservedStatefulSet, wanted: readonly Replica[]): Act
 
 const isOrdered = (set: StatefulSet) => set.spec?.podManagementPolicy !== "Parallel";
 
-function planOrdered(
-  observed: ObservedStatefulSet,
-  wanted: readonly Replica[],
-): { actions: Action[]; isSettled: boolean } {
+interface Step {
+  readonly actions: Action[];
+  readonly isSettled: boolean;
+}
+
+function planOrdered(observed: ObservedStatefulSet, wanted: readonly Replica[]): Step {
   const repairs: Action[] = [];
   for (const replica of wanted) {
     const action = ordinalAction(observed, replica);
@@ -136,10 +139,7 @@ function planOrdered(
   return { actions: repairs, isSettled: true };
 }
 
-function planParallel(
-  observed: ObservedStatefulSet,
-  wanted: readonly Replica[],
-): { actions: Action[]; isSettled: boolean } {
+function planParallel(observed: ObservedStatefulSet, wanted: readonly Replica[]): Step {
   const actions = wanted.map((replica) => ordinalAction(observed, replica)).filter((action) => action !== undefined);
   return { actions, isSettled: !actions.some(({ do: verb }) => verb === "create" || verb === "delete") };
 }

@@ -1,12 +1,9 @@
 /** Computes a StatefulSet's status: its replica counts and revisions. */
 import type { StatefulSet, StatefulSetStatus } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { isDeleting } from "../harness/owners.ts";
-import { isAvailable, isRunningAndReady } from "../harness/pods.ts";
+import { isActive, isAvailable, isRunningAndReady } from "../harness/pods.ts";
 import { revisionOf } from "./identity.ts";
 import type { ObservedStatefulSet } from "./plan.ts";
-
-const isPresent = (pod: Pod) => !isDeleting(pod) && pod.status?.phase !== "Failed" && pod.status?.phase !== "Succeeded";
 
 /** Whether a rolling update has reached every replica. The updated revision then becomes the current one. */
 const isRolledOut = ({ spec }: StatefulSet, { replicas, readyReplicas, updatedReplicas }: StatefulSetStatus) => {
@@ -21,7 +18,7 @@ const omittedZeroes = ["readyReplicas", "currentReplicas", "updatedReplicas"] as
 /** The set's status, computed from its pods. */
 export function statusOf({ set, pods, currentRevision, updateRevision, now }: ObservedStatefulSet): StatefulSetStatus {
   const count = (test: (pod: Pod) => boolean) => pods.filter(test).length;
-  const ofRevision = (revision: string) => count((pod) => isPresent(pod) && revisionOf(pod) === revision);
+  const ofRevision = (revision: string) => count((pod) => isActive(pod) && revisionOf(pod) === revision);
   const status: StatefulSetStatus = {
     ...set.status,
     observedGeneration: set.metadata?.generation,

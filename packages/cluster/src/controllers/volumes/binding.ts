@@ -57,10 +57,6 @@ export function findVolume(claim: Claim, volumes: readonly Volume[]): Volume | u
 export const effectiveClass = ({ spec }: Claim, classes: readonly Stored<StorageClass>[]): string =>
   spec?.storageClassName ?? classes.find(isDefaultClass)?.metadata.name ?? DEFAULT_CLASS_NAME;
 
-export function setVolumePhase(draft: PersistentVolume, phase: string): void {
-  Object.assign(draft, { status: { ...draft.status, phase } });
-}
-
 export const volumeNameOf = ({ metadata }: Claim) => `pvc-${metadata.uid}`;
 
 /** A new volume for the claim, in a folder on this machine. */

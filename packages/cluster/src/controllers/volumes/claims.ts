@@ -2,10 +2,10 @@
  * Kubernetes' persistentvolume-binder: binds claims to volumes. If there is no suitable volume, it provisions a folder.
  */
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, watch, watchAll, watchSelf } from "../harness/watch.ts";
+import { patchStatus } from "../harness/writes.ts";
 import {
   BIND_COMPLETED,
   BOUND_BY_CONTROLLER,
@@ -15,7 +15,6 @@ import {
   isBoundTo,
   newVolume,
   PROVISIONED_BY,
-  setVolumePhase,
   type Volume,
   volumeNameOf,
 } from "./binding.ts";
@@ -90,9 +89,7 @@ async function bind(context: ControllerContext, claim: Claim, volume: Volume): P
     spec!.claimRef = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: claimName, uid };
     return undefined;
   });
-  await registry.modify("persistentvolumes", "", volume.metadata.name, (draft) => setVolumePhase(draft, "Bound"), {
-    subresource: "status",
-  });
+  await patchStatus(registry, "persistentvolumes", volume, { phase: "Bound" });
   await registry.modify(RESOURCE, namespace, claimName, ({ metadata, spec }) => {
     metadata!.annotations = { ...metadata?.annotations, [BIND_COMPLETED]: "yes", [BOUND_BY_CONTROLLER]: "yes" };
     spec!.volumeName = volume.metadata.name;
@@ -101,19 +98,8 @@ async function bind(context: ControllerContext, claim: Claim, volume: Volume): P
   await setStatus(context, claim, { phase: "Bound", accessModes, capacity });
 }
 
-async function setStatus(
-  { registry }: ControllerContext,
-  { metadata }: Claim,
-  status: PersistentVolumeClaim["status"],
-) {
-  await registry.modify(
-    RESOURCE,
-    metadata.namespace ?? "",
-    metadata.name,
-    (draft) => void Object.assign(draft, { status: { ...draft.status, ...status } }),
-    { subresource: "status", fieldManager: BINDER },
-  );
-}
+const setStatus = ({ registry }: ControllerContext, claim: Claim, status: PersistentVolumeClaim["status"]) =>
+  patchStatus(registry, RESOURCE, claim, status);
 
 /** Creates a volume of the claim's class. */
 async function provision(context: ControllerContext, claim: Claim): Promise<undefined> {

@@ -2,8 +2,7 @@
 
 import type { StorageClass } from "kubernetes-types/storage/v1.js";
 import { DEFAULT_CLASS_ANNOTATION } from "../../machinery/kinds/persistent-volume-claim.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { watchOnce } from "../harness/watch.ts";
 
 export const PROVISIONER = "coracle.dev/local";

@@ -1,8 +1,7 @@
 /** Creates the claims of ephemeral volumes. They belong to their pod and are deleted with it. */
 import type { Pod, Volume } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { controllerReference, isControlledBy, isDeleting } from "../harness/owners.ts";
 import { keyOf, type ObjectKey, watch } from "../harness/watch.ts";
 

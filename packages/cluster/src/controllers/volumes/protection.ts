@@ -1,10 +1,10 @@
 /** Protects PersistentVolumeClaims that are in use: a deleted claim stays until no pod uses it. */
 import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
 import type { Stored } from "../../machinery/types.ts";
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isControlledBy, isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
+import { syncFinalizer } from "../harness/writes.ts";
 
 const NAME = "pvc-protection-controller";
 const FINALIZER = "kubernetes.io/pvc-protection";
@@ -40,10 +40,7 @@ export function claimProtectionController({ registry }: ControllerContext): Cont
     const isProtected = claim.metadata.finalizers?.includes(FINALIZER) ?? false;
     if (isDeleting(claim) !== isProtected) return undefined;
     if (isProtected && registry.list("pods", { namespace }).some((pod) => uses(pod, claim))) return undefined;
-    await registry.modify(RESOURCE, namespace, claimName, ({ metadata }) => {
-      const others = (metadata?.finalizers ?? []).filter((each) => each !== FINALIZER);
-      metadata!.finalizers = metadata?.deletionTimestamp ? others : [...others, FINALIZER];
-    });
+    await syncFinalizer(registry, RESOURCE, claim, FINALIZER);
     return undefined;
   }
 

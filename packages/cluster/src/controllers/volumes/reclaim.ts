@@ -1,9 +1,9 @@
 /** Applies the reclaim policy of a PersistentVolume whose claim is gone. */
-import type { ControllerContext } from "../harness/context.ts";
-import type { Controller } from "../harness/controller.ts";
+import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
-import { PROVISIONED_BY, setVolumePhase, type Volume } from "./binding.ts";
+import { patchStatus, syncFinalizer } from "../harness/writes.ts";
+import { PROVISIONED_BY, type Volume } from "./binding.ts";
 import { pathOf, removeFolder } from "./folders.ts";
 
 const NAME = "persistentvolume-controller";
@@ -14,8 +14,8 @@ export type ReclaimAction = "keep" | "available" | "release" | "remove" | "unpro
 
 /** `claimExists` tells whether the claim to which the volume refers still exists. */
 function decideReclaimAction(volume: Volume, claimExists: boolean): ReclaimAction {
-  const isHeld = volume.spec?.claimRef?.uid !== undefined && claimExists;
-  if (isHeld) return "keep";
+  const isClaimed = volume.spec?.claimRef?.uid !== undefined && claimExists;
+  if (isClaimed) return "keep";
   if (isDeleting(volume)) return volume.metadata.finalizers?.includes(PROTECTION) ? "unprotect" : "keep";
   if (!volume.spec?.claimRef?.uid) return volume.status?.phase === "Available" ? "keep" : "available";
   if (volume.spec.persistentVolumeReclaimPolicy === "Delete") return "remove";
@@ -25,22 +25,11 @@ function decideReclaimAction(volume: Volume, claimExists: boolean): ReclaimActio
 export function volumeController(context: ControllerContext): Controller {
   const { registry, options } = context;
 
-  const setPhase = (volume: Volume, phase: string) =>
-    registry.modify(RESOURCE, "", volume.metadata.name, (draft) => setVolumePhase(draft, phase), {
-      subresource: "status",
-      fieldManager: NAME,
-    });
-
-  const unprotect = (volume: Volume) =>
-    registry.modify(RESOURCE, "", volume.metadata.name, ({ metadata }) => {
-      metadata!.finalizers = metadata?.finalizers?.filter((finalizer) => finalizer !== PROTECTION);
-    });
-
   const actions: Readonly<Record<ReclaimAction, (volume: Volume) => Promise<unknown>>> = {
     keep: async () => undefined,
-    available: (volume) => setPhase(volume, "Available"),
-    release: (volume) => setPhase(volume, "Released"),
-    unprotect,
+    available: (volume) => patchStatus(registry, RESOURCE, volume, { phase: "Available" }),
+    release: (volume) => patchStatus(registry, RESOURCE, volume, { phase: "Released" }),
+    unprotect: (volume) => syncFinalizer(registry, RESOURCE, volume, PROTECTION),
     /**
      * Remove the data first. After a crash in between, the volume object remains and is removed later; the other order
      * could leave data behind.

@@ -1,7 +1,7 @@
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import type { Node, Pod, PodStatus } from "kubernetes-types/core/v1.js";
 import { withCondition } from "../../../src/controllers/harness/conditions.ts";
-import type { ControllerContext } from "../../../src/controllers/harness/context.ts";
+import type { ControllerContext } from "../../../src/controllers/harness/controller.ts";
 import { type RunningController, runController } from "../../../src/controllers/harness/controller.ts";
 import { type ObjectKey, watchAll, watchSelf } from "../../../src/controllers/harness/watch.ts";
 import { microTimestamp, timestamp } from "../../../src/machinery/time.ts";
