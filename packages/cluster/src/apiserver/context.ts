@@ -49,18 +49,18 @@ export interface RequestFaults {
   intercept(call: ApiCall): Promise<boolean> | undefined;
 }
 
-/** A request to switch from HTTP to a stream into a pod. The handler owns the socket. */
-export interface PodStreamContext {
+/** An authorized request to switch from HTTP to a stream into a pod. The handler owns the socket. */
+export interface PodStream {
   readonly request: IncomingMessage;
   readonly socket: Duplex;
   readonly head: Buffer;
   readonly pod: PodRef;
   readonly subresource: "exec" | "attach" | "portforward";
   readonly query: URLSearchParams;
-  readonly kubelet: Kubelet;
+  readonly kubelet: Pick<Kubelet, "exec" | "attach" | "dial">;
 }
 
-export type PodStreamHandler = (context: PodStreamContext) => void;
+export type PodStreamHandler = (stream: PodStream) => void;
 
 export interface UpgradeCall extends Upgrade {
   readonly info: RequestInfo;

@@ -3,7 +3,7 @@
  * time is over, and records the result in the object.
  */
 
-import { messageOf } from "../kubelet/errors.ts";
+import { messageOf } from "@coracle/base";
 import { FAULT_RESOURCE, type FaultStatus } from "../machinery/fault-spec/api.ts";
 import type { FaultSpec } from "../machinery/fault-spec/table.ts";
 import { Retries } from "../machinery/retries.ts";

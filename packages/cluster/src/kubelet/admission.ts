@@ -15,7 +15,8 @@ import {
   podRequests,
   requestedOn,
 } from "../controllers/scheduler/view.ts";
-import type { Registry } from "../machinery/types.ts";
+import { isTerminated } from "../machinery/pod-spec/phase.ts";
+import type { Registry, Stored } from "../machinery/types.ts";
 
 export interface AdmissionFailure {
   readonly reason: string;
@@ -30,12 +31,11 @@ export function admissionFailureOf(
 ): AdmissionFailure | undefined {
   const node: Node | undefined = registry.get("nodes", "", pod.spec?.nodeName ?? "");
   if (node === undefined) return undefined;
-  const isOther = ({ spec, status, metadata }: Pod) =>
-    spec?.nodeName === pod.spec?.nodeName &&
-    metadata?.uid !== pod.metadata?.uid &&
-    status?.phase !== "Succeeded" &&
-    status?.phase !== "Failed" &&
-    hasAccepted(metadata?.uid ?? "");
+  const isOther = (other: Stored<Pod>) =>
+    other.spec?.nodeName === pod.spec?.nodeName &&
+    other.metadata.uid !== pod.metadata?.uid &&
+    !isTerminated(other) &&
+    hasAccepted(other.metadata.uid);
   return reasonFor(pod, { node, pods: registry.list("pods").filter(isOther) });
 }
 

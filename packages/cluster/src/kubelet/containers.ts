@@ -1,5 +1,5 @@
 /** Lists the init, sidecar, main and ephemeral containers of a pod's spec. */
-import type { Container, Pod } from "kubernetes-types/core/v1.js";
+import type { Container, ContainerStatus, Pod } from "kubernetes-types/core/v1.js";
 
 /** `kubectl debug` adds ephemeral containers to a running pod. They don't affect when the pod ends. */
 export type ContainerKind = "init" | "sidecar" | "main" | "ephemeral";
@@ -23,3 +23,8 @@ export function containerNamed(pod: Pod, name: string): Container {
   const found = containersOf(pod).find(({ container }) => container.name === name);
   return found?.container ?? { name };
 }
+
+export const containerStatusNamed = ({ status }: Pod, name: string): ContainerStatus | undefined =>
+  [status?.initContainerStatuses, status?.containerStatuses, status?.ephemeralContainerStatuses]
+    .flat()
+    .find((each) => each?.name === name);

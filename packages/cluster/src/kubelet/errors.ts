@@ -40,10 +40,4 @@ export class ContainerNotRunningError extends Error {
   }
 }
 
-export { messageOf } from "@coracle/base";
-
-/** Whether a system call failed with this code, such as `ENOENT`. */
-export const hasCode = (error: unknown, code: string): boolean =>
-  error instanceof Error && (error as NodeJS.ErrnoException).code === code;
-
 export const podNotFound = (name: string): StatusError => new StatusError("NotFound", `pods "${name}" not found`);

@@ -7,13 +7,14 @@ import { type Duplex, Readable } from "node:stream";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ContainerUsage } from "../controllers/metrics-source.ts";
 import { StatusError } from "../machinery/errors.ts";
+import { isTerminated } from "../machinery/pod-spec/phase.ts";
 import type { Change, Stored } from "../machinery/types.ts";
 import { admissionFailureOf } from "./admission.ts";
 import { attachTo, attachToEnded } from "./attach.ts";
-import { containerNamed, containersOf } from "./containers.ts";
+import { containerNamed, containerStatusNamed, containersOf } from "./containers.ts";
 import { ContainerNotRunningError, podNotFound } from "./errors.ts";
 import type { KubeletHost } from "./host.ts";
-import { imageOptions } from "./images/prepare.ts";
+import { imageOptions } from "./images/resolve.ts";
 import { chooseIsolation } from "./isolation/choose.ts";
 import { watchLimits } from "./limits.ts";
 import { readLog } from "./logs/read-log.ts";
@@ -134,7 +135,7 @@ class PodRunner implements LocalKubelet {
     const nodeName = object.spec?.nodeName ?? "";
     if (!this.#options.nodes.includes(nodeName) || this.#podsOfStoppedNodes.has(nodeName)) return;
     const worker = this.#workers.get(uid);
-    if (type === "DELETED") worker?.vanish();
+    if (type === "DELETED") worker?.objectRemoved();
     else if (worker !== undefined) worker.update(object);
     else this.#startWorker(object);
   }
@@ -142,7 +143,8 @@ class PodRunner implements LocalKubelet {
   #startWorker(pod: Stored<Pod>): void {
     const { uid } = pod.metadata;
     const saved = this.#saved.get(uid);
-    if (this.#host === undefined || (saved === undefined && isOver(pod))) return;
+    const isOver = isTerminated(pod) && !pod.metadata.deletionTimestamp;
+    if (this.#host === undefined || (saved === undefined && isOver)) return;
     const worker = new PodWorker(this.#host, pod, () => {
       // If the node was stopped and started again meanwhile, the pod has a new worker, which must stay.
       if (this.#workers.get(uid) === worker) this.#workers.delete(uid);
@@ -195,8 +197,8 @@ class PodRunner implements LocalKubelet {
     const workers = [...this.#workers.values()].filter(({ pod }) => pod.spec?.nodeName === name);
     const uids = workers.map(({ pod }) => pod.metadata?.uid ?? "");
     this.#podsOfStoppedNodes.set(name, new Set(uids));
-    this.#nodes?.silence(name);
-    await Promise.all(workers.map((worker) => worker.lose()));
+    this.#nodes?.stopHeartbeat(name);
+    await Promise.all(workers.map((worker) => worker.killAll()));
     for (const uid of uids) this.#workers.delete(uid);
   }
 
@@ -213,19 +215,19 @@ class PodRunner implements LocalKubelet {
     this.#podsOfStoppedNodes.delete(name);
     for (const object of this.#options.registry.list("pods"))
       if (object.spec?.nodeName === name) this.#podChanged({ type: "ADDED", object });
-    await this.#nodes?.wake(name);
+    await this.#nodes?.resumeHeartbeat(name);
   }
 
   killPod(pod: PodRef, container?: string): boolean {
-    return this.#each(pod, (running) => running.process.kill(), container);
+    return this.#forEachRunning(pod, (running) => running.process.kill(), container);
   }
 
   freezePod(pod: PodRef): boolean {
-    return this.#each(pod, ({ containerID, process }) => freeze(bareID(containerID), process.identity.pid));
+    return this.#forEachRunning(pod, ({ containerID, process }) => freeze(bareID(containerID), process.identity.pid));
   }
 
   thawPod(pod: PodRef): boolean {
-    return this.#each(pod, ({ containerID, process }) => thaw(bareID(containerID), process.identity.pid));
+    return this.#forEachRunning(pod, ({ containerID, process }) => thaw(bareID(containerID), process.identity.pid));
   }
 
   mountsOf(pod: PodRef): readonly { readonly hostPath: string; readonly mountPath: string }[] {
@@ -240,7 +242,7 @@ class PodRunner implements LocalKubelet {
   }
 
   /** Calls `action` for the running containers of the pod, or only for the named one. Returns whether there was any. */
-  #each(pod: PodRef, action: (running: RunningContainer) => void, container?: string): boolean {
+  #forEachRunning(pod: PodRef, action: (running: RunningContainer) => void, container?: string): boolean {
     const all = [...(this.#find(pod)?.runtime.containers.values() ?? [])];
     const running = all.filter(({ name }) => container === undefined || name === container);
     for (const each of running) action(each);
@@ -334,18 +336,10 @@ function noLog(worker: PodWorker, name: string, previous: boolean): StatusError 
   const pod = worker.pod.metadata?.name;
   if (previous)
     return new StatusError("BadRequest", `previous terminated container "${name}" in pod "${pod}" not found`);
-  const statuses = [
-    ...(worker.pod.status?.initContainerStatuses ?? []),
-    ...(worker.pod.status?.containerStatuses ?? []),
-    ...(worker.pod.status?.ephemeralContainerStatuses ?? []),
-  ];
-  const reason = statuses.find((each) => each.name === name)?.state?.waiting?.reason ?? "ContainerCreating";
+  const reason = containerStatusNamed(worker.pod, name)?.state?.waiting?.reason ?? "ContainerCreating";
   const why = waitingMessages[reason] ?? reason;
   return new StatusError("BadRequest", `container "${name}" in pod "${pod}" is waiting to start: ${why}`);
 }
-
-const isOver = ({ status, metadata }: Pod): boolean =>
-  !metadata?.deletionTimestamp && (status?.phase === "Succeeded" || status?.phase === "Failed");
 
 async function endSaved(saved: SavedPod): Promise<void> {
   await killSavedPod(saved);

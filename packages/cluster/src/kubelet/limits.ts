@@ -1,14 +1,9 @@
-/**
- * Enforces memory limits and the size limits of emptyDir volumes, since nothing else does. Memory is measured instead
- * of limited by a cgroup, because cgroups need permissions that ordinary users lack, and they differ between machines.
- * So a container can exceed its limit until the next measurement. It is then ended as the kernel would do it.
- */
-import { readFileSync } from "node:fs";
 import { lstat, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Pod, Volume } from "kubernetes-types/core/v1.js";
 import { quantityValue } from "../machinery/quantity.ts";
 import type { Clock } from "../machinery/types.ts";
+import { tryReadFile } from "./host-files.ts";
 import { containerLimitOf, limitIn, type WithMemoryLimit } from "./pod/memory-limit.ts";
 import type { PodWorker } from "./pod/pod-worker.ts";
 import type { RunningContainer } from "./pod/running-container.ts";
@@ -103,12 +98,8 @@ function overLimit(
 
 /** Resident memory that does not belong to files, so that code shared by many processes is not counted. */
 function ownBytes(pid: number): number {
-  try {
-    const [, resident = 0, shared = 0] = readFileSync(`/proc/${pid}/statm`, "latin1").split(" ").map(Number);
-    return (resident - shared) * pageBytes;
-  } catch {
-    return 0;
-  }
+  const [, resident = 0, shared = 0] = (tryReadFile(`/proc/${pid}/statm`) ?? "").split(" ").map(Number);
+  return (resident - shared) * pageBytes;
 }
 
 async function checkVolumes(worker: PodWorker): Promise<void> {

@@ -1,20 +1,20 @@
 /** The Node objects. Each is registered once and kept alive by a Lease. */
 
 import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { cpus, hostname, machine, release, totalmem } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import type { Node, NodeCondition } from "kubernetes-types/core/v1.js";
 import { ignoreAlreadyExists } from "../machinery/errors.ts";
 import { microTimestamp, timestamp } from "../machinery/time.ts";
 import type { Stored } from "../machinery/types.ts";
+import { tryReadFile } from "./host-files.ts";
 import type { KubeletOptions, KubeletTiming } from "./options.ts";
 
 export interface RegisteredNodes {
   /** Stops renewing the node's Lease. */
-  silence(name: string): void;
+  stopHeartbeat(name: string): void;
   /** Registers the node again and renews its Lease at once. */
-  wake(name: string): Promise<void>;
+  resumeHeartbeat(name: string): Promise<void>;
   stop(): void;
 }
 
@@ -43,8 +43,8 @@ export async function startNodes(options: NodeOptions, timing: KubeletTiming): P
       void syncExtendedResources(options.registry, object);
   });
   return {
-    silence: (name) => void silent.add(name),
-    async wake(name) {
+    stopHeartbeat: (name) => void silent.add(name),
+    async resumeHeartbeat(name) {
       silent.delete(name);
       await registerNode(name);
       await renewLease(options, name);
@@ -162,13 +162,7 @@ function nodeStatus(name: string, address: string, before: readonly NodeConditio
 }
 
 /** The trimmed content of a host file. Empty if it does not exist, as on macOS. */
-function hostFile(path: string): string {
-  try {
-    return readFileSync(path, "utf8").trim();
-  } catch {
-    return "";
-  }
-}
+const hostFile = (path: string): string => tryReadFile(path)?.trim() ?? "";
 
 /**
  * One machine can run several nodes, so the UUID of each is derived from the machine's identity and the node's name.

@@ -3,6 +3,7 @@
  * and floods are held back.
  */
 import type { Event, ObjectReference } from "kubernetes-types/core/v1.js";
+import { LruMap } from "./lru-map.ts";
 import { timestamp } from "./time.ts";
 import type { Clock, Registry, Stored } from "./types.ts";
 
@@ -48,25 +49,6 @@ function referenceTo(about: ObjectReference | Stored<object>): ObjectReference {
   return { apiVersion, kind, ...(namespace && { namespace }), name, uid, resourceVersion };
 }
 
-/** A map that drops the least recently used entry. */
-class LruMap<V> {
-  readonly #entries = new Map<string, V>();
-
-  get(key: string): V | undefined {
-    const value = this.#entries.get(key);
-    if (value !== undefined) this.set(key, value);
-    return value;
-  }
-
-  set(key: string, value: V): void {
-    this.#entries.delete(key);
-    this.#entries.set(key, value);
-    if (this.#entries.size <= MAX_REMEMBERED) return;
-    const [oldest] = this.#entries.keys();
-    if (oldest !== undefined) this.#entries.delete(oldest);
-  }
-}
-
 interface Occurrence {
   readonly about: ObjectReference;
   readonly type: EventType;
@@ -78,8 +60,8 @@ interface Occurrence {
 
 /** Kubernetes' event correlation: decides under which message to record an occurrence, or to drop it. */
 class EventCorrelator {
-  readonly #tokens = new LruMap<{ left: number; sinceMs: number }>();
-  readonly #similar = new LruMap<{ readonly messages: Set<string>; sinceMs: number }>();
+  readonly #tokens = new LruMap<{ left: number; sinceMs: number }>(MAX_REMEMBERED);
+  readonly #similar = new LruMap<{ readonly messages: Set<string>; sinceMs: number }>(MAX_REMEMBERED);
 
   /** The message to record, or undefined if the object has used up its events. */
   admit(occurrence: Occurrence, now: number): string | undefined {
@@ -160,7 +142,7 @@ async function incrementCount(
  */
 export function createEventRecorder({ registry, clock }: EventRecorderOptions): EventRecorder {
   const correlator = new EventCorrelator();
-  const names = new LruMap<string>();
+  const names = new LruMap<string>(MAX_REMEMBERED);
   let waiting = 0;
   const chains = new Map<string, Promise<void>>();
   let sequence = 0n;

@@ -2,7 +2,7 @@
  * Loads the code for streams into pods (WebSocket, SPDY) when the first one is requested. This makes every start of the
  * cluster faster.
  */
-import type { PodStream } from "./types.ts";
+import type { PodStream } from "../apiserver/context.ts";
 
 /** Like `handlePodStream`, never throws and owns the socket. */
 export function loadPodStream(stream: PodStream): void {

@@ -4,13 +4,14 @@
  */
 import type { IncomingMessage } from "node:http";
 import { type WebSocket, WebSocketServer } from "ws";
+import type { PodStream } from "../apiserver/context.ts";
 import { StatusError } from "../machinery/errors.ts";
 import { StreamError } from "./errors.ts";
 import { refuse, switchProtocols } from "./http.ts";
 import { COMMAND_PROTOCOL, commandOverSpdy } from "./spdy/command.ts";
 import { SpdyConnection } from "./spdy/connection.ts";
 import { FORWARD_PROTOCOL, forwardOverConnection } from "./spdy/forward.ts";
-import type { PodStream, StreamContext } from "./types.ts";
+import type { StreamContext } from "./types.ts";
 import { commandOverWebSocket, commandProtocols } from "./websocket/command.ts";
 import { CHANNEL_PROTOCOL, forwardOverChannels, forwardOverTunnel, TUNNEL_PROTOCOL } from "./websocket/forward.ts";
 

@@ -2,7 +2,7 @@ import { PassThrough } from "node:stream";
 import { connect } from "node:tls";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { PodStreamContext } from "../../src/apiserver/context.ts";
+import type { PodStream } from "../../src/apiserver/context.ts";
 import { consumeDisruption } from "../../src/apiserver/pods/eviction.ts";
 import { logOptions } from "../../src/apiserver/pods/log.ts";
 import { type Client, clientOf } from "./client.ts";
@@ -10,7 +10,7 @@ import { type Fixture, idleKubelet, startFixture } from "./fixture.ts";
 
 let fixture: Fixture;
 let call: Client;
-const streams: PodStreamContext[] = [];
+const streams: PodStream[] = [];
 const follow = { log: new PassThrough(), isAborted: Promise.resolve() };
 
 beforeAll(async () => {

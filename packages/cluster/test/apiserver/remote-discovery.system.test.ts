@@ -9,15 +9,15 @@ const resource = "apiservices.apiregistration.k8s.io";
 
 it("the discovery cache drops a deleted APIService, and ignores a late response for it", async () => {
   const registry = await openRegistry({ plan: testPlan });
-  const told = new RemoteDiscovery(registry, new AbortController().signal);
+  const cache = new RemoteDiscovery(registry, new AbortController().signal);
   const spec = { group: "sea.example", version: "v1", groupPriorityMinimum: 1, versionPriority: 1 };
   const api = await registry.create(resource, { metadata: { name: "v1.sea.example" }, spec });
-  told.note(api, []);
-  expect(told.size).toBe(1);
+  cache.set(api, []);
+  expect(cache.size).toBe(1);
   await registry.delete(resource, "", "v1.sea.example");
-  expect(told.size).toBe(0);
-  told.note(api, []);
-  expect(told.size).toBe(0);
+  expect(cache.size).toBe(0);
+  cache.set(api, []);
+  expect(cache.size).toBe(0);
   await registry.close();
 });
 

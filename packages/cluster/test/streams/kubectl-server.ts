@@ -6,10 +6,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
+import type { PodStream } from "../../src/apiserver/context.ts";
 import type { ExecOptions, ExecSession, Kubelet } from "../../src/kubelet/types.ts";
 import { StatusError } from "../../src/machinery/errors.ts";
 import { handlePodStream } from "../../src/streams/pod-stream.ts";
-import type { PodStream } from "../../src/streams/types.ts";
 
 const pod = {
   apiVersion: "v1",

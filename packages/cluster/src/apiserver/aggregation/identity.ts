@@ -27,7 +27,7 @@ export function identityHeaders({ username, uid, groups, extra = {} }: UserInfo)
 const asHeader = (text: string): string => Buffer.from(text, "utf8").toString("latin1");
 
 /** Headers that say who the client is, or wants to be. Only this server may tell that to others. */
-const CLAIMS = /^(host|impersonate-.*|x-remote-.*)$/;
+const IDENTITY_HEADER = /^(host|impersonate-.*|x-remote-.*)$/;
 
 export const withoutIdentity = (headers: IncomingHttpHeaders): IncomingHttpHeaders =>
-  Object.fromEntries(Object.entries(withoutToken(headers)).filter(([name]) => !CLAIMS.test(name)));
+  Object.fromEntries(Object.entries(withoutToken(headers)).filter(([name]) => !IDENTITY_HEADER.test(name)));

@@ -3,8 +3,9 @@
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import { isStatus } from "../../machinery/errors.ts";
 import { jsonEqual } from "../../machinery/json.ts";
+import { apiVersionOf } from "../../machinery/resources/resource-info.ts";
 import type { ApiObject, StoredObject } from "../../machinery/types.ts";
-import { groupVersion, servedGroups } from "../discovery/catalogue.ts";
+import { servedGroups } from "../discovery/catalogue.ts";
 import { groupPriority, isKubernetesGroup } from "../groups.ts";
 
 const RESOURCE = "apiservices.apiregistration.k8s.io";
@@ -80,5 +81,5 @@ const versionPriorities: Readonly<Record<string, number>> = {
 
 const priorities = (group: string, version: string) => ({
   groupPriorityMinimum: groupPriority(group),
-  versionPriority: versionPriorities[groupVersion(group, version)] ?? (isKubernetesGroup(group) ? 15 : 100),
+  versionPriority: versionPriorities[apiVersionOf({ group, version })] ?? (isKubernetesGroup(group) ? 15 : 100),
 });

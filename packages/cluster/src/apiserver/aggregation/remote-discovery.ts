@@ -26,7 +26,7 @@ export class RemoteDiscovery {
   }
 
   /** The APIService may have been deleted while its server was asked. */
-  note({ metadata: { name, uid } }: RemoteApi, resources: readonly ServedResource[]): void {
+  set({ metadata: { name, uid } }: RemoteApi, resources: readonly ServedResource[]): void {
     const present = this.#registry.get("apiservices.apiregistration.k8s.io", "", name);
     if (present?.metadata.uid === uid) this.#lists.set(uid, resources);
   }

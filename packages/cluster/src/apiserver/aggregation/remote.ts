@@ -86,7 +86,7 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
     const body = await readBody(answer);
     if (answer.statusCode !== 200)
       throw new StatusError("ServiceUnavailable", `bad status from ${path}: ${answer.statusCode}`);
-    discovered.note(api, describeResources(group, version, parseJsonText(body)));
+    discovered.set(api, describeResources(group, version, parseJsonText(body)));
   }
 
   const remotes = () => registry.list(RESOURCE).filter(({ spec }) => spec.service);

@@ -21,7 +21,7 @@ export async function bootstrapRbac(registry: Registry): Promise<void> {
   await Promise.all([
     ...defaultClusterRoles.map(async (role) => {
       await registry.create(ROLES, structuredClone(role)).catch(ignoreAlreadyExists);
-      await complete(registry, role);
+      await addMissingRules(registry, role);
     }),
     ...defaultClusterRoleBindings.map((binding) =>
       registry.create(BINDINGS, structuredClone(binding)).catch(ignoreAlreadyExists),
@@ -29,7 +29,7 @@ export async function bootstrapRbac(registry: Registry): Promise<void> {
   ]);
 }
 
-async function complete(registry: Registry, { metadata, rules = [] }: ClusterRole): Promise<void> {
+async function addMissingRules(registry: Registry, { metadata, rules = [] }: ClusterRole): Promise<void> {
   const name = metadata?.name ?? "";
   const stored = registry.get(ROLES, "", name);
   if (!stored || stored.aggregationRule || stored.metadata.annotations?.[AUTOUPDATE] === "false") return;

@@ -74,7 +74,7 @@ export function openTokens({ pki, registry, clock, domain = "cluster.local" }: T
   const verified = new Map<string, VerifiedToken>();
   const isAdmin = sameSecret(pki.adminToken);
 
-  function recall(token: string): VerifiedToken | undefined {
+  function verifyCached(token: string): VerifiedToken | undefined {
     const known = verified.get(token);
     if (known !== undefined) return known;
     const claims = verifyJwt(token, pki.tokenPublicKey) as Claims | undefined;
@@ -97,7 +97,7 @@ export function openTokens({ pki, registry, clock, domain = "cluster.local" }: T
     },
     authenticate(token, wanted = [issuer]) {
       if (isAdmin(token)) return { user: adminUser, audiences: wanted };
-      const entry = recall(token);
+      const entry = verifyCached(token);
       if (entry === undefined || !isLive(registry, entry.claims, clock.now())) return undefined;
       const audiences = wanted.filter((audience) => entry.claims.aud.includes(audience));
       return audiences.length > 0 ? { user: entry.user, audiences } : undefined;

@@ -54,9 +54,6 @@ function priority(version: string): [stage: number, major: number, minor: number
   return [stage === undefined ? 3 : stage === "beta" ? 2 : 1, Number(major), Number(minor ?? 0)];
 }
 
-export const groupVersion = (group: string, version: string): string =>
-  group === "" ? version : `${group}/${version}`;
-
 /** The subresources of a resource that are really served. */
 export const servedSubresources = (resource: ServedResource): readonly ServedSubresource[] =>
   resource.described ??

@@ -37,7 +37,6 @@ const INTERFACE_OPENING = /^export interface (\w+)[^{\n]*\{$/m;
 const LEADING_COMMENT = /\/\*\*\n((?: \*.*\n)+?) \*\/\nexport /;
 const FIELD_PATTERN = /(?:^ {4}\/\*\*\n((?: {5}\* ?.*\n)*?) {5}\*\/\n)?^ {4}"([^"]+)"(\??): (\{[\s\S]*?^ {4}\}|.*);$/gm;
 
-/** Exported for tests. */
 function parseType(address: string, declaration: string): DocumentedType {
   const imports = new Map<string, string>();
   for (const [, name = "", from = ""] of declaration.matchAll(IMPORT_LINE)) imports.set(name, resolve(address, from));

@@ -1,7 +1,8 @@
 /** The older form of discovery, which all clients support: one document per group and version. Pure. */
 
+import { apiVersionOf } from "../../machinery/resources/resource-info.ts";
 import type { ServedGroup, ServedResource, ServedVersion } from "../served.ts";
-import { groupVersion, servedSubresources } from "./catalogue.ts";
+import { servedSubresources } from "./catalogue.ts";
 
 export const apiVersions = (serverAddress: string) => ({
   kind: "APIVersions",
@@ -10,7 +11,7 @@ export const apiVersions = (serverAddress: string) => ({
 });
 
 const groupFields = ({ group, versions }: ServedGroup) => {
-  const named = versions.map(({ version }) => ({ groupVersion: groupVersion(group, version), version }));
+  const named = versions.map(({ version }) => ({ groupVersion: apiVersionOf({ group, version }), version }));
   return { name: group, versions: named, preferredVersion: named[0] };
 };
 
@@ -25,7 +26,7 @@ export const apiGroupList = (groups: readonly ServedGroup[]) => ({
 export const apiResourceList = (group: string, { version, resources }: ServedVersion) => ({
   kind: "APIResourceList",
   ...(group !== "" && { apiVersion: "v1" }),
-  groupVersion: groupVersion(group, version),
+  groupVersion: apiVersionOf({ group, version }),
   resources: resources.flatMap((resource) => [apiResource(resource), ...subresources(resource)]),
 });
 

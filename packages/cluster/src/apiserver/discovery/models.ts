@@ -49,8 +49,7 @@ const PROPERTY_LINE = /(?: {4}\/\*\*\n {4}\* ([^\n]*)\n {4}\*\/\n)? {4}'([^'\n]+
 const ATTRIBUTE_TYPES = /attributeTypeMap = (\[[\s\S]*?\n\]);/;
 
 /**
- * The descriptions, and which fields are optional, come from the declaration; the types come from the code. Exported
- * for tests.
+ * The descriptions, and which fields are optional, come from the declaration; the types come from the code.
  */
 function parseModel(declaration: string, code: string): Model {
   const types = new Map(readTypes(code).map((attribute) => [attribute.name, attribute]));

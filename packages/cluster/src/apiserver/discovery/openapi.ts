@@ -6,14 +6,14 @@
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import { FAULT_RESOURCE } from "../../machinery/fault-spec/api.ts";
 import { faultSchema } from "../../machinery/fault-spec/schema.ts";
-import { keyOfResource } from "../../machinery/resources/resource-info.ts";
+import { apiVersionOf, keyOfResource } from "../../machinery/resources/resource-info.ts";
 import type { Registry } from "../../machinery/types.ts";
 import type { ApiCall, ApiContext } from "../context.ts";
 import { noSuchRoute } from "../http/errors.ts";
 import { sendBytes, sendJson, sendLarge } from "../http/respond.ts";
 import type { ServedGroup } from "../served.ts";
 import { serverVersion } from "../version.ts";
-import { groupVersion, servedGroups, withRemote } from "./catalogue.ts";
+import { servedGroups, withRemote } from "./catalogue.ts";
 import { readDocumentedType as readType } from "./documented-types.ts";
 import { openModels } from "./models.ts";
 import { emptyDocument, PROTO_MEDIA_TYPE, wantsProto } from "./openapi-v2-proto.ts";
@@ -59,7 +59,7 @@ function commonFields(): CommonFields {
 
 const allResources = ({ versions }: ServedGroup) => versions.flatMap(({ resources }) => resources);
 const addressOf = (group: string, version: string): string =>
-  group === "" ? `api/${version}` : `apis/${groupVersion(group, version)}`;
+  group === "" ? `api/${version}` : `apis/${apiVersionOf({ group, version })}`;
 
 const index = (groups: readonly ServedGroup[]) => {
   const addresses = groups.flatMap(({ group, versions }) => versions.map(({ version }) => addressOf(group, version)));

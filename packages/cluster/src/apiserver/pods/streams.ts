@@ -2,13 +2,13 @@
 import { StatusError } from "../../machinery/errors.ts";
 import { notFound } from "../../machinery/resources/errors.ts";
 import { authorize } from "../auth/authorize.ts";
-import type { PodStreamContext } from "../context.ts";
+import type { PodStream } from "../context.ts";
 import type { UpgradeHandler } from "../handler.ts";
 import { methodNotAllowed } from "../http/errors.ts";
 import type { RequestInfo } from "../http/request-info.ts";
 import { admitConnection } from "./connect.ts";
 
-type Subresource = PodStreamContext["subresource"];
+type Subresource = PodStream["subresource"];
 
 const streamed: readonly string[] = ["exec", "attach", "portforward"] satisfies readonly Subresource[];
 

@@ -29,7 +29,7 @@ export const autoscalingV1 = convertedResource(
   },
 );
 
-/** Converts a v1 object to the stored form. Exported for tests. */
+/** Converts a v1 object to the stored form. */
 function toV2({ metadata, spec }: V1): ApiObject {
   const { targetCPUUtilizationPercentage: percent, ...rest } = spec ?? {};
   const metrics: MetricSpec[] =
@@ -44,7 +44,7 @@ function toV2({ metadata, spec }: V1): ApiObject {
   };
 }
 
-/** Converts a stored object to v1, and omits what v1 can't express. Exported for tests. */
+/** Converts a stored object to v1, and omits what v1 can't express. */
 function toV1(object: StoredObject): V1 {
   const { metadata, spec, status } = object as V2;
   const target = spec?.metrics?.find(({ resource }) => resource?.name === "cpu")?.resource?.target.averageUtilization;

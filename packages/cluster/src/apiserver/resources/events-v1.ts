@@ -24,7 +24,6 @@ export const eventsV1 = convertedResource(
   },
 );
 
-/** Exported for tests. */
 function toV1(event: Stored<Event>): V1Event {
   const { metadata, involvedObject, message, source, count, firstTimestamp, lastTimestamp, ...rest } = event;
   const { reportingComponent, reportingInstance, eventTime, ...same } = rest;
@@ -45,7 +44,6 @@ function toV1(event: Stored<Event>): V1Event {
   } as V1Event;
 }
 
-/** Exported for tests. */
 function toCore(event: V1Event): ApiObject {
   const { regarding, note, reportingController, deprecatedSource, deprecatedCount, ...rest } = event;
   const { deprecatedFirstTimestamp, deprecatedLastTimestamp, ...same } = rest;

@@ -3,8 +3,9 @@
  * uses a small part of shell syntax: `NAME='value'`, where the value may span several lines, blank lines, and comments.
  */
 import { constants, open } from "node:fs/promises";
+import { codeOf } from "@coracle/base";
 import type { Container } from "kubernetes-types/core/v1.js";
-import { ContainerError, hasCode } from "../errors.ts";
+import { ContainerError } from "../errors.ts";
 import { resolveBelow } from "../volumes/paths.ts";
 import type { MountedVolume } from "../volumes/types.ts";
 
@@ -31,7 +32,7 @@ export async function readEnvFiles(container: Container, volumes: readonly Mount
     const folder = volumes.find(({ name }) => name === fileKeyRef?.volumeName)?.hostPath;
     if (!fileKeyRef || folder === undefined || files.has(pathOf(fileKeyRef))) continue;
     const text = await textOf(folder, fileKeyRef.path).catch((error: unknown) => {
-      if (!hasCode(error, "ENOENT")) throw error;
+      if (codeOf(error) !== "ENOENT") throw error;
     });
     if (text !== undefined) files.set(pathOf(fileKeyRef), text);
   }
@@ -57,7 +58,7 @@ async function textOf(folder: string, path: string): Promise<string> {
 
 /** Matches a declaration, the text between its quotes, and the text after them. */
 const DECLARATION = /^([^=\n]*)=(?:[ \t][^\n]*|'([^']*)'([^\n]*))(?:\n|$)/;
-const PASSED = /^[ \t]*(?:#[^\n]*)?(?:\n|$)/;
+const BLANK_OR_COMMENT = /^[ \t]*(?:#[^\n]*)?(?:\n|$)/;
 
 /**
  * The value of `key`; undefined if the file does not declare it. Throws CreateContainerConfigError if a line before it
@@ -66,7 +67,7 @@ const PASSED = /^[ \t]*(?:#[^\n]*)?(?:\n|$)/;
 export function valueIn(text: string, key: string): string | undefined {
   let line = 1;
   for (let rest = text.replaceAll("\r\n", "\n"); rest !== ""; ) {
-    const match = PASSED.exec(rest) ?? DECLARATION.exec(rest.trimStart());
+    const match = BLANK_OR_COMMENT.exec(rest) ?? DECLARATION.exec(rest.trimStart());
     if (!match) throw problem(`invalid environment variable format at line ${line}: NAME='value' is expected`);
     const [all, name, value = "", after = ""] = match;
     if (name !== undefined) {

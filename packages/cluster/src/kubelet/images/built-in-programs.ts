@@ -3,9 +3,10 @@
  * every container's PATH.
  */
 
-import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { compiledPath } from "@coracle/base/threads";
+import { tryReadFile } from "../host-files.ts";
 import { REAL_CURL } from "../programs/types.ts";
 import { quote } from "../shell-quote.ts";
 import { findProgram } from "./find-program.ts";
@@ -35,14 +36,14 @@ const nodePrograms = [
  * Host programs that can't find out the pod's address and would use that of the whole machine. Each name maps to a
  * script that runs before `exec PROGRAM "$@"`.
  */
-const addressed: Readonly<Record<string, string>> = {
+const podAddressScripts: Readonly<Record<string, string>> = {
   // The redis image listens on all addresses and turns protected mode off. The last `--bind` option wins.
   "redis-server": 'set -- "$@" --bind "$CORACLE_POD_IP" --protected-mode no',
   "redis-cli": 'case " $* " in *" -h "*|*" -u "*|*" -s "*) ;; *) set -- -h "$CORACLE_POD_IP" "$@";; esac',
 };
 
 /** The same where the cluster's addresses are mapped to ports of 127.0.0.1. */
-const translated: Readonly<Record<string, string>> = {
+const portMapScripts: Readonly<Record<string, string>> = {
   "redis-server": `port=6379 before=
 [ -f "$1" ] && port=$(awk 'BEGIN { port = 6379 } $1 == "port" { port = $2 } END { print port }' "$1")
 for word do [ "$before" = --port ] && port=$word; before=$word; done
@@ -71,9 +72,9 @@ export function linkBuiltInPrograms(folder: string, hostPath: string): string {
   if (!findProgram("stress", hostPath)) writeScript(join(folder, "stress"), runOurs("stress"));
   const curl = findProgram("curl", hostPath);
   if (curl) writeScript(join(folder, "curl"), `${REAL_CURL}=${quote(curl)} ${runOurs("curl")}`);
-  for (const [name, translation] of Object.entries(translated)) {
+  for (const [name, translation] of Object.entries(portMapScripts)) {
     const program = findProgram(name, hostPath);
-    const preparation = `if [ "$CORACLE_PORTS" ]; then\n${translation}\nelif [ "$CORACLE_POD_IP" ]; then\n${addressed[name] ?? ":"}\nfi`;
+    const preparation = `if [ "$CORACLE_PORTS" ]; then\n${translation}\nelif [ "$CORACLE_POD_IP" ]; then\n${podAddressScripts[name] ?? ":"}\nfi`;
     if (program) writeScript(join(folder, name), `${preparation}\nexec ${quote(program)} "$@"`);
   }
   // Without a UTS namespace, the real `hostname` would print the machine's name.
@@ -85,15 +86,7 @@ export function linkBuiltInPrograms(folder: string, hostPath: string): string {
 
 function writeScript(path: string, text: string): void {
   const script = `#!/bin/sh\n${text}\n`;
-  if (contentOf(path) === script) return;
+  if (tryReadFile(path) === script) return;
   writeFileSync(path, script);
   chmodSync(path, 0o755);
-}
-
-function contentOf(path: string): string | undefined {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return undefined;
-  }
 }

@@ -1,8 +1,10 @@
 /** Finds the local program that runs in place of a container image. */
 import { existsSync } from "node:fs";
-import { basename } from "node:path";
+import { basename, join } from "node:path";
 import type { Container } from "kubernetes-types/core/v1.js";
 import { ContainerError } from "../errors.ts";
+import { linkApplets } from "./applets.ts";
+import { linkBuiltInPrograms } from "./built-in-programs.ts";
 import { findProgram } from "./find-program.ts";
 import { type ImageReference, parseImage } from "./reference.ts";
 import { isPlausibleTag } from "./tags.ts";
@@ -106,4 +108,11 @@ export function commandLine({ command, args }: Container, program: Program): rea
   const line = [...program.command, ...(args?.length ? args : (program.args ?? []))];
   if (line.length === 0) throw new ContainerError("CreateContainerError", "Error: no command specified");
   return line;
+}
+
+/** The options for resolving images. Creates the folders of programs below the cluster's folder. */
+export async function imageOptions(dir: string, table: ImageTable): Promise<ImageOptions> {
+  const hostPath = process.env.PATH ?? "";
+  const applets = await linkApplets(join(dir, "applets"));
+  return { table, applets, programs: linkBuiltInPrograms(join(dir, "programs"), hostPath), hostPath };
 }

@@ -2,8 +2,9 @@
  * Decides which parts of the host's file system a container's private root file system shows, and how. Pure, except
  * that it reads the file system.
  */
-import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
+import { lstatSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { tryReadDir } from "../host-files.ts";
 
 export type Entry =
   /** Writable: an overlay with the host's folder below and the container's changes above. */
@@ -62,25 +63,17 @@ export function hostTree(mounts: readonly MountPoint[] = mountPoints()): Entry[]
     if (stat?.isSymbolicLink()) return [{ type: "link", path, target: readlinkSync(path) }];
     if (!stat?.isDirectory()) return [];
     if (!paths.some((each) => each.startsWith(`${path}/`))) return [leaf(path, typeAt(path))];
-    const children = childrenOf(path);
+    const children = tryReadDir(path);
     if (depth >= MAX_DEPTH || children.length > MAX_ENTRIES) return [{ type: "bind", path }];
     return [{ type: "folder", path }, ...children.flatMap((name) => walk(join(path, name), depth + 1))];
   };
-  return childrenOf("/")
+  return tryReadDir("/")
     .map((name) => `/${name}`)
     .filter((path) => !hidden.has(path))
     .flatMap((path) => walk(path, 1));
 }
 
 const leaf = (path: string, type: string): Entry => ({ type: overlayable.has(type) ? "overlay" : "bind", path });
-
-function childrenOf(path: string): string[] {
-  try {
-    return readdirSync(path);
-  } catch {
-    return [];
-  }
-}
 
 function typeOf(path: string, mounts: readonly MountPoint[]): string {
   const above = mounts.filter((each) => each.path === "/" || path === each.path || path.startsWith(`${each.path}/`));

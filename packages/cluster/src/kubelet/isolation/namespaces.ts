@@ -5,6 +5,7 @@
  * daemons that left the process group.
  */
 import { readFile, writeFile } from "node:fs/promises";
+import { programNameOf } from "../host-files.ts";
 import { findProgram } from "../images/find-program.ts";
 import { quote } from "../shell-quote.ts";
 import { CONTAINER_MARK } from "./container-mark.ts";
@@ -43,7 +44,8 @@ export function namespaceIsolation(options: NamespaceOptions): Isolation {
       return { file: hostTool("unshare"), args, env: spec.env, cwd: "/" };
     },
     async enter(spec, pid, command) {
-      const unshare = spec.hasTty && (await isScript(pid)) ? await childOf(pid) : pid;
+      // script(1), which holds a container's terminal, stays outside the container's namespaces.
+      const unshare = spec.hasTty && programNameOf(pid) === "script" ? await childOf(pid) : pid;
       const inner = options.hasPidNamespace ? await childOf(unshare) : unshare;
       const flags = [`--target=${inner}`, ...nsenterFlags(options)];
       const args = [
@@ -150,10 +152,6 @@ function setupScript(
     `exec "$chroot" ${root} ${[...become, ...shellFor(spec.env)].map(quote).join(" ")} ${SHIM_PATH} ${shim}`,
   ].join("\n");
 }
-
-/** script(1), which holds a container's terminal, stays outside the container's namespaces. */
-const isScript = async (pid: number): Promise<boolean> =>
-  (await readFile(`/proc/${pid}/comm`, "latin1").catch(() => "")) === "script\n";
 
 /** The host's pid of the only child. That of unshare(1) is the first process of the new PID namespace. */
 async function childOf(pid: number): Promise<number> {

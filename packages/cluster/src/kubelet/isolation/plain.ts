@@ -1,7 +1,8 @@
 /** Isolation without namespaces: mount paths are replaced by host paths in a container's command and environment. */
-import { existsSync, readlinkSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
+import { tryReadLink } from "../host-files.ts";
 import { enterArgs, SHIM_SCRIPT, shellFor, shimArgs } from "./shim.ts";
 import type { ContainerSpec, Isolation, Launch, Mount } from "./types.ts";
 
@@ -16,7 +17,7 @@ export const plainIsolation: Isolation = {
   },
   async enter(spec, pid, command) {
     const args = enterArgs(mapAll(command, mappingsOf(spec)));
-    return launchOf(spec, args, currentFolderOf(pid));
+    return launchOf(spec, args, tryReadLink(`/proc/${pid}/cwd`) ?? "/");
   },
   hostPath: (spec, path) => mapPaths(path, mappingsOf(spec)),
 };
@@ -34,15 +35,6 @@ function workingDirOf(spec: ContainerSpec, own: string): string {
   const { workingDir } = spec;
   const mapped = mapPaths(workingDir, mappingsOf(spec));
   return workingDir !== "/" && (mapped !== workingDir || existsSync(mapped)) ? mapped : join(own, workingDir);
-}
-
-/** The working directory of the container's first process. */
-function currentFolderOf(pid: number): string {
-  try {
-    return readlinkSync(`/proc/${pid}/cwd`);
-  } catch {
-    return "/";
-  }
 }
 
 type PathMapping = Pick<Mount, "mountPath" | "hostPath">;

@@ -44,8 +44,8 @@ mode=$2
 shift 2
 command -v "$1" >/dev/null 2>&1 || { echo "exec: \\"$1\\": executable file not found in \\$PATH" >&3; exit 128; }
 pid=
-told=
-trap '[ "$pid" ] || { echo 143 >&4; exit 143; }; trap "" TERM; told=1; kill -TERM 0' TERM
+got_term=
+trap '[ "$pid" ] || { echo 143 >&4; exit 143; }; trap "" TERM; got_term=1; kill -TERM 0' TERM
 echo ok >&3
 read -r pid <&3 || exit 128
 exec 3>&-
@@ -62,7 +62,7 @@ else
   exec 5<&-
   wait "$pid"
   code=$?
-  if [ "$told" ]; then
+  if [ "$got_term" ]; then
     wait "$pid"
     again=$?
     [ "$again" = 127 ] || code=$again

@@ -5,7 +5,6 @@ import {
   copyFileSync,
   type FSWatcher,
   openSync,
-  readFileSync,
   statSync,
   truncateSync,
   watch,
@@ -13,6 +12,7 @@ import {
 } from "node:fs";
 import { inBackground } from "../../machinery/background.ts";
 import type { Clock } from "../../machinery/types.ts";
+import { tryReadJson } from "../host-files.ts";
 import { LogTimes } from "./log-times.ts";
 
 export interface LogLimits {
@@ -36,7 +36,7 @@ export class ContainerLog {
   #oldTimes: LogTimes | undefined;
   #watcher: FSWatcher | undefined;
   #pending: (() => void) | undefined;
-  #lastNoteAt = 0;
+  #lastSampleAt = 0;
   readonly #waiting = new Set<() => void>();
   #changes = 0;
   #rotations = 0;
@@ -46,25 +46,25 @@ export class ContainerLog {
     this.path = path;
     this.#clock = clock;
     this.#limits = limits;
-    this.#times = loadTimes(path);
+    this.#times = new LogTimes(tryReadJson<[number, number][]>(`${path}.times`));
   }
 
   /** Starts to watch the file. Creates it if it is missing. */
   open(): void {
     closeSync(openSync(this.path, "a"));
     try {
-      this.#watcher = watch(this.path, { persistent: false }, () => inBackground(() => this.#noticed()));
+      this.#watcher = watch(this.path, { persistent: false }, () => inBackground(() => this.#onFileChange()));
       this.#watcher.once("error", () => this.#poll());
     } catch {
       this.#poll();
     }
-    this.#note();
+    this.#sampleSize();
   }
 
   /** Used if the system has no file watches left. */
   #poll(): void {
     if (this.#isClosed) return;
-    this.#noticed();
+    this.#onFileChange();
     this.#clock.after(POLL_EVERY_MS, () => this.#poll());
   }
 
@@ -72,7 +72,7 @@ export class ContainerLog {
   close(): void {
     if (this.#isClosed) return;
     this.#pending?.();
-    this.#note();
+    this.#sampleSize();
     this.#isClosed = true;
     this.#watcher?.close();
     this.#wake();
@@ -109,31 +109,34 @@ export class ContainerLog {
   /** Resolves once there are more changes than `seen`, when the log is closed, or when the signal aborts. */
   async changed(signal: AbortSignal, seen = this.#changes): Promise<void> {
     if (this.#changes > seen || this.#isClosed || signal.aborted) return;
-    const { promise, resolve } = withResolvers();
-    this.#waiting.add(resolve);
-    signal.addEventListener("abort", resolve);
-    await promise;
-    // A reader that follows the log uses one signal for all its waits.
-    signal.removeEventListener("abort", resolve);
-    this.#waiting.delete(resolve);
+    await new Promise<void>((resolve) => {
+      const wake = (): void => {
+        // A reader that follows the log uses one signal for all its waits.
+        signal.removeEventListener("abort", wake);
+        this.#waiting.delete(wake);
+        resolve();
+      };
+      this.#waiting.add(wake);
+      signal.addEventListener("abort", wake);
+    });
   }
 
-  #noticed(): void {
+  #onFileChange(): void {
     if (this.#isClosed || this.#pending !== undefined) return;
-    const waitMs = this.#lastNoteAt + SAMPLE_EVERY_MS - this.#clock.now();
-    if (waitMs <= 0) this.#note();
+    const waitMs = this.#lastSampleAt + SAMPLE_EVERY_MS - this.#clock.now();
+    if (waitMs <= 0) this.#sampleSize();
     else {
       this.#pending = this.#clock.after(waitMs, () => {
         this.#pending = undefined;
-        this.#note();
+        this.#sampleSize();
       });
     }
   }
 
-  #note(): void {
+  #sampleSize(): void {
     const size = sizeOf(this.path);
-    this.#lastNoteAt = this.#clock.now();
-    this.#times.note(size, this.#lastNoteAt);
+    this.#lastSampleAt = this.#clock.now();
+    this.#times.note(size, this.#lastSampleAt);
     if (size > this.#limits.maxBytes) bestEffort(() => this.#rotate());
     this.#wake();
   }
@@ -165,21 +168,4 @@ function bestEffort(write: () => void): void {
 
 function sizeOf(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-}
-
-function loadTimes(path: string): LogTimes {
-  try {
-    return new LogTimes(JSON.parse(readFileSync(`${path}.times`, "utf8")) as [number, number][]);
-  } catch {
-    return new LogTimes();
-  }
-}
-
-/** Node 20 does not have Promise.withResolvers. */
-function withResolvers(): { promise: Promise<void>; resolve: () => void } {
-  let resolve = (): void => undefined;
-  const promise = new Promise<void>((done) => {
-    resolve = done;
-  });
-  return { promise, resolve };
 }

@@ -22,20 +22,20 @@ export interface Decision {
   readonly wakeAt: number;
 }
 
-const never = Number.POSITIVE_INFINITY;
+const NEVER = Number.POSITIVE_INFINITY;
 
 export function decide(pod: Pod, state: PodState, now: number): Decision {
-  const pending = new ActionPlan(now);
-  if (state.deletion !== undefined || state.failed !== undefined || isComplete(pod, state)) endPod(pod, state, pending);
-  else advance(pod, state, pending);
-  return { actions: pending.actions, wakeAt: pending.wakeAt };
+  const plan = new ActionPlan(now);
+  if (state.deletion !== undefined || state.failed !== undefined || isComplete(pod, state)) endPod(pod, state, plan);
+  else advance(pod, state, plan);
+  return { actions: plan.actions, wakeAt: plan.wakeAt };
 }
 
 /** Collects the actions that are due, and remembers when the next one will be. */
 class ActionPlan {
   readonly actions: Action[] = [];
   readonly #now: number;
-  wakeAt = never;
+  wakeAt = NEVER;
 
   constructor(now: number) {
     this.#now = now;
@@ -56,14 +56,11 @@ class ActionPlan {
  * good.
  */
 export function isComplete(pod: Pod, state: PodState): boolean {
-  const all = containersOf(pod).map(({ kind, container }) => ({
-    kind,
-    container,
-    is: state.containers[container.name],
-  }));
-  if (all.some(({ kind, is }) => kind === "init" && isOver(pod, is) && is?.ended?.exitCode !== 0)) return true;
+  const all = containersOf(pod).map(({ kind, container }) => ({ kind, current: state.containers[container.name] }));
+  if (all.some(({ kind, current }) => kind === "init" && isOver(pod, current) && current?.ended?.exitCode !== 0))
+    return true;
   const mains = all.filter(({ kind }) => kind === "main");
-  return mains.length > 0 && mains.every(({ is }) => isOver(pod, is));
+  return mains.length > 0 && mains.every(({ current }) => isOver(pod, current));
 }
 
 /** Whether the container has ended and will not be restarted. */
@@ -102,7 +99,7 @@ const isIn = (codes: ExitCodes | undefined, exitCode: number): boolean =>
   codes !== undefined && (codes.values ?? []).includes(exitCode) === (codes.operator === "In");
 
 /** Ends the main containers first, then the sidecars in reverse order, and then removes the object. */
-function endPod(pod: Pod, state: PodState, pending: ActionPlan): void {
+function endPod(pod: Pod, state: PodState, plan: ActionPlan): void {
   const running = containersOf(pod)
     .map(({ container }) => state.containers[container.name])
     .filter((each): each is ContainerState => each !== undefined && isBusy(each));
@@ -110,10 +107,10 @@ function endPod(pod: Pod, state: PodState, pending: ActionPlan): void {
   const next = mains.length > 0 ? mains : running.slice(-1);
   for (const { name } of next.filter(({ phase }) => phase === "running")) {
     const graceMs = graceOf(pod, state);
-    pending.do({ type: "stop", name, graceMs, reason: state.deletion ? "deleted" : "ended" });
+    plan.do({ type: "stop", name, graceMs, reason: state.deletion ? "deleted" : "ended" });
   }
   if (running.length === 0 && state.deletion !== undefined && state.sandbox !== "preparing") {
-    pending.do({ type: "remove" });
+    plan.do({ type: "remove" });
   }
 }
 
@@ -122,18 +119,18 @@ const isBusy = (state: ContainerState): boolean => hasProcess(state) || state.ph
 const graceOf = (pod: Pod, state: PodState): number =>
   state.deletion?.graceMs ?? (pod.spec?.terminationGracePeriodSeconds ?? 30) * 1000;
 
-function advance(pod: Pod, state: PodState, pending: ActionPlan): void {
+function advance(pod: Pod, state: PodState, plan: ActionPlan): void {
   const deadline = deadlineOf(pod, state);
   const message = "Pod was active on the node longer than the specified deadline";
-  pending.doAt(deadline, { type: "fail", reason: "DeadlineExceeded", message });
-  if (state.sandbox === "none") pending.doAt(state.prepareRetryAt ?? 0, { type: "prepare" });
+  plan.doAt(deadline, { type: "fail", reason: "DeadlineExceeded", message });
+  if (state.sandbox === "none") plan.doAt(state.prepareRetryAt ?? 0, { type: "prepare" });
   if (state.sandbox !== "ready") return;
-  let isHeld = false;
+  let isBlocked = false;
   for (const { kind, container } of containersOf(pod)) {
     const current = state.containers[container.name];
-    if (current === undefined || (isHeld && kind !== "ephemeral")) continue;
-    advanceContainer(pod, container, current, pending);
-    isHeld ||= !isInitialized(current) && isInitOrSidecar(kind) && !mainContainerHasStarted(pod, state);
+    if (current === undefined || (isBlocked && kind !== "ephemeral")) continue;
+    advanceContainer(pod, container, current, plan);
+    isBlocked ||= !isInitialized(current) && isInitOrSidecar(kind) && !mainContainerHasStarted(pod, state);
   }
 }
 
@@ -141,7 +138,7 @@ const isInitOrSidecar = (kind: ContainerKind): boolean => kind === "init" || kin
 
 const deadlineOf = (pod: Pod, state: PodState): number => {
   const seconds = pod.spec?.activeDeadlineSeconds;
-  return seconds === undefined ? never : state.startedAt + seconds * 1000;
+  return seconds === undefined ? NEVER : state.startedAt + seconds * 1000;
 };
 
 /** Once a main container has started, a sidecar that is not running no longer delays the others. */
@@ -151,25 +148,25 @@ const mainContainerHasStarted = (pod: Pod, state: PodState): boolean =>
     return main !== undefined && (main.attempt > 0 || main.phase !== "waiting");
   });
 
-function advanceContainer(pod: Pod, container: Container, state: ContainerState, pending: ActionPlan): void {
-  if (state.phase === "running") advanceRunning(pod, container, state, pending);
+function advanceContainer(pod: Pod, container: Container, state: ContainerState, plan: ActionPlan): void {
+  if (state.phase === "running") advanceRunning(pod, container, state, plan);
   else if (state.phase === "waiting" || (state.phase === "terminated" && mayRestart(pod, state))) {
-    if (state.announceAt !== undefined) pending.doAt(state.announceAt, { type: "announce", name: state.name });
-    pending.doAt(state.retryAt ?? 0, { type: "start", name: state.name });
+    if (state.announceAt !== undefined) plan.doAt(state.announceAt, { type: "announce", name: state.name });
+    plan.doAt(state.retryAt ?? 0, { type: "start", name: state.name });
   }
 }
 
-function advanceRunning(pod: Pod, container: Container, state: ContainerState, pending: ActionPlan): void {
+function advanceRunning(pod: Pod, container: Container, state: ContainerState, plan: ActionPlan): void {
   const { name } = container;
   if (state.killReason !== undefined) {
     const graceMs = graceOfContainer(pod, container, state.killReason);
-    pending.do({ type: "stop", name, graceMs, reason: state.killReason });
+    plan.do({ type: "stop", name, graceMs, reason: state.killReason });
     return;
   }
   for (const kind of probeKinds) {
     const probe = state.probes[kind];
     if (probe === undefined || probe.inFlight || !isActive(state, kind)) continue;
-    pending.doAt(probe.nextAt, { type: "probe", name, kind });
+    plan.doAt(probe.nextAt, { type: "probe", name, kind });
   }
 }
 

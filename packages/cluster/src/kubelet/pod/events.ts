@@ -85,22 +85,16 @@ export function eventRecordsFor(event: LifecycleEvent, after: PodState, pod: Pod
   return write?.(event, after, pod) ?? [];
 }
 
-const note = (
-  type: EventRecord["type"],
-  reason: string,
-  message: string,
-  container: string | undefined,
-): EventRecord => ({
-  type,
-  reason,
-  message,
-  ...(container !== undefined && { container }),
-});
-
-const normal = (reason: string, message: string, container?: string): EventRecord =>
-  note("Normal", reason, message, container);
-const warning = (reason: string, message: string, container?: string): EventRecord =>
-  note("Warning", reason, message, container);
+const eventOfType =
+  (type: EventRecord["type"]) =>
+  (reason: string, message: string, container?: string): EventRecord => ({
+    type,
+    reason,
+    message,
+    ...(container !== undefined && { container }),
+  });
+const normal = eventOfType("Normal");
+const warning = eventOfType("Warning");
 
 const imageOf = (pod: Pod, name: string): string => containerNamed(pod, name).image ?? "";
 

@@ -140,18 +140,18 @@ export class PodRuntime {
         containerID,
         `failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: error during container init: ${result.message}: unknown`,
       );
-    return await this.#take(result.process, record);
+    return await this.#openRun(result.process, record);
   }
 
   /**
    * Opens the log of the process and keeps track of it. If this fails, for example on a full disk, the process is ended,
    * since nobody else would do that later.
    */
-  async #take(process: ContainerProcess, record: Omit<RunRecord, "identity">): Promise<RunningContainer> {
+  async #openRun(process: ContainerProcess, record: Omit<RunRecord, "identity">): Promise<RunningContainer> {
     const { container, containerID, spec, attempt } = record;
     try {
       const log = this.#openLog(container, attempt);
-      return this.#hold(new RunningContainer(container, containerID, spec, process, log, this.#host.options.clock));
+      return this.#register(new RunningContainer(container, containerID, spec, process, log, this.#host.options.clock));
     } catch (error) {
       process.kill();
       await process.exit;
@@ -185,7 +185,9 @@ export class PodRuntime {
         },
       };
     }
-    this.#hold(new RunningContainer(record.container, record.containerID, record.spec, process, log, options.clock));
+    this.#register(
+      new RunningContainer(record.container, record.containerID, record.spec, process, log, options.clock),
+    );
     return { record, ended: undefined };
   }
 
@@ -194,7 +196,7 @@ export class PodRuntime {
     this.#podIP = podIP;
   }
 
-  #hold(running: RunningContainer): RunningContainer {
+  #register(running: RunningContainer): RunningContainer {
     this.containers.set(running.name, running);
     running.ended.then(() => {
       if (this.containers.get(running.name) === running) this.containers.delete(running.name);

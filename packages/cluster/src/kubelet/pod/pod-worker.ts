@@ -1,12 +1,13 @@
 /** Runs one pod: feeds its lifecycle events into its state machine, and performs the actions of `decide`. */
 
 import { isDeepStrictEqual } from "node:util";
+import { messageOf } from "@coracle/base";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { inBackground, reportError } from "../../machinery/background.ts";
 import { isStatus } from "../../machinery/errors.ts";
 import type { AdmissionFailure } from "../admission.ts";
 import { containerNamed } from "../containers.ts";
-import { ContainerError, messageOf } from "../errors.ts";
+import { ContainerError } from "../errors.ts";
 import type { KubeletHost } from "../host.ts";
 import { runHook } from "../probes/hooks.ts";
 import { runProbe } from "../probes/run-probe.ts";
@@ -85,7 +86,7 @@ export class PodWorker {
   }
 
   /** Must be called when the object is gone because somebody removed it by force. */
-  vanish(): void {
+  objectRemoved(): void {
     this.#isGone = true;
     this.#markDeleted(FORCED_GRACE_MS);
     this.#step();
@@ -125,7 +126,7 @@ export class PodWorker {
   }
 
   /** Kills all processes at once, like a power failure. */
-  lose(): Promise<void> {
+  killAll(): Promise<void> {
     return this.#end((running) => running.kill());
   }
 

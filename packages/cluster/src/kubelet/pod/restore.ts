@@ -2,8 +2,8 @@
  * Restores the state of a pod from an earlier run of the cluster, from the records on disk and the processes that are
  * still running. Pure.
  */
-import type { ContainerStatus, Pod } from "kubernetes-types/core/v1.js";
-import { containersOf } from "../containers.ts";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { containerStatusNamed, containersOf } from "../containers.ts";
 import type { BackoffTiming } from "./backoff.ts";
 import { afterExit } from "./backoff.ts";
 import { isComplete } from "./decide.ts";
@@ -74,12 +74,7 @@ const terminationOf = (
 });
 
 function lastOf(pod: Pod, name: string): Pick<ContainerState, "last"> {
-  const statuses: readonly ContainerStatus[] = [
-    ...(pod.status?.initContainerStatuses ?? []),
-    ...(pod.status?.containerStatuses ?? []),
-    ...(pod.status?.ephemeralContainerStatuses ?? []),
-  ];
-  const last = statuses.find((each) => each.name === name)?.lastState?.terminated;
+  const last = containerStatusNamed(pod, name)?.lastState?.terminated;
   if (!last) return {};
   const { exitCode, reason = "", message, startedAt = "", finishedAt = "", containerID = "" } = last;
   const times = { startedAt: Date.parse(startedAt), finishedAt: Date.parse(finishedAt) };

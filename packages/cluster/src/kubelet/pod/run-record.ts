@@ -1,7 +1,6 @@
-/** The records of a pod on disk, with which the next run of the cluster finds its processes. */
-import { readdirSync, readFileSync } from "node:fs";
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { tryReadDir, tryReadJson } from "../host-files.ts";
 import type { ContainerSpec } from "../isolation/types.ts";
 import type { ProcessIdentity } from "../process/identity.ts";
 
@@ -46,30 +45,14 @@ export interface SavedPod {
 export function readSavedPods(podsFolder: string): { readonly saved: SavedPod[]; readonly broken: string[] } {
   const saved: SavedPod[] = [];
   const broken: string[] = [];
-  for (const entry of list(podsFolder)) {
+  for (const entry of tryReadDir(podsFolder)) {
     const folder = join(podsFolder, entry);
-    const pod = readJson<PodRecord>(join(folder, "pod.json"));
-    const runs = list(join(folder, "containers")).map((name) =>
-      readJson<RunRecord>(join(folder, "containers", name, "run.json")),
+    const pod = tryReadJson<PodRecord>(join(folder, "pod.json"));
+    const runs = tryReadDir(join(folder, "containers")).map((name) =>
+      tryReadJson<RunRecord>(join(folder, "containers", name, "run.json")),
     );
     if (pod === undefined) broken.push(folder);
     else saved.push({ folder, pod, runs: runs.filter((run) => run !== undefined) });
   }
   return { saved, broken };
-}
-
-function list(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
-}
-
-function readJson<T>(path: string): T | undefined {
-  try {
-    return JSON.parse(readFileSync(path, "utf8")) as T;
-  } catch {
-    return undefined;
-  }
 }

@@ -1,6 +1,5 @@
-/** A started container: its process, its log, and how it ends. */
-import { readFileSync } from "node:fs";
 import type { Clock } from "../../machinery/types.ts";
+import { tryReadFile } from "../host-files.ts";
 import type { ContainerSpec } from "../isolation/types.ts";
 import type { ContainerLog } from "../logs/container-log.ts";
 import type { ContainerProcess, Exit } from "../process/container-process.ts";
@@ -110,10 +109,4 @@ export function terminationMessage(path: string, fallbackLog: string | undefined
   return own || fallbackLog === undefined ? own : tailOf(fallbackLog);
 }
 
-function tailOf(path: string): string {
-  try {
-    return readFileSync(path, "utf8").slice(-MAX_MESSAGE_BYTES);
-  } catch {
-    return "";
-  }
-}
+const tailOf = (path: string): string => tryReadFile(path)?.slice(-MAX_MESSAGE_BYTES) ?? "";

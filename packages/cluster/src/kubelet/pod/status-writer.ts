@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Pod, PodStatus } from "kubernetes-types/core/v1.js";
 import { isStatus } from "../../machinery/errors.ts";
+import { isTerminated } from "../../machinery/pod-spec/phase.ts";
 import type { Clock, Registry } from "../../machinery/types.ts";
 
 export class StatusWriter {
@@ -50,7 +51,8 @@ export class StatusWriter {
   async #writeOnce(): Promise<void> {
     const { namespace, name, uid } = this.#pod;
     const change = (draft: Pod): false | undefined => {
-      if (draft.metadata?.uid !== uid || isFinal(draft)) return false;
+      // The status of a pod that has ended is final, whatever a later run of the cluster finds.
+      if (draft.metadata?.uid !== uid || isTerminated(draft)) return false;
       const status = this.#statusOf(draft);
       if (isDeepStrictEqual(status, draft.status)) return false;
       Object.assign(draft, { status });
@@ -59,8 +61,5 @@ export class StatusWriter {
     await this.#registry.modify("pods", namespace, name, change, { subresource: "status", fieldManager: "kubelet" });
   }
 }
-
-/** The status of a pod that has ended is final, whatever a later run of the cluster finds. */
-const isFinal = ({ status }: Pod): boolean => status?.phase === "Succeeded" || status?.phase === "Failed";
 
 const RETRY_MS = 1_000;

@@ -3,6 +3,7 @@ import { request } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
 import { request as secureRequest } from "node:https";
 import { connect } from "node:net";
+import { messageOf } from "@coracle/base";
 import type {
   Container,
   ExecAction,
@@ -11,7 +12,6 @@ import type {
   Probe,
   TCPSocketAction,
 } from "kubernetes-types/core/v1.js";
-import { messageOf } from "../errors.ts";
 import { decodeHealth, encodeHealthRequest } from "./grpc-health.ts";
 
 export interface ProbeResult {

@@ -5,9 +5,10 @@
  * pipe open, the program would block as soon as 64 KiB are unread.
  */
 import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, openSync, readFileSync } from "node:fs";
+import { closeSync, openSync } from "node:fs";
 import type { Duplex, Readable, Writable } from "node:stream";
 import type { Clock } from "../../machinery/types.ts";
+import { programNameOf, tryReadFile } from "../host-files.ts";
 import type { Launch } from "../isolation/types.ts";
 import { identityOf, isAlive, type ProcessIdentity, signalGroup } from "./identity.ts";
 import { killAllProcesses } from "./kill-all.ts";
@@ -73,25 +74,25 @@ async function handshake(child: ChildProcess, options: SpawnOptions): Promise<St
   const channel = child.stdio[3] as Duplex;
   const output = await readAll(channel, child);
   cancel();
-  if (child.pid === undefined || !isGo(output)) {
+  if (child.pid === undefined || !isHandshakeOk(output)) {
     if (child.pid !== undefined) await exit.then(() => killAllProcesses(containerID));
     return { ok: false, message: output.trim() || "the container's first process ended before its program began" };
   }
   child.stdin?.on("error", () => undefined);
-  const held = hold(containerID, identityOf(child.pid), exit, clock);
+  const started = containerProcess(containerID, identityOf(child.pid), exit, clock);
   try {
-    await record?.(held.identity);
+    await record?.(started.identity);
   } catch (error) {
-    held.kill();
-    await held.exit;
+    started.kill();
+    await started.exit;
     throw error;
   } finally {
     channel.write("\n", () => channel.destroy());
   }
-  return { ok: true, process: { ...held, ...(child.stdin && { stdin: child.stdin }) } };
+  return { ok: true, process: { ...started, ...(child.stdin && { stdin: child.stdin }) } };
 }
 
-const isGo = (output: string): boolean => output === "ok\n" || output.endsWith("\nok\n");
+const isHandshakeOk = (output: string): boolean => output === "ok\n" || output.endsWith("\nok\n");
 
 const MAX_HANDSHAKE_BYTES = 64 * 1024;
 
@@ -103,7 +104,7 @@ function readAll(stream: Readable, child: ChildProcess): Promise<string> {
     // runs.
     stream.on("data", (chunk: string) => {
       text = (text + chunk).slice(-MAX_HANDSHAKE_BYTES);
-      if (isGo(text)) resolve(text);
+      if (isHandshakeOk(text)) resolve(text);
     });
     stream.on("error", () => undefined);
     stream.on("close", () => resolve(text));
@@ -136,24 +137,25 @@ export function adoptContainer(identity: ProcessIdentity, options: AdoptOptions)
     };
     clock.after(pollMs, check);
   });
-  return hold(containerID, identity, exit, clock);
+  return containerProcess(containerID, identity, exit, clock);
 }
 
 /** The exit code that the shim wrote. Undefined if it had no time to write one. */
 export function recordedExit(path: string): number | undefined {
-  try {
-    const text = readFileSync(path, "latin1").trim();
-    return /^\d{1,3}$/.test(text) ? Number(text) : undefined;
-  } catch {
-    return undefined;
-  }
+  const text = tryReadFile(path)?.trim() ?? "";
+  return /^\d{1,3}$/.test(text) ? Number(text) : undefined;
 }
 
-function hold(containerID: string, identity: ProcessIdentity, exit: Promise<Exit>, clock: Clock): ContainerProcess {
+function containerProcess(
+  containerID: string,
+  identity: ProcessIdentity,
+  exit: Promise<Exit>,
+  clock: Clock,
+): ContainerProcess {
   // If there is a PID namespace, the kernel ends all its processes together with the first one. Otherwise, search for
   // processes that outlive the shim or left its group.
   // unshare(1) waits for the shim as its child.
-  const below = nameOf(identity.pid) === "unshare" ? treeOf(identity.pid)[1] : undefined;
+  const below = programNameOf(identity.pid) === "unshare" ? treeOf(identity.pid)[1] : undefined;
   const first = below && identityOf(below.pid);
   const kill = (): void => signalGroup(identity, "SIGKILL");
   const ending = new AbortController();
@@ -197,15 +199,6 @@ function endOf(process: ProcessIdentity, clock: Clock): Promise<void> {
  */
 function foregroundGroup(root: number): number {
   const tree = treeOf(root);
-  const shimAt = tree.findIndex(({ pid }) => !["script", "unshare"].includes(nameOf(pid)));
+  const shimAt = tree.findIndex(({ pid }) => !["script", "unshare"].includes(programNameOf(pid)));
   return (tree[shimAt + 1] ?? tree[shimAt])?.group ?? root;
-}
-
-/** The name of the process's program. Empty if it is unknown. */
-function nameOf(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/comm`, "latin1").trim();
-  } catch {
-    return "";
-  }
 }

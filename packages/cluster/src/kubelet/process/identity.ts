@@ -3,7 +3,7 @@
  * the kernel keeps, is compared.
  */
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { tryReadFile } from "../host-files.ts";
 import { hasProc, signal, statOf } from "./proc.ts";
 
 export interface ProcessIdentity {
@@ -17,7 +17,7 @@ export interface ProcessIdentity {
   readonly boot?: string;
 }
 
-const boot = hasProc ? bootID() : undefined;
+const boot = hasProc ? tryReadFile("/proc/sys/kernel/random/boot_id")?.trim() : undefined;
 
 export function identityOf(pid: number): ProcessIdentity {
   if (!hasProc) return { pid, startTicks: startDate(pid) };
@@ -45,14 +45,6 @@ export function signalGroup(identity: ProcessIdentity, name: NodeJS.Signals): vo
 
 const isSame = (identity: ProcessIdentity, startTicks: string): boolean =>
   identity.startTicks === startTicks && (identity.boot === undefined || identity.boot === boot);
-
-function bootID(): string | undefined {
-  try {
-    return readFileSync("/proc/sys/kernel/random/boot_id", "latin1").trim();
-  } catch {
-    return undefined;
-  }
-}
 
 /**
  * The start date in whole seconds. The time zone is fixed, so that it does not depend on the user's. Empty if there is

@@ -2,7 +2,8 @@
  * Reads information about processes from /proc. Without /proc (on macOS), processes are identified with ps(1), and
  * their usage is unknown.
  */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { tryReadDir, tryReadFile } from "../host-files.ts";
 import { CONTAINER_MARK } from "../isolation/container-mark.ts";
 
 export const hasProc = existsSync(`/proc/${process.pid}/stat`);
@@ -38,12 +39,8 @@ export const pageBytes = readPageBytes();
 export const TICKS_PER_SECOND = 100;
 
 export function statOf(pid: number): ProcessStat | undefined {
-  let text: string;
-  try {
-    text = readFileSync(`/proc/${pid}/stat`, "latin1");
-  } catch {
-    return undefined;
-  }
+  const text = tryReadFile(`/proc/${pid}/stat`);
+  if (text === undefined) return undefined;
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
   const field = (index: number): number => Number(fields[index - 3]);
   return {
@@ -67,26 +64,15 @@ export function signal(pid: number, name: NodeJS.Signals | 0): boolean {
   }
 }
 
-export function allPids(): number[] {
-  try {
-    return readdirSync("/proc")
-      .filter((name) => /^\d+$/.test(name))
-      .map(Number);
-  } catch {
-    return [];
-  }
-}
+export const allPids = (): number[] =>
+  tryReadDir("/proc")
+    .filter((name) => /^\d+$/.test(name))
+    .map(Number);
 
 export const allProcesses = (): ProcessStat[] => allPids().flatMap((pid) => statOf(pid) ?? []);
 
 /** The id that the kernel gave out last. As long as it stays the same, no process has started. Undefined if unknown. */
-export function newestPid(): number | undefined {
-  try {
-    return Number(readFileSync("/proc/loadavg", "latin1").split(" ")[4]) || undefined;
-  } catch {
-    return undefined;
-  }
-}
+export const newestPid = (): number | undefined => Number(tryReadFile("/proc/loadavg")?.split(" ")[4]) || undefined;
 
 /** The process and all its descendants. */
 export const treeOf = (root: number): ProcessStat[] => pidsBelow(root).flatMap((pid) => statOf(pid) ?? []);
@@ -106,15 +92,10 @@ export function pidsBelow(root: number): number[] {
 const listsChildren = existsSync(`/proc/self/task/${process.pid}/children`);
 
 /** The children are listed separately for each thread that started them. */
-function listedChildren(pid: number): number[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`).flatMap((thread) =>
-      readFileSync(`/proc/${pid}/task/${thread}/children`, "latin1").split(" ").filter(Boolean).map(Number),
-    );
-  } catch {
-    return [];
-  }
-}
+const listedChildren = (pid: number): number[] =>
+  tryReadDir(`/proc/${pid}/task`).flatMap((thread) =>
+    (tryReadFile(`/proc/${pid}/task/${thread}/children`) ?? "").split(" ").filter(Boolean).map(Number),
+  );
 
 const childrenAmong = (processes: readonly ProcessStat[]) => (pid: number) =>
   processes.filter(({ parent }) => parent === pid).map((child) => child.pid);
@@ -152,19 +133,8 @@ export const containerIdOf = (pid: number): string | undefined =>
     ?.slice(CONTAINER_MARK.length + 1);
 
 /** Undefined if the environment can't be read or the process is gone. */
-export function environmentOf(pid: number): string[] | undefined {
-  try {
-    return readFileSync(`/proc/${pid}/environ`, "utf8").split("\0").filter(Boolean);
-  } catch {
-    return undefined;
-  }
-}
+export const environmentOf = (pid: number): string[] | undefined =>
+  tryReadFile(`/proc/${pid}/environ`)?.split("\0").filter(Boolean);
 
 /** How many processes the kernel has killed since boot because memory ran out. */
-export function oomKills(): number {
-  try {
-    return Number(/^oom_kill (\d+)$/m.exec(readFileSync("/proc/vmstat", "latin1"))?.[1] ?? 0);
-  } catch {
-    return 0;
-  }
-}
+export const oomKills = (): number => Number(/^oom_kill (\d+)$/m.exec(tryReadFile("/proc/vmstat") ?? "")?.[1] ?? 0);

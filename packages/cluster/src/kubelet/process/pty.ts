@@ -3,7 +3,7 @@
  * its child runs on the pty. If script(1) is missing, requests for a TTY run without one, which shells can handle.
  */
 import { spawn } from "node:child_process";
-import { readlinkSync } from "node:fs";
+import { tryReadLink } from "../host-files.ts";
 import { findProgram } from "../images/find-program.ts";
 import type { Launch } from "../isolation/types.ts";
 import { quote } from "../shell-quote.ts";
@@ -21,20 +21,11 @@ export function ptyLaunch(launch: Launch): Launch {
 /** Sets the size of the terminal of a descendant of `pid`. Ignores errors. */
 export function resizePty(pid: number, columns: number, rows: number): void {
   const terminal = treeOf(pid)
-    .map((each) => terminalOf(each.pid))
-    .find((path) => path !== undefined);
+    .map((each) => tryReadLink(`/proc/${each.pid}/fd/0`))
+    .find((path) => path?.startsWith("/dev/pts/"));
   if (terminal === undefined || !(columns > 0 && rows > 0)) return;
   spawn("stty", ["-F", terminal, "cols", String(columns), "rows", String(rows)], { stdio: "ignore" }).on(
     "error",
     () => undefined,
   );
-}
-
-function terminalOf(pid: number): string | undefined {
-  try {
-    const path = readlinkSync(`/proc/${pid}/fd/0`);
-    return path.startsWith("/dev/pts/") ? path : undefined;
-  } catch {
-    return undefined;
-  }
 }

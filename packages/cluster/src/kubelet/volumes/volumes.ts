@@ -1,9 +1,10 @@
 /** Creates a pod's volumes on the host, and updates those whose content comes from the API. */
 import { chmod, mkdir, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { messageOf } from "@coracle/base";
 import type { HostPathVolumeSource, Pod, Volume } from "kubernetes-types/core/v1.js";
 import { controllerOf } from "../../controllers/harness/owners.ts";
-import { ContainerError, messageOf } from "../errors.ts";
+import { ContainerError } from "../errors.ts";
 import { writeAtomically } from "./atomic-writer.ts";
 import { applyFsGroup } from "./ownership.ts";
 import { safeRelativePath } from "./paths.ts";

@@ -11,7 +11,6 @@ import { keyOf } from "../storage/history.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { StoredObject } from "../types.ts";
 import type { VersionConverter } from "../versions/versions.ts";
-import { decodeContinue, encodeContinue } from "./continue.ts";
 import { filterOf } from "./filter.ts";
 import { checkNotFuture, parseVersion } from "./version.ts";
 
@@ -89,4 +88,25 @@ function paginate(
 function firstAfter(items: Items, key: string): number {
   const index = items.findIndex((item) => keyOf(item) > key);
   return index < 0 ? items.length : index;
+}
+
+/** The token for the next page of a list: the version that the list shows, and the last key that was returned. */
+interface Continuation {
+  readonly version: number;
+  /** The last key returned, as `namespace/name`. The next page begins after it. */
+  readonly after: string;
+}
+
+const encodeContinue = ({ version, after }: Continuation): string =>
+  Buffer.from(JSON.stringify({ v: "meta.k8s.io/v1", rv: version, start: after })).toString("base64url");
+
+/** Throws BadRequest if `encodeContinue` did not make the token. */
+function decodeContinue(token: string): Continuation {
+  try {
+    const { rv, start } = JSON.parse(Buffer.from(token, "base64url").toString());
+    if (Number.isSafeInteger(rv) && typeof start === "string") return { version: rv, after: start };
+  } catch {
+    // The token is invalid; refuse it below.
+  }
+  throw badRequest("continue key is not valid");
 }

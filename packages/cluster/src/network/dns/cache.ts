@@ -3,6 +3,7 @@
  * 30`.
  */
 import type { Answer, Question } from "dns-packet";
+import { LruMap } from "../../machinery/lru-map.ts";
 import type { Clock } from "../../machinery/types.ts";
 import { canonical, type Resolution } from "./resolve.ts";
 
@@ -22,7 +23,7 @@ interface Entry {
 export class AnswerCache {
   readonly #seconds: number;
   readonly #clock: Clock;
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries = new LruMap<Entry>(MAX_ENTRIES);
 
   constructor(seconds: number, clock: Clock) {
     this.#seconds = seconds;
@@ -36,19 +37,12 @@ export class AnswerCache {
   resolve(question: Question, query: () => Resolution | undefined): Resolution | undefined {
     const key = `${question.type} ${canonical(question.name)}`;
     const now = this.#clock.now();
-    const known = this.#entries.get(key);
+    const known = this.#entries.peek(key);
     if (known && known.untilMs > now) return withRemainingTtl(known.resolution, question, (known.untilMs - now) / 1000);
     const resolution = query();
     if (!resolution) return undefined;
-    this.#put(key, { resolution, untilMs: now + this.#seconds * 1000 });
+    this.#entries.set(key, { resolution, untilMs: now + this.#seconds * 1000 });
     return withRemainingTtl(resolution, question, this.#seconds);
-  }
-
-  #put(key: string, entry: Entry): void {
-    this.#entries.delete(key);
-    this.#entries.set(key, entry);
-    const [oldest] = this.#entries.keys();
-    if (this.#entries.size > MAX_ENTRIES && oldest !== undefined) this.#entries.delete(oldest);
   }
 }
 

@@ -1,10 +1,10 @@
 /** Computes the configuration of the gateway, the reverse proxy for Ingresses, from the cluster's objects. Pure. */
-import type { Secret, Service } from "kubernetes-types/core/v1.js";
+import type { Secret, Service, ServicePort } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import type { Stored } from "../../machinery/types.ts";
-import type { IngressCertificate, IngressFrontend, IngressTable } from "../proxy/ingress-table.ts";
-import { resolveBackend, serviceKey } from "./backends.ts";
+import type { IngressBackend, IngressCertificate, IngressFrontend, IngressTable } from "../proxy/ingress-table.ts";
+import { affinityOf, backendsOf } from "../proxy/service-rows.ts";
 import { certificateOf, hostsOf, tlsEntries } from "./certificates.ts";
 import { backendIds, mergeRoutes } from "./routes.ts";
 
@@ -55,3 +55,19 @@ export const dependencies = (ingresses: readonly Ingress[]): Set<string> =>
     ...backendIds(ingresses).map((id) => `services/${serviceKey(id)}`),
     ...tlsEntries(ingresses).map(({ secret }) => `secrets/${secret}`),
   ]);
+
+/** The `namespace/service` part of a backend's id. */
+const serviceKey = (id: string): string => id.slice(0, id.lastIndexOf(":"));
+
+/** Requests go directly to the endpoints. The Service's own address is not used, so the Service may be headless. */
+function resolveBackend(id: string, service: Service | undefined, slices: readonly EndpointSlice[]): IngressBackend {
+  const port = service && portOf(service, id.slice(id.lastIndexOf(":") + 1));
+  if (!service || !port) return { id, endpoints: [], draining: [] };
+  const affinitySeconds = affinityOf(service);
+  return { id, ...backendsOf(service, port, slices), ...(affinitySeconds !== undefined && { affinitySeconds }) };
+}
+
+const portOf = ({ spec }: Service, reference: string): ServicePort | undefined =>
+  (spec?.ports ?? []).find(
+    ({ name, port, protocol = "TCP" }) => protocol === "TCP" && (name === reference || String(port) === reference),
+  );

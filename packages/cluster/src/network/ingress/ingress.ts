@@ -10,6 +10,7 @@ import type { AddressPlan } from "../../machinery/address-plan.ts";
 import { inNextTurn } from "../../machinery/background.ts";
 import { systemClock } from "../../machinery/clock.ts";
 import type { EventRecorder } from "../../machinery/events.ts";
+import { LruMap } from "../../machinery/lru-map.ts";
 import { Retries } from "../../machinery/retries.ts";
 import type { Change, Clock, Registry, Stored } from "../../machinery/types.ts";
 import type { DataPathThread } from "../proxy/data-path-thread.ts";
@@ -85,7 +86,7 @@ class IngressController {
     this.#retries = new Retries(options.clock ?? systemClock);
     const retry = () => this.#retries.schedule("statuses", () => this.#scheduleRefresh());
     this.#statuses = new IngressStatuses(options.registry, options.recordEvent, retry);
-    this.#fallback = rememberLast(options.issueCertificate);
+    this.#fallback = cacheCertificates(options.issueCertificate);
   }
 
   /** Starts to watch the objects. Returns a function that stops this. */
@@ -191,16 +192,12 @@ class IngressController {
 }
 
 /** Caches the certificates of the last sites, so that new keys are only generated if the hosts change. */
-function rememberLast(issue: IngressOptions["issueCertificate"]): IngressOptions["issueCertificate"] {
-  const maxRemembered = 128;
-  const issued = new Map<string, Omit<IngressCertificate, "names">>();
+function cacheCertificates(issue: IngressOptions["issueCertificate"]): IngressOptions["issueCertificate"] {
+  const issued = new LruMap<Omit<IngressCertificate, "names">>(128);
   return (hosts) => {
     const key = hosts.join(" ");
     const certificate = issued.get(key) ?? issue(hosts);
-    issued.delete(key);
     issued.set(key, certificate);
-    const [oldest] = issued.keys();
-    if (issued.size > maxRemembered && oldest !== undefined) issued.delete(oldest);
     return certificate;
   };
 }

@@ -1,4 +1,6 @@
 /** Round-robin load balancing over the endpoints of a Service port, with ClientIP session affinity. */
+
+import { LruMap } from "../../machinery/lru-map.ts";
 import type { Address } from "../socket-address.ts";
 import { addressKey } from "./messages.ts";
 
@@ -13,7 +15,7 @@ const MAX_CLIENTS = 10_000;
  * the clients that it remembers.
  */
 export class Balancer {
-  readonly #clients = new Map<string, { readonly endpoint: string; readonly until: number }>();
+  readonly #clients = new LruMap<{ readonly endpoint: string; readonly until: number }>(MAX_CLIENTS);
   #turn = 0;
 
   /** The endpoint for a new connection. Skips those in `tried`; undefined if none is left. `now` is in milliseconds. */
@@ -26,7 +28,8 @@ export class Balancer {
   ): Address | undefined {
     const free = endpoints.filter((endpoint) => !tried.has(addressKey(endpoint)));
     const chosen = (affinitySeconds !== undefined && this.#remembered(free, client, now)) || this.#next(free);
-    if (chosen && affinitySeconds !== undefined) this.#remember(client, chosen, now + affinitySeconds * 1000);
+    if (chosen && affinitySeconds !== undefined)
+      this.#clients.set(client, { endpoint: addressKey(chosen), until: now + affinitySeconds * 1000 });
     return chosen;
   }
 
@@ -35,14 +38,7 @@ export class Balancer {
   }
 
   #remembered(free: readonly Address[], client: string, now: number): Address | undefined {
-    const known = this.#clients.get(client);
+    const known = this.#clients.peek(client);
     return known && known.until > now ? free.find((endpoint) => addressKey(endpoint) === known.endpoint) : undefined;
-  }
-
-  #remember(client: string, endpoint: Address, until: number): void {
-    this.#clients.delete(client);
-    this.#clients.set(client, { endpoint: addressKey(endpoint), until });
-    const [oldest] = this.#clients.keys();
-    if (this.#clients.size > MAX_CLIENTS && oldest !== undefined) this.#clients.delete(oldest);
   }
 }

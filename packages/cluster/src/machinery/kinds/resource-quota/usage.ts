@@ -2,6 +2,7 @@
 
 import { items } from "../../defaulting.ts";
 import type { ResourceKey } from "../../descriptor.ts";
+import { isTerminated } from "../../pod-spec/phase.ts";
 import { podTotal } from "../../pod-spec/total.ts";
 import type { ResourceList } from "../../resource-list.ts";
 import type { ApiObject } from "../../types.ts";
@@ -35,10 +36,8 @@ export function countedKinds(names: readonly string[]): ResourceKey[] {
   return [...new Set(kinds)];
 }
 
-const isTerminal = ({ status }: ApiObject): boolean => status?.phase === "Succeeded" || status?.phase === "Failed";
-
 function podUsage(pod: ApiObject): ResourceList {
-  if (isTerminal(pod)) return {};
+  if (isTerminated(pod)) return {};
   return { pods: ONE, ...computeUsage(podTotal(pod.spec, "requests"), podTotal(pod.spec, "limits")) };
 }
 
