@@ -1,5 +1,6 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
 import { fixedCredentials } from "../src/config/credentials.ts";
 import type { KubeConnection } from "../src/config/types.ts";
 
@@ -16,22 +17,13 @@ export type Handler = (seen: Seen, response: ServerResponse, request: IncomingMe
 /** An API server on loopback that consists of one function. `seen` contains every request. */
 export async function fakeApi(handler: Handler) {
   const seen: Seen[] = [];
-  const server = createServer((request, response) => {
-    const parts: Buffer[] = [];
-    request.on("data", (part) => parts.push(part));
-    request.on("end", () => {
-      const url = new URL(request.url ?? "/", "http://fake");
-      const { method = "", headers } = request;
-      const entry = {
-        method,
-        path: url.pathname,
-        query: url.searchParams,
-        headers,
-        body: Buffer.concat(parts).toString(),
-      };
-      seen.push(entry);
-      handler(entry, response, request);
-    });
+  const server = createServer(async (request, response) => {
+    const { pathname: path, searchParams: query } = new URL(request.url ?? "/", "http://fake");
+    const body = await text(request).catch(() => undefined);
+    if (body === undefined) return; // the client has aborted
+    const entry = { method: request.method ?? "", path, query, headers: request.headers, body };
+    seen.push(entry);
+    handler(entry, response, request);
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;

@@ -1,10 +1,10 @@
 /** Tests webhooks and policies over real connections. */
 import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
+import { json } from "node:stream/consumers";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { type Client, clientOf } from "./client.ts";
-import { type Fixture, startFixture } from "./fixture.ts";
+import { useFixture } from "./fixture.ts";
 
 const base = "/apis/admissionregistration.k8s.io/v1";
 const configMaps = "/api/v1/namespaces/default/configmaps";
@@ -12,28 +12,21 @@ const rules = [
   { apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"], operations: ["CREATE", "UPDATE", "DELETE"] },
 ];
 
-let fixture: Fixture;
-let client: Client;
 let server: Server;
 let asked: ApiObject[];
 let answer: (request: ApiObject) => ApiObject;
 
+const fixture = await useFixture();
+const client = fixture.call;
+
 beforeAll(async () => {
-  fixture = await startFixture();
-  client = clientOf(fixture);
   const { certificatePem: cert, keyPem: key } = fixture.pki.issue(["localhost", "hooks.default.svc"]);
-  server = createServer({ cert, key }, (request, response) => {
-    let text = "";
-    request.on("data", (chunk) => {
-      text += chunk;
-    });
-    request.on("end", () => {
-      const review = JSON.parse(text);
-      asked.push(review.request);
-      response.setHeader("content-type", "application/json");
-      const reply = { uid: review.request.uid, ...answer(review.request) };
-      response.end(JSON.stringify({ apiVersion: review.apiVersion, kind: "AdmissionReview", response: reply }));
-    });
+  server = createServer({ cert, key }, async (request, response) => {
+    const review = (await json(request)) as ApiObject;
+    asked.push(review.request);
+    response.setHeader("content-type", "application/json");
+    const reply = { uid: review.request.uid, ...answer(review.request) };
+    response.end(JSON.stringify({ apiVersion: review.apiVersion, kind: "AdmissionReview", response: reply }));
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
 });
@@ -55,7 +48,6 @@ afterEach(async () => {
 afterAll(async () => {
   server.closeAllConnections();
   await new Promise((resolve) => server.close(resolve));
-  await fixture.stop();
 });
 
 const post = (path: string, body: ApiObject) => client("POST", path, { body });

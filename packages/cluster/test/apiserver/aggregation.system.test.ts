@@ -6,21 +6,19 @@ import { text } from "node:stream/consumers";
 import type { TLSSocket } from "node:tls";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { issueAuthority, issueServingCertificate } from "../../src/apiserver/pki/issue.ts";
-import { type Client, clientOf } from "./client.ts";
-import { type Fixture, startFixture } from "./fixture.ts";
+import { setStatus, useFixture } from "./fixture.ts";
 
 const resource = "apiservices.apiregistration.k8s.io";
 const name = "v1.pets.example";
 const resources = [
   { name: "cats", singularName: "cat", kind: "Cat", namespaced: true, verbs: ["get", "list"], shortNames: ["ct"] },
 ];
-let fixture: Fixture;
-let call: Client;
 let other: Server;
 
+const fixture = await useFixture();
+const { call } = fixture;
+
 beforeAll(async () => {
-  fixture = await startFixture();
-  call = clientOf(fixture);
   const authority = issueAuthority();
   const { certificatePem: cert, keyPem: key } = issueServingCertificate(authority, ["pets.default.svc"]);
   const settings = fixture.registry.get("configmaps", "kube-system", "extension-apiserver-authentication")?.data;
@@ -54,22 +52,13 @@ beforeAll(async () => {
     },
   });
 });
-afterAll(async () => {
+afterAll(() => {
   other.close();
   other.closeAllConnections();
-  await fixture.stop();
 });
 
 const setAvailable = (status: string) =>
-  fixture.registry.modify(
-    resource,
-    "",
-    name,
-    (draft) => {
-      draft.status = { conditions: [{ type: "Available", status }] };
-    },
-    { subresource: "status" },
-  );
+  setStatus(fixture.registry, resource, "", name, { conditions: [{ type: "Available", status }] });
 
 const path = "/apis/pets.example/v1/namespaces/default/cats/tom?pretty=a%2Fb";
 

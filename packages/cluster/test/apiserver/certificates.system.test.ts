@@ -1,9 +1,9 @@
 import { request as httpsRequest } from "node:https";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { json } from "node:stream/consumers";
+import { describe, expect, it } from "vitest";
 import { readCertificateRequest } from "../../src/machinery/kinds/certificate-signing-request/request.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { type Client, clientOf } from "./client.ts";
-import { type Fixture, startFixture } from "./fixture.ts";
+import { useFixture } from "./fixture.ts";
 
 /** Made by `openssl req -new`. The key is only used in these tests. */
 const key = `-----BEGIN EC PRIVATE KEY-----
@@ -36,15 +36,10 @@ const asking = (name: string, pem: string, spec: object = {}) => ({
   spec: { request: Buffer.from(pem).toString("base64"), signerName, usages: ["client auth"], ...spec },
 });
 
-describe("certificate signing requests", () => {
-  let fixture: Fixture;
-  let client: Client;
-  beforeAll(async () => {
-    fixture = await startFixture();
-    client = clientOf(fixture);
-  });
-  afterAll(() => fixture.stop());
+const fixture = await useFixture();
+const client = fixture.call;
 
+describe("certificate signing requests", () => {
   const approve = (object: ApiObject, options = {}) => {
     const conditions = [{ type: "Approved", status: "True", reason: "KubectlApprove", message: "yes" }];
     const path = `${requests}/${object.metadata?.name}/approval`;
@@ -64,13 +59,7 @@ describe("certificate signing requests", () => {
       const headers = { "content-type": "application/json" };
       const outgoing = httpsRequest(url, { method: "POST", ca: fixture.pki.caPem, cert, key, agent: false, headers });
       outgoing.on("error", reject);
-      outgoing.on("response", (response) => {
-        let text = "";
-        response.on("data", (chunk) => {
-          text += chunk;
-        });
-        response.on("end", () => resolve(JSON.parse(text)));
-      });
+      outgoing.on("response", (response) => resolve(json(response) as Promise<ApiObject>));
       outgoing.end(JSON.stringify({ apiVersion: "authentication.k8s.io/v1", kind: "SelfSubjectReview" }));
     });
 

@@ -1,8 +1,9 @@
 /** A minimal HTTPS client, so that tests see exactly what is sent. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { request } from "node:https";
+import { text as textOf } from "node:stream/consumers";
+import type { Pki } from "../../src/apiserver/pki/pki.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import type { Fixture } from "./fixture.ts";
 
 export interface Answer {
   readonly status: number;
@@ -24,21 +25,19 @@ export interface Client {
   open(path: string, options?: Options): Promise<IncomingMessage>;
 }
 
-export function clientOf({ server, pki }: Fixture): Client {
+export function clientOf(url: string, pki: Pki): Client {
   const open = (method: string, path: string, { body, headers = {}, token = pki.adminToken }: Options) =>
     new Promise<IncomingMessage>((resolve, reject) => {
       const authorization = token === null ? {} : { authorization: `Bearer ${token}` };
       const type = body === undefined ? {} : { "content-type": "application/json" };
       const options = { method, ca: pki.caPem, agent: false, headers: { ...authorization, ...type, ...headers } };
-      const outgoing = request(`${server.url}${path}`, options, resolve);
+      const outgoing = request(`${url}${path}`, options, resolve);
       outgoing.on("error", reject);
       outgoing.end(typeof body === "string" || Buffer.isBuffer(body) ? body : body && JSON.stringify(body));
     });
   const call = async (method: string, path: string, options: Options = {}): Promise<Answer> => {
     const response = await open(method, path, options);
-    const chunks: Buffer[] = [];
-    for await (const chunk of response) chunks.push(chunk as Buffer);
-    const text = Buffer.concat(chunks).toString();
+    const text = await textOf(response);
     const isJson = response.headers["content-type"]?.startsWith("application/json") && text !== "";
     return { status: response.statusCode ?? 0, headers: response.headers, text, body: isJson ? JSON.parse(text) : {} };
   };

@@ -1,15 +1,11 @@
 /** Tests resources that are served in a second version. */
-import { afterAll, beforeAll, expect, it } from "vitest";
-import { type Client, clientOf } from "./client.ts";
-import { type Fixture, startFixture } from "./fixture.ts";
 
-let fixture: Fixture;
-let call: Client;
-beforeAll(async () => {
-  fixture = await startFixture();
-  call = clientOf(fixture);
-});
-afterAll(() => fixture.stop());
+import { createInterface } from "node:readline";
+import { expect, it } from "vitest";
+import { useFixture } from "./fixture.ts";
+
+const fixture = await useFixture();
+const { call } = fixture;
 
 const events = "/apis/events.k8s.io/v1/namespaces/default/events";
 const event = {
@@ -31,14 +27,9 @@ const patch = (path, type, body) =>
 it("events.k8s.io/v1 Events can be watched, patched and updated in that version", async () => {
   const watched = await call.open(`${events}?watch=true`);
   const lines = [];
-  watched.on("data", (chunk) =>
-    lines.push(
-      ...String(chunk)
-        .trim()
-        .split("\n")
-        .map((line) => JSON.parse(line)),
-    ),
-  );
+  createInterface(watched)
+    .on("line", (line) => lines.push(JSON.parse(line)))
+    .on("error", () => undefined);
   expect((await call("POST", events, { body: event })).status).toBe(201);
   expect((await patch(`${events}/e`, "merge", { note: "second" })).body).toMatchObject({ ...event, note: "second" });
   expect((await patch(`${events}/e`, "strategic-merge", { note: "third" })).body.note).toBe("third");

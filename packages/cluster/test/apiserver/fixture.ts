@@ -1,5 +1,6 @@
 /** An API server on a free loopback port, with a registry in memory and a kubelet that does nothing. */
 import { Readable } from "node:stream";
+import { afterAll } from "vitest";
 import { openTokens, type Tokens } from "../../src/apiserver/auth/tokens.ts";
 import { openModels } from "../../src/apiserver/discovery/models.ts";
 import { openPki, type Pki } from "../../src/apiserver/pki/pki.ts";
@@ -11,6 +12,7 @@ import { systemClock } from "../../src/machinery/clock.ts";
 import { StatusError } from "../../src/machinery/errors.ts";
 import { schemasOfModels } from "../../src/machinery/fields/models.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
+import { type Client, clientOf } from "./client.ts";
 
 const range = (prefix: string): AddressRange => ({
   size: 200,
@@ -49,6 +51,8 @@ export interface Fixture {
   readonly pki: Pki;
   readonly tokens: Tokens;
   readonly server: ApiServer;
+  /** Sends a request, by default as the administrator. */
+  readonly call: Client;
   stop(): Promise<void>;
 }
 
@@ -79,5 +83,18 @@ export async function startFixture(
     await server.stop();
     await registry.close();
   };
-  return { registry, pki, tokens, server, stop };
+  return { registry, pki, tokens, server, call: clientOf(server.url, pki), stop };
 }
+
+/** An API server for all tests of a file. */
+export async function useFixture(options: Partial<ApiServerOptions> = {}): Promise<Fixture> {
+  const fixture = await startFixture(options);
+  afterAll(() => fixture.stop());
+  return fixture;
+}
+
+/** Replaces an object's status. */
+export const setStatus = (registry: ApiRegistry, resource: string, namespace: string, name: string, status: object) =>
+  registry.modify(resource, namespace, name, (draft) => void Object.assign(draft, { status }), {
+    subresource: "status",
+  });

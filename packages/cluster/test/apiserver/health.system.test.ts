@@ -1,14 +1,8 @@
-import { afterAll, beforeAll, expect, it } from "vitest";
-import { type Client, clientOf } from "./client.ts";
-import { type Fixture, startFixture } from "./fixture.ts";
+import { expect, it } from "vitest";
+import { useFixture } from "./fixture.ts";
 
-let fixture: Fixture;
-let client: Client;
-beforeAll(async () => {
-  fixture = await startFixture();
-  client = clientOf(fixture);
-});
-afterAll(() => fixture.stop());
+const fixture = await useFixture();
+const client = fixture.call;
 
 const text = async (path: string) => (await client("GET", path)).text;
 
@@ -31,12 +25,12 @@ it("the API server reports each health check, in short and verbose form", async 
 
 it("the health endpoint fails if one check fails, and names that check", async () => {
   await client("DELETE", "/apis/rbac.authorization.k8s.io/v1/clusterroles/cluster-admin");
-  const { status, text: told } = await client("GET", "/readyz");
-  expect([status, told]).toEqual([
+  const { status, text: report } = await client("GET", "/readyz");
+  expect([status, report]).toEqual([
     500,
     expect.stringContaining("[-]poststarthook/rbac/bootstrap-roles failed: reason withheld\n"),
   ]);
-  expect(told).toContain("readyz check failed\n");
+  expect(report).toContain("readyz check failed\n");
 });
 
 const table = async (path: string) => {

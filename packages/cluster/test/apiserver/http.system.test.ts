@@ -1,17 +1,13 @@
 import { randomUUID } from "node:crypto";
+import { buffer } from "node:stream/consumers";
 import { connect } from "node:tls";
 import { gunzipSync } from "node:zlib";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Client, clientOf } from "./client.ts";
-import { type Fixture, startFixture } from "./fixture.ts";
+import { describe, expect, it } from "vitest";
+import type { Client } from "./client.ts";
+import { useFixture } from "./fixture.ts";
 
-let fixture: Fixture;
-let call: Client;
-beforeAll(async () => {
-  fixture = await startFixture();
-  call = clientOf(fixture);
-});
-afterAll(() => fixture.stop());
+const fixture = await useFixture();
+const { call } = fixture;
 
 const maps = "/api/v1/namespaces/default/configmaps";
 const newMap = async (data: Record<string, string> = { a: "b" }) => {
@@ -77,9 +73,7 @@ describe("the API server's verbs", () => {
     await newMap({ long: "x".repeat(200_000) });
     const response = await call.open(maps, { headers: { "accept-encoding": "gzip" } });
     expect(response.headers["content-encoding"]).toBe("gzip");
-    const chunks: Buffer[] = [];
-    for await (const chunk of response) chunks.push(chunk as Buffer);
-    expect(JSON.parse(gunzipSync(Buffer.concat(chunks)).toString()).kind).toBe("ConfigMapList");
+    expect(JSON.parse(gunzipSync(await buffer(response)).toString()).kind).toBe("ConfigMapList");
   });
 
   it("answers a SubjectAccessReview in the status of the response", async () => {

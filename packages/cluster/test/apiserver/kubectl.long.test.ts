@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { kubeconfig } from "../../src/apiserver/kubeconfig.ts";
-import { type Fixture, startFixture } from "./fixture.ts";
+import { type Fixture, setStatus, startFixture } from "./fixture.ts";
 
 const hasKubectl = program("kubectl") !== undefined;
 
@@ -198,13 +198,7 @@ describe.skipIf(!hasKubectl)("kubectl", () => {
   it("waits for a pod's Ready condition, and for its deletion", async () => {
     await ok("run waited --image=x");
     const isReady = kubectl("wait pod/waited --for=condition=Ready --timeout=10s");
-    await fixture.registry.modify(
-      "pods",
-      "default",
-      "waited",
-      (pod) => void Object.assign(pod, { status: runningAndReady }),
-      { subresource: "status" },
-    );
+    await setStatus(fixture.registry, "pods", "default", "waited", runningAndReady);
     expect(await isReady).toMatchObject({ code: 0, out: "pod/waited condition met\n" });
     const isGone = kubectl("wait pod/waited --for=delete --timeout=10s");
     await ok("delete pod waited --now");

@@ -1,23 +1,16 @@
 /** Tests clients that send too much, invalid data, or data very slowly. */
 import { once } from "node:events";
 import { connect, type TLSSocket } from "node:tls";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { ConnectionLimits } from "../../src/apiserver/http/limits.ts";
-import { type Client, clientOf } from "./client.ts";
-import { type Fixture, startFixture } from "./fixture.ts";
+import { useFixture } from "./fixture.ts";
 
 const shortTimeouts: Partial<ConnectionLimits> = { headTimeoutMs: 100, requestTimeoutMs: 200, checkEveryMs: 20 };
 
-let fixture: Fixture;
+const fixture = await useFixture({ limits: { connections: 8 } });
+const { call } = fixture;
 /** Only for requests that never end: on a busy machine, any request may take longer than this server allows. */
-let hurried: Fixture;
-let call: Client;
-beforeAll(async () => {
-  fixture = await startFixture({ limits: { connections: 8 } });
-  hurried = await startFixture({ limits: shortTimeouts });
-  call = clientOf(fixture);
-});
-afterAll(() => Promise.all([fixture.stop(), hurried.stop()]));
+const hurried = await useFixture({ limits: shortTimeouts });
 
 async function dial({ server, pki } = fixture): Promise<TLSSocket> {
   const socket = connect({ host: "127.0.0.1", port: server.port, ca: pki.caPem });
@@ -28,12 +21,12 @@ async function dial({ server, pki } = fixture): Promise<TLSSocket> {
 
 /** Everything that the server sends until it closes the connection. */
 async function answerTo(socket: TLSSocket, ...texts: string[]): Promise<string> {
-  let said = "";
-  socket.on("data", (chunk: Buffer) => (said += chunk.toString("latin1")));
+  let answer = "";
+  socket.on("data", (chunk: Buffer) => (answer += chunk.toString("latin1")));
   const closed = once(socket, "close");
   for (const text of texts) socket.write(text);
   await closed;
-  return said;
+  return answer;
 }
 
 const authorized = () => `Authorization: Bearer ${hurried.pki.adminToken}\r\n`;
@@ -50,8 +43,8 @@ describe("the API server withstands", () => {
 
   it("a request body that never ends", async () => {
     const head = `POST /api/v1/namespaces HTTP/1.1\r\nHost: a\r\n${authorized()}Content-Type: application/json\r\n`;
-    const said = await answerTo(await dial(hurried), `${head}Content-Length: 1000\r\n\r\n{`);
-    expect(said).toMatch(/^HTTP\/1\.1 4\d\d /);
+    const answer = await answerTo(await dial(hurried), `${head}Content-Length: 1000\r\n\r\n{`);
+    expect(answer).toMatch(/^HTTP\/1\.1 4\d\d /);
   });
 
   it("bytes that are not HTTP", async () => {

@@ -1,25 +1,17 @@
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Client, clientOf } from "./client.ts";
-import { type Fixture, startFixture } from "./fixture.ts";
+import { beforeAll, describe, expect, it } from "vitest";
+import { definitionOf } from "../machinery/support.ts";
+import { useFixture } from "./fixture.ts";
 
 const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const trees = "/apis/wood.example/v1/namespaces/default/trees";
 
-let fixture: Fixture;
-let call: Client;
+const fixture = await useFixture();
+const { call } = fixture;
+
 beforeAll(async () => {
-  fixture = await startFixture();
-  call = clientOf(fixture);
   const schema = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
-  const spec = {
-    group: "wood.example",
-    scope: "Namespaced",
-    names: { plural: "trees", kind: "Tree" },
-    versions: [{ name: "v1", served: true, storage: true, schema: { openAPIV3Schema: schema } }],
-  };
-  await call("POST", definitions, { body: { metadata: { name: "trees.wood.example" }, spec } });
+  await call("POST", definitions, { body: definitionOf("trees.wood.example", "Tree", schema) });
 });
-afterAll(() => fixture.stop());
 
 /** An object that is nested `depth` levels deep. */
 const tree = (name: string, depth: number, leaf = 1): string =>

@@ -1,17 +1,16 @@
 import { createPublicKey, sign, verify, X509Certificate } from "node:crypto";
-import { mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it } from "vitest";
 import { parse } from "yaml";
 import { kubeconfig } from "../../src/apiserver/kubeconfig.ts";
 import { openPki } from "../../src/apiserver/pki/pki.ts";
+import { tempDir } from "../temp-dir.ts";
 
 let dir: string;
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "coracle-pki-"));
+beforeEach(() => {
+  dir = tempDir();
 });
-afterEach(() => rm(dir, { recursive: true }));
 
 it("the PKI issues a certificate for every name of the API server, signed by the cluster's CA", async () => {
   const pki = await openPki({ addresses: ["127.9.0.1"] });

@@ -1,46 +1,36 @@
 import { PassThrough } from "node:stream";
+import { text as textOf } from "node:stream/consumers";
 import { connect } from "node:tls";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import type { PodStream } from "../../src/apiserver/context.ts";
 import { consumeDisruption } from "../../src/apiserver/pods/eviction.ts";
 import { logOptions } from "../../src/apiserver/pods/log.ts";
-import { type Client, clientOf } from "./client.ts";
-import { type Fixture, idleKubelet, startFixture } from "./fixture.ts";
+import { idleKubelet, setStatus, startFixture, useFixture } from "./fixture.ts";
 
-let fixture: Fixture;
-let call: Client;
 const streams: PodStream[] = [];
 const follow = { log: new PassThrough(), isAborted: Promise.resolve() };
 
-beforeAll(async () => {
-  fixture = await startFixture({
-    podStreams(context) {
-      streams.push(context);
-      context.socket.end("HTTP/1.1 101 Switching Protocols\r\n\r\n");
+const fixture = await useFixture({
+  podStreams(context) {
+    streams.push(context);
+    context.socket.end("HTTP/1.1 101 Switching Protocols\r\n\r\n");
+  },
+  kubelet: {
+    ...idleKubelet,
+    async logs(pod, options, signal) {
+      if (!options.follow) return idleKubelet.logs(pod, options, signal);
+      follow.isAborted = new Promise((resolve) => signal.addEventListener("abort", () => resolve()));
+      return follow.log;
     },
-    kubelet: {
-      ...idleKubelet,
-      async logs(pod, options, signal) {
-        if (!options.follow) return idleKubelet.logs(pod, options, signal);
-        follow.isAborted = new Promise((resolve) => signal.addEventListener("abort", () => resolve()));
-        return follow.log;
-      },
-    },
-  });
-  call = clientOf(fixture);
-  await fixture.registry.create("pods", newPod("p"));
-  await fixture.registry.modify(
-    "pods",
-    "default",
-    "p",
-    (pod) => {
-      Object.assign(pod, { status: ready });
-    },
-    { subresource: "status" },
-  );
+  },
 });
-afterAll(() => fixture.stop());
+const { call } = fixture;
+
+beforeAll(async () => {
+  await fixture.registry.create("pods", newPod("p"));
+  await setStatus(fixture.registry, "pods", "default", "p", ready);
+});
 
 const newPod = (name: string): Pod => ({
   metadata: { name, namespace: "default", labels: { app: "x" } },
@@ -119,31 +109,19 @@ describe("eviction", () => {
 
   it("is refused while the disruption budget is exhausted, and deletes the pod otherwise", async () => {
     await fixture.registry.create("pods", newPod("e"));
-    await fixture.registry.modify("pods", "default", "e", (pod) => void Object.assign(pod, { status: ready }), {
-      subresource: "status",
-    });
+    await setStatus(fixture.registry, "pods", "default", "e", ready);
     const pdb = await fixture.registry.create("poddisruptionbudgets.policy", {
       metadata: { name: "b", namespace: "default" },
       spec: { minAvailable: 2, selector: { matchLabels: { app: "x" } } },
     });
     const allow = (disruptionsAllowed: number) =>
-      fixture.registry.modify(
-        "poddisruptionbudgets.policy",
-        "default",
-        "b",
-        (draft) => {
-          Object.assign(draft, {
-            status: {
-              disruptionsAllowed,
-              currentHealthy: 2,
-              desiredHealthy: 2,
-              expectedPods: 2,
-              observedGeneration: pdb.metadata.generation ?? 0,
-            },
-          });
-        },
-        { subresource: "status" },
-      );
+      setStatus(fixture.registry, "poddisruptionbudgets.policy", "default", "b", {
+        disruptionsAllowed,
+        currentHealthy: 2,
+        desiredHealthy: 2,
+        expectedPods: 2,
+        observedGeneration: pdb.metadata.generation ?? 0,
+      });
     await allow(0);
     const body = { apiVersion: "policy/v1", kind: "Eviction", metadata: { name: "e", namespace: "default" } };
     const refused = await call("POST", `${pods}/e/eviction`, { body });
@@ -182,20 +160,13 @@ it("honours a resourceVersion precondition", async () => {
 
 describe("exec and port-forward requests", () => {
   /** Sends an upgrade request, and resolves with the first line of the answer. */
-  const upgrade = (request: string, token = fixture.pki.adminToken) =>
-    new Promise<string>((resolve, reject) => {
-      const socket = connect({ port: fixture.server.port, host: "127.0.0.1", ca: fixture.pki.caPem }, () =>
-        socket.write(
-          `${request} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${token}\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n\r\n`,
-        ),
-      );
-      let text = "";
-      socket.on("data", (chunk) => {
-        text += String(chunk);
-      });
-      socket.on("end", () => resolve(text));
-      socket.on("error", reject);
-    });
+  const upgrade = (request: string, token = fixture.pki.adminToken): Promise<string> => {
+    const socket = connect({ port: fixture.server.port, host: "127.0.0.1", ca: fixture.pki.caPem });
+    socket.write(
+      `${request} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${token}\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n\r\n`,
+    );
+    return textOf(socket);
+  };
 
   it("reach the stream handler with their pod and query, by POST and by GET", async () => {
     expect(await upgrade(`POST ${pods}/p/exec?command=ls&command=-l&stdin=true`)).toMatch(/^HTTP\/1.1 101/);
@@ -243,7 +214,7 @@ it("an internal error reaches the client as a one-line 500, and is reported in f
   };
   const other = await startFixture({ report: (error) => reported.push(error), kubelet: { ...idleKubelet, usage } });
   await other.registry.create("pods", newPod("p"));
-  const { body } = await clientOf(other)("GET", "/apis/metrics.k8s.io/v1beta1/pods");
+  const { body } = await other.call("GET", "/apis/metrics.k8s.io/v1beta1/pods");
   expect(body).toMatchObject({
     code: 500,
     reason: "InternalError",

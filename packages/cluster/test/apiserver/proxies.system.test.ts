@@ -6,17 +6,15 @@ import type { AddressInfo } from "node:net";
 import { text as textOf } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
-import { type Client, clientOf } from "./client.ts";
-import { type Fixture, startFixture } from "./fixture.ts";
+import { setStatus, useFixture } from "./fixture.ts";
 
-let fixture: Fixture;
-let call: Client;
 let web: Server;
 let root: string;
 
+const fixture = await useFixture();
+const { call } = fixture;
+
 beforeAll(async () => {
-  fixture = await startFixture();
-  call = clientOf(fixture);
   web = createServer(async (request, response) => {
     const { method, url } = request;
     const body = await textOf(request);
@@ -27,15 +25,12 @@ beforeAll(async () => {
   const spec = { nodeName: "n", containers: [{ name: "main", image: "i" }] };
   await fixture.registry.create("pods", { metadata: { name: "p", namespace: "default" }, spec });
   const status = { phase: "Running", podIP: "127.0.0.1" };
-  await fixture.registry.modify("pods", "default", "p", (pod) => void Object.assign(pod, { status }), {
-    subresource: "status",
-  });
+  await setStatus(fixture.registry, "pods", "default", "p", status);
   root = `/api/v1/namespaces/default/pods/p:${(web.address() as AddressInfo).port}/proxy`;
 });
-afterAll(async () => {
+afterAll(() => {
   web.close();
   web.closeAllConnections();
-  await fixture.stop();
 });
 
 it.each(["GET", "POST", "OPTIONS", "DELETE", "PATCH"])(

@@ -1,22 +1,14 @@
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, expect, it } from "vitest";
 import { startControllers } from "../../src/controllers/start.ts";
 import { systemClock as clock } from "../../src/machinery/clock.ts";
-import { type Client, clientOf } from "./client.ts";
-import { type Fixture, startFixture } from "./fixture.ts";
+import { useFixture } from "./fixture.ts";
 
-let fixture: Fixture;
-let client: Client;
-let controllers: ReturnType<typeof startControllers>;
-beforeAll(async () => {
-  fixture = await startFixture();
-  const { registry, pki } = fixture;
-  controllers = startControllers({ registry, clock, caPem: pki.caPem, options: { volumesDir: "/nowhere" } });
-  client = clientOf(fixture);
-});
-afterAll(async () => {
-  await controllers.stop();
-  await fixture.stop();
-});
+const fixture = await useFixture();
+const client = fixture.call;
+
+const { registry, pki } = fixture;
+const controllers = startControllers({ registry, clock, caPem: pki.caPem, options: { volumesDir: "/nowhere" } });
+afterAll(() => controllers.stop());
 
 const ranges = "/apis/networking.k8s.io/v1/servicecidrs";
 const services = "/api/v1/namespaces/default/services";

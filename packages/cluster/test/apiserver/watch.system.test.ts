@@ -1,18 +1,13 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { ManualClock } from "@coracle/testing";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Client, clientOf, watchLines } from "./client.ts";
-import { type Fixture, startFixture } from "./fixture.ts";
+import { describe, expect, it } from "vitest";
+import { watchLines } from "./client.ts";
+import { startFixture, useFixture } from "./fixture.ts";
 
-let fixture: Fixture;
-let call: Client;
 const clock = new ManualClock();
-beforeAll(async () => {
-  fixture = await startFixture({ clock });
-  call = clientOf(fixture);
-});
-afterAll(() => fixture.stop());
+const fixture = await useFixture({ clock });
+const { call } = fixture;
 
 const maps = "/api/v1/namespaces/default/configmaps";
 const create = (name: string, data: Record<string, string> = {}) =>
@@ -53,7 +48,7 @@ describe("watch", () => {
 
   it("sends a 410 Expired event for a compacted resourceVersion, and 400 for a bad selector", async () => {
     const small = await startFixture({ clock }, { historyLimit: 2 });
-    const ask = clientOf(small);
+    const ask = small.call;
     for (let i = 0; i < 5; i += 1) {
       await small.registry.create("configmaps", { metadata: { name: `m${i}`, namespace: "default" } });
     }
@@ -161,7 +156,7 @@ describe("watch", () => {
 
   it("counts open watches, ends them when the server stops, and leaves nothing open", async () => {
     const other = await startFixture({ clock });
-    const ask = clientOf(other);
+    const ask = other.call;
     const response = await ask.open(`${maps}?watch=1`);
     response.resume();
     expect((await ask("GET", "/metrics")).text).toContain('apiserver_longrunning_requests{verb="WATCH"} 1');

@@ -4,22 +4,18 @@ import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { update, walkKind } from "./lifecycle.ts";
-import { podSpec, script } from "./objects.ts";
-import { call, gone, hasContainers, must, namespace, unique, useServer, watch } from "./server.ts";
+import { core, hasEnded, podSpec, script } from "./objects.ts";
+import { call, gone, hasContainers, must, namespace, unique, useServer, waitFor, watch } from "./server.ts";
 
 useServer();
 
-const core = (space: string, plural: string) => `/api/v1/namespaces/${space}/${plural}`;
 const tokenFolder = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /** Runs a pod to its end, and returns what it printed. */
 async function output(space: string, spec: ApiObject): Promise<string> {
   const path = `${core(space, "pods")}/${unique("reader")}`;
   await must("POST", core(space, "pods"), { metadata: { name: path.split("/").at(-1) }, spec });
-  const { status } = await eventually(
-    () => must("GET", path),
-    (pod) => ["Succeeded", "Failed"].includes(pod.status.phase),
-  );
+  const { status } = await waitFor(path, hasEnded);
   const { text } = await call("GET", `${path}/log`);
   expect(status.phase, text).toBe("Succeeded");
   return text;

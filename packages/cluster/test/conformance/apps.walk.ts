@@ -4,7 +4,9 @@ import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { walkKind, walkStatus } from "./lifecycle.ts";
 import {
+  apps,
   condition,
+  core,
   isRunning,
   isTrue,
   namesOf,
@@ -12,17 +14,13 @@ import {
   podsOf,
   replicationController,
   running,
+  statusCondition,
   workload,
 } from "./objects.ts";
-import { call, gone, hasContainers, must, namespace, unique, useServer, watch } from "./server.ts";
+import { call, gone, hasContainers, must, namespace, unique, useServer, waitFor, watch } from "./server.ts";
 
 useServer();
 
-const apps = (space: string, plural: string) => `/apis/apps/v1/namespaces/${space}/${plural}`;
-const core = (space: string, plural: string) => `/api/v1/namespaces/${space}/${plural}`;
-const statusCondition = {
-  conditions: [{ type: "StatusUpdate", status: "True", reason: "E2E", message: "Set from the walk" }],
-};
 const missing = podSpec({ image: "registry.invalid/webserver:404" });
 const other = podSpec({ env: [{ name: "VERSION", value: "2" }] });
 
@@ -41,18 +39,15 @@ async function walkScale(path: string): Promise<void> {
   expect((await must("PUT", `${path}/scale`, { ...scale, spec: { replicas: 2 } })).spec.replicas).toBe(2);
   expect((await must("GET", path)).spec.replicas).toBe(2);
   expect((await must("PATCH", `${path}/scale`, { spec: { replicas: 3 } })).spec.replicas).toBe(3);
-  await eventually(
-    () => must("GET", `${path}/scale`),
-    ({ status }) => status.replicas === 3,
-  );
+  await waitFor(`${path}/scale`, ({ status }) => status.replicas === 3);
 }
 
 describe("Deployments", () => {
   const sets = async (space: string): Promise<readonly ApiObject[]> =>
     (await must("GET", apps(space, "replicasets"))).items;
   const complete = (path: string) =>
-    eventually(
-      () => must("GET", path),
+    waitFor(
+      path,
       ({ status, spec, metadata }) =>
         status?.observedGeneration === metadata?.generation &&
         status.updatedReplicas === spec.replicas &&
@@ -166,10 +161,7 @@ describe.each([
     const [pod] = await podsOf(space, name);
     const path = `${core(space, "pods")}/${pod?.metadata?.name}`;
     await must("PATCH", path, { metadata: { labels: { app: "released" } } });
-    await eventually(
-      () => must("GET", path),
-      ({ metadata }) => metadata?.ownerReferences === undefined,
-    );
+    await waitFor(path, ({ metadata }) => metadata?.ownerReferences === undefined);
     await running(space, name, 1);
   };
 
@@ -218,22 +210,13 @@ describe.each([
     const [space, name] = [await namespace(), unique("s")];
     const quota = `${core(space, "resourcequotas")}/two`;
     await must("POST", core(space, "resourcequotas"), { metadata: { name: "two" }, spec: { hard: { pods: "2" } } });
-    await eventually(
-      () => must("GET", quota),
-      ({ status }) => status?.used?.pods === "0",
-    );
+    await waitFor(quota, ({ status }) => status?.used?.pods === "0");
     const path = `${root(space, plural)}/${name}`;
     await must("POST", root(space, plural), make(name, 3));
-    const failed = await eventually(
-      () => must("GET", path),
-      (set) => isTrue(set, "ReplicaFailure"),
-    );
+    const failed = await waitFor(path, (set) => isTrue(set, "ReplicaFailure"));
     expect(condition(failed, "ReplicaFailure")?.reason).toBe("FailedCreate");
     await must("PATCH", path, { spec: { replicas: 2 } });
-    await eventually(
-      () => must("GET", path),
-      (set) => condition(set, "ReplicaFailure") === undefined,
-    );
+    await waitFor(path, (set) => condition(set, "ReplicaFailure") === undefined);
   });
 });
 
@@ -248,10 +231,7 @@ describe("PodDisruptionBudgets", () => {
     const path = `${budgets(space)}/${name}`;
     await must("POST", budgets(space), budget(name, minAvailable));
     await started(apps(space, "replicasets"), workload(name, replicas), replicas);
-    await eventually(
-      () => must("GET", path),
-      ({ status }) => status?.currentHealthy === replicas,
-    );
+    await waitFor(path, ({ status }) => status?.currentHealthy === replicas);
     return { space, name, path };
   };
 

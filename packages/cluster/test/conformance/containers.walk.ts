@@ -2,8 +2,8 @@
 import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { isRunning, podSpec, script } from "./objects.ts";
-import { call, hasContainers, must, namespace, useServer } from "./server.ts";
+import { hasEnded, isRunning, podSpec, script } from "./objects.ts";
+import { call, hasContainers, must, namespace, useServer, waitFor } from "./server.ts";
 
 useServer("auto");
 
@@ -19,11 +19,7 @@ const resources = { requests: { cpu: "250m", memory: "32Mi" }, limits: { cpu: "1
 async function ended(spec: ApiObject, space?: string) {
   const pods = `/api/v1/namespaces/${space ?? (await namespace())}/pods`;
   await must("POST", pods, { metadata: { name: "walked" }, spec });
-  const pod = await eventually(
-    () => must("GET", `${pods}/walked`),
-    ({ status }) => ["Succeeded", "Failed"].includes(status?.phase),
-    30_000,
-  );
+  const pod = await waitFor(`${pods}/walked`, hasEnded, 30_000);
   return { pod, text: (await call("GET", `${pods}/walked/log?container=main`)).text, path: `${pods}/walked` };
 }
 
@@ -233,8 +229,8 @@ describe.skipIf(!hasContainers)("Ends of containers", () => {
     const volumes = [{ name: "v", emptyDir: {} }];
     const container = { command: ["sh", "-c", text], volumeMounts: [{ name: "v", mountPath: "/v" }] };
     await must("POST", path, { metadata: { name: "walked" }, spec: main(container, { restartPolicy, volumes }) });
-    await eventually(
-      () => must("GET", `${path}/walked`),
+    await waitFor(
+      `${path}/walked`,
       ({ status }) => status?.phase === phase && status.containerStatuses[0].restartCount === restarts,
     );
   });
@@ -249,7 +245,7 @@ describe.skipIf(!hasContainers)("InitContainer", () => {
       metadata: { name: "walked" },
       spec: main({ command }, { restartPolicy, initContainers }),
     });
-    return (fits: (pod: ApiObject) => boolean) => eventually(() => must("GET", `${path}/walked`), fits, 30_000);
+    return (fits: (pod: ApiObject) => boolean) => waitFor(`${path}/walked`, fits, 30_000);
   };
 
   it("init-container-starts-app-restartnever-pod", async () => {

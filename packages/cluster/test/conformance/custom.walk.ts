@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { useHooks } from "./hook-server.ts";
 import { update, walkStatus } from "./lifecycle.ts";
-import { call, gone, must, namespace, unique, useServer, watch } from "./server.ts";
+import { call, gone, must, namespace, unique, useServer, waitFor, watch } from "./server.ts";
 
 useServer();
 const client = useHooks();
@@ -47,7 +47,7 @@ async function define(
   });
   const isEstablished = ({ status }: ApiObject) =>
     status?.conditions?.some(({ type, status: is }: ApiObject) => type === "Established" && is === "True");
-  await eventually(() => must("GET", `${root}/${name}`), isEstablished);
+  await waitFor(`${root}/${name}`, isEstablished);
   const at = (space: string, version = Object.keys(versions)[0]) =>
     `/apis/${group}/${version}/namespaces/${space}/${plural}`;
   return { name, group, kind, plural, at };
@@ -72,10 +72,7 @@ describe("definitions", () => {
     const query = `?labelSelector=walk%3D${labels.walk}`;
     expect((await must("GET", `${root}${query}`)).items).toHaveLength(5);
     await must("DELETE", `${root}${query}`);
-    await eventually(
-      () => must("GET", `${root}${query}`),
-      ({ items }) => items.length === 0,
-    );
+    await waitFor(`${root}${query}`, ({ items }) => items.length === 0);
   });
   it("Custom Resource Definition, status sub-resource", async () => {
     const { name } = await define();
@@ -125,16 +122,10 @@ describe("definitions", () => {
         spec.versions[0].schema.openAPIV3Schema = schema;
       });
     await schemaTo(property({ a: { type: "string", default: "A" } }));
-    await eventually(
-      () => must("GET", `${path}/x`),
-      ({ a }) => a === "A",
-    );
+    await waitFor(`${path}/x`, ({ a }) => a === "A");
     expect((await must("POST", path, objectOf(made, "y"))).a).toBe("A");
     await schemaTo(property({ b: { type: "string", default: "B" } }));
-    const y = await eventually(
-      () => must("GET", `${path}/y`),
-      ({ b }) => b === "B",
-    );
+    const y = await waitFor(`${path}/y`, ({ b }) => b === "B");
     expect(y.a).toBe("A");
   });
 });

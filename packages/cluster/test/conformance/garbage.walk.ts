@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { update, walkKind } from "./lifecycle.ts";
 import { namesOf, podSpec, podsOf, replicationController, running, workload } from "./objects.ts";
-import { call, gone, must, namespace, unique, useServer } from "./server.ts";
+import { call, gone, must, namespace, unique, useServer, waitFor } from "./server.ts";
 
 useServer();
 
@@ -116,9 +116,8 @@ describe("quotas", () => {
     const path = `${collection}/${name}`;
     await must("POST", collection, { metadata: { name }, spec: { hard, ...spec } });
     const uses = (used: ApiObject) =>
-      eventually(
-        () => must("GET", path),
-        ({ status }) => Object.entries(used).every(([resource, amount]) => status?.used?.[resource] === amount),
+      waitFor(path, ({ status }) =>
+        Object.entries(used).every(([resource, amount]) => status?.used?.[resource] === amount),
       );
     return { space: place, path, uses };
   }
@@ -144,14 +143,7 @@ describe("quotas", () => {
     ["replicationController", "replicationcontrollers", "/api/v1", (name: string) => replicationController(name, 0)],
   ])("ResourceQuota, object count quota, %s", async (_, resource, group, make) => {
     const { space, path, uses } = await limited({ [resource]: "9" });
-    const before = Number(
-      (
-        await eventually(
-          () => must("GET", path),
-          ({ status }) => status?.used !== undefined,
-        )
-      ).status.used[resource],
-    );
+    const before = Number((await waitFor(path, ({ status }) => status?.used !== undefined)).status.used[resource]);
     const plural = resource.replace(/^count\/|\..*$/g, "");
     const name = unique("counted");
     const collection = `${group}/namespaces/${space}/${plural}`;
@@ -235,8 +227,8 @@ describe("quotas", () => {
     const hard = { cpu: "500m", memory: "500Mi" };
     const { path } = await limited(hard);
     const shown = (wanted: ApiObject) =>
-      eventually(
-        () => must("GET", `${path}/status`),
+      waitFor(
+        `${path}/status`,
         ({ status }) => status?.hard?.cpu === wanted.cpu && status.hard.memory === wanted.memory,
       );
     await shown(hard);

@@ -1,6 +1,7 @@
 /** A webhook for the walk: an HTTPS server in this process that judges AdmissionReviews. */
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
+import { text as textOf } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll } from "vitest";
 import { issueAuthority, issueServingCertificate } from "../../src/apiserver/pki/issue.ts";
@@ -53,8 +54,7 @@ export function useHooks(): (path: string) => ApiObject {
   const authority = issueAuthority();
   const { certificatePem: cert, keyPem: key } = issueServingCertificate(authority, ["127.0.0.1", "localhost"]);
   const server = createServer({ cert, key }, async (request, response) => {
-    let text = "";
-    for await (const chunk of request.setEncoding("utf8")) text += chunk;
+    const text = await textOf(request);
     const { pathname } = new URL(request.url ?? "/", "https://localhost");
     if (pathname === "/slow") await delay(slowMs);
     const review = JSON.parse(text);

@@ -6,13 +6,12 @@ import { eventually } from "@coracle/testing";
 import { afterAll, describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { walkKind, walkStatus } from "./lifecycle.ts";
-import { condition, isRunning, isTrue, script } from "./objects.ts";
-import { gone, hasContainers, must, namespace, unique, useServer } from "./server.ts";
+import { condition, core, isRunning, isTrue, script } from "./objects.ts";
+import { gone, hasContainers, must, namespace, unique, useServer, waitFor } from "./server.ts";
 
 useServer();
 
 const batch = (space: string, plural = "jobs") => `/apis/batch/v1/namespaces/${space}/${plural}`;
-const core = (space: string, plural: string) => `/api/v1/namespaces/${space}/${plural}`;
 const job = (name: string, text: string, spec: ApiObject = {}, pod: ApiObject = {}) => ({
   metadata: { name, labels: { walk: name } },
   spec: { ...spec, template: { spec: script(text, pod) } },
@@ -27,12 +26,7 @@ describe.skipIf(!hasContainers)("Jobs", () => {
     await must("POST", batch(space), job(name, text, spec, pod));
     return { space, name, path: `${batch(space)}/${name}` };
   };
-  const ends = (path: string, type: "Complete" | "Failed") =>
-    eventually(
-      () => must("GET", path),
-      (object) => isTrue(object, type),
-      60_000,
-    );
+  const ends = (path: string, type: "Complete" | "Failed") => waitFor(path, (object) => isTrue(object, type), 60_000);
   const active = (space: string, name: string, count: number) =>
     eventually(
       () => podsOf(space, name),
@@ -52,16 +46,10 @@ describe.skipIf(!hasContainers)("Jobs", () => {
     const [first] = await active(space, name, 2);
     const path = `${core(space, "pods")}/${first?.metadata?.name}`;
     const { metadata } = await must("PATCH", path, { metadata: { ownerReferences: null } });
-    await eventually(
-      () => must("GET", path),
-      (pod) => pod.metadata?.ownerReferences?.[0]?.name === name,
-    );
+    await waitFor(path, (pod) => pod.metadata?.ownerReferences?.[0]?.name === name);
     const labels = Object.fromEntries(Object.keys(metadata?.labels ?? {}).map((label) => [label, null]));
     await must("PATCH", path, { metadata: { labels } });
-    await eventually(
-      () => must("GET", path),
-      (pod) => pod.metadata?.ownerReferences === undefined,
-    );
+    await waitFor(path, (pod) => pod.metadata?.ownerReferences === undefined);
   });
   it("Jobs, completion after task failure", async () => {
     const text = '[ -e "$DIR/tried" ] || { touch "$DIR/tried"; exit 1; }';

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { type Kind, walkKind } from "./lifecycle.ts";
 import { podSpec } from "./objects.ts";
-import { call, must, namespace, unique, useServer } from "./server.ts";
+import { call, must, namespace, unique, useServer, waitFor } from "./server.ts";
 
 useServer();
 
@@ -341,8 +341,5 @@ it("RuntimeClass Overhead field must be respected.", async () => {
   const spec = podSpec({}, { runtimeClassName: name });
   const pod = await must("POST", `/api/v1/namespaces/${space}/pods`, { metadata: { name: "p" }, spec });
   expect(pod.spec.overhead).toEqual(podFixed);
-  await eventually(
-    () => must("GET", `/api/v1/namespaces/${space}/pods/p`),
-    (each) => each.spec.nodeName !== undefined,
-  );
+  await waitFor(`/api/v1/namespaces/${space}/pods/p`, (each) => each.spec.nodeName !== undefined);
 });

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { update, walkKind } from "./lifecycle.ts";
 import { podSpec, workload } from "./objects.ts";
-import { call, gone, must, namespace, useServer, watch } from "./server.ts";
+import { call, gone, must, namespace, useServer, waitFor, watch } from "./server.ts";
 
 useServer();
 
@@ -300,10 +300,7 @@ describe("namespaces", () => {
   it("namespace-deletion-removes-pods", async () => {
     const name = await namespace();
     await must("POST", `${root}/${name}/pods`, { metadata: { name: "p" }, spec: podSpec() });
-    await eventually(
-      () => must("GET", `${root}/${name}/pods/p`),
-      ({ status }) => status.phase === "Running",
-    );
+    await waitFor(`${root}/${name}/pods/p`, ({ status }) => status.phase === "Running");
     await must("DELETE", `${root}/${name}`);
     await gone(`${root}/${name}`);
     await must("POST", root, { metadata: { name } });
@@ -314,17 +311,12 @@ describe("namespaces", () => {
     const finalizers = ["e2e.example.com/finalizer"];
     await must("POST", `${root}/${name}/pods`, { metadata: { name: "p", finalizers }, spec: podSpec() });
     await must("POST", `${root}/${name}/configmaps`, { metadata: { name: "c" } });
-    await eventually(
-      () => must("GET", `${root}/${name}/pods/p`),
-      ({ status }) => status.phase === "Running",
-    );
+    await waitFor(`${root}/${name}/pods/p`, ({ status }) => status.phase === "Running");
     await must("DELETE", `${root}/${name}`);
-    const blocked = await eventually(
-      () => must("GET", `${root}/${name}`),
-      ({ status }) =>
-        status.conditions?.some(
-          ({ type, status: is }: ApiObject) => type === "NamespaceFinalizersRemaining" && is === "True",
-        ),
+    const blocked = await waitFor(`${root}/${name}`, ({ status }) =>
+      status.conditions?.some(
+        ({ type, status: is }: ApiObject) => type === "NamespaceFinalizersRemaining" && is === "True",
+      ),
     );
     expect(blocked.status.phase).toBe("Terminating");
     expect((await call("GET", `${root}/${name}/configmaps/c`)).status).toBe(200);

@@ -2,17 +2,16 @@
 import { eventually } from "@coracle/testing";
 import { describe, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { isRunning, podSpec, script } from "./objects.ts";
-import { call, hasContainers, must, namespace, useServer } from "./server.ts";
+import { core, isRunning, podSpec, script } from "./objects.ts";
+import { call, hasContainers, must, namespace, useServer, waitFor } from "./server.ts";
 
 useServer("auto");
 
-const core = (space: string, plural: string) => `/api/v1/namespaces/${space}/${plural}`;
 const agnhost = (...args: string[]) => podSpec({ image: "registry.k8s.io/e2e-test-images/agnhost:2.53", args });
 
 async function run(space: string, name: string, spec: ApiObject, labels: ApiObject = {}): Promise<ApiObject> {
   await must("POST", core(space, "pods"), { metadata: { name, labels }, spec });
-  return await eventually(() => must("GET", `${core(space, "pods")}/${name}`), isRunning);
+  return await waitFor(`${core(space, "pods")}/${name}`, isRunning);
 }
 
 /** Runs a script in a pod until its output fits. */

@@ -53,3 +53,12 @@ export const condition = ({ status }: ApiObject, type: string): ApiObject | unde
   status?.conditions?.find((each: ApiObject) => each.type === type);
 
 export const isTrue = (object: ApiObject, type: string): boolean => condition(object, type)?.status === "True";
+
+export const core = (space: string, plural: string) => `/api/v1/namespaces/${space}/${plural}`;
+export const apps = (space: string, plural: string) => `/apis/apps/v1/namespaces/${space}/${plural}`;
+
+export const statusCondition = {
+  conditions: [{ type: "StatusUpdate", status: "True", reason: "E2E", message: "Set from the walk" }],
+};
+
+export const hasEnded = ({ status }: ApiObject): boolean => ["Succeeded", "Failed"].includes(status?.phase);

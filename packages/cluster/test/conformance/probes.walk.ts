@@ -3,7 +3,7 @@ import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { isRunning, isTrue, podSpec } from "./objects.ts";
-import { call, gone, hasContainers, must, namespace, useServer } from "./server.ts";
+import { call, gone, hasContainers, must, namespace, useServer, waitFor } from "./server.ts";
 
 useServer("auto");
 
@@ -37,20 +37,12 @@ describe.skipIf(!hasContainers)("Probes", () => {
     ["grpc call", agnhost(["pause"], { livenessProbe: { ...often, grpc: { port: 2333 }, initialDelaySeconds: 1 } })],
   ])("Pod liveness probe, using %s, restart", async (_, spec) => {
     const path = await start(spec);
-    await eventually(
-      () => must("GET", path),
-      (pod) => restartsOf(pod) === 1,
-      40_000,
-    );
+    await waitFor(path, (pod) => restartsOf(pod) === 1, 40_000);
   });
   it.concurrent("Pod liveness probe, using http endpoint, multiple restarts (slow)", async () => {
     const path = await start(shell("sleep 1000", { livenessProbe: cat }));
     const seen: number[] = [];
-    await eventually(
-      () => must("GET", path),
-      (pod) => seen.push(restartsOf(pod)) > 0 && restartsOf(pod) >= 3,
-      60_000,
-    );
+    await waitFor(path, (pod) => seen.push(restartsOf(pod)) > 0 && restartsOf(pod) >= 3, 60_000);
     expect(seen).toEqual([...seen].sort((a, b) => a - b));
   });
   it.concurrent.each<[string, ApiObject]>([
@@ -62,17 +54,14 @@ describe.skipIf(!hasContainers)("Probes", () => {
     ],
   ])("Pod liveness probe, using %s, no restart", async (_, spec) => {
     const path = await start(spec);
-    await eventually(() => must("GET", path), isRunning);
+    await waitFor(path, isRunning);
     await pause(12_000);
     expect(restartsOf(await must("GET", path))).toBe(0);
   });
   it.concurrent("Pod readiness probe, with initial delay", async () => {
     const readinessProbe = { ...http("/"), initialDelaySeconds: 5 };
     const path = await start(agnhost(["netexec"], { readinessProbe }));
-    const pod = await eventually(
-      () => must("GET", path),
-      (each) => isTrue(each, "Ready"),
-    );
+    const pod = await waitFor(path, (each) => isTrue(each, "Ready"));
     const ready = pod.status.conditions.find(({ type }: ApiObject) => type === "Ready").lastTransitionTime;
     const started = pod.status.containerStatuses[0].state.running.startedAt;
     expect(Date.parse(ready) - Date.parse(started)).toBeGreaterThanOrEqual(4_000);
@@ -80,7 +69,7 @@ describe.skipIf(!hasContainers)("Probes", () => {
   });
   it.concurrent("Pod readiness probe, failure", async () => {
     const path = await start(shell("sleep 1000", { readinessProbe: { ...often, exec: { command: ["false"] } } }));
-    await eventually(() => must("GET", path), isRunning);
+    await waitFor(path, isRunning);
     await pause(5_000);
     const pod = await must("GET", path);
     expect([isTrue(pod, "Ready"), restartsOf(pod)]).toEqual([false, 0]);
@@ -97,7 +86,7 @@ describe.skipIf(!hasContainers)("Container Lifecycle Hook", () => {
     const space = await namespace();
     const listener = 'while :; do echo "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n" | nc -l -p 8090 -w 2; done';
     const server = await start(shell(listener, {}), space, "server");
-    const { status } = await eventually(() => must("GET", server), isRunning);
+    const { status } = await waitFor(server, isRunning);
     const httpGet = { host: status.podIP, port: 8090, path: `/${hook}` };
     const exec = { command: ["sh", "-c", `wget -T 2 -qO- http://${status.podIP}:8090/${hook} || true`] };
     const spec = {
@@ -105,7 +94,7 @@ describe.skipIf(!hasContainers)("Container Lifecycle Hook", () => {
       terminationGracePeriodSeconds: 10,
     };
     const path = await start(spec, space);
-    await eventually(() => must("GET", path), isRunning);
+    await waitFor(path, isRunning);
     if (hook === "preStop") await must("DELETE", path);
     await eventually(
       () => call("GET", `${server}/log`),

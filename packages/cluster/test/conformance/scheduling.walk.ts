@@ -3,24 +3,20 @@ import { eventually } from "@coracle/testing";
 import { afterAll, describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { update, walkKind } from "./lifecycle.ts";
-import { condition, isRunning, isTrue, podSpec, podsOf, running, workload } from "./objects.ts";
-import { call, gone, must, namespace, unique, useServer, watch } from "./server.ts";
+import { condition, core, isRunning, isTrue, podSpec, podsOf, running, workload } from "./objects.ts";
+import { call, gone, must, namespace, unique, useServer, waitFor, watch } from "./server.ts";
 
 useServer();
 
-const core = (space: string, plural: string) => `/api/v1/namespaces/${space}/${plural}`;
 const nodes = async (): Promise<readonly ApiObject[]> =>
   ((await must("GET", "/api/v1/nodes")).items as ApiObject[]).filter(({ spec }) => !spec.taints?.length);
 const create = async (space: string, spec: ApiObject, name = unique("p"), metadata: ApiObject = {}) => {
   await must("POST", core(space, "pods"), { metadata: { name, ...metadata }, spec });
   return `${core(space, "pods")}/${name}`;
 };
-const runs = (path: string) => eventually(() => must("GET", path), isRunning);
+const runs = (path: string) => waitFor(path, isRunning);
 const waits = async (path: string) => {
-  const pod = await eventually(
-    () => must("GET", path),
-    (each) => condition(each, "PodScheduled")?.status === "False",
-  );
+  const pod = await waitFor(path, (each) => condition(each, "PodScheduled")?.status === "False");
   expect(condition(pod, "PodScheduled")?.reason).toBe("Unschedulable");
 };
 
@@ -123,10 +119,7 @@ describe("preemption", () => {
     const victim = await create(space, using(5, levels.low, { nodeSelector }), "victim", { finalizers });
     await runs(victim);
     await create(space, using(5, levels.high, { nodeSelector }), "preemptor");
-    const preempted = await eventually(
-      () => must("GET", victim),
-      (pod) => isTrue(pod, "DisruptionTarget"),
-    );
+    const preempted = await waitFor(victim, (pod) => isTrue(pod, "DisruptionTarget"));
     expect(condition(preempted, "DisruptionTarget")?.reason).toBe("PreemptionByScheduler");
     await must("PATCH", victim, { metadata: { finalizers: null } });
     await gone(victim);

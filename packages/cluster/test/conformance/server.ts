@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
+import { text as textOf } from "node:stream/consumers";
 import { fromKubeconfig, type KubeConnection } from "@coracle/kube";
 import { eventually } from "@coracle/testing";
 import { afterAll, beforeAll, expect } from "vitest";
@@ -90,8 +91,7 @@ export async function open(
 
 export async function call(method: string, path: string, body?: unknown, options?: CallOptions): Promise<Answer> {
   const response = await open(method, path, body, options);
-  let text = "";
-  for await (const chunk of response.setEncoding("utf8")) text += chunk;
+  const text = await textOf(response);
   const isJson = /json/.test(response.headers["content-type"] ?? "");
   return {
     status: response.statusCode ?? 0,
@@ -121,6 +121,13 @@ export async function namespace(labels: Record<string, string> = {}): Promise<st
   );
   return name;
 }
+
+/** Reads the object until it is as wanted, and returns it. */
+export const waitFor = (
+  path: string,
+  isWanted: (object: ApiObject) => boolean,
+  timeoutMs?: number,
+): Promise<ApiObject> => eventually(() => must("GET", path), isWanted, timeoutMs);
 
 export const gone = (path: string): Promise<Answer> =>
   eventually(

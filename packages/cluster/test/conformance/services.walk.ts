@@ -3,12 +3,11 @@ import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { update, walkStatus } from "./lifecycle.ts";
-import { isRunning, podSpec } from "./objects.ts";
-import { call, gone, hasContainers, must, namespace, unique, useServer, watch } from "./server.ts";
+import { core, isRunning, podSpec } from "./objects.ts";
+import { call, gone, hasContainers, must, namespace, unique, useServer, waitFor, watch } from "./server.ts";
 
 useServer();
 
-const core = (space: string, plural: string) => `/api/v1/namespaces/${space}/${plural}`;
 const agnhost = (...args: string[]) => ({ image: "registry.k8s.io/e2e-test-images/agnhost:2.53", args });
 
 describe("Services", () => {
@@ -187,7 +186,7 @@ describe("Pods", () => {
     await must("POST", path, { metadata: { name: "walked", labels: { walk: "yes" } }, spec: podSpec(container, spec) });
     return `${path}/walked`;
   };
-  const runs = (path: string) => eventually(() => must("GET", path), isRunning);
+  const runs = (path: string) => waitFor(path, isRunning);
 
   it("Pods, lifecycle", async () => {
     const path = await create();
@@ -209,10 +208,7 @@ describe("Pods", () => {
     const path = await create();
     await runs(path);
     await update(path, ({ spec }) => Object.assign(spec, { activeDeadlineSeconds: 1 }));
-    const { status } = await eventually(
-      () => must("GET", path),
-      (pod) => pod.status.phase === "Failed",
-    );
+    const { status } = await waitFor(path, (pod) => pod.status.phase === "Failed");
     expect(status.reason).toBe("DeadlineExceeded");
   });
   it("Pods, assigned hostip", async () => expect((await runs(await create())).status.hostIP).toMatch(/^\d+\./));
@@ -234,10 +230,7 @@ describe("Pods", () => {
     await must("PATCH", path, { metadata: { labels: { a: "b" } } });
     expect((await must("GET", path)).metadata).toMatchObject({ generation: 1 });
     await must("PATCH", path, { spec: { activeDeadlineSeconds: 5000 } });
-    await eventually(
-      () => must("GET", path),
-      ({ metadata, status }) => metadata?.generation === 2 && status.observedGeneration === 2,
-    );
+    await waitFor(path, ({ metadata, status }) => metadata?.generation === 2 && status.observedGeneration === 2);
     await must("PATCH", path, { metadata: { finalizers: ["walk.example.com/hold"] } });
     await must("DELETE", path);
     expect((await must("GET", path)).metadata).toMatchObject({ generation: 3 });
@@ -248,10 +241,7 @@ describe("Pods", () => {
     const path = await create({}, { activeDeadlineSeconds: 10_000 });
     for (let index = 1; index < 500; index++)
       await must("PATCH", path, { spec: { activeDeadlineSeconds: 10_000 - index } });
-    await eventually(
-      () => must("GET", path),
-      ({ metadata, status }) => metadata?.generation === 500 && status.observedGeneration === 500,
-    );
+    await waitFor(path, ({ metadata, status }) => metadata?.generation === 500 && status.observedGeneration === 500);
   });
   it.skipIf(!hasContainers)("In-place Pod Resize, burstable pod and replace endpoint", async () => {
     const path = await create({
@@ -261,10 +251,7 @@ describe("Pods", () => {
     const resources = { requests: { cpu: "15m", memory: "20Mi" }, limits: { cpu: "30m", memory: "40Mi" } };
     const resize = ({ spec }: ApiObject) => Object.assign(spec.containers[0], { resources });
     await update(path, resize, "/resize");
-    const resized = await eventually(
-      () => must("GET", path),
-      ({ status }) => status.containerStatuses[0].resources?.limits?.cpu === "30m",
-    );
+    const resized = await waitFor(path, ({ status }) => status.containerStatuses[0].resources?.limits?.cpu === "30m");
     expect(resized.spec.containers[0].resources).toEqual(resources);
     expect((await must("GET", `${path}/resize`)).spec).toEqual(resized.spec);
   });
@@ -281,8 +268,8 @@ describe("Pods", () => {
         },
         "/ephemeralcontainers",
       );
-    await eventually(
-      () => must("GET", path),
+    await waitFor(
+      path,
       ({ status }) =>
         (status.ephemeralContainerStatuses ?? []).filter((each: ApiObject) => each.state.running).length === 2,
     );

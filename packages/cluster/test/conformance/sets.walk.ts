@@ -3,16 +3,12 @@ import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { update, walkKind, walkStatus } from "./lifecycle.ts";
-import { isRunning, namesOf, podSpec, podsOf, running, workload } from "./objects.ts";
-import { call, gone, hasContainers, must, namespace, unique, useServer, watch } from "./server.ts";
+import { apps, isRunning, namesOf, podSpec, podsOf, running, statusCondition, workload } from "./objects.ts";
+import { call, gone, hasContainers, must, namespace, unique, useServer, waitFor, watch } from "./server.ts";
 
 useServer();
 
-const apps = (space: string, plural: string) => `/apis/apps/v1/namespaces/${space}/${plural}`;
 const podPath = (space: string, name: string) => `/api/v1/namespaces/${space}/pods/${name}`;
-const statusCondition = {
-  conditions: [{ type: "StatusUpdate", status: "True", reason: "E2E", message: "Set from the walk" }],
-};
 const versionOf = ({ spec }: ApiObject): string => spec.containers[0].env?.[0]?.value ?? "1";
 const version = (value: string, spec: ApiObject = {}) => podSpec({ env: [{ name: "VERSION", value }] }, spec);
 const change = (path: string, pod: ApiObject) => must("PATCH", path, { spec: { template: { spec: pod } } });
@@ -57,20 +53,11 @@ describe("StatefulSets", () => {
       expect(await podsOf(space, name)).toHaveLength(index + 1);
       await setHealth(space, pod, true);
     }
-    await eventually(
-      () => must("GET", path),
-      ({ status }) => status.readyReplicas === 3,
-    );
+    await waitFor(path, ({ status }) => status.readyReplicas === 3);
     for (const index of [0, 1, 2]) await setHealth(space, `${name}-${index}`, false);
-    await eventually(
-      () => must("GET", path),
-      ({ status }) => !status.readyReplicas,
-    );
+    await waitFor(path, ({ status }) => !status.readyReplicas);
     await must("PATCH", path, { spec: { replicas: 0 } });
-    await eventually(
-      () => must("GET", path),
-      ({ status, metadata }) => status.observedGeneration === metadata?.generation,
-    );
+    await waitFor(path, ({ status, metadata }) => status.observedGeneration === metadata?.generation);
     expect(await podsOf(space, name)).toHaveLength(3);
     // Then the last pod is the only unhealthy one, which may go first.
     for (const index of [0, 1]) await setHealth(space, `${name}-${index}`, true);
@@ -108,7 +95,7 @@ describe("StatefulSets", () => {
     const pod = podSpec({ ports }, { nodeName: node.metadata.name });
     const pods = `/api/v1/namespaces/${space}/pods`;
     await must("POST", pods, { metadata: { name: "blocker" }, spec: pod });
-    await eventually(() => must("GET", `${pods}/blocker`), isRunning);
+    await waitFor(`${pods}/blocker`, isRunning);
     await must("POST", apps(space, "statefulsets"), workload(name, 1, { serviceName: name }, pod));
     const path = podPath(space, `${name}-0`);
     const uids = new Set<string>();
@@ -145,10 +132,7 @@ describe("StatefulSets", () => {
   it("StatefulSet, Rolling Update with Partition", async () => {
     const { space, name, path } = await create(3, { updateStrategy: { rollingUpdate: { partition: 3 } } });
     await running(space, name, 3);
-    await eventually(
-      () => must("GET", path),
-      ({ status }) => status.readyReplicas === 3,
-    );
+    await waitFor(path, ({ status }) => status.readyReplicas === 3);
     await change(path, version("2"));
     await eventually(
       () => revisions(path),
@@ -251,10 +235,7 @@ describe("DaemonSets", () => {
   it("DaemonSet-NodeSelection", async () => {
     const color = unique("color");
     const { space, name, path } = await create(version("1", { nodeSelector: { color } }));
-    await eventually(
-      () => must("GET", path),
-      ({ status }) => status?.observedGeneration === 1,
-    );
+    await waitFor(path, ({ status }) => status?.observedGeneration === 1);
     expect(await podsOf(space, name)).toEqual([]);
     const [node] = await nodes();
     const labelled = `/api/v1/nodes/${node?.metadata?.name}`;

@@ -2,12 +2,10 @@
 import { eventually } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { isRunning, podSpec, script } from "./objects.ts";
-import { call, hasContainers, must, namespace, useServer } from "./server.ts";
+import { core, hasEnded, isRunning, podSpec, script } from "./objects.ts";
+import { call, hasContainers, must, namespace, useServer, waitFor } from "./server.ts";
 
 useServer("auto");
-
-const spaceOf = (space: string, plural: string) => `/api/v1/namespaces/${space}/${plural}`;
 
 /** A pod whose main container mounts the volume at /v and runs a script. */
 const reading = (volume: ApiObject, text: string, spec: ApiObject = {}, mount: ApiObject = {}): ApiObject => {
@@ -17,27 +15,24 @@ const reading = (volume: ApiObject, text: string, spec: ApiObject = {}, mount: A
 };
 
 async function outputOf(space: string, spec: ApiObject, name = "walked"): Promise<string> {
-  const path = `${spaceOf(space, "pods")}/${name}`;
-  await must("POST", spaceOf(space, "pods"), {
+  const path = `${core(space, "pods")}/${name}`;
+  await must("POST", core(space, "pods"), {
     metadata: { name, labels: { a: "one" }, annotations: { b: "two" } },
     spec,
   });
-  await eventually(
-    () => must("GET", path),
-    ({ status }) => ["Succeeded", "Failed"].includes(status?.phase),
-  );
+  await waitFor(path, hasEnded);
   return (await call("GET", `${path}/log?container=main`)).text;
 }
 
 /** Starts a pod that prints again and again, and returns a function that waits for what it prints. */
 async function printing(space: string, volume: ApiObject, text: string, mount: ApiObject = {}) {
-  const path = `${spaceOf(space, "pods")}/walked`;
+  const path = `${core(space, "pods")}/walked`;
   const spec = reading(volume, `while :; do ${text}; sleep 0.2; done`, { terminationGracePeriodSeconds: 0 }, mount);
-  await must("POST", spaceOf(space, "pods"), {
+  await must("POST", core(space, "pods"), {
     metadata: { name: "walked", labels: { a: "one" }, annotations: { b: "two" } },
     spec,
   });
-  await eventually(() => must("GET", path), isRunning);
+  await waitFor(path, isRunning);
   return (line: string) =>
     eventually(
       () => call("GET", `${path}/log?tailLines=3`),
@@ -72,7 +67,7 @@ describe.skipIf(!hasContainers).each(sources)("%s", (_, plural, volume) => {
   const fill = async (data: ApiObject = { "data-1": "value-1", "data-2": "value-2" }, name = "source") => {
     const space = await namespace();
     const content = plural === "secrets" ? { stringData: data } : { data };
-    await must("POST", spaceOf(space, plural), { metadata: { name }, ...content });
+    await must("POST", core(space, plural), { metadata: { name }, ...content });
     return space;
   };
   const nobody = { securityContext: { runAsUser: 1000, fsGroup: 1001 } };
@@ -108,7 +103,7 @@ describe.skipIf(!hasContainers).each(sources)("%s", (_, plural, volume) => {
   it("text data, binary data", async () => {
     const space = await fill();
     const data = plural === "secrets" ? { data: { bytes: binary } } : { binaryData: { bytes: binary } };
-    await must("PATCH", `${spaceOf(space, plural)}/source`, data);
+    await must("PATCH", `${core(space, plural)}/source`, data);
     expect(await outputOf(space, reading(volume(), "base64 /v/bytes; cat /v/data-1"))).toBe(`${binary}\nvalue-1`);
   });
 
@@ -117,16 +112,16 @@ describe.skipIf(!hasContainers).each(sources)("%s", (_, plural, volume) => {
     const shows = await printing(space, volume({ optional: true }), 'echo "[$(cat /v/data-1 2>/dev/null)]"');
     await shows("[]");
     const key = plural === "secrets" ? "stringData" : "data";
-    await must("POST", spaceOf(space, plural), { metadata: { name: "source" }, [key]: { "data-1": "one" } });
+    await must("POST", core(space, plural), { metadata: { name: "source" }, [key]: { "data-1": "one" } });
     await shows("[one]");
-    await must("PATCH", `${spaceOf(space, plural)}/source`, { [key]: { "data-1": "two" } });
+    await must("PATCH", `${core(space, plural)}/source`, { [key]: { "data-1": "two" } });
     await shows("[two]");
-    await must("DELETE", `${spaceOf(space, plural)}/source`);
+    await must("DELETE", `${core(space, plural)}/source`);
     await shows("[]");
   });
 
   it("immutability", async () => {
-    const path = `${spaceOf(await fill(), plural)}/source`;
+    const path = `${core(await fill(), plural)}/source`;
     await must("PATCH", path, { immutable: true });
     const data = plural === "secrets" ? { stringData: { a: "b" } } : { data: { a: "b" } };
     expect((await call("PATCH", path, data)).status).toBe(422);
@@ -180,7 +175,7 @@ describe.skipIf(!hasContainers).each(downward)("%s", (_, volume) => {
     const space = await namespace();
     const shows = await printing(space, volume({ items: [ofField(`metadata.${part}`)] }), "cat /v/file; echo");
     await shows(`${key}="${before}"`);
-    await must("PATCH", `${spaceOf(space, "pods")}/walked`, { metadata: { [part]: { [key]: "changed" } } });
+    await must("PATCH", `${core(space, "pods")}/walked`, { metadata: { [part]: { [key]: "changed" } } });
     await shows(`${key}="changed"`);
   });
 });
@@ -205,8 +200,8 @@ describe.skipIf(!hasContainers)("Other volumes", () => {
 
   it("Projected Volume, multiple projections", async () => {
     const space = await namespace();
-    await must("POST", spaceOf(space, "configmaps"), { metadata: { name: "c" }, data: { c: "map" } });
-    await must("POST", spaceOf(space, "secrets"), { metadata: { name: "s" }, stringData: { s: "secret" } });
+    await must("POST", core(space, "configmaps"), { metadata: { name: "c" }, data: { c: "map" } });
+    await must("POST", core(space, "secrets"), { metadata: { name: "s" }, stringData: { s: "secret" } });
     const all = [
       { configMap: { name: "c" } },
       { secret: { name: "s" } },
@@ -227,12 +222,11 @@ describe.skipIf(!hasContainers)("Other volumes", () => {
     const other = podSpec({ image: "busybox:1.36", command: ["sleep", "1000"], name: "other" }).containers[0];
     spec.containers[0].env = [{ name: "POD", value }];
     spec.containers.push({ ...other, volumeMounts: [{ name: "v", mountPath: "/whole" }] });
-    await must("POST", spaceOf(space, "pods"), { metadata: { name: "walked" }, spec });
+    await must("POST", core(space, "pods"), { metadata: { name: "walked" }, spec });
     const state = ({ status }: ApiObject) =>
       status?.containerStatuses?.find(({ name }: ApiObject) => name === "main")?.state ?? {};
-    await eventually(
-      () => must("GET", `${spaceOf(space, "pods")}/walked`),
-      (pod) => (runs ? state(pod).running : state(pod).waiting?.reason === "CreateContainerConfigError"),
+    await waitFor(`${core(space, "pods")}/walked`, (pod) =>
+      runs ? state(pod).running : state(pod).waiting?.reason === "CreateContainerConfigError",
     );
   });
 });

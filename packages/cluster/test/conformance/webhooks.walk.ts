@@ -6,7 +6,7 @@ import type { ApiObject } from "../../src/machinery/types.ts";
 import { useHooks } from "./hook-server.ts";
 import { update } from "./lifecycle.ts";
 import { podSpec, workload } from "./objects.ts";
-import { call, must, namespace, open, unique, useServer } from "./server.ts";
+import { call, must, namespace, open, unique, useServer, waitFor } from "./server.ts";
 
 useServer();
 const client = useHooks();
@@ -193,10 +193,7 @@ describe("validating webhooks", () => {
     await register("validating", space, [{ rules: [rule("pods/attach", ["CONNECT"])], clientConfig: client("/deny") }]);
     const path = `/api/v1/namespaces/${space}/pods`;
     await must("POST", path, { metadata: { name: "p" }, spec: podSpec() });
-    await eventually(
-      () => must("GET", `${path}/p`),
-      ({ status }) => status.phase === "Running",
-    );
+    await waitFor(`${path}/p`, ({ status }) => status.phase === "Running");
     const headers = { connection: "Upgrade", upgrade: "SPDY/3.1", "x-stream-protocol-version": "v4.channel.k8s.io" };
     const response = await open("POST", `${path}/p/attach?container=main&stdout=true`, undefined, { headers });
     const [text] = await once(response.setEncoding("utf8"), "data");
@@ -371,10 +368,7 @@ describe("policies", () => {
     const space = await namespace();
     const policy = { failurePolicy: "Fail", matchConstraints: matching(space), validations, variables };
     const path = await bind("validatingadmission", policy, { validationActions: ["Deny"] });
-    const checked = await eventually(
-      () => must("GET", path),
-      ({ status }) => status?.typeChecking !== undefined,
-    );
+    const checked = await waitFor(path, ({ status }) => status?.typeChecking !== undefined);
     expect(checked.status.typeChecking.expressionWarnings ?? []).toEqual([]);
     await eventually(
       async () => (await deploy(space, 1)).status,

@@ -5,7 +5,7 @@ import { measure, type Sample } from "../../src/controllers/autoscaler/measure.t
 import { recommend, type ScalingHistory } from "../../src/controllers/autoscaler/recommend.ts";
 import type { ContainerUsage } from "../../src/controllers/metrics-source.ts";
 import { container, statefulSet, template } from "./support/manifests.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, worldWith } from "./support/world.ts";
 
 const requesting = container({ resources: { requests: { cpu: "200m", memory: "100Mi" } } });
 const usage = (milli: number, bytes = 0): ContainerUsage[] => [
@@ -128,8 +128,8 @@ describe("the autoscaler's recommendation", () => {
       3,
       "ScaleDownLimit",
     ],
-  ])("%s", (_, each, wanted, current, memories, expected, reason) => {
-    expect(recommend(each, wanted, current, memories, now)).toMatchObject({ replicas: expected, limit: { reason } });
+  ])("%s", (_, each, wanted, current, history, expected, reason) => {
+    expect(recommend(each, wanted, current, history, now)).toMatchObject({ replicas: expected, limit: { reason } });
   });
 });
 
@@ -202,10 +202,9 @@ describe("HorizontalPodAutoscaler", () => {
     expect(world.events("web")).toContain(
       "SuccessfulRescale: New size: 3; reason: Current number of replicas below Spec.MinReplicas",
     );
-    await world.registry.modify<string>("horizontalpodautoscalers.autoscaling", "default", "web", (draft) => {
+    await world.modify("horizontalpodautoscalers.autoscaling", "default", "web", (draft) => {
       Object.assign(draft.spec, { minReplicas: 1, maxReplicas: 2 });
     });
-    await world.settle();
     expect(size()).toBe(2);
     expect(world.events("web")).toContain(
       "SuccessfulRescale: New size: 2; reason: Current number of replicas above Spec.MaxReplicas",
@@ -213,8 +212,10 @@ describe("HorizontalPodAutoscaler", () => {
   });
 
   it("reports that there are no metrics", async () => {
-    const world = await openWorld();
-    await world.apply(statefulSet("web", { replicas: 1, template: template({ containers: [requesting] }) }), scaler);
+    const world = await worldWith(
+      statefulSet("web", { replicas: 1, template: template({ containers: [requesting] }) }),
+      scaler,
+    );
     const { status } = world.object("horizontalpodautoscalers.autoscaling", "default", "web");
     expect(status.conditions).toContainEqual(
       expect.objectContaining({ type: "ScalingActive", status: "False", reason: "FailedGetResourceMetric" }),

@@ -4,7 +4,7 @@ import { jobFor } from "../../src/controllers/cronjob/controller.ts";
 import { findDue, parseSchedule } from "../../src/controllers/cronjob/schedule.ts";
 import type { Stored } from "../../src/machinery/types.ts";
 import { template } from "./support/manifests.ts";
-import { openWorld, type World } from "./support/world.ts";
+import { type World, worldWith } from "./support/world.ts";
 
 const cronJob = (spec: Partial<NonNullable<CronJob["spec"]>> = {}): CronJob => ({
   apiVersion: "batch/v1",
@@ -34,8 +34,7 @@ const nameAt = (time: string) => `backup-${Date.parse(time) / minute}`;
 
 describe("CronJob", () => {
   it("creates a Job at each scheduled time, and records it in the status", async () => {
-    const world = await openWorld();
-    await world.apply(cronJob());
+    const world = await worldWith(cronJob());
     await world.advance(5 * minute - 1);
     expect(jobs(world)).toEqual([]);
     await world.advance(1);
@@ -61,8 +60,7 @@ describe("CronJob", () => {
     ["Forbid", 1, 1],
     ["Replace", 1, 1],
   ])("%s: %i jobs, %i running", async (concurrencyPolicy, count, running) => {
-    const world = await openWorld();
-    await world.apply(cronJob({ concurrencyPolicy }));
+    const world = await worldWith(cronJob({ concurrencyPolicy }));
     await world.advance(10 * minute);
     expect(jobs(world)).toHaveLength(count);
     expect(world.podNames()).toHaveLength(running);
@@ -71,31 +69,26 @@ describe("CronJob", () => {
   });
 
   it("creates no Job while suspended, and runs the last missed schedule when resumed", async () => {
-    const world = await openWorld();
-    await world.apply(cronJob({ suspend: true }));
+    const world = await worldWith(cronJob({ suspend: true }));
     await world.advance(17 * minute);
     expect(jobs(world)).toEqual([]);
-    await world.registry.modify("cronjobs.batch", "default", "backup", ({ spec }) => {
+    await world.modify("cronjobs.batch", "default", "backup", ({ spec }) => {
       spec!.suspend = false;
     });
-    await world.settle();
     expect(jobs(world)).toEqual([nameAt("2026-01-01T00:15:00Z")]);
   });
 
   it("skips scheduled times older than startingDeadlineSeconds", async () => {
-    const world = await openWorld();
-    await world.apply(cronJob({ suspend: true, startingDeadlineSeconds: 60 }));
+    const world = await worldWith(cronJob({ suspend: true, startingDeadlineSeconds: 60 }));
     await world.advance(17 * minute);
-    await world.registry.modify("cronjobs.batch", "default", "backup", ({ spec }) => {
+    await world.modify("cronjobs.batch", "default", "backup", ({ spec }) => {
       spec!.suspend = false;
     });
-    await world.settle();
     expect(jobs(world)).toEqual([]);
   });
 
   it("records UnexpectedJob for a Job created from it by hand, and keeps that Job", async () => {
-    const world = await openWorld();
-    await world.apply(cronJob());
+    const world = await worldWith(cronJob());
     const made = jobFor(world.object("cronjobs.batch", "default", "backup") as Stored<CronJob>, 0);
     await world.apply({ ...made, metadata: { ...made.metadata, name: "manual" } });
     expect(world.events("backup")).toEqual([
@@ -106,8 +99,7 @@ describe("CronJob", () => {
   });
 
   it("keeps as many finished Jobs as its history limits allow", async () => {
-    const world = await openWorld();
-    await world.apply(cronJob({ successfulJobsHistoryLimit: 2 }));
+    const world = await worldWith(cronJob({ successfulJobsHistoryLimit: 2 }));
     for (let i = 0; i < 4; i += 1) {
       await world.advance(5 * minute);
       await finishAll(world);

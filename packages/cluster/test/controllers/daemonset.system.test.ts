@@ -42,10 +42,9 @@ describe("DaemonSet", () => {
     const world = await openWorld({ nodes: ["a"] });
     await world.apply(daemonSet({ template: template({ nodeSelector: { disk: "ssd" } }) }));
     expect(places(world)).toEqual([]);
-    await world.registry.modify("nodes", "", "a", ({ metadata }) => {
+    await world.modify("nodes", "", "a", ({ metadata }) => {
       metadata!.labels = { ...metadata?.labels, disk: "ssd" };
     });
-    await world.settle();
     expect(places(world)).toEqual(["a"]);
   });
 
@@ -53,10 +52,9 @@ describe("DaemonSet", () => {
     const world = await openWorld({ nodes: ["a", "b"] });
     await world.apply(daemonSet());
     for (const name of world.podNames()) world.kubelet.holdStop(name);
-    await world.registry.modify("daemonsets.apps", "default", "agent", ({ spec }) => {
+    await world.modify("daemonsets.apps", "default", "agent", ({ spec }) => {
       spec!.template = template({ containers: [container({ image: "app:2" })] });
     });
-    await world.settle();
     const leaving = () => world.registry.list("pods").filter(({ metadata }) => metadata.deletionTimestamp);
     expect(leaving()).toHaveLength(1);
     await world.kubelet.letStop("default", leaving()[0]!.metadata.name);

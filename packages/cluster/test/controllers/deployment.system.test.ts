@@ -4,7 +4,7 @@ import type { OwnedSet } from "../../src/controllers/deployment/replica-sets.ts"
 import { bounds, planRollout } from "../../src/controllers/deployment/rollout.ts";
 import { choosePodsToDelete } from "../../src/controllers/replicaset/deletion-order.ts";
 import { container, pod, template } from "./support/manifests.ts";
-import { openWorld, type World } from "./support/world.ts";
+import { openWorld, type World, worldWith } from "./support/world.ts";
 
 type Spec = NonNullable<Deployment["spec"]>;
 
@@ -113,10 +113,8 @@ const revisions = (world: World) =>
   setsOf(world)
     .map(({ metadata, spec }) => `${metadata.annotations?.["deployment.kubernetes.io/revision"]}: ${spec?.replicas}`)
     .sort();
-const edit = async (world: World, change: (spec: Spec) => void) => {
-  await world.registry.modify("deployments.apps", "default", "web", ({ spec }) => change(spec!));
-  await world.settle();
-};
+const edit = (world: World, change: (spec: Spec) => void) =>
+  world.modify("deployments.apps", "default", "web", ({ spec }) => change(spec!));
 const setImage = (world: World, image: string) =>
   edit(world, (spec) => {
     spec.template = template({ containers: [container({ image })] });
@@ -126,8 +124,7 @@ const condition = (world: World, type: string) =>
 
 describe("Deployment", () => {
   it("creates a ReplicaSet named by the template's hash, and reports completion", async () => {
-    const world = await openWorld();
-    await world.apply(deployment());
+    const world = await worldWith(deployment());
     const [only] = setsOf(world);
     const hash = only?.metadata.labels?.["pod-template-hash"];
     expect(only?.metadata.name).toBe(`web-${hash}`);
@@ -151,8 +148,7 @@ describe("Deployment", () => {
   });
 
   it("rolls a new template out and back", async () => {
-    const world = await openWorld();
-    await world.apply(deployment());
+    const world = await worldWith(deployment());
     await setImage(world, "app:2");
     expect(revisions(world)).toEqual(["1: 0", "2: 4"]);
     expect(world.registry.list("pods").map(({ spec }) => spec?.containers[0]?.image)).toEqual(Array(4).fill("app:2"));
@@ -178,8 +174,7 @@ describe("Deployment", () => {
   });
 
   it("increments revisions beyond Number.MAX_SAFE_INTEGER", async () => {
-    const world = await openWorld();
-    await world.apply(deployment());
+    const world = await worldWith(deployment());
     const name = setsOf(world)[0]?.metadata.name ?? "";
     await world.registry.modify("replicasets.apps", "default", name, ({ metadata }) => {
       const revision = { "deployment.kubernetes.io/revision": "9007199254740993" };
@@ -190,8 +185,7 @@ describe("Deployment", () => {
   });
 
   it("keeps enough pods when a rollout is stuck, and reports ProgressDeadlineExceeded", async () => {
-    const world = await openWorld();
-    await world.apply(deployment({ progressDeadlineSeconds: 60, minReadySeconds: 5 }));
+    const world = await worldWith(deployment({ progressDeadlineSeconds: 60, minReadySeconds: 5 }));
     await world.advance(10_000);
     await edit(world, (spec) => {
       spec.template = template({ containers: [container({ image: "bad" })], nodeSelector: { no: "where" } });
@@ -207,8 +201,7 @@ describe("Deployment", () => {
   });
 
   it("scales without a new revision", async () => {
-    const world = await openWorld();
-    await world.apply(deployment());
+    const world = await worldWith(deployment());
     await edit(world, (spec) => {
       spec.replicas = 2;
     });
@@ -217,8 +210,7 @@ describe("Deployment", () => {
   });
 
   it("stops all old pods before the first new one with Recreate", async () => {
-    const world = await openWorld();
-    await world.apply(deployment({ replicas: 1, strategy: { type: "Recreate" } }));
+    const world = await worldWith(deployment({ replicas: 1, strategy: { type: "Recreate" } }));
     const [old] = world.podNames();
     world.kubelet.holdStop(old!);
     await setImage(world, "app:2");
@@ -229,8 +221,7 @@ describe("Deployment", () => {
   });
 
   it("does not roll out while paused", async () => {
-    const world = await openWorld();
-    await world.apply(deployment());
+    const world = await worldWith(deployment());
     await edit(world, (spec) => {
       spec.paused = true;
       spec.template = template({ containers: [container({ image: "app:2" })] });
@@ -243,20 +234,16 @@ describe("Deployment", () => {
   });
 
   it("keeps revisionHistoryLimit old replica sets", async () => {
-    const world = await openWorld();
-    await world.apply(deployment({ replicas: 1, revisionHistoryLimit: 1 }));
+    const world = await worldWith(deployment({ replicas: 1, revisionHistoryLimit: 1 }));
     for (const image of ["app:2", "app:3", "app:4"]) await setImage(world, image);
     expect(revisions(world)).toEqual(["3: 0", "4: 1"]);
   });
 
   it("replaces a deleted pod, and its deletion removes its ReplicaSets and pods", async () => {
-    const world = await openWorld();
-    await world.apply(deployment());
-    await world.registry.delete("pods", "default", world.podNames()[0]!);
-    await world.settle();
+    const world = await worldWith(deployment());
+    await world.delete("pods", "default", world.podNames()[0]!);
     expect(world.podNames()).toHaveLength(4);
-    await world.registry.delete("deployments.apps", "default", "web");
-    await world.settle();
+    await world.delete("deployments.apps", "default", "web");
     expect(setsOf(world)).toEqual([]);
     expect(world.podNames()).toEqual([]);
   });

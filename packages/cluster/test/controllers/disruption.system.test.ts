@@ -1,7 +1,7 @@
 import type { PodDisruptionBudget, PodDisruptionBudgetSpec } from "kubernetes-types/policy/v1.js";
 import { describe, expect, it } from "vitest";
 import { statefulSet } from "./support/manifests.ts";
-import { openWorld, type World } from "./support/world.ts";
+import { type World, worldWith } from "./support/world.ts";
 
 const budget = (spec: PodDisruptionBudgetSpec): PodDisruptionBudget => ({
   apiVersion: "policy/v1",
@@ -19,8 +19,7 @@ describe("PodDisruptionBudget", () => {
     [{ maxUnavailable: "34%" }, { expectedPods: 3, desiredHealthy: 1, disruptionsAllowed: 2 }],
     [{ minAvailable: 3 }, { expectedPods: 3, desiredHealthy: 3, disruptionsAllowed: 0 }],
   ])("computes its status for %o", async (spec, expected) => {
-    const world = await openWorld();
-    await world.apply(budget(spec), statefulSet("web"));
+    const world = await worldWith(budget(spec), statefulSet("web"));
     expect(statusOf(world)).toMatchObject({ ...expected, currentHealthy: 3, observedGeneration: 1 });
     const isAllowed = expected.disruptionsAllowed > 0;
     expect(statusOf(world).conditions).toMatchObject([
@@ -33,22 +32,19 @@ describe("PodDisruptionBudget", () => {
   });
 
   it("allows fewer disruptions when a pod becomes unready", async () => {
-    const world = await openWorld();
-    await world.apply(budget({ minAvailable: 2 }), statefulSet("web"));
+    const world = await worldWith(budget({ minAvailable: 2 }), statefulSet("web"));
     await world.kubelet.makeUnready("web-1");
     await world.settle();
     expect(statusOf(world)).toMatchObject({ currentHealthy: 2, disruptionsAllowed: 0 });
   });
 
   it("counts a pod in disruptedPods as unhealthy until the entry times out", async () => {
-    const world = await openWorld();
-    await world.apply(budget({ minAvailable: 1 }), statefulSet("web"));
+    const world = await worldWith(budget({ minAvailable: 1 }), statefulSet("web"));
     const granted = new Date(world.clock.now()).toISOString();
     const grant = (draft: PodDisruptionBudget) => {
       draft.status = { ...draft.status!, disruptedPods: { "web-0": granted } };
     };
-    await world.registry.modify("poddisruptionbudgets.policy", "default", "web", grant, { subresource: "status" });
-    await world.settle();
+    await world.modify("poddisruptionbudgets.policy", "default", "web", grant, { subresource: "status" });
     expect(statusOf(world)).toMatchObject({ currentHealthy: 2, disruptionsAllowed: 1 });
     await world.advance(120_000);
     expect(statusOf(world)).toMatchObject({ currentHealthy: 3, disruptionsAllowed: 2 });

@@ -1,7 +1,7 @@
 import type { Endpoints } from "kubernetes-types/core/v1.js";
 import { describe, expect, it } from "vitest";
 import { container, pod, service } from "./support/manifests.ts";
-import { openWorld, type World } from "./support/world.ts";
+import { openWorld, type World, worldWith } from "./support/world.ts";
 
 const endpointsOf = (world: World, name: string) => world.object("endpoints", "default", name) as Endpoints;
 const addresses = (world: World, name: string) =>
@@ -17,8 +17,7 @@ const selecting = { selector: { app: "web" }, ports: [{ port: 80, targetPort: "h
 
 describe("the endpoints controllers", () => {
   it("list ready pods with resolved named ports", async () => {
-    const world = await openWorld();
-    await world.apply(service("web", selecting), web("a"), web("b"));
+    const world = await worldWith(service("web", selecting), web("a"), web("b"));
     expect(addresses(world, "web")).toEqual(["a", "b"]);
     const [subset] = endpointsOf(world, "web").subsets ?? [];
     expect(subset?.ports).toEqual([{ port: 8080, protocol: "TCP" }]);
@@ -35,8 +34,7 @@ describe("the endpoints controllers", () => {
   });
 
   it("follow changes of a pod's readiness", async () => {
-    const world = await openWorld();
-    await world.apply(service("web", selecting), web("a"));
+    const world = await worldWith(service("web", selecting), web("a"));
     await world.kubelet.makeUnready("a");
     await world.settle();
     expect(endpointsOf(world, "web").subsets?.[0]).toMatchObject({ notReadyAddresses: [{ targetRef: { name: "a" } }] });
@@ -48,8 +46,7 @@ describe("the endpoints controllers", () => {
   });
 
   it("follow a label that moves from one pod to another", async () => {
-    const world = await openWorld();
-    await world.apply(
+    const world = await worldWith(
       service("master", { selector: { role: "master" }, ports: [{ port: 5555 }] }),
       web("a", { role: "master" }),
       web("b", {}),
@@ -78,11 +75,9 @@ describe("the endpoints controllers", () => {
   });
 
   it("mark a terminating pod in EndpointSlices, and drop it from Endpoints", async () => {
-    const world = await openWorld();
-    await world.apply(service("web", selecting), web("a"));
+    const world = await worldWith(service("web", selecting), web("a"));
     world.kubelet.holdStop("a");
-    await world.registry.delete("pods", "default", "a");
-    await world.settle();
+    await world.delete("pods", "default", "a");
     expect(endpointsOf(world, "web").subsets).toBeUndefined();
     expect(slices(world, "web")[0]?.endpoints[0]?.conditions).toEqual({
       ready: false,
@@ -95,8 +90,7 @@ describe("the endpoints controllers", () => {
   });
 
   it("split a Service with more than a hundred pods into several EndpointSlices", async () => {
-    const world = await openWorld();
-    await world.apply(service("web", selecting));
+    const world = await worldWith(service("web", selecting));
     await Promise.all(Array.from({ length: 105 }, (_, i) => world.registry.create("pods", web(`p${i}`))));
     await world.settle();
     expect(
@@ -114,16 +108,13 @@ describe("the endpoints controllers", () => {
     await world.apply(service("db", { ports: [{ port: 9000 }] }), manual);
     expect(endpointsOf(world, "db").subsets?.[0]?.addresses).toEqual([{ ip: "10.0.0.7" }]);
     expect(slices(world, "db")[0]?.endpoints).toMatchObject([{ addresses: ["10.0.0.7"], conditions: { ready: true } }]);
-    await world.registry.delete("endpoints", "default", "db");
-    await world.settle();
+    await world.delete("endpoints", "default", "db");
     expect(slices(world, "db")).toEqual([]);
   });
 
   it("delete the Endpoints and EndpointSlices of a deleted Service", async () => {
-    const world = await openWorld();
-    await world.apply(service("web", selecting), web("a"));
-    await world.registry.delete("services", "default", "web");
-    await world.settle();
+    const world = await worldWith(service("web", selecting), web("a"));
+    await world.delete("services", "default", "web");
     expect(world.registry.get("endpoints", "default", "web")).toBeUndefined();
     expect(slices(world, "web")).toEqual([]);
   });
@@ -151,8 +142,7 @@ describe("the endpoints controllers", () => {
       { addresses: [{ ip: "127.10.0.1" }], ports: [{ name: "https", port: 6443, protocol: "TCP" }] },
     ]);
     expect(slices(world, "kubernetes").map(({ metadata }) => metadata.name)).toEqual(["kubernetes"]);
-    await world.registry.delete("endpoints", "default", "kubernetes");
-    await world.settle();
+    await world.delete("endpoints", "default", "kubernetes");
     expect(endpointsOf(world, "kubernetes").subsets).toHaveLength(1);
   });
 });

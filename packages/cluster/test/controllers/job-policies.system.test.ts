@@ -1,7 +1,7 @@
 import type { Job } from "kubernetes-types/batch/v1.js";
 import { describe, expect, it } from "vitest";
 import { template } from "./support/manifests.ts";
-import { openWorld, type World } from "./support/world.ts";
+import { openWorld, type World, worldWith } from "./support/world.ts";
 
 const job = (spec: object): Job => ({
   apiVersion: "batch/v1",
@@ -33,8 +33,7 @@ async function finish(world: World, phase: "Succeeded" | "Failed", indexes?: rea
 
 describe("Job policies", () => {
   it("gives up an index that failed too often, and fails when the others are done", async () => {
-    const world = await openWorld();
-    await world.apply(job(indexed));
+    const world = await worldWith(job(indexed));
     await finish(world, "Failed", ["1"]);
     expect(statusOf(world)).toMatchObject({ failedIndexes: "1", failed: 1 });
     expect(running(world).map(indexOf).sort()).toEqual(["0", "2"]);
@@ -47,8 +46,7 @@ describe("Job policies", () => {
   });
 
   it("does not block its namespace's deletion by replacing pods", async () => {
-    const world = await openWorld();
-    await world.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } });
+    const world = await worldWith({ apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } });
     const it = job({ ...indexed, completions: 10, backoffLimitPerIndex: 1 });
     await world.apply({ ...it, metadata: { name: "work", namespace: "shop" } });
     await finish(world, "Failed", ["1"]);
@@ -58,8 +56,7 @@ describe("Job policies", () => {
   });
 
   it("retries an index after its own back-off, and counts its failures on its pods", async () => {
-    const world = await openWorld();
-    await world.apply(job({ ...indexed, backoffLimitPerIndex: 1 }));
+    const world = await worldWith(job({ ...indexed, backoffLimitPerIndex: 1 }));
     await finish(world, "Failed", ["1"]);
     await finish(world, "Succeeded", ["0"]);
     expect(running(world).map(indexOf)).toEqual(["2"]);

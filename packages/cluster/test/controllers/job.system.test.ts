@@ -2,7 +2,7 @@ import type { Job } from "kubernetes-types/batch/v1.js";
 import { describe, expect, it } from "vitest";
 import { formatIndexes, parseIndexes } from "../../src/controllers/job/indexes.ts";
 import { template } from "./support/manifests.ts";
-import { openWorld, type World } from "./support/world.ts";
+import { type World, worldWith } from "./support/world.ts";
 
 type Spec = NonNullable<Job["spec"]>;
 
@@ -33,15 +33,12 @@ const finishAll = async (world: World, phase: "Succeeded" | "Failed") => {
   for (const name of active(world)) await world.kubelet.finish(name, phase);
   await world.settle();
 };
-const edit = async (world: World, change: (spec: Spec) => void) => {
-  await world.registry.modify("jobs.batch", "default", "work", ({ spec }) => change(spec!));
-  await world.settle();
-};
+const edit = (world: World, change: (spec: Spec) => void) =>
+  world.modify("jobs.batch", "default", "work", ({ spec }) => change(spec!));
 
 describe("Job", () => {
   it("runs one pod to completion", async () => {
-    const world = await openWorld();
-    await world.apply(job());
+    const world = await worldWith(job());
     const [name] = active(world);
     expect(name).toMatch(/^work-[a-z0-9]{5}$/);
     expect(statusOf(world)).toMatchObject({ active: 1, ready: 1, startTime: "2026-01-01T00:00:00Z" });
@@ -65,8 +62,7 @@ describe("Job", () => {
   });
 
   it("keeps `parallelism` pods running until the completions are reached", async () => {
-    const world = await openWorld();
-    await world.apply(job({ parallelism: 2, completions: 3 }));
+    const world = await worldWith(job({ parallelism: 2, completions: 3 }));
     expect(active(world)).toHaveLength(2);
     await finishAll(world, "Succeeded");
     expect(active(world)).toHaveLength(1);
@@ -77,8 +73,7 @@ describe("Job", () => {
   });
 
   it("retries with growing delays and fails beyond backoffLimit", async () => {
-    const world = await openWorld();
-    await world.apply(job({ backoffLimit: 2 }));
+    const world = await worldWith(job({ backoffLimit: 2 }));
     await finishAll(world, "Failed");
     expect(active(world)).toEqual([]);
     await world.advance(9_000);
@@ -96,22 +91,18 @@ describe("Job", () => {
   });
 
   it("counts a pod that is deleted before it ends as failed, and replaces it", async () => {
-    const world = await openWorld();
-    await world.apply(job());
-    await world.registry.delete("pods", "default", active(world)[0]!);
-    await world.settle();
+    const world = await worldWith(job());
+    await world.delete("pods", "default", active(world)[0]!);
     expect(statusOf(world).failed).toBe(1);
     await world.advance(10_000);
     expect(active(world)).toHaveLength(1);
   });
 
   it("counts each pod once, also when it is removed afterwards", async () => {
-    const world = await openWorld();
-    await world.apply(job({ completions: 2 }));
+    const world = await worldWith(job({ completions: 2 }));
     const [first] = active(world);
     await finishAll(world, "Succeeded");
-    await world.registry.delete("pods", "default", first!);
-    await world.settle();
+    await world.delete("pods", "default", first!);
     expect(statusOf(world).succeeded).toBe(1);
     await finishAll(world, "Succeeded");
     expect(statusOf(world)).toMatchObject({ succeeded: 2 });
@@ -119,16 +110,14 @@ describe("Job", () => {
   });
 
   it("stops at its deadline", async () => {
-    const world = await openWorld();
-    await world.apply(job({ activeDeadlineSeconds: 30 }));
+    const world = await worldWith(job({ activeDeadlineSeconds: 30 }));
     await world.advance(30_000);
     expect(conditions(world)).toEqual(["FailureTarget DeadlineExceeded", "Failed DeadlineExceeded"]);
     expect(world.podNames()).toEqual([]);
   });
 
   it("stops its pods while suspended, without counting them as failed", async () => {
-    const world = await openWorld();
-    await world.apply(job());
+    const world = await worldWith(job());
     await edit(world, (spec) => {
       spec.suspend = true;
     });
@@ -143,8 +132,7 @@ describe("Job", () => {
   });
 
   it("gives every pod an index when Indexed", async () => {
-    const world = await openWorld();
-    await world.apply(job({ completions: 3, parallelism: 2, completionMode: "Indexed" }));
+    const world = await worldWith(job({ completions: 3, parallelism: 2, completionMode: "Indexed" }));
     const indexes = () =>
       active(world).map(
         (name) =>
@@ -160,8 +148,7 @@ describe("Job", () => {
   });
 
   it("is deleted with its pods after ttlSecondsAfterFinished", async () => {
-    const world = await openWorld();
-    await world.apply(job({ ttlSecondsAfterFinished: 60 }));
+    const world = await worldWith(job({ ttlSecondsAfterFinished: 60 }));
     await finishAll(world, "Succeeded");
     await world.advance(59_000);
     expect(world.registry.get("jobs.batch", "default", "work")).toBeDefined();
@@ -171,22 +158,17 @@ describe("Job", () => {
   });
 
   it("releases the pods that it orphans", async () => {
-    const world = await openWorld();
-    await world.apply(job());
-    await world.registry.delete("jobs.batch", "default", "work", { propagationPolicy: "Orphan" });
-    await world.settle();
+    const world = await worldWith(job());
+    await world.delete("jobs.batch", "default", "work", { propagationPolicy: "Orphan" });
     const [name = ""] = world.podNames();
     expect(name).toMatch(/^work-/);
-    await world.registry.delete("pods", "default", name);
-    await world.settle();
+    await world.delete("pods", "default", name);
     expect(world.podNames()).toEqual([]);
   });
 
   it("leaves no pod held by its finalizer when deleted", async () => {
-    const world = await openWorld();
-    await world.apply(job());
-    await world.registry.delete("jobs.batch", "default", "work", { propagationPolicy: "Background" });
-    await world.settle();
+    const world = await worldWith(job());
+    await world.delete("jobs.batch", "default", "work", { propagationPolicy: "Background" });
     expect(world.podNames()).toEqual([]);
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { claimTemplate, pod, statefulSet } from "./support/manifests.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, worldWith } from "./support/world.ts";
 
 const configMap = (name: string, namespace: string, extra: object = {}) => ({
   apiVersion: "v1",
@@ -11,24 +11,20 @@ const namespace = (name: string) => ({ apiVersion: "v1", kind: "Namespace", meta
 
 describe("namespaces", () => {
   it("each get a default service account and the root certificates", async () => {
-    const world = await openWorld();
-    await world.apply(namespace("shop"));
+    const world = await worldWith(namespace("shop"));
     expect(world.object("serviceaccounts", "shop", "default")).toBeDefined();
     expect(world.object("configmaps", "shop", "kube-root-ca.crt").data).toEqual({ "ca.crt": "PEM" });
-    await world.registry.delete("configmaps", "shop", "kube-root-ca.crt");
-    await world.settle();
+    await world.delete("configmaps", "shop", "kube-root-ca.crt");
     expect(world.object("configmaps", "shop", "kube-root-ca.crt").data).toEqual({ "ca.crt": "PEM" });
   });
 
   it("are deleted with all their objects, pods first and gracefully", async () => {
-    const world = await openWorld();
-    await world.apply(namespace("shop"));
+    const world = await worldWith(namespace("shop"));
     const set = statefulSet("web", { replicas: 1, volumeClaimTemplates: [claimTemplate("data")] });
     set.metadata!.namespace = "shop";
     world.kubelet.holdStop("web-0");
     await world.apply(set, configMap("settings", "shop"));
-    await world.registry.delete("namespaces", "", "shop");
-    await world.settle();
+    await world.delete("namespaces", "", "shop");
     expect(world.object("namespaces", "", "shop").status.phase).toBe("Terminating");
     expect(world.object("configmaps", "shop", "settings").metadata.deletionTimestamp).toBeUndefined();
     expect(world.object("namespaces", "", "shop").status.conditions).toContainEqual(
@@ -58,20 +54,17 @@ describe("garbage collection", () => {
     });
 
   it("removes dependents in the background", async () => {
-    const world = await openWorld();
-    await world.apply(configMap("owner", "default"));
+    const world = await worldWith(configMap("owner", "default"));
     const owner = world.object("configmaps", "default", "owner");
     await world.apply(owned("child", owner));
     await world.apply(owned("grandchild", world.object("configmaps", "default", "child")));
-    await world.registry.delete("configmaps", "default", "owner");
-    await world.settle();
+    await world.delete("configmaps", "default", "owner");
     for (const name of ["child", "grandchild"])
       expect(world.registry.get("configmaps", "default", name)).toBeUndefined();
   });
 
   it("deletes an object whose owner never existed, and keeps one whose owner's kind is unknown", async () => {
-    const world = await openWorld();
-    await world.apply(owned("dangling", { metadata: { name: "nobody", uid: "0" } }));
+    const world = await worldWith(owned("dangling", { metadata: { name: "nobody", uid: "0" } }));
     expect(world.registry.get("configmaps", "default", "dangling")).toBeUndefined();
     const ownerReferences = [{ apiVersion: "example.com/v1", kind: "Thing", name: "x", uid: "1" }];
     await world.apply(configMap("foreign", "default", { ownerReferences }));
@@ -79,26 +72,22 @@ describe("garbage collection", () => {
   });
 
   it("removes the reference to a deleted owner while another owner remains", async () => {
-    const world = await openWorld();
-    await world.apply(configMap("a", "default"), configMap("b", "default"));
+    const world = await worldWith(configMap("a", "default"), configMap("b", "default"));
     const [a, b] = ["a", "b"].map((name) => world.object("configmaps", "default", name));
     const references = [owned("", a!), owned("", b!)].flatMap(
       ({ metadata }) => (metadata as { ownerReferences?: object[] }).ownerReferences ?? [],
     );
     await world.apply(configMap("child", "default", { ownerReferences: references }));
-    await world.registry.delete("configmaps", "default", "a");
-    await world.settle();
+    await world.delete("configmaps", "default", "a");
     expect(world.object("configmaps", "default", "child").metadata.ownerReferences?.map(({ name }) => name)).toEqual([
       "b",
     ]);
   });
 
   it("keeps the owner in a foreground deletion until its blocking dependents are gone", async () => {
-    const world = await openWorld();
-    await world.apply(statefulSet("web", { replicas: 1 }));
+    const world = await worldWith(statefulSet("web", { replicas: 1 }));
     world.kubelet.holdStop("web-0");
-    await world.registry.delete("statefulsets.apps", "default", "web", { propagationPolicy: "Foreground" });
-    await world.settle();
+    await world.delete("statefulsets.apps", "default", "web", { propagationPolicy: "Foreground" });
     expect(world.object("statefulsets.apps", "default", "web").metadata.finalizers).toEqual(["foregroundDeletion"]);
     expect(world.object("pods", "default", "web-0").metadata.deletionTimestamp).toBeDefined();
     await world.kubelet.letStop("default", "web-0");
@@ -124,14 +113,12 @@ describe("garbage collection", () => {
         draft.metadata!.ownerReferences = [reference];
       });
     }
-    await world.registry.delete("configmaps", "default", "a", { propagationPolicy: "Foreground" });
-    await world.settle();
+    await world.delete("configmaps", "default", "a", { propagationPolicy: "Foreground" });
     for (const name of names) expect(world.registry.get("configmaps", "default", name)).toBeUndefined();
   });
 
   it("waits for grandchildren in a foreground deletion", async () => {
-    const world = await openWorld();
-    await world.apply(configMap("owner", "default"));
+    const world = await worldWith(configMap("owner", "default"));
     await world.apply(owned("child", world.object("configmaps", "default", "owner")));
     const [reference] =
       (owned("", world.object("configmaps", "default", "child")).metadata as { ownerReferences?: object[] })
@@ -140,8 +127,7 @@ describe("garbage collection", () => {
     grandchild.metadata!.ownerReferences = [reference as never];
     await world.apply(grandchild);
     world.kubelet.holdStop("grandchild");
-    await world.registry.delete("configmaps", "default", "owner", { propagationPolicy: "Foreground" });
-    await world.settle();
+    await world.delete("configmaps", "default", "owner", { propagationPolicy: "Foreground" });
     expect(world.object("configmaps", "default", "child").metadata.finalizers).toEqual(["foregroundDeletion"]);
     await world.kubelet.letStop("default", "grandchild");
     await world.settle();

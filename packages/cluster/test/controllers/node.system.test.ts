@@ -80,8 +80,7 @@ describe("node lifecycle", () => {
     await world.apply(pod("p", { spec: { tolerations: [toleration] } }));
     const isEvicted = () => world.object("pods", "default", "p").metadata.deletionTimestamp !== undefined;
     const taint = async (taints?: Taint[]) => {
-      await world.registry.modify("nodes", "", "a", ({ spec }) => void Object.assign(spec!, { taints }));
-      await world.settle();
+      await world.modify("nodes", "", "a", ({ spec }) => void Object.assign(spec!, { taints }));
     };
     await taint([{ key: "k", effect: "NoExecute" }]);
     await world.advance(2_000);
@@ -102,13 +101,12 @@ describe("node lifecycle", () => {
     world.kubelet.stopNode(home);
     await world.advance(100_000);
     expect(world.object("pods", "default", "web-0").spec.nodeName).toBe(home);
-    await world.registry.modify("nodes", "", home, ({ spec }) => {
+    await world.modify("nodes", "", home, ({ spec }) => {
       spec!.taints = [
         ...(spec!.taints ?? []),
         { key: "node.kubernetes.io/out-of-service", value: "nodeshutdown", effect: "NoExecute" },
       ];
     });
-    await world.settle();
     expect(world.object("pods", "default", "web-0").spec.nodeName).toBe(other);
   });
 

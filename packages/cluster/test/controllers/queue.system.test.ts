@@ -19,14 +19,14 @@ describe("WorkQueue", () => {
   });
 
   it("processes a key again that was added during its processing, never twice at once", async () => {
-    let inHand = 0;
+    let inProgress = 0;
     const seen: number[] = [];
     const { queue } = openQueue(async (key) => {
-      inHand += 1;
-      seen.push(inHand);
+      inProgress += 1;
+      seen.push(inProgress);
       if (seen.length === 1) queue.add(key);
       await new Promise((resolve) => setImmediate(resolve));
-      inHand -= 1;
+      inProgress -= 1;
       return undefined;
     });
     queue.add("a");
@@ -35,13 +35,13 @@ describe("WorkQueue", () => {
   });
 
   it("processes no more keys at once than its concurrency", async () => {
-    let inHand = 0;
+    let inProgress = 0;
     let max = 0;
     const { queue } = openQueue(async () => {
-      inHand += 1;
-      max = Math.max(max, inHand);
+      inProgress += 1;
+      max = Math.max(max, inProgress);
       await new Promise((resolve) => setImmediate(resolve));
-      inHand -= 1;
+      inProgress -= 1;
       return undefined;
     }, 2);
     for (const key of ["a", "b", "c", "d", "e"]) queue.add(key);
@@ -50,9 +50,9 @@ describe("WorkQueue", () => {
   });
 
   it("retries a failing key with growing delays and forgets them after a success", async () => {
-    let mayFail = 3;
+    let failuresLeft = 3;
     const { queue, clock, failures } = openQueue(async () => {
-      if (mayFail-- > 0) throw new TypeError("not yet");
+      if (failuresLeft-- > 0) throw new TypeError("not yet");
       return undefined;
     });
     queue.add("a");
@@ -66,7 +66,7 @@ describe("WorkQueue", () => {
       ["a", 10],
       ["a", 20],
     ]);
-    mayFail = 1;
+    failuresLeft = 1;
     queue.add("a");
     await queue.idle();
     expect(failures.at(-1)).toEqual(["a", 5]);

@@ -5,7 +5,7 @@ import { tolerates } from "../../src/controllers/scheduler/taints.ts";
 import type { ClusterView } from "../../src/controllers/scheduler/view.ts";
 import { nodeObject } from "./support/fake-kubelet.ts";
 import { claimTemplate, container, pod } from "./support/manifests.ts";
-import { openWorld, type World } from "./support/world.ts";
+import { openWorld, type World, worldWith } from "./support/world.ts";
 
 const node = (name: string, extra: Partial<Node> = {}): Node => ({ ...nodeObject(name), ...extra });
 const view = (...nodes: (Node | [Node, ...Pod[]])[]): ClusterView => ({
@@ -262,8 +262,7 @@ describe("whether a toleration matches a taint", () => {
 
 describe("scheduler", () => {
   it("binds a pod, records a Scheduled event, and sets PodScheduled", async () => {
-    const world = await openWorld();
-    await world.apply(pod("p"));
+    const world = await worldWith(pod("p"));
     const { spec, status } = world.object("pods", "default", "p");
     expect(spec.nodeName).toBe("node-1");
     expect(status.conditions).toContainEqual(expect.objectContaining({ type: "PodScheduled", status: "True" }));
@@ -283,8 +282,7 @@ describe("scheduler", () => {
   });
 
   it("reports an unschedulable pod once, and binds it when a matching node is added", async () => {
-    const world = await openWorld();
-    await world.apply(pod("p", { spec: { nodeSelector: { disk: "ssd" } } }));
+    const world = await worldWith(pod("p", { spec: { nodeSelector: { disk: "ssd" } } }));
     const message = `0/1 nodes are available: 1 node(s) didn't match Pod's node affinity/selector.${notHelpful(1)}`;
     expect(world.events("p")).toEqual([`FailedScheduling: ${message}`]);
     expect(world.object("pods", "default", "p").status.conditions).toContainEqual(
@@ -316,8 +314,7 @@ describe("scheduler", () => {
   });
 
   it("waits for a pod's PersistentVolumeClaim", async () => {
-    const world = await openWorld();
-    await world.apply(
+    const world = await worldWith(
       pod("p", { spec: { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] } }),
     );
     expect(world.events("p")[0]).toContain('persistentvolumeclaim "data" not found');
@@ -383,10 +380,9 @@ describe("preemption", () => {
   it("makes room for one of two pods that preempt at the same time", async () => {
     const world = await openRanked("a");
     const cordon = async (unschedulable: boolean) => {
-      await world.registry.modify("nodes", "", "a", (draft) => {
+      await world.modify("nodes", "", "a", (draft) => {
         draft.spec = { ...draft.spec, unschedulable };
       });
-      await world.settle();
     };
     await world.apply(using("old", "3", "low"));
     await cordon(true);

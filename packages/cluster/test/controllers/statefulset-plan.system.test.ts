@@ -116,8 +116,8 @@ describe("planStatefulSet", () => {
 
   it("asks to be requeued when the next pod becomes available", () => {
     const set = statefulSet("web", { minReadySeconds: 10 });
-    const sight = { set, pods: [pod(0, "fresh")], currentRevision: "new", updateRevision: "new", now };
-    expect(planStatefulSet(sight).againInMs).toBe(5_000);
+    const observed = { set, pods: [pod(0, "fresh")], currentRevision: "new", updateRevision: "new", now };
+    expect(planStatefulSet(observed).againInMs).toBe(5_000);
   });
 
   it("does nothing for a set that is being deleted", () => {

@@ -2,13 +2,13 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 import { describe, expect, it } from "vitest";
 import { claimTemplate, container, statefulSet, template } from "./support/manifests.ts";
-import { openWorld, type World } from "./support/world.ts";
+import { openWorld, type World, worldWith } from "./support/world.ts";
 
 const statusOf = (world: World, name = "web") =>
   world.object("statefulsets.apps", "default", name).status as NonNullable<StatefulSet["status"]>;
 
 const change = (world: World, edit: (spec: NonNullable<StatefulSet["spec"]>) => void) =>
-  world.registry.modify("statefulsets.apps", "default", "web", ({ spec }) => edit(spec!));
+  world.modify("statefulsets.apps", "default", "web", ({ spec }) => edit(spec!));
 
 const setImage = (world: World, image: string) =>
   change(world, (spec) => {
@@ -53,16 +53,14 @@ describe("StatefulSet", () => {
   it("delays a replacement briefly, so that clients that wait for the deletion see it", async () => {
     const world = await openWorld({ replacementDelayMs: 250 });
     await world.apply(statefulSet("web"));
-    await world.registry.delete("pods", "default", "web-1", { gracePeriodSeconds: 0 });
-    await world.settle();
+    await world.delete("pods", "default", "web-1", { gracePeriodSeconds: 0 });
     expect(world.podNames()).toEqual(["web-0", "web-2"]);
     await world.advance(250);
     expect(world.podNames()).toEqual(["web-0", "web-1", "web-2"]);
   });
 
   it("reports its status", async () => {
-    const world = await openWorld();
-    await world.apply(statefulSet("web"));
+    const world = await worldWith(statefulSet("web"));
     const { currentRevision, updateRevision, ...counts } = statusOf(world);
     expect(counts).toEqual({
       observedGeneration: 1,
@@ -85,8 +83,7 @@ describe("StatefulSet", () => {
   });
 
   it("waits minReadySeconds before the next pod", async () => {
-    const world = await openWorld();
-    await world.apply(statefulSet("web", { replicas: 2, minReadySeconds: 10 }));
+    const world = await worldWith(statefulSet("web", { replicas: 2, minReadySeconds: 10 }));
     expect(world.podNames()).toEqual(["web-0"]);
     await world.advance(9_000);
     expect(world.podNames()).toEqual(["web-0"]);
@@ -97,11 +94,9 @@ describe("StatefulSet", () => {
   });
 
   it("scales down from the highest ordinal, one after the other", async () => {
-    const world = await openWorld();
-    await world.apply(statefulSet("web"));
+    const world = await worldWith(statefulSet("web"));
     world.kubelet.holdStop("web-2");
     await scale(world, 1);
-    await world.settle();
     expect(world.podNames()).toEqual(["web-0", "web-1", "web-2"]);
     expect(world.object("pods", "default", "web-1").metadata.deletionTimestamp).toBeUndefined();
     await world.kubelet.letStop("default", "web-2");
@@ -111,11 +106,9 @@ describe("StatefulSet", () => {
   });
 
   it("replaces deleted and failed pods under the same name", async () => {
-    const world = await openWorld();
-    await world.apply(statefulSet("web"));
+    const world = await worldWith(statefulSet("web"));
     const before = world.object("pods", "default", "web-1").metadata.uid;
-    await world.registry.delete("pods", "default", "web-1");
-    await world.settle();
+    await world.delete("pods", "default", "web-1");
     const second = world.object("pods", "default", "web-1").metadata.uid;
     expect(second).not.toBe(before);
     await world.kubelet.finish("web-1", "Failed");
@@ -127,8 +120,7 @@ describe("StatefulSet", () => {
   });
 
   it("creates claims from volumeClaimTemplates, and keeps them on scale-down", async () => {
-    const world = await openWorld();
-    await world.apply(statefulSet("web", { volumeClaimTemplates: [claimTemplate("data")] }));
+    const world = await worldWith(statefulSet("web", { volumeClaimTemplates: [claimTemplate("data")] }));
     const claims = () => world.registry.list("persistentvolumeclaims").map(({ metadata }) => metadata.name);
     expect(claims()).toEqual(["data-web-0", "data-web-1", "data-web-2"]);
     expect(world.object("persistentvolumeclaims", "default", "data-web-0").metadata.labels).toEqual({ app: "web" });
@@ -140,13 +132,11 @@ describe("StatefulSet", () => {
       "SuccessfulCreate: Create Claim data-web-0 Pod web-0 in StatefulSet web success",
     );
     await scale(world, 1);
-    await world.settle();
     expect(claims()).toHaveLength(3);
   });
 
   it("gives a pod a new claim when its old one was deleted, and only once that is gone", async () => {
-    const world = await openWorld();
-    await world.apply(statefulSet("web", { replicas: 1, volumeClaimTemplates: [claimTemplate("data")] }));
+    const world = await worldWith(statefulSet("web", { replicas: 1, volumeClaimTemplates: [claimTemplate("data")] }));
     const claimUid = () => world.object("persistentvolumeclaims", "default", "data-web-0").metadata.uid;
     const before = claimUid();
     const addFinalizer = ({ metadata }: { metadata?: ObjectMeta }, finalizers: string[]) => {
@@ -158,8 +148,7 @@ describe("StatefulSet", () => {
       );
     await setFinalizers(["kubernetes.io/pvc-protection", "example.com/hold"]);
     await world.registry.delete("persistentvolumeclaims", "default", "data-web-0");
-    await world.registry.delete("pods", "default", "web-0");
-    await world.settle();
+    await world.delete("pods", "default", "web-0");
     expect(world.podNames()).toEqual([]);
     expect(world.events("web")).toContain(
       "FailedCreate: Create Claim data-web-0 for Pod web-0 in StatefulSet web failed error: pvc data-web-0 is being deleted",
@@ -176,21 +165,17 @@ describe("StatefulSet", () => {
     const volumeClaimTemplates = [claimTemplate("data")];
     await world.apply(statefulSet("web", { volumeClaimTemplates, persistentVolumeClaimRetentionPolicy: policy }));
     await scale(world, 1);
-    await world.settle();
     expect(world.registry.list("persistentvolumeclaims")).toHaveLength(1);
-    await world.registry.delete("statefulsets.apps", "default", "web");
-    await world.settle();
+    await world.delete("statefulsets.apps", "default", "web");
     expect(world.podNames()).toEqual([]);
     expect(world.registry.list("persistentvolumeclaims")).toEqual([]);
   });
 
   it("rolls out from the highest ordinal and waits for each pod", async () => {
-    const world = await openWorld();
-    await world.apply(statefulSet("web"));
+    const world = await worldWith(statefulSet("web"));
     const { currentRevision } = statusOf(world);
     world.kubelet.holdBack("web-2");
     await setImage(world, "app:2");
-    await world.settle();
     expect(images(world)).toEqual(["web-0 app:1", "web-1 app:1", "web-2 app:2"]);
     expect(statusOf(world)).toMatchObject({
       currentRevision,
@@ -207,48 +192,37 @@ describe("StatefulSet", () => {
   });
 
   it("does not update ordinals below the partition, not even new pods", async () => {
-    const world = await openWorld();
-    await world.apply(
+    const world = await worldWith(
       statefulSet("web", { updateStrategy: { type: "RollingUpdate", rollingUpdate: { partition: 2 } } }),
     );
     await setImage(world, "app:2");
-    await world.settle();
     expect(images(world)).toEqual(["web-0 app:1", "web-1 app:1", "web-2 app:2"]);
-    await world.registry.delete("pods", "default", "web-0");
-    await world.settle();
+    await world.delete("pods", "default", "web-0");
     expect(images(world)[0]).toBe("web-0 app:1");
   });
 
   it("replaces no pod under OnDelete until the pod is deleted", async () => {
-    const world = await openWorld();
-    await world.apply(statefulSet("web", { updateStrategy: { type: "OnDelete" } }));
+    const world = await worldWith(statefulSet("web", { updateStrategy: { type: "OnDelete" } }));
     await setImage(world, "app:2");
-    await world.settle();
     expect(images(world)).toEqual(["web-0 app:1", "web-1 app:1", "web-2 app:1"]);
-    await world.registry.delete("pods", "default", "web-1");
-    await world.settle();
+    await world.delete("pods", "default", "web-1");
     expect(images(world)).toEqual(["web-0 app:1", "web-1 app:2", "web-2 app:1"]);
   });
 
   it("reuses an existing ControllerRevision on rollback", async () => {
-    const world = await openWorld();
-    await world.apply(statefulSet("web"));
+    const world = await worldWith(statefulSet("web"));
     const first = statusOf(world).updateRevision;
     await setImage(world, "app:2");
-    await world.settle();
     await setImage(world, "app:1");
-    await world.settle();
     expect(statusOf(world).currentRevision).toBe(first);
     const revisions = world.registry.list("controllerrevisions.apps").map(({ revision }) => revision);
     expect(revisions.sort()).toEqual([2, 3]);
   });
 
   it("keeps revisionHistoryLimit old revisions", async () => {
-    const world = await openWorld();
-    await world.apply(statefulSet("web", { replicas: 1, revisionHistoryLimit: 2 }));
+    const world = await worldWith(statefulSet("web", { replicas: 1, revisionHistoryLimit: 2 }));
     for (const image of ["app:2", "app:3", "app:4", "app:5"]) {
       await setImage(world, image);
-      await world.settle();
     }
     expect(world.registry.list("controllerrevisions.apps").map(({ revision }) => revision)).toEqual(
       expect.arrayContaining([3, 4, 5]),
@@ -257,12 +231,10 @@ describe("StatefulSet", () => {
   });
 
   it("adopts the pods that an orphaning deletion left", async () => {
-    const world = await openWorld();
-    await world.apply(statefulSet("web"));
+    const world = await worldWith(statefulSet("web"));
     const uids = () => world.registry.list("pods").map(({ metadata }) => metadata.uid);
     const before = uids();
-    await world.registry.delete("statefulsets.apps", "default", "web", { propagationPolicy: "Orphan" });
-    await world.settle();
+    await world.delete("statefulsets.apps", "default", "web", { propagationPolicy: "Orphan" });
     expect(world.registry.get("statefulsets.apps", "default", "web")).toBeUndefined();
     expect(uids()).toEqual(before);
     await world.apply(statefulSet("web"));

@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { describe, expect, it } from "vitest";
 import { removeFolder } from "../../src/controllers/volumes/folders.ts";
 import { claimTemplate, pod } from "./support/manifests.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, worldWith } from "./support/world.ts";
 
 const claim = (name: string, spec: PersistentVolumeClaim["spec"] = {}): PersistentVolumeClaim => ({
   apiVersion: "v1",
@@ -60,8 +60,7 @@ describe("the volume controllers", () => {
   });
 
   it("leave a claim unbound until its StorageClass exists", async () => {
-    const world = await openWorld();
-    await world.apply(claim("data", { storageClassName: "fast-ssd" }));
+    const world = await worldWith(claim("data", { storageClassName: "fast-ssd" }));
     expect(world.object("persistentvolumeclaims", "default", "data").status.phase).toBe("Pending");
     expect(world.events("data")).toContain(`ProvisioningFailed: storageclass.storage.k8s.io "fast-ssd" not found`);
     await world.apply({
@@ -76,8 +75,7 @@ describe("the volume controllers", () => {
   });
 
   it("provision nothing for an empty storageClassName, and bind a matching volume when it is created", async () => {
-    const world = await openWorld();
-    await world.apply(claim("data", { storageClassName: "" }));
+    const world = await worldWith(claim("data", { storageClassName: "" }));
     expect(world.object("persistentvolumeclaims", "default", "data").status.phase).toBe("Pending");
     expect(world.events("data")).toEqual([
       "FailedBinding: no persistent volumes available for this claim and no storage class is set",
@@ -87,36 +85,31 @@ describe("the volume controllers", () => {
   });
 
   it("bind the smallest existing volume that is large enough", async () => {
-    const world = await openWorld();
-    await world.apply(volume("large", "10Gi"), volume("small", "512Mi"), volume("fitting", "1Gi"));
+    const world = await worldWith(volume("large", "10Gi"), volume("small", "512Mi"), volume("fitting", "1Gi"));
     await world.apply(claim("data", { storageClassName: "manual" }));
     expect(world.object("persistentvolumeclaims", "default", "data").spec.volumeName).toBe("fitting");
     expect(world.object("persistentvolumes", "", "large").status.phase).toBe("Available");
   });
 
   it("keep a deleted claim until its pod is gone, then delete the volume and its data", async () => {
-    const world = await openWorld();
-    await world.apply(claim("data"));
+    const world = await worldWith(claim("data"));
     await world.apply(
       pod("p", { spec: { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] } }),
     );
     const { spec } = world.registry.list("persistentvolumes")[0]!;
     const file = join(spec!.hostPath!.path, "rows");
     await writeFile(file, "1");
-    await world.registry.delete("persistentvolumeclaims", "default", "data");
-    await world.settle();
+    await world.delete("persistentvolumeclaims", "default", "data");
     expect(world.object("persistentvolumeclaims", "default", "data").metadata.deletionTimestamp).toBeDefined();
     expect(await exists(file)).toBe(true);
-    await world.registry.delete("pods", "default", "p");
-    await world.settle();
+    await world.delete("pods", "default", "p");
     expect(world.registry.get("persistentvolumeclaims", "default", "data")).toBeUndefined();
     expect(world.registry.list("persistentvolumes")).toEqual([]);
     expect(await exists(spec!.hostPath!.path)).toBe(false);
   });
 
   it("keep a claim while a terminated pod still refers to it", async () => {
-    const world = await openWorld();
-    await world.apply(claim("data"));
+    const world = await worldWith(claim("data"));
     const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
     await world.apply(pod("p", { spec: { volumes } }));
     await world.registry.modify(
@@ -126,24 +119,20 @@ describe("the volume controllers", () => {
       (draft) => void Object.assign(draft.status!, { phase: "Succeeded" }),
       { subresource: "status" },
     );
-    await world.registry.delete("persistentvolumeclaims", "default", "data");
-    await world.settle();
+    await world.delete("persistentvolumeclaims", "default", "data");
     expect(world.registry.get("persistentvolumeclaims", "default", "data")).toBeDefined();
-    await world.registry.delete("pods", "default", "p");
-    await world.settle();
+    await world.delete("pods", "default", "p");
     expect(world.registry.get("persistentvolumeclaims", "default", "data")).toBeUndefined();
   });
 
   it("create a claim for an ephemeral volume, and never reuse an existing one", async () => {
-    const world = await openWorld();
-    await world.apply(claim("p-data"));
+    const world = await worldWith(claim("p-data"));
     const { spec } = claimTemplate("data");
     await world.apply(
       pod("p", { spec: { volumes: [{ name: "data", ephemeral: { volumeClaimTemplate: { spec } } }] } }),
     );
     expect(world.object("pods", "default", "p").spec.nodeName).toBeUndefined();
-    await world.registry.delete("persistentvolumeclaims", "default", "p-data");
-    await world.settle();
+    await world.delete("persistentvolumeclaims", "default", "p-data");
     const own = world.object("persistentvolumeclaims", "default", "p-data");
     expect(own.metadata.ownerReferences).toMatchObject([{ kind: "Pod", name: "p" }]);
     expect(world.object("pods", "default", "p").spec.nodeName).toBe("node-1");
@@ -153,17 +142,14 @@ describe("the volume controllers", () => {
     const world = await openWorld();
     const volumes = [{ name: "data", ephemeral: { volumeClaimTemplate: { spec: claimTemplate("data").spec } } }];
     await world.apply(claim("p-data"), pod("p", { spec: { nodeName: "node-1", volumes } }));
-    await world.registry.delete("persistentvolumeclaims", "default", "p-data");
-    await world.settle();
+    await world.delete("persistentvolumeclaims", "default", "p-data");
     const own = world.object("persistentvolumeclaims", "default", "p-data");
     expect(own.metadata.ownerReferences).toMatchObject([{ kind: "Pod", name: "p" }]);
   });
 
   it("mark a volume with the policy Retain as Released", async () => {
-    const world = await openWorld();
-    await world.apply(volume("pv", "1Gi"), claim("data", { storageClassName: "manual" }));
-    await world.registry.delete("persistentvolumeclaims", "default", "data");
-    await world.settle();
+    const world = await worldWith(volume("pv", "1Gi"), claim("data", { storageClassName: "manual" }));
+    await world.delete("persistentvolumeclaims", "default", "data");
     expect(world.object("persistentvolumes", "", "pv").status.phase).toBe("Released");
   });
 

@@ -1,5 +1,8 @@
 /** A cluster for the tests of one file, and pods in it that run code for these tests. */
+
+import { once } from "node:events";
 import { request } from "node:http";
+import { json } from "node:stream/consumers";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { type Cluster, type ClusterOptions, startCluster } from "../../src/index.ts";
 import type { Stored } from "../../src/machinery/types.ts";
@@ -116,16 +119,14 @@ interface Reply {
   readonly error?: { readonly code?: string; readonly message: string };
 }
 
-function post(host: string, body: string): Promise<Reply> {
-  return new Promise((resolve, reject) => {
-    const call = request({ host, port: 8080, method: "POST", agent: false }, async (response) => {
-      let text = "";
-      for await (const chunk of response) text += chunk;
-      resolve(JSON.parse(text) as Reply);
-    });
-    call.on("error", reject);
-    call.end(body);
-  });
+async function post(host: string, body: string): Promise<Reply> {
+  const [response] = await once(
+    request({ host, port: 8080, method: "POST", agent: false })
+      .on("error", () => undefined)
+      .end(body),
+    "response",
+  );
+  return (await json(response)) as Reply;
 }
 
 /** Resolves when the condition holds. Checks it at once, and after each change to an object of the resource. */

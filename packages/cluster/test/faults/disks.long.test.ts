@@ -9,6 +9,12 @@ import { hasProc } from "../../src/kubelet/process/proc.ts";
 import { isolationLevels } from "../kubelet/cluster-fixture.ts";
 import { type Agent, openCluster, startAgent } from "./agent.ts";
 
+const untilCode = (agent: Agent, code: string, wanted: string | undefined) =>
+  poll(
+    () => agent.codeOf(code),
+    (found) => found === wanted,
+  );
+
 describe.each(isolationLevels)("disk faults with isolation %s", (isolation) => {
   let cluster: Cluster;
   let first: Agent;
@@ -39,28 +45,19 @@ describe.each(isolationLevels)("disk faults with isolation %s", (isolation) => {
     for (const form of Object.values(writes)) expect(await first.codeOf(write(form, "DATA"))).toBeUndefined();
     await first.run(`require("fs").writeFileSync(process.env.DATA + "/old", "kept")`);
     const { id } = await cluster.faults.add({ kind: "volume-full", pods: ["first"], volume: "data" });
-    await poll(
-      () => first.codeOf(write(writes.sync as string, "DATA")),
-      (code) => code === "ENOSPC",
-    );
+    await untilCode(first, write(writes.sync as string, "DATA"), "ENOSPC");
     for (const [name, form] of Object.entries(writes)) {
       expect(await first.codeOf(write(form, "DATA")), name).toBe("ENOSPC");
       expect(await first.codeOf(write(form, "OTHER")), name).toBeUndefined();
     }
     expect(await first.run(`return require("fs").readFileSync(process.env.DATA + "/old", "utf8")`)).toBe("kept");
     await cluster.faults.clear(id);
-    await poll(
-      () => first.codeOf(write(writes.sync as string, "DATA")),
-      (code) => code === undefined,
-    );
+    await untilCode(first, write(writes.sync as string, "DATA"), undefined);
   });
 
   test("volume-full without a volume name applies to any volume, but not to stdout and stderr", async () => {
     const { id } = await cluster.faults.add({ kind: "volume-full", pods: ["first"] });
-    await poll(
-      () => first.codeOf(write(writes.sync as string, "OTHER")),
-      (code) => code === "ENOSPC",
-    );
+    await untilCode(first, write(writes.sync as string, "OTHER"), "ENOSPC");
     for (const fd of [1, 2]) expect(await first.codeOf(`require("fs").writeSync(${fd}, "printed\\n")`)).toBeUndefined();
     await cluster.faults.clear(id);
   });
@@ -80,10 +77,7 @@ describe.each(isolationLevels)("disk faults with isolation %s", (isolation) => {
 
   test.runIf(hasProc)("fsync-error fails syncs with EIO, while writes succeed", async () => {
     const { id } = await cluster.faults.add({ kind: "fsync-error", pods: ["second"], volume: "data" });
-    await poll(
-      () => second.codeOf(write(syncs.sync as string, "DATA")),
-      (code) => code === "EIO",
-    );
+    await untilCode(second, write(syncs.sync as string, "DATA"), "EIO");
     for (const [name, form] of Object.entries(syncs)) {
       expect(await second.codeOf(write(form, "DATA")), name).toBe("EIO");
       expect(await second.codeOf(write(form, "OTHER")), name).toBeUndefined();

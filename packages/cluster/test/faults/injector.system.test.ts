@@ -1,15 +1,13 @@
-/** Tests the life of a fault with the real registry. The machines only record what they are asked to do. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { patchStatus } from "../../src/controllers/harness/writes.ts";
 import { type FaultInjection, openFaultInjection } from "../../src/faults/injection.ts";
 import type { ProcessControl } from "../../src/kubelet/types.ts";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
-import { FAULT_API_VERSION, FAULT_RESOURCE } from "../../src/machinery/fault-spec/api.ts";
+import { FAULT_RESOURCE } from "../../src/machinery/fault-spec/api.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
 import type { Fault } from "../../src/machinery/types.ts";
 import { fixedClock, plan } from "../machinery/support.ts";
+import { tempDir } from "../temp-dir.ts";
 
 let dir: string;
 let registry: ApiRegistry;
@@ -18,7 +16,7 @@ let injection: FaultInjection;
 let done: string[];
 
 beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "faults-"));
+  dir = tempDir();
   time = fixedClock();
   registry = await openRegistry({ plan, clock: time });
   injection = openFaultInjection({ registry, clock: time, plan, dir });
@@ -32,34 +30,30 @@ beforeEach(async () => {
 afterEach(async () => {
   await injection.stop();
   await registry.close();
-  await rm(dir, { recursive: true, force: true });
 });
 
-const writeDown =
+const record =
   (what: string) =>
   ({ namespace, name }: { namespace: string; name: string }): boolean => {
     done.push(`${what} ${namespace}/${name}`);
     return true;
   };
 const processes: ProcessControl = {
-  killPod: writeDown("kill"),
-  freezePod: writeDown("freeze"),
-  thawPod: writeDown("thaw"),
+  killPod: record("kill"),
+  freezePod: record("freeze"),
+  thawPod: record("thaw"),
   mountsOf: () => [],
   programsOf: () => [{ name: "node", isNodeJs: true }],
   stopNode: async () => {},
   startNode: async () => {},
 };
 
+const createPause = (name: string) =>
+  registry.create(FAULT_RESOURCE, { metadata: { name }, spec: { kind: "pause", pods: ["a"] } });
+
 test("a fault that is deleted right after it was created is injected and then undone", async () => {
   await injection.start(processes);
-  const spec = { kind: "pause", pods: ["a"] } as const;
-  await registry.create(FAULT_RESOURCE, {
-    apiVersion: FAULT_API_VERSION,
-    kind: "Fault",
-    metadata: { name: "brief" },
-    spec,
-  });
+  await createPause("brief");
   await registry.delete(FAULT_RESOURCE, "", "brief");
   await injection.stop();
   expect(done).toEqual(["freeze default/a", "thaw default/a"]);
@@ -122,19 +116,12 @@ async function changeOf(isWanted: (fault: Fault, type: string) => boolean): Prom
 }
 
 test("faults left by a crashed cluster are deleted at the start, and paused pods resume", async () => {
-  const spec = { kind: "pause", pods: ["a"] } as const;
-  await registry.create(FAULT_RESOURCE, {
-    apiVersion: FAULT_API_VERSION,
-    kind: "Fault",
-    metadata: { name: "left" },
-    spec,
-  });
-  await registry.modify(
+  await createPause("left");
+  await patchStatus(
+    registry,
     FAULT_RESOURCE,
-    "",
-    "left",
-    (draft) => void Object.assign(draft, { status: { phase: "Active", affected: ["default/a"] } }),
-    { subresource: "status" },
+    { metadata: { name: "left" } },
+    { phase: "Active", affected: ["default/a"] },
   );
   const faults = await injection.start(processes);
   expect(faults.list()).toEqual([]);

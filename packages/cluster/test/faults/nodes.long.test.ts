@@ -9,7 +9,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { Cluster } from "../../src/index.ts";
 import { identityOf, isAlive } from "../../src/kubelet/process/identity.ts";
-import { hasProc, processesOf, statOf } from "../../src/kubelet/process/proc.ts";
+import { bareID, hasProc, processesOf, statOf } from "../../src/kubelet/process/proc.ts";
 import type { Stored } from "../../src/machinery/types.ts";
 import { agentContainer, agentOf, isReady, openCluster, until } from "./agent.ts";
 
@@ -46,7 +46,7 @@ const taints = (name: string) => (node(name)?.spec?.taints ?? []).map(({ key }) 
 
 const processesIn = (pod: Pod) => {
   const { containerID = "" } = pod.status?.containerStatuses?.[0] ?? {};
-  return processesOf(containerID.slice(containerID.indexOf("//") + 2));
+  return processesOf(bareID(containerID));
 };
 
 const apart = (app: string) => ({

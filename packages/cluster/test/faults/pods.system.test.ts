@@ -6,7 +6,7 @@ import { eventually, poll } from "@coracle/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { openPki } from "../../src/apiserver/pki/pki.ts";
 import type { Cluster, FaultSpec } from "../../src/index.ts";
-import { hasProc, processesOf, statOf } from "../../src/kubelet/process/proc.ts";
+import { bareID, hasProc, processesOf, statOf } from "../../src/kubelet/process/proc.ts";
 import { type Agent, openCluster, startAgent, until } from "./agent.ts";
 
 let cluster: Cluster;
@@ -27,7 +27,7 @@ afterAll(() => cluster?.stop());
 
 const statesOf = (agent: Agent) => {
   const { containerID = "" } = agent.pod().status?.containerStatuses?.[0] ?? {};
-  return processesOf(containerID.slice(containerID.indexOf("//") + 2)).map((pid) => statOf(pid)?.state);
+  return processesOf(bareID(containerID)).map((pid) => statOf(pid)?.state);
 };
 
 test("the fault kill ends a pod's processes, and the kubelet restarts them", async () => {
@@ -66,30 +66,27 @@ const dial = (from: Agent, to: Agent) =>
     socket.on("error", ({ code }) => resolve(code));
   })`);
 
+const untilDial = (from: Agent, to: Agent, result: "connected" | "lost") =>
+  poll(
+    () => dial(from, to),
+    (answer) => answer === result,
+  );
+
 test("a partition is a NetworkPolicy that isolates pods, and is deleted with the fault", async () => {
   expect(await dial(first, second)).toBe("connected");
   const { id } = await cluster.faults.add({ kind: "partition", pods: ["first"], from: ["second"] });
   expect(cluster.registry.list("networkpolicies.networking.k8s.io")).toHaveLength(1);
-  await poll(
-    () => dial(first, second),
-    (answer) => answer === "lost",
-  );
+  await untilDial(first, second, "lost");
   await cluster.faults.clear(id);
   expect(cluster.registry.list("networkpolicies.networking.k8s.io")).toEqual([]);
   expect(Object.keys(first.pod().metadata.labels ?? {})).toEqual(["app", "name"]);
-  await poll(
-    () => dial(first, second),
-    (answer) => answer === "connected",
-  );
+  await untilDial(first, second, "connected");
 });
 
 /** Isolates the first pod, and resolves when its program has noticed that. */
 async function isolateFirst(settings: { readonly reset?: boolean } = {}): Promise<string> {
   const { id } = await cluster.faults.add({ kind: "partition", pods: ["first"], ...settings });
-  await poll(
-    () => dial(first, second),
-    (answer) => answer === "lost",
-  );
+  await untilDial(first, second, "lost");
   return id;
 }
 
@@ -151,19 +148,13 @@ test("a partition with `reset` resets connections on both sides at once", async 
   const id = await isolateFirst({ reset: true });
   await eventually(async () => expect(await bothSaw()).toEqual({ pod: "<ECONNRESET>", peer: "<ECONNRESET>" }));
   await cluster.faults.clear(id);
-  await poll(
-    () => dial(first, second),
-    (answer) => answer === "connected",
-  );
+  await untilDial(first, second, "connected");
 });
 
 test("a one-way partition leaves the other direction open", async () => {
   await first.run(`require("net").createServer((socket) => socket.on("error", () => {})).listen(7000)`);
   const { id } = await cluster.faults.add({ kind: "partition", selector: "name=first", direction: "in" });
-  await poll(
-    () => dial(second, first),
-    (answer) => answer === "lost",
-  );
+  await untilDial(second, first, "lost");
   expect(await dial(first, second)).toBe("connected");
   await cluster.faults.clear(id);
 });

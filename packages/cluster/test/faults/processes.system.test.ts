@@ -16,8 +16,8 @@ it.each([
   [{ pods: ["kvstore-0"] }, "in the namespace default. To reach kvstore/kvstore-0, set namespace=kvstore."],
   [{ pods: ["stopped"] }, "in the namespace default. See: kubectl get pods --all-namespaces"],
   [{ pods: ["nobody"] }, "in the namespace default. See: kubectl get pods --all-namespaces"],
-])("the fault pause names the pods' namespace if none matches %o", (target, told) =>
-  expect(() => pause(target, world)).toThrow(`None of these pods runs ${told}`),
+])("the fault pause names the pods' namespace if none matches %o", (target, advice) =>
+  expect(() => pause(target, world)).toThrow(`None of these pods runs ${advice}`),
 );
 
 it("the fault pause reports the pods that it has paused", () =>

@@ -4,15 +4,18 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { request as httpRequest } from "node:http";
 import { Agent, request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { json, text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { afterEach, describe, expect, it } from "vitest";
+import { programNameOf, tryReadFile } from "../../src/kubelet/host-files.ts";
+import { allPids } from "../../src/kubelet/process/proc.ts";
 import { endLeftPods } from "../../src/left-pods.ts";
 import { isolationLevels } from "../kubelet/cluster-fixture.ts";
 
@@ -41,8 +44,8 @@ afterEach(() => {
 async function start(dir: string, level: string): Promise<Running> {
   const child = spawn(process.execPath, [script, dir, level, String(net)], { stdio: ["ignore", "pipe", "inherit"] });
   children.push(child);
-  const said = createInterface(child.stdout as NodeJS.ReadableStream);
-  const [line] = (await Promise.race([once(said, "line"), once(said, "close")])) as [string?];
+  const output = createInterface(child.stdout as NodeJS.ReadableStream);
+  const [line] = (await Promise.race([once(output, "line"), once(output, "close")])) as [string?];
   if (line === undefined) expect.fail("the cluster did not start; see above why");
   const { url, caPem, adminToken } = JSON.parse(line) as { url: string; caPem: string; adminToken: string };
   return { child, url, adminToken, agent: new Agent({ ca: caPem, keepAlive: true }) };
@@ -53,23 +56,17 @@ interface Answer<T> {
   readonly body: T;
 }
 
-function call<T>(
+async function call<T>(
   { url, agent, adminToken }: Running,
   method: string,
   path: string,
   object?: unknown,
 ): Promise<Answer<T>> {
   const headers = { authorization: `Bearer ${adminToken}`, "content-type": "application/json" };
-  return new Promise((resolve, reject) => {
-    const outgoing = request(`${url}/api/v1/namespaces/default/${path}`, { method, agent, headers }, (response) => {
-      let text = "";
-      response.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
-      response.on("end", () => resolve({ status: response.statusCode ?? 0, body: JSON.parse(text) as T }));
-      response.on("error", reject);
-    });
-    outgoing.on("error", reject);
-    outgoing.end(object && JSON.stringify(object));
-  });
+  const outgoing = request(`${url}/api/v1/namespaces/default/${path}`, { method, agent, headers });
+  outgoing.on("error", () => undefined); // after the response has begun, reading it fails instead
+  const [response] = await once(outgoing.end(object && JSON.stringify(object)), "response");
+  return { status: response.statusCode, body: (await json(response)) as T };
 }
 
 /** Writes until the connection breaks, which must happen. Adds the names of acknowledged objects. */
@@ -100,31 +97,15 @@ async function crash(cluster: Running, round: number, acknowledged: Set<string>)
 }
 
 /** The processes of the pods, as the machine sees them. */
-function podProcesses(): number[] {
-  const pids = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
-  return pids
-    .filter((pid) => argumentsOf(pid).some((each, at, all) => each === mark && /sleep$/.test(all[at - 1] ?? "")))
-    .map(Number);
-}
+const podProcesses = (): number[] =>
+  allPids().filter((pid) =>
+    argumentsOf(pid).some((each, at, all) => each === mark && /sleep$/.test(all[at - 1] ?? "")),
+  );
 
-function argumentsOf(pid: string): string[] {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
-  } catch {
-    return [];
-  }
-}
+const argumentsOf = (pid: number): string[] => tryReadFile(`/proc/${pid}/cmdline`)?.split("\0") ?? [];
 
 /** Count only the program itself: unshare and the shim also have its arguments among theirs. */
-const programs = (): number[] => podProcesses().filter((pid) => /^(sleep|busybox)$/.test(commandOf(pid)));
-
-function commandOf(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/comm`, "latin1").trim();
-  } catch {
-    return "";
-  }
-}
+const programs = (): number[] => podProcesses().filter((pid) => /^(sleep|busybox)$/.test(programNameOf(pid)));
 
 const containers = (...command: string[]) => [{ name: "main", image: "busybox", command }];
 const metadata = (name: string) => ({ name, namespace: "default" });
@@ -134,15 +115,21 @@ const server = {
   spec: { containers: [{ name: "main", image: "hashicorp/http-echo", args: ["-text=still here"] }] },
 };
 
-const get = (url: string): Promise<string> =>
-  new Promise((resolve, reject) => {
-    const outgoing = httpRequest(url, { agent: false }, (response) => {
-      let text = "";
-      response.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
-      response.on("end", () => resolve(text));
-    });
-    outgoing.on("error", reject).end();
-  });
+async function get(url: string): Promise<string> {
+  const [response] = await once(
+    httpRequest(url, { agent: false })
+      .on("error", () => undefined)
+      .end(),
+    "response",
+  );
+  return text(response);
+}
+
+async function end({ child, agent }: Running, signal: NodeJS.Signals): Promise<void> {
+  child.kill(signal);
+  await once(child, "exit");
+  agent.destroy();
+}
 
 describe.each(isolationLevels)("a cluster that is killed, with isolation %s", (level) => {
   it("loses no acknowledged write and no pod", { timeout: limitMs }, async () => {
@@ -171,9 +158,7 @@ describe.each(isolationLevels)("a cluster that is killed, with isolation %s", (l
     expect((await read("one")).status?.containerStatuses?.[0]).toMatchObject({ restartCount: 0, ready: true });
     await call(cluster, "DELETE", "pods/one?gracePeriodSeconds=0");
     await expect.poll(() => programs().length, { timeout: 20_000 }).toBe(1);
-    cluster.child.kill("SIGTERM");
-    await once(cluster.child, "exit");
-    cluster.agent.destroy();
+    await end(cluster, "SIGTERM");
     expect(programs()).toEqual([]);
     rmSync(dir, { recursive: true });
     expect(existsSync(dir)).toBe(false);
@@ -186,9 +171,7 @@ describe.each(isolationLevels)("a cluster that is killed, with isolation %s", (l
     await expect.poll(() => programs().length).toBe(3);
     expect(await endLeftPods(dir)).toBe("in-use");
     expect(programs()).toHaveLength(3);
-    cluster.child.kill("SIGKILL");
-    await once(cluster.child, "exit");
-    cluster.agent.destroy();
+    await end(cluster, "SIGKILL");
     expect(programs()).toHaveLength(3);
     expect(await endLeftPods(dir)).toBe(3);
     expect(podProcesses()).toEqual([]);
@@ -204,9 +187,7 @@ describe.each(isolationLevels)("a cluster that is killed, with isolation %s", (l
     const names = ["a", "b", "c", "d", "e", "f"];
     await Promise.all(names.map((name) => call(cluster, "POST", "pods", sleeper(name))));
     await expect.poll(() => programs().length, { interval: 1, timeout: 20_000 }).toBeGreaterThan(0);
-    cluster.child.kill("SIGKILL");
-    await once(cluster.child, "exit");
-    cluster.agent.destroy();
+    await end(cluster, "SIGKILL");
     cluster = await start(dir, level);
     const isRunning = async () => {
       const { body } = await call<{ items: Pod[] }>(cluster, "GET", "pods");
@@ -216,9 +197,7 @@ describe.each(isolationLevels)("a cluster that is killed, with isolation %s", (l
     // A container is ready as soon as its shim may start the program.
     await expect.poll(() => programs().length).toBeGreaterThanOrEqual(names.length);
     expect(programs().length).toBe(names.length);
-    cluster.child.kill("SIGTERM");
-    await once(cluster.child, "exit");
-    cluster.agent.destroy();
+    await end(cluster, "SIGTERM");
     expect(programs()).toEqual([]);
     rmSync(dir, { recursive: true });
   });

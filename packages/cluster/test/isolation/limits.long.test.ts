@@ -87,7 +87,7 @@ describe("the heap size option for Node.js", () => {
     [512 * 2 ** 20, "", "--max-old-space-size=256"],
     [16 * 2 ** 20, "", "--max-old-space-size=32"],
     [512 * 2 ** 20, "--max-old-space-size=100", undefined],
-  ])("a limit of %s bytes and NODE_OPTIONS %j give %s", (bytes, options, told) =>
-    expect(heapOption(bytes, options)).toBe(told),
+  ])("a limit of %s bytes and NODE_OPTIONS %j give %s", (bytes, options, option) =>
+    expect(heapOption(bytes, options)).toBe(option),
   );
 });

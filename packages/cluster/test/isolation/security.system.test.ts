@@ -1,11 +1,8 @@
-/** Tests securityContext: users, groups and the ownership of files. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { asUser, wantedUser } from "../../src/kubelet/pod/security.ts";
 import type { Fixture } from "../kubelet/cluster-fixture.ts";
-import { isolationLevels, isReady, openFixture, sh } from "../kubelet/cluster-fixture.ts";
+import { isolationLevels, openFixture, sh } from "../kubelet/cluster-fixture.ts";
+import { tempDir } from "../temp-dir.ts";
 
 const isRoot = process.getuid?.() === 0;
 const container = sh("main", "true");
@@ -32,7 +29,7 @@ describe("runAsUser", () => {
   });
 
   it("gets the cluster's programs mounted at a path that the user can read", () => {
-    const closed = mkdtempSync(join(tmpdir(), "coracle-closed-"));
+    const closed = tempDir();
     const spec = { hostname: "", command: [], workingDir: "/", isRootReadOnly: false, hasTty: false };
     const env = { PATH: `${closed}/cluster/programs:/usr/bin` };
     const user = { uid: 1, gid: 1, groups: [] };
@@ -43,7 +40,6 @@ describe("runAsUser", () => {
       { hostPath: `${closed}/cluster/programs`, mountPath: "/run/coracle/programs" },
     ]);
     expect(asUser({ ...given, hostDirs: [closed] }, user, `${closed}/cluster`)).toBeUndefined();
-    rmSync(closed, { recursive: true });
   });
 });
 
@@ -55,7 +51,7 @@ describe.runIf(isRoot && isolationLevels.includes("namespaces"))("a pod's user",
   afterAll(() => fixture.close());
 
   it("runs the container and exec commands, and fsGroup owns the volumes", async () => {
-    await fixture.run("demo", {
+    await fixture.runReady("demo", {
       securityContext: { runAsUser: 1000, runAsGroup: 3000, fsGroup: 2000 },
       volumes: [
         { name: "data", emptyDir: {} },
@@ -74,7 +70,6 @@ describe.runIf(isRoot && isolationLevels.includes("namespaces"))("a pod's user",
         },
       ],
     });
-    await fixture.until("demo", isReady);
     // busybox sorts the groups, and GNU's id puts the primary one first.
     await expect
       .poll(() => fixture.logs("demo"))
@@ -89,8 +84,7 @@ describe.runIf(isRoot && isolationLevels.includes("namespaces"))("a pod's user",
   });
 
   it("may listen on privileged ports", async () => {
-    await fixture.run("low", { securityContext: { runAsUser: 1000 }, containers: [sh("main", "exec sleep 100")] });
-    await fixture.until("low", isReady);
+    await fixture.runReady("low", { securityContext: { runAsUser: 1000 }, containers: [sh("main", "exec sleep 100")] });
     const script = "require('net').createServer().listen(81, '127.0.0.97', () => process.exit(process.getuid() / 100))";
     expect(await fixture.exec("low", "node", "-e", script)).toMatchObject({ exitCode: 10, stderr: "" });
   });

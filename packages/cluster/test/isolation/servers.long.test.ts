@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { preloadEnvironment } from "../../src/network/preload/environment.ts";
 import { type Fixture, isolationLevels, isReady, openFixture, testNetwork } from "../kubelet/cluster-fixture.ts";
+import { configMap } from "../machinery/support.ts";
 
 const plan = addressPlan(testNetwork);
 
@@ -54,14 +55,8 @@ describe.each(isolationLevels)("stand-ins for server images, with isolation %s",
   it.runIf(mayTakePort80)("nginx serves volumes and reads its configuration", async () => {
     const { registry } = fixture;
     const config = "server { listen 8080; location / { return 200 'configured'; } location /page { root /site; } }";
-    await registry.create("configmaps", {
-      metadata: { name: "site", namespace: "default" },
-      data: { page: "mounted" },
-    });
-    await registry.create("configmaps", {
-      metadata: { name: "conf", namespace: "default" },
-      data: { "a.conf": config },
-    });
+    await registry.create("configmaps", configMap("site", { page: "mounted" }));
+    await registry.create("configmaps", configMap("conf", { "a.conf": config }));
     const ip = await up("site", {
       volumes: [
         { name: "html", configMap: { name: "site" } },

@@ -1,17 +1,13 @@
-/** A checkout below /tmp must also work in a container that mounts a volume at /tmp, at both isolation levels. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it } from "vitest";
 import { plainIsolation } from "../../src/kubelet/isolation/plain.ts";
 import { planRoot } from "../../src/kubelet/isolation/root.ts";
 import type { ContainerSpec } from "../../src/kubelet/isolation/types.ts";
+import { tempDir } from "../temp-dir.ts";
 
 let volume: string;
 beforeEach(() => {
-  volume = mkdtempSync(join(tmpdir(), "volume-"));
+  volume = tempDir();
 });
-afterEach(() => rmSync(volume, { recursive: true }));
 
 const spec = (): ContainerSpec => ({
   hostname: "pod",

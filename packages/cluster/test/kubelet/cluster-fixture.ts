@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text as textOf } from "node:stream/consumers";
 import type { Pod, PodSpec } from "kubernetes-types/core/v1.js";
 import { createKubelet, type LocalKubelet } from "../../src/kubelet/kubelet.ts";
 import type { IsolationLevel, KubeletOptions } from "../../src/kubelet/options.ts";
@@ -33,6 +34,8 @@ export interface Fixture {
    */
   crash(): void;
   run(name: string, spec: Partial<PodSpec>, metadata?: Pod["metadata"]): Promise<Stored<Pod>>;
+  /** Like `run`, and waits until the pod is ready. */
+  runReady(name: string, spec: Partial<PodSpec>): Promise<Stored<Pod>>;
   /** Waits until `wanted` accepts the pod, or accepts undefined because the pod is gone. */
   until(name: string, wanted: (pod: Stored<Pod> | undefined) => boolean): Promise<Stored<Pod>>;
   logs(name: string, options?: Parameters<LocalKubelet["logs"]>[1]): Promise<string>;
@@ -92,6 +95,7 @@ export async function openFixture(isolation: IsolationLevel, options: Partial<Ku
         spec: { nodeName: "node-1", terminationGracePeriodSeconds: 2, ...spec, containers },
       });
     },
+    runReady: (name, spec) => fixture.run(name, spec).then(() => fixture.until(name, isReady)),
     until: (name, wanted) => untilPod(registry, name, wanted),
     async logs(name, logOptions = {}) {
       const stream = await fixture.kubelet.logs(
@@ -164,12 +168,6 @@ async function untilPod(
     const unsubscribe = registry.subscribe("pods", () => look());
     look();
   });
-}
-
-export async function textOf(stream: AsyncIterable<unknown>): Promise<string> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of stream) chunks.push(Buffer.from(chunk as Uint8Array));
-  return Buffer.concat(chunks).toString("utf8");
 }
 
 /** The isolation levels that this machine can test. */

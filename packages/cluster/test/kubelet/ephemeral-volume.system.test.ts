@@ -1,13 +1,11 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import type { VolumeContext } from "../../src/kubelet/volumes/types.ts";
 import { mountVolumes } from "../../src/kubelet/volumes/volumes.ts";
+import { tempDir } from "../temp-dir.ts";
 
 it("an ephemeral volume mounts only a claim that its pod owns", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "coracle-ephemeral-"));
-  onTestFinished(() => rm(folder, { recursive: true, force: true }));
+  const folder = tempDir();
   const mount = (owner: string) => {
     const ownerReferences = [{ apiVersion: "v1", kind: "Pod", name: "p", uid: owner, controller: true }];
     const sources = {

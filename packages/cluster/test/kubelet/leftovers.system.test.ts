@@ -1,10 +1,10 @@
 /** No process may outlive its cluster, whatever is happening when the cluster stops. */
-import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { allProcesses, hasProc } from "../../src/kubelet/process/proc.ts";
+import { allProcesses, environmentOf, hasProc } from "../../src/kubelet/process/proc.ts";
 import { systemClock } from "../../src/machinery/clock.ts";
-import { type Fixture, isolationLevels, isReady, openFixture, sh } from "./cluster-fixture.ts";
+import { type Fixture, isolationLevels, openFixture, sh } from "./cluster-fixture.ts";
 
 let fixture: Fixture;
 afterEach(() => fixture.close());
@@ -12,16 +12,8 @@ afterEach(() => fixture.close());
 /** The processes that have the variable in their environment. All of the pod's processes inherit it. */
 const withVariable = (value: string): number[] =>
   allProcesses()
-    .filter(({ pid, state }) => state !== "Z" && environmentOf(pid).includes(`TEST_POD=${value}\0`))
+    .filter(({ pid, state }) => state !== "Z" && environmentOf(pid)?.includes(`TEST_POD=${value}`))
     .map(({ pid }) => pid);
-
-function environmentOf(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/environ`, "utf8");
-  } catch {
-    return "";
-  }
-}
 
 const marked = (value: string, script: string) => ({ ...sh("main", script), env: [{ name: "TEST_POD", value }] });
 const busy = "while :; do sleep 0.05; done";
@@ -76,8 +68,7 @@ describe.runIf(hasProc).each(isolationLevels)("stopping the cluster with isolati
     const name = `early-${isolation}-${process.pid}`;
     fixture = await openFixture(isolation);
     // With another policy, the disconnected kubelet would start the container again.
-    await fixture.run("pod", { restartPolicy: "Never", containers: [marked(name, busy)] });
-    await fixture.until("pod", isReady);
+    await fixture.runReady("pod", { restartPolicy: "Never", containers: [marked(name, busy)] });
     fixture.crash();
     const next = fixture.another();
     const started = next.start();
@@ -89,8 +80,7 @@ describe.runIf(hasProc).each(isolationLevels)("stopping the cluster with isolati
   it("refuses a new exec, and ends a running one", async () => {
     const name = `exec-${isolation}-${process.pid}`;
     fixture = await openFixture(isolation);
-    await fixture.run("pod", { containers: [marked(name, busy)] });
-    await fixture.until("pod", isReady);
+    await fixture.runReady("pod", { containers: [marked(name, busy)] });
     const under = fixture.exec("pod", "sh", "-c", `setsid sleep 1000 & ${busy}`);
     await expect.poll(() => withVariable(name).length).toBeGreaterThan(4);
     const stopped = fixture.kubelet.stop(0);

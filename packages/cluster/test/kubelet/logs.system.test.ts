@@ -1,14 +1,14 @@
 import { getEventListeners } from "node:events";
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { text as textOf } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { ContainerLog } from "../../src/kubelet/logs/container-log.ts";
 import { followBytes } from "../../src/kubelet/logs/follow-bytes.ts";
 import { LogTimes } from "../../src/kubelet/logs/log-times.ts";
 import { readLog } from "../../src/kubelet/logs/read-log.ts";
 import type { LogOptions } from "../../src/kubelet/types.ts";
-import { textOf } from "./cluster-fixture.ts";
+import { tempDir } from "../temp-dir.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");
 
@@ -39,16 +39,13 @@ describe("readLog", () => {
   let log: ContainerLog;
   let now: number;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "coracle-log-"));
+    folder = tempDir();
     now = start;
     writeFileSync(join(folder, "0.log"), "");
     log = new ContainerLog(join(folder, "0.log"), { now: () => now, after: soon }, { maxBytes: 100 });
     log.open();
   });
-  afterEach(() => {
-    log.close();
-    rmSync(folder, { recursive: true });
-  });
+  afterEach(() => log.close());
 
   /** Writes to the log like the container, but with a time that the test chooses. */
   const write = async (text: string, at: number): Promise<void> => {

@@ -1,16 +1,15 @@
 /** Folders above a container's mounts, where it has no private root. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it } from "vitest";
 import { linkParents } from "../../src/kubelet/isolation/parents.ts";
 import { mapPaths } from "../../src/kubelet/isolation/plain.ts";
+import { tempDir } from "../temp-dir.ts";
 
 let dir: string;
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), "parents-"));
+  dir = tempDir();
 });
-afterEach(() => rmSync(dir, { recursive: true }));
 
 function mount(mountPath: string, volume: string) {
   const hostPath = join(dir, volume);

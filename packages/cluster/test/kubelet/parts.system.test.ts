@@ -1,10 +1,9 @@
 /** Tests the kubelet's small parts one by one. */
-import { mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
+import { readdirSync, readFileSync, readlinkSync, symlinkSync } from "node:fs";
 import { createServer as createHttp2 } from "node:http2";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { fieldValue, resourceValue } from "../../src/kubelet/downward-api.ts";
 import { valueIn } from "../../src/kubelet/env/env-file.ts";
 import { serviceVariables } from "../../src/kubelet/env/services.ts";
@@ -23,6 +22,7 @@ import { writeAtomically } from "../../src/kubelet/volumes/atomic-writer.ts";
 import { containerMounts } from "../../src/kubelet/volumes/mounts.ts";
 import { resolveBelow, safeRelativePath } from "../../src/kubelet/volumes/paths.ts";
 import { addressPlan } from "../../src/network/addresses.ts";
+import { tempDir } from "../temp-dir.ts";
 
 const plan = addressPlan(77);
 
@@ -243,9 +243,8 @@ describe("pod setup", () => {
 describe("volumes", () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "coracle-volume-"));
+    folder = tempDir();
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   const files = (contents: Record<string, string>) =>
     new Map(Object.entries(contents).map(([path, content]) => [path, { content, mode: 0o640 }]));

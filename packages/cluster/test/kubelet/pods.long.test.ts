@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { configMap } from "../machinery/support.ts";
 import { type Fixture, isolationLevels, isReady, openFixture, phaseIs, sh } from "./cluster-fixture.ts";
 
 const statusOf = (pod: Pod | undefined, index = 0) => pod?.status?.containerStatuses?.[index];
@@ -22,12 +23,7 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
   afterAll(() => fixture.close());
 
   const removed = async (name: string, gracePeriodSeconds?: number): Promise<void> => {
-    await fixture.registry.delete(
-      "pods",
-      "default",
-      name,
-      gracePeriodSeconds === undefined ? {} : { gracePeriodSeconds },
-    );
+    await fixture.registry.delete("pods", "default", name, { gracePeriodSeconds });
     await fixture.until(name, (pod) => pod === undefined);
   };
 
@@ -119,8 +115,10 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
   });
 
   it("makes a pod without probes ready at once, and stops it with SIGTERM on deletion", async () => {
-    await fixture.run("web", { terminationGracePeriodSeconds: 10, containers: [sh("main", onTerm("exit 0"))] });
-    const pod = await fixture.until("web", isReady);
+    const pod = await fixture.runReady("web", {
+      terminationGracePeriodSeconds: 10,
+      containers: [sh("main", onTerm("exit 0"))],
+    });
     await expect.poll(() => fixture.logs("web")).toBe("trapped\n");
     const address = expect.stringMatching(/^127\./);
     expect(pod.status).toMatchObject({ phase: "Running", hostIP: address, podIP: address, qosClass: "BestEffort" });
@@ -135,8 +133,7 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
   });
 
   it("kills a container that ignores SIGTERM after the grace period, with exit code 137", async () => {
-    await fixture.run("stubborn", { containers: [sh("main", onTerm(""))] });
-    await fixture.until("stubborn", isReady);
+    await fixture.runReady("stubborn", { containers: [sh("main", onTerm(""))] });
     await expect.poll(() => fixture.logs("stubborn")).toBe("trapped\n");
     const codes: (number | undefined)[] = [];
     const stop = fixture.registry.subscribe("pods", ({ object }) => {
@@ -205,20 +202,14 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
       (each) => statusOf(each)?.state?.waiting?.reason === "CreateContainerConfigError",
     );
     expect(statusOf(pod)?.state?.waiting?.message).toBe('configmap "later" not found');
-    await fixture.registry.create("configmaps", {
-      metadata: { name: "later", namespace: "default" },
-      data: { x: "1" },
-    });
+    await fixture.registry.create("configmaps", configMap("later", { x: "1" }));
     await fixture.until("waiting", isReady);
     await removed("waiting");
   });
 
   it("mounts volumes, and shows changes of a config map without a restart", async () => {
     const { registry } = fixture;
-    await registry.create("configmaps", {
-      metadata: { name: "files", namespace: "default" },
-      data: { "a.txt": "one" },
-    });
+    await registry.create("configmaps", configMap("files", { "a.txt": "one" }));
     await fixture.run(
       "volumes",
       {
@@ -260,8 +251,10 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
       workingDir: "/app/made",
       volumeMounts: [{ name: "info", mountPath: "/pod-info" }],
     };
-    await fixture.run("labelled", { volumes: [{ name: "info", downwardAPI: { items: [info] } }], containers: [main] });
-    await fixture.until("labelled", isReady);
+    await fixture.runReady("labelled", {
+      volumes: [{ name: "info", downwardAPI: { items: [info] } }],
+      containers: [main],
+    });
     expect((await fixture.exec("labelled", "pwd")).stdout).toMatch(/\/app\/made\n$/);
     await fixture.registry.modify("pods", "default", "labelled", (draft) => {
       draft.metadata = { ...draft.metadata, labels: { role: "master" } };
@@ -271,8 +264,7 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
   });
 
   withNamespaces("gives the container a root of its own", async () => {
-    await fixture.run("rooted", { containers: [{ ...sh("main", forever) }] });
-    await fixture.until("rooted", isReady);
+    await fixture.runReady("rooted", { containers: [{ ...sh("main", forever) }] });
     const script = "hostname; touch /usr/mine /tmp/mine && ls /tmp /var; cat /etc/hosts /etc/resolv.conf; ps | wc -l";
     const { stdout } = await fixture.exec("rooted", "sh", "-c", script);
     expect(stdout).toMatch(/^rooted\n/);
@@ -284,10 +276,9 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
   });
 
   withNamespaces("lets process 1 stand for the program, as in any container", async () => {
-    await fixture.run("first", {
+    await fixture.runReady("first", {
       containers: [sh("main", "trap 'exit 9' TERM; touch /tmp/up; while :; do sleep 0.05; done")],
     });
-    await fixture.until("first", isReady);
     await expect.poll(async () => (await fixture.exec("first", "test", "-e", "/tmp/up")).exitCode).toBe(0);
     await fixture.exec("first", "kill", "1");
     const pod = await fixture.until("first", (each) => statusOf(each)?.restartCount === 1);
@@ -301,8 +292,7 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
       securityContext: { readOnlyRootFilesystem: true },
       volumeMounts: [{ name: "w", mountPath: "/w" }],
     };
-    await fixture.run("sealed", { volumes: [{ name: "w", emptyDir: {} }], containers: [main] });
-    await fixture.until("sealed", isReady);
+    await fixture.runReady("sealed", { volumes: [{ name: "w", emptyDir: {} }], containers: [main] });
     const touch = async (path: string) => (await fixture.exec("sealed", "touch", path)).exitCode;
     expect([await touch("/usr/x"), await touch("/x"), await touch("/tmp/x"), await touch("/w/x")]).toEqual([
       1, 1, 1, 0,
@@ -326,8 +316,9 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
   });
 
   it("runs exec commands, and returns exit code, stdout and stderr separately", async () => {
-    await fixture.run("shell", { containers: [{ ...sh("main", forever), env: [{ name: "COLOR", value: "blue" }] }] });
-    await fixture.until("shell", isReady);
+    await fixture.runReady("shell", {
+      containers: [{ ...sh("main", forever), env: [{ name: "COLOR", value: "blue" }] }],
+    });
     const ended = await fixture.exec("shell", "sh", "-c", "echo $COLOR; echo bad >&2; exit 42");
     expect(ended).toEqual({ exitCode: 42, stdout: "blue\n", stderr: "bad\n" });
     await expect(fixture.exec("shell", "no-such-program")).rejects.toThrow(
@@ -398,7 +389,7 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
   it("runs lifecycle hooks", async () => {
     const hook = (script: string) => ({ exec: { command: ["sh", "-c", script] } });
     const folder = `${fixture.dir}/hooks`;
-    await fixture.run("hooks", {
+    await fixture.runReady("hooks", {
       volumes: [{ name: "out", hostPath: { path: folder, type: "DirectoryOrCreate" } }],
       containers: [
         {
@@ -408,7 +399,6 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
         },
       ],
     });
-    await fixture.until("hooks", isReady);
     await removed("hooks");
     expect(readFileSync(`${folder}/log`, "utf8")).toBe("started\nstopping\n");
   });
@@ -420,8 +410,7 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
   });
 
   it("measures a pod's resource usage", async () => {
-    await fixture.run("busy", { containers: [sh("main", forever)] });
-    await fixture.until("busy", isReady);
+    await fixture.runReady("busy", { containers: [sh("main", forever)] });
     const [usage] = (await fixture.kubelet.usage({ namespace: "default", name: "busy" })) ?? [];
     expect(usage).toMatchObject({ name: "main", memoryBytes: expect.any(Number) });
     expect(usage?.memoryBytes).toBeGreaterThan(100_000);

@@ -32,8 +32,7 @@ describe.each(isolationLevels)("a kubelet that crashes or stops, with isolation 
   };
 
   it("adopts running pods after a restart, with their address, log and exit code", async () => {
-    await fixture.run("steady", { restartPolicy: "Never", containers: [sh("main", `${ticking}`)] });
-    const before = await fixture.until("steady", isReady);
+    const before = await fixture.runReady("steady", { restartPolicy: "Never", containers: [sh("main", `${ticking}`)] });
     const identity = await identityOf("steady");
     await successor();
     const abort = new AbortController();
@@ -70,8 +69,7 @@ describe.each(isolationLevels)("a kubelet that crashes or stops, with isolation 
   });
 
   it("does not give a running pod's address to a new pod after a restart", async () => {
-    await fixture.run("old", { containers: [sh("main", ticking)] });
-    const before = await fixture.until("old", isReady);
+    const before = await fixture.runReady("old", { containers: [sh("main", ticking)] });
     fixture.crash();
     await fixture.run("a-newcomer", { containers: [sh("main", ticking)] });
     await successor();
@@ -82,8 +80,7 @@ describe.each(isolationLevels)("a kubelet that crashes or stops, with isolation 
   });
 
   it("kills the processes of pods that were deleted while it was down", async () => {
-    await fixture.run("orphan", { containers: [sh("main", ticking)] });
-    const pod = await fixture.until("orphan", isReady);
+    const pod = await fixture.runReady("orphan", { containers: [sh("main", ticking)] });
     const identity = await identityOf("orphan");
     const id = statusOf(pod)?.containerID?.split("//")[1] ?? "";
     fixture.crash();
@@ -95,8 +92,7 @@ describe.each(isolationLevels)("a kubelet that crashes or stops, with isolation 
 
   it("leaves no process when it stops, daemons included", async () => {
     const script = "setsid sh -c 'while :; do sleep 0.05; done' & while :; do sleep 0.05; done";
-    await fixture.run("daemon", { containers: [sh("main", script)] });
-    const pod = await fixture.until("daemon", isReady);
+    const pod = await fixture.runReady("daemon", { containers: [sh("main", script)] });
     const id = statusOf(pod)?.containerID?.split("//")[1] ?? "";
     await expect.poll(() => processesOf(id).length).toBeGreaterThan(2);
     await fixture.kubelet.stop(200);

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { findProgram } from "../../src/kubelet/images/find-program.ts";
 import { hasProc } from "../../src/kubelet/process/proc.ts";
 import type { ExecSession } from "../../src/kubelet/types.ts";
-import { type Fixture, isolationLevels, isReady, openFixture, phaseIs, sh } from "./cluster-fixture.ts";
+import { type Fixture, isolationLevels, openFixture, phaseIs, sh } from "./cluster-fixture.ts";
 
 const hasScript = hasProc && findProgram("script", process.env.PATH) !== undefined;
 if (!hasScript) console.warn("terminal tests are skipped: script(1) of util-linux is not on PATH");
@@ -14,27 +14,18 @@ const forever = "trap 'exit 0' TERM; while :; do sleep 0.05; done";
 
 /** Collects the session's output, and waits for a text in it. */
 function listenTo({ stdout }: ExecSession) {
-  let said = "";
+  let output = "";
   const waiting = new Set<() => void>();
   stdout.on("data", (chunk: Buffer) => {
-    said += chunk;
+    output += chunk;
     for (const look of waiting) look();
   });
-  return async (text: string | RegExp): Promise<string> => {
-    const { promise, resolve } = deferred<string>();
-    const look = () => (typeof text === "string" ? said.includes(text) : text.test(said)) && resolve(said);
-    waiting.add(look);
-    look();
-    return await promise;
-  };
-}
-
-function deferred<T>() {
-  let resolve = (_: T): void => undefined;
-  const promise = new Promise<T>((done) => {
-    resolve = done;
-  });
-  return { promise, resolve };
+  return (text: string | RegExp) =>
+    new Promise<string>((resolve) => {
+      const look = () => (typeof text === "string" ? output.includes(text) : text.test(output)) && resolve(output);
+      waiting.add(look);
+      look();
+    });
 }
 
 describe.each(isolationLevels)("exec and attach with isolation %s", (isolation) => {
@@ -42,18 +33,17 @@ describe.each(isolationLevels)("exec and attach with isolation %s", (isolation) 
   const pod = { namespace: "default", name: "host" };
   beforeAll(async () => {
     fixture = await openFixture(isolation);
-    await fixture.run("host", { containers: [sh("main", forever)] });
-    await fixture.until("host", isReady);
+    await fixture.runReady("host", { containers: [sh("main", forever)] });
   });
   afterAll(() => fixture.close());
 
   it("passes stdin and its EOF to an exec command", async () => {
     const wants = { command: ["sh", "-c", "cat; exit 5"], stdin: true, tty: false };
     const session = await fixture.kubelet.exec(pod, wants, new AbortController().signal);
-    const heard = listenTo(session);
+    const printed = listenTo(session);
     session.stdin?.end("hello");
     expect(await session.exitCode).toBe(5);
-    expect(await heard("hello")).toBe("hello");
+    expect(await printed("hello")).toBe("hello");
   });
 
   it("kills an exec command when its request is aborted", async () => {
@@ -75,10 +65,10 @@ describe.each(isolationLevels)("exec and attach with isolation %s", (isolation) 
       tty: true,
     };
     const session = await fixture.kubelet.exec(pod, wants, new AbortController().signal);
-    const heard = listenTo(session);
-    await heard("tty");
+    const printed = listenTo(session);
+    await printed("tty");
     session.resize(101, 37);
-    await heard("37 101");
+    await printed("37 101");
     expect(await session.exitCode).toBe(3);
   });
 
@@ -106,8 +96,7 @@ describe.each(isolationLevels)("exec and attach with isolation %s", (isolation) 
       volumeMounts: [{ name: "info", mountPath: "/info" }],
     };
     const downwardAPI = { items: [{ path: "name", fieldRef: { fieldPath: "metadata.name" } }] };
-    await fixture.run("screen", { volumes: [{ name: "info", downwardAPI }], containers: [main] });
-    await fixture.until("screen", isReady);
+    await fixture.runReady("screen", { volumes: [{ name: "info", downwardAPI }], containers: [main] });
     expect(await fixture.exec("screen", "cat", "/info/name")).toMatchObject({ stdout: "screen", exitCode: 0 });
   });
 
@@ -130,17 +119,16 @@ describe.each(isolationLevels)("exec and attach with isolation %s", (isolation) 
 
   it("attaches to the main process: replays its output, passes input, and exits with 0 as in Kubernetes", async () => {
     const main = { ...sh("main", "echo ready; read line; echo got $line; exit 4"), stdin: true, stdinOnce: true };
-    await fixture.run("talk", { restartPolicy: "Never", containers: [main] });
-    await fixture.until("talk", isReady);
+    await fixture.runReady("talk", { restartPolicy: "Never", containers: [main] });
     const session = await fixture.kubelet.attach(
       { ...pod, name: "talk" },
       { stdin: true, tty: false },
       new AbortController().signal,
     );
-    const heard = listenTo(session);
-    await heard("ready\n");
+    const printed = listenTo(session);
+    await printed("ready\n");
     session.stdin?.end("word\n");
-    expect(await heard("got")).toBe("ready\ngot word\n");
+    expect(await printed("got")).toBe("ready\ngot word\n");
     expect(await session.exitCode).toBe(0);
   });
 
@@ -153,23 +141,22 @@ describe.each(isolationLevels)("exec and attach with isolation %s", (isolation) 
       stdin: true,
       tty: true,
     };
-    await fixture.run("console", { restartPolicy: "Never", containers: [main] });
-    await fixture.until("console", isReady);
+    await fixture.runReady("console", { restartPolicy: "Never", containers: [main] });
     const session = await fixture.kubelet.attach(
       { ...pod, name: "console" },
       { stdin: true, tty: true },
       new AbortController().signal,
     );
-    const heard = listenTo(session);
-    await heard("prompt> ");
+    const printed = listenTo(session);
+    await printed("prompt> ");
     // The inner shell reports when it is in the foreground. Before that, Ctrl-C would go to the outer shell, which
     // ignores it.
     session.stdin?.write("sh -c 'echo on; exec sleep 1000'\n");
-    await heard(/\non/);
+    await printed(/\non/);
     session.stdin?.write("\u0003");
-    await heard(/\non[^>]*prompt> /);
+    await printed(/\non[^>]*prompt> /);
     session.stdin?.write("echo st''ill; exit 6\n");
-    await heard("still");
+    await printed("still");
     expect(await session.exitCode).toBe(0);
     const { status } = await fixture.until("console", phaseIs("Failed"));
     expect(status?.containerStatuses?.[0]?.state?.terminated?.exitCode).toBe(6);

@@ -1,13 +1,9 @@
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
-import { beforeEach, describe, expect, it } from "vitest";
-import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
+import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { configMap, descriptor, openTestRegistry } from "./support.ts";
+import { configMap, descriptor, registry, useRegistry } from "./support.ts";
 
-let registry: ApiRegistry;
-beforeEach(async () => {
-  registry = await openTestRegistry();
-});
+useRegistry();
 
 const apply = (
   key: string,

@@ -1,47 +1,16 @@
-import { beforeEach, describe, expect, it } from "vitest";
-import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
+import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { openTestRegistry } from "./support.ts";
+import { definitionOf, registry, useRegistry } from "./support.ts";
 
 const crds = "customresourcedefinitions.apiextensions.k8s.io";
-const definition = (rules: ApiObject[], fields: ApiObject = {}): ApiObject => ({
-  metadata: { name: "boats.sea.example" },
-  spec: {
-    group: "sea.example",
-    scope: "Namespaced",
-    names: { plural: "boats", kind: "Boat" },
-    versions: [
-      {
-        name: "v1",
-        served: true,
-        storage: true,
-        schema: {
-          openAPIV3Schema: {
-            type: "object",
-            properties: {
-              spec: {
-                type: "object",
-                "x-kubernetes-validations": rules,
-                properties: {
-                  seats: { type: "integer" },
-                  crew: { type: "integer" },
-                  name: { type: "string" },
-                  ...fields,
-                },
-              },
-            },
-          },
-        },
-      },
-    ],
-  },
-});
+function definition(rules: ApiObject[], fields: ApiObject = {}): ApiObject {
+  const properties = { seats: { type: "integer" }, crew: { type: "integer" }, name: { type: "string" }, ...fields };
+  const spec = { type: "object", "x-kubernetes-validations": rules, properties };
+  return definitionOf("boats.sea.example", "Boat", { type: "object", properties: { spec } });
+}
 const boat = (spec: ApiObject): ApiObject => ({ metadata: { name: "b", namespace: "default" }, spec });
 
-let registry: ApiRegistry;
-beforeEach(async () => {
-  registry = await openTestRegistry();
-});
+useRegistry();
 
 describe("CEL validation rules of a custom resource", () => {
   it.each<[string, ApiObject, ApiObject, string]>([
@@ -76,9 +45,9 @@ describe("CEL validation rules of a custom resource", () => {
       "spec: Required value: name it",
     ],
     ["that ask for what is not there", { rule: "self.nothing == 1" }, { seats: 1 }, "can't be evaluated"],
-  ])("refuse %s", async (_, rule, spec, told) => {
-    await registry.create(crds, definition([rule]) as never);
-    await expect(registry.create("boats.sea.example", boat(spec))).rejects.toThrow(told);
+  ])("refuse %s", async (_, rule, spec, message) => {
+    await registry.create(crds, definition([rule]));
+    await expect(registry.create("boats.sea.example", boat(spec))).rejects.toThrow(message);
   });
 
   it("stop at the cost limit, and later rules do not run", async () => {
@@ -86,7 +55,7 @@ describe("CEL validation rules of a custom resource", () => {
       { rule: "self.list.all(x, self.list.all(y, x + y >= 0))", message: "no debts" },
       { rule: "false", message: "never told" },
     ];
-    await registry.create(crds, definition(rules, { list: { type: "array", items: { type: "integer" } } }) as never);
+    await registry.create(crds, definition(rules, { list: { type: "array", items: { type: "integer" } } }));
     await expect(registry.create("boats.sea.example", boat({ list: [1] }))).rejects.toThrow("never told");
     const list = Array.from({ length: 5_000 }, (_, i) => i);
     const refusal: Error = await registry.create("boats.sea.example", boat({ list })).catch((error) => error);
@@ -98,12 +67,12 @@ describe("CEL validation rules of a custom resource", () => {
 
   it("accept values that satisfy them, both integers and floats", async () => {
     const rules = [{ rule: "self.draught < 2.5 && self.seats + 1 == 3 && !has(self.name)" }];
-    await registry.create(crds, definition(rules, { draught: { type: "number" } }) as never);
+    await registry.create(crds, definition(rules, { draught: { type: "number" } }));
     await registry.create("boats.sea.example", boat({ draught: 2, seats: 2 }));
   });
 
   it("that use oldSelf apply only to updates", async () => {
-    await registry.create(crds, definition([{ rule: "self.name == oldSelf.name", message: "keep the name" }]) as never);
+    await registry.create(crds, definition([{ rule: "self.name == oldSelf.name", message: "keep the name" }]));
     await registry.create("boats.sea.example", boat({ name: "a", seats: 1 }));
     await registry.modify("boats.sea.example", "default", "b", (draft) => void Object.assign(draft.spec, { seats: 2 }));
     await expect(
@@ -112,7 +81,7 @@ describe("CEL validation rules of a custom resource", () => {
   });
 
   it("are parsed when the definition is created", async () => {
-    await expect(registry.create(crds, definition([{ rule: "self.(" }]) as never)).rejects.toThrow(
+    await expect(registry.create(crds, definition([{ rule: "self.(" }]))).rejects.toThrow(
       'spec.versions[0].schema.openAPIV3Schema.properties[spec].x-kubernetes-validations[0].rule: Invalid value: "self.(": compilation failed',
     );
   });

@@ -1,12 +1,8 @@
-import { beforeEach, describe, expect, it } from "vitest";
-import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
+import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { descriptor, openTestRegistry, pod } from "./support.ts";
+import { descriptor, pod, registry, useRegistry } from "./support.ts";
 
-let registry: ApiRegistry;
-beforeEach(async () => {
-  registry = await openTestRegistry();
-});
+useRegistry();
 
 const named = (spec: ApiObject, name = "x"): ApiObject => ({ metadata: { name, namespace: "default" }, spec });
 const template = { metadata: { labels: { app: "x" } }, spec: { containers: [{ name: "a", image: "a:1" }] } };

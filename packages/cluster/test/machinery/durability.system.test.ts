@@ -1,7 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { appendFile, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
@@ -9,19 +8,17 @@ import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
+import { tempDir } from "../temp-dir.ts";
 import { configMap, descriptor, fixedClock, plan } from "./support.ts";
 
 let dir: string;
 const opened: ApiRegistry[] = [];
 
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "coracle-store-"));
+beforeEach(() => {
+  dir = tempDir();
 });
 
-afterEach(async () => {
-  await Promise.all(opened.splice(0).map((registry) => registry.close()));
-  await rm(dir, { recursive: true });
-});
+afterEach(() => Promise.all(opened.splice(0).map((registry) => registry.close())));
 
 async function open(snapshotBytes = 16 << 20): Promise<ApiRegistry> {
   const registry = await openRegistry({ dir, plan, clock: fixedClock(), snapshotBytes });

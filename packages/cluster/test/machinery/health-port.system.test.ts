@@ -1,16 +1,12 @@
 /** The expected texts are those of kube-apiserver 1.34. */
-import { beforeEach, expect, it } from "vitest";
-import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
+import { expect, it } from "vitest";
 import { allocateService } from "../../src/machinery/kinds/service/addresses.ts";
 import type { WriteContext } from "../../src/machinery/resources/kind.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { ServiceAllocator } from "../../src/machinery/write/allocator.ts";
-import { openTestRegistry, plan } from "./support.ts";
+import { plan, registry, useRegistry } from "./support.ts";
 
-let registry: ApiRegistry;
-beforeEach(async () => {
-  registry = await openTestRegistry();
-});
+useRegistry();
 
 const local = { type: "LoadBalancer", externalTrafficPolicy: "Local" };
 const create = (name: string, spec: ApiObject) =>

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { JsonObject } from "../../src/machinery/json.ts";
 import { violations } from "../../src/machinery/validation/structural.ts";
 
-const told = (spec: unknown, schema: JsonObject, old?: unknown) =>
+const errorsOf = (spec: unknown, schema: JsonObject, old?: unknown) =>
   violations(
     { spec },
     { type: "object", properties: { spec: schema } },
@@ -49,18 +49,18 @@ it.each<[string, unknown, JsonObject, string[]]>([
     ['<nil>: Invalid value: "": "spec" must not validate the schema (not)'],
   ],
 ])("allOf, anyOf, oneOf and not: %s", (_what, spec, schema, errors) => {
-  expect(told(spec, schema)).toEqual(errors);
+  expect(errorsOf(spec, schema)).toEqual(errors);
 });
 
 it("oneOf is also checked against fields that an update leaves unchanged", () => {
-  expect(told({ t: "x", n: 2 }, kinds, { t: "x", n: 1 })).toEqual([]);
-  expect(told({ t: "z", n: 2 }, kinds, { t: "z", n: 1 })).toHaveLength(1);
+  expect(errorsOf({ t: "x", n: 2 }, kinds, { t: "x", n: 1 })).toEqual([]);
+  expect(errorsOf({ t: "z", n: 2 }, kinds, { t: "z", n: 1 })).toHaveLength(1);
 });
 
 it("an object that exhausts the validation budget inside anyOf is refused", () => {
   const numbers = Array.from({ length: 30_000 }, (_, i) => i);
   const slow = { items: { enum: numbers } };
-  expect(told(numbers, { anyOf: [slow, { type: "array" }] })).toEqual([
+  expect(errorsOf(numbers, { anyOf: [slow, { type: "array" }] })).toEqual([
     "<nil>: Forbidden: the object is too large to be compared with its schema",
   ]);
 });

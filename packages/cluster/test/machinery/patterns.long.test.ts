@@ -1,29 +1,14 @@
-import { beforeEach, describe, expect, it } from "vitest";
-import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
+import { describe, expect, it } from "vitest";
 import { validateCustomResourceDefinition } from "../../src/machinery/kinds/custom-resource-definition/validation.ts";
 import { compilePattern, matchesPattern } from "../../src/machinery/patterns.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { invalidObject } from "../../src/machinery/validation/field-error.ts";
 import { violations } from "../../src/machinery/validation/structural.ts";
-import { openTestRegistry } from "./support.ts";
+import { definitionOf, registry, useRegistry } from "./support.ts";
 
 const crds = "customresourcedefinitions.apiextensions.k8s.io";
-const definition = (url: ApiObject): ApiObject => ({
-  metadata: { name: "hooks.net.example" },
-  spec: {
-    group: "net.example",
-    scope: "Namespaced",
-    names: { plural: "hooks", kind: "Hook" },
-    versions: [
-      {
-        name: "v1",
-        served: true,
-        storage: true,
-        schema: { openAPIV3Schema: { type: "object", properties: { url: { type: "string", ...url } } } },
-      },
-    ],
-  },
-});
+const definition = (url: ApiObject): ApiObject =>
+  definitionOf("hooks.net.example", "Hook", { type: "object", properties: { url: { type: "string", ...url } } });
 const hook = (url: string): ApiObject => ({ metadata: { name: "h", namespace: "default" }, url });
 
 const backtracking = String.raw`^(https?:\/\/)?([\da-z\.-]+)\.([a-z\.]{2,6})([\/\w \.-]*)*\/?$`;
@@ -57,13 +42,10 @@ describe("a regular expression", () => {
 });
 
 describe("patterns of custom resources", () => {
-  let registry: ApiRegistry;
-  beforeEach(async () => {
-    registry = await openTestRegistry();
-  });
+  useRegistry();
 
   it("are matched without catastrophic backtracking", async () => {
-    await registry.create(crds, definition({ pattern: backtracking }) as never);
+    await registry.create(crds, definition({ pattern: backtracking }));
     await registry.create("hooks.net.example", hook("https://hooks.example.com/services"));
     await expect(
       registry.create("hooks.net.example", hook("https://hooks.example.com/services/T0000/B0000/deploy?channel=ops")),
@@ -71,7 +53,7 @@ describe("patterns of custom resources", () => {
   });
 
   it("refuse a value that would take too long to match", async () => {
-    await registry.create(crds, definition({ pattern: "(?:a|b|ab|ba){1000}e" }) as never);
+    await registry.create(crds, definition({ pattern: "(?:a|b|ab|ba){1000}e" }));
     await expect(registry.create("hooks.net.example", hook(`${"ab".repeat(50_000)}d`))).rejects.toThrow(
       "url in body should be shorter: it takes too long to match it with",
     );
@@ -93,7 +75,7 @@ describe("patterns of custom resources", () => {
       "the patterns of this schema are too large together",
     ],
   ])("are checked when they are defined: %.60j", async (field, message) => {
-    await expect(registry.create(crds, definition(field) as never)).rejects.toThrow(message);
+    await expect(registry.create(crds, definition(field))).rejects.toThrow(message);
   });
 });
 
@@ -120,12 +102,12 @@ describe("schema validation", () => {
 });
 
 describe("a stored definition with a pattern that RE2 refuses", () => {
-  const kept = definition({ pattern: "^(?!http:)" });
-  const schema = kept.spec.versions[0].schema.openAPIV3Schema;
+  const stored = definition({ pattern: "^(?!http:)" });
+  const schema = stored.spec.versions[0].schema.openAPIV3Schema;
 
   it("can be updated, but can't get another such pattern", () => {
-    expect(validateCustomResourceDefinition({ ...kept, status: { storedVersions: ["v1"] } }, kept)).toEqual([]);
-    expect(validateCustomResourceDefinition(definition({ pattern: "(?!x)" }), kept)).toHaveLength(1);
+    expect(validateCustomResourceDefinition({ ...stored, status: { storedVersions: ["v1"] } }, stored)).toEqual([]);
+    expect(validateCustomResourceDefinition(definition({ pattern: "(?!x)" }), stored)).toHaveLength(1);
   });
 
   it("keeps existing values, and refuses new ones with the pattern's error", () => {

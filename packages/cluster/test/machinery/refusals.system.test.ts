@@ -1,13 +1,9 @@
 import type { Service } from "kubernetes-types/core/v1.js";
-import { beforeEach, describe, expect, it } from "vitest";
-import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
+import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { openTestRegistry } from "./support.ts";
+import { registry, useRegistry } from "./support.ts";
 
-let registry: ApiRegistry;
-beforeEach(async () => {
-  registry = await openTestRegistry();
-});
+useRegistry();
 
 const of = (fields: ApiObject): ApiObject => ({ metadata: { name: "x", namespace: "default" }, ...fields });
 const withSpec = (spec: ApiObject) => of({ spec });

@@ -1,12 +1,8 @@
-import { beforeEach, describe, expect, it } from "vitest";
-import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
+import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { configMap, descriptor, openTestRegistry, pod } from "./support.ts";
+import { configMap, descriptor, pod, registry, useRegistry } from "./support.ts";
 
-let registry: ApiRegistry;
-beforeEach(async () => {
-  registry = await openTestRegistry();
-});
+useRegistry();
 
 describe("registry.create", () => {
   it("fills in the server-generated fields", async () => {

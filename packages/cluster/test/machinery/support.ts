@@ -1,10 +1,12 @@
 import { ManualClock } from "@coracle/testing";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { beforeEach } from "vitest";
 import type { AddressPlan, AddressRange } from "../../src/machinery/address-plan.ts";
 import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
 import { builtInResources } from "../../src/machinery/catalogue/built-in.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
 import type { ResourceInfo } from "../../src/machinery/resources/resource-info.ts";
+import type { ApiObject } from "../../src/machinery/types.ts";
 
 const range = (third: number): AddressRange => ({
   size: 1000,
@@ -49,4 +51,22 @@ export function resourceInfoOf(key: string): ResourceInfo {
   const found = builtInResources.find((resource) => resource.key === key);
   if (!found) throw new Error(`no built-in kind ${key}`);
   return found;
+}
+
+/** The registry of the current test, in files that call `useRegistry`. */
+export let registry: ApiRegistry;
+
+export const useRegistry = (): void =>
+  beforeEach(async () => {
+    registry = await openTestRegistry();
+  });
+
+/** A CustomResourceDefinition with one version, `v1`. `resource` is `PLURAL.GROUP`. */
+export function definitionOf(resource: string, kind: string, openAPIV3Schema: ApiObject): ApiObject {
+  const [plural, ...group] = resource.split(".");
+  const versions = [{ name: "v1", served: true, storage: true, schema: { openAPIV3Schema } }];
+  return {
+    metadata: { name: resource },
+    spec: { group: group.join("."), scope: "Namespaced", names: { plural, kind }, versions },
+  };
 }

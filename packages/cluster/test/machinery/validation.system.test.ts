@@ -1,12 +1,8 @@
-import { beforeEach, describe, expect, it } from "vitest";
-import type { ApiRegistry } from "../../src/machinery/api-registry.ts";
+import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { configMap, openTestRegistry, pod } from "./support.ts";
+import { configMap, pod, registry, useRegistry } from "./support.ts";
 
-let registry: ApiRegistry;
-beforeEach(async () => {
-  registry = await openTestRegistry();
-});
+useRegistry();
 
 const container = (fields: ApiObject = {}) => ({ name: "main", image: "busybox", ...fields });
 const named = (spec: ApiObject, name = "x"): ApiObject => ({ metadata: { name, namespace: "default" }, spec });

@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
+import { text as textOf } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { issueAuthority, issueServingCertificate } from "../../src/apiserver/pki/issue.ts";
 import type { ApiRegistry, WatchMessage } from "../../src/machinery/api-registry.ts";
@@ -103,8 +104,7 @@ describe("a conversion webhook", () => {
     const authority = issueAuthority();
     const { certificatePem: cert, keyPem } = issueServingCertificate(authority, ["127.0.0.1"]);
     server = createServer({ cert, key: keyPem }, async (request, response) => {
-      let text = "";
-      for await (const chunk of request) text += chunk;
+      const text = await textOf(request);
       const review = JSON.parse(text);
       response.end(JSON.stringify({ ...review, response: { uid: review.request.uid, ...answer(review.request) } }));
     }).listen(0, "127.0.0.1");

@@ -24,14 +24,14 @@ export class FakeRegistry {
       ResourceTypes[R]
     >;
     objects.set(key, stored);
-    this.#tell(resource, { type: previous ? "MODIFIED" : "ADDED", object: stored, ...(previous && { previous }) });
+    this.#notify(resource, { type: previous ? "MODIFIED" : "ADDED", object: stored, ...(previous && { previous }) });
   }
 
   drop(resource: ResourceName, namespace: string, name: string): void {
     const object = this.#of(resource).get(`${namespace}/${name}`);
     if (!object) return;
     this.#of(resource).delete(`${namespace}/${name}`);
-    this.#tell(resource, { type: "DELETED", object, previous: object });
+    this.#notify(resource, { type: "DELETED", object, previous: object });
   }
 
   get<R extends string>(resource: R, namespace: string, name: string) {
@@ -77,7 +77,7 @@ export class FakeRegistry {
     return objects;
   }
 
-  #tell(resource: string, change: Change<ResourceTypes[ResourceName]>): void {
+  #notify(resource: string, change: Change<ResourceTypes[ResourceName]>): void {
     for (const listener of this.#listeners.get(resource) ?? []) listener(change);
   }
 }

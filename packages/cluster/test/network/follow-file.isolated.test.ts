@@ -1,15 +1,11 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { PodConfigFiles } from "../../src/network/pod-config-files.ts";
 import { followFile } from "../../src/network/preload/follow-file.ts";
+import { tempDir } from "../temp-dir.ts";
 
-function missingFolder(): string {
-  const parent = mkdtempSync(join(tmpdir(), "coracle-follow-"));
-  onTestFinished(() => rmSync(parent, { recursive: true }));
-  return join(parent, "live");
-}
+const missingFolder = (): string => join(tempDir(), "live");
 
 it("the file follower polls a file that can't be watched, and reports only changes", () => {
   vi.useFakeTimers();

@@ -50,6 +50,14 @@ const choose = (ingresses: readonly Stored<Ingress>[], host: string, path: strin
   chooseBackend(mergeRoutes(ingresses), host, path)?.replace(/^default\/(.*):80$/, "$1");
 
 describe("Ingress path matching", () => {
+  const nested: Path[] = [
+    ["/", "Prefix", "a"],
+    ["/aaa", "Prefix", "b"],
+  ];
+  const bothTypes: Path[] = [
+    ["/foo", "Prefix", "a"],
+    ["/foo", "Exact", "b"],
+  ];
   // The examples in the Kubernetes documentation, and cases that it leaves open.
   const cases: [rules: Path[], path: string, service: string | undefined][] = [
     [[["/", "Prefix", "a"]], "/any/path", "a"],
@@ -64,22 +72,8 @@ describe("Ingress path matching", () => {
     [[["/aaa/bb", "Prefix", "a"]], "/aaa/bbb", undefined],
     [[["/aaa/bbb", "Prefix", "a"]], "/aaa/bbb/ccc", "a"],
     [[["/aaa/bbb", "Prefix", "a"]], "/aaa/bbbxyz", undefined],
-    [
-      [
-        ["/", "Prefix", "a"],
-        ["/aaa", "Prefix", "b"],
-      ],
-      "/aaa/ccc",
-      "b",
-    ],
-    [
-      [
-        ["/", "Prefix", "a"],
-        ["/aaa", "Prefix", "b"],
-      ],
-      "/ccc",
-      "a",
-    ],
+    [nested, "/aaa/ccc", "b"],
+    [nested, "/ccc", "a"],
     [
       [
         ["/aaa", "Prefix", "a"],
@@ -89,22 +83,8 @@ describe("Ingress path matching", () => {
       "/aaa/bbb",
       "b",
     ],
-    [
-      [
-        ["/foo", "Prefix", "a"],
-        ["/foo", "Exact", "b"],
-      ],
-      "/foo",
-      "b",
-    ],
-    [
-      [
-        ["/foo", "Prefix", "a"],
-        ["/foo", "Exact", "b"],
-      ],
-      "/foo/x",
-      "a",
-    ],
+    [bothTypes, "/foo", "b"],
+    [bothTypes, "/foo/x", "a"],
     [[["/Foo", "Prefix", "a"]], "/foo", undefined],
     [[["/api/*", "ImplementationSpecific", "a"]], "/api/x", "a"],
     [[["/*", "ImplementationSpecific", "a"]], "/", "a"],

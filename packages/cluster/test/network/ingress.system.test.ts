@@ -99,8 +99,8 @@ const addressOf = (name: string) =>
 
 /** The URL of the shared site. The ports depend on what this machine permits. */
 function urlOf(scheme: "http" | "https", address = base): URL {
-  const said = events.findLast((event) => event.startsWith("Sync: Serving") && event.includes(`//${address}`)) ?? "";
-  return new URL(/\S+/.exec(said.slice(said.indexOf(`${scheme}://${address}`)))?.[0].replace(/,$/, "") ?? "");
+  const message = events.findLast((event) => event.startsWith("Sync: Serving") && event.includes(`//${address}`)) ?? "";
+  return new URL(/\S+/.exec(message.slice(message.indexOf(`${scheme}://${address}`)))?.[0].replace(/,$/, "") ?? "");
 }
 
 interface Ask {

@@ -2,13 +2,13 @@
  * Tests when the file that pods read is written: at once for policies and for pods that start under one, and batched
  * for everything else.
  */
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { PolicyTable } from "../../src/network/policy/decide.ts";
 import { type NetworkPolicies, startNetworkPolicies } from "../../src/network/policy/network-policies.ts";
+import { tempDir } from "../temp-dir.ts";
 import { FakeRegistry } from "./fake-registry.ts";
 
 let dir: string;
@@ -43,17 +43,14 @@ const podNamed = (index: number, address?: string, labels: Record<string, string
 
 const table = async (): Promise<PolicyTable> => JSON.parse(await readFile(join(dir, "policies.json"), "utf8"));
 
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "delivery-"));
+beforeEach(() => {
+  dir = tempDir();
   waiting = [];
   registry = new FakeRegistry();
   policies = startNetworkPolicies({ registry: registry.typed, dir, clock });
 });
 
-afterEach(async () => {
-  policies.stop();
-  await rm(dir, { recursive: true });
-});
+afterEach(() => policies.stop());
 
 function isolate(app: string): void {
   registry.put("networkpolicies.networking.k8s.io", {

@@ -1,10 +1,8 @@
 /** Programs in pods whose addresses are names for ports of 127.0.0.1. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -13,6 +11,7 @@ import { isSingleAddress } from "../../src/network/ports/detect.ts";
 import { PortMap } from "../../src/network/ports/port-map.ts";
 import { portToBind } from "../../src/network/ports/sockets.ts";
 import { preloadEnvironment } from "../../src/network/preload/environment.ts";
+import { tempDir } from "../temp-dir.ts";
 
 const net = 99;
 const plan = addressPlan(net);
@@ -21,13 +20,10 @@ const children: ChildProcess[] = [];
 let map: PortMap;
 
 beforeEach(() => {
-  map = new PortMap({ dir: mkdtempSync(join(tmpdir(), "ports-")), net });
+  map = new PortMap({ dir: tempDir(), net });
 });
 
-afterEach(async () => {
-  await Promise.all(children.splice(0).map(kill));
-  rmSync(map.location.dir, { recursive: true });
-});
+afterEach(() => Promise.all(children.splice(0).map(kill)));
 
 async function kill(child: ChildProcess): Promise<void> {
   if (child.kill("SIGKILL")) await once(child, "exit");
@@ -39,12 +35,12 @@ const imports = `
   const say = (value) => console.log(JSON.stringify(value));`;
 
 /** Starts a program in the pod with this address. Resolves with the first thing that it says. */
-async function inPod(podIp: string, program: string): Promise<{ child: ChildProcess; said: unknown }> {
+async function inPod(podIp: string, program: string): Promise<{ child: ChildProcess; output: unknown }> {
   const env = preloadEnvironment({ plan: { ...plan, ports: map.location }, podIp, pod: {} });
   const args = ["--input-type=module", "-e", imports + program];
   const child = spawn(process.execPath, args, { env, stdio: ["ignore", "pipe", "inherit"] });
   children.push(child);
-  for await (const line of createInterface(child.stdout)) return { child, said: JSON.parse(line) };
+  for await (const line of createInterface(child.stdout)) return { child, output: JSON.parse(line) };
   throw new TypeError("the program ended without a word");
 }
 
@@ -56,26 +52,26 @@ const portOf = (address: string): number | undefined => map.portOf("tcp", { addr
 
 test("with only 127.0.0.1, pods can listen on the same port, and see each other's addresses", async () => {
   const started = await Promise.all([inPod(a, server), inPod(b, server)]);
-  expect(started.map(({ said }) => said)).toEqual([a, b].map((address) => ({ address, family: "IPv4", port: 80 })));
-  const { said } = await inPod(
+  expect(started.map(({ output }) => output)).toEqual([a, b].map((address) => ({ address, family: "IPv4", port: 80 })));
+  const { output } = await inPod(
     b,
     `const socket = net.connect(80, "${a}");
      await once(socket, "connect");
      const ends = [socket.localAddress, socket.remoteAddress, socket.remotePort];
      say([ends, await text(socket), ${ask("localhost")}]);`,
   );
-  expect(said).toEqual([[b, a, 80], `${a}:80 sees ${b}`, `${b}:80 sees ${b}`]);
+  expect(output).toEqual([[b, a, 80], `${a}:80 sees ${b}`, `${b}:80 sees ${b}`]);
   expect(await text(connect(portOf(a) as number, "127.0.0.1"))).toBe(`${a}:80 sees 127.0.0.1`);
 });
 
 test("a virtual address is in use while its process runs, refuses after a kill, and can be reused", async () => {
   const { child } = await inPod(a, server);
-  expect((await inPod(a, server)).said).toBe("EADDRINUSE");
+  expect((await inPod(a, server)).output).toBe("EADDRINUSE");
   await kill(child);
   expect(portOf(a)).toBeUndefined();
-  expect((await inPod(b, `say(${ask(a)})`)).said).toBe(`connect ECONNREFUSED ${a}:80`);
+  expect((await inPod(b, `say(${ask(a)})`)).output).toBe(`connect ECONNREFUSED ${a}:80`);
   await inPod(a, server);
-  expect((await inPod(b, `say(${ask(a)})`)).said).toBe(`${a}:80 sees ${b}`);
+  expect((await inPod(b, `say(${ask(a)})`)).output).toBe(`${a}:80 sees ${b}`);
 });
 
 test("closed and reset sockets leave only the listener's last port in the port map", async () => {
@@ -102,7 +98,7 @@ test("datagrams carry virtual addresses, and a connected UDP socket gets ECONNRE
      socket.on("message", (_, { address, port }) => socket.send(address + ":" + port, port, address));
      socket.bind(53, () => say("bound"));`,
   );
-  const { said } = await inPod(
+  const { output } = await inPod(
     b,
     `const [plain, connected, refused] = [1, 2, 3].map(() => dgram.createSocket("udp4"));
      const heard = async (socket) => once(socket, "message").then(
@@ -112,7 +108,7 @@ test("datagrams carry virtual addresses, and a connected UDP socket gets ECONNRE
      refused.connect(54, "${a}", () => refused.send("?"));
      say(await Promise.all([plain, connected, refused].map(heard)));`,
   );
-  expect(said).toEqual([[`${b}:7`, a, 53], [`${b}:8`, a, 53], "ECONNREFUSED"]);
+  expect(output).toEqual([[`${b}:7`, a, 53], [`${b}:8`, a, 53], "ECONNREFUSED"]);
 });
 
 test("sweeping the port map removes a killed process's entries, unless the address is still in use", async () => {

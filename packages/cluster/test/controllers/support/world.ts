@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { ManualClock } from "@coracle/testing";
 import { onTestFinished } from "vitest";
 import { type ControllerSettings, resolveOptions } from "../../../src/controllers/options.ts";
@@ -8,8 +5,10 @@ import { type RunningControllers, startControllers } from "../../../src/controll
 import type { ApiRegistry } from "../../../src/machinery/api-registry.ts";
 import { createEventRecorder } from "../../../src/machinery/events.ts";
 import { openRegistry } from "../../../src/machinery/open-registry.ts";
+import { apiVersionOf, keyOfResource } from "../../../src/machinery/resources/resource-info.ts";
 import type { ApiObject, Stored } from "../../../src/machinery/types.ts";
 import { addressPlan } from "../../../src/network/addresses.ts";
+import { tempDir } from "../../temp-dir.ts";
 import { FakeKubelet, nodeObject } from "./fake-kubelet.ts";
 
 export interface World {
@@ -26,6 +25,9 @@ export interface World {
   advance(ms: number): Promise<void>;
   /** Creates objects from manifests, in order. */
   apply(...manifests: ApiObject[]): Promise<void>;
+  /** Like the registry's methods, but these then wait until the controllers have reacted. */
+  modify(...args: Parameters<ApiRegistry["modify"]>): Promise<void>;
+  delete(...args: Parameters<ApiRegistry["delete"]>): Promise<void>;
   podNames(namespace?: string): string[];
   /** The events about an object, as `reason: message`. */
   events(name: string): string[];
@@ -42,7 +44,7 @@ const maxRounds = 1000;
 /** A cluster in memory: the registry, the controllers, a fake kubelet and a stepped clock. It ends with the test. */
 export async function openWorld({ nodes = ["node-1"], ...settings }: WorldOptions = {}): Promise<World> {
   const clock = new ManualClock();
-  const volumesDir = await mkdtemp(join(tmpdir(), "coracle-volumes-"));
+  const volumesDir = tempDir();
   const registry = await openRegistry({ plan: addressPlan(10, { dnsPort: 5353 }), clock });
   const failures: string[] = [];
   const logFailure = (controller: string, key: string, error: unknown) =>
@@ -56,7 +58,6 @@ export async function openWorld({ nodes = ["node-1"], ...settings }: WorldOption
   onTestFinished(async () => {
     await Promise.all([controllers.stop(), kubelet.stop()]);
     await registry.close();
-    await rm(volumesDir, { recursive: true, force: true });
   });
 
   async function settle(): Promise<void> {
@@ -93,6 +94,8 @@ export async function openWorld({ nodes = ["node-1"], ...settings }: WorldOption
       for (const manifest of manifests) await registry.create(resourceOf(registry, manifest), manifest);
       await settle();
     },
+    modify: (...args) => registry.modify(...args).then(settle),
+    delete: (...args) => registry.delete(...args).then(settle),
     podNames: (namespace = "default") => registry.list("pods", { namespace }).map(({ metadata }) => metadata.name),
     events: (name) =>
       registry
@@ -107,10 +110,15 @@ export async function openWorld({ nodes = ["node-1"], ...settings }: WorldOption
   };
 }
 
+/** A world with one node, in which these objects have been created. */
+export async function worldWith(...manifests: ApiObject[]): Promise<World> {
+  const world = await openWorld();
+  await world.apply(...manifests);
+  return world;
+}
+
 function resourceOf(registry: ApiRegistry, { apiVersion = "v1", kind }: ApiObject): string {
-  const row = registry
-    .descriptors()
-    .find((each) => each.kind === kind && (each.group ? `${each.group}/${each.version}` : each.version) === apiVersion);
+  const row = registry.descriptors().find((each) => each.kind === kind && apiVersionOf(each) === apiVersion);
   if (!row) throw new TypeError(`${apiVersion} ${kind} is not served`);
-  return row.group ? `${row.plural}.${row.group}` : row.plural;
+  return keyOfResource(row);
 }
