@@ -9,9 +9,11 @@ export interface Live {
   /** False until the first connection is made or has failed. Data loaded earlier might miss an event. */
   readonly isReady: boolean;
   readonly isConnected: boolean;
-  /** Whether there was a connection before. */
-  readonly wasGreeted: boolean;
+  /** Whether an earlier connection has begun or failed, so that events may have been missed. */
+  readonly isReconnect: boolean;
   readonly chain: ChainView | undefined;
+  /** The last event about the mempool on this connection. */
+  readonly mempool?: Partial<ChainView>;
   /** Blocks that came since this page was opened, newest first. Their number is limited. */
   readonly blocks: readonly BlockView[];
   /** Increases when lists of blocks must be loaded again: after a reorganisation or missed events. */
@@ -32,7 +34,7 @@ const nothing = (): void => undefined;
 const empty: Live = {
   isReady: false,
   isConnected: false,
-  wasGreeted: false,
+  isReconnect: false,
   chain: undefined,
   blocks: [],
   generation: 0,
@@ -52,7 +54,7 @@ export function LiveProvider({ children }: { readonly children: ReactNode }) {
     const number = ++loaded.current;
     const chain = await request<ChainView>("/api/v1/blockchain").catch(() => undefined);
     if (number !== loaded.current) return;
-    if (chain) setLive((now) => ({ ...now, chain }));
+    if (chain) setLive((now) => withChain(now, chain));
     else setTimeout(() => number === loaded.current && void load(), RETRY_MS);
   }, []);
   useEffect(() => {
@@ -61,7 +63,8 @@ export function LiveProvider({ children }: { readonly children: ReactNode }) {
       setLive((now) => reduce(now, name, data));
       if (name === "hello" || name === "reset" || name === "reorganised") void load();
     };
-    const onConnected = (isConnected: boolean): void => setLive((now) => ({ ...now, isConnected, isReady: true }));
+    const onConnected = (isConnected: boolean): void =>
+      setLive((now) => ({ ...now, isConnected, isReady: true, isReconnect: now.isReconnect || !isConnected }));
     void listen({ key, wallet, signal: abort.signal, onEvent, onConnected });
     return () => abort.abort();
   }, [key, wallet, load]);
@@ -101,17 +104,19 @@ export function reduce(live: Live, name: string, data: string): Live {
     case "block": {
       const { block } = JSON.parse(data) as { readonly block: BlockView };
       const blocks = [block, ...live.blocks.filter(({ height }) => height < block.height)].slice(0, KEPT);
-      return { ...live, blocks, chain: live.chain && grown(live.chain, block) };
+      return { ...live, blocks, chain: live.chain && withBlock(live.chain, block) };
     }
-    case "mempool":
-      return { ...live, chain: live.chain && { ...live.chain, ...(JSON.parse(data) as Partial<ChainView>) } };
+    case "mempool": {
+      const mempool = JSON.parse(data) as Partial<ChainView>;
+      return { ...live, mempool, chain: live.chain && { ...live.chain, ...mempool } };
+    }
     case "payment":
       return { ...live, payments: live.payments + 1 };
     // Pages load their data after the first greeting. Before a later one, they may have missed something.
     case "hello":
-      return live.wasGreeted
-        ? { ...live, generation: live.generation + 1, payments: live.payments + 1 }
-        : { ...live, wasGreeted: true };
+      return live.isReconnect
+        ? { ...live, mempool: {}, generation: live.generation + 1, payments: live.payments + 1 }
+        : { ...live, isReconnect: true };
     case "reset":
     case "reorganised":
       return { ...live, blocks: [], generation: live.generation + 1, payments: live.payments + 1 };
@@ -120,13 +125,29 @@ export function reduce(live: Live, name: string, data: string): Live {
   }
 }
 
-const grown = (chain: ChainView, block: BlockView): ChainView => ({
-  ...chain,
-  height: block.height,
-  headers: Math.max(chain.headers, block.height),
-  difficulty: block.difficulty,
-  total_blocks: block.height + 1,
-  total_transactions: chain.total_transactions + (block.height > chain.height ? block.transaction_count : 0),
-  last_block_hash: block.hash,
-  last_block_timestamp: block.timestamp,
+/** Events may overtake the answer about the chain, so they are applied to it again. */
+const withChain = (live: Live, chain: ChainView): Live => ({
+  ...live,
+  chain: { ...live.blocks.reduceRight(withBlock, chain), ...live.mempool },
 });
+
+function withBlock(chain: ChainView, block: BlockView): ChainView {
+  // Either the answer has overtaken this event, or there was a reorganisation and a new answer follows.
+  if (block.height <= chain.height) return chain;
+  return {
+    ...chain,
+    height: block.height,
+    headers: Math.max(chain.headers, block.height),
+    difficulty: block.difficulty,
+    total_blocks: block.height + 1,
+    total_transactions: chain.total_transactions + block.transaction_count,
+    last_block_hash: block.hash,
+    last_block_timestamp: block.timestamp,
+  };
+}
+
+/** Combines the blocks of events with the loaded ones. Events may be missing where the page has reconnected. */
+export function merged(fresh: readonly BlockView[], known: readonly BlockView[]): readonly BlockView[] {
+  const byHeight = new Map([...known, ...fresh].map((block) => [block.height, block]));
+  return [...byHeight.values()].sort((a, b) => b.height - a.height);
+}

@@ -6,8 +6,10 @@ import { useLive } from "./live.tsx";
 export interface Loaded<T> {
   /** The last answer. It stays while a newer one is being loaded. */
   readonly data: T | undefined;
-  /** Whether it was kept from an earlier visit, and is being loaded again. */
-  readonly isKept: boolean;
+  /** True until the first answer for this path. Meanwhile `data` is what an earlier visit has cached, if anything. */
+  readonly isLoading: boolean;
+  /** How many reloads came before the request that `data` answers. It tells a reload's answer from earlier ones. */
+  readonly reloads: number;
   readonly error: unknown;
   reload(): void;
 }
@@ -25,7 +27,14 @@ const MAX_ANSWERS = 100;
 const FRESH_MS = 60_000;
 const RETRY_MS = 5000;
 
-function keep(name: string, answer: Answer): void {
+interface State<T> {
+  readonly path?: string;
+  readonly data?: T;
+  readonly reloads?: number;
+  readonly error?: unknown;
+}
+
+function cache(name: string, answer: Answer): void {
   answers.delete(name);
   answers.set(name, answer);
   if (answers.size > MAX_ANSWERS) answers.delete(answers.keys().next().value ?? "");
@@ -41,14 +50,15 @@ export function useData<T>(
 ): Loaded<T> {
   const { key, version } = options;
   const { isReady } = useLive();
-  const [state, setState] = useState<{ readonly path?: string; readonly data?: T; readonly error?: unknown }>({});
-  const [turn, setTurn] = useState(0);
+  const [state, setState] = useState<State<T>>({});
+  const [reloads, setReloads] = useState(0);
+  const reload = useCallback(() => setReloads((now) => now + 1), []);
   const name = `${key ?? ""} ${path}`;
   useEffect(() => {
     if (path === undefined || !isReady) return;
     const known = answers.get(name);
     const isFresh = known?.version === version && known?.changes === changesMade() && Date.now() - known.at < FRESH_MS;
-    if (turn === 0 && known && isFresh) {
+    if (reloads === 0 && known && isFresh) {
       setState({ path, data: known.data as T });
       return;
     }
@@ -56,29 +66,25 @@ export function useData<T>(
     const changes = changesMade();
     request<T>(path, { key, signal: abort.signal }).then(
       (data) => {
-        keep(name, { data, version, changes, at: Date.now() });
-        setState({ path, data });
+        cache(name, { data, version, changes, at: Date.now() });
+        setState({ path, data, reloads });
       },
       (error) => {
-        if (!abort.signal.aborted) setState((now) => ({ path, error, ...(now.path === path && { data: now.data }) }));
+        if (!abort.signal.aborted) setState((now) => ({ ...(now.path === path && now), path, error }));
       },
     );
     return () => abort.abort();
-  }, [path, key, name, version, turn, isReady]);
+  }, [path, key, name, version, reloads, isReady]);
   // A node that is only restarting needs no click to be asked again.
   const { error: failure } = state;
   useEffect(() => {
     if (!(failure instanceof ApiError) || ![0, 429, 503].includes(failure.status)) return;
-    const timer = setTimeout(
-      () => setTurn((now) => now + 1),
-      Math.max(RETRY_MS, 1000 * (failure.retryAfterSeconds ?? 0)),
-    );
+    const timer = setTimeout(reload, Math.max(RETRY_MS, 1000 * (failure.retryAfterSeconds ?? 0)));
     return () => clearTimeout(timer);
-  }, [failure]);
-  const reload = useCallback(() => setTurn((now) => now + 1), []);
+  }, [failure, reload]);
   // Don't show data or errors of the previous path. Show what is known of this one at once.
   const known = answers.get(name)?.data as T | undefined;
   const isLoaded = state.path === path;
   const { data = known, error } = isLoaded ? state : {};
-  return { data, isKept: !isLoaded, error, reload };
+  return { data, isLoading: !isLoaded, reloads: state.reloads ?? 0, error, reload };
 }

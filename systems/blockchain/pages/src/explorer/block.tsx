@@ -14,6 +14,7 @@ export function BlockPage({ id }: { readonly id: string }) {
   const block = useData<BlockView>(`/api/v1/blockchain/blocks/${encodeURIComponent(id)}`, { version: generation });
   const list = useData<Page<TransactionView>>(
     `/api/v1/blockchain/blocks/${encodeURIComponent(id)}/transactions?limit=25&page=${page}`,
+    { version: generation },
   );
   if (!block.data) return block.error ? <Missing error={block.error} /> : <Loading />;
   const { hash, previous_hash, height, timestamp, nonce, difficulty, merkle_root, size_bytes, confirmations } =

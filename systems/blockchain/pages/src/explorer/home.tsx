@@ -1,6 +1,6 @@
 /** The block explorer's start page: figures about the chain, and the newest blocks. */
 import type { BlockView, Page } from "../../../src/web/views.ts";
-import { useLive } from "../api/live.tsx";
+import { merged, useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";
 import { Age } from "../parts/age.tsx";
 import { useCalm, Waiting } from "../parts/calm.tsx";
@@ -49,10 +49,4 @@ export function HomePage() {
       </p>
     </>
   );
-}
-
-/** Combines the blocks that came since the page was loaded with those known before. */
-export function merged(fresh: readonly BlockView[], known: readonly BlockView[]): readonly BlockView[] {
-  const lowest = fresh.at(-1)?.height ?? Number.POSITIVE_INFINITY;
-  return [...fresh, ...known.filter(({ height }) => height < lowest)];
 }

@@ -23,6 +23,8 @@ function useTransaction(id: string) {
   const isConfirmed = (loaded.data?.block_height ?? null) !== null;
   useEffect(() => {
     if (isConfirmed) setSettled((now) => (now?.generation === generation ? now : { generation, version: current }));
+    // After a reorganisation, the old answer says that it is confirmed until the new one arrives.
+    else setSettled(undefined);
   }, [isConfirmed, generation, current]);
   // A payment that was just made may not have reached this webserver yet: ask once more.
   const isMissing = loaded.data === undefined && loaded.error !== undefined;

@@ -1,4 +1,3 @@
-import { useState } from "react";
 import type { MiningView } from "../../../src/web/views.ts";
 import { request } from "../api/client.ts";
 import { Failure } from "../parts/parts.tsx";
@@ -7,15 +6,15 @@ import { useAction } from "../wallet/use-action.ts";
 interface Props {
   readonly apiKey: string;
   readonly mining: MiningView | undefined;
+  readonly changed: () => void;
 }
 
 /** Starts and stops mining on this node. After a restart the node follows its settings again. */
-export function BackgroundMining({ apiKey, mining }: Props) {
-  const [changed, setChanged] = useState<MiningView>();
-  const isOn = (changed ?? mining)?.background;
+export function BackgroundMining({ apiKey, mining, changed }: Props) {
+  const isOn = mining?.background;
   const { run, isBusy, error } = useAction(async () => {
-    const path = `/api/admin/mining/${isOn ? "stop" : "start"}`;
-    setChanged(await request<MiningView>(path, { method: "POST", key: apiKey }));
+    await request(`/api/admin/mining/${isOn ? "stop" : "start"}`, { method: "POST", key: apiKey });
+    changed();
   });
   return (
     <section className="card" aria-labelledby="background">

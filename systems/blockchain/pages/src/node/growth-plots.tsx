@@ -1,8 +1,7 @@
 /** Plots the hash rate and the time between blocks for the newest blocks. */
 import type { BlockView, Page } from "../../../src/web/views.ts";
-import { useLive } from "../api/live.tsx";
+import { merged, useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";
-import { merged } from "../explorer/home.tsx";
 import { duration, scaled } from "../parts/format.ts";
 import { Failure } from "../parts/parts.tsx";
 import { Plot } from "../parts/plot.tsx";

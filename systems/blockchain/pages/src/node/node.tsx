@@ -81,7 +81,7 @@ export function NodePage() {
             keyOf={({ address, inbound }) => `${address} ${inbound}`}
             empty="None."
           />
-          <BackgroundMining apiKey={key} mining={mining.data} />
+          <BackgroundMining apiKey={key} mining={mining.data} changed={mining.reload} />
           <Generate apiKey={key} />
         </>
       )}

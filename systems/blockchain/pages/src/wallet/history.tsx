@@ -19,15 +19,9 @@ export function History({ wallet, apiKey, changed }: WalletContext) {
   const page = pageOf(useLocation());
   const [bumped, setBumped] = useState<string>();
   const path = walletPath(wallet, `/history?limit=25&page=${page}`);
-  const { data, isKept, error, reload } = useData<Page<HistoryView>>(path, { key: apiKey, version: pace });
-  // What came since an earlier visit need not wait, such as a payment that was just sent.
-  const calm = useCalm(isKept ? "" : path, data?.items, keyOf);
-  // After an action of the reader, what came of it need not wait.
-  const [before, setBefore] = useState<unknown>();
-  if (before !== undefined && data !== before) {
-    setBefore(undefined);
-    calm.show();
-  }
+  const { data, isLoading, reloads, error, reload } = useData<Page<HistoryView>>(path, { key: apiKey, version: pace });
+  // Rows are not held back if they came since an earlier visit, or with the reload after an action of the user.
+  const calm = useCalm(isLoading ? "" : `${path} ${reloads}`, data?.items, keyOf);
   if (!data) return error ? <Failure error={error} /> : <Loading />;
   const columns: readonly Column<HistoryView>[] = [
     { name: "Age", cell: ({ timestamp }) => <Age at={timestamp} /> },
@@ -50,7 +44,6 @@ export function History({ wallet, apiKey, changed }: WalletContext) {
   ];
   const isNew = data.total === 0 || (wallet.balance === 0 && wallet.immature > 0);
   const refresh = (): void => {
-    setBefore(data);
     reload();
     changed();
   };

@@ -29,7 +29,7 @@ export function Receive({ wallet, apiKey }: WalletContext) {
   };
   const current = list.data?.items.find(({ used }) => !used);
   // Whoever comes here wants an address that nobody has paid to.
-  const isDue = list.data !== undefined && current === undefined && isConnected;
+  const isDue = !list.isLoading && list.data !== undefined && current === undefined && isConnected;
   const first = useAction(async () => {
     await request(walletPath(wallet, "/addresses"), { method: "POST", key: apiKey, body: {} });
     list.reload();
@@ -66,7 +66,8 @@ export function Receive({ wallet, apiKey }: WalletContext) {
             <input name="label" maxLength={100} autoComplete="off" />
           </label>
           <Failure error={create.error} />
-          <button type="submit" disabled={create.isBusy || !isConnected}>
+          {/* The newest address is shown, so the user's must come after the one that this view creates. */}
+          <button type="submit" disabled={list.isLoading || first.isBusy || create.isBusy || !isConnected}>
             New address
           </button>
         </form>

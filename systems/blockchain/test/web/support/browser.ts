@@ -9,6 +9,7 @@ import { walletKey } from "./server.ts";
 
 /** Undefined if this machine has no Chromium. */
 export const executablePath = program("chromium");
+export const pagesDir = fileURLToPath(new URL("../../../pages/dist", import.meta.url));
 const TIMEOUT_MS = 30_000;
 let browser: Browser;
 
@@ -16,15 +17,18 @@ let browser: Browser;
 export function provideBrowser(): void {
   beforeAll(async () => {
     if (!executablePath) return;
-    const built = fileURLToPath(new URL("../../../pages/dist/index.html", import.meta.url));
-    if (!existsSync(built)) throw new TypeError("the pages are not built: npm run build");
+    if (!existsSync(`${pagesDir}/index.html`)) throw new TypeError("the pages are not built: npm run build");
     browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
   });
   afterAll(() => browser?.close());
 }
 
 /** Opens a page that is closed after the test. The test fails if the browser reported an error. */
-export async function open(node: NodeProcess, path = "/", viewport = { width: 1200, height: 900 }): Promise<Page> {
+export async function open(
+  node: Pick<NodeProcess, "url">,
+  path = "/",
+  viewport = { width: 1200, height: 900 },
+): Promise<Page> {
   const context = await browser.newContext({ viewport, baseURL: node.url ?? "", colorScheme: "light" });
   const page = await context.newPage();
   page.setDefaultTimeout(TIMEOUT_MS);
