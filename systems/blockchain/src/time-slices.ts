@@ -2,10 +2,10 @@
  * Cooperative time slicing: a long calculation on the main thread yields to the event loop after each slice of 10 ms,
  * so that the node keeps serving.
  *
- *     const turns = new Turns(signal);
+ *     const slicer = new TimeSlicer(signal);
  *     for (const item of many) {
  *       work(item);
- *       if (turns.isOver) await turns.next();
+ *       if (slicer.isOver) await slicer.next();
  *     }
  */
 const SLICE_MS = 10;
@@ -15,7 +15,7 @@ export const ITEMS_PER_STEP = 128;
 /**
  * Each waits for the one before it, so the event loop runs between any two slices, however many calculations there are.
  */
-let lastTurn: Promise<unknown> = Promise.resolve();
+let lastYield: Promise<unknown> = Promise.resolve();
 
 export class TimeSlicer {
   readonly #signal: AbortSignal | undefined;
@@ -32,8 +32,8 @@ export class TimeSlicer {
 
   /** Resolves after everything else that is due had its turn. Rejects with the signal's reason once it is aborted. */
   async next(): Promise<void> {
-    lastTurn = lastTurn.then(() => new Promise((resolve) => setImmediate(resolve)));
-    await lastTurn;
+    lastYield = lastYield.then(() => new Promise((resolve) => setImmediate(resolve)));
+    await lastYield;
     this.#signal?.throwIfAborted();
     this.#start = performance.now();
   }

@@ -11,7 +11,7 @@ import { setPrivateUmask } from "@coracle/pod/private-files";
 import { reasonOf } from "@coracle/pod/reason";
 import { BlockchainError } from "../errors.ts";
 import { openNode } from "../node/open-node.ts";
-import { shareLessMemory } from "../node/runtime.ts";
+import { shrinkBufferPool } from "../node/runtime.ts";
 import { VERSION } from "../node/version.ts";
 import { reportStart, startInBackground } from "./daemon.ts";
 import { openDebugLog } from "./debug-log.ts";
@@ -43,7 +43,7 @@ export async function bitcoind(argv: readonly string[] = process.argv.slice(2)):
 }
 
 async function run(argv: readonly string[]): Promise<void> {
-  shareLessMemory();
+  shrinkBufferPool();
   const { options, notes, warnings } = readOptions(argv);
   for (const warning of warnings) process.stderr.write(`${warning}\n`);
   if (options.daemon || options.daemonwait) return startInBackground(argv, options.printtoconsole);

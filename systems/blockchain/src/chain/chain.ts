@@ -205,7 +205,7 @@ export class NodeChain implements api.Chain {
     } finally {
       await hashed;
       this.#ahead.forget(block);
-      this.snapshot.look();
+      this.snapshot.resumeValidation();
     }
   }
 
@@ -259,7 +259,7 @@ export class NodeChain implements api.Chain {
 
   /** Continues to the best stored tip: after the start, and once a full disk has room again. */
   resume(): Promise<void> {
-    this.snapshot.look();
+    this.snapshot.resumeValidation();
     return this.#change(() => this.#activation.run());
   }
 

@@ -64,7 +64,7 @@ export interface ChainEvent {
 /** A block that is about to be connected or disconnected. */
 export type TipChange = Pick<ChainEvent, "kind" | "block" | "height" | "spent">;
 
-/** Does in slices what would make a listener hold the thread. The chain waits for it. */
+/** Does work in time slices that would block the event loop if a listener did it. The chain waits for it. */
 export interface ChainFollower {
   /** Called before a valid block is written. Readers must notice nothing: if the write fails, no event follows. */
   prepare(change: TipChange): Steps<void>;
@@ -73,13 +73,13 @@ export interface ChainFollower {
 }
 
 export type ChainListener = (event: ChainEvent) => void;
+/** Called when a stored block turns out invalid on the way to a better tip. It may have come long before. */
+export type RefusedListener = (entry: ChainEntry, refusal: Pick<Rejection, "reason" | "detail">) => void;
+
 /**
  * Called with the new tip after a block was connected or a whole reorganisation is complete. `reorganised` if blocks
  * were disconnected.
  */
-/** Called when a stored block turns out invalid on the way to a better tip. It may have come long before. */
-export type RefusedListener = (entry: ChainEntry, refusal: Pick<Rejection, "reason" | "detail">) => void;
-
 export type TipListener = (tip: ChainEntry, change: { readonly reorganised: boolean }) => void;
 
 /** Why a header or block was not accepted. `reason` is Bitcoin Core's code for it. */

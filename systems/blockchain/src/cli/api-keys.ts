@@ -6,7 +6,7 @@ import { connectKube, isInCluster, type KubeClient } from "@coracle/kube";
 import { ensureSecret, PodError } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 import { isPublished } from "../web/access.ts";
-import { chosenKeys, KEY_VARIABLES, keepKeys, keysPath, newKey, readKeys, writeKeys } from "../web/api-keys.ts";
+import { chosenKeys, KEY_VARIABLES, keysPath, loadOrCreateKeys, newKey, readKeys, writeKeys } from "../web/api-keys.ts";
 
 export interface ApiKeysOptions {
   /** The Secret's name. Used only in Kubernetes; elsewhere the keys are only in the file. */
@@ -26,7 +26,7 @@ export async function prepareApiKeys({ secret, env, log, ...options }: ApiKeysOp
   const path = keysPath(env.WALLET_FILE || "wallets/wallets.dat");
   const { connect = () => connectKube({ env }) } = options;
   if (secret !== undefined && isInCluster(env)) return copyKeys(await connect(), secret, path, log);
-  await keepKeys(path, chosen);
+  await loadOrCreateKeys(path, chosen);
   log(`The keys are in ${path}, which only its owner can read.`);
 }
 

@@ -3,7 +3,6 @@
  * there, and the shell keeps it in its history.
  */
 import { BlockchainError } from "../errors.ts";
-import { jsonOrText } from "./json-or-text.ts";
 import type { StandardInput } from "./standard-input.ts";
 
 const NEW = "new passphrase";
@@ -73,4 +72,15 @@ export async function askSecret(what: string, input: StandardInput): Promise<str
   const secret = await input.line(what);
   if (what !== NEW || !input.isTerminal || (await input.line(`${what} again`)) === secret) return secret;
   throw new BlockchainError("config", "the two passphrases differ; nothing was changed");
+}
+
+/** Parses JSON (numbers, true, false, null, lists, objects and quoted text). Returns any other text as it is. */
+function jsonOrText(text: string): unknown {
+  // Keep long numbers as text: a hash of digits only, or a large amount, would lose digits as a number.
+  if (/^\d{16,}$/.test(text)) return text;
+  try {
+    return JSON.parse(text) as unknown;
+  } catch {
+    return text;
+  }
 }

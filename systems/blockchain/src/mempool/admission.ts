@@ -24,7 +24,7 @@ import { sigOpCost } from "../script/sigops.ts";
 import { PoolEntry } from "./graph/entry.ts";
 import type { PoolGraph } from "./graph/graph.ts";
 import { withDescendants } from "./graph/relatives.ts";
-import { feeAt } from "./policy/policy.ts";
+import { feeAt } from "./policy/fee-rate.ts";
 import { checkReplacement, checkSignals } from "./policy/replacement.ts";
 import { checkStandard, checkStandardInputs } from "./policy/standard.ts";
 import { checkTruc, isTruc, TRUC_VIOLATION } from "./policy/truc.ts";

@@ -2,7 +2,7 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { createSerialQueue } from "@coracle/base/async";
 import { hashFromKey } from "../primitives/hash.ts";
-import type { OutPoint, Transaction } from "../primitives/transaction.ts";
+import type { OutPoint } from "../primitives/transaction.ts";
 import { eachSteps, inSlices, type Steps, TimeSlicer } from "../time-slices.ts";
 import { readPool, type SavedTransaction, writePool } from "./file.ts";
 import type { PoolEntry } from "./graph/entry.ts";
@@ -21,108 +21,56 @@ export async function openMempool(options: MempoolOptions): Promise<NodeMempool>
   return mempool;
 }
 
-export class NodeMempool implements api.Mempool {
+/** Connects the pool to the chain and to its file, and answers queries from its graph. */
+export class NodeMempool extends Pool implements api.Mempool {
   readonly #options: ResolvedMempoolOptions;
-  readonly #pool: Pool;
   readonly #unsubscribe: readonly (() => void)[];
   readonly #enqueue = createSerialQueue();
   #closing: Promise<void> | undefined;
 
   constructor(options: ResolvedMempoolOptions) {
+    super(options);
     const { chain } = options;
     this.#options = options;
-    this.#pool = new Pool(options);
     this.#unsubscribe = [
-      chain.follow({ prepare: (change) => this.#pool.prepare(change), cleanUp: () => this.#pool.cleanUp() }),
-      chain.subscribe((event) => this.#pool.onEvent(event)),
-      chain.onSettled((_, change) => this.#pool.onSettled(change)),
+      chain.follow(this),
+      chain.subscribe((event) => this.onEvent(event)),
+      chain.onSettled((_, change) => this.onSettled(change)),
     ];
   }
 
-  get size(): number {
-    return this.#pool.size;
-  }
-
-  get sequence(): number {
-    return this.#pool.sequence;
-  }
-
-  info(): api.MempoolInfo {
-    return this.#pool.info();
-  }
-
   get(txid: Buffer): api.MempoolEntry | undefined {
-    return this.#pool.graph.get(txid);
+    return this.graph.get(txid);
   }
 
   getByWtxid(wtxid: Buffer): api.MempoolEntry | undefined {
-    return this.#pool.graph.getByWtxid(wtxid);
+    return this.graph.getByWtxid(wtxid);
   }
 
   has(txid: Buffer): boolean {
-    return this.#pool.graph.get(txid) !== undefined;
-  }
-
-  hasOrphan(wtxid: Buffer): boolean {
-    return this.#pool.hasOrphan(wtxid);
-  }
-
-  keepOrphan(tx: Transaction, sender?: api.Sender): void {
-    this.#pool.keepOrphan(tx, sender);
-  }
-
-  forgetOrphansOf(sender: number): void {
-    this.#pool.forgetOrphansOf(sender);
+    return this.graph.get(txid) !== undefined;
   }
 
   entries(): IterableIterator<api.MempoolEntry> {
-    return this.#pool.graph.entries();
+    return this.graph.entries();
   }
 
   byAncestorRate(): IterableIterator<api.MempoolEntry> {
-    return this.#pool.graph.byAncestorRate();
+    return this.graph.byAncestorRate();
   }
 
   rank(): Steps<void> {
-    return this.#pool.graph.rank();
+    return this.graph.rank();
   }
 
   spender(outpoint: OutPoint): api.MempoolEntry | undefined {
-    return this.#pool.graph.spender(outpoint);
-  }
-
-  coin(outpoint: OutPoint) {
-    return this.#pool.coin(outpoint);
-  }
-
-  accept(tx: Transaction, options?: api.AcceptOptions): api.AcceptResult {
-    return this.#pool.accept(tx, options);
-  }
-
-  submit(tx: Transaction, options?: api.AcceptOptions): Promise<api.AcceptResult> {
-    return this.#pool.submit(tx, options);
-  }
-
-  test(tx: Transaction, options?: api.AcceptOptions): api.AcceptResult {
-    return this.#pool.test(tx, options);
-  }
-
-  testPackage(transactions: readonly Transaction[]): api.PackageResult {
-    return this.#pool.testPackage(transactions);
-  }
-
-  submitPackage(transactions: readonly Transaction[]): Promise<api.PackageResult> {
-    return this.#pool.submitPackage(transactions);
+    return this.graph.spender(outpoint);
   }
 
   remove(txid: Buffer): boolean {
-    const entry = this.#pool.graph.get(txid);
-    if (entry) this.#pool.remove([entry], "requested");
+    const entry = this.graph.get(txid);
+    if (entry) this.removeRecursive([entry], "requested");
     return entry !== undefined;
-  }
-
-  prioritise(txid: Buffer, feeDelta: number): void {
-    this.#pool.prioritise(txid, feeDelta);
   }
 
   ancestorsOf(entry: api.MempoolEntry): ReadonlySet<api.MempoolEntry> {
@@ -133,16 +81,8 @@ export class NodeMempool implements api.Mempool {
     return others(withDescendants([entry as PoolEntry]), entry);
   }
 
-  estimateFee(blocks: number, mode: "economical" | "conservative" = "economical"): api.FeeEstimate {
-    return this.#pool.estimateFee(blocks, mode);
-  }
-
   explainFee(blocks: number, share: number): RawEstimate {
-    return this.#pool.estimator.explain(blocks, share);
-  }
-
-  subscribe(listener: (event: api.MempoolEvent) => void): () => void {
-    return this.#pool.subscribe(listener);
+    return this.estimator.explain(blocks, share);
   }
 
   async load(): Promise<void> {
@@ -151,14 +91,14 @@ export class NodeMempool implements api.Mempool {
     await mkdir(dir, { recursive: true });
     const file = await readPool(join(dir, FILE));
     if (!file) return;
-    this.#pool.estimator.load(file.estimates);
-    for (const [txid, delta] of file.deltas) this.#pool.prioritise(txid, delta);
+    this.estimator.load(file.estimates);
+    for (const [txid, delta] of file.deltas) this.prioritise(txid, delta);
     const restored = await this.#restore(file.waiting);
     logger.info("transactions that waited wait again", { restored, dropped: file.waiting.length - restored });
   }
 
   prioritised(): readonly api.PrioritisedTransaction[] {
-    const { deltas, graph } = this.#pool;
+    const { deltas, graph } = this;
     return [...deltas].map(([key, feeDelta]) => ({
       txid: hashFromKey(key),
       feeDelta,
@@ -169,8 +109,8 @@ export class NodeMempool implements api.Mempool {
   async import(path: string, { keepTimes, keepFeeDeltas }: api.ImportOptions): Promise<boolean> {
     const file = await readPool(path);
     if (!file) return false;
-    if (keepFeeDeltas) await inSlices(eachSteps(file.deltas, ([txid, delta]) => this.#pool.prioritise(txid, delta)));
-    const waiting = keepTimes ? file.waiting : file.waiting.map(({ tx }) => ({ tx, time: this.#pool.now }));
+    if (keepFeeDeltas) await inSlices(eachSteps(file.deltas, ([txid, delta]) => this.prioritise(txid, delta)));
+    const waiting = keepTimes ? file.waiting : file.waiting.map(({ tx }) => ({ tx, time: this.now }));
     const restored = await this.#restore(waiting);
     this.#options.logger.info("transactions were imported", { restored, dropped: waiting.length - restored });
     return true;
@@ -185,7 +125,7 @@ export class NodeMempool implements api.Mempool {
     const { dir } = this.#options;
     if (dir === undefined) return undefined;
     const path = join(dir, FILE);
-    const { graph, deltas, estimator } = this.#pool;
+    const { graph, deltas, estimator } = this;
     await writePool(path, {
       // Write parents before children. After a reorganisation, a parent may have come later.
       waiting: [...graph.entries()]
@@ -211,7 +151,7 @@ export class NodeMempool implements api.Mempool {
     let restored = 0;
     const slicer = new TimeSlicer();
     for (const { tx, time } of waiting) {
-      if (await this.#pool.restore(tx, time)) restored++;
+      if (await this.restore(tx, time)) restored++;
       if (slicer.isOver) await slicer.next();
     }
     return restored;

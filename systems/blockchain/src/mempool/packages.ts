@@ -9,7 +9,7 @@ import { outPointKey, type Transaction, txid, txWeight } from "../primitives/tra
 import type { Admission } from "./admission.ts";
 import type { PoolEntry } from "./graph/entry.ts";
 import type { PoolGraph } from "./graph/graph.ts";
-import { feeAt } from "./policy/policy.ts";
+import { feeAt } from "./policy/fee-rate.ts";
 import { checkTrucInPackage, isTruc, TRUC_VIOLATION } from "./policy/truc.ts";
 import type { AcceptResult, MempoolPolicy, PackageOutcome, PackageResult } from "./types.ts";
 

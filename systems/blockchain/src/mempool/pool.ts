@@ -238,11 +238,11 @@ export class Pool {
   }
 
   /** Removes the entries and all their descendants, the descendants first. */
-  remove(roots: Iterable<PoolEntry>, reason: api.RemovalReason): void {
+  protected removeRecursive(roots: Iterable<PoolEntry>, reason: api.RemovalReason): void {
     for (const entry of this.graph.descendantsFirst(roots)) this.#removeOne(entry, reason);
   }
 
-  estimateFee(blocks: number, mode: "economical" | "conservative"): api.FeeEstimate {
+  estimateFee(blocks: number, mode: "economical" | "conservative" = "economical"): api.FeeEstimate {
     // As in Bitcoin Core, the shortest target is two blocks: a transaction that came too late for the next block says
     // nothing about that block's price.
     const target = Math.max(2, Math.min(Math.floor(blocks), MAX_TARGET));
@@ -259,7 +259,7 @@ export class Pool {
     yield* this.#blocks.prepare(change);
   }
 
-  onEvent(event: ChainEvent): void {
+  protected onEvent(event: ChainEvent): void {
     if (event.kind === "connected") this.#connected(event);
     else this.#disconnected(event);
   }
@@ -276,7 +276,7 @@ export class Pool {
    * The chain has reached its new tip. Removes entries that a reorganisation made invalid for the next block, and those
    * that have waited too long.
    */
-  onSettled({ reorganised }: { readonly reorganised: boolean }): void {
+  protected onSettled({ reorganised }: { readonly reorganised: boolean }): void {
     if (reorganised) this.#removeStale();
     this.#expire();
     this.#orphans.expire(this.now);
@@ -287,7 +287,7 @@ export class Pool {
     const oldest = this.now - this.#options.policy.expirySeconds;
     if (this.#earliestTime > oldest) return;
     const old = this.graph.filter(({ time }) => time <= oldest);
-    this.remove(old, "expired");
+    this.removeRecursive(old, "expired");
     this.#earliestTime = Number.POSITIVE_INFINITY;
     for (const { time } of this.graph.entries()) this.#earliestTime = Math.min(this.#earliestTime, time);
   }
@@ -297,7 +297,7 @@ export class Pool {
   }
 
   /** Restores a transaction from before a restart, with the time at which it first came. */
-  async restore(tx: Transaction, time: number): Promise<boolean> {
+  protected async restore(tx: Transaction, time: number): Promise<boolean> {
     if (time + this.#options.policy.expirySeconds <= this.now) return false;
     if (isLarge(tx) && (await this.#admission.prevalidateScripts(tx))) return false;
     const result = this.#admission.validate(tx);
@@ -316,7 +316,7 @@ export class Pool {
     const result = this.#admission.validate(tx, options);
     if (!result.ok) return result;
     const { entry, replaced } = result;
-    this.remove(replaced, "replaced");
+    this.removeRecursive(replaced, "replaced");
     this.#insert(entry);
     // On a chain without new blocks, this is when old entries are dropped.
     if (Math.abs(this.now - this.#expiredAt) >= EXPIRY_EVERY_SECONDS) this.#expire();
@@ -354,7 +354,7 @@ export class Pool {
       const rate = (leaving.fees * 1000) / leaving.vsize;
       this.#rolling.evicted(rate, this.now);
       this.#options.logger.debug("minimum fee raised", { rate });
-      this.remove([worst], "evicted");
+      this.removeRecursive([worst], "evicted");
     }
   }
 
@@ -378,7 +378,7 @@ export class Pool {
     const { chain } = this.#options;
     const medianTime = chain.medianTimePast(chain.tip);
     const stale = this.graph.filter((entry) => entry.isReorgSensitive && !this.#isValidAtTip(entry, medianTime));
-    this.remove(stale, "reorganisation");
+    this.removeRecursive(stale, "reorganisation");
   }
 
   #isValidAtTip({ tx, coins }: PoolEntry, medianTime: number): boolean {

@@ -5,6 +5,7 @@
 
 import { renameSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { codeOf } from "@coracle/base";
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 import { type Ban, isManualBan } from "../p2p/bans.ts";
@@ -20,8 +21,7 @@ export async function readBans(path: string, logger: Logger): Promise<readonly B
     if (made.length < all.length) logger.info("bans for misbehaviour are lifted", { count: all.length - made.length });
     return made;
   } catch (error) {
-    const isMissing = error instanceof Error && "code" in error && error.code === "ENOENT";
-    if (isMissing) {
+    if (codeOf(error) === "ENOENT") {
       logger.debug("no list of bans yet", { path });
       writeBans(path, [], logger);
     } else logger.warn("the list of bans can't be read", { path, reason: messageOf(error) });

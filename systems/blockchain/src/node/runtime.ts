@@ -7,6 +7,6 @@
 const SLAB_BYTES = 1024;
 
 /** Affects the whole process, so only a program may call it, never a library. Call it once, before anything else. */
-export function shareLessMemory(): void {
+export function shrinkBufferPool(): void {
   Buffer.poolSize = SLAB_BYTES;
 }

@@ -245,7 +245,7 @@ export class PeerNetwork implements Network {
     const now = clock.now();
     if (now - this.#lastTickMs > MAX_TICK_GAP_MS && !clock.isSet) this.#resetTimeouts(now);
     this.#lastTickMs = now;
-    this.#progress.look(this.#syncView(), now);
+    this.#progress.update(this.#syncView(), now);
     if (this.#isActive) this.#dialer.tick();
     for (const peer of this.#peers()) this.#checkPeer(peer, now);
     handleStalledPeers(this.#state);
@@ -371,7 +371,7 @@ export class PeerNetwork implements Network {
 
   #onTip(tip: ChainEntry): void {
     this.#state.refused.clear();
-    this.#progress.look(this.#syncView(), this.#options.clock.now());
+    this.#progress.update(this.#syncView(), this.#options.clock.now());
     const isSilent = this.isSyncing || tip.work < this.#options.minimumWork;
     if (!isSilent) for (const peer of this.#peers()) if (peer.isReady) announceTip(this.#state, peer, tip);
     this.#schedule();

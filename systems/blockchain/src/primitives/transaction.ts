@@ -315,6 +315,9 @@ export const txWeight = (tx: Transaction): number => baseSize(tx) * 3 + totalSiz
 /** Virtual bytes, on which fees are based: a quarter of the weight, rounded up. */
 export const txVsize = (tx: Transaction): number => Math.ceil(txWeight(tx) / 4);
 
+export const totalValue = (outputs: readonly { readonly value: number }[]): number =>
+  outputs.reduce((sum, { value }) => sum + value, 0);
+
 /** Whether an input refers to no output, as only the input of a coinbase does. */
 export const isNullOutPoint = (point: OutPoint): boolean =>
   point.index === 0xffffffff && point.hash.every((byte) => byte === 0);

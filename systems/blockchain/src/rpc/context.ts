@@ -9,7 +9,6 @@ import type { Wallets } from "../wallet/api.ts";
 import type { Notifier } from "../zmq/notifier.ts";
 import { type Call, type Method, type ParameterTable, method as row, type ValuesOf } from "./method.ts";
 import { METHOD_CLASSES, type MethodName } from "./method-classes.ts";
-import type { RunningCalls } from "./running-calls.ts";
 
 export interface RpcContext {
   readonly chain: Chain;
@@ -21,7 +20,7 @@ export interface RpcContext {
   readonly filters: FilterIndex | undefined;
   readonly notifier: Pick<Notifier, "notifications">;
   /** The calls that are being answered, this one included. */
-  readonly calls: Pick<RunningCalls, "list">;
+  readonly calls: ReadonlySet<RunningCall>;
   readonly userAgent: string;
   readonly startedAtMs: number;
   /** Bitcoin Core's tools expect to see only the indexes that they asked for. */
@@ -35,6 +34,12 @@ export interface RpcContext {
   readonly setMockTime: ((seconds: number | undefined) => void) | undefined;
   /** Starts to stop the node. */
   stop(): void;
+}
+
+export interface RunningCall {
+  readonly method: string;
+  /** As `performance.now()`. */
+  readonly startedMs: number;
 }
 
 export interface RpcMethod extends Method<RpcContext> {

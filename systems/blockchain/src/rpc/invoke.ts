@@ -1,14 +1,13 @@
 /** Dispatches a JSON-RPC call to its method. */
 
 import { createSemaphores } from "../limits/request-classes.ts";
-import type { RpcContext, RpcMethod } from "./context.ts";
+import type { RpcContext, RpcMethod, RunningCall } from "./context.ts";
 import { RpcError } from "./errors.ts";
 import { type Invoke, readParameters } from "./method.ts";
-import { RunningCalls } from "./running-calls.ts";
 
 export function createInvoke(parts: Omit<RpcContext, "calls">, methods: readonly RpcMethod[]): Invoke {
   const table = new Map(methods.map((method) => [method.name, method]));
-  const calls = new RunningCalls();
+  const calls = new Set<RunningCall>();
   const semaphores = createSemaphores();
   const context: RpcContext = { ...parts, calls };
   return async (name, params, call) => {
@@ -19,9 +18,12 @@ export function createInvoke(parts: Omit<RpcContext, "calls">, methods: readonly
     if (method.requestClass === "wait" && semaphore?.isFull)
       throw new RpcError("misc", "Too many calls wait for blocks already. Try again when one of them has ended");
     const leave = semaphore && (await semaphore.enter(call.signal));
+    const running = { method: name, startedMs: performance.now() };
+    calls.add(running);
     try {
-      return await calls.during(name, async () => method.run(context, values, call));
+      return await method.run(context, values, call);
     } finally {
+      calls.delete(running);
       // A lazy result keeps what it is made from until it is written.
       if (leave && call.whenWritten) call.whenWritten(leave);
       else leave?.();

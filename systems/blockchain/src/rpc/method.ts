@@ -5,6 +5,7 @@
 import { hashFromText } from "../primitives/hash.ts";
 import type { RpcCode } from "../rpc-codes.ts";
 import { RpcError } from "./errors.ts";
+import { isObject } from "./values.ts";
 
 export interface Parameter<T> {
   readonly help: string;
@@ -129,11 +130,7 @@ export const param = {
   /** Any JSON. The method checks it itself. */
   json: (help: string) => kind(help, (value) => value),
   object: (help: string) =>
-    kind(help, (value, name) =>
-      typeof value === "object" && value !== null && !Array.isArray(value)
-        ? (value as Readonly<Record<string, unknown>>)
-        : throwWrongType(name, value, "object"),
-    ),
+    kind(help, (value, name) => (isObject(value) ? value : throwWrongType(name, value, "object"))),
   /** `elementName` is what errors call an element; default: its index. */
   list: <T>(help: string, element: Parameter<T>, elementName?: string) =>
     kind(help, (value, name) =>

@@ -4,14 +4,12 @@ import type { KeyStore } from "../descriptors/key-store.ts";
 import { hash160, sha256 } from "../primitives/hash.ts";
 import { outPointKey } from "../primitives/transaction.ts";
 import type { SpentOutput } from "../signing/transaction.ts";
-import { RpcError } from "./errors.ts";
+import { RpcError, throwInvalidParameter } from "./errors.ts";
 import { optional, param } from "./method.ts";
 import { satoshis } from "./values.ts";
 import { shortScriptText } from "./views/script.ts";
 
-type Given = Readonly<Record<string, unknown>>;
-
-const invalid = (message: string): RpcError => new RpcError("invalidParameter", message);
+type JsonObject = Readonly<Record<string, unknown>>;
 
 /**
  * Returns the outputs by `outPointKey`, and puts their scripts into the store. `known` finds outputs in chain and
@@ -19,7 +17,7 @@ const invalid = (message: string): RpcError => new RpcError("invalidParameter", 
  * nobody else knows them.
  */
 export function readPreviousOutputs(
-  given: readonly Given[],
+  given: readonly JsonObject[],
   store: KeyStore,
   known: (key: string) => SpentOutput | undefined,
   needsScripts: boolean,
@@ -45,7 +43,7 @@ export function readPreviousOutputs(
   );
 }
 
-function addScripts(one: Given, output: Buffer, store: KeyStore, isNeeded: boolean): void {
+function addScripts(one: JsonObject, output: Buffer, store: KeyStore, isNeeded: boolean): void {
   const kind = destinationOf(output)?.kind;
   if (kind !== "scripthash" && kind !== "witness_v0_scripthash") return;
   const scriptNamed = (name: string): Buffer | undefined =>
@@ -53,13 +51,13 @@ function addScripts(one: Given, output: Buffer, store: KeyStore, isNeeded: boole
   const [redeem, witness] = [scriptNamed("redeemScript"), scriptNamed("witnessScript")];
   const script = witness ?? redeem;
   if (!script && !isNeeded) return;
-  if (!script) throw invalid("Missing redeemScript/witnessScript");
+  if (!script) throwInvalidParameter("Missing redeemScript/witnessScript");
   const program = witnessScript(0, sha256(script));
   // Callers may name the witness script as the redeem script too, or what commits to it.
   if (witness && redeem && !redeem.equals(witness) && !redeem.equals(program))
-    throw invalid("redeemScript does not correspond to witnessScript");
+    throwInvalidParameter("redeemScript does not correspond to witnessScript");
   const fitting = kind === "scripthash" ? [script, program].map((each) => scriptHashScript(hash160(each))) : [program];
   if (!fitting.some((each) => each.equals(output)))
-    throw invalid("redeemScript/witnessScript does not match scriptPubKey");
+    throwInvalidParameter("redeemScript/witnessScript does not match scriptPubKey");
   for (const each of [script, program]) store.addScript(each);
 }

@@ -6,8 +6,9 @@ import type { DescriptorPrefixes } from "../descriptors/parse-key.ts";
 import type { Expansion } from "../descriptors/scripts.ts";
 import { requireFreeHeap } from "../limits/limits.ts";
 import { inSlices, mapSteps, type Steps } from "../time-slices.ts";
-import { RpcError } from "./errors.ts";
+import { RpcError, throwInvalidParameter } from "./errors.ts";
 import { param } from "./method.ts";
+import { isObject } from "./values.ts";
 
 /** A descriptor with the indexes that are wanted of it, both included. */
 export interface ScanObject {
@@ -33,16 +34,13 @@ export function readDescriptors(text: string, prefixes: DescriptorPrefixes, opti
 export function readRange(value: unknown): readonly [first: number, last: number] {
   const [first, last] =
     typeof value === "number" ? [0, value] : Array.isArray(value) && value.length === 2 ? value : [];
-  const wrong = (message: string): never => {
-    throw new RpcError("invalidParameter", message);
-  };
   if (!Number.isSafeInteger(first) || !Number.isSafeInteger(last))
-    return wrong("Range must be specified as end or as [begin,end]");
+    throwInvalidParameter("Range must be specified as end or as [begin,end]");
   if (Array.isArray(value) && first > last)
-    return wrong("Range specified as [begin,end] must not have begin after end");
-  if (first < 0) return wrong("Range should be greater or equal than 0");
-  if (last < 0 || last >= HARDENED) return wrong("End of range is too high");
-  if (last >= first + MAX_RANGE) return wrong("Range is too large");
+    throwInvalidParameter("Range specified as [begin,end] must not have begin after end");
+  if (first < 0) throwInvalidParameter("Range should be greater or equal than 0");
+  if (last < 0 || last >= HARDENED) throwInvalidParameter("End of range is too high");
+  if (last >= first + MAX_RANGE) throwInvalidParameter("Range is too large");
   return [first, last];
 }
 
@@ -61,7 +59,7 @@ function readScanObject(value: unknown, prefixes: DescriptorPrefixes): readonly 
 }
 
 function fieldsOf(value: unknown): { readonly desc?: unknown; readonly range?: unknown } {
-  if (typeof value === "object" && value !== null && !Array.isArray(value)) return value;
+  if (isObject(value)) return value;
   throw new RpcError("invalidParameter", "Scan object needs to be either a string or an object");
 }
 

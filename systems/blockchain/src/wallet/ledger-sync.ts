@@ -177,7 +177,7 @@ export class LedgerSync {
 
     for (const { transaction, ...facts } of remembered)
       if (!this.#takenBack.has(hashKey(txid(transaction)))) ledger.restore(transaction, facts);
-    for (const placed of conflicts) ledger.replay(placed);
+    for (const confirmed of conflicts) ledger.replay(confirmed);
     addPool(ledger, this.#options.pool);
     for (const [key, note] of notes) {
       const wtx = ledger.wtx(key);
@@ -209,10 +209,10 @@ export class LedgerSync {
         this.#scan = { sinceMs, progress: done++ / keyPool.size };
         if (slicer.isOver) await slicer.next();
         await chain.requireHistory(owned.script, first);
-        for await (const placed of chain.historyOf(owned.script, first)) {
+        for await (const confirmed of chain.historyOf(owned.script, first)) {
           if (this.#stopped) return [];
           keyPool.markUsed(owned);
-          found.set(`${placed.height}/${placed.index}/${placed.blockHash.toString("hex")}`, placed);
+          found.set(`${confirmed.height}/${confirmed.index}/${confirmed.blockHash.toString("hex")}`, confirmed);
         }
         this.#requireWanted();
       }

@@ -88,14 +88,14 @@ async function* historyPages(chain: Chain, script: Buffer): AsyncGenerator<reado
 async function* historyOf(chain: Chain, script: Buffer, fromHeight: number): AsyncGenerator<ConfirmedTransaction> {
   for await (const items of historyPages(chain, script)) {
     for (const item of items) {
-      const placed = item.height >= fromHeight ? await placedOf(chain, item) : undefined;
-      if (placed) yield placed;
+      const confirmed = item.height >= fromHeight ? await confirmedOf(chain, item) : undefined;
+      if (confirmed) yield confirmed;
     }
   }
 }
 
 /** Undefined if the transaction's block has left the chain meanwhile. An event reports that. */
-async function placedOf(chain: Chain, { txid }: HistoryItem): Promise<ConfirmedTransaction | undefined> {
+async function confirmedOf(chain: Chain, { txid }: HistoryItem): Promise<ConfirmedTransaction | undefined> {
   const found = await chain.transaction(txid);
   if (!found) return undefined;
   const { tx, entry, position } = found;

@@ -6,6 +6,7 @@ import { AddressBook } from "./address-book.ts";
 import type { Wallet } from "./api.ts";
 import { CoinLocks } from "./coin-locks.ts";
 import { coinsOf } from "./coins.ts";
+import type { WalletDependencies } from "./dependencies.ts";
 import type { WalletRecord } from "./file/document.ts";
 import { type ImportOutcome, importDescriptors } from "./import/importer.ts";
 import type { DescriptorRequest } from "./import/plan.ts";
@@ -19,7 +20,6 @@ import type { TxChange } from "./ledger/ledger.ts";
 import { paidOwners, reusedScripts } from "./ledger/reuse.ts";
 import { LedgerSync, type UnconfirmedRecord, unconfirmedRecordsOf } from "./ledger-sync.ts";
 import { branchFor } from "./new-address.ts";
-import type { WalletDependencies } from "./parts.ts";
 import { Passphrase } from "./passphrase.ts";
 import { Rebroadcaster } from "./rebroadcaster.ts";
 import { recordOf } from "./record.ts";
@@ -121,7 +121,7 @@ export class ChainWallet implements Wallet {
     return { height: this.#ledgerSync.height, coinbaseMaturity: network.coinbaseMaturity, spendsUnconfirmedChange };
   }
 
-  get #statement(): HistoryContext {
+  get #historyContext(): HistoryContext {
     return {
       ledger: this.#ledgerSync.ledger,
       chainInfo: this.#chainInfo,
@@ -183,23 +183,23 @@ export class ChainWallet implements Wallet {
   }
 
   history({ withChange = false, afterHeight = -1 } = {}): Steps<readonly HistoryEntry[]> {
-    return entriesAfter(this.#statement, afterHeight, withChange ? "all" : "labelled");
+    return entriesAfter(this.#historyContext, afterHeight, withChange ? "all" : "labelled");
   }
 
   *lastSeen(): Iterable<HistoryEntry> {
-    const statement = this.#statement;
-    for (const wtx of [...statement.ledger.wtxs()].reverse()) yield* entriesOf(statement, wtx).reverse();
+    const context = this.#historyContext;
+    for (const wtx of [...context.ledger.wtxs()].reverse()) yield* entriesOf(context, wtx).reverse();
   }
 
   historyPart(skip: number, count: number): { readonly entries: readonly HistoryEntry[]; readonly total: number } {
-    const statement = this.#statement;
-    return { entries: entriesBetween(statement, skip, count), total: statement.ledger.timeline.lines };
+    const context = this.#historyContext;
+    return { entries: entriesBetween(context, skip, count), total: context.ledger.timeline.lines };
   }
 
   transaction(txid: string): WalletTransaction | undefined {
     const hash = hashFromText(txid);
     const wtx = hash && this.#ledgerSync.ledger.wtx(hashKey(hash));
-    return wtx && transactionOf(this.#statement, wtx);
+    return wtx && transactionOf(this.#historyContext, wtx);
   }
 
   async newAddress(options: { label?: string | undefined; type?: AddressType | undefined } = {}): Promise<string> {
@@ -388,7 +388,7 @@ export class ChainWallet implements Wallet {
   }
 
   #changed({ wtx, kind }: TxChange): void {
-    const { amount } = transactionOf(this.#statement, wtx);
+    const { amount } = transactionOf(this.#historyContext, wtx);
     // After a payment of ours has lost its block, perhaps nobody else has it. So save it.
     if (kind === "unconfirmed" && this.#ledgerSync.ledger.debitOf(wtx).value > 0)
       this.#save().catch((error: unknown) => this.#deps.config.onError?.("a wallet could not be saved", error));

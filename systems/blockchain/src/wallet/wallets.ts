@@ -1,5 +1,6 @@
 /** All wallets of a node: the file, and the loaded wallets, which follow the chain. */
 import { randomBytes, randomInt } from "node:crypto";
+import { createSerialQueue } from "@coracle/base/async";
 import { outPointKey } from "../primitives/transaction.ts";
 import { WalletError } from "../wallet-error.ts";
 import type { Wallets } from "./api.ts";
@@ -54,14 +55,14 @@ export class ChainWallets implements Wallets {
   readonly #loaded = new Map<string, ChainWallet>();
   readonly #listeners = new Set<(event: WalletEvent) => void>();
   readonly #unloaded: UnloadedKeyPools;
-  #turn: Promise<unknown> = Promise.resolve();
-  #slicer = 0;
+  readonly #queue = createSerialQueue();
+  #queuedTasks = 0;
   #closed = false;
 
   constructor(file: WalletFile, config: WalletConfig) {
     this.#file = file;
     this.#config = { random: (n) => randomInt(n), ...config };
-    this.#unloaded = new UnloadedKeyPools((record) => this.#ringOf(record), config.chain);
+    this.#unloaded = new UnloadedKeyPools((record) => this.#keyPoolOf(record), config.chain);
   }
 
   names(): readonly string[] {
@@ -184,7 +185,7 @@ export class ChainWallets implements Wallets {
   }
 
   get isReading(): boolean {
-    return this.#slicer > 0 || this.loaded().some((wallet) => wallet.info().scanning);
+    return this.#queuedTasks > 0 || this.loaded().some((wallet) => wallet.info().scanning);
   }
 
   subscribe(listener: (event: WalletEvent) => void): () => void {
@@ -198,7 +199,7 @@ export class ChainWallets implements Wallets {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    await this.#turn.catch(() => undefined);
+    await this.#queue(async () => undefined);
     for (const wallet of this.#loaded.values()) {
       await wallet.stop();
       await this.#file.put(wallet.record());
@@ -231,7 +232,7 @@ export class ChainWallets implements Wallets {
   }
 
   /** The scripts of a wallet that does not follow the chain. */
-  #ringOf(record: WalletRecord): KeyPool {
+  #keyPoolOf(record: WalletRecord): KeyPool {
     const { network, gapLimit = GAP_LIMIT } = this.#config;
     const imported = (record.descriptors ?? []).map((one) =>
       importedBranch(one, network, () => undefined, this.#config.gapLimit),
@@ -285,13 +286,8 @@ export class ChainWallets implements Wallets {
 
   #enqueue<T>(work: () => Promise<T>): Promise<T> {
     if (this.#closed) throw new WalletError("closed", "The node is stopping.");
-    this.#slicer++;
-    const turn = this.#turn
-      .catch(() => undefined)
-      .then(work)
-      .finally(() => this.#slicer--);
-    this.#turn = turn;
-    return turn;
+    this.#queuedTasks++;
+    return this.#queue(work).finally(() => this.#queuedTasks--);
   }
 }
 

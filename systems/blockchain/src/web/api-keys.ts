@@ -37,7 +37,7 @@ const isOwn = (key: string | undefined): key is string => key !== undefined && k
  * Resolves with the keys to use. `created` has those that were just created and written to the file. Rejects with
  * BlockchainError `config`.
  */
-export async function keepKeys(
+export async function loadOrCreateKeys(
   path: string,
   chosen: Partial<ApiKeys>,
 ): Promise<{ readonly keys: ApiKeys; readonly created: Partial<ApiKeys> }> {

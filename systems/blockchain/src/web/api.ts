@@ -12,7 +12,7 @@ import { addressOf } from "./limits/client-address.ts";
 import { accessAt, type Mount, type Route } from "./routes/route.ts";
 import { routes } from "./routes/routes.ts";
 import { envelope, eventsQuery, idempotencyKey } from "./schemas.ts";
-import { securityHeaders } from "./security-headers.ts";
+import { hijack } from "./security-headers.ts";
 import type { WalletView } from "./views.ts";
 import type { WalletRouter } from "./wallet-routing/router.ts";
 
@@ -97,7 +97,7 @@ function serve(
       };
       const { idOf } = walletRouter;
       const { find: effectOf } = idempotency;
-      const signal = goneSignal(reply);
+      const signal = disconnectSignal(reply);
       const handle = (): unknown =>
         row.handle({ backend, params, query, body, signal, once, effectOf, idOf, withOthers });
       const data = await (semaphore ? semaphore.run(signal, handle) : handle());
@@ -127,16 +127,14 @@ function serveEvents(server: FastifyInstance, mount: Mount, { events, walletRout
         return;
       // Do this before `hijack`: afterwards Fastify no longer sends an error to the client.
       events.admit(address);
-      reply.hijack();
-      for (const [name, value] of Object.entries({ ...securityHeaders, ...reply.getHeaders() }))
-        if (value !== undefined) reply.raw.setHeader(name, value);
+      hijack(reply);
       const audience = mount === "v1" ? "public" : "wallet";
       events.join(reply.raw, { address, audience, lastId: typeof id === "string" ? id : undefined });
     },
   );
 }
 
-function goneSignal({ raw }: FastifyReply): AbortSignal {
+function disconnectSignal({ raw }: FastifyReply): AbortSignal {
   const gone = new AbortController();
   raw.once("close", () => {
     if (!raw.writableFinished) gone.abort(new BlockchainError("closed", "the client has left"));

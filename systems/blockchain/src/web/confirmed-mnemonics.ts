@@ -3,6 +3,7 @@
  * costs nothing: the web UI then asks again.
  */
 import { dirname, join, resolve } from "node:path";
+import { createSerialQueue } from "@coracle/base/async";
 import { readText } from "@coracle/base/text";
 import { replaceFile } from "../wallet/file/durable.ts";
 
@@ -22,14 +23,13 @@ export const confirmedMnemonicsPath = (walletFile: string): string =>
 /** A missing or damaged file counts as empty. */
 export async function openConfirmedMnemonics(path: string): Promise<ConfirmedMnemonics> {
   const known = new Set(await readText(path).then(fingerprintsIn, () => []));
-  let saved: Promise<void> = Promise.resolve();
+  const enqueue = createSerialQueue();
   return {
     has: (fingerprint) => known.has(fingerprint),
     add: (fingerprint) => {
       known.add(fingerprint);
       const content = JSON.stringify({ format: 1, wallets: [...known].slice(-MAX_WALLETS) });
-      saved = saved.catch(() => undefined).then(() => replaceFile(path, `${content}\n`));
-      return saved;
+      return enqueue(() => replaceFile(path, `${content}\n`));
     },
   };
 }

@@ -7,6 +7,8 @@
  */
 import { createHash } from "node:crypto";
 import { dirname, join, resolve } from "node:path";
+import { codeOf } from "@coracle/base";
+import { createSerialQueue } from "@coracle/base/async";
 import { readText } from "@coracle/base/text";
 import type { Logger } from "@coracle/pod";
 import { BlockchainError, messageOf } from "../errors.ts";
@@ -136,14 +138,11 @@ export async function openIdempotencyStore(
   { logger, ...options }: Pick<IdempotencyOptions, "wallets" | "now"> & { readonly logger: Logger },
 ): Promise<IdempotencyStore> {
   await removePartial(path).catch(() => undefined);
-  let saved: Promise<void> = Promise.resolve();
+  const enqueue = createSerialQueue();
   return createIdempotencyStore({
     ...options,
     known: await readAnswers(path, logger),
-    save: (answers) => {
-      saved = saved.catch(() => undefined).then(() => replaceFile(path, `${JSON.stringify({ format: 1, answers })}\n`));
-      return saved;
-    },
+    save: (answers) => enqueue(() => replaceFile(path, `${JSON.stringify({ format: 1, answers })}\n`)),
   });
 }
 
@@ -157,8 +156,7 @@ async function readAnswers(path: string, logger: Logger): Promise<readonly Store
     if (format === 1 && Array.isArray(answers)) return answers as readonly StoredResponse[];
     throw new BlockchainError("malformed", "it has another format");
   } catch (error) {
-    const isMissing = (error as { readonly code?: unknown }).code === "ENOENT";
-    if (!isMissing)
+    if (codeOf(error) !== "ENOENT")
       logger.warn("earlier Idempotency-Keys are forgotten: their file can't be read", {
         path,
         error: messageOf(error),

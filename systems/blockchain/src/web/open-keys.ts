@@ -4,14 +4,14 @@
  */
 import { type Logger, podIdentity } from "@coracle/pod";
 import { type ApiKeys, isPublished } from "./access.ts";
-import { chosenKeys, KEY_VARIABLES, type KeySettings, keepKeys, keysPath } from "./api-keys.ts";
+import { chosenKeys, KEY_VARIABLES, type KeySettings, keysPath, loadOrCreateKeys } from "./api-keys.ts";
 
 export async function openKeys(
   settings: KeySettings & { readonly walletFile: string },
   logger: Logger,
 ): Promise<ApiKeys> {
   const path = keysPath(settings.walletFile);
-  const { keys, created } = await keepKeys(path, chosenKeys(settings));
+  const { keys, created } = await loadOrCreateKeys(path, chosenKeys(settings));
   for (const [variable, key] of [
     [KEY_VARIABLES.admin, settings.bitcoinApiAdminKey],
     [KEY_VARIABLES.wallet, settings.bitcoinApiWalletKey],

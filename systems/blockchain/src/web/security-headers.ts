@@ -1,5 +1,5 @@
 /** Adds security headers to every answer, and refuses suspicious URLs. */
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyReply } from "fastify";
 import { BlockchainError } from "../errors.ts";
 
 const MAX_URL_LENGTH = 2048;
@@ -17,7 +17,7 @@ const contentPolicy = [
   "frame-ancestors 'none'",
 ].join("; ");
 
-export const securityHeaders: Readonly<Record<string, string>> = {
+const securityHeaders: Readonly<Record<string, string>> = {
   "Content-Security-Policy": contentPolicy,
   "X-Content-Type-Options": "nosniff",
   "X-Frame-Options": "DENY",
@@ -50,4 +50,11 @@ function urlProblemIn(url: string): string | undefined {
   if (/[^!-[\]-~]|%(00|2f|5c|25)/i.test(path)) return "characters that a path may not have";
   if (path.includes("//") || /(^|\/)(\.|%2e){1,2}(\/|$)/i.test(path)) return "empty or relative segments";
   return undefined;
+}
+
+/** Takes a reply over from Fastify for an event stream. Fastify then sends none of its headers. */
+export function hijack(reply: FastifyReply): void {
+  reply.hijack();
+  for (const [name, value] of Object.entries({ ...securityHeaders, ...reply.getHeaders() }))
+    if (value !== undefined) reply.raw.setHeader(name, value);
 }

@@ -264,7 +264,7 @@ describe("a chain that has loaded a UTXO snapshot", { timeout: 60_000 }, () => {
     await chain.prefer(chain.tip.hash);
     await setImmediate();
     const crowd = Array.from({ length: 1024 }, () => chain.prefer(chain.tip.hash));
-    chain.snapshot.look();
+    chain.snapshot.resumeValidation();
     await Promise.all(crowd);
     expect(chain.state).toEqual({ kind: "running" });
   });

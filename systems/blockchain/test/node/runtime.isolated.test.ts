@@ -1,7 +1,7 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
-import { shareLessMemory } from "../../src/node/runtime.ts";
+import { shrinkBufferPool } from "../../src/node/runtime.ts";
 import { sha256d } from "../../src/primitives/hash.ts";
 
 const KEPT = 500;
@@ -17,7 +17,7 @@ function bufferBytes(): number {
 test("a retained hash holds about 1 KB of memory, not an 8 KB slab", () => {
   const before = Buffer.poolSize;
   try {
-    shareLessMemory();
+    shrinkBufferPool();
     const empty = bufferBytes();
     const kept: Buffer[] = [];
     for (let i = 0; i < KEPT; i++) {

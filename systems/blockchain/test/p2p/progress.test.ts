@@ -12,7 +12,7 @@ const view = (tip: number, best: number, ...peers: readonly number[]) => ({
 
 function progress(...steps: readonly (readonly [atMs: number, seen: ReturnType<typeof view>])[]): SyncProgress {
   const made = new SyncProgress(0);
-  for (const [atMs, seen] of steps) made.look(seen, atMs);
+  for (const [atMs, seen] of steps) made.update(seen, atMs);
   return made;
 }
 

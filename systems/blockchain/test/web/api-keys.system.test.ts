@@ -3,24 +3,18 @@
  * examples are not accepted.
  */
 import { spawnSync } from "node:child_process";
-import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ownProgram, pathsOpenToOthers } from "@coracle/testing";
-import { expect, it, onTestFinished } from "vitest";
-import { chosenKeys, keepKeys, keysPath, readKeys } from "../../src/web/api-keys.ts";
+import { expect, it } from "vitest";
+import { chosenKeys, keysPath, loadOrCreateKeys, readKeys } from "../../src/web/api-keys.ts";
+import { tempDir } from "../support/temp-dir.ts";
 import { startNode } from "./support/nodes.ts";
 import { startWeb } from "./support/server.ts";
 
-async function folder() {
-  const dir = await mkdtemp(join(tmpdir(), "blockchain-keys-"));
-  onTestFinished(() => rm(dir, { recursive: true, force: true }));
-  return dir;
-}
-
 it("generated API keys are random, distinct and persistent, in a file only its owner can read", async () => {
-  const path = keysPath(join(await folder(), "wallets", "wallets.dat"));
-  const first = await keepKeys(path, {});
+  const path = keysPath(join(await tempDir(), "wallets", "wallets.dat"));
+  const first = await loadOrCreateKeys(path, {});
   expect(first.created).toEqual(first.keys);
   expect(first.keys).toEqual({
     admin: expect.stringMatching(/^[0-9a-f]{32}$/),
@@ -28,29 +22,29 @@ it("generated API keys are random, distinct and persistent, in a file only its o
   });
   expect(first.keys.admin).not.toBe(first.keys.wallet);
   expect((await stat(path)).mode & 0o777).toBe(0o600);
-  expect(await keepKeys(path, {})).toEqual({ keys: first.keys, created: {} });
+  expect(await loadOrCreateKeys(path, {})).toEqual({ keys: first.keys, created: {} });
   // A shell can read the file.
   const { stdout } = spawnSync("sh", ["-c", `. ${path}; echo $BITCOIN_API_WALLET_KEY`], { encoding: "utf8" });
   expect(stdout.trim()).toBe(first.keys.wallet);
 });
 
 it("the API key file is parsed with a shell's quoting and comments", async () => {
-  const path = join(await folder(), "api-keys.env");
+  const path = join(await tempDir(), "api-keys.env");
   await writeFile(path, `\ufeffBITCOIN_API_ADMIN_KEY="a #1"  # ours\r\nBITCOIN_API_WALLET_KEY=b#2 # theirs\r\n`);
   expect(await readKeys(path)).toEqual({ admin: "a #1", wallet: "b#2" });
 });
 
 it("configured API keys take precedence over generated ones, except published default keys", async () => {
-  const path = join(await folder(), "api-keys.env");
+  const path = join(await tempDir(), "api-keys.env");
   const chosen = chosenKeys({ bitcoinApiAdminKey: "mine", bitcoinApiWalletKey: "wallet-secret" });
   expect(chosen).toEqual({ admin: "mine" });
-  const { keys } = await keepKeys(path, chosen);
+  const { keys } = await loadOrCreateKeys(path, chosen);
   expect(keys).toEqual({ admin: "mine", wallet: expect.stringMatching(/^[0-9a-f]{32}$/) });
   // The file contains no key that isn't in use.
   expect(await readKeys(path)).toEqual({ wallet: keys.wallet });
-  await expect(keepKeys(path, { admin: "same", wallet: "same" })).rejects.toMatchObject({ code: "config" });
+  await expect(loadOrCreateKeys(path, { admin: "same", wallet: "same" })).rejects.toMatchObject({ code: "config" });
   const own = join(path, "..", "none.env");
-  await keepKeys(own, { admin: "a", wallet: "b" });
+  await loadOrCreateKeys(own, { admin: "a", wallet: "b" });
   await expect(readFile(own)).rejects.toMatchObject({ code: "ENOENT" });
 });
 
@@ -66,7 +60,7 @@ it.each(["admin-secret", "wallet-secret"])(
 );
 
 it("a node by default listens on localhost, uses its generated keys, and keeps its folders private", async () => {
-  const dir = await folder();
+  const dir = await tempDir();
   // Earlier versions created the folder with this mode.
   await mkdir(join(dir, "wallets"), { mode: 0o755 });
   await writeFile(join(dir, "wallets", "note"), "", { mode: 0o600 });
@@ -91,7 +85,7 @@ it("a node by default listens on localhost, uses its generated keys, and keeps i
 }, 60_000);
 
 it("`api-keys` creates the key file before the node's first start, and keeps existing keys", async () => {
-  const dir = await folder();
+  const dir = await tempDir();
   const program = ownProgram("systems/blockchain/bin/blockchain.js");
   const run = () => spawnSync(process.execPath, [program, "api-keys"], { cwd: dir, env: {}, encoding: "utf8" });
   expect(run().stdout).toContain(join(dir, "wallets", "api-keys.env"));

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Bucket, takeTokens } from "../../src/web/limits/bucket.ts";
-import { claimsOf, type LimitedRequest } from "../../src/web/limits/claims.ts";
+import { chargesOf, type LimitedRequest } from "../../src/web/limits/charges.ts";
 import { clientAddress } from "../../src/web/limits/client-address.ts";
 import { limitHeaders, strictest } from "../../src/web/limits/headers.ts";
 import { createLocalStore } from "../../src/web/limits/local-store.ts";
@@ -50,12 +50,12 @@ describe("a token bucket", () => {
     const store = createLocalStore(() => 0);
     const wide: Bucket = { capacity: 10, refillMs: 1000 };
     const narrow: Bucket = { capacity: 1, refillMs: 1000 };
-    const claims = [
+    const charges = [
       { name: "ip", key: "a", bucket: wide },
       { name: "url", key: "b", bucket: narrow },
     ];
-    expect(store.drawNow(claims).map(({ remaining }) => remaining)).toEqual([9, 0]);
-    const refused = store.drawNow(claims);
+    expect(store.drawNow(charges).map(({ remaining }) => remaining)).toEqual([9, 0]);
+    const refused = store.drawNow(charges);
     expect(refused.map(({ allowed }) => allowed)).toEqual([true, false]);
     expect(refused.map(({ remaining }) => remaining)).toEqual([9, 0]);
   });
@@ -111,9 +111,9 @@ describe("rate limit keys", () => {
   const perValue = (value: string) =>
     `buckets_per_value = [{ value = "${value}", tokens_count = 1, add_tokens_every = 1 }]`;
   const keys = (strategy: string, buckets: string, over: Partial<LimitedRequest>) =>
-    claimsOf(limiter(strategy, buckets), request(over)).map(({ key }) => key);
+    chargesOf(limiter(strategy, buckets), request(over)).map(({ key }) => key);
   const capacities = (strategy: string, buckets: string, over: Partial<LimitedRequest>) =>
-    claimsOf(limiter(strategy, buckets), request(over)).map(({ bucket }) => bucket.capacity);
+    chargesOf(limiter(strategy, buckets), request(over)).map(({ bucket }) => bucket.capacity);
 
   it("are per IPv4 address, and per IPv6 network", () => {
     expect(keys("ip", global, { ip: "192.0.2.1" })).not.toEqual(keys("ip", global, { ip: "192.0.2.2" }));
@@ -170,10 +170,10 @@ describe("rate limit headers", () => {
       [0, 3000],
     );
     const outcomes = [
-      { claim: { name: "ip", key: "a", bucket: { capacity: 20, refillMs: 6000 } }, draw: wide! },
-      { claim: { name: "url", key: "b", bucket: { capacity: 2, refillMs: 1500 } }, draw: narrow! },
+      { charge: { name: "ip", key: "a", bucket: { capacity: 20, refillMs: 6000 } }, draw: wide! },
+      { charge: { name: "url", key: "b", bucket: { capacity: 2, refillMs: 1500 } }, draw: narrow! },
     ];
-    expect(strictest(outcomes)?.claim.name).toBe("url");
+    expect(strictest(outcomes)?.charge.name).toBe("url");
     expect(limitHeaders(outcomes, "local")).toEqual({
       "RateLimit-Policy": '"ip";q=20;w=120, "url";q=2;w=3',
       RateLimit: '"url";r=0;t=2',

@@ -87,11 +87,11 @@ export class SnapshotLoader implements ChainSnapshot {
     const record = await readSnapshotRecord(store);
     const checked = await store.database.get(META_KEYS.checked);
     if (record && tree.assumed) this.#follow(record, tree.assumed, tree.get(hashKey(checked ?? tree.genesis.hash)));
-    this.look();
+    this.resumeValidation();
   }
 
   /** Checks the old blocks that are stored, in the background. */
-  look(): void {
+  resumeValidation(): void {
     this.#mustCheckAgain = this.#checking !== undefined;
     if (!this.#backgroundValidation || this.#checking || this.#over.signal.aborted) return;
     this.#checking = this.#check(this.#backgroundValidation)
@@ -103,7 +103,7 @@ export class SnapshotLoader implements ChainSnapshot {
       })
       .finally(() => {
         this.#checking = undefined;
-        if (this.#mustCheckAgain) this.look();
+        if (this.#mustCheckAgain) this.resumeValidation();
       });
   }
 
@@ -117,7 +117,7 @@ export class SnapshotLoader implements ChainSnapshot {
     const loaded = await this.#deps.change(() => this.#load(path));
     this.#deps.moved(loaded.base);
     this.#listeners.notify(loaded.base);
-    this.look();
+    this.resumeValidation();
     return loaded;
   }
 

@@ -3,7 +3,7 @@ import { hashText } from "../../primitives/hash.ts";
 import type { PoolEntry } from "../graph/entry.ts";
 import type { PoolGraph } from "../graph/graph.ts";
 import type { MempoolPolicy } from "../types.ts";
-import { feeAt } from "./policy.ts";
+import { feeAt } from "./fee-rate.ts";
 import { isTruc } from "./truc.ts";
 
 export interface Replacement {

@@ -9,7 +9,7 @@ import { isPushOnly } from "../../script/parse.ts";
 import { isPayToAnchor, isPayToScriptHash, isUnspendable, witnessProgram } from "../../script/programs.ts";
 import { lastPush, sigOpCount } from "../../script/sigops.ts";
 import type { MempoolPolicy } from "../types.ts";
-import { feeAt } from "./policy.ts";
+import { feeAt } from "./fee-rate.ts";
 import { TRUC_VERSION } from "./truc.ts";
 
 /** Bitcoin Core's reject reason. Undefined if the transaction is standard. */

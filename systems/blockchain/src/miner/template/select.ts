@@ -4,7 +4,7 @@
  * the block, the rate of their descendants rises. These are ranked separately, with what they still need.
  */
 import { IndexedHeap } from "../../mempool/graph/heap.ts";
-import { feeAt } from "../../mempool/policy/policy.ts";
+import { feeAt } from "../../mempool/policy/fee-rate.ts";
 import type { Mempool, MempoolEntry } from "../../mempool/types.ts";
 import { hasWitness } from "../../primitives/transaction.ts";
 import type { Steps } from "../../time-slices.ts";

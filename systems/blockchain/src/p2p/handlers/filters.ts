@@ -12,8 +12,8 @@ import type { Bodies, FilterRangeBody } from "../wire/types.ts";
 
 const BASIC = 0;
 const CHECKPOINT_EVERY = 1000;
-/** Filters are read in portions of this many, each once the peer has read the one before. */
-const PORTION = 50;
+/** Filters are read in batches of this many, each once the peer has read the one before. */
+const BATCH_SIZE = 50;
 
 interface FilterRequest {
   readonly filters: FilterIndex;
@@ -58,12 +58,12 @@ async function acceptRange(
 
 export const onGetFilters: Handler<FilterRangeBody> = async (net, peer, range) => {
   const wanted = await acceptRange(net, peer, range, LIMITS.filters);
-  for (let at = 0; wanted && at < wanted.entries.length && !peer.isClosed; at += PORTION) {
-    const portion = wanted.entries.slice(at, at + PORTION);
-    const filters = await wanted.filters.filters(portion);
+  for (let at = 0; wanted && at < wanted.entries.length && !peer.isClosed; at += BATCH_SIZE) {
+    const batch = wanted.entries.slice(at, at + BATCH_SIZE);
+    const filters = await wanted.filters.filters(batch);
     if (!filters) return;
     for (const [i, filter] of filters.entries())
-      peer.send({ command: "cfilter", type: BASIC, block: (portion[i] as ChainEntry).hash, filter });
+      peer.send({ command: "cfilter", type: BASIC, block: (batch[i] as ChainEntry).hash, filter });
     await peer.transport.drained();
   }
 };

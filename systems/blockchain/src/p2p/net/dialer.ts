@@ -40,7 +40,7 @@ export interface DialerOptions {
   connected(transport: Transport, target: Target, isManual: boolean, protocol: Protocol, kind: ConnectionKind): void;
 }
 
-type Dialled = Target & {
+type DialTarget = Target & {
   readonly source: AddressSource;
   readonly protocol: Protocol | undefined;
   readonly kind?: ConnectionKind;
@@ -111,7 +111,7 @@ export class Dialer {
     this.#stopping = new AbortController();
   }
 
-  #start(dialled: Dialled): void {
+  #start(dialled: DialTarget): void {
     const key = addressKey(dialled.host, dialled.port);
     this.#dialling.add(key);
     const run = this.#dial(dialled).finally(() => {
@@ -122,7 +122,7 @@ export class Dialer {
   }
 
   /** Never rejects. */
-  async #dial({ host, port, source, protocol = this.#options.protocol, kind = "full" }: Dialled): Promise<void> {
+  async #dial({ host, port, source, protocol = this.#options.protocol, kind = "full" }: DialTarget): Promise<void> {
     const { transports, knownPeers, clock, logger, isConnected, isUnwelcome, connected } = this.#options;
     const { signal } = this.#stopping;
     try {

@@ -41,7 +41,7 @@ export class SyncProgress {
   }
 
   /** Call this regularly, and when the tip has moved. */
-  look(view: SyncView, nowMs: number): void {
+  update(view: SyncView, nowMs: number): void {
     const { tip, bestHeader } = view.chain;
     // Genesis does not count: until the first header arrives, it is always the best one.
     if (tip.height > 0 && tip.work >= bestHeader.work) this.#wasInStep = true;

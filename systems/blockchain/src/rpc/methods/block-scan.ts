@@ -12,7 +12,7 @@ import { type Scan, Scans, scanAction } from "../scans.ts";
 import { filtersOf, filterType, stillIndexing } from "./indexes.ts";
 
 /** How many filters are read at once, and how many scripts are looked for in a filter before others get their turn. */
-const PORTION = 200;
+const BATCH_SIZE = 200;
 const SCRIPTS_AT_ONCE = 1000;
 
 interface Request {
@@ -55,8 +55,8 @@ async function find({ chain }: RpcContext, request: Request, wanted: WantedScrip
     relevant_blocks: found,
     completed: isComplete,
   });
-  for (let from = first.height; from <= last.height; from += PORTION) {
-    const count = Math.min(PORTION, last.height - from + 1);
+  for (let from = first.height; from <= last.height; from += BATCH_SIZE) {
+    const count = Math.min(BATCH_SIZE, last.height - from + 1);
     const entries = Array.from({ length: count }, (_, i) => chain.ancestor(last, from + i) as ChainEntry);
     const filters = await index.filters(entries);
     if (!filters) throw stillIndexing();

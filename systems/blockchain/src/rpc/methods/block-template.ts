@@ -1,4 +1,6 @@
 /** `getblocktemplate` (BIP 22, 23, 145). */
+
+import { MAX_BLOCK_SIG_OP_COST, MAX_BLOCK_WEIGHT } from "../../consensus/limits.ts";
 import { BlockchainError } from "../../errors.ts";
 import type { BlockTemplate } from "../../miner/types.ts";
 import { decodeBlockSteps } from "../../primitives/block.ts";
@@ -10,10 +12,8 @@ import { RpcError } from "../errors.ts";
 import { lazyList } from "../lazy.ts";
 import type { Call } from "../method.ts";
 import { bitsText, targetText } from "../views/numbers.ts";
+import { waitForTip } from "./waiting.ts";
 
-const MAX_SIGOPS = 80_000;
-const MAX_BYTES = 4_000_000;
-const MAX_WEIGHT = 4_000_000;
 /**
  * How long a call with a `longpollid` waits for a new tip. After that it returns a template with newer transactions.
  */
@@ -30,7 +30,10 @@ export async function blockTemplate(context: RpcContext, request: TemplateReques
       "invalidParameter",
       'getblocktemplate must be called with the segwit rule set (call with {"rules": ["segwit"]})',
     );
-  if (typeof longpollid === "string") await waitForChange(context, longpollid, call);
+  if (typeof longpollid === "string") {
+    const known = hashFromText(longpollid.slice(0, 64));
+    await waitForTip(context, LONG_POLL_MS, call, () => !known?.equals(context.chain.tip.hash));
+  }
   return templateView(context, await context.miner.template());
 }
 
@@ -48,23 +51,6 @@ async function propose({ chain }: RpcContext, data: unknown): Promise<string | n
 }
 
 const longPollId = ({ chain, mempool }: RpcContext): string => `${hashText(chain.tip.hash)}${mempool.sequence}`;
-
-function waitForChange(context: RpcContext, id: string, { signal }: Call): Promise<void> {
-  const { chain } = context;
-  const known = hashFromText(id.slice(0, 64));
-  return new Promise((resolve) => {
-    const finish = (): void => {
-      clearTimeout(timer);
-      unsubscribe();
-      signal.removeEventListener("abort", finish);
-      resolve();
-    };
-    const timer = setTimeout(finish, LONG_POLL_MS);
-    const unsubscribe = chain.onSettled(finish);
-    signal.addEventListener("abort", finish);
-    if (known === undefined || !known.equals(chain.tip.hash) || signal.aborted) finish();
-  });
-}
 
 function templateView(context: RpcContext, template: BlockTemplate): object {
   const indexes = new Map(template.entries.map((entry, index) => [hashKey(entry.txid), index + 1]));
@@ -95,9 +81,9 @@ function templateView(context: RpcContext, template: BlockTemplate): object {
     mintime: template.minTime,
     mutable: ["time", "transactions", "prevblock"],
     noncerange: "00000000ffffffff",
-    sigoplimit: MAX_SIGOPS,
-    sizelimit: MAX_BYTES,
-    weightlimit: MAX_WEIGHT,
+    sigoplimit: MAX_BLOCK_SIG_OP_COST,
+    sizelimit: MAX_BLOCK_WEIGHT,
+    weightlimit: MAX_BLOCK_WEIGHT,
     curtime: template.time,
     bits: bitsText(template.bits),
     height: template.height,

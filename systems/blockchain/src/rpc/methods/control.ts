@@ -5,33 +5,21 @@ import { messageOf } from "../../errors.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
-
-/** What Bitcoin Core calls scripts, although taproot outputs need not have any. */
-const SCRIPTS: ReadonlySet<string> = new Set(["scripthash", "witness_v0_scripthash", "witness_v1_taproot"]);
+import { addressView } from "../views/script.ts";
 
 function validate({ chain }: RpcContext, address: string): object {
   try {
     const destination = parseAddress(address, chain.network);
-    const isWitness = "program" in destination;
+    const script = scriptOf(destination);
     return {
       isvalid: true,
       address: formatAddress(destination, chain.network),
-      scriptPubKey: scriptOf(destination).toString("hex"),
-      ...(destination.kind !== "witness_unknown" && { isscript: SCRIPTS.has(destination.kind) }),
-      iswitness: isWitness,
-      ...(isWitness && {
-        witness_version: witnessVersion(destination),
-        witness_program: destination.program.toString("hex"),
-      }),
+      scriptPubKey: script.toString("hex"),
+      ...addressView(script, destination),
     };
   } catch (error) {
     return { isvalid: false, error_locations: [], error: messageOf(error) };
   }
-}
-
-function witnessVersion(destination: ReturnType<typeof parseAddress>): number {
-  if (destination.kind === "witness_unknown") return destination.version;
-  return destination.kind === "witness_v1_taproot" ? 1 : 0;
 }
 
 function memory(mode: string): object {
@@ -79,7 +67,7 @@ export const controlMethods = (methods: () => readonly RpcMethod[]): readonly Rp
     (_, { mode }) => memory(mode),
   ),
   rpc("getrpcinfo", "Control", "the calls that are being answered", {}, ({ calls }) => ({
-    active_commands: calls.list().map(({ method, startedMs }) => ({
+    active_commands: [...calls].map(({ method, startedMs }) => ({
       method,
       duration: Math.round((performance.now() - startedMs) * 1000),
     })),

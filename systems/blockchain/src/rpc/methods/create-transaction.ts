@@ -1,6 +1,4 @@
 /** JSON-RPC methods that create raw transactions and PSBTs from given inputs and outputs, without a wallet. */
-import { scriptOfAddress } from "../../address/address.ts";
-import { AddressError } from "../../address/errors.ts";
 import type { AddressPrefixes } from "../../address/prefixes.ts";
 import {
   encodeTransaction,
@@ -16,7 +14,7 @@ import { inSlices, mapSteps, type Steps } from "../../time-slices.ts";
 import { type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { param, type ValuesOf, withDefault } from "../method.ts";
-import { isObject, satoshis } from "../values.ts";
+import { addressScript, isObject, satoshis } from "../values.ts";
 
 const FINAL = 0xffffffff;
 /**
@@ -88,13 +86,8 @@ const dataOutput = (value: unknown): TxOutput => {
 };
 
 function payment(address: string, amount: unknown, prefixes: AddressPrefixes): TxOutput {
-  try {
-    const script = scriptOfAddress(address, prefixes);
-    return { value: satoshis(param.amount("").read(amount, "Amount")), script };
-  } catch (cause) {
-    if (!(cause instanceof AddressError)) throw cause;
-    throw new RpcError("invalidAddressOrKey", `Invalid Bitcoin address: ${address}`, { cause });
-  }
+  const script = addressScript(address, prefixes, `Invalid Bitcoin address: ${address}`);
+  return { value: satoshis(param.amount("").read(amount, "Amount")), script };
 }
 
 function* make(values: ValuesOf<typeof parameters>, prefixes: AddressPrefixes): Steps<Transaction> {

@@ -9,12 +9,12 @@ import { coins } from "../views/numbers.ts";
 const MAX_CONF_TARGET = 1008;
 const confirmationTarget = param.integer(`blocks, from 1 to ${MAX_CONF_TARGET}`);
 
-function checkTarget(target: number): void {
+export function checkTarget(target: number): void {
   if (target < 1 || target > MAX_CONF_TARGET)
     throw new RpcError("invalidParameter", `Invalid conf_target, must be between 1 and ${MAX_CONF_TARGET}`);
 }
 
-function estimateMode(name: string): "economical" | "conservative" {
+export function estimateMode(name: string): "economical" | "conservative" {
   const mode = name.toLowerCase();
   if (mode === "conservative" || mode === "economical") return mode;
   if (mode === "unset") return "economical";

@@ -1,6 +1,5 @@
 /** JSON-RPC methods for keys that the caller names, without a wallet: signed messages and multisig addresses. */
-import { formatAddress, parseAddress } from "../../address/address.ts";
-import { AddressError } from "../../address/errors.ts";
+import { formatAddress } from "../../address/address.ts";
 import type { AddressPrefixes } from "../../address/prefixes.ts";
 import { type Destination, destinationOf, scriptOf, witnessScript } from "../../address/scripts.ts";
 import { isSignedBy, signMessage } from "../../address/signed-message.ts";
@@ -12,26 +11,18 @@ import { type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { readPrivateKey, readPublicKey } from "../keys.ts";
 import { param, withDefault } from "../method.ts";
+import { addressScript } from "../values.ts";
 
 const CATEGORY = "Util";
 const MAX_KEYS = 20;
 const MAX_REDEEM_SCRIPT_BYTES = 520;
 
 function verify(address: string, signature: string, message: string, prefixes: AddressPrefixes): boolean {
-  const destination = destinationNamed(address, prefixes);
-  if (destination.kind !== "pubkeyhash") throw new RpcError("type", "Address does not refer to key");
+  const destination = destinationOf(addressScript(address, prefixes, "Invalid address"));
+  if (destination?.kind !== "pubkeyhash") throw new RpcError("type", "Address does not refer to key");
   if (!/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(signature))
     throw new RpcError("type", "Malformed base64 encoding");
   return isSignedBy(destination.hash, message, Buffer.from(signature, "base64"));
-}
-
-function destinationNamed(address: string, prefixes: AddressPrefixes): Destination {
-  try {
-    return parseAddress(address, prefixes);
-  } catch (cause) {
-    if (!(cause instanceof AddressError)) throw cause;
-    throw new RpcError("invalidAddressOrKey", "Invalid address", { cause });
-  }
 }
 
 type MultisigType = "legacy" | "p2sh-segwit" | "bech32";

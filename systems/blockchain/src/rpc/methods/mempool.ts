@@ -8,6 +8,7 @@ import { RpcError } from "../errors.ts";
 import { lazyList, lazyObject } from "../lazy.ts";
 import { optional, param, withDefault, withFields } from "../method.ts";
 import { coins } from "../views/numbers.ts";
+import { outpointOf } from "./create-transaction.ts";
 
 const NONE: readonly MempoolEntry[] = [];
 
@@ -107,9 +108,7 @@ function readOutpoint({ txid, vout, ...more }: Readonly<Record<string, unknown>>
         `JSON value of type ${typeof value} for field ${name} is not of expected type ${type}`,
       );
   }
-  const [hash, index] = [param.hash("").read(txid, "txid"), param.integer("").read(vout, "vout")];
-  if (index < 0) throw new RpcError("invalidParameter", "Invalid parameter, vout cannot be negative");
-  return { hash, index };
+  return outpointOf({ txid, vout });
 }
 
 async function importFile(

@@ -1,6 +1,4 @@
 /** JSON-RPC methods for block templates, for blocks from other miners, and for generating blocks. */
-import { scriptOfAddress } from "../../address/address.ts";
-import { AddressError } from "../../address/errors.ts";
 import type { ChainEntry, Rejection } from "../../chain/types.ts";
 import { nextBits } from "../../consensus/difficulty.ts";
 import { isActiveAt } from "../../consensus/soft-forks.ts";
@@ -17,21 +15,13 @@ import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { readDescriptors } from "../scan-objects.ts";
+import { addressScript } from "../values.ts";
 import { bitsText, targetText } from "../views/numbers.ts";
 import { blockTemplate } from "./block-template.ts";
 import { decodeOr } from "./transactions.ts";
 
 const DEFAULT_TRIES = 1_000_000;
 const MAX_BLOCKS = 10_000;
-
-function scriptFor({ chain }: Pick<RpcContext, "chain">, address: string): Buffer {
-  try {
-    return scriptOfAddress(address, chain.network);
-  } catch (cause) {
-    if (!(cause instanceof AddressError)) throw cause;
-    throw new RpcError("invalidAddressOrKey", "Error: Invalid address", { cause });
-  }
-}
 
 /** The script that blocks pay for a descriptor. `combo()` stands for several; it pays to P2WPKH, or else to P2PKH. */
 function scriptOfDescriptor({ chain }: RpcContext, text: string): Buffer {
@@ -51,12 +41,7 @@ function scriptNamed(context: RpcContext, text: string): Buffer {
   } catch (error) {
     if (!(error instanceof RpcError && error.cause instanceof DescriptorError)) throw error;
   }
-  try {
-    return scriptOfAddress(text, context.chain.network);
-  } catch (cause) {
-    if (!(cause instanceof AddressError)) throw cause;
-    throw new RpcError("invalidAddressOrKey", "Error: Invalid address or descriptor", { cause });
-  }
+  return addressScript(text, context.chain.network, "Error: Invalid address or descriptor");
 }
 
 async function generate(
@@ -229,8 +214,10 @@ export const miningMethods: readonly RpcMethod[] = [
     "Generating",
     "mines blocks at once",
     { nblocks: count, address: param.string("where the coins go"), maxtries },
-    (context, values, { signal }) =>
-      generate(context, scriptFor(context, values.address), values.nblocks, values.maxtries, signal),
+    (context, values, { signal }) => {
+      const script = addressScript(values.address, context.chain.network, "Error: Invalid address");
+      return generate(context, script, values.nblocks, values.maxtries, signal);
+    },
   ),
   rpc(
     "generatetodescriptor",

@@ -1,7 +1,7 @@
 /** JSON-RPC methods that test or submit packages: related transactions that the mempool validates together. */
 
 import { isChildWithParents, MAX_IN_PACKAGE } from "../../mempool/packages.ts";
-import { feeAt } from "../../mempool/policy/policy.ts";
+import { feeAt } from "../../mempool/policy/fee-rate.ts";
 import type { MempoolEntry, PackageOutcome } from "../../mempool/types.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { type Transaction, txid, wtxid } from "../../primitives/transaction.ts";

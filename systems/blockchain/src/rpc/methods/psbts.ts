@@ -17,6 +17,7 @@ import { expandAll } from "../scan-objects.ts";
 import { sighashTypeNamed } from "../sighash-types.ts";
 import { coins } from "../views/numbers.ts";
 import { psbtView } from "../views/psbt.ts";
+import { hexOf } from "../views/script.ts";
 import { methodWithWalletErrors as walletRow } from "../wallet-errors.ts";
 import { outputAt } from "./raw-signing.ts";
 import { decodeDraft } from "./transactions.ts";
@@ -116,8 +117,6 @@ function shuffled<T>(items: readonly T[]): readonly T[] {
   }
   return all;
 }
-
-const hexOf = (bytes: Buffer): string => bytes.toString("hex");
 
 function inputView({ hasUtxo, isFinal: isDone, next, missing }: InputAnalysis): object {
   const { publicKeys = [], signatures = [], redeemScript, witnessScript } = missing ?? {};

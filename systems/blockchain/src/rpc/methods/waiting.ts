@@ -9,7 +9,7 @@ const CATEGORY = "Blockchain";
 const MAX_WAIT_MS = 24 * 3_600_000;
 
 /** Resolves with the tip once `isReached` returns true, the time is over or the client disconnects. */
-function waitForTip(
+export function waitForTip(
   { chain }: RpcContext,
   timeoutMs: number,
   { signal }: Call,

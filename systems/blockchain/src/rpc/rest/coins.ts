@@ -10,8 +10,8 @@ import { scriptView } from "../views/script.ts";
 import { type Content, type Format, RestRefusal } from "./content.ts";
 
 const MAX_OUTPUTS = 15;
-/** Bitcoin Core's height of what waits for a block. */
-const WAITING_HEIGHT = 0x7fff_ffff;
+/** Bitcoin Core's height for coins in the mempool. */
+const MEMPOOL_HEIGHT = 0x7fff_ffff;
 const OUTPOINT_BYTES = 36;
 
 interface UtxoQuery {
@@ -26,14 +26,14 @@ export function unspentOutputs(
   body: Buffer,
   format: Format | undefined,
 ): Content {
-  const { outpoints, withMempool } = questionOf(path, body, format);
+  const { outpoints, withMempool } = queryOf(path, body, format);
   if (outpoints.length > MAX_OUTPUTS)
     throw new RestRefusal(400, `Error: max outpoints exceeded (max: ${MAX_OUTPUTS}, tried: ${outpoints.length})`);
   const found = outpoints.map((outpoint): Coin | undefined => {
     const confirmed = chain.coin(outpoint);
     if (!withMempool) return confirmed;
     const coin = mempool.coin(outpoint);
-    return coin && { ...coin, height: confirmed?.height ?? WAITING_HEIGHT };
+    return coin && { ...coin, height: confirmed?.height ?? MEMPOOL_HEIGHT };
   });
   const hits = found.filter((coin) => coin !== undefined);
   const { tip, network } = chain;
@@ -66,7 +66,7 @@ function bitmap(found: readonly unknown[]): Buffer {
 }
 
 /** The outputs are named in the path, or by the body of a request for `bin` or `hex`. */
-function questionOf(path: string, body: Buffer, format: Format | undefined): UtxoQuery {
+function queryOf(path: string, body: Buffer, format: Format | undefined): UtxoQuery {
   const [first, ...others] = path.split("/").filter(Boolean);
   const withMempool = first === "checkmempool";
   const named = withMempool || first === undefined ? others : [first, ...others];
@@ -75,7 +75,7 @@ function questionOf(path: string, body: Buffer, format: Format | undefined): Utx
     throw new RestRefusal(400, "Combination of URI scheme inputs and raw post data is not allowed");
   if (named.length > 0) return { withMempool, outpoints: named.map(outpointOf) };
   if (body.length === 0 || format === "json") throw new RestRefusal(400, "Error: empty request");
-  return readQuestion(format === "hex" ? Buffer.from(body.toString("latin1"), "hex") : body);
+  return readQuery(format === "hex" ? Buffer.from(body.toString("latin1"), "hex") : body);
 }
 
 function outpointOf(text: string): OutPoint {
@@ -85,7 +85,7 @@ function outpointOf(text: string): OutPoint {
   return { hash, index: Number(index) };
 }
 
-function readQuestion(bytes: Buffer): UtxoQuery {
+function readQuery(bytes: Buffer): UtxoQuery {
   try {
     const reader = new ByteReader(bytes);
     const withMempool = reader.u8() !== 0;

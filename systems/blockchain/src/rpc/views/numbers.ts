@@ -1,11 +1,11 @@
 /** The JSON form of numbers. */
+
+import { COIN } from "../../consensus/limits.ts";
 import { targetOf } from "../../consensus/target.ts";
 import { CoinAmount } from "../json.ts";
 
-const SATOSHIS = 1e8;
-
 /** Converts satoshis to coins. */
-export const coins = (satoshis: number): CoinAmount => new CoinAmount(satoshis / SATOSHIS);
+export const coins = (satoshis: number): CoinAmount => new CoinAmount(satoshis / COIN);
 
 export const bitsText = (bits: number): string => bits.toString(16).padStart(8, "0");
 

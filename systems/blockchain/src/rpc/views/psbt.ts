@@ -5,6 +5,7 @@ import type { Network } from "../../consensus/params.ts";
 import type { KeyOrigin } from "../../descriptors/key.ts";
 import { pathText } from "../../descriptors/key.ts";
 import { ByteReader } from "../../primitives/bytes.ts";
+import { totalValue } from "../../primitives/transaction.ts";
 import {
   globalField,
   globalRows,
@@ -23,10 +24,9 @@ import type { SignatureData, TapKey } from "../../signing/signature-data.ts";
 import { lazyList } from "../lazy.ts";
 import { sighashName } from "../sighash-types.ts";
 import { coins } from "./numbers.ts";
-import { inputScriptText, scriptText, scriptType, scriptView } from "./script.ts";
+import { hexOf, inputScriptText, scriptText, scriptType, scriptView } from "./script.ts";
 import { transactionView } from "./transaction.ts";
 
-const hexOf = (bytes: Buffer): string => bytes.toString("hex");
 const scriptOnly = (script: Buffer) => ({ asm: scriptText(script), hex: hexOf(script), type: scriptType(script) });
 
 /** Leaves out empty lists and objects, and what is undefined. */
@@ -134,9 +134,7 @@ function treeView(bytes: Buffer | undefined): readonly object[] {
 
 export function psbtView(psbt: Psbt, network: Network): object {
   const spent = spentOutputs(psbt);
-  const [paid, received] = [spent ?? [], psbt.transaction.outputs].map((all) =>
-    all.reduce((sum, { value }) => sum + value, 0),
-  ) as [number, number];
+  const [paid, received] = [totalValue(spent ?? []), totalValue(psbt.transaction.outputs)];
   const hasFee = spent?.every(({ value }) => isMoney(value)) && isMoney(paid) && isMoney(received);
   return {
     tx: withoutHex(transactionView(psbt.transaction, network)),

@@ -2,7 +2,7 @@
 import { addressOfScript } from "../../address/address.ts";
 import { DescriptorChecksum } from "../../address/descriptor.ts";
 import type { AddressPrefixes } from "../../address/prefixes.ts";
-import { destinationOf } from "../../address/scripts.ts";
+import { type Destination, destinationOf } from "../../address/scripts.ts";
 import { inferDescriptor, type SolvingProvider } from "../../descriptors/infer.ts";
 import { op } from "../../script/opcodes.ts";
 import { isPushOnly, ScriptCursor } from "../../script/parse.ts";
@@ -31,7 +31,7 @@ export const scriptText = (script: Buffer): string | LazyText => textOf(script, 
 /** For messages: as `scriptText`, but only the beginning of a long script. */
 export const shortScriptText = (script: Buffer): string => wordsAt(new ScriptCursor(script), hexOf).join(" ");
 
-const hexOf = (data: Buffer): string => data.toString("hex");
+export const hexOf = (data: Buffer): string => data.toString("hex");
 
 /** As `scriptText`, for the script of an input: the last byte of a signature is shown as the name of its hash type. */
 export const inputScriptText = (script: Buffer): string | LazyText =>
@@ -127,3 +127,15 @@ export function scriptType(script: Buffer): string {
   if (found === undefined) return "nonstandard";
   return found.required === undefined ? "pubkey" : "multisig";
 }
+
+/** What an address itself tells. Bitcoin Core calls taproot outputs scripts, although they need not have any. */
+export function addressView(script: Buffer, to: Destination): object {
+  const isScript = to.kind === "scripthash" || to.kind === "witness_v0_scripthash" || to.kind === "witness_v1_taproot";
+  return {
+    ...(to.kind !== "witness_unknown" && { isscript: isScript }),
+    iswitness: "program" in to,
+    ...("program" in to && { witness_version: witnessVersion(script), witness_program: hexOf(to.program) }),
+  };
+}
+
+const witnessVersion = (script: Buffer): number => (script[0] === 0 ? 0 : (script[0] as number) - 0x50);

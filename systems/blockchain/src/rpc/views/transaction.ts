@@ -8,6 +8,7 @@ import {
   type Transaction,
   type TxInput,
   totalSize,
+  totalValue,
   txid,
   txVsize,
   txWeight,
@@ -72,6 +73,5 @@ const prevoutView = ({ isCoinbase: generated, height, value, script }: Coin, pre
 
 function feeOf(tx: Transaction, spent: readonly Coin[] | undefined): { readonly fee?: CoinAmount } {
   if (spent === undefined || spent.length !== tx.inputs.length || isCoinbase(tx)) return {};
-  const paid = spent.reduce((sum, { value }) => sum + value, 0);
-  return { fee: coins(tx.outputs.reduce((left, { value }) => left - value, paid)) };
+  return { fee: coins(tx.outputs.reduce((left, { value }) => left - value, totalValue(spent))) };
 }

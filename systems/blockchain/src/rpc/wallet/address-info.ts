@@ -10,20 +10,8 @@ import { pathText } from "../../wallet/keys/account.ts";
 import type { ScriptInfo } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { param } from "../method.ts";
-import { scriptType } from "../views/script.ts";
+import { addressView, scriptType } from "../views/script.ts";
 import { scriptOfText, walletMethod } from "./common.ts";
-
-const witnessVersion = (script: Buffer): number => (script[0] === 0 ? 0 : (script[0] as number) - 0x50);
-
-/** What the address itself tells. */
-function addressView(script: Buffer, to: Destination) {
-  const isScript = to.kind === "scripthash" || to.kind === "witness_v0_scripthash" || to.kind === "witness_v1_taproot";
-  return {
-    ...(to.kind !== "witness_unknown" && { isscript: isScript }),
-    iswitness: "program" in to,
-    ...("program" in to && { witness_version: witnessVersion(script), witness_program: to.program.toString("hex") }),
-  };
-}
 
 /** What follows from the keys and scripts behind the address. */
 function scriptDetails(to: Destination, solution: Expansion, prefixes: AddressPrefixes): object {

@@ -6,9 +6,7 @@ import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
-import { lastBlock, slicedWalletMethod, walletMethod } from "./common.ts";
-
-const ignored = optional(param.json("has no meaning here"));
+import { ignored, lastBlock, slicedWalletMethod, walletMethod } from "./common.ts";
 
 function* balanceOf(wallet: Wallet, minconf: number, avoidReuse: boolean | undefined): Steps<number> {
   const canAvoid = wallet.info().avoidReuse;

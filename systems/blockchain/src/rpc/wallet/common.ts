@@ -10,9 +10,12 @@ import type { WalletErrorCode } from "../../wallet-error.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import type { Call, ParameterTable, ValuesOf } from "../method.ts";
+import { optional, param } from "../method.ts";
 import type { MethodName } from "../method-classes.ts";
 import { isObject, satoshis } from "../values.ts";
 import { methodWithWalletErrors } from "../wallet-errors.ts";
+
+export const ignored = optional(param.json("has no meaning here"));
 
 /** Defines a method that works on the wallet chosen by the call. */
 export const walletMethod = <const P extends ParameterTable>(

@@ -1,10 +1,8 @@
 /** Parses the JSON-RPC parameters that choose a payment's fee. */
 import { RpcError, throwInvalidParameter } from "../errors.ts";
 import { DECIMAL, optional, type Parameter, param } from "../method.ts";
+import { checkTarget, estimateMode } from "../methods/fees.ts";
 import { satoshis } from "../values.ts";
-
-const MAX_BLOCKS = 1008;
-const MODES = ["unset", "economical", "conservative"];
 
 const throwTypeError = (message: string): never => {
   throw new RpcError("type", message);
@@ -59,13 +57,10 @@ export function feeOf(choice: FeeChoice): {
       return throwInvalidParameter("Cannot specify both estimate_mode and fee_rate");
     return { feeRate: rate, confirmationTarget: undefined };
   }
-  if (mode !== undefined && !MODES.includes(mode.toLowerCase()))
-    return throwInvalidParameter(
-      `Invalid estimate_mode parameter, must be one of: ${MODES.map((one) => `"${one}"`).join(", ")}`,
-    );
+  // Wallets use only one mode, but refuse an unknown one.
+  if (mode !== undefined) estimateMode(mode);
   if (target !== undefined && !Number.isInteger(target)) throw new RpcError("misc", "JSON integer out of range");
-  if (target !== undefined && (target < 1 || target > MAX_BLOCKS))
-    return throwInvalidParameter(`Invalid conf_target, must be between 1 and ${MAX_BLOCKS}`);
+  if (target !== undefined) checkTarget(target);
   return { feeRate: undefined, confirmationTarget: target };
 }
 

@@ -1,5 +1,6 @@
 /** JSON-RPC methods that choose coins for a transaction: `send`, `sendall`, and those that leave it unsigned. */
 import { scriptOfAddress } from "../../address/address.ts";
+import { hashText } from "../../primitives/hash.ts";
 import { encodeTransaction, type TxOutput } from "../../primitives/transaction.ts";
 import { inSlices, type Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
@@ -20,7 +21,7 @@ import { chosenInputs, depthsOf, type GivenPlan, planOf, planOptions, withFeePay
 type Network = RpcContext["chain"]["network"];
 
 /** What keeps a payment from being built counts as an error of the wallet. */
-const UNFUNDED = { insufficient: "walletError", "bad-fee": "walletError", "bad-amount": "walletError" } as const;
+const FUNDING_ERRORS = { insufficient: "walletError", "bad-fee": "walletError", "bad-amount": "walletError" } as const;
 
 const outputs = param.json("coins by address, and data in hexadecimal under `data`; one object, or a list of such");
 const optionNames = Object.keys(planOptions);
@@ -122,7 +123,7 @@ export const fundingMethods: readonly RpcMethod[] = [
       const plan = { ...planOf(given, payments.length), inputs };
       return finishedView(await wallet.payer.pay(payments, plan, finishOf(given)));
     },
-    UNFUNDED,
+    FUNDING_ERRORS,
   ),
   walletMethod(
     "sendall",
@@ -159,7 +160,7 @@ export const fundingMethods: readonly RpcMethod[] = [
       if (paid.length === 0) return throwInvalidParameter("TX must have at least one output");
       const payments = paymentsOf(paid, given.subtractFeeFromOutputs ?? given.subtract_fee_from_outputs, context);
       const chosen = inputs.map(({ prevout, sequence }) => ({
-        txid: Buffer.from(prevout.hash).reverse().toString("hex"),
+        txid: hashText(prevout.hash),
         vout: prevout.index,
         sequence,
       }));
@@ -174,7 +175,7 @@ export const fundingMethods: readonly RpcMethod[] = [
       const hex = encodeTransaction(built.transaction).toString("hex");
       return { hex, fee: coins(built.fee), changepos: built.changeIndex ?? -1 };
     },
-    UNFUNDED,
+    FUNDING_ERRORS,
   ),
   walletMethod(
     "walletcreatefundedpsbt",
@@ -199,6 +200,6 @@ export const fundingMethods: readonly RpcMethod[] = [
       const psbt = await wallet.signer.psbtOf(transaction, values.bip32derivs);
       return { psbt, fee: coins(fee), changepos: changeIndex ?? -1 };
     },
-    UNFUNDED,
+    FUNDING_ERRORS,
   ),
 ];

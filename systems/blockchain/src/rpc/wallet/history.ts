@@ -7,13 +7,11 @@ import type { HistoryEntry, TransactionStatus, WalletTransaction } from "../../w
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { lazyList } from "../lazy.ts";
-import { optional, param, withDefault } from "../method.ts";
+import { param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
 import { transactionView } from "../views/transaction.ts";
 import { labelOf } from "./addresses.ts";
-import { lastBlock, slicedWalletMethod, walletMethod } from "./common.ts";
-
-const ignored = optional(param.json("has no meaning here"));
+import { ignored, lastBlock, slicedWalletMethod, walletMethod } from "./common.ts";
 
 export const isReward = ({ category }: HistoryEntry): boolean =>
   category === "generate" || category === "immature" || category === "orphan";

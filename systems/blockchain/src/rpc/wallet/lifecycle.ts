@@ -5,7 +5,7 @@ import { RpcError, throwInvalidParameter } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
 import { methodWithWalletErrors } from "../wallet-errors.ts";
-import { lastBlock, walletMethod, walletOf } from "./common.ts";
+import { ignored, lastBlock, walletMethod, walletOf } from "./common.ts";
 
 const walletName = param.string("the wallet's name");
 const load_on_startup = optional(param.boolean("load it when the node starts"));
@@ -153,7 +153,7 @@ export const lifecycleMethods: readonly RpcMethod[] = [
   walletMethod(
     "upgradewallet",
     "does nothing: all wallets have the newest version",
-    { version: optional(param.json("has no meaning here")) },
+    { version: ignored },
     (wallet) => ({
       wallet_name: wallet.name,
       previous_version: WALLET_VERSION,

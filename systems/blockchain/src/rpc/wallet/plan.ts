@@ -7,6 +7,7 @@ import type { RpcContext } from "../context.ts";
 import { throwInvalidParameter } from "../errors.ts";
 import { optional, param, type ValuesOf } from "../method.ts";
 import { inputOf, outpointOf } from "../methods/create-transaction.ts";
+import { outputAt } from "../methods/raw-signing.ts";
 import { typeOf } from "./address-type.ts";
 import { feeOf, feeParameters, perByte } from "./fees.ts";
 import { weightByData } from "./solving-data.ts";
@@ -115,7 +116,7 @@ function chosenFee(given: GivenPlan): Pick<PlanOptions, "feeRate" | "confirmatio
   return { feeRate: perByte(given.feeRate), confirmationTarget: undefined };
 }
 
-const LIGHTEST_INPUT = 165;
+const MIN_INPUT_WEIGHT = 165;
 
 /** The coins that the caller chose. Those of others are looked up in the chain and the mempool. */
 export function chosenInputs(
@@ -132,7 +133,7 @@ export function chosenInputs(
     const known = checked.find(
       (other) => other.outpoint.index === outpoint.index && other.outpoint.hash.equals(outpoint.hash),
     );
-    const output = outputAt(outpoint, context);
+    const output = outputAt(context, outpoint);
     const weight = known?.weight ?? (output && weightByData(output.script, given.solving_data, context.chain.network));
     // Bitcoin Core takes a coin once too, even if it is given twice.
     chosen.set(outPointKey(outpoint), { outpoint, sequence, weight, output });
@@ -143,7 +144,7 @@ export function chosenInputs(
 function weightOf({ weight }: Readonly<Record<string, unknown>>): number {
   if (typeof weight !== "number" || !Number.isInteger(weight))
     return throwInvalidParameter("Invalid parameter, missing weight key");
-  if (weight < LIGHTEST_INPUT)
+  if (weight < MIN_INPUT_WEIGHT)
     return throwInvalidParameter(
       "Invalid parameter, weight cannot be less than 165 (41 bytes (size of outpoint + sequence + empty scriptSig) * 4 (witness scaling factor)) + 1 (empty witness)",
     );
@@ -152,8 +153,4 @@ function weightOf({ weight }: Readonly<Record<string, unknown>>): number {
       `Invalid parameter, weight cannot be greater than the maximum standard tx weight of ${MAX_STANDARD_WEIGHT}`,
     );
   return weight;
-}
-
-function outputAt(outpoint: ChosenInput["outpoint"], { chain, mempool }: RpcContext): TxOutput | undefined {
-  return mempool.get(outpoint.hash)?.tx.outputs[outpoint.index] ?? chain.coin(outpoint);
 }

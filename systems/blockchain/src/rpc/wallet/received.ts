@@ -10,10 +10,9 @@ import { lazyList } from "../lazy.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { coins } from "../views/numbers.ts";
 import { labelOf } from "./addresses.ts";
-import { scriptOfText, slicedWalletMethod } from "./common.ts";
+import { ignored, scriptOfText, slicedWalletMethod } from "./common.ts";
 import { confirmationsOf, isReward } from "./history.ts";
 
-const ignored = optional(param.json("has no meaning here"));
 const minconf = withDefault(param.integer("confirmations at least"), 1);
 const immature = withDefault(param.boolean("block rewards that are not mature yet too"), false);
 const empty = withDefault(param.boolean("those that received nothing too"), false);

@@ -12,16 +12,15 @@ import { optional, param, withDefault, withFields } from "../method.ts";
 import { outputsOf } from "../methods/create-transaction.ts";
 import { satoshis } from "../values.ts";
 import { coins } from "../views/numbers.ts";
-import { paymentsOf, walletMethod } from "./common.ts";
+import { ignored, paymentsOf, walletMethod } from "./common.ts";
 import { feeOf, feeParameters, perByte } from "./fees.ts";
 import { readOptions } from "./options.ts";
 
-const ignored = optional(param.json("has no meaning here"));
 const replaceable = optional(param.boolean("may be replaced (BIP 125); the default"));
 const verbose = optional(param.boolean("an object instead of the id"));
 
 /** Whatever keeps a payment from being built counts as a lack of funds, as in Bitcoin Core. */
-const UNPAID: Partial<Record<WalletErrorCode, RpcCode>> = {
+const PAYMENT_ERRORS: Partial<Record<WalletErrorCode, RpcCode>> = {
   "bad-fee": "walletInsufficientFunds",
   "bad-amount": "walletInsufficientFunds",
   unfundable: "walletInsufficientFunds",
@@ -117,7 +116,7 @@ export const sendingMethods: readonly RpcMethod[] = [
       };
       return pay(wallet, [{ address: values.address, amount: satoshis(values.amount) }], options, values.verbose);
     },
-    UNPAID,
+    PAYMENT_ERRORS,
   ),
   walletMethod(
     "sendmany",
@@ -148,7 +147,7 @@ export const sendingMethods: readonly RpcMethod[] = [
       };
       return pay(wallet, payments, options, values.verbose);
     },
-    UNPAID,
+    PAYMENT_ERRORS,
   ),
   walletMethod(
     "settxfee",

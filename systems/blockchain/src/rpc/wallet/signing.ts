@@ -10,11 +10,11 @@ import { optional, param, withDefault } from "../method.ts";
 import { signedWith } from "../methods/raw-signing.ts";
 import { decode } from "../methods/transactions.ts";
 import { sighashTypeNamed } from "../sighash-types.ts";
+import { hexOf } from "../views/script.ts";
 import { scriptOfText, walletMethod } from "./common.ts";
 
 const psbt = param.string("a PSBT in base64");
 const sighashtype = optional(param.string("ALL unless given"));
-const hexOf = (bytes: Buffer): string => bytes.toString("hex");
 
 export const signingMethods: readonly RpcMethod[] = [
   walletMethod(

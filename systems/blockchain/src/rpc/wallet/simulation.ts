@@ -5,16 +5,17 @@ import type { Wallet } from "../../wallet/api.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { throwInvalidParameter } from "../errors.ts";
 import { param, withDefault, withFields } from "../method.ts";
+import { outputAt } from "../methods/raw-signing.ts";
 import { decodeDraft } from "../methods/transactions.ts";
 import { coins } from "../views/numbers.ts";
 import { walletMethod } from "./common.ts";
 
-function* changeBy(wallet: Wallet, rawtxs: readonly Buffer[], { chain, mempool }: RpcContext): Steps<number> {
+function* changeBy(wallet: Wallet, rawtxs: readonly Buffer[], context: RpcContext): Steps<number> {
   /** The outputs of the given transactions that none of them has spent, with what they are worth to the wallet. */
   const made = new Map<string, number>();
   const spent = new Set<string>();
   const worthOf = (prevout: OutPoint): number => {
-    const coin = mempool.get(prevout.hash)?.tx.outputs[prevout.index] ?? chain.coin(prevout);
+    const coin = outputAt(context, prevout);
     if (!coin) return throwInvalidParameter("One or more transaction inputs are missing or have been spent already");
     return wallet.owns(coin.script) ? coin.value : 0;
   };

@@ -11,7 +11,7 @@ import { entryOf } from "../entries.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { labelOf } from "./addresses.ts";
-import { walletMethod } from "./common.ts";
+import { ignored, walletMethod } from "./common.ts";
 import { confirmationsOf, historyView } from "./history.ts";
 
 /** The height of the last block that this block's branch and the active chain share; -1 to list everything. */
@@ -47,7 +47,7 @@ export const sinceMethods: readonly RpcMethod[] = [
     {
       blockhash: blockOrNothing,
       target_confirmations: withDefault(param.integer("how deep `lastblock` lies"), 1),
-      include_watchonly: optional(param.json("has no meaning here")),
+      include_watchonly: ignored,
       include_removed: withDefault(param.boolean("what was in blocks that the chain left"), true),
       include_change: withDefault(param.boolean("our own change too"), false),
       label: optional(param.string("of this label only")),

@@ -4,6 +4,7 @@
  */
 import { readFile, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { createSerialQueue } from "@coracle/base/async";
 import { WalletError } from "../../wallet-error.ts";
 import type { WalletDocument, WalletRecord } from "./document.ts";
 import { removePartial, replaceFile } from "./durable.ts";
@@ -14,7 +15,7 @@ export class WalletFile {
   readonly #path: string;
   readonly #release: () => Promise<void>;
   #document: WalletDocument;
-  #writing: Promise<void> = Promise.resolve();
+  readonly #enqueue = createSerialQueue();
 
   private constructor(path: string, document: WalletDocument, release: () => Promise<void>) {
     this.#path = path;
@@ -56,18 +57,16 @@ export class WalletFile {
 
   /** Waits for current writes, then releases the lock on the file. */
   async close(): Promise<void> {
-    await this.#writing.catch(() => undefined);
+    await this.#enqueue(async () => undefined);
     await this.#release();
   }
 
   #change(change: (records: readonly WalletRecord[]) => readonly WalletRecord[]): Promise<void> {
-    const write = async (): Promise<void> => {
+    return this.#enqueue(async () => {
       const document = { ...this.#document, wallets: change(this.#document.wallets) };
       await replaceFile(this.#path, encodeWallets(document));
       this.#document = document;
-    };
-    this.#writing = this.#writing.catch(() => undefined).then(write);
-    return this.#writing;
+    });
   }
 }
 

@@ -1,6 +1,6 @@
 /** Converts a wallet's transactions to the entries of its history, as `listtransactions` shows them. */
 import { hashText } from "../../primitives/hash.ts";
-import { encodeTransaction } from "../../primitives/transaction.ts";
+import { encodeTransaction, totalValue } from "../../primitives/transaction.ts";
 import type { Steps } from "../../time-slices.ts";
 import type { HistoryEntry, TransactionStatus, WalletTransaction } from "../types.ts";
 import { type ChainInfo, depthOf, isMature, TrustCache } from "./balance.ts";
@@ -33,7 +33,7 @@ function statusOf({ ledger, chainInfo }: HistoryContext, wtx: WalletTx): Transac
 
 export function transactionOf(context: HistoryContext, wtx: WalletTx): WalletTransaction {
   const { value: debit, all } = context.ledger.debitOf(wtx);
-  const credit = wtx.credits.reduce((sum, { value }) => sum + value, 0);
+  const credit = totalValue(wtx.credits);
   const fee = all ? wtx.outputValue - debit : undefined;
   return {
     txid: hashText(wtx.txid),

@@ -3,7 +3,7 @@
  * many.
  */
 import { hashKey } from "../../primitives/hash.ts";
-import { isCoinbase, outPointKey, type Transaction, txid, wtxid } from "../../primitives/transaction.ts";
+import { isCoinbase, outPointKey, type Transaction, totalValue, txid, wtxid } from "../../primitives/transaction.ts";
 import type { OwnedScript } from "../keys/key-pool.ts";
 
 /** An output that pays us. */
@@ -113,7 +113,7 @@ export function walletTxOf(
     payouts: coinbase ? nothing : payouts,
     inputs,
     parents: coinbase ? nothing : [...new Set(inputs.map(parentOf))],
-    outputValue: transaction.outputs.reduce((sum, { value }) => sum + value, 0),
+    outputValue: totalValue(transaction.outputs),
     replaceable: transaction.inputs.some(({ sequence }) => sequence < FIRST_FINAL_SEQUENCE),
     received,
     witnessKey: hashKey(wtxid(transaction)),

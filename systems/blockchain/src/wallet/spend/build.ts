@@ -1,5 +1,6 @@
 /** Creates an unsigned transaction from payments and coins. Pure, except for the given random function. */
 import type { OutPoint, Transaction, TxInput, TxOutput } from "../../primitives/transaction.ts";
+import { totalValue } from "../../primitives/transaction.ts";
 import { eachSteps, mapSteps, type Steps } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
 import { type Candidate, type Selection, type SelectionGoal, selectCoins } from "./select.ts";
@@ -101,14 +102,14 @@ function* choose(
   options: BuildOptions,
 ): Steps<{ readonly coins: readonly SpendableCoin[]; readonly hasChange: boolean }> {
   const { payments, mustSpend, maySpend, feeRate, changeScript, changeInputWeight } = options;
-  const paid = sumOf(payments);
+  const paid = totalValue(payments);
   const receiversPay = payments.some(({ paysFee }) => paysFee);
   // If the receivers pay the fee, the coins only need to cover the payments.
   const rate = receiversPay ? 0 : feeRate;
   const ancestorFee = (coins: Group): number => (receiversPay ? 0 : (options.ancestorFee?.(coins) ?? 0));
   const fixed = fixedWeight(options, false);
   const minFee = receiversPay ? 0 : (options.minFee?.(virtualSize(fixed)) ?? 0);
-  const given = sumOf(mustSpend);
+  const given = totalValue(mustSpend);
   const target = paid + Math.max(feeOf(fixed, rate) + ancestorFee(mustSpend), minFee) - given;
   const changeFee = feeOf(outputWeight(changeScript), rate);
   if (mustSpend.length > 0 && target <= 0) return { coins: mustSpend, hasChange: true };
@@ -190,10 +191,13 @@ function assemble(
   const weight = transactionWeight(coins, scripts);
   const vsize = virtualSize(weight);
   const needed = Math.max(feeOf(weight, feeRate) + (options.ancestorFee?.(coins) ?? 0), options.minFee?.(vsize) ?? 0);
-  const given = sumOf(coins);
+  const given = totalValue(coins);
   // Without change, the miner gets what the coins exceed the payments by. The receivers pay only the rest.
-  const outputs = payFee(payments, hasChange ? needed : Math.max(0, needed - Math.max(0, given - sumOf(payments))));
-  const left = given - sumOf(outputs);
+  const outputs = payFee(
+    payments,
+    hasChange ? needed : Math.max(0, needed - Math.max(0, given - totalValue(payments))),
+  );
+  const left = given - totalValue(outputs);
   const change = left - needed;
   if (change < (hasChange ? dustLimit({ script: changeScript }) : 0)) return undefined;
   const changeIndex = hasChange ? (options.changePosition ?? options.random(outputs.length + 1)) : undefined;
@@ -206,8 +210,6 @@ function assemble(
     changeIndex,
   };
 }
-
-const sumOf = (all: readonly { readonly value: number }[]): number => all.reduce((sum, { value }) => sum + value, 0);
 
 /** Subtracts the fee in equal parts from the payments that carry it. The first of them also pays the remainder. */
 function payFee(payments: readonly PaymentOutput[], fee: number): TxOutput[] {
@@ -244,7 +246,7 @@ function insufficient({ maySpend, mustSpend, mayAdd = true }: BuildOptions): nev
       "insufficient",
       "The preselected coins total amount does not cover the transaction target. Please allow other inputs to be automatically selected or include more coins manually",
     );
-  const available = sumOf([...maySpend, ...mustSpend]);
+  const available = totalValue([...maySpend, ...mustSpend]);
   throw new WalletError(
     "insufficient",
     `Insufficient funds: ${available} satoshis can be spent, which does not cover amount and fee in one transaction`,

@@ -2,6 +2,8 @@
  * Sends payments, raises their fees and abandons them. Payments run one at a time, since two at once would select the
  * same coins.
  */
+
+import { createSerialQueue } from "@coracle/base/async";
 import { BlockchainError, messageOf } from "../../errors.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { encodeTransaction, outPointKey, type Transaction, txid, txVsize } from "../../primitives/transaction.ts";
@@ -44,7 +46,7 @@ export interface FinishedPayment {
 export class Payer {
   readonly planner: Planner;
   readonly #deps: PayerDependencies;
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly enqueue = createSerialQueue();
 
   constructor(deps: PayerDependencies) {
     this.#deps = deps;
@@ -53,13 +55,7 @@ export class Payer {
 
   /** Waits for the current payment. */
   async settled(): Promise<void> {
-    await this.#turn.catch(() => undefined);
-  }
-
-  enqueue<T>(work: () => Promise<T>): Promise<T> {
-    const turn = this.#turn.catch(() => undefined).then(work);
-    this.#turn = turn;
-    return turn;
+    await this.enqueue(async () => undefined);
   }
 
   send(payments: readonly Payment[], options: SendOptions): Promise<SentPayment> {

@@ -1,6 +1,6 @@
 /** Selects a wallet's coins for its payments, and builds the transactions. */
 import { isTruc } from "../../mempool/policy/truc.ts";
-import { type OutPoint, outPointKey } from "../../primitives/transaction.ts";
+import { type OutPoint, outPointKey, totalValue } from "../../primitives/transaction.ts";
 import { eachSteps, filterSteps, mapSteps, type Steps } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
 import type { WalletConfig, WalletDefaults } from "../config.ts";
@@ -134,7 +134,7 @@ export function* planTransaction(view: SpendView, plan: Plan): Steps<BuiltTransa
   try {
     return yield* planFrom(view, plan, stages);
   } catch (error) {
-    const wouldSuffice = sumOf(all) >= plan.payments.reduce((sum, { value }) => sum + value, 0);
+    const wouldSuffice = sumOf(all) >= totalValue(plan.payments);
     if (!isInsufficient(error) || stages.at(-1)?.length === all.length || !wouldSuffice) throw error;
     throw new WalletError(
       "unfundable",

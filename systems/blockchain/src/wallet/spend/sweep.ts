@@ -1,5 +1,6 @@
 /** Builds a transaction that spends all given coins without change. Pure. */
 import type { Transaction } from "../../primitives/transaction.ts";
+import { totalValue } from "../../primitives/transaction.ts";
 import { WalletError } from "../../wallet-error.ts";
 import type { BuiltTransaction, SpendableCoin } from "./build.ts";
 import { checkedFee } from "./spender.ts";
@@ -38,7 +39,7 @@ export function buildSweep(options: SweepOptions): BuiltTransaction {
   const coins = worthwhileOnly
     ? options.coins.filter(({ value, weight }) => value >= feeOf(weight, feeRate))
     : options.coins;
-  const total = coins.reduce((sum, { value }) => sum + value, 0);
+  const total = totalValue(coins);
   const weight = transactionWeight(
     coins,
     recipients.map(({ script }) => script),
@@ -52,7 +53,7 @@ export function buildSweep(options: SweepOptions): BuiltTransaction {
     );
   if (weight > MAX_STANDARD_WEIGHT) throw new WalletError("unfundable", "Transaction too large.");
   const outputs = divide(recipients, total, fee);
-  const paid = outputs.reduce((sum, { value }) => sum + value, 0);
+  const paid = totalValue(outputs);
   return {
     transaction: transactionOf(options, coins, outputs),
     coins,

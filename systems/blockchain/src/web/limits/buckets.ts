@@ -9,7 +9,7 @@ import { messageOf } from "../../errors.ts";
 import type { TokenResult } from "./bucket.ts";
 import type { LocalStore } from "./local-store.ts";
 import type { RedisStore } from "./redis-store.ts";
-import type { BucketClaim, LimitMode } from "./types.ts";
+import type { BucketCharge, LimitMode } from "./types.ts";
 
 const RETRY_MS = 1000;
 
@@ -22,7 +22,7 @@ export interface Buckets {
   /**
    * Returns no promise while the buckets are local: creating one for each request would cost more than the work itself.
    */
-  draw(claims: readonly BucketClaim[]): TakenTokens | Promise<TakenTokens>;
+  draw(charges: readonly BucketCharge[]): TakenTokens | Promise<TakenTokens>;
   readonly mode: LimitMode;
   /** Why local buckets are used although Redis is configured. Undefined if everything is as configured. */
   readonly degraded: string | undefined;
@@ -61,20 +61,23 @@ export function createBuckets({ local, redis, logger }: BucketsOptions): Buckets
   };
   redis?.onChange((error) => (error === undefined ? void regain() : lose(error)));
 
-  const drawLocal = (claims: readonly BucketClaim[]): TakenTokens => ({ draws: local.drawNow(claims), mode: "local" });
-  const drawShared = async (from: RedisStore, claims: readonly BucketClaim[]): Promise<TakenTokens> => {
+  const drawLocal = (charges: readonly BucketCharge[]): TakenTokens => ({
+    draws: local.drawNow(charges),
+    mode: "local",
+  });
+  const drawShared = async (from: RedisStore, charges: readonly BucketCharge[]): Promise<TakenTokens> => {
     try {
-      const draws = await from.draw(claims);
-      local.note(claims, draws);
+      const draws = await from.draw(charges);
+      local.note(charges, draws);
       return { draws, mode: "shared" };
     } catch (error) {
       lose(messageOf(error));
-      return drawLocal(claims);
+      return drawLocal(charges);
     }
   };
 
   return {
-    draw: (claims) => (redis && degraded === undefined ? drawShared(redis, claims) : drawLocal(claims)),
+    draw: (charges) => (redis && degraded === undefined ? drawShared(redis, charges) : drawLocal(charges)),
     get mode() {
       return redis && degraded === undefined ? "shared" : "local";
     },

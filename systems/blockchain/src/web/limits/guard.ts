@@ -6,10 +6,10 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { BlockchainError } from "../../errors.ts";
 import { isApi } from "../security-headers.ts";
 import type { Buckets, TakenTokens } from "./buckets.ts";
-import { claimsOf, type LimitedRequest } from "./claims.ts";
+import { chargesOf, type LimitedRequest } from "./charges.ts";
 import { addressOf } from "./client-address.ts";
 import { limitHeaders, type Outcome, retryAfterSeconds, strictest } from "./headers.ts";
-import type { BucketClaim, Limiter, LimitMode, LimitSettings } from "./types.ts";
+import type { BucketCharge, Limiter, LimitMode, LimitSettings } from "./types.ts";
 
 declare module "fastify" {
   interface FastifyContextConfig {
@@ -44,10 +44,10 @@ export function installGuard(
   const settle = (
     request: FastifyRequest,
     reply: FastifyReply,
-    claims: readonly BucketClaim[],
+    charges: readonly BucketCharge[],
     drawn: TakenTokens,
   ): void => {
-    const fresh = claims.map((claim, index): Outcome => ({ claim, draw: drawn.draws[index] as Outcome["draw"] }));
+    const fresh = charges.map((charge, index): Outcome => ({ charge, draw: drawn.draws[index] as Outcome["draw"] }));
     request.limitOutcomes = [...(request.limitOutcomes ?? []), ...fresh];
     applyLimits(request.limitOutcomes, drawn.mode, reply, refused);
   };
@@ -61,11 +61,11 @@ export function installGuard(
     if (config.unlimited || !isApi(request.url) || isCounted(request)) return undefined;
     const limited = limitedRequestOf(request, request.is404 ? undefined : route, trustedHops);
     if (isListed(limited.ip)) return undefined;
-    const claims = claimsOf(limiters, limited);
-    if (claims.length === 0) return undefined;
-    const drawn = buckets.draw(claims);
-    if (drawn instanceof Promise) return drawn.then((later) => settle(request, reply, claims, later));
-    settle(request, reply, claims, drawn);
+    const charges = chargesOf(limiters, limited);
+    if (charges.length === 0) return undefined;
+    const drawn = buckets.draw(charges);
+    if (drawn instanceof Promise) return drawn.then((later) => settle(request, reply, charges, later));
+    settle(request, reply, charges, drawn);
     return undefined;
   };
   const hook =
@@ -95,11 +95,11 @@ function applyLimits(
   reply.headers(limitHeaders(outcomes, mode));
   const binding = strictest(outcomes);
   if (binding === undefined || binding.draw.allowed) return;
-  refused(binding.claim.name);
+  refused(binding.charge.name);
   const seconds = retryAfterSeconds(binding);
   throw new BlockchainError(
     "too-many",
-    `too many requests (limit by ${binding.claim.name}): try again in ${seconds} s`,
+    `too many requests (limit by ${binding.charge.name}): try again in ${seconds} s`,
   );
 }
 

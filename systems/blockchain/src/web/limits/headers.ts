@@ -3,10 +3,10 @@
  * X-RateLimit-Limit and X-RateLimit-Remaining for older clients.
  */
 import type { TokenResult } from "./bucket.ts";
-import type { BucketClaim, LimitMode } from "./types.ts";
+import type { BucketCharge, LimitMode } from "./types.ts";
 
 export interface Outcome {
-  readonly claim: BucketClaim;
+  readonly charge: BucketCharge;
   readonly draw: TokenResult;
 }
 
@@ -25,18 +25,18 @@ export const retryAfterSeconds = ({ draw }: Outcome): number => Math.max(1, Math
 export function limitHeaders(outcomes: readonly Outcome[], mode: LimitMode): Record<string, string> {
   const binding = strictest(outcomes);
   if (binding === undefined) return { "RateLimit-Mode": mode };
-  const { claim, draw } = binding;
-  const policies = new Set(outcomes.map((outcome) => policy(outcome.claim)));
+  const { charge, draw } = binding;
+  const policies = new Set(outcomes.map((outcome) => policy(outcome.charge)));
   return {
     "RateLimit-Policy": [...policies].join(", "),
-    RateLimit: `"${claim.name}";r=${draw.remaining};t=${Math.ceil(draw.nextTokenMs / 1000)}`,
+    RateLimit: `"${charge.name}";r=${draw.remaining};t=${Math.ceil(draw.nextTokenMs / 1000)}`,
     "RateLimit-Mode": mode,
-    "X-RateLimit-Limit": String(claim.bucket.capacity),
+    "X-RateLimit-Limit": String(charge.bucket.capacity),
     "X-RateLimit-Remaining": String(draw.remaining),
     ...(!draw.allowed && { "Retry-After": String(retryAfterSeconds(binding)) }),
   };
 }
 
 /** The window is the time in which an empty bucket becomes full. */
-const policy = ({ name, bucket }: BucketClaim): string =>
+const policy = ({ name, bucket }: BucketCharge): string =>
   `"${name}";q=${bucket.capacity};w=${Math.max(1, Math.ceil((bucket.capacity * bucket.refillMs) / 1000))}`;

@@ -1,13 +1,13 @@
 import { type TokenResult, takeTokens } from "./bucket.ts";
-import type { BucketClaim, BucketStore } from "./types.ts";
+import type { BucketCharge, BucketStore } from "./types.ts";
 
 const MAX_KEYS = 50_000;
 
 /** The rate limiter's token buckets in this process's memory. */
 export interface LocalStore extends BucketStore {
-  drawNow(claims: readonly BucketClaim[]): TokenResult[];
+  drawNow(charges: readonly BucketCharge[]): TokenResult[];
   /** Copies the state from another store, so that a switch between stores doesn't refill every bucket. */
-  note(claims: readonly BucketClaim[], draws: readonly TokenResult[]): void;
+  note(charges: readonly BucketCharge[], draws: readonly TokenResult[]): void;
   readonly size: number;
 }
 
@@ -28,23 +28,23 @@ export function createLocalStore(now: () => number, limit: number = MAX_KEYS): L
     const [oldest] = fullAt.keys();
     if (oldest !== undefined) fullAt.delete(oldest);
   };
-  const note: LocalStore["note"] = (claims, draws) => {
+  const note: LocalStore["note"] = (charges, draws) => {
     const nowMs = now();
-    for (const [index, { key }] of claims.entries()) keep(key, nowMs + (draws[index]?.fullInMs ?? 0), nowMs);
+    for (const [index, { key }] of charges.entries()) keep(key, nowMs + (draws[index]?.fullInMs ?? 0), nowMs);
   };
-  const drawNow = (claims: readonly BucketClaim[]): TokenResult[] => {
+  const drawNow = (charges: readonly BucketCharge[]): TokenResult[] => {
     const nowMs = now();
     const draws = takeTokens(
-      claims.map(({ bucket }) => bucket),
-      claims.map(({ key }) => (fullAt.get(key) ?? nowMs) - nowMs),
+      charges.map(({ bucket }) => bucket),
+      charges.map(({ key }) => (fullAt.get(key) ?? nowMs) - nowMs),
     );
-    note(claims, draws);
+    note(charges, draws);
     return draws;
   };
   return {
     drawNow,
     note,
-    draw: async (claims) => drawNow(claims),
+    draw: async (charges) => drawNow(charges),
     get size() {
       return fullAt.size;
     },

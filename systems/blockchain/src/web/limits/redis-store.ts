@@ -2,7 +2,7 @@
 import { Redis } from "ioredis";
 import { messageOf } from "../../errors.ts";
 import { hasToken, type TokenResult, tokenResultOf } from "./bucket.ts";
-import type { BucketClaim, BucketStore } from "./types.ts";
+import type { BucketCharge, BucketStore } from "./types.ts";
 
 /**
  * Takes tokens in a single script, so that two webservers can't both take the last one. It uses Redis's clock, so those
@@ -83,7 +83,7 @@ export function createRedisStore({ host, port, password, timeoutMs }: RedisOptio
     get connected() {
       return redis.status === "ready";
     },
-    draw: (claims) => draw(redis, claims),
+    draw: (charges) => draw(redis, charges),
     ping: async () => {
       await redis.ping();
     },
@@ -95,11 +95,11 @@ export function createRedisStore({ host, port, password, timeoutMs }: RedisOptio
   };
 }
 
-async function draw(redis: Redis, claims: readonly BucketClaim[]): Promise<TokenResult[]> {
-  const keys = claims.map(({ key }) => PREFIX + key);
-  const args = claims.flatMap(({ bucket }) => [bucket.capacity, Math.round(bucket.refillMs * 1000)]);
+async function draw(redis: Redis, charges: readonly BucketCharge[]): Promise<TokenResult[]> {
+  const keys = charges.map(({ key }) => PREFIX + key);
+  const args = charges.flatMap(({ bucket }) => [bucket.capacity, Math.round(bucket.refillMs * 1000)]);
   const [taken, ...fullIn] = await (redis as Redis & DrawCommand).drawTokens(keys.length, ...keys, ...args);
-  return claims.map(({ bucket }, index) => {
+  return charges.map(({ bucket }, index) => {
     const fullInUs = fullIn[index] ?? 0;
     // Calculate in whole microseconds, as the script does.
     const allowed = hasToken({ ...bucket, refillMs: Math.round(bucket.refillMs * 1000) }, fullInUs);

@@ -23,7 +23,7 @@ export interface LimitSettings {
 }
 
 /** One bucket from which a request takes a token. */
-export interface BucketClaim {
+export interface BucketCharge {
   /** The limiter's name, for `RateLimit-Policy`. */
   readonly name: string;
   /** The bucket's key. Its length is limited, whatever the client sent. */
@@ -39,6 +39,6 @@ export type LimitMode = "shared" | "local";
 
 /** Stores buckets. */
 export interface BucketStore {
-  /** Takes a token from all buckets, or from none if one is empty. Resolves with one Draw for each claim. */
-  draw(claims: readonly BucketClaim[]): Promise<TokenResult[]>;
+  /** Takes a token from all buckets, or from none if one is empty. Resolves with one result for each charge. */
+  draw(charges: readonly BucketCharge[]): Promise<TokenResult[]>;
 }

@@ -9,7 +9,7 @@ import type { Network } from "../../p2p/types.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { decodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";
 import type { Wallets } from "../../wallet/api.ts";
-import type { NodeEvent, WebBackend } from "../backend.ts";
+import type { WebBackend } from "../backend.ts";
 import type { ConfirmedMnemonics } from "../confirmed-mnemonics.ts";
 import type { ChainView, FeesView, MiningView, Page, PeerView, TransactionView } from "../views.ts";
 import { addressPage, addressView, checkDepth, scriptOf } from "./addresses.ts";
@@ -33,7 +33,7 @@ export interface NodeDependencies {
   readonly now: () => number;
 }
 
-/** `stop` ends the subscriptions. It does not stop the parts themselves, which belong to the node. */
+/** `stop` ends the index of the mempool. It does not stop the parts themselves, which belong to the node. */
 export interface NodeBackend extends WebBackend {
   stop(): void;
 }
@@ -56,10 +56,6 @@ export function nodeBackend({
   const find = new ExplorerSearch(chain, mempool);
   const pool = indexPool(mempool);
   const sources = { chain, pool, wallets };
-  const listeners = new Set<(event: NodeEvent) => void>();
-  const unfollow = followNode({ chain, mempool, wallets, blocks }, (event) => {
-    for (const listener of listeners) listener(event);
-  });
   let isGenerating = false;
 
   return {
@@ -118,14 +114,8 @@ export function nodeBackend({
     },
     notLive: () => (chain.state.kind === "failed" ? chain.state.message : undefined),
     notReady: () => notReady(chain, network),
-    subscribe: (listener) => {
-      listeners.add(listener);
-      return () => listeners.delete(listener);
-    },
-    stop: () => {
-      unfollow();
-      pool.stop();
-    },
+    subscribe: (listener) => followNode({ chain, mempool, wallets, blocks }, listener),
+    stop: pool.stop,
   };
 }
 

@@ -5,7 +5,7 @@ import { hashText } from "../../primitives/hash.ts";
 import type { BlockView, Page, PageRequest, TransactionView } from "../views.ts";
 import { TransactionViews } from "./transactions.ts";
 
-const SIZES_KEPT = 20_000;
+const MAX_CACHED_SIZES = 20_000;
 
 export interface BlockViews {
   view(entry: ChainEntry): Promise<BlockView>;
@@ -16,7 +16,7 @@ export interface BlockViews {
 export function createBlockViews(chain: Chain): BlockViews {
   const sizes = new Map<string, number>();
   const viewOf = (entry: ChainEntry, sizeBytes: number): BlockView => {
-    if (sizes.size >= SIZES_KEPT) sizes.clear();
+    if (sizes.size >= MAX_CACHED_SIZES) sizes.clear();
     // Blocks before a snapshot are fetched later, and have no size until then.
     if (sizeBytes > 0) sizes.set(entry.key, sizeBytes);
     const header = chain.header(entry);

@@ -6,8 +6,8 @@ import { BlockchainError } from "../../errors.ts";
 import type { MempoolEntry } from "../../mempool/types.ts";
 import type { Block } from "../../primitives/block.ts";
 import { hashText } from "../../primitives/hash.ts";
-import { isCoinbase, type Transaction, totalSize, txid, txVsize } from "../../primitives/transaction.ts";
-import { inSlices, mapSteps, type Steps } from "../../time-slices.ts";
+import { isCoinbase, type Transaction, totalSize, totalValue, txid, txVsize } from "../../primitives/transaction.ts";
+import { inSlices, mapNestedSteps, mapSteps, type Steps } from "../../time-slices.ts";
 import type { InputView, TransactionView } from "../views.ts";
 
 /** More than a block can hold, so a page with one transaction is never refused. */
@@ -15,7 +15,7 @@ const MAX_PAGE_PARTS = 120_000;
 /** The same for the bytes of their outputs' scripts. */
 const MAX_PAGE_SCRIPT_BYTES = 8_000_000;
 
-interface BlockPosition {
+interface Inclusion {
   readonly entry: ChainEntry;
   readonly confirmations: number;
 }
@@ -41,13 +41,13 @@ export class TransactionViews {
   async found(found: FoundTransaction): Promise<TransactionView[]> {
     const { tx, entry } = found;
     const coins = (await this.#chain.spentBy(found)) ?? [];
-    return this.#views([{ tx, coins, time: entry.time, placed: placedAt(this.#chain, entry) }]);
+    return this.#views([{ tx, coins, time: entry.time, inclusion: inclusionOf(this.#chain, entry) }]);
   }
 
   /** The transactions of a block at these positions. */
   async confirmed(block: Block, entry: ChainEntry, positions: readonly number[]): Promise<TransactionView[]> {
     const spent = await this.#chain.spent(entry);
-    const when = { time: entry.time, placed: placedAt(this.#chain, entry) };
+    const when = { time: entry.time, inclusion: inclusionOf(this.#chain, entry) };
     return this.#views(
       positions.flatMap((position) => {
         const tx = block.transactions[position];
@@ -66,11 +66,11 @@ export class TransactionViews {
         "bad-request",
         `a page has at most ${MAX_PAGE_PARTS} inputs and outputs, and ${MAX_PAGE_SCRIPT_BYTES} bytes of scripts: ask with a smaller limit`,
       );
-    return inSlices(transactionViews(this.#chain.network, all));
+    return inSlices(mapNestedSteps(all, (input) => transactionView(this.#chain.network, input)));
   }
 }
 
-const placedAt = (chain: Chain, entry: ChainEntry): BlockPosition => ({
+const inclusionOf = (chain: Chain, entry: ChainEntry): Inclusion => ({
   entry,
   confirmations: chain.isActive(entry) ? chain.tip.height - entry.height + 1 : 0,
 });
@@ -79,29 +79,23 @@ interface ViewInput {
   readonly tx: Transaction;
   readonly coins: readonly Coin[];
   readonly time: number;
-  readonly placed?: BlockPosition;
+  readonly inclusion?: Inclusion;
 }
 
-function* transactionViews(network: Network, all: readonly ViewInput[]): Steps<TransactionView[]> {
-  const views: TransactionView[] = [];
-  for (const shown of all) views.push(yield* transactionView(network, shown));
-  return views;
-}
-
-function* transactionView(network: Network, { tx, coins, time, placed }: ViewInput): Steps<TransactionView> {
+function* transactionView(network: Network, { tx, coins, time, inclusion }: ViewInput): Steps<TransactionView> {
   const coinbase = isCoinbase(tx);
   const isKnown = !coinbase && coins.length === tx.inputs.length;
-  const paid = sum(tx.outputs);
+  const paid = totalValue(tx.outputs);
   return {
     txid: hashText(txid(tx)),
-    block_hash: placed ? hashText(placed.entry.hash) : null,
-    block_height: placed?.entry.height ?? null,
+    block_hash: inclusion ? hashText(inclusion.entry.hash) : null,
+    block_height: inclusion?.entry.height ?? null,
     timestamp: time,
-    confirmations: placed?.confirmations ?? 0,
+    confirmations: inclusion?.confirmations ?? 0,
     coinbase,
     size_bytes: totalSize(tx),
     virtual_size: txVsize(tx),
-    fee: isKnown ? sum(coins) - paid : null,
+    fee: isKnown ? totalValue(coins) - paid : null,
     inputs: yield* mapSteps(tx.inputs, ({ prevout }, index): InputView => {
       const coin = coins[index];
       return {
@@ -119,6 +113,3 @@ function* transactionView(network: Network, { tx, coins, time, placed }: ViewInp
     })),
   };
 }
-
-const sum = (values: readonly { readonly value: number }[]): number =>
-  values.reduce((total, { value }) => total + value, 0);

@@ -4,15 +4,15 @@ import { pipeline } from "node:stream/promises";
 import { withTimeout } from "@coracle/base/async";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Wallets } from "../../wallet/api.ts";
-import { securityHeaders } from "../security-headers.ts";
+import { hijack } from "../security-headers.ts";
 import type { WalletView } from "../views.ts";
 import { type ForwardOptions, unavailable, type WebserverClient, webserverClient } from "./client.ts";
 import { type OwnerRule, ownerPodOf, partsOf, qualified, urlAtOwner, type WalletRequest } from "./rules.ts";
 import type { Webservers } from "./webservers.ts";
 
-const ANSWER_MS = 60_000;
+const FORWARD_TIMEOUT_MS = 60_000;
 /** For questions to all webservers, which must not wait long for one that is only starting. */
-const SURVEY_MS = 3_000;
+const FAN_OUT_TIMEOUT_MS = 3_000;
 
 /** A wallet as another webserver describes it, which may still have an older version during an update. */
 type RemoteWallet = Omit<WalletView, "id" | "words_confirmed"> & Partial<WalletView>;
@@ -65,7 +65,11 @@ export function createWalletRouter(
     if (defaultOwner !== self && !pods.includes(defaultOwner)) throw unavailable(defaultOwner);
     const answers = pods.map(async (pod) => {
       try {
-        const response = await call(pod, request, { method: "GET", path, signal: AbortSignal.timeout(SURVEY_MS) });
+        const response = await call(pod, request, {
+          method: "GET",
+          path,
+          signal: AbortSignal.timeout(FAN_OUT_TIMEOUT_MS),
+        });
         // An unknown address is an answer. Anything else must not look as if the owner had no wallets.
         if (!response.ok && response.status !== 400) throw unavailable(pod);
         const { data } = (await response.json()) as { readonly data: T | null };
@@ -96,8 +100,8 @@ export function createWalletRouter(
       }
       const isStream = ownerRule === "events";
       const signal = isStream
-        ? AbortSignal.any([ending.signal, goneSignal(reply)])
-        : withTimeout(closing.signal, ANSWER_MS);
+        ? AbortSignal.any([ending.signal, disconnectSignal(reply)])
+        : withTimeout(closing.signal, FORWARD_TIMEOUT_MS);
       const { method, url, body } = request;
       const path = asked.params?.name === undefined ? url : urlAtOwner(url, asked.params.name);
       try {
@@ -146,9 +150,7 @@ async function relay(response: Response, reply: FastifyReply): Promise<void> {
 
 /** Relays events until either side ends. */
 async function stream({ headers, body }: Response, reply: FastifyReply): Promise<void> {
-  reply.hijack();
-  for (const [name, value] of Object.entries({ ...securityHeaders, ...reply.getHeaders() }))
-    if (value !== undefined) reply.raw.setHeader(name, value);
+  hijack(reply);
   for (const name of ["content-type", "cache-control", "x-accel-buffering"])
     reply.raw.setHeader(name, headers.get(name) ?? "");
   reply.raw.setHeader("connection", "close");
@@ -156,7 +158,7 @@ async function stream({ headers, body }: Response, reply: FastifyReply): Promise
   await pipeline(Readable.fromWeb(body as never), reply.raw).catch(() => reply.raw.destroy());
 }
 
-function goneSignal({ raw }: FastifyReply): AbortSignal {
+function disconnectSignal({ raw }: FastifyReply): AbortSignal {
   const gone = new AbortController();
   raw.once("close", () => gone.abort());
   return gone.signal;

@@ -5,7 +5,7 @@
 import { hash } from "node:crypto";
 import { isIPv6 } from "node:net";
 import type { Bucket } from "./bucket.ts";
-import type { BucketClaim, Limiter, Strategy } from "./types.ts";
+import type { BucketCharge, Limiter, Strategy } from "./types.ts";
 
 /** The parts of a request that limits look at. */
 export interface LimitedRequest {
@@ -48,7 +48,7 @@ const rows: Readonly<Record<Strategy, (limiter: Limiter, request: LimitedRequest
 };
 
 /** The buckets of all limiters, in their order. Those for `body` are included only once the body has been read. */
-export function claimsOf(limiters: readonly Limiter[], request: LimitedRequest): BucketClaim[] {
+export function chargesOf(limiters: readonly Limiter[], request: LimitedRequest): BucketCharge[] {
   return limiters.flatMap((limiter, index) =>
     rows[limiter.strategy](limiter, request).flatMap(({ value, bucket }) =>
       bucket ? [{ name: limiter.strategy, key: keyOf(limiter, index, value), bucket }] : [],
