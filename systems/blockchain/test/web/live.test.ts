@@ -10,7 +10,7 @@ const before = {
   blocks: [],
   generation: 3,
   payments: 1,
-  pace: "",
+  revision: "",
   watch: () => undefined,
 };
 

@@ -1,6 +1,6 @@
 /** What the pages say to people: about mistakes while they type, and about refusals of the API. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { ApiError, changesMade, isUnsure, request } from "../../pages/src/api/client.ts";
+import { ApiError, changesMade, isOutcomeUnknown, request } from "../../pages/src/api/client.ts";
 import { satoshisOf } from "../../pages/src/parts/format.ts";
 import { plain } from "../../pages/src/parts/plain.ts";
 import { addressMistake, amountMistake, feeWarning } from "../../pages/src/wallet/mistakes.ts";
@@ -73,20 +73,20 @@ describe("a failed payment request in the web UI", () => {
     [201, '{"success":tr'],
     [500, '{"success":false,"data":null,"error":"something failed here"}'],
   ])("counts as possibly paid after an unclear response with status %i", async (status, body) => {
-    expect(isUnsure(await pay(status, body))).toBe(true);
+    expect(isOutcomeUnknown(await pay(status, body))).toBe(true);
   });
 
   it("makes the page reload its data after a network error", async () => {
     const before = changesMade();
     vi.stubGlobal("fetch", () => Promise.reject(new TypeError("network error")));
     onTestFinished(() => void vi.unstubAllGlobals());
-    await expect(request("/api/wallet/wallets/mine/payments", { method: "POST" })).rejects.toSatisfy(isUnsure);
+    await expect(request("/api/wallet/wallets/mine/payments", { method: "POST" })).rejects.toSatisfy(isOutcomeUnknown);
     expect(changesMade()).toBe(before + 1);
   });
 
   it("counts as not paid if the node refused it", async () => {
-    expect(isUnsure(await pay(422, '{"success":false,"data":null,"error":"Insufficient funds"}'))).toBe(false);
-    expect(isUnsure(await pay(429, "slow down"))).toBe(false);
+    expect(isOutcomeUnknown(await pay(422, '{"success":false,"data":null,"error":"Insufficient funds"}'))).toBe(false);
+    expect(isOutcomeUnknown(await pay(429, "slow down"))).toBe(false);
   });
 });
 

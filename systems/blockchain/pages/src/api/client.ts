@@ -18,11 +18,11 @@ const UNSURE = `${BROKEN} What you asked for may have been done: look before you
 const REPEATABLE = `${BROKEN} Try again: it is not done twice.`;
 
 /** Whether something that was asked for may have been done, although no answer says so. */
-export const isUnsure = (error: unknown): boolean =>
+export const isOutcomeUnknown = (error: unknown): boolean =>
   error instanceof ApiError && (error.status === 0 || error.status === 500 || /may have done it/.test(error.message));
 
 /** Whether an earlier request with the same `once` was carried out, and was another one. */
-export const isOtherSent = (error: unknown): boolean =>
+export const isKeyReused = (error: unknown): boolean =>
   error instanceof ApiError && /Idempotency-Key belongs to another/.test(error.message);
 
 interface Envelope {
@@ -36,12 +36,12 @@ export interface RequestOptions {
   readonly body?: unknown;
   readonly key?: string | undefined;
   readonly signal?: AbortSignal;
-  /** Requests with the same one are carried out only once, so this one may be repeated. See `newOnce`. */
+  /** Requests with the same one are carried out only once, so this one may be repeated. See `newIdempotencyKey`. */
   readonly once?: string;
 }
 
 /** Works without HTTPS, unlike `randomUUID`. */
-export const newOnce = (): string =>
+export const newIdempotencyKey = (): string =>
   Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 
 let changes = 0;

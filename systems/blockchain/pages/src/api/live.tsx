@@ -24,12 +24,12 @@ export interface Live {
    * Changes after blocks and payments, but at most every two seconds. Data that follows them is loaded again then, so
    * that a busy chain does not exhaust the rate limit.
    */
-  readonly pace: string;
+  readonly revision: string;
   /** Says whose payments to listen to. */
   watch(wallet: string | undefined): void;
 }
 
-const KEPT = 200;
+const MAX_BLOCKS = 200;
 const nothing = (): void => undefined;
 const empty: Live = {
   isReady: false,
@@ -39,7 +39,7 @@ const empty: Live = {
   blocks: [],
   generation: 0,
   payments: 0,
-  pace: "",
+  revision: "",
   watch: nothing,
 };
 const Context = createContext<Live>(empty);
@@ -68,8 +68,8 @@ export function LiveProvider({ children }: { readonly children: ReactNode }) {
     void listen({ key, wallet, signal: abort.signal, onEvent, onConnected });
     return () => abort.abort();
   }, [key, wallet, load]);
-  const pace = useSlowed(live.chain && `${live.generation} ${live.payments} ${live.chain.height}`);
-  const value = useMemo(() => ({ ...live, pace, watch }), [live, pace]);
+  const revision = useThrottled(live.chain && `${live.generation} ${live.payments} ${live.chain.height}`);
+  const value = useMemo(() => ({ ...live, revision, watch }), [live, revision]);
   return <Context value={value}>{children}</Context>;
 }
 
@@ -83,19 +83,19 @@ const PAUSE_MS = 2000;
 const RETRY_MS = 5000;
 
 /** The first value counts at once. */
-function useSlowed(value: string | undefined): string {
-  const [slowed, setSlowed] = useState(value);
-  if (slowed === undefined && value !== undefined) setSlowed(value);
+function useThrottled(value: string | undefined): string {
+  const [throttled, setThrottled] = useState(value);
+  if (throttled === undefined && value !== undefined) setThrottled(value);
   const changedAt = useRef(0);
   useEffect(() => {
     const wait = Math.max(0, changedAt.current + PAUSE_MS - Date.now());
     const timer = setTimeout(() => {
       changedAt.current = Date.now();
-      setSlowed(value);
+      setThrottled(value);
     }, wait);
     return () => clearTimeout(timer);
   }, [value]);
-  return slowed ?? "";
+  return throttled ?? "";
 }
 
 /** Returns the new state after an event. Pure. */
@@ -103,7 +103,7 @@ export function reduce(live: Live, name: string, data: string): Live {
   switch (name) {
     case "block": {
       const { block } = JSON.parse(data) as { readonly block: BlockView };
-      const blocks = [block, ...live.blocks.filter(({ height }) => height < block.height)].slice(0, KEPT);
+      const blocks = [block, ...live.blocks.filter(({ height }) => height < block.height)].slice(0, MAX_BLOCKS);
       return { ...live, blocks, chain: live.chain && withBlock(live.chain, block) };
     }
     case "mempool": {

@@ -7,21 +7,23 @@ export interface Session {
   signOut(): void;
 }
 
-const SLOT = "blockchain-api-key";
+const STORAGE_KEY = "blockchain-api-key";
 const Context = createContext<Session | undefined>(undefined);
 
 export function SessionProvider({ children }: { readonly children: ReactNode }) {
-  const [key, setKey] = useState(() => sessionStorage.getItem(SLOT) ?? localStorage.getItem(SLOT) ?? undefined);
+  const [key, setKey] = useState(
+    () => sessionStorage.getItem(STORAGE_KEY) ?? localStorage.getItem(STORAGE_KEY) ?? undefined,
+  );
   const session = useMemo<Session>(
     () => ({
       key,
       signIn: (fresh, remember) => {
-        (remember ? localStorage : sessionStorage).setItem(SLOT, fresh);
+        (remember ? localStorage : sessionStorage).setItem(STORAGE_KEY, fresh);
         setKey(fresh);
       },
       signOut: () => {
-        sessionStorage.removeItem(SLOT);
-        localStorage.removeItem(SLOT);
+        sessionStorage.removeItem(STORAGE_KEY);
+        localStorage.removeItem(STORAGE_KEY);
         setKey(undefined);
       },
     }),

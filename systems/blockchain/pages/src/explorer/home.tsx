@@ -3,8 +3,8 @@ import type { BlockView, Page } from "../../../src/web/views.ts";
 import { merged, useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";
 import { Age } from "../parts/age.tsx";
-import { useCalm, Waiting } from "../parts/calm.tsx";
 import { count, scaled } from "../parts/format.ts";
+import { NewRows, useBufferedRows } from "../parts/new-rows.tsx";
 import { Facts, Failure, Heading, Loading } from "../parts/parts.tsx";
 import { Link } from "../router.tsx";
 import { BlockTable } from "./lists.tsx";
@@ -19,7 +19,7 @@ export function HomePage() {
   });
   const { chain } = live;
   const blocks = data && merged(live.blocks, data.items);
-  const calm = useCalm("blocks", blocks, ({ hash }) => hash);
+  const rows = useBufferedRows("blocks", blocks, ({ hash }) => hash);
   return (
     <>
       <Heading title="Explorer">Explorer</Heading>
@@ -42,8 +42,8 @@ export function HomePage() {
       )}
       <h2>Newest blocks</h2>
       <Failure error={error} />
-      <Waiting calm={calm} what={["block", "blocks"]} />
-      {blocks ? <BlockTable blocks={calm.shown.slice(0, SHOWN)} /> : !error && <Loading />}
+      <NewRows rows={rows} what={["block", "blocks"]} />
+      {blocks ? <BlockTable blocks={rows.shown.slice(0, SHOWN)} /> : !error && <Loading />}
       <p>
         <Link href="/blocks?page=2">All blocks</Link>
       </p>

@@ -3,9 +3,9 @@ import { useState } from "react";
 import type { FeesView, Page, TransactionView } from "../../../src/web/views.ts";
 import { useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";
+import { feeChoices, within } from "../parts/block-times.ts";
 import { count } from "../parts/format.ts";
 import { Facts, Failure, Heading, Loading, Pager } from "../parts/parts.tsx";
-import { feeChoices, within } from "../parts/rhythm.ts";
 import { pageOf, useLocation } from "../router.tsx";
 import { TransactionTable } from "./lists.tsx";
 
@@ -13,14 +13,14 @@ const rate = (value: number): string => `${value.toFixed(1)} sat per vbyte`;
 
 export function MempoolPage() {
   const page = pageOf(useLocation());
-  const { chain, pace } = useLive();
+  const { chain, revision } = useLive();
   const size = chain?.mempool_size;
   // The list changes all the time. It is loaded again when the reader asks for it.
   const [seen, setSeen] = useState<number>();
   if (seen === undefined && size !== undefined) setSeen(size);
   const path = seen === undefined ? undefined : `/api/v1/transactions/mempool?limit=25&page=${page}`;
   const { data, error } = useData<Page<TransactionView>>(path, { version: seen });
-  const fees = useData<FeesView>(chain && "/api/v1/fees", { version: pace });
+  const fees = useData<FeesView>(chain && "/api/v1/fees", { version: revision });
   return (
     <>
       <Heading title="Mempool">Waiting transactions</Heading>

@@ -2,8 +2,8 @@
 import { useRef, useState } from "react";
 import type { BlockView, ChainView } from "../../../src/web/views.ts";
 import { Age, useNow } from "../parts/age.tsx";
+import { blockIntervalSeconds } from "../parts/block-times.ts";
 import { count, duration } from "../parts/format.ts";
-import { goalSeconds } from "../parts/rhythm.ts";
 import { Link } from "../router.tsx";
 
 const DRAWN = 6;
@@ -35,7 +35,7 @@ export function Strip({ blocks, chain }: { readonly blocks: readonly BlockView[]
 
 function NextBlock({ chain }: { readonly chain: ChainView }) {
   const now = useNow();
-  const goal = goalSeconds[chain.chain];
+  const goal = blockIntervalSeconds[chain.chain];
   const leftSeconds = (goal ?? 0) - (now / 1000 - chain.last_block_timestamp);
   return (
     <li>

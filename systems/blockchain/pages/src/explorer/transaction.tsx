@@ -4,9 +4,9 @@ import type { FeesView, TransactionView } from "../../../src/web/views.ts";
 import { useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";
 import { Age } from "../parts/age.tsx";
+import { expected } from "../parts/block-times.ts";
 import { count, time, withUnit } from "../parts/format.ts";
 import { Amount, Copy, Facts, Failure, Heading, Id, Loading } from "../parts/parts.tsx";
-import { expected } from "../parts/rhythm.ts";
 import { Link } from "../router.tsx";
 
 /**
@@ -38,8 +38,8 @@ function useTransaction(id: string) {
 }
 
 function Expected({ feeRate }: { readonly feeRate: number }) {
-  const { chain, pace } = useLive();
-  const { data } = useData<FeesView>(chain && "/api/v1/fees", { version: pace });
+  const { chain, revision } = useLive();
+  const { data } = useData<FeesView>(chain && "/api/v1/fees", { version: revision });
   return data && <>, expected {expected(feeRate, data, chain?.chain)}</>;
 }
 

@@ -1,7 +1,7 @@
-import { type FormEvent, useState } from "react";
+import { useState } from "react";
 import { request } from "../api/client.ts";
 import { Failure } from "../parts/parts.tsx";
-import { useAction } from "../wallet/use-action.ts";
+import { submitTo, useAction } from "../wallet/use-action.ts";
 
 /** Generates blocks at once, for experiments. */
 export function Generate({ apiKey }: { readonly apiKey: string }) {
@@ -16,12 +16,8 @@ export function Generate({ apiKey }: { readonly apiKey: string }) {
     });
     setMessage(answer.message);
   });
-  const submit = (event: FormEvent<HTMLFormElement>): void => {
-    event.preventDefault();
-    run(new FormData(event.currentTarget));
-  };
   return (
-    <form className="card" onSubmit={submit}>
+    <form className="card" onSubmit={submitTo(run)}>
       <h2>Mine now</h2>
       <label>
         Blocks

@@ -2,10 +2,10 @@
 import type { BlockView, Page } from "../../../src/web/views.ts";
 import { merged, useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";
+import { blockIntervalSeconds } from "../parts/block-times.ts";
 import { duration, scaled } from "../parts/format.ts";
 import { Failure } from "../parts/parts.tsx";
 import { Plot } from "../parts/plot.tsx";
-import { goalSeconds } from "../parts/rhythm.ts";
 import { hashRates, intervals } from "./growth.ts";
 
 const SHOWN = 100;
@@ -25,7 +25,7 @@ export function GrowthPlots() {
         kind="bars"
         points={intervals(blocks)}
         format={duration}
-        goal={goalSeconds[live.chain?.chain ?? ""]}
+        goal={blockIntervalSeconds[live.chain?.chain ?? ""]}
       />
     </div>
   );

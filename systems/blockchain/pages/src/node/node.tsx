@@ -28,10 +28,10 @@ const REFRESH_BLOCKS = 6;
 
 export function NodePage() {
   const { key } = useSession();
-  const { chain, pace } = useLive();
+  const { chain, revision } = useLive();
   const version = chain && Math.floor(chain.height / REFRESH_BLOCKS);
   // Requests for health are never rate-limited, so load it again with each block.
-  const health = useHealth(pace);
+  const health = useHealth(revision);
   const mining = useData<MiningView>("/api/v1/mining/info", { version });
   const peers = useData<readonly PeerView[]>(key === undefined ? undefined : "/api/admin/peers", { key, version });
   const isRefused = peers.error instanceof ApiError && (peers.error.status === 401 || peers.error.status === 403);

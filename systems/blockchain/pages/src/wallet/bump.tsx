@@ -1,14 +1,14 @@
-import { type FormEvent, useEffect, useRef, useState } from "react";
+import { useEffect, useRef, useState } from "react";
 import type { BumpPreview, FeesView } from "../../../src/web/views.ts";
-import { newOnce, request } from "../api/client.ts";
+import { newIdempotencyKey, request } from "../api/client.ts";
 import { useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";
+import { expected } from "../parts/block-times.ts";
 import { withUnit } from "../parts/format.ts";
 import { Failure, Loading } from "../parts/parts.tsx";
-import { expected } from "../parts/rhythm.ts";
 import { type WalletContext, walletPath } from "./context.ts";
 import { Passphrase, unlockFor } from "./passphrase.tsx";
-import { useAction } from "./use-action.ts";
+import { submitTo, useAction } from "./use-action.ts";
 
 interface BumpProps extends WalletContext {
   readonly txid: string;
@@ -19,24 +19,20 @@ interface BumpProps extends WalletContext {
 export function Bump({ wallet, apiKey, changed, txid, close }: BumpProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current?.showModal(), []);
-  const { chain, isConnected, pace } = useLive();
+  const { chain, isConnected, revision } = useLive();
   const path = walletPath(wallet, `/payments/${txid}/bump`);
-  const { data, error } = useData<BumpPreview>(path, { key: apiKey, version: pace });
-  const fees = useData<FeesView>("/api/v1/fees", { version: pace });
-  const [once] = useState(newOnce);
+  const { data, error } = useData<BumpPreview>(path, { key: apiKey, version: revision });
+  const fees = useData<FeesView>("/api/v1/fees", { version: revision });
+  const [once] = useState(newIdempotencyKey);
   const pay = useAction(async ({ fee }: BumpPreview, form: FormData) => {
     await unlockFor(wallet, apiKey, form);
     await request(path, { method: "POST", key: apiKey, once, body: { max_fee: fee } });
     changed();
     close();
   });
-  const submit = (event: FormEvent<HTMLFormElement>): void => {
-    event.preventDefault();
-    if (data) pay.run(data, new FormData(event.currentTarget));
-  };
   return (
     <dialog ref={dialog} aria-labelledby="bump" onClose={close}>
-      <form className="plain" onSubmit={submit}>
+      <form className="plain" onSubmit={submitTo((form) => data && pay.run(data, form))}>
         <h2 id="bump">Pay a higher fee?</h2>
         <p>The payment is replaced by the same one with a higher fee, so that miners take it sooner.</p>
         {data ? (

@@ -24,6 +24,6 @@ export const viewAddress = (view: string, wallet?: string): string =>
   `/wallet${view}${wallet === undefined ? "" : `?wallet=${encodeURIComponent(wallet)}`}`;
 
 /** The wallet that was looked at last in this browser. */
-const SLOT = "blockchain-wallet";
-export const lastWallet = (): string | undefined => localStorage.getItem(SLOT) ?? undefined;
-export const rememberWallet = (id: string): void => localStorage.setItem(SLOT, id);
+const STORAGE_KEY = "blockchain-wallet";
+export const lastWallet = (): string | undefined => localStorage.getItem(STORAGE_KEY) ?? undefined;
+export const rememberWallet = (id: string): void => localStorage.setItem(STORAGE_KEY, id);

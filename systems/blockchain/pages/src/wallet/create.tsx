@@ -1,12 +1,12 @@
-import { type FormEvent, useEffect, useRef, useState } from "react";
+import { useEffect, useRef, useState } from "react";
 import type { WalletView } from "../../../src/web/views.ts";
-import { newOnce, request } from "../api/client.ts";
+import { newIdempotencyKey, request } from "../api/client.ts";
 import { useData } from "../api/use-data.ts";
 import { Failure } from "../parts/parts.tsx";
 import { replaceAddress } from "../router.tsx";
 import { viewAddress } from "./context.ts";
-import { type InTheMaking, inTheMaking, newWords, setInTheMaking } from "./new-words.ts";
-import { useAction } from "./use-action.ts";
+import { newWords, type PendingWallet, pendingWallet, setPendingWallet } from "./new-words.ts";
+import { submitTo, useAction } from "./use-action.ts";
 
 interface CreateProps {
   readonly apiKey: string;
@@ -23,17 +23,17 @@ const kinds = [
 export function Create({ apiKey, wallets, reload }: CreateProps) {
   const [kind, setKind] = useState<"new" | "restore">("new");
   /** The same for each attempt to make a wallet of this name. */
-  const attempt = useRef<InTheMaking>(undefined);
-  const arrival = useArrival(wallets, apiKey, reload);
+  const attempt = useRef<PendingWallet>(undefined);
+  const newWallet = useNewWallet(wallets, apiKey, reload);
   const { run, isBusy, error } = useAction(async (form: FormData) => {
     const text = (name: string): string => String(form.get(name) ?? "").trim();
     const name = text("name");
     const passphrase = String(form.get("passphrase") ?? "");
     if (passphrase !== form.get("again")) throw new Error("The two passphrases differ. Type both once more.");
     const mnemonic = text("words").toLowerCase().split(/\s+/).filter(Boolean).join(" ");
-    if (attempt.current?.name !== name) attempt.current = { name, once: newOnce() };
+    if (attempt.current?.name !== name) attempt.current = { name, once: newIdempotencyKey() };
     const { once } = attempt.current;
-    if (!mnemonic) setInTheMaking(attempt.current);
+    if (!mnemonic) setPendingWallet(attempt.current);
     try {
       const made = await request<WalletView & { readonly mnemonic: string | null }>("/api/wallet/wallets", {
         method: "POST",
@@ -42,18 +42,14 @@ export function Create({ apiKey, wallets, reload }: CreateProps) {
         body: { name, ...(mnemonic && { mnemonic }), ...(passphrase && { passphrase }) },
       });
       if (made.mnemonic !== null) newWords.set(made.id, made.mnemonic);
-      arrival.expect({ name, once, id: made.id, view: made.mnemonic === null ? "" : "/words" });
+      newWallet.expect({ name, once, id: made.id, view: made.mnemonic === null ? "" : "/words" });
     } finally {
-      setInTheMaking(undefined);
+      setPendingWallet(undefined);
     }
   });
-  const submit = (event: FormEvent<HTMLFormElement>): void => {
-    event.preventDefault();
-    run(new FormData(event.currentTarget));
-  };
-  if (arrival.name !== undefined) return <p role="status">The wallet {arrival.name} is being made…</p>;
+  if (newWallet.name !== undefined) return <p role="status">The wallet {newWallet.name} is being made…</p>;
   return (
-    <form className="card" onSubmit={submit}>
+    <form className="card" onSubmit={submitTo(run)}>
       <h2>New wallet</h2>
       <fieldset>
         <legend>What do you want to do?</legend>
@@ -94,7 +90,7 @@ export function Create({ apiKey, wallets, reload }: CreateProps) {
 const PAUSE_MS = 1000;
 const MAX_TRIES = 10;
 
-interface Expected extends InTheMaking {
+interface Expected extends PendingWallet {
   /** Undefined after a reload. */
   readonly id?: string;
   /** Where to go once the wallet is in the list. */
@@ -102,9 +98,9 @@ interface Expected extends InTheMaking {
 }
 
 /** Waits for a new wallet to be in the list. It may also be one that was being made when the page was reloaded. */
-function useArrival(wallets: readonly WalletView[], key: string, reload: () => void) {
+function useNewWallet(wallets: readonly WalletView[], key: string, reload: () => void) {
   const [expected, setExpected] = useState<Expected | undefined>(() => {
-    const made = inTheMaking();
+    const made = pendingWallet();
     return made && { ...made, view: "/words" };
   });
   const [tries, setTries] = useState(0);
@@ -119,7 +115,7 @@ function useArrival(wallets: readonly WalletView[], key: string, reload: () => v
     if (expected === undefined) return;
     if (made) replaceAddress(viewAddress(expected.view, made.id));
     if (made || tries >= MAX_TRIES) {
-      setInTheMaking(undefined);
+      setPendingWallet(undefined);
       setExpected(undefined);
       return;
     }

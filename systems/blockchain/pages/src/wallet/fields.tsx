@@ -1,8 +1,8 @@
 /** The input fields of the payment form. */
 import type { ReactNode } from "react";
 import type { FeesView, PaymentPreview } from "../../../src/web/views.ts";
+import { feeChoices, within } from "../parts/block-times.ts";
 import { coins } from "../parts/format.ts";
-import { feeChoices, within } from "../parts/rhythm.ts";
 import type { Draft } from "./draft.ts";
 import { filledBy } from "./payment-request.ts";
 

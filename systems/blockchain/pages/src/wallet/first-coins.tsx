@@ -3,9 +3,9 @@ import { useEffect, useRef, useState } from "react";
 import type { Page, WalletAddressView } from "../../../src/web/views.ts";
 import { request } from "../api/client.ts";
 import { useLive } from "../api/live.tsx";
+import { blockIntervalSeconds } from "../parts/block-times.ts";
 import { duration } from "../parts/format.ts";
 import { Failure } from "../parts/parts.tsx";
-import { goalSeconds } from "../parts/rhythm.ts";
 import { Link } from "../router.tsx";
 import { viewAddress, type WalletContext, walletPath } from "./context.ts";
 import { useAction } from "./use-action.ts";
@@ -33,7 +33,7 @@ export function FirstCoins({ wallet, apiKey, changed }: WalletContext) {
       isAway.current = true;
     };
   }, []);
-  const goal = goalSeconds[chain?.chain ?? ""];
+  const goal = blockIntervalSeconds[chain?.chain ?? ""];
   const mine = useAction(async () => {
     const address = await miningAddress(wallet, apiKey);
     // Without other miners, the blocks that make the coins old enough must be mined too.

@@ -4,7 +4,7 @@ import type { HistoryView, Page } from "../../../src/web/views.ts";
 import { useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";
 import { Age } from "../parts/age.tsx";
-import { useCalm, Waiting } from "../parts/calm.tsx";
+import { NewRows, useBufferedRows } from "../parts/new-rows.tsx";
 import { Amount, type Column, Failure, Id, Loading, Pager, Table } from "../parts/parts.tsx";
 import { pageOf, useLocation } from "../router.tsx";
 import { Bump } from "./bump.tsx";
@@ -15,13 +15,16 @@ const keyOf = ({ txid, category, address, amount }: HistoryView): string =>
   `${txid} ${category === "immature" ? "generate" : category} ${address} ${amount}`;
 
 export function History({ wallet, apiKey, changed }: WalletContext) {
-  const { pace } = useLive();
+  const { revision } = useLive();
   const page = pageOf(useLocation());
   const [bumped, setBumped] = useState<string>();
   const path = walletPath(wallet, `/history?limit=25&page=${page}`);
-  const { data, isLoading, reloads, error, reload } = useData<Page<HistoryView>>(path, { key: apiKey, version: pace });
+  const { data, isLoading, reloads, error, reload } = useData<Page<HistoryView>>(path, {
+    key: apiKey,
+    version: revision,
+  });
   // Rows are not held back if they came since an earlier visit, or with the reload after an action of the user.
-  const calm = useCalm(isLoading ? "" : `${path} ${reloads}`, data?.items, keyOf);
+  const rows = useBufferedRows(isLoading ? "" : `${path} ${reloads}`, data?.items, keyOf);
   if (!data) return error ? <Failure error={error} /> : <Loading />;
   const columns: readonly Column<HistoryView>[] = [
     { name: "Age", cell: ({ timestamp }) => <Age at={timestamp} /> },
@@ -54,8 +57,8 @@ export function History({ wallet, apiKey, changed }: WalletContext) {
         <Bump wallet={wallet} apiKey={apiKey} txid={bumped} changed={refresh} close={() => setBumped(undefined)} />
       )}
       {isNew && <FirstCoins wallet={wallet} apiKey={apiKey} changed={refresh} />}
-      {data.total > 0 && <Waiting calm={calm} what={["payment", "payments"]} />}
-      <Table caption="Payments" columns={columns} items={calm.shown} keyOf={keyOf} empty="No payments yet." />
+      {data.total > 0 && <NewRows rows={rows} what={["payment", "payments"]} />}
+      <Table caption="Payments" columns={columns} items={rows.shown} keyOf={keyOf} empty="No payments yet." />
       <Pager {...data} to={(to) => `${viewAddress("", wallet.id)}&page=${to}`} />
     </>
   );

@@ -5,16 +5,18 @@
 export const newWords = new Map<string, string>();
 
 /** The wallet that is being made. After a reload in the meantime, its words are still shown. */
-export interface InTheMaking {
+export interface PendingWallet {
   readonly name: string;
   /** Names the request, since somebody else may make a wallet of the same name. */
   readonly once: string;
 }
 
-const SLOT = "blockchain-wallet-in-the-making";
-export function inTheMaking(): InTheMaking | undefined {
-  const [once, name] = sessionStorage.getItem(SLOT)?.split("/") ?? [];
+const STORAGE_KEY = "blockchain-wallet-in-the-making";
+export function pendingWallet(): PendingWallet | undefined {
+  const [once, name] = sessionStorage.getItem(STORAGE_KEY)?.split("/") ?? [];
   return name === undefined || once === undefined ? undefined : { name, once };
 }
-export const setInTheMaking = (made: InTheMaking | undefined): void =>
-  made === undefined ? sessionStorage.removeItem(SLOT) : sessionStorage.setItem(SLOT, `${made.once}/${made.name}`);
+export const setPendingWallet = (made: PendingWallet | undefined): void =>
+  made === undefined
+    ? sessionStorage.removeItem(STORAGE_KEY)
+    : sessionStorage.setItem(STORAGE_KEY, `${made.once}/${made.name}`);

@@ -20,14 +20,7 @@ export function Passphrase({ wallet, changed, error }: PassphraseProps) {
   useEffect(() => {
     if (isLockedNow) changed();
   }, [isLockedNow]);
-  return (
-    wallet.locked && (
-      <label>
-        Passphrase of this wallet
-        <input name="passphrase" type="password" required maxLength={1024} autoComplete="current-password" />
-      </label>
-    )
-  );
+  return wallet.locked && <PassphraseField />;
 }
 
 /** Unlocks a locked wallet for the payment that follows. */
@@ -37,3 +30,10 @@ export async function unlockFor(wallet: WalletView, key: string, form: FormData)
     request(walletPath(wallet, "/unlock"), { method: "POST", key, body: { passphrase, seconds: SECONDS } }),
   );
 }
+
+export const PassphraseField = ({ label = "Passphrase of this wallet" }: { readonly label?: string }) => (
+  <label>
+    {label}
+    <input name="passphrase" type="password" required maxLength={1024} autoComplete="current-password" />
+  </label>
+);

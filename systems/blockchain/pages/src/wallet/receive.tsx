@@ -1,4 +1,4 @@
-import { type FormEvent, useEffect, useState } from "react";
+import { useEffect, useState } from "react";
 import type { Page, WalletAddressView } from "../../../src/web/views.ts";
 import { request } from "../api/client.ts";
 import { useLive } from "../api/live.tsx";
@@ -6,27 +6,23 @@ import { useData } from "../api/use-data.ts";
 import { Copy, Failure, Id, Loading, Table } from "../parts/parts.tsx";
 import { Qr } from "../parts/qr.tsx";
 import { type WalletContext, walletPath } from "./context.ts";
-import { useAction } from "./use-action.ts";
+import { submitTo, useAction } from "./use-action.ts";
 
 /** Shows the newest address that nobody has paid to, and creates others. Lists earlier ones with their labels. */
 export function Receive({ wallet, apiKey }: WalletContext) {
-  const { pace, isConnected } = useLive();
+  const { revision, isConnected } = useLive();
   const path = walletPath(wallet, "/addresses?limit=50");
-  const list = useData<Page<WalletAddressView>>(path, { key: apiKey, version: pace });
-  const create = useAction(async (form: HTMLFormElement) => {
-    const label = String(new FormData(form).get("label")).trim();
+  const list = useData<Page<WalletAddressView>>(path, { key: apiKey, version: revision });
+  const create = useAction(async (form: FormData, element: HTMLFormElement) => {
+    const label = String(form.get("label")).trim();
     await request(walletPath(wallet, "/addresses"), {
       method: "POST",
       key: apiKey,
       body: label === "" ? {} : { label },
     });
-    form.reset();
+    element.reset();
     list.reload();
   });
-  const submit = (event: FormEvent<HTMLFormElement>): void => {
-    event.preventDefault();
-    create.run(event.currentTarget);
-  };
   const current = list.data?.items.find(({ used }) => !used);
   // Whoever comes here wants an address that nobody has paid to.
   const isDue = !list.isLoading && list.data !== undefined && current === undefined && isConnected;
@@ -58,7 +54,7 @@ export function Receive({ wallet, apiKey }: WalletContext) {
           )}
           <Failure error={first.error} />
         </section>
-        <form className="card" onSubmit={submit}>
+        <form className="card" onSubmit={submitTo(create.run)}>
           <h2>Another address</h2>
           <p className="muted">With one for each payer, you can tell who paid, and others can't.</p>
           <label>
@@ -108,12 +104,8 @@ function Label({ wallet, apiKey, address, changed }: LabelProps) {
     });
     changed();
   });
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    run();
-  };
   return (
-    <form className="inline" onSubmit={submit}>
+    <form className="inline" onSubmit={submitTo(() => run())}>
       <input
         value={text}
         maxLength={100}

@@ -1,6 +1,5 @@
-import type { FormEvent } from "react";
 import type { PaymentPreview } from "../../../src/web/views.ts";
-import { isOtherSent, isUnsure, request } from "../api/client.ts";
+import { isKeyReused, isOutcomeUnknown, request } from "../api/client.ts";
 import { useLive } from "../api/live.tsx";
 import { withUnit } from "../parts/format.ts";
 import { Failure, StepHeading } from "../parts/parts.tsx";
@@ -9,7 +8,7 @@ import { viewAddress, type WalletContext, walletPath } from "./context.ts";
 import type { Order } from "./draft.ts";
 import { Passphrase, unlockFor } from "./passphrase.tsx";
 import { Summary } from "./summary.tsx";
-import { useAction } from "./use-action.ts";
+import { submitTo, useAction } from "./use-action.ts";
 
 interface ReviewProps extends WalletContext {
   readonly order: Order;
@@ -23,7 +22,7 @@ interface ReviewProps extends WalletContext {
   readonly back: () => void;
   readonly sent: (txid: string) => void;
   /** An earlier attempt was sent after all, and was another payment. */
-  readonly otherSent: () => void;
+  readonly onKeyReused: () => void;
 }
 
 /** Asks the user to confirm a payment, which can't be undone. Nothing is signed before that. */
@@ -39,7 +38,7 @@ export function Review({
   warning,
   back,
   sent,
-  otherSent,
+  onKeyReused,
 }: ReviewProps) {
   const { isConnected } = useLive();
   const { run, isBusy, error } = useAction(async (form: FormData) => {
@@ -59,17 +58,13 @@ export function Review({
         max_fee: preview.fee,
       },
     }).catch((failure: unknown) => {
-      if (isOtherSent(failure)) otherSent();
+      if (isKeyReused(failure)) onKeyReused();
       throw failure;
     });
     sent(txid);
   });
-  const submit = (event: FormEvent<HTMLFormElement>): void => {
-    event.preventDefault();
-    run(new FormData(event.currentTarget));
-  };
   return (
-    <form className="card" onSubmit={submit} aria-labelledby="review">
+    <form className="card" onSubmit={submitTo(run)} aria-labelledby="review">
       <StepHeading id="review">Send {withUnit(preview.amount)}?</StepHeading>
       <p>
         To <span className="whole">{preview.to_address}</span>
@@ -84,11 +79,11 @@ export function Review({
       <Passphrase wallet={wallet} changed={changed} error={error} />
       <Failure error={error} />
       <div className="actions">
-        {isOtherSent(error) ? (
+        {isKeyReused(error) ? (
           <Link href={viewAddress("", wallet.id)}>Look at the history</Link>
         ) : (
           <button type="submit" disabled={isBusy || !isConnected}>
-            {isBusy ? "Sending…" : isUnsure(error) ? "Try again" : "Send now"}
+            {isBusy ? "Sending…" : isOutcomeUnknown(error) ? "Try again" : "Send now"}
           </button>
         )}
         <button type="button" className="quiet" disabled={isBusy} onClick={back}>

@@ -1,20 +1,21 @@
 /** Sends a payment. What it costs is shown while it is typed, and again before anything is signed. */
-import { type FormEvent, useEffect, useState } from "react";
+import { useEffect, useState } from "react";
 import type { FeesView, PaymentPreview } from "../../../src/web/views.ts";
-import { newOnce } from "../api/client.ts";
+import { newIdempotencyKey } from "../api/client.ts";
 import { useLive } from "../api/live.tsx";
 import { useData } from "../api/use-data.ts";
+import { expected } from "../parts/block-times.ts";
 import { Failure, Id, StepHeading } from "../parts/parts.tsx";
-import { expected } from "../parts/rhythm.ts";
 import { Link, navigate, parameterOf, replaceAddress, useLocation } from "../router.tsx";
 import { viewAddress, type WalletContext } from "./context.ts";
 import { type Draft, type Order, orderOf } from "./draft.ts";
 import { AddressField, AmountField, FeeField } from "./fields.tsx";
 import { FirstCoins } from "./first-coins.tsx";
-import { freshDraft, keepDraft, keptDraft } from "./kept-draft.ts";
 import { addressMistake, amountMistake, feeWarning } from "./mistakes.ts";
 import { Review } from "./review.tsx";
+import { loadDraft, newDraft, saveDraft } from "./saved-draft.ts";
 import { Summary } from "./summary.tsx";
+import { submitTo } from "./use-action.ts";
 import { usePreview } from "./use-preview.ts";
 
 /** What is reviewed stays as it was shown, even if fees change with the next block. */
@@ -24,11 +25,11 @@ interface Reviewed {
 }
 
 export function Send({ wallet, apiKey, changed }: WalletContext) {
-  const { chain, pace } = useLive();
-  const fees = useData<FeesView>(chain && "/api/v1/fees", { version: pace }).data;
-  const [kept, setKept] = useState(() => keptDraft(wallet.id));
-  useEffect(() => keepDraft(kept), [kept]);
-  const { draft, once } = kept;
+  const { chain, revision } = useLive();
+  const fees = useData<FeesView>(chain && "/api/v1/fees", { version: revision }).data;
+  const [saved, setSaved] = useState(() => loadDraft(wallet.id));
+  useEffect(() => saveDraft(saved), [saved]);
+  const { draft, once } = saved;
   const [reviewed, setReviewed] = useState<Reviewed>();
   const [txid, setTxid] = useState<string>();
   // The review has an address of its own, so that the browser's "back" leads to the form.
@@ -41,7 +42,7 @@ export function Send({ wallet, apiKey, changed }: WalletContext) {
   const sent = (id: string): void => {
     setTxid(id);
     setReviewed(undefined);
-    setKept(freshDraft(wallet.id));
+    setSaved(newDraft(wallet.id));
     replaceAddress(form);
     changed();
   };
@@ -65,7 +66,7 @@ export function Send({ wallet, apiKey, changed }: WalletContext) {
         when={fees && expected(reviewed.order.feeRate ?? fees.normal, fees, chain?.chain)}
         warning={feeWarning(reviewed.order.feeRate, fees?.fast ?? 1)}
         back={() => history.back()}
-        otherSent={() => setKept({ ...kept, once: newOnce() })}
+        onKeyReused={() => setSaved({ ...saved, once: newIdempotencyKey() })}
         sent={sent}
       />
     );
@@ -77,7 +78,7 @@ export function Send({ wallet, apiKey, changed }: WalletContext) {
       draft={draft}
       set={(part) => {
         setReviewed(undefined);
-        setKept((now) => ({ ...now, draft: { ...now.draft, ...part } }));
+        setSaved((now) => ({ ...now, draft: { ...now.draft, ...part } }));
       }}
       review={review}
     />
@@ -98,12 +99,8 @@ function PaymentForm({ wallet, apiKey, fees, draft, set, review }: FormProps) {
   const wrongAmount = draft.isAll ? undefined : amountMistake(draft.amount, wallet.balance);
   const order = wrongAddress || wrongAmount ? undefined : orderOf(draft, fees);
   const { preview, error } = usePreview(order, wallet, apiKey);
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    if (order && preview) review({ order, preview });
-  };
   return (
-    <form className="card" onSubmit={submit}>
+    <form className="card" onSubmit={submitTo(() => order && preview && review({ order, preview }))}>
       <AddressField draft={draft} set={set} mistake={wrongAddress} />
       <AmountField draft={draft} set={set} mistake={wrongAmount} spendable={wallet.balance} preview={preview} />
       <FeeField draft={draft} set={set} fees={fees} network={network} />

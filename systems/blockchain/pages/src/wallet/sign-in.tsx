@@ -1,6 +1,7 @@
-import type { FormEvent, ReactNode } from "react";
+import type { ReactNode } from "react";
 import { useSession } from "../api/session.tsx";
 import { Failure } from "../parts/parts.tsx";
+import { submitTo } from "./use-action.ts";
 
 export interface SignInProps {
   readonly refused?: unknown;
@@ -10,11 +11,7 @@ export interface SignInProps {
 /** Asks for the API key. `children` explain which key is needed. */
 export function SignIn({ refused, children }: SignInProps) {
   const { signIn } = useSession();
-  const submit = (event: FormEvent<HTMLFormElement>): void => {
-    event.preventDefault();
-    const form = new FormData(event.currentTarget);
-    signIn(String(form.get("key")).trim(), form.get("remember") !== null);
-  };
+  const submit = submitTo((form) => signIn(String(form.get("key")).trim(), form.get("remember") !== null));
   return (
     <form className="card" onSubmit={submit}>
       <p>{children}</p>

@@ -1,4 +1,4 @@
-import { useState } from "react";
+import { type FormEvent, useState } from "react";
 
 /** Runs an action of a form. Prevents running it twice at once, and keeps its error to be shown. */
 export function useAction<A extends readonly unknown[]>(action: (...args: A) => Promise<void>) {
@@ -18,3 +18,11 @@ export function useAction<A extends readonly unknown[]>(action: (...args: A) => 
   };
   return { run: (...args: A) => void run(...args), isBusy, error };
 }
+
+/** A form's `onSubmit`: passes on its fields, and keeps the browser from loading another page. */
+export const submitTo =
+  (handle: (form: FormData, element: HTMLFormElement) => void) =>
+  (event: FormEvent<HTMLFormElement>): void => {
+    event.preventDefault();
+    handle(new FormData(event.currentTarget), event.currentTarget);
+  };

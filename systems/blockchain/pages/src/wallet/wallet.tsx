@@ -49,14 +49,14 @@ function chosenOf(all: readonly WalletView[], asked: string | undefined): Wallet
 }
 
 function Wallets({ apiKey }: { readonly apiKey: string }) {
-  const { chain, pace, watch } = useLive();
+  const { chain, revision, watch } = useLive();
   const { signOut } = useSession();
   const address = useLocation();
   const [path = ""] = address.split("?");
   const asked = parameterOf(address, "wallet");
   const { data, error, reload } = useData<readonly WalletView[]>(chain && "/api/wallet/wallets", {
     key: apiKey,
-    version: pace,
+    version: revision,
   });
   const wallet = data && chosenOf(data, asked);
   const id = wallet?.id;

@@ -1,12 +1,13 @@
 /** Shows a wallet's recovery words (its BIP 39 mnemonic), and has their owner confirm some of them. */
-import { type FormEvent, useEffect, useState } from "react";
+import { useEffect, useState } from "react";
 import { request } from "../api/client.ts";
 import { Failure, StepHeading } from "../parts/parts.tsx";
 import { navigate } from "../router.tsx";
 import { viewAddress, type WalletContext, walletPath } from "./context.ts";
 import { newWords } from "./new-words.ts";
+import { PassphraseField } from "./passphrase.tsx";
 import { withPassphrase } from "./typed-passphrase.ts";
-import { useAction } from "./use-action.ts";
+import { submitTo, useAction } from "./use-action.ts";
 
 export function Words({ wallet, apiKey, changed }: WalletContext) {
   const [words, setWords] = useState(() => newWords.get(wallet.id)?.split(" "));
@@ -28,24 +29,15 @@ export function Words({ wallet, apiKey, changed }: WalletContext) {
   useEffect(() => {
     if (isDue) run("");
   }, [isDue]);
-  const submit = (event: FormEvent<HTMLFormElement>): void => {
-    event.preventDefault();
-    run(String(new FormData(event.currentTarget).get("passphrase") ?? ""));
-  };
   if (words === undefined)
     return (
-      <form className="card" onSubmit={submit}>
+      <form className="card" onSubmit={submitTo((form) => run(String(form.get("passphrase") ?? "")))}>
         <h2>Recovery words</h2>
         <p>
           Whoever sees these words can take the coins. Make sure that nobody looks on, and that nothing records the
           screen.
         </p>
-        {wallet.encrypted && (
-          <label>
-            Passphrase of this wallet
-            <input name="passphrase" type="password" required maxLength={1024} autoComplete="current-password" />
-          </label>
-        )}
+        {wallet.encrypted && <PassphraseField />}
         <Failure error={load.error} />
         <button type="submit" disabled={load.isBusy}>
           Show the words
@@ -118,12 +110,8 @@ function Check({ words, back, done }: CheckProps) {
     }
     await done();
   });
-  const submit = (event: FormEvent<HTMLFormElement>): void => {
-    event.preventDefault();
-    run(new FormData(event.currentTarget));
-  };
   return (
-    <form className="card" onSubmit={submit}>
+    <form className="card" onSubmit={submitTo(run)}>
       <h2>Do you have them?</h2>
       <p>Enter these three words from what you wrote down.</p>
       {indexes.map((position, index) => (

@@ -3,7 +3,7 @@ import type { FeesView } from "../../../src/web/views.ts";
 import { duration } from "./format.ts";
 
 /** The network's target time between blocks, in seconds. On other networks somebody mines when they want to. */
-export const goalSeconds: Readonly<Record<string, number>> = { devnet: 10 };
+export const blockIntervalSeconds: Readonly<Record<string, number>> = { devnet: 10 };
 
 /** The fees that the node suggests, and within how many blocks each of them is expected to confirm. */
 export const feeChoices = [
@@ -13,7 +13,7 @@ export const feeChoices = [
 ] as const;
 
 export function within(blocks: number, network: string | undefined): string {
-  const goal = goalSeconds[network ?? ""];
+  const goal = blockIntervalSeconds[network ?? ""];
   return goal === undefined ? `within ${blocks} blocks` : `within about ${duration(blocks * goal)}`;
 }
 

@@ -2,7 +2,7 @@
 import { useState } from "react";
 import { count } from "./format.ts";
 
-export interface Calm<T> {
+export interface BufferedRows<T> {
   readonly shown: readonly T[];
   /** How many new items wait to be shown. */
   readonly waiting: number;
@@ -13,35 +13,39 @@ export interface Calm<T> {
  * Holds back items that came on top of a list since it was first shown. `list` names the list: another one is shown
  * whole.
  */
-export function useCalm<T>(list: string, items: readonly T[] | undefined, keyOf: (item: T) => string): Calm<T> {
-  const [held, setHeld] = useState<{ readonly list: string; readonly top: string }>();
+export function useBufferedRows<T>(
+  list: string,
+  items: readonly T[] | undefined,
+  keyOf: (item: T) => string,
+): BufferedRows<T> {
+  const [anchor, setAnchor] = useState<{ readonly list: string; readonly top: string }>();
   const top = items?.[0];
-  const at = held?.list === list ? (items?.findIndex((item) => keyOf(item) === held.top) ?? -1) : -1;
+  const at = anchor?.list === list ? (items?.findIndex((item) => keyOf(item) === anchor.top) ?? -1) : -1;
   // Without the former top, for instance after a reorganisation, there is nothing to hold on to.
   if (top !== undefined && at < 0) {
     const fresh = { list, top: keyOf(top) };
-    if (held?.list !== fresh.list || held.top !== fresh.top) setHeld(fresh);
+    if (anchor?.list !== fresh.list || anchor.top !== fresh.top) setAnchor(fresh);
   }
   const waiting = Math.max(0, at);
   return {
     shown: items?.slice(waiting) ?? [],
     waiting,
-    show: () => top !== undefined && setHeld({ list, top: keyOf(top) }),
+    show: () => top !== undefined && setAnchor({ list, top: keyOf(top) }),
   };
 }
 
 /** Says how many items wait. Its place is always taken, so that the list below does not move. */
-export const Waiting = ({
-  calm,
+export const NewRows = ({
+  rows,
   what,
 }: {
-  readonly calm: Pick<Calm<unknown>, "waiting" | "show">;
+  readonly rows: Pick<BufferedRows<unknown>, "waiting" | "show">;
   readonly what: readonly [string, string];
 }) => (
   <div className="waiting-line" role="status">
-    {calm.waiting > 0 && (
-      <button type="button" className="quiet" onClick={calm.show}>
-        {count(calm.waiting)} new {what[calm.waiting === 1 ? 0 : 1]}: show
+    {rows.waiting > 0 && (
+      <button type="button" className="quiet" onClick={rows.show}>
+        {count(rows.waiting)} new {what[rows.waiting === 1 ? 0 : 1]}: show
       </button>
     )}
   </div>
