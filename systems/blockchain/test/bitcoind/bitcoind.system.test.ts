@@ -1,19 +1,14 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ownProgram } from "@coracle/testing";
+import { ownProgram, tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { callRpc } from "../../src/cli/rpc-client.ts";
 
 const PROGRAM = ownProgram("systems/blockchain/bin/bitcoind.js");
 
-let datadir: string;
-beforeEach(() => {
-  datadir = mkdtempSync(join(tmpdir(), "bitcoind-"));
-});
-afterEach(() => rmSync(datadir, { recursive: true }));
+const datadir = tempDir(beforeEach, afterEach);
 
 const start = (...argv: string[]) => {
   const child = spawn(process.execPath, [PROGRAM, ...argv], { stdio: ["ignore", "pipe", "pipe"] });

@@ -1,6 +1,6 @@
-import { cp, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { NodeChain } from "../../src/chain/chain.ts";
 import { openChain } from "../../src/chain/open-chain.ts";
@@ -24,7 +24,7 @@ const later =
     clock.advance(5_000);
     return value();
   };
-let dir: string;
+const dir = tempDir(beforeEach, afterEach);
 let chain: NodeChain;
 const clock = new TestClock();
 const open = (options: Partial<ChainOptions> = {}) =>
@@ -41,13 +41,9 @@ const addAll = async (line: readonly Block[]) => {
 const isTip = (line: readonly Block[]): boolean => chain.tip.hash.equals(tipOf(line));
 
 beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "chain-"));
   chain = await open();
 });
-afterEach(async () => {
-  await chain.close();
-  await rm(dir, { recursive: true });
-});
+afterEach(() => chain.close());
 
 describe("the chain's tip", () => {
   it("survives a crash, except while catching up with a far better chain", async () => {

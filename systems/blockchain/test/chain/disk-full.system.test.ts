@@ -1,9 +1,9 @@
 /** Tests a chain on a disk that is really full: a small tmpfs, which only root may mount. */
 import { execFileSync, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { NodeChain } from "../../src/chain/chain.ts";
 import { openChain } from "../../src/chain/open-chain.ts";
@@ -21,13 +21,12 @@ const MIB = 2 ** 20;
 const SIZE_MIB = 24;
 const PADDING = MIB / 4;
 const SOON = { timeout: 20_000 };
-let disk: string;
+const disk = tempDir(beforeEach, afterEach);
 let isMounted = false;
 let chain: NodeChain | undefined;
 let clock: TestClock;
 
-beforeEach(async () => {
-  disk = await mkdtemp(join(tmpdir(), "chain-full-"));
+beforeEach(() => {
   clock = new TestClock();
   const { status, stderr } = spawnSync("mount", ["-t", "tmpfs", "-o", `size=${SIZE_MIB}m`, "tmpfs", disk]);
   isMounted = status === 0;
@@ -37,7 +36,6 @@ afterEach(async () => {
   await chain?.close();
   chain = undefined;
   if (isMounted) execFileSync("umount", ["-l", disk]);
-  await rm(disk, { recursive: true, force: true });
 });
 
 /** Fills the disk. */

@@ -1,10 +1,9 @@
 /** Kills a chain's process at any moment. Afterwards the state must be exactly the one that some block left. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { openChain } from "../../src/chain/open-chain.ts";
 import { BLOCKS_TO_KEEP } from "../../src/chain/prune/mode.ts";
@@ -16,18 +15,13 @@ import { replay } from "./support/twin.ts";
 
 const KILLS = 12;
 const here = fileURLToPath(new URL(".", import.meta.url));
-let dir: string;
-
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "chain-kill-"));
-});
-afterEach(() => rm(dir, { recursive: true }));
+const dir = tempDir(beforeEach, afterEach);
 
 const MOMENTS = ["before", "during", "after"] as const;
 
 /** Lets the program work until it kills itself at its n-th write. Returns the last height that it reported. */
-async function workAndDie(write: number, changeGuard: string, program = "line-writer"): Promise<number> {
-  const args = [join(here, `support/${program}.mjs`), join(here, "../../dist"), dir, String(write), changeGuard];
+async function workAndDie(write: number, moment: string, program = "line-writer"): Promise<number> {
+  const args = [join(here, `support/${program}.mjs`), join(here, "../../dist"), dir, String(write), moment];
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
   let said = "";
   child.stdout.on("data", (bytes: Buffer) => {
@@ -78,8 +72,8 @@ it("the chain is consistent after kills during pruning, and continues to prune",
   for (const block of line) await chain.addBlock(block);
   const { hash } = await chain.coinStats("hash_serialized_3");
   await chain.close();
-  for (const [i, changeGuard] of [...MOMENTS, ...MOMENTS].entries()) {
-    await workAndDie(3 + i, changeGuard, "prune-writer");
+  for (const [i, moment] of [...MOMENTS, ...MOMENTS].entries()) {
+    await workAndDie(3 + i, moment, "prune-writer");
     chain = await open();
     const { last } = chain.pruning;
     expect(last).toBeGreaterThan(i);

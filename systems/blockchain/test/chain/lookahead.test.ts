@@ -1,6 +1,4 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { NodeChain } from "../../src/chain/chain.ts";
 import { openChain } from "../../src/chain/open-chain.ts";
@@ -14,7 +12,7 @@ import { BAD_NONCE, genesis, makeBlock, payment, SUBSIDY, scriptOf, simpleRules 
 const idOf = ({ header }: Block): string => blockHash(header).toString("hex");
 
 /** Rules whose checks of inputs stay pending until a test answers them. */
-class HeldRules implements Rules {
+class PausedRules implements Rules {
   readonly checkHeader = simpleRules.checkHeader;
   readonly asked: Block[] = [];
   /** Keyed by hash, because a block may have been read from disk again. */
@@ -39,18 +37,14 @@ class HeldRules implements Rules {
   }
 }
 
-let dir: string;
+const dir = tempDir(beforeEach, afterEach);
 let chain: NodeChain;
-let rules: HeldRules;
+let rules: PausedRules;
 beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "lookahead-"));
-  rules = new HeldRules();
+  rules = new PausedRules();
   chain = await openChain({ dir, network: regtest, rules, diskReserveBytes: 0 });
 });
-afterEach(async () => {
-  await chain.close();
-  await rm(dir, { recursive: true });
-});
+afterEach(() => chain.close());
 
 const rewardOf = (block: Block): OutPoint => ({ hash: txid(block.transactions[0]!), index: 0 });
 const spend = (from: OutPoint, owner: number) => payment([from], [{ value: SUBSIDY, script: scriptOf(owner) }]);

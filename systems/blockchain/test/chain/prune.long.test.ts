@@ -1,9 +1,8 @@
 /** A chain that keeps only its newest blocks. */
 import { readdirSync, statSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { NodeChain } from "../../src/chain/chain.ts";
 import { openChain } from "../../src/chain/open-chain.ts";
@@ -18,7 +17,7 @@ import { genesis, makeBlock, makeLine, payment, SUBSIDY, scriptOf, simpleRules }
 import { FaultyDatabase } from "./support/faulty-database.ts";
 
 const manual = { kind: "manual" } as const;
-let dir: string;
+const dir = tempDir(beforeEach, afterEach);
 let chain: NodeChain;
 const open = (options: Partial<ChainOptions> = {}) =>
   openChain({ dir, network: regtest, rules: simpleRules, diskReserveBytes: 0, prune: manual, ...options });
@@ -32,13 +31,9 @@ const spendFirst = (block: Block, owner: number) =>
   payment([{ hash: txid(block.transactions[0]!), index: 0 }], [{ value: SUBSIDY, script: scriptOf(owner) }]);
 
 beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "chain-prune-"));
   chain = await open();
 });
-afterEach(async () => {
-  await chain.close();
-  await rm(dir, { recursive: true });
-});
+afterEach(() => chain.close());
 
 /** Owner 1 is paid in block 1 and pays owner 2 in block 2. The other blocks belong to owner 0. */
 async function grow(length: number): Promise<Block[]> {

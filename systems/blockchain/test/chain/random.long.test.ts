@@ -2,9 +2,8 @@
  * Random forks, reorganisations, spends, invalidations and restarts, compared with a twin that replays everything from
  * genesis.
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { NodeChain } from "../../src/chain/chain.ts";
 import { openChain } from "../../src/chain/open-chain.ts";
@@ -18,20 +17,16 @@ import { keyOf, replay, Twin, workOfLine } from "./support/twin.ts";
 
 const OWNERS = 5;
 const STEPS = 90;
-let dir: string;
+const dir = tempDir(beforeEach, afterEach);
 let chain: NodeChain;
 
 const open = () =>
   // A small cache, so that coins are also read from disk.
   openChain({ dir, network: regtest, rules: simpleRules, coinCacheBytes: 4_000, diskReserveBytes: 0 });
 beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "chain-random-"));
   chain = await open();
 });
-afterEach(async () => {
-  await chain.close();
-  await rm(dir, { recursive: true });
-});
+afterEach(() => chain.close());
 
 /** Spends some of the branch's coins. Rarely it spends too much, or a coin twice. */
 function spends(random: Random, line: readonly Block[]): Transaction[] {

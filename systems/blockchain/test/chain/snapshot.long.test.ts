@@ -1,11 +1,11 @@
 /** A new chain that starts from a snapshot of another one's coins, and checks the old blocks afterwards. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { NodeChain } from "../../src/chain/chain.ts";
 import { openChain } from "../../src/chain/open-chain.ts";
@@ -24,7 +24,7 @@ import { TestClock } from "./support/node.ts";
 
 const BASE = 12;
 const OWNERS = [0, 1, 2, 3];
-let home: string;
+const home = tempDir(beforeEach, afterEach);
 let file: string;
 let old: NodeChain;
 let line: Block[];
@@ -52,7 +52,6 @@ const spend = (block: Block, owner: number) =>
   );
 
 beforeEach(async () => {
-  home = await mkdtemp(join(tmpdir(), "chain-snapshot-"));
   file = join(home, "coins.dat");
   old = await open("old");
   line = [makeBlock(genesis, { owner: 1 })];
@@ -67,7 +66,6 @@ beforeEach(async () => {
 afterEach(async () => {
   for (const chain of running) await chain.close();
   running.clear();
-  await rm(home, { recursive: true });
 });
 
 async function started(name = "new"): Promise<NodeChain> {

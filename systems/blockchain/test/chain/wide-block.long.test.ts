@@ -1,22 +1,17 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { openChain } from "../../src/chain/open-chain.ts";
 import { regtest } from "../../src/consensus/params.ts";
 import { blockHash } from "../../src/primitives/block.ts";
 import { txid } from "../../src/primitives/transaction.ts";
+import { newTempDir } from "../support/temp-dir.ts";
 import { genesis, makeBlock, makeLine, payment, simpleRules } from "./support/blocks.ts";
 import { TestClock } from "./support/node.ts";
 
 it("the chain connects and disconnects a block with 70,000 outputs", { timeout: 120_000 }, async () => {
-  const dir = await mkdtemp(join(tmpdir(), "chain-"));
+  const dir = await newTempDir();
   const options = { dir, network: regtest, rules: simpleRules, diskReserveBytes: 0, clock: new TestClock() };
   const chain = await openChain(options);
-  onTestFinished(async () => {
-    await chain.close();
-    await rm(dir, { recursive: true });
-  });
+  onTestFinished(() => chain.close());
   const count = 70_000;
   const start = makeLine(genesis, 1);
   await chain.addBlock(start[0]!);

@@ -1,11 +1,9 @@
 /** Writes that wait in memory must look as if they were done, and come before all later ones. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { type Operation, openDatabase } from "../../src/chain/store/database.ts";
 import { WriteBehind } from "../../src/chain/store/write-behind.ts";
+import { newTempDir } from "../support/temp-dir.ts";
 import { FaultyDatabase } from "./support/faulty-database.ts";
 import { TestClock } from "./support/node.ts";
 import { Random } from "./support/random.ts";
@@ -21,14 +19,11 @@ let database: WriteBehind;
 let clock: TestClock;
 
 beforeEach(async () => {
-  const dir = await mkdtemp(join(tmpdir(), "write-behind-"));
+  const dir = await newTempDir();
   disk = new FaultyDatabase(await openDatabase({ dir }));
   clock = new TestClock();
   database = new WriteBehind(disk, clock);
-  onTestFinished(async () => {
-    await disk.close();
-    await rm(dir, { recursive: true });
-  });
+  onTestFinished(() => disk.close());
 });
 
 const text = (value) => value?.toString();

@@ -1,20 +1,18 @@
 /**
  * The step before a webserver starts in Kubernetes: the pod gets the Secret's keys, and is never delayed without need.
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KubeError } from "@coracle/kube";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import { prepareApiKeys } from "../../src/cli/api-keys.ts";
 import { readKeys } from "../../src/web/api-keys.ts";
+import { newTempDir } from "../support/temp-dir.ts";
 
 const base64 = (text) => Buffer.from(text).toString("base64");
 
 /** Returns a pod with its own volume of wallets. All pods of a test share one API. */
 async function pod(api) {
-  const dir = await mkdtemp(join(tmpdir(), "blockchain-pod-"));
-  onTestFinished(() => rm(dir, { recursive: true, force: true }));
+  const dir = await newTempDir();
   const env = { KUBERNETES_SERVICE_HOST: "x", KUBERNETES_SERVICE_PORT: "1", WALLET_FILE: join(dir, "wallets.dat") };
   const said = [];
   return {

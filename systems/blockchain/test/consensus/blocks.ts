@@ -30,17 +30,15 @@ export const transactionOf = (rest: Partial<Transaction> = {}): Transaction => (
   ...rest,
 });
 
-export const coinbaseOf = (height: number, rest: Partial<Transaction> = {}): Transaction =>
-  transactionOf({
-    inputs: [
-      inputOf(
-        { hash: zeroHash, index: 0xffffffff },
-        { script: Buffer.concat([pushNumber(height), Buffer.from([0x51])]) },
-      ),
-    ],
-    outputs: [{ value: blockSubsidy(regtest, height), script: anyoneCanSpend }],
-    ...rest,
-  });
+export const coinbaseWith = (script: Buffer, outputs: Transaction["outputs"]): Transaction =>
+  transactionOf({ inputs: [inputOf({ hash: zeroHash, index: 0xffffffff }, { script })], outputs });
+
+export const coinbaseOf = (height: number, rest: Partial<Transaction> = {}): Transaction => ({
+  ...coinbaseWith(Buffer.concat([pushNumber(height), Buffer.from([0x51])]), [
+    { value: blockSubsidy(regtest, height), script: anyoneCanSpend },
+  ]),
+  ...rest,
+});
 
 /** A coinbase that commits to the witnesses of `others`. */
 export function committingCoinbase(height: number, others: readonly Transaction[]): Transaction {

@@ -2,27 +2,17 @@ import { describe, expect, test } from "vitest";
 import { type ChainNode, medianTimePast, nextBits } from "../../src/consensus/difficulty.ts";
 import { devnet, regtest } from "../../src/consensus/params.ts";
 import { targetOf, workOf } from "../../src/consensus/target.ts";
+import { Random } from "../chain/support/random.ts";
 import { childOf, genesisNode, nodesAt } from "./chain-nodes.ts";
-
-/** A seeded generator of numbers below 1 (mulberry32). */
-function random(seed: number): () => number {
-  let state = seed;
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let t = Math.imul(state ^ (state >>> 15), 1 | state);
-    t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t;
-    return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
 
 /** Simulates how long blocks take at a given hash rate. Headers have times in whole seconds. */
 class Simulation {
   node: ChainNode = genesisNode(devnet);
   now = devnet.genesis.header.time + 40_000_000;
-  readonly #random: () => number;
+  readonly #random: Random;
 
   constructor(seed: number) {
-    this.#random = random(seed);
+    this.#random = new Random(seed);
   }
 
   /**
@@ -33,7 +23,7 @@ class Simulation {
     const before = this.now;
     for (let i = 0; i < count; i++) {
       const bits = nextBits(devnet, this.node);
-      this.now += (-Math.log(1 - this.#random()) * Number(workOf(bits))) / hashesPerSecond;
+      this.now += (-Math.log(1 - this.#random.next()) * Number(workOf(bits))) / hashesPerSecond;
       const time = Math.max(Math.floor(clock(this.now)), medianTimePast(this.node) + 1);
       this.node = childOf(this.node, time, bits);
     }

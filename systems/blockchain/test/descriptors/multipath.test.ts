@@ -3,10 +3,9 @@ import { expect, it } from "vitest";
 import { withChecksum } from "../../src/address/descriptor.ts";
 import { regtest } from "../../src/consensus/params.ts";
 import { parseDescriptors } from "../../src/descriptors/descriptor.ts";
+import { TPUB } from "../support/keys.ts";
 
-const KEY =
-  "tpubD6NzVbkrYhZ4WaWSyoBvQwbpLkojyoTZPRsgXELWz3Popb3qkjcJyJUGLnL4qHHoQvao8ESaAstxYSnhyswJ76uZPStJRJCTKvosUCJZL5B";
-const full = (text: string): string => text.replaceAll("K", KEY);
+const full = (text: string): string => text.replaceAll("K", TPUB);
 const read = (text: string) => parseDescriptors(withChecksum(full(text)), regtest).map((path) => path.text());
 
 it.each([

@@ -1,8 +1,8 @@
 /** The index of block filters, while the chain grows, reorganises, and is opened again. */
 import { cp, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { NodeChain } from "../../src/chain/chain.ts";
 import { openChain } from "../../src/chain/open-chain.ts";
@@ -21,16 +21,12 @@ import { runToEnd } from "../../src/time-slices.ts";
 import { genesis, makeBlock, makeLine, payment, SUBSIDY, scriptOf, simpleRules } from "../chain/support/blocks.ts";
 import { Random } from "../chain/support/random.ts";
 
-let dir: string;
+const dir = tempDir(beforeEach, afterEach);
 let chain: NodeChain;
 beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "filters-"));
   chain = await openChain({ dir: join(dir, "chain"), network: regtest, rules: simpleRules, diskReserveBytes: 0 });
 });
-afterEach(async () => {
-  await chain.close();
-  await rm(dir, { recursive: true });
-});
+afterEach(() => chain.close());
 
 async function add(blocks: readonly Block[]): Promise<void> {
   for (const block of blocks) expect(await chain.addBlock(block)).toMatchObject({ ok: true });

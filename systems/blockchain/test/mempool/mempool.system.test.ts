@@ -27,7 +27,7 @@ const blockAt = async ({ chain }: TestNode, height: number) => (await chain.bloc
 describe("mempool acceptance", () => {
   it("gives Bitcoin Core's reject reasons", async () => {
     await using node = await TestNode.open();
-    const [a, b] = await node.ripe(2);
+    const [a, b] = await node.matureCoins(2);
     const [green] = await node.mine(1);
     const { mempool } = node;
     const good = pay(a!, 50 * COIN, 1000);
@@ -70,14 +70,14 @@ describe("mempool acceptance", () => {
 
   it("can be tested without adding the transaction", async () => {
     await using node = await TestNode.open();
-    const [a] = await node.ripe(1);
+    const [a] = await node.matureCoins(1);
     expect(reasonOf(node.mempool.test(pay(a!, 50 * COIN, 1000)))).toBe("accepted");
     expect(node.mempool.size).toBe(0);
   });
 
   it("limits chains of unconfirmed transactions to 25", async () => {
     await using node = await TestNode.open();
-    const [a] = await node.ripe(1);
+    const [a] = await node.matureCoins(1);
     const txs = line(a!, 26, 1000);
     for (const tx of txs.slice(0, 25)) expect(reasonOf(node.mempool.accept(tx))).toBe("accepted");
     expect(reasonOf(node.mempool.accept(txs[25]!))).toBe("too-long-mempool-chain");
@@ -90,7 +90,7 @@ describe("mempool acceptance", () => {
 
   it("keeps a limited number of orphans until their parents arrive, in any order", async () => {
     await using node = await TestNode.open({ policy: { maxOrphans: 3 } });
-    const [a] = await node.ripe(1);
+    const [a] = await node.matureCoins(1);
     const txs = line(a!, 4, 1000);
     const result = node.mempool.accept(txs[3]!);
     expect(result).toMatchObject({ kind: "orphan", missing: [txid(txs[2]!)] });
@@ -107,7 +107,7 @@ describe("mempool acceptance", () => {
 describe("replace-by-fee", () => {
   it("follows the rules of BIP 125", async () => {
     await using node = await TestNode.open();
-    const [a, b, c] = await node.ripe(3);
+    const [a, b, c] = await node.matureCoins(3);
     const { mempool } = node;
     const parent = pay(a!, 50 * COIN, 10_000);
     const child = pay(outputOf(parent, 0, 1), 50 * COIN - 10_000, 10_000);
@@ -141,7 +141,7 @@ describe("replace-by-fee", () => {
       ["none", "txn-mempool-conflict"],
     ] as const) {
       await using node = await TestNode.open({ policy: { replacement } });
-      const [a] = await node.ripe(1);
+      const [a] = await node.matureCoins(1);
       const sequence = replacement === "all" ? 0xffffffff : 0xfffffffd;
       node.mempool.accept(pay({ ...a!, sequence }, 50 * COIN, 1000));
       expect(reasonOf(node.mempool.accept(pay(a!, 50 * COIN, 9000)))).toBe(expected);
@@ -150,7 +150,7 @@ describe("replace-by-fee", () => {
 
   it("needs the transaction's own signal, which is not inherited from its parent", async () => {
     await using node = await TestNode.open();
-    const [a] = await node.ripe(1);
+    const [a] = await node.matureCoins(1);
     const parent = pay(a!, 50 * COIN, 1000);
     const child = (fee: number) =>
       pay({ ...outputOf(parent, 0, 1), sequence: 0xffffffff }, parent.outputs[0]!.value, fee);
@@ -160,7 +160,7 @@ describe("replace-by-fee", () => {
 
   it("is refused if it would evict too many transactions", async () => {
     await using node = await TestNode.open({ policy: { maxReplaced: 2 } });
-    const [a] = await node.ripe(1);
+    const [a] = await node.matureCoins(1);
     for (const tx of line(a!, 3, 1000)) node.mempool.accept(tx);
     expect(reasonOf(node.mempool.accept(pay(a!, 50 * COIN, COIN)))).toBe("too many potential replacements");
   });
@@ -169,7 +169,7 @@ describe("replace-by-fee", () => {
 describe("the mempool", () => {
   it("evicts the lowest fee rates when full, and raises a minimum fee rate that decays with time", async () => {
     await using node = await TestNode.open({ policy: { maxSizeBytes: 20_000 } });
-    const coins = await node.ripe(12);
+    const coins = await node.matureCoins(12);
     const results = coins.map((coin, i) => reasonOf(node.mempool.accept(pay(coin, 50 * COIN, 1000 * (i + 1)))));
     expect(results.every((reason) => reason === "accepted")).toBe(true);
     const { count, usageBytes, minFeeRate } = node.mempool.info();
@@ -188,7 +188,7 @@ describe("the mempool", () => {
 
   it("expires transactions after two weeks, when a block arrives", async () => {
     await using node = await TestNode.open();
-    const [a] = await node.ripe(1);
+    const [a] = await node.matureCoins(1);
     const removed: MempoolEvent[] = [];
     node.mempool.subscribe((event) => removed.push(event));
     node.mempool.accept(pay(a!, 50 * COIN, 1000));
@@ -203,7 +203,7 @@ describe("the mempool", () => {
 
   it("also expires them when another transaction arrives", async () => {
     await using node = await TestNode.open();
-    const [a, b] = await node.ripe(2);
+    const [a, b] = await node.matureCoins(2);
     node.mempool.accept(pay(a!, 50 * COIN, 1000));
     node.clock.advance(336 * 3600 * 1000);
     const next = pay(b!, 50 * COIN, 1000);
@@ -216,7 +216,7 @@ describe("reorganisations", () => {
   it("return undone transactions to the mempool, parents first, and evict those that became invalid", async () => {
     await using node = await TestNode.open();
     const { chain, mempool } = node;
-    const [a, b] = await node.ripe(2);
+    const [a, b] = await node.matureCoins(2);
     const parent = pay(a!, 50 * COIN, 1000);
     mempool.accept(parent);
     const fork = chain.tip;
@@ -241,7 +241,7 @@ describe("reorganisations", () => {
   it("return undone transactions to the mempool only up to its descendant limit", async () => {
     await using other = await TestNode.open();
     await using node = await TestNode.open({ policy: { maxDescendants: 2 } });
-    const [coin] = await other.ripe(1);
+    const [coin] = await other.matureCoins(1);
     const chained = line(coin!, 3, 1000);
     for (const tx of chained) expect(reasonOf(other.mempool.accept(tx))).toBe("accepted");
     await other.mine(1);
@@ -289,7 +289,7 @@ describe("reorganisations", () => {
 
   it("evict transactions that conflict with a newly connected block", async () => {
     await using node = await TestNode.open();
-    const [a] = await node.ripe(1);
+    const [a] = await node.matureCoins(1);
     const waiting = pay(a!, 50 * COIN, 1000);
     const conflict = pay(a!, 50 * COIN, 5000, 2);
     const removed: string[] = [];
@@ -304,7 +304,7 @@ describe("reorganisations", () => {
 describe("mempool.dat", () => {
   it("restores the mempool after a restart, with entry times and fee deltas", async () => {
     await using node = await TestNode.open();
-    const [a, b] = await node.ripe(2);
+    const [a, b] = await node.matureCoins(2);
     const txs = [...line(a!, 3, 1000), pay(b!, 50 * COIN, 7000)];
     for (const tx of txs) node.mempool.accept(tx);
     node.mempool.prioritise(txid(txs[3]!), 500);
@@ -319,7 +319,7 @@ describe("mempool.dat", () => {
 
   it.each([Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER])("keeps a sum of fee deltas within %d", async (limit) => {
     await using node = await TestNode.open();
-    const [a] = await node.ripe(1);
+    const [a] = await node.matureCoins(1);
     const tx = pay(a!, 50 * COIN, 1000);
     node.mempool.accept(tx);
     for (let i = 0; i < 2; i++) node.mempool.prioritise(txid(tx), limit);
@@ -341,7 +341,7 @@ describe("mempool.dat", () => {
 
   it("is ignored if it is corrupted", async () => {
     await using node = await TestNode.open();
-    const [a] = await node.ripe(1);
+    const [a] = await node.matureCoins(1);
     node.mempool.accept(pay(a!, 50 * COIN, 1000));
     await node.stop();
     const path = join(node.dir, "pool", "mempool.dat");
@@ -357,7 +357,7 @@ describe("fee estimates", () => {
   it("are absent with too little data, and then follow the fee rates that got confirmed", async () => {
     await using node = await TestNode.open();
     expect(node.mempool.estimateFee(6)).toMatchObject({ feeRate: undefined });
-    let coins = await node.ripe(30);
+    let coins = await node.matureCoins(30);
     for (let round = 0; round < 12; round++) {
       const txs = coins.map((coin, i) => pay(coin, 50 * COIN - round * 10_000, i % 2 === 0 ? 10_000 : 200 + round, 1));
       for (const tx of txs.filter((_, i) => i % 2 === 0)) node.mempool.accept(tx);
@@ -383,7 +383,7 @@ describe("fee estimates", () => {
 
 it("the mempool does not throw on a transaction with any one byte corrupted", async () => {
   await using node = await TestNode.open();
-  const [a] = await node.ripe(1);
+  const [a] = await node.matureCoins(1);
   const bytes = encodeTransaction(pay(a!, 50 * COIN, 1000));
   for (let i = 0; i < bytes.length; i++) {
     const altered = Buffer.from(bytes);

@@ -16,7 +16,7 @@ describe("transaction packages", { timeout: 60_000 }, () => {
   const shared = {};
   beforeAll(async () => {
     shared.rpc = await openRpc();
-    shared.coins = await shared.rpc.node.ripe(12);
+    shared.coins = await shared.rpc.node.matureCoins(12);
   });
   afterAll(() => shared.rpc[Symbol.asyncDispose]());
 
@@ -94,7 +94,7 @@ describe("transaction packages", { timeout: 60_000 }, () => {
   it("count as a whole towards the descendant limit of an ancestor in the mempool", async () => {
     await using other = await openRpc({ policy: { maxDescendants: 4 } });
     const { node } = other;
-    const [coin] = await node.ripe(1);
+    const [coin] = await node.matureCoins(1);
     const first = pay([coin], 10e8, 10e8, 10e8, 10e8 - 1000);
     expect(node.mempool.accept(first).ok).toBe(true);
     const children = [0, 1, 2, 3].map((index) => pay([outputOf(first, index, 1)], 9e8));
@@ -108,7 +108,7 @@ describe("transaction packages", { timeout: 60_000 }, () => {
     const maxSizeBytes = 20_000;
     await using full = await openRpc({ policy: { maxSizeBytes } });
     const { node, call } = full;
-    const [coin, ...others] = await node.ripe(30);
+    const [coin, ...others] = await node.matureCoins(30);
     // Leave space for the parent, but not for the child too.
     for (const other of others) {
       const { usageBytes, count } = node.mempool.info();
@@ -125,7 +125,7 @@ describe("transaction packages", { timeout: 60_000 }, () => {
   it("let a child pay a full mempool's minimum fee for its parent, but not the minimum relay fee", async () => {
     await using full = await openRpc({ policy: { maxSizeBytes: 20_000 } });
     const { node, call } = full;
-    const own = await node.ripe(30);
+    const own = await node.matureCoins(30);
     for (const coin of own.slice(2)) node.mempool.accept(pay([coin], 50e8 - 50_000));
     expect(node.mempool.info().minFeeRate).toBeGreaterThan(100_000);
     const submit = (parentFee, childFee, coin) => {

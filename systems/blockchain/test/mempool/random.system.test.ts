@@ -56,7 +56,7 @@ describe("a random sequence of mempool operations", () => {
       const random = new Random(seed);
       await using node = await TestNode.open({ policy: { maxSizeBytes: 90_000, maxOrphans: 10 } });
       const spender = new Spender(random, node);
-      for (const coin of await node.ripe(12)) spender.outputs.push({ spend: coin, value: 50e8 });
+      for (const coin of await node.matureCoins(12)) spender.outputs.push({ spend: coin, value: 50e8 });
       let isReorganising = false;
       const follow = () =>
         node.mempool.subscribe((event) => {

@@ -17,7 +17,7 @@ it("the mempool counts a relative lock time from the parent's block, and recheck
   await using node = await TestNode.open();
   const { chain, mempool, miner } = node;
   const waiting = () => [...mempool.entries()].map((entry) => entry.txid);
-  const parent = spend(await node.ripe(1), [{ value: 49e8, owner: 1 }]);
+  const parent = spend(await node.matureCoins(1), [{ value: 49e8, owner: 1 }]);
   mempool.accept(parent);
   const unlocked = [childOf(parent, 0), childOf(parent, DISABLED + 1), { ...childOf(parent, 1), version: 1 }];
   for (const tx of unlocked) expect(mempool.test(tx)).toMatchObject({ ok: true });

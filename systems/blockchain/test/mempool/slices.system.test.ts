@@ -1,7 +1,4 @@
 /** Blocks are followed in slices. Here each slice is as short as can be, and readers look between any two. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { openDatabase } from "../../src/chain/store/database.ts";
 import { BlockchainError } from "../../src/errors.ts";
@@ -13,6 +10,7 @@ import { indexPool } from "../../src/web/node/pool-index.ts";
 import { FaultyDatabase } from "../chain/support/faulty-database.ts";
 import { type NodeOptions, outputOf, scriptOf, spend, TestNode } from "../chain/support/node.ts";
 import { shortSlices, turnsDuring } from "../rpc/support/turns.ts";
+import { newTempDir } from "../support/temp-dir.ts";
 import { assertConsistent } from "./consistency.ts";
 
 const OWNER = 1;
@@ -29,7 +27,7 @@ async function openWithBlock(options?: NodeOptions, families = FAMILIES) {
   const node = await TestNode.open(options);
   onTestFinished(() => node[Symbol.asyncDispose]());
   const outputs = Array.from({ length: 2 * families }, () => ({ value: 1e7, owner: OWNER }));
-  const funding = spend(await node.ripe(1, OWNER), outputs);
+  const funding = spend(await node.matureCoins(1, OWNER), outputs);
   await node.miner.generateBlock(scriptOf(0), [funding]);
   const parents = Array.from({ length: families }, (_, index) => childOf(funding, index, 1_000 + 100 * index));
   const children = parents.map((parent) => childOf(parent));
@@ -134,8 +132,7 @@ describe("a block that is followed in slices", { timeout: 60_000 }, () => {
   });
 
   it.each(["connected", "disconnected"])("changes nothing if it can't be written when it is %s", async (kind) => {
-    const dir = await mkdtemp(join(tmpdir(), "blockchain-slices-"));
-    onTestFinished(() => rm(dir, { recursive: true }));
+    const dir = await newTempDir();
     const database = new FaultyDatabase(await openDatabase({ dir }));
     const { node, hash, connect, look } = await openWithBlock({ chain: { open: async () => database } });
     if (kind === "disconnected") await connect();

@@ -17,7 +17,7 @@ const large = (from: Spend, value = 1 * COIN): Transaction =>
   );
 
 /** Records where scripts are verified. Verification by other threads stays pending until a test answers. */
-class HeldScripts implements ScriptVerifier {
+class PausedScripts implements ScriptVerifier {
   readonly here: Transaction[] = [];
   readonly ahead: Transaction[] = [];
   #answer: (fault: ScriptFault | undefined) => void = () => undefined;
@@ -39,18 +39,18 @@ class HeldScripts implements ScriptVerifier {
   }
 }
 
-async function nodeWithHeldScripts() {
+async function nodeWithPausedScripts() {
   const node = await TestNode.open();
-  const scripts = new HeldScripts();
+  const scripts = new PausedScripts();
   const mempool = await openMempool({ chain: node.chain, clock: node.clock, scripts });
   return { node, scripts, mempool };
 }
 
 describe("a transaction submitted to the mempool", () => {
   it("has its scripts verified on the main thread if it is small", async () => {
-    const { node, scripts, mempool } = await nodeWithHeldScripts();
+    const { node, scripts, mempool } = await nodeWithPausedScripts();
     await using _ = node;
-    const [coin] = await node.ripe(1);
+    const [coin] = await node.matureCoins(1);
     const tx = small(coin!);
     expect(await mempool.submit(tx)).toMatchObject({ ok: true });
     expect([scripts.here, scripts.ahead]).toEqual([[tx], []]);
@@ -58,7 +58,7 @@ describe("a transaction submitted to the mempool", () => {
 
   it("without its witness is rejected, but not marked invalid", async () => {
     await using node = await TestNode.open();
-    const [coin] = await node.ripe(1);
+    const [coin] = await node.matureCoins(1);
     const tx = small(coin!);
     const withWitness = (witness: readonly Buffer[]): Transaction => ({
       ...tx,
@@ -70,9 +70,9 @@ describe("a transaction submitted to the mempool", () => {
   });
 
   it("is verified on worker threads if it is large, and not again on the main thread if it fails", async () => {
-    const { node, scripts, mempool } = await nodeWithHeldScripts();
+    const { node, scripts, mempool } = await nodeWithPausedScripts();
     await using _ = node;
-    const [coin] = await node.ripe(1);
+    const [coin] = await node.matureCoins(1);
     const tx = large(coin!);
     expect(totalSize(tx)).toBeGreaterThan(1000);
     const wrong = mempool.submit(tx);
@@ -86,17 +86,17 @@ describe("a transaction submitted to the mempool", () => {
   });
 
   it("is not sent to the worker threads if a cheaper check fails", async () => {
-    const { node, scripts, mempool } = await nodeWithHeldScripts();
+    const { node, scripts, mempool } = await nodeWithPausedScripts();
     await using _ = node;
-    const [coin] = await node.ripe(1);
+    const [coin] = await node.matureCoins(1);
     expect(await mempool.submit(large(coin!, 2 * COIN))).toMatchObject({ reason: "bad-txns-in-belowout" });
     expect([scripts.here, scripts.ahead]).toEqual([[], []]);
   });
 
   it("is rejected if a conflict entered the mempool while the worker threads verified it", async () => {
-    const { node, scripts, mempool } = await nodeWithHeldScripts();
+    const { node, scripts, mempool } = await nodeWithPausedScripts();
     await using _ = node;
-    const [coin] = await node.ripe(1);
+    const [coin] = await node.matureCoins(1);
     const tx = large({ ...coin!, sequence: 0xffffffff });
     const waiting = mempool.submit(tx);
     const other = spend([{ ...coin!, sequence: 0xffffffff }], [{ value: 49 * COIN, owner: 2 }]);
@@ -107,9 +107,9 @@ describe("a transaction submitted to the mempool", () => {
   });
 
   it("is also verified on worker threads if it is a large orphan whose parent arrives", async () => {
-    const { node, scripts, mempool } = await nodeWithHeldScripts();
+    const { node, scripts, mempool } = await nodeWithPausedScripts();
     await using _ = node;
-    const [coin] = await node.ripe(1);
+    const [coin] = await node.matureCoins(1);
     const parent = small(coin!);
     const child = large(outputOf(parent, 0, 1));
     expect(await mempool.submit(child)).toMatchObject({ kind: "orphan" });

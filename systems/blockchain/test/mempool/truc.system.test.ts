@@ -20,7 +20,7 @@ describe("TRUC transactions (version 3)", { timeout: 60_000 }, () => {
   let coins: Spend[];
   beforeAll(async () => {
     node = await TestNode.open();
-    coins = await node.ripe(12);
+    coins = await node.matureCoins(12);
   });
   afterEach(() => node.mine(1));
   afterAll(() => node[Symbol.asyncDispose]());

@@ -127,7 +127,7 @@ describe("a miner", () => {
     { options: { miner: { minFeeRate: 20_000 } }, feeDelta: 0, isMined: false },
   ])("applies its minimum fee rate to the modified fee: $options", async ({ options, feeDelta, isMined }) => {
     await using node = await TestNode.open(options);
-    const tx = spend(await node.ripe(1), [{ value: 50e8 - 1_000, owner: 1 }]);
+    const tx = spend(await node.matureCoins(1), [{ value: 50e8 - 1_000, owner: 1 }]);
     node.mempool.accept(tx);
     node.mempool.prioritise(txid(tx), feeDelta);
     await node.mine(1);
@@ -136,7 +136,7 @@ describe("a miner", () => {
 
   it("selects by ancestor fee rate, puts parents first, and collects the fees", async () => {
     await using node = await TestNode.open();
-    const [a, b, c] = await node.ripe(3);
+    const [a, b, c] = await node.matureCoins(3);
     const poor = spend([a!], [{ value: 50e8 - 1000, owner: 1 }]);
     const rich = spend([outputOf(poor, 0, 1)], [{ value: 50e8 - 101_000, owner: 1 }]);
     const middle = spend([b!], [{ value: 50e8 - 20_000, owner: 1 }]);
@@ -152,7 +152,7 @@ describe("a miner", () => {
 
   it("yields to the event loop while selecting, and restarts if a selected transaction is replaced", async () => {
     await using node = await TestNode.open();
-    const coins = await node.ripe(5);
+    const coins = await node.matureCoins(5);
     const pay = (at: number, fee: number) => spend([coins[at]!], [{ value: 50e8 - fee, owner: 1 }]);
     for (const at of coins.keys()) node.mempool.accept(pay(at, 9_000 - at));
     shortSlices();
@@ -163,7 +163,7 @@ describe("a miner", () => {
 
   it("reserves as much weight for the coinbase as Bitcoin Core", async () => {
     await using node = await TestNode.open();
-    const [coin] = await node.ripe(1);
+    const [coin] = await node.matureCoins(1);
     node.mempool.accept(spend([coin!], [{ value: 49e8, owner: 1 }]));
     const [entry] = node.mempool.entries();
     const countOf = async (weight: number): Promise<number> => {
@@ -180,7 +180,7 @@ describe("a miner", () => {
     await using node = await TestNode.open({
       miner: { script: scriptOf(3), cpuShare: 1, policy: { kind: "transactions", atLeast: 1 } },
     });
-    const [coin] = await node.ripe(1);
+    const [coin] = await node.matureCoins(1);
     const before = node.chain.tip.height;
     node.miner.start();
     await expect.poll(() => node.miner.status.waitingFor, SOON).toBe("1 transactions");
@@ -220,7 +220,7 @@ describe("a miner", () => {
 
   it("makes a block of exactly the transactions given", async () => {
     await using node = await TestNode.open();
-    const [coin] = await node.ripe(1);
+    const [coin] = await node.matureCoins(1);
     const tx = spend([coin!], [{ value: 40e8, owner: 2 }]);
     const block = await node.miner.generateBlock(scriptOf(4), [tx]);
     expect(block.transactions.slice(1)).toEqual([tx]);

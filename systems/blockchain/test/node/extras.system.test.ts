@@ -1,42 +1,23 @@
 /** What a node offers to other programs when its settings say so: block filters and notifications. */
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { loadConfig, podIdentity, silentLogger } from "@coracle/pod";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { callRpc } from "../../src/cli/rpc-client.ts";
-import { type BlockchainNode, openNode } from "../../src/node/open-node.ts";
-import { SETTINGS } from "../../src/node/settings.ts";
+import { afterEach, describe, expect, it } from "vitest";
+import { openWholeNode } from "../support/whole-node.ts";
 
 const ADDRESS = "bcrt1qrp33g0q5c5txsp9arysrx4k6zdkfs4nce4xj0gdcccefvpysxf3qzf4jry";
 
 interface Scanned {
   readonly relevant_blocks: readonly string[];
 }
-type Call = <T>(method: string, ...params: unknown[]) => Promise<T>;
 
-let dir: string;
-let node: BlockchainNode | undefined;
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "blockchain-extras-"));
-});
-afterEach(async () => {
-  await node?.stop();
-  await rm(dir, { recursive: true });
+let node: Awaited<ReturnType<typeof openWholeNode>> | undefined;
+afterEach(() => {
+  node = undefined;
 });
 
-async function open(env: Readonly<Record<string, string>>): Promise<Call> {
-  const argv = [
-    ...["--network", "regtest", "--node-addr", "127.0.0.1:0", "--rpc-port", "0", "--verification-threads", "1"],
-    ...["--tree-dir", join(dir, "data"), "--wallet-file", join(dir, "wallets", "wallets.dat")],
-  ];
-  const settings = loadConfig(SETTINGS, { argv, env });
-  const identity = podIdentity({ POD_NAME: "miner-0" });
+/** Opens a node, or restarts this test's node with other settings. */
+async function open(env: Readonly<Record<string, string>>) {
   await node?.stop();
-  node = await openNode({ settings, logger: silentLogger, identity, env: {}, onStop: () => undefined });
-  const credentials = await readFile(join(dir, "data", "blocks", ".cookie"), "utf8");
-  const target = { host: "127.0.0.1", port: node.rpc.port, credentials };
-  return async <T>(method: string, ...params: unknown[]) => (await callRpc(target, method, params)) as T;
+  node = await openWholeNode([], { dir: node?.dir, env });
+  return node.call;
 }
 
 it("a node builds block filters for an existing chain, and advertises COMPACT_FILTERS", async () => {

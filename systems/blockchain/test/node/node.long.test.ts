@@ -1,21 +1,17 @@
 /** Tests whole nodes through their settings, JSON-RPC and the port for peers. */
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { loadConfig, podIdentity, silentLogger } from "@coracle/pod";
 import { until } from "@coracle/testing";
 import { HDKey } from "@scure/bip32";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { addressOfScript } from "../../src/address/address.ts";
 import { witnessScript } from "../../src/address/scripts.ts";
 import { runProgram } from "../../src/cli/program.ts";
 import { callRpc } from "../../src/cli/rpc-client.ts";
 import { nodeStatus, statusText } from "../../src/cli/status.ts";
 import { regtest } from "../../src/consensus/params.ts";
-import { type BlockchainNode, openNode } from "../../src/node/open-node.ts";
-import { SETTINGS } from "../../src/node/settings.ts";
 import { decodeBlock, encodeBlock } from "../../src/primitives/block.ts";
 import { hash160 } from "../../src/primitives/hash.ts";
+import { openWholeNode } from "../support/whole-node.ts";
 
 interface Since {
   readonly transactions: readonly { readonly txid: string }[];
@@ -33,41 +29,10 @@ interface Descriptor {
   readonly next: number;
 }
 
-interface Running extends BlockchainNode {
-  readonly dir: string;
-  readonly call: <T>(method: string, ...params: unknown[]) => Promise<T>;
-}
-
-const running: Running[] = [];
-const dirs: string[] = [];
-afterEach(async () => {
-  for (const node of running.splice(0)) await node.stop();
-  for (const dir of dirs.splice(0)) await rm(dir, { recursive: true, force: true });
-});
-
-async function open(more: readonly string[] = [], dir?: string): Promise<Running> {
-  const home = dir ?? (await mkdtemp(join(tmpdir(), "blockchain-node-")));
-  if (dir === undefined) dirs.push(home);
-  const argv = [
-    ...["--network", "regtest", "--node-addr", "127.0.0.1:0", "--rpc-port", "0", "--verification-threads", "1"],
-    ...["--tree-dir", join(home, "data"), "--wallet-file", join(home, "wallets", "wallets.dat"), ...more],
-  ];
-  const settings = loadConfig(SETTINGS, { argv, env: {} });
-  const identity = podIdentity({ POD_NAME: "miner-0" });
-  const node = await openNode({ settings, logger: silentLogger, identity, env: {}, onStop: () => undefined });
-  const credentials = await readFile(join(home, "data", "blocks", ".cookie"), "utf8");
-  const target = { host: "127.0.0.1", port: node.rpc.port, credentials };
-  const call = async <T>(method: string, ...params: unknown[]): Promise<T> =>
-    (await callRpc(target, method, params)) as T;
-  const opened = { ...node, dir: home, call };
-  running.push(opened);
-  return opened;
-}
-
 describe("a node", { timeout: 120_000 }, () => {
   it("mines, pays another node's wallet, and both see the payment confirmed", async () => {
-    const miner = await open(["--node-is-miner"]);
-    const other = await open(["--node-connect-nodes", `127.0.0.1:${miner.network.port}`]);
+    const miner = await openWholeNode(["--node-is-miner"]);
+    const other = await openWholeNode(["--node-connect-nodes", `127.0.0.1:${miner.network.port}`]);
     const own = await (await miner.wallets.defaultWallet()).newAddress();
     expect(await miner.call<string[]>("generatetoaddress", 101, own)).toHaveLength(101);
     await until(() => other.chain.tip === other.chain.bestHeader && other.chain.tip.height === 101, "in step");
@@ -95,7 +60,7 @@ describe("a node", { timeout: 120_000 }, () => {
   });
 
   it("refuses parameters with Bitcoin Core's codes", async () => {
-    const node = await open();
+    const node = await openWholeNode();
     const refusals: readonly (readonly [number, string, ...unknown[]])[] = [
       [-1, "gettxout", "00".repeat(32), -1],
       [-8, "gettxout", "00", 0],
@@ -109,7 +74,7 @@ describe("a node", { timeout: 120_000 }, () => {
   });
 
   it("updates mempool and wallet on invalidateblock and reconsiderblock", async () => {
-    const node = await open();
+    const node = await openWholeNode();
     const wallet = await node.wallets.defaultWallet();
     await node.call("generatetoaddress", 101, await wallet.newAddress());
     const { txid } = await wallet.send([{ address: await wallet.newAddress(), amount: 1e8 }]);
@@ -131,21 +96,21 @@ describe("a node", { timeout: 120_000 }, () => {
   });
 
   it("has the same chain, mempool, wallet and bans after a restart", async () => {
-    const node = await open();
+    const node = await openWholeNode();
     const wallet = await node.wallets.defaultWallet();
     await node.call("generatetoaddress", 101, await wallet.newAddress());
     const { txid } = await wallet.send([{ address: await wallet.newAddress(), amount: 1e8 }]);
     await node.call("setban", "10.1.1.1", "add");
     const before = [node.chain.tip.hash, wallet.balances()];
     await node.stop();
-    const again = await open([], node.dir);
+    const again = await openWholeNode([], { dir: node.dir });
     expect([again.chain.tip.hash, (await again.wallets.defaultWallet()).balances()]).toEqual(before);
     expect(await again.call("getrawmempool")).toEqual([txid]);
     expect(await again.call("listbanned")).toMatchObject([{ address: "10.1.1.1/32" }]);
   });
 
   it("creates PSBTs and raw transactions from given inputs and outputs (BIP 174's creator)", async () => {
-    const node = await open();
+    const node = await openWholeNode();
     const outputs = [
       { bcrt1qmpwzkuwsqc9snjvgdt4czhjsnywa5yjdqpxskv: 1.4999 },
       { bcrt1qqzh2ngh97ru8dfvgma25d6r595wcwqy0cee4cc: 1 },
@@ -180,7 +145,7 @@ describe("a node", { timeout: 120_000 }, () => {
   });
 
   it("exports its wallet's descriptors with listdescriptors", async () => {
-    const node = await open();
+    const node = await openWholeNode();
     const wallet = await node.wallets.defaultWallet();
     const address = await wallet.newAddress({ type: "bech32" });
     const { descriptors } = await node.call<{ descriptors: readonly Descriptor[] }>("listdescriptors");
@@ -199,7 +164,7 @@ describe("a node", { timeout: 120_000 }, () => {
   });
 
   it("serves getblocktemplate, and accepts or rejects blocks by submitblock with a reason", async () => {
-    const node = await open();
+    const node = await openWholeNode();
     const template = await node.call<Record<string, never>>("getblocktemplate", { rules: ["segwit"] });
     expect(template).toMatchObject({ height: 1, coinbasevalue: 50e8, transactions: [], bits: "207fffff" });
     const address = await (await node.wallets.defaultWallet()).newAddress();
@@ -217,7 +182,7 @@ describe("a node", { timeout: 120_000 }, () => {
   });
 
   it("answers status and help calls, and refuses wrong or missing credentials", async () => {
-    const node = await open(["--rpc-user", "ann"]);
+    const node = await openWholeNode(["--rpc-user", "ann"]);
     const status = await nodeStatus(node.call);
     expect(status).toMatchObject({ network: "regtest", height: 0, peers: 0, syncing: false, mining: false });
     expect(statusText(status)).toContain("not mining here");
@@ -233,7 +198,7 @@ describe("a node", { timeout: 120_000 }, () => {
   });
 
   it("serves the CLI commands createwallet, listaddresses, printchain and rpc", async () => {
-    const node = await open();
+    const node = await openWholeNode();
     const run = async (...words: string[]): Promise<string> => {
       let text = "";
       const write = vi.spyOn(process.stdout, "write").mockImplementation((part) => {
@@ -263,7 +228,7 @@ describe("a node", { timeout: 120_000 }, () => {
   });
 
   it("uses the time of setmocktime for new blocks on regtest", async () => {
-    const node = await open();
+    const node = await openWholeNode();
     await node.call("setmocktime", 2_000_000_000);
     const address = await (await node.wallets.defaultWallet()).newAddress();
     const [hash] = await node.call<string[]>("generatetoaddress", 1, address);
@@ -271,7 +236,7 @@ describe("a node", { timeout: 120_000 }, () => {
   });
 
   it("answers waitforblockheight when the block arrives", async () => {
-    const node = await open();
+    const node = await openWholeNode();
     const waiting = node.call("waitforblockheight", 2);
     await node.call("generatetodescriptor", 2, "raw(51)");
     expect(await waiting).toMatchObject({ height: 2 });

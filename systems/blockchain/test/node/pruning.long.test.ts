@@ -1,49 +1,23 @@
 /** A pruned node through its settings, JSON-RPC, REST and wallets. */
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { loadConfig, podIdentity, silentLogger } from "@coracle/pod";
-import { afterEach, expect, it } from "vitest";
-import { callRpc } from "../../src/cli/rpc-client.ts";
-import { type BlockchainNode, openNode } from "../../src/node/open-node.ts";
-import { SETTINGS } from "../../src/node/settings.ts";
+import { expect, it } from "vitest";
+import { openWholeNode } from "../support/whole-node.ts";
 
 const KEPT = 288;
-let node: BlockchainNode | undefined;
-let home: string | undefined;
-afterEach(async () => {
-  await node?.stop();
-  if (home) await rm(home, { recursive: true, force: true });
-  [node, home] = [undefined, undefined];
-});
-
-async function open(...more: string[]) {
-  home ??= await mkdtemp(join(tmpdir(), "blockchain-pruned-"));
-  await node?.stop();
-  const argv = [
-    ...["--network", "regtest", "--node-addr", "127.0.0.1:0", "--rpc-port", "0", "--verification-threads", "1"],
-    ...["--node-is-web-server", "--web-port", "0"],
-    ...["--tree-dir", join(home, "data"), "--wallet-file", join(home, "wallets", "wallets.dat"), ...more],
-  ];
-  const settings = loadConfig(SETTINGS, { argv, env: {} });
-  const identity = podIdentity({ POD_NAME: "webserver-0" });
-  const opened = await openNode({ settings, logger: silentLogger, identity, env: {}, onStop: () => undefined });
-  node = opened;
-  const credentials = await readFile(join(home, "data", "blocks", ".cookie"), "utf8");
-  const target = { host: "127.0.0.1", port: opened.rpc.port, credentials };
-  const call = async <T>(method: string, ...params: unknown[]): Promise<T> =>
-    (await callRpc(target, method, params)) as T;
+/** Opens a webserver, or restarts `before` with other flags. */
+async function open(flags: readonly string[], before?: Awaited<ReturnType<typeof openWholeNode>>) {
+  await before?.stop();
+  const opened = await openWholeNode(["--node-is-web-server", "--web-port", "0", ...flags], { dir: before?.dir });
   const rest = async (path: string) => {
     const answer = await fetch(`http://127.0.0.1:${opened.web!.port}/api/v1/${path}`);
     return { status: answer.status, ...((await answer.json()) as { data: never; error: string | null }) };
   };
-  return { ...opened, call, rest };
+  return { ...opened, rest };
 }
 
 it("a pruned node keeps its wallets' transactions, and refuses to rescan pruned blocks", {
   timeout: 180_000,
 }, async () => {
-  const full = await open();
+  const full = await open([]);
   await expect(full.call("pruneblockchain", 1)).rejects.toMatchObject({ rpcCode: -1, message: /not in prune mode/ });
   const wallet = await full.wallets.defaultWallet();
   const spare = await full.wallets.create("spare");
@@ -58,7 +32,7 @@ it("a pruned node keeps its wallets' transactions, and refuses to rescan pruned 
   const before = [wallet, spare].map((one) => one.balances().confirmed);
   await full.wallets.unload("spare");
 
-  const node = await open("--prune", "1");
+  const node = await open(["--prune", "1"], full);
   await expect(node.call("pruneblockchain", 106)).rejects.toThrow("Blockchain is too short for pruning.");
   await node.call("generatetoaddress", KEPT, stranger);
   expect(await node.call("getblockchaininfo")).toMatchObject({
@@ -80,7 +54,7 @@ it("a pruned node keeps its wallets' transactions, and refuses to rescan pruned 
     });
   expect(await node.call("getblockheader", first)).toMatchObject({ height: 1, nTx: 1 });
 
-  const again = await open("--prune", "550");
+  const again = await open(["--prune", "550"], node);
   await again.wallets.load("spare");
   const names = ["default", "spare"];
   expect(names.map((name) => again.wallets.get(name)!.balances().confirmed)).toEqual(before);
@@ -111,7 +85,7 @@ it("a pruned node keeps its wallets' transactions, and refuses to rescan pruned 
 });
 
 it("a wallet's transaction stays conflicted after the conflicting block is pruned", { timeout: 180_000 }, async () => {
-  const full = await open("--prune", "1");
+  const full = await open(["--prune", "1"]);
   const wallet = await full.wallets.defaultWallet();
   // A key that no wallet has.
   const key = "cMahea7zqjxrtgAbB7LSGbcQUr1uX1ojuat9jZodMN87JcbXMTcA";
@@ -138,7 +112,7 @@ it("a wallet's transaction stays conflicted after the conflicting block is prune
   await full.call("generatetoaddress", KEPT, stranger);
   expect(await full.call("pruneblockchain", 103)).toBe(103);
 
-  const again = await open("--prune", "1");
+  const again = await open(["--prune", "1"], full);
   expect(again.wallets.get("default")?.transaction(txid)).toMatchObject({
     status: { kind: "conflicted", depth: -1 - KEPT },
   });

@@ -1,58 +1,28 @@
 /** A new node with an old wallet starts from a snapshot, through its settings. */
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { loadConfig, podIdentity, silentLogger } from "@coracle/pod";
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { silentLogger } from "@coracle/pod";
+import { expect, it, vi } from "vitest";
 import type { Chain, ChainEntry } from "../../src/chain/types.ts";
-import { callRpc } from "../../src/cli/rpc-client.ts";
 import { BlockchainError } from "../../src/errors.ts";
-import { type BlockchainNode, openNode } from "../../src/node/open-node.ts";
-import { SETTINGS } from "../../src/node/settings.ts";
 import { followSnapshot } from "../../src/node/snapshot.ts";
-
-const nodes: BlockchainNode[] = [];
-let home: string;
-beforeEach(async () => {
-  home = await mkdtemp(join(tmpdir(), "blockchain-snapshot-"));
-});
-afterEach(async () => {
-  for (const node of nodes.splice(0)) await node.stop();
-  await rm(home, { recursive: true, force: true });
-});
-
-async function open(name: string, ...more: string[]) {
-  const argv = [
-    ...["--network", "regtest", "--node-addr", "127.0.0.1:0", "--rpc-port", "0", "--verification-threads", "1"],
-    ...["--tree-dir", join(home, name), "--wallet-file", join(home, name, "wallets.dat"), ...more],
-  ];
-  const settings = loadConfig(SETTINGS, { argv, env: {} });
-  const identity = podIdentity({ POD_NAME: "miner-0" });
-  const node = await openNode({ settings, logger: silentLogger, identity, env: {}, onStop: () => undefined });
-  nodes.push(node);
-  const credentials = await readFile(join(home, name, "blocks", ".cookie"), "utf8");
-  const target = { host: "127.0.0.1", port: node.rpc.port, credentials };
-  const call = async <T>(method: string, ...params: unknown[]): Promise<T> =>
-    (await callRpc(target, method, params)) as T;
-  return { ...node, call };
-}
+import { openWholeNode } from "../support/whole-node.ts";
 
 it("a wallet on a node started from a snapshot has its full balance after background validation", {
   timeout: 120_000,
 }, async () => {
-  const old = await open("old");
+  const old = await openWholeNode();
   const wallet = await old.wallets.defaultWallet();
   await old.call("generatetoaddress", 101, await wallet.newAddress());
   const { txid } = await wallet.send([{ address: await wallet.newAddress(), amount: 1e8 }]);
   await old.call("generatetoaddress", 1, await wallet.newAddress());
-  const file = join(home, "coins.dat");
+  const file = join(old.dir, "coins.dat");
   const dumped = await old.call<{ txoutset_hash: string }>("dumptxoutset", file);
   expect(dumped).toMatchObject({ base_height: 102, coins_written: 103, path: file, nchaintx: 104 });
   expect(await old.call("gettxoutsetinfo")).toMatchObject({ hash_serialized_3: dumped.txoutset_hash });
   await expect(old.call("dumptxoutset", file)).rejects.toMatchObject({ rpcCode: -8 });
   await expect(old.call("loadtxoutset", file)).rejects.toThrow(/No snapshot is trusted here/);
 
-  const fresh = await open("new", "--snapshot", file, "--snapshot-hash", dumped.txoutset_hash);
+  const fresh = await openWholeNode(["--snapshot", file, "--snapshot-hash", dumped.txoutset_hash]);
   await fresh.wallets.create("default", { mnemonic: wallet.mnemonic() });
   expect(fresh.wallets.get("default")?.balances().confirmed).toBe(0);
   fresh.network.addNode("127.0.0.1", old.network.port);
@@ -86,6 +56,6 @@ it("loading a snapshot is retried after an unknown header and a full disk", asyn
 });
 
 it("a node refuses SNAPSHOT without a valid SNAPSHOT_HASH", async () => {
-  await expect(open("new", "--snapshot", "/coins.dat")).rejects.toThrow(/SNAPSHOT needs SNAPSHOT_HASH/);
-  await expect(open("new", "--snapshot-hash", "12")).rejects.toThrow(/SNAPSHOT_HASH is not a hash/);
+  await expect(openWholeNode(["--snapshot", "/coins.dat"])).rejects.toThrow(/SNAPSHOT needs SNAPSHOT_HASH/);
+  await expect(openWholeNode(["--snapshot-hash", "12"])).rejects.toThrow(/SNAPSHOT_HASH is not a hash/);
 });

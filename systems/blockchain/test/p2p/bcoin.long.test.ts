@@ -9,19 +9,18 @@ import { scriptVerifier } from "../../src/mempool/verify.ts";
 import { tcpTransports } from "../../src/p2p/net/tcp.ts";
 import { hashFromText, hashText } from "../../src/primitives/hash.ts";
 import { type Transaction, txid } from "../../src/primitives/transaction.ts";
+import { payment } from "../chain/support/blocks.ts";
 import { Bcoin } from "./support/bcoin.ts";
 import { extend, makeBlock } from "./support/blocks.ts";
-import { type TestNode, TestNodes } from "./support/node.ts";
+import { provideTestNodes, type TestNode } from "./support/node.ts";
 
 const path = program("bcoin");
 const BOUND_MS = 120_000;
 
-const ours: TestNodes[] = [];
+const nodes = provideTestNodes();
 let bcoin: Bcoin;
 
 async function openNode(): Promise<TestNode & { mempool: Awaited<ReturnType<typeof openMempool>> }> {
-  const nodes = new TestNodes();
-  ours.push(nodes);
   const verifier = createVerifier({ threads: 0 });
   let mempool: Awaited<ReturnType<typeof openMempool>> | undefined;
   const node = await nodes.add([], {
@@ -43,21 +42,14 @@ const inStep = async (node: TestNode): Promise<boolean> => (await bcoin.rpc("get
 /** bcoin's regtest has its own address prefixes, but the hashes in them mean the same. */
 const scriptOf = (address: string): Buffer => pubKeyHashScript(decodeBase58check(address).payload);
 
-const spend = (from: Transaction, value: number, script: Buffer): Transaction => ({
-  version: 2,
-  inputs: [{ prevout: { hash: txid(from), index: 0 }, script: Buffer.alloc(0), sequence: 0xffffffff, witness: [] }],
-  outputs: [{ value, script }],
-  lockTime: 0,
-});
+const spend = (from: Transaction, value: number, script: Buffer): Transaction =>
+  payment([{ hash: txid(from), index: 0 }], [{ value, script }]);
 
 describe.skipIf(path === undefined)("with a bcoin peer", { timeout: BOUND_MS * 2 }, () => {
   beforeEach(async () => {
     bcoin = await Bcoin.start(path!);
   }, BOUND_MS);
-  afterEach(async () => {
-    await bcoin?.stop();
-    for (const nodes of ours.splice(0)) await nodes.stop();
-  });
+  afterEach(() => bcoin?.stop());
 
   it("the node syncs bcoin's chain and mempool, and bcoin accepts the node's block", async () => {
     const address = await bcoin.wallet<string>("getnewaddress", "default");

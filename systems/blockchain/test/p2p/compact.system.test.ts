@@ -1,10 +1,7 @@
 /** Compact blocks (BIP 152, version 2): building, requesting and sending them, and peers that lie about them. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { until } from "@coracle/testing";
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { regtest } from "../../src/consensus/params.ts";
 import { consensusRules } from "../../src/consensus/rules.ts";
 import { createVerifier } from "../../src/consensus/verifier.ts";
@@ -16,17 +13,15 @@ import { type Block, blockHash, blockTotalSize, encodeBlock } from "../../src/pr
 import { siphash48 } from "../../src/primitives/siphash.ts";
 import { type Transaction, txid, wtxid } from "../../src/primitives/transaction.ts";
 import { runToEnd } from "../../src/time-slices.ts";
+import { inputOf, transactionOf } from "../consensus/blocks.ts";
 import { shortSlices } from "../rpc/support/turns.ts";
+import { newTempDir } from "../support/temp-dir.ts";
 import { extend, makeBlock, makeLine, OPEN_SCRIPT } from "./support/blocks.ts";
 import { anyScripts } from "./support/mempool.ts";
-import { agree, type TestNode, TestNodes } from "./support/node.ts";
+import { agree, provideTestNodes, type TestNode } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
-let nodes: TestNodes;
-beforeEach(() => {
-  nodes = new TestNodes();
-});
-afterEach(() => nodes.stop());
+const nodes = provideTestNodes();
 
 /** Coinbases mature after so few blocks. */
 const MATURITY = 2;
@@ -34,29 +29,20 @@ const network = { ...regtest, coinbaseMaturity: MATURITY };
 const verifier = createVerifier({ threads: 0 });
 const chainOptions = { network, rules: consensusRules(network, verifier) };
 const FEE = 10_000;
-const empty = Buffer.alloc(0);
 
 function spend(coinbase: Transaction, padding = 0): Transaction {
   const prevout = { hash: txid(coinbase), index: 0 };
   const data = Buffer.concat([Buffer.from([0x6a]), Buffer.alloc(padding, 7)]);
-  return {
-    version: 2,
-    inputs: [{ prevout, script: empty, sequence: 0xffffffff, witness: [] }],
-    outputs: [
-      { value: coinbase.outputs[0]!.value - FEE, script: OPEN_SCRIPT },
-      { value: 0, script: data },
-    ],
-    lockTime: 0,
-  };
+  const paid = { value: coinbase.outputs[0]!.value - FEE, script: OPEN_SCRIPT };
+  return transactionOf({ inputs: [inputOf(prevout)], outputs: [paid, { value: 0, script: data }] });
 }
 
-interface Equipped extends TestNode {
+interface NodeWithPool extends TestNode {
   readonly mempool: Mempool;
 }
 
-async function nodeWithPool(dials: readonly string[] = []): Promise<Equipped> {
-  const dir = await mkdtemp(join(tmpdir(), "blockchain-compact-"));
-  onTestFinished(() => rm(dir, { recursive: true, force: true }));
+async function nodeWithPool(dials: readonly string[] = []): Promise<NodeWithPool> {
+  const dir = await newTempDir();
   let mempool: Mempool | undefined;
   const node = await nodes.add(dials, {
     chainOptions,
@@ -78,7 +64,7 @@ async function payments({ chain }: TestNode, count: number, padding?: number): P
 }
 
 /** Returns a node with mature coins, and a block of transactions on its tip. */
-async function ready(count: number): Promise<{ node: Equipped; txs: Transaction[]; block: Block; raw: RawPeer }> {
+async function ready(count: number): Promise<{ node: NodeWithPool; txs: Transaction[]; block: Block; raw: RawPeer }> {
   const node = await nodeWithPool();
   await extend(node.chain, MATURITY + count);
   const txs = await payments(node, count);

@@ -1,36 +1,19 @@
 /** Nodes encrypt their connections (BIP 324), and speak v1 with those that can't. */
 import { randomBytes } from "node:crypto";
 import { until } from "@coracle/testing";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { Transport, TransportFactory } from "../../src/p2p/net/transport.ts";
 import type { PeerInfo } from "../../src/p2p/types.ts";
 import type { RpcContext } from "../../src/rpc/context.ts";
 import { createInvoke } from "../../src/rpc/invoke.ts";
 import { networkMethods } from "../../src/rpc/methods/network.ts";
 import { extend, makeBlock } from "./support/blocks.ts";
-import { agree, emptyMempool, PORT, type TestNode, TestNodes } from "./support/node.ts";
+import { agree, emptyMempool, fastClock, PORT, provideTestNodes, type TestNode } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
-let nodes: TestNodes;
-beforeEach(() => {
-  nodes = new TestNodes();
-});
-afterEach(() => nodes.stop());
+const nodes = provideTestNodes();
 
-/**
- * Time runs faster, so that nodes that went away are soon dialled again. Timeouts of answers are longer by the same
- * factor, for slow machines.
- */
-const SPEED = 20;
-const impatient = {
-  clock: { now: () => performance.now() * SPEED, wall: () => Date.now() },
-  timing: {
-    handshakeMs: 30_000 * SPEED,
-    pingAnswerMs: 30_000 * SPEED,
-    headers: { answerMs: 10_000 * SPEED, refreshMs: 100 * SPEED },
-    downloads: { perPeer: 4, stallMs: 2000 * SPEED, contestedMs: 200 * SPEED, maxDelays: 2 },
-  },
-};
+const impatient = fastClock(20);
 
 const ready = ({ network }: TestNode): readonly PeerInfo[] => network.peers().filter(({ isReady }) => isReady);
 const protocols = (...of: readonly TestNode[]): string[] => of.flatMap(ready).map(({ protocol }) => protocol);

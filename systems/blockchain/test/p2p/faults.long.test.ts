@@ -3,31 +3,16 @@
  * agree and be ready.
  */
 import { until } from "@coracle/testing";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { readiness } from "../../src/node/health.ts";
 import { Random } from "../chain/support/random.ts";
 import { extend } from "./support/blocks.ts";
-import { settle, type TestNode, TestNodes } from "./support/node.ts";
+import { fastClock, provideTestNodes, settle, type TestNode } from "./support/node.ts";
 
 const HOSTS = ["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4"];
-/**
- * Time runs faster, so that unreachable peers are soon dialled again. Timeouts of answers are longer by the same
- * factor, for slow machines.
- */
-const SPEED = 30;
-const clock = { now: () => performance.now() * SPEED, wall: () => Date.now() };
-const timing = {
-  handshakeMs: 30_000 * SPEED,
-  pingAnswerMs: 30_000 * SPEED,
-  headers: { answerMs: 10_000 * SPEED, refreshMs: 100 * SPEED },
-  downloads: { perPeer: 4, stallMs: 2000 * SPEED, contestedMs: 200 * SPEED, maxDelays: 2 },
-};
+const { clock, timing } = fastClock(30);
 
-let nodes: TestNodes;
-beforeEach(() => {
-  nodes = new TestNodes();
-});
-afterEach(() => nodes.stop());
+const nodes = provideTestNodes();
 
 it.each([1, 2, 3])("nodes converge without bans after random restarts and partitions (seed %i)", async (seed) => {
   const random = new Random(seed);

@@ -1,21 +1,17 @@
 /** Light clients that fetch block filters (BIP 157). */
 import { until } from "@coracle/testing";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { Chain } from "../../src/chain/types.ts";
 import { filterHash, filterHeader } from "../../src/indexes/basic-filter.ts";
 import { SERVICES } from "../../src/p2p/wire/types.ts";
 import { zeroHash } from "../../src/primitives/hash.ts";
 import { extend, makeLine } from "./support/blocks.ts";
-import { TestNodes } from "./support/node.ts";
+import { provideTestNodes } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
 const BASIC = 0;
 const NOBODY = "10.9.9.9";
-let nodes: TestNodes;
-beforeEach(() => {
-  nodes = new TestNodes();
-});
-afterEach(() => nodes.stop());
+const nodes = provideTestNodes();
 
 /** Sends the headers first, so that the chain doesn't wait for the disk after each block. */
 async function grow(chain: Chain, count: number): Promise<void> {

@@ -3,11 +3,8 @@
  * node must go on serving others.
  */
 import { randomBytes } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { until } from "@coracle/testing";
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { NodeChain } from "../../src/chain/chain.ts";
 import { regtest } from "../../src/consensus/params.ts";
 import { BlockchainError } from "../../src/errors.ts";
@@ -17,16 +14,13 @@ import { encodeFrame } from "../../src/p2p/wire/frame.ts";
 import { INVENTORY } from "../../src/p2p/wire/types.ts";
 import type { BlockHeader } from "../../src/primitives/block.ts";
 import { type Transaction, txid } from "../../src/primitives/transaction.ts";
+import { newTempDir } from "../support/temp-dir.ts";
 import { extend, makeBlock, makeLine, OPEN_SCRIPT, type Parent } from "./support/blocks.ts";
 import { anyScripts } from "./support/mempool.ts";
-import { agree, emptyMempool, PORT, type TestNode, TestNodes } from "./support/node.ts";
+import { agree, emptyMempool, PORT, provideTestNodes, type TestNode } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
-let nodes: TestNodes;
-beforeEach(() => {
-  nodes = new TestNodes();
-});
-afterEach(() => nodes.stop());
+const nodes = provideTestNodes();
 
 const headersOf = (from: Parent, count: number): BlockHeader[] => makeLine(from, count).map(({ header }) => header);
 const isDiscouraged = ({ network }: TestNode): boolean => network.isDiscouraged("10.9.9.9");
@@ -190,8 +184,7 @@ describe("transactions from a hostile peer", () => {
   });
 
   it("that are orphans are kept up to a limit, with bounded requests for their parents", async () => {
-    const dir = await mkdtemp(join(tmpdir(), "blockchain-hostile-"));
-    onTestFinished(() => rm(dir, { recursive: true, force: true }));
+    const dir = await newTempDir();
     let mempool: Mempool | undefined;
     const policy = { requireStandard: false };
     const node = await nodes.add([], {

@@ -1,6 +1,6 @@
 /** Wallets and other programs that connect to a node, but have no blocks themselves. */
 import { silentLogger } from "@coracle/pod";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import type { Mempool, MempoolEntry } from "../../src/mempool/types.ts";
 import { onGetData, queueTransaction } from "../../src/p2p/handlers/inventory.ts";
 import type { NetState } from "../../src/p2p/net-state.ts";
@@ -10,14 +10,10 @@ import { flushOutbox } from "../../src/p2p/relay/flush.ts";
 import { zeroHash } from "../../src/primitives/hash.ts";
 import { txid, wtxid } from "../../src/primitives/transaction.ts";
 import { coinbase, extend } from "./support/blocks.ts";
-import { emptyMempool, TestNodes } from "./support/node.ts";
+import { emptyMempool, provideTestNodes } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
-let nodes: TestNodes;
-beforeEach(() => {
-  nodes = new TestNodes();
-});
-afterEach(() => nodes.stop());
+const nodes = provideTestNodes();
 
 const commandsOf = ({ received }: RawPeer): string[] => received.map(({ command }) => command);
 

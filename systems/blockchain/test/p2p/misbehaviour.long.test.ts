@@ -3,12 +3,11 @@
  * disagree for a time can reconnect.
  */
 import { randomBytes } from "node:crypto";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
 import { until } from "@coracle/testing";
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import { regtest } from "../../src/consensus/params.ts";
 import { readBans } from "../../src/node/ban-file.ts";
 import { permissionsOf } from "../../src/p2p/permissions.ts";
@@ -16,15 +15,12 @@ import { encodeFrame } from "../../src/p2p/wire/frame.ts";
 import { encodePayload } from "../../src/p2p/wire/messages.ts";
 import { INVENTORY } from "../../src/p2p/wire/types.ts";
 import { Random } from "../chain/support/random.ts";
+import { newTempDir } from "../support/temp-dir.ts";
 import { extend, makeBlock, makeLine, parentOf } from "./support/blocks.ts";
-import { agree, PORT, settle, type TestNode, TestNodes } from "./support/node.ts";
+import { agree, PORT, provideTestNodes, settle, type TestNode } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
-let nodes: TestNodes;
-beforeEach(() => {
-  nodes = new TestNodes();
-});
-afterEach(() => nodes.stop());
+const nodes = provideTestNodes();
 
 const REFRESHED_SOON = { headers: { answerMs: 10_000, refreshMs: 50 } };
 
@@ -223,8 +219,7 @@ describe("a peer", () => {
 });
 
 it("reading the ban file drops automatic bans of earlier versions, and keeps manual ones", async () => {
-  const dir = await mkdtemp(join(tmpdir(), "bans-"));
-  onTestFinished(() => rm(dir, { recursive: true, force: true }));
+  const dir = await newTempDir();
   const path = join(dir, "bans.json");
   const ban = (address: string, reason: string) => ({ address, createdMs: 1, untilMs: 9e15, reason });
   const bans = [ban("10.0.0.7", "headers: bad-prevblk"), ban("10.0.0.8", "manually added")];

@@ -1,15 +1,11 @@
 import { until } from "@coracle/testing";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { blockHash } from "../../src/primitives/block.ts";
 import { extend, makeBlock, makeLine } from "./support/blocks.ts";
-import { agree, PORT, TestNodes } from "./support/node.ts";
+import { agree, PORT, provideTestNodes } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
-let nodes: TestNodes;
-beforeEach(() => {
-  nodes = new TestNodes();
-});
-afterEach(() => nodes.stop());
+const nodes = provideTestNodes();
 
 describe("nodes", () => {
   it("sync an existing chain from one or several peers", async () => {

@@ -1,19 +1,15 @@
 /** Nodes that keep only their newest blocks, among others. */
 import { join } from "node:path";
 import { until } from "@coracle/testing";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { BLOCKS_TO_KEEP } from "../../src/chain/prune/mode.ts";
 import { writeSnapshot } from "../../src/chain/snapshot/file.ts";
 import { INVENTORY } from "../../src/p2p/wire/types.ts";
 import { extend } from "./support/blocks.ts";
-import { agree, TestNodes } from "./support/node.ts";
+import { agree, provideTestNodes } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
-let nodes: TestNodes;
-beforeEach(() => {
-  nodes = new TestNodes();
-});
-afterEach(() => nodes.stop());
+const nodes = provideTestNodes();
 
 const pruning = { chainOptions: { prune: { kind: "manual" } } } as const;
 const HEIGHT = BLOCKS_TO_KEEP + 60;

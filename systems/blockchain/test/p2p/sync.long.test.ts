@@ -1,6 +1,6 @@
 /** A node that is interrupted while it downloads the chain must download the rest, and not be ready before that. */
 import { until } from "@coracle/testing";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { openDatabase } from "../../src/chain/store/database.ts";
 import type { Chain } from "../../src/chain/types.ts";
 import { readiness } from "../../src/node/health.ts";
@@ -9,18 +9,14 @@ import { blockHash } from "../../src/primitives/block.ts";
 import { FaultyDatabase } from "../chain/support/faulty-database.ts";
 import { TestClock } from "../chain/support/node.ts";
 import { extend, makeLine, parentOf } from "./support/blocks.ts";
-import { agree, PORT, type TestNode, type TestNodeOptions, TestNodes } from "./support/node.ts";
+import { agree, PORT, provideTestNodes, type TestNode, type TestNodeOptions } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
 
 const LENGTH = 60;
 const REFRESHED_SOON = { answerMs: 10_000, refreshMs: 50 };
 const CONTESTED_SOON = { perPeer: 16, stallMs: 600_000, contestedMs: 50, maxDelays: 2 };
 
-let nodes: TestNodes;
-beforeEach(() => {
-  nodes = new TestNodes();
-});
-afterEach(() => nodes.stop());
+const nodes = provideTestNodes();
 
 const notReady = ({ chain, network }: TestNode): unknown => readiness(chain, network)();
 const headersOf = (line: readonly Block[]) => line.map(({ header }) => header);

@@ -19,13 +19,12 @@ import { ITEMS_PER_STEP, TimeSlicer } from "../../src/time-slices.ts";
 import { TransactionViews } from "../../src/web/node/transactions.ts";
 import { routes } from "../../src/web/routes/routes.ts";
 import { network, outputOf, scriptOf, spend } from "../chain/support/node.ts";
+import { TPUB } from "../support/keys.ts";
 import { openRpc } from "./support/node.ts";
 import { shortSlices, turnsDuring, withLimits } from "./support/turns.ts";
 
 const methods = rpcMethods(walletMethods);
 const call = { signal: new AbortController().signal, wallet: undefined };
-const KEY =
-  "tpubD6NzVbkrYhZ4WaWSyoBvQwbpLkojyoTZPRsgXELWz3Popb3qkjcJyJUGLnL4qHHoQvao8ESaAstxYSnhyswJ76uZPStJRJCTKvosUCJZL5B";
 const written = async (value: unknown): Promise<string> =>
   Buffer.concat(await new ResponseWriter(call.signal).write(value)).toString();
 const outputs = (count: number) => Array.from({ length: count }, () => ({ value: 1e6, owner: 1 }));
@@ -34,7 +33,7 @@ const outputs = (count: number) => Array.from({ length: count }, () => ({ value:
 async function busyNode() {
   const rpc = await openRpc();
   onTestFinished(() => rpc[Symbol.asyncDispose]());
-  const [coin] = await rpc.node.ripe(1);
+  const [coin] = await rpc.node.matureCoins(1);
   const wide = spend([coin!], [...outputs(49), { value: 49e8, owner: 1 }]);
   rpc.node.mempool.accept(wide);
   await rpc.node.mine(1);
@@ -76,7 +75,7 @@ describe("a large JSON-RPC response", () => {
   it("yields to the event loop while it is serialised, and equals the synchronous result", async () => {
     const { invoke, wide, tip, call: ask } = await busyNode();
     const hex = encodeTransaction(wide).toString("hex");
-    const { checksum } = await ask("getdescriptorinfo", `wpkh(${KEY}/*)`);
+    const { checksum } = await ask("getdescriptorinfo", `wpkh(${TPUB}/*)`);
     const psbt = await ask("converttopsbt", hex, true);
     const spent = Array.from({ length: 40 }, (_, vout) => ({ txid: hashText(txid(wide)), vout }));
     const calls = {
@@ -87,7 +86,7 @@ describe("a large JSON-RPC response", () => {
       getrawmempool: [true],
       getblocktemplate: [],
       gettxspendingprevout: [spent],
-      deriveaddresses: [`wpkh(${KEY}/*)#${checksum}`, 39],
+      deriveaddresses: [`wpkh(${TPUB}/*)#${checksum}`, 39],
       scantxoutset: ["start", [`raw(${wide.outputs[0]!.script.toString("hex")})`]],
     };
     shortSlices();
@@ -202,7 +201,7 @@ describe("a JSON-RPC request", () => {
     await expect(rpc("scantxoutset", "start", [`raw(${wide.outputs[0]!.script.toString("hex")})`])).rejects.toThrow(
       "at most 49 coins",
     );
-    await expect(rpc("utxoupdatepsbt", psbt, [`wpkh(${KEY}/*)`])).rejects.toThrow("more than 10 keys");
+    await expect(rpc("utxoupdatepsbt", psbt, [`wpkh(${TPUB}/*)`])).rejects.toThrow("more than 10 keys");
     await expect(rpc("utxoupdatepsbt", psbt)).rejects.toThrow("more than 3000 bytes");
     await expect(rpc("decodescript", "af".repeat(1_000_001))).rejects.toThrow("1000000 operations");
     await expect(rpc("createpsbt", [], Array(32_259).fill({ data: "" }))).rejects.toThrow("no block has room");
@@ -233,7 +232,7 @@ it("a REST page of transactions yields to the event loop, and is refused with to
 
 it("a transaction that is read from a large block does not keep the block in memory", async () => {
   const { node } = await busyNode();
-  const [coin] = await node.ripe(1);
+  const [coin] = await node.matureCoins(1);
   const large = spend([coin!], outputs(1000));
   const [coinbase] = (await node.miner.generateBlock(Buffer.of(0x51), [large])).transactions;
   const found = await node.chain.transaction(txid(coinbase!));
@@ -242,7 +241,7 @@ it("a transaction that is read from a large block does not keep the block in mem
 
 it("checking a mempool entry's replaceability visits a shared ancestor only once", async () => {
   const { node } = await busyNode();
-  const [coin] = await node.ripe(1);
+  const [coin] = await node.matureCoins(1);
   const final = { sequence: 0xffff_ffff };
   const line = [spend([{ ...coin!, ...final }], Array(12).fill({ value: 4e8, owner: 1 }))];
   for (let n = 1; n < 12; n++)
@@ -261,7 +260,7 @@ it("checking a mempool entry's replaceability visits a shared ancestor only once
 
 it("connecting a block yields to the event loop, and readers see a matching tip and UTXO set", async () => {
   const { node } = await busyNode();
-  const [coin] = await node.ripe(1);
+  const [coin] = await node.matureCoins(1);
   const large = spend([coin!], outputs(2000));
   const block = await node.miner.generateBlock(Buffer.of(0x51), [large], { submit: false });
   const { tip } = node.chain;

@@ -6,7 +6,7 @@ describe("JSON-RPC methods for the chain", { timeout: 60_000 }, () => {
   it("getblockstats counts sizes, fees and coins", async () => {
     await using rpc = await openRpc();
     const { call, node } = rpc;
-    const [first, second] = await node.ripe(2);
+    const [first, second] = await node.matureCoins(2);
     const txs = [
       spend([first], [{ value: 50e8 - 1000, owner: 2 }]),
       spend(
@@ -66,7 +66,7 @@ describe("JSON-RPC methods for the chain", { timeout: 60_000 }, () => {
   it("verifychain passes on an intact chain at every level", async () => {
     await using rpc = await openRpc();
     const { call, node } = rpc;
-    const [coin] = await node.ripe(1);
+    const [coin] = await node.matureCoins(1);
     node.mempool.accept(spend([coin], [{ value: 49e8, owner: 2 }]));
     await node.mine(2);
     for (const level of [0, 1, 2, 3, 4]) expect(await call("verifychain", level, 0)).toBe(true);

@@ -3,12 +3,9 @@ import { describe, expect, it } from "vitest";
 import { withChecksum } from "../../src/address/descriptor.ts";
 import { regtest } from "../../src/consensus/params.ts";
 import { parseDescriptor } from "../../src/descriptors/descriptor.ts";
+import { TPRV, TPUB } from "../support/keys.ts";
 import { openRpc } from "./support/node.ts";
 
-const PRIVATE =
-  "tprv8ZgxMBicQKsPd7Uf69XL1XwhmjHopUGep8GuEiJDZmbQz6o58LninorQAfcKZWARbtRtfnLcJ5MQ2AtHcQJCCRUcMRvmDUjyEmNUWwx8UbK";
-const PUBLIC =
-  "tpubD6NzVbkrYhZ4WaWSyoBvQwbpLkojyoTZPRsgXELWz3Popb3qkjcJyJUGLnL4qHHoQvao8ESaAstxYSnhyswJ76uZPStJRJCTKvosUCJZL5B";
 const FOUND = [
   "pkh([0c5f9a1e/1/1/0]03e1c5b6e650966971d7e71ef2674f80222752740fc1dfd63bbbd220d2da9bd0fb)#cxmct4w8",
   "pkh([0c5f9a1e/1/1/1500]03832901c250025da2aebae2bfb38d5c703a57ab66ad477f9c578bfbcd78abca6f)#vchwd07g",
@@ -17,7 +14,7 @@ const FOUND = [
 
 it("descriptor methods expand a multipath descriptor, but generatetodescriptor refuses it", async () => {
   await using rpc = await openRpc();
-  const [both, ...paths] = ["<0;1>", 0, 1].map((step) => withChecksum(`wpkh(${PUBLIC}/${step}/*)`));
+  const [both, ...paths] = ["<0;1>", 0, 1].map((step) => withChecksum(`wpkh(${TPUB}/${step}/*)`));
   expect(await rpc.call("getdescriptorinfo", both)).toMatchObject({
     descriptor: paths[0],
     multipath_expansion: paths,
@@ -27,7 +24,7 @@ it("descriptor methods expand a multipath descriptor, but generatetodescriptor r
   expect(await rpc.call("deriveaddresses", both, 1)).toEqual(addresses);
   for (const [address] of addresses) await rpc.call("generatetoaddress", 1, address);
   expect(await rpc.call("scantxoutset", "start", [{ desc: both, range: 1 }])).toMatchObject({ total_amount: 100 });
-  await expect(rpc.call("generatetodescriptor", 1, `pk(${PUBLIC}/<0;1>)`)).rejects.toThrow("Multipath descriptor not");
+  await expect(rpc.call("generatetodescriptor", 1, `pk(${TPUB}/<0;1>)`)).rejects.toThrow("Multipath descriptor not");
 });
 
 describe("scantxoutset", { timeout: 60_000 }, () => {
@@ -36,18 +33,18 @@ describe("scantxoutset", { timeout: 60_000 }, () => {
     const { call, node } = rpc;
     for (const descriptor of FOUND)
       await node.miner.generate(1, parseDescriptor(descriptor, regtest).expand(0).scripts[0]);
-    const { scripts } = parseDescriptor(`tr(${PUBLIC}/7,pk(${PUBLIC}/8))`, regtest).expand(0);
+    const { scripts } = parseDescriptor(`tr(${TPUB}/7,pk(${TPUB}/8))`, regtest).expand(0);
     await node.miner.generate(1, scripts[0]);
     const scan = (desc, range) => call("scantxoutset", "start", [{ desc, range }]);
-    const found = await scan(`combo(${PUBLIC}/1/1/*)`, 1500);
+    const found = await scan(`combo(${TPUB}/1/1/*)`, 1500);
     expect(found).toMatchObject({ success: true, txouts: 4, height: 4, total_amount: 150 });
     expect(found.bestblock).toBe(await call("getbestblockhash"));
     expect(found.unspents.map(({ desc }) => desc).sort()).toEqual([...FOUND].sort());
     expect(found.unspents[0]).toMatchObject({ vout: 0, amount: 50, coinbase: true });
-    expect(await scan(`combo(${PRIVATE}/1/1/*)`, 1499)).toMatchObject({ total_amount: 100 });
-    expect(await scan(`combo(${PRIVATE}/1/1/*)`, [1500, 1500])).toMatchObject({ total_amount: 50 });
-    expect(await scan(`combo(${PRIVATE}/1/1/*h)`, 10)).toMatchObject({ txouts: 4, unspents: [], total_amount: 0 });
-    const { unspents } = await scan(`tr(${PUBLIC}/*,pk(${PUBLIC}/8))`, 10);
+    expect(await scan(`combo(${TPRV}/1/1/*)`, 1499)).toMatchObject({ total_amount: 100 });
+    expect(await scan(`combo(${TPRV}/1/1/*)`, [1500, 1500])).toMatchObject({ total_amount: 50 });
+    expect(await scan(`combo(${TPRV}/1/1/*h)`, 10)).toMatchObject({ txouts: 4, unspents: [], total_amount: 0 });
+    const { unspents } = await scan(`tr(${TPUB}/*,pk(${TPUB}/8))`, 10);
     expect(unspents).toMatchObject([
       { desc: expect.stringMatching(/^tr\(\[0c5f9a1e\/7\]\w{64},pk\(\[0c5f9a1e\/8\]\w{64}\)\)#/) },
     ]);
@@ -59,7 +56,7 @@ describe("scantxoutset", { timeout: 60_000 }, () => {
     await node.mine(3);
     expect(await call("scantxoutset", "status")).toBe(null);
     expect(await call("scantxoutset", "abort")).toBe(false);
-    const scan = call("scantxoutset", "start", [{ desc: `pkh(${PUBLIC}/*)`, range: 2000 }]);
+    const scan = call("scantxoutset", "start", [{ desc: `pkh(${TPUB}/*)`, range: 2000 }]);
     expect(await call("scantxoutset", "status")).toEqual({ progress: 0 });
     await expect(call("scantxoutset", "start", [])).rejects.toThrow("Scan already in progress");
     expect(await call("scantxoutset", "abort")).toBe(true);
@@ -79,14 +76,14 @@ describe("scantxoutset", { timeout: 60_000 }, () => {
     await expect(scan("desc")).rejects.toMatchObject({ rpcCode: -5 });
     await expect(scan({})).rejects.toMatchObject({ rpcCode: -8 });
     await expect(scan(5)).rejects.toMatchObject({ rpcCode: -8 });
-    await expect(scan(`pkh(${PUBLIC}/0h)`)).rejects.toThrow("Cannot derive script without private keys");
+    await expect(scan(`pkh(${TPUB}/0h)`)).rejects.toThrow("Cannot derive script without private keys");
     await expect(rpc.call("scantxoutset", "start")).rejects.toMatchObject({ rpcCode: -1 });
     await expect(rpc.call("scantxoutset", "go")).rejects.toMatchObject({ rpcCode: -8, message: "Invalid action 'go'" });
   });
 });
 
 describe("deriveaddresses", { timeout: 60_000 }, () => {
-  const descriptor = `wpkh(${PRIVATE}/1/1/*)#kft60nuy`;
+  const descriptor = `wpkh(${TPRV}/1/1/*)#kft60nuy`;
   const addresses = ["bcrt1qhku5rq7jz8ulufe2y6fkcpnlvpsta7rq4442dy", "bcrt1qpgptk2gvshyl0s9lqshsmx932l9ccsv265tvaq"];
 
   it("lists the addresses of a range", async () => {
@@ -94,14 +91,14 @@ describe("deriveaddresses", { timeout: 60_000 }, () => {
     const derive = (...params) => rpc.call("deriveaddresses", ...params);
     expect(await derive(descriptor, [1, 2])).toEqual(addresses);
     expect(await derive(descriptor, 2)).toEqual([expect.any(String), ...addresses]);
-    const one = `wpkh(${PRIVATE}/1/1/0)#t6wfjs64`;
+    const one = `wpkh(${TPRV}/1/1/0)#t6wfjs64`;
     expect(await derive(one)).toEqual(["bcrt1qjqmxmkpmxt80xz4y3746zgt0q3u3ferr34acd5"]);
     await expect(derive(descriptor)).rejects.toMatchObject({ rpcCode: -8 });
     await expect(derive(one, [0, 2])).rejects.toMatchObject({ rpcCode: -8 });
     await expect(derive(descriptor.slice(0, -9), 1)).rejects.toThrow("Missing checksum");
     await expect(derive("raw(00)#qwfjgwf6")).rejects.toThrow("Descriptor does not have a corresponding address");
-    const { checksum } = await rpc.call("getdescriptorinfo", `combo(${PRIVATE}/1/1/0)`);
-    expect(await derive(`combo(${PRIVATE}/1/1/0)#${checksum}`)).toEqual([
+    const { checksum } = await rpc.call("getdescriptorinfo", `combo(${TPRV}/1/1/0)`);
+    expect(await derive(`combo(${TPRV}/1/1/0)#${checksum}`)).toEqual([
       "mtfUoUax9L4tzXARpw1oTGxWyoogp52KhJ",
       "bcrt1qjqmxmkpmxt80xz4y3746zgt0q3u3ferr34acd5",
       "2NDvEwGfpEqJWfybzpKPHF2XH3jwoQV3D7x",
@@ -112,7 +109,7 @@ describe("deriveaddresses", { timeout: 60_000 }, () => {
     await using rpc = await openRpc();
     const info = await rpc.call("getdescriptorinfo", descriptor);
     expect(info).toMatchObject({ checksum: "kft60nuy", isrange: true, issolvable: true, hasprivatekeys: true });
-    expect(info.descriptor).toMatch(`wpkh(${PUBLIC}/1/1/*)#`);
+    expect(info.descriptor).toMatch(`wpkh(${TPUB}/1/1/*)#`);
     await expect(rpc.call("getdescriptorinfo", "")).rejects.toMatchObject({ rpcCode: -5 });
   });
 });

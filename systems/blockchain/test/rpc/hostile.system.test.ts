@@ -1,14 +1,14 @@
 /** Malicious clients of JSON-RPC, over real sockets. */
 import { once } from "node:events";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { request } from "node:http";
 import { connect, type Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { openAccess } from "../../src/rpc/server/access.ts";
 import { type RpcServerOptions, startRpcServer } from "../../src/rpc/server/server.ts";
+import { newTempDir } from "../support/temp-dir.ts";
 
 interface Served {
   readonly port: number;
@@ -19,7 +19,7 @@ interface Served {
 
 /** Answers each method, and each path of REST, with its name; `stuck` waits until its caller hangs up. */
 async function serve(more: Partial<RpcServerOptions> = {}): Promise<Served> {
-  const dir = await mkdtemp(join(tmpdir(), "blockchain-rpc-"));
+  const dir = await newTempDir();
   const access = await openAccess(join(dir, ".cookie"), "ann", "pass:word");
   const calls: string[] = [];
   const invoke = async (method: string, _params: unknown, { signal }: { readonly signal: AbortSignal }) => {
@@ -36,7 +36,6 @@ async function serve(more: Partial<RpcServerOptions> = {}): Promise<Served> {
   onTestFinished(async () => {
     await rpc.stop();
     await access.close();
-    await rm(dir, { recursive: true, force: true });
   });
   const own = `Basic ${Buffer.from(await readFile(join(dir, ".cookie"), "utf8")).toString("base64")}`;
   return {

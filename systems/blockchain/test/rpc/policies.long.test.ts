@@ -1,11 +1,8 @@
 /** Wallets whose coins more than one key or condition guards: Miniscript, and trees of taproot scripts. */
-import { HDKey } from "@scure/bip32";
 import { expect, it } from "vitest";
-import { regtest } from "../../src/consensus/params.ts";
-import { openWholeNode } from "./support/whole-node.ts";
+import { master } from "../support/keys.ts";
+import { openWholeNode } from "../support/whole-node.ts";
 
-const versions = { public: regtest.base58.extPublic, private: regtest.base58.extPrivate };
-const master = (seed: number) => HDKey.fromMasterSeed(Buffer.alloc(32, seed), versions);
 const [own, second, theirs] = [master(1).privateExtendedKey, master(2).privateExtendedKey, master(3).publicExtendedKey];
 const stranger = "bcrt1q6rz28mcfaxtmd6v789l9rrlrusdprr9pz3cppk";
 
@@ -20,9 +17,8 @@ const policies = [
 ];
 
 it("a wallet signs for every Miniscript policy that it holds the keys for", { timeout: 180_000 }, async () => {
-  await using node = await openWholeNode();
-  // biome-ignore lint/suspicious/noExplicitAny: answers of many forms
-  const call = (method, ...params) => node.call(method, ...params) as Promise<any>;
+  const node = await openWholeNode();
+  const { call } = node;
   await call("createwallet", "guarded", false, true);
   const addresses = [];
   for (const policy of policies) {

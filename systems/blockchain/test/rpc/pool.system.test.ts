@@ -10,7 +10,7 @@ it("gettxspendingprevout and getprioritisedtransactions report the mempool's spe
 }, async () => {
   await using rpc = await openRpc();
   const { call, node } = rpc;
-  const [coin, other] = await node.ripe(2);
+  const [coin, other] = await node.matureCoins(2);
   const tx = spend([coin], [{ value: 49e8, owner: 2 }]);
   node.mempool.accept(tx);
   const id = (await call("getrawmempool"))[0];
@@ -35,7 +35,7 @@ it("sendrawtransaction announces a transaction again if it is already in the mem
 }, async () => {
   const announced = [];
   await using rpc = await openRpc(undefined, { network: { announce: (id) => announced.push(hashText(id)) } });
-  const [coin] = await rpc.node.ripe(1);
+  const [coin] = await rpc.node.matureCoins(1);
   const raw = encodeTransaction(spend([coin], [{ value: 49.9999e8, owner: 2 }])).toString("hex");
   const id = await rpc.call("sendrawtransaction", raw);
   expect(announced).toEqual([]);
@@ -46,7 +46,7 @@ it("sendrawtransaction announces a transaction again if it is already in the mem
 it("importmempool loads what another node wrote with savemempool", { timeout: 60_000 }, async () => {
   await using from = await openRpc();
   await using to = await openRpc(undefined, { network: { isSyncing: false } });
-  const [coin] = await from.node.ripe(1);
+  const [coin] = await from.node.matureCoins(1);
   const first = spend([coin], [{ value: 49e8, owner: 2 }]);
   for (const tx of [first, spend([outputOf(first, 0, 2)], [{ value: 48e8, owner: 2 }])]) from.node.mempool.accept(tx);
   const ids = await from.call("getrawmempool");
@@ -68,7 +68,7 @@ it("importmempool loads what another node wrote with savemempool", { timeout: 60
 it("gettxoutproof makes a merkle proof that verifytxoutproof accepts", { timeout: 60_000 }, async () => {
   await using rpc = await openRpc();
   const { call, node } = rpc;
-  for (const coin of await node.ripe(5)) node.mempool.accept(spend([coin], [{ value: 49e8, owner: 2 }]));
+  for (const coin of await node.matureCoins(5)) node.mempool.accept(spend([coin], [{ value: 49e8, owner: 2 }]));
   const ids = await call("getrawmempool");
   await expect(call("gettxoutproof", [ids[0]])).rejects.toThrow("Transaction not yet in block");
   await node.mine(1);

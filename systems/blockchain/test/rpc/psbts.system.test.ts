@@ -3,12 +3,9 @@ import { describe, expect, it } from "vitest";
 import { regtest } from "../../src/consensus/params.ts";
 import { parseDescriptor } from "../../src/descriptors/descriptor.ts";
 import { MATURITY } from "../chain/support/node.ts";
+import { TPRV, TPUB } from "../support/keys.ts";
 import { openRpc } from "./support/node.ts";
 
-const PRIVATE =
-  "tprv8ZgxMBicQKsPd7Uf69XL1XwhmjHopUGep8GuEiJDZmbQz6o58LninorQAfcKZWARbtRtfnLcJ5MQ2AtHcQJCCRUcMRvmDUjyEmNUWwx8UbK";
-const PUBLIC =
-  "tpubD6NzVbkrYhZ4WaWSyoBvQwbpLkojyoTZPRsgXELWz3Popb3qkjcJyJUGLnL4qHHoQvao8ESaAstxYSnhyswJ76uZPStJRJCTKvosUCJZL5B";
 const OTHER = "cVpF924EspNh8KjYsfhgY96mmxvT6DgdWiTYMtMjuM74hJaU5psW";
 const PAYEE = "bcrt1qjqmxmkpmxt80xz4y3746zgt0q3u3ferr34acd5";
 
@@ -40,7 +37,7 @@ describe("PSBTs", { timeout: 60_000 }, () => {
       ],
     ];
     for (const kind of kinds) {
-      const [open, secret] = [kind.replaceAll("KEY", PUBLIC), kind.replaceAll("KEY", PRIVATE)];
+      const [open, secret] = [kind.replaceAll("KEY", TPUB), kind.replaceAll("KEY", TPRV)];
       const psbt = await coinOf(rpc, open);
       expect(await call("analyzepsbt", psbt)).toMatchObject({ next: "updater", inputs: [{ has_utxo: false }] });
       const updated = await call("utxoupdatepsbt", psbt, [{ desc: open, range: 5 }]);

@@ -1,12 +1,12 @@
 /** The codes and words are those of Bitcoin Core 27. */
 import { expect, it } from "vitest";
-import { openWholeNode } from "./support/whole-node.ts";
+import { openWholeNode } from "../support/whole-node.ts";
 
 const none = "00".repeat(32);
 const raw = `0200000001${"11".repeat(32)}0000000000fdffffff01a086010000000000160014${"22".repeat(20)}00000000`;
 
 it("JSON-RPC refuses invalid calls with Bitcoin Core's codes and messages", { timeout: 60_000 }, async () => {
-  await using node = await openWholeNode();
+  const node = await openWholeNode();
   const { call } = node;
   await call("generatetodescriptor", 1, "raw(51)");
   const { tx } = await call("getblock", await call("getbestblockhash"));
@@ -50,13 +50,13 @@ it("JSON-RPC refuses invalid calls with Bitcoin Core's codes and messages", { ti
 });
 
 it("getnetworkinfo reports Bitcoin Core's version 27 and Coracle's user agent", async () => {
-  await using node = await openWholeNode();
+  const node = await openWholeNode();
   const info = await node.call("getnetworkinfo");
   expect(info).toMatchObject({ version: 270000, subversion: expect.stringMatching(/^\/Coracle:[\d.]+\/$/) });
 });
 
 it("a ban by setban expires according to setmocktime", async () => {
-  await using node = await openWholeNode();
+  const node = await openWholeNode();
   const { call } = node;
   const now = 1_900_000_000;
   await call("setmocktime", now);

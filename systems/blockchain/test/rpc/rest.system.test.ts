@@ -8,14 +8,14 @@ import { hashText } from "../../src/primitives/hash.ts";
 import { encodeTransaction, txid as idOf } from "../../src/primitives/transaction.ts";
 import { createRest } from "../../src/rpc/rest/rest.ts";
 import { outputOf, spend } from "../chain/support/node.ts";
+import { openWholeNode } from "../support/whole-node.ts";
 import { openRpc } from "./support/node.ts";
-import { openWholeNode } from "./support/whole-node.ts";
 
 const shared = {};
 beforeAll(async () => {
   const rpc = await openRpc();
   const { node, invoke } = rpc;
-  const [coin] = await node.ripe(1);
+  const [coin] = await node.matureCoins(1);
   const tx = spend([coin], [{ value: 50e8 - 1000, owner: 1 }]);
   node.mempool.accept(tx);
   await node.mine(1);
@@ -118,10 +118,10 @@ describe("the REST interface", () => {
 it("REST is served only with --rest, without authentication, and refuses large bodies", async () => {
   const statuses = [];
   for (const more of [[], ["--rest"]]) {
-    await using node = await openWholeNode(...more);
+    const node = await openWholeNode(more);
     const ask = async (path, body?) => {
       const init = body && { method: "POST", body };
-      statuses.push((await fetch(`http://127.0.0.1:${node.port}/rest/${path}`, init)).status);
+      statuses.push((await fetch(`http://127.0.0.1:${node.rpc.port}/rest/${path}`, init)).status);
     };
     await ask("chaininfo.json");
     await ask("getutxos.bin", Buffer.alloc(70_000));

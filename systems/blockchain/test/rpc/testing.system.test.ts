@@ -1,13 +1,13 @@
 /** The methods that Bitcoin Core's functional tests use to steer a node. */
 import { expect, it } from "vitest";
-import { openWholeNode } from "./support/whole-node.ts";
+import { openWholeNode } from "../support/whole-node.ts";
 
 const SOON = { timeout: 20_000, interval: 50 };
 
 it("sendmsgtopeer sends any message, valid or not", { timeout: 60_000 }, async () => {
-  await using node = await openWholeNode();
-  await using other = await openWholeNode();
-  await node.call("addnode", `127.0.0.1:${other.peerPort}`, "onetry");
+  const node = await openWholeNode();
+  const other = await openWholeNode();
+  await node.call("addnode", `127.0.0.1:${other.network.port}`, "onetry");
   await expect.poll(() => node.call("getconnectioncount"), SOON).toBe(1);
   const [{ id }] = await node.call("getpeerinfo");
   const received = async () => (await other.call("getpeerinfo"))[0]?.bytesrecv_per_msg ?? {};
@@ -19,7 +19,7 @@ it("sendmsgtopeer sends any message, valid or not", { timeout: 60_000 }, async (
 });
 
 it("addpeeraddress adds each IP address once, and refuses host names", { timeout: 60_000 }, async () => {
-  await using node = await openWholeNode();
+  const node = await openWholeNode();
   await node.call("setnetworkactive", false);
   const add = (...parameters) => node.call("addpeeraddress", ...parameters);
   expect(await add("127.0.0.9", 18444)).toEqual({ success: true });
@@ -30,7 +30,7 @@ it("addpeeraddress adds each IP address once, and refuses host names", { timeout
 });
 
 it("estimaterawfee reports its buckets, and echoipc returns its argument", { timeout: 60_000 }, async () => {
-  await using node = await openWholeNode();
+  const node = await openWholeNode();
   expect(await node.call("estimaterawfee", 6)).toMatchObject({
     medium: { decay: 0.9952, fail: { startrange: 100, totalconfirmed: 0 }, errors: [expect.any(String)] },
   });

@@ -1,14 +1,12 @@
 /** Payments that are given up or refused while something else looks at them. */
 import { rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { runToEnd } from "../../src/time-slices.ts";
 import type { ChainWallet } from "../../src/wallet/wallet.ts";
 import { WalletError } from "../../src/wallet-error.ts";
 import { foreignPayment } from "./support/chain.ts";
-import { elsewhere, openNode, strangersAddress, type TestNode, tidy } from "./support/wallets.ts";
-
-afterEach(tidy);
+import { elsewhere, openNode, strangersAddress, type TestNode } from "./support/wallets.ts";
 
 it("a wallet refuses to abandon a payment while it is being resubmitted to the mempool", {
   timeout: 60_000,

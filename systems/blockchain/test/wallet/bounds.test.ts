@@ -1,17 +1,13 @@
 /** What bounds the methods of a large wallet. */
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { withChecksum } from "../../src/address/descriptor.ts";
 import { hashFromText } from "../../src/primitives/hash.ts";
 import { METHOD_CLASSES } from "../../src/rpc/method-classes.ts";
 import { shortSlices, turnsDuring, withLimits } from "../rpc/support/turns.ts";
+import { TPUB } from "../support/keys.ts";
 import { foreignPayment } from "./support/chain.ts";
 import { type Answer, openRpc } from "./support/rpc.ts";
-import { elsewhere, tidy } from "./support/wallets.ts";
-
-const KEY =
-  "tpubD6NzVbkrYhZ4WaWSyoBvQwbpLkojyoTZPRsgXELWz3Popb3qkjcJyJUGLnL4qHHoQvao8ESaAstxYSnhyswJ76uZPStJRJCTKvosUCJZL5B";
-
-afterEach(tidy);
+import { elsewhere } from "./support/wallets.ts";
 
 /** A wallet with 21 mature coins, each on an address of its own. */
 async function richNode() {
@@ -116,7 +112,7 @@ describe("a wallet", () => {
     await expect(call("keypoolrefill", 1000)).rejects.toThrow("at most 500 keys");
     await call("createwallet", "watching", true);
     const request = (text: string) => ({ desc: withChecksum(text), range: 199, timestamp: "now" });
-    const wide = request(`wsh(multi(1,${KEY}/0/*,${KEY}/1/*,${KEY}/2/*))`);
+    const wide = request(`wsh(multi(1,${TPUB}/0/*,${TPUB}/1/*,${TPUB}/2/*))`);
     expect(await on("watching", "importdescriptors", [wide])).toMatchObject([
       { success: false, error: { message: expect.stringContaining("at most 500 keys") } },
     ]);

@@ -1,12 +1,10 @@
 /** A wallet whose node dies while it pays. Whatever the moment, no payment may be forgotten or made twice. */
 import { readFile, writeFile } from "node:fs/promises";
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { hashText } from "../../src/primitives/hash.ts";
 import { outPointKey, type Transaction, txid } from "../../src/primitives/transaction.ts";
 import { openRpc, type RpcNode, withRpc } from "./support/rpc.ts";
-import { strangersAddress, tidy } from "./support/wallets.ts";
-
-afterEach(tidy);
+import { strangersAddress } from "./support/wallets.ts";
 
 /** Notes what the wallet file holds at the moment when a payment is announced. */
 function watchSubmissions(node: RpcNode): { readonly transaction: Transaction; readonly file: Promise<string> }[] {

@@ -1,22 +1,17 @@
 /** Imported descriptors: wallets that only watch, and wallets with imported private keys. */
 import { readFile, writeFile } from "node:fs/promises";
-import { HDKey } from "@scure/bip32";
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { addressOfScript } from "../../src/address/address.ts";
 import { withChecksum } from "../../src/address/descriptor.ts";
 import { scriptOf } from "../../src/address/scripts.ts";
 import { regtest } from "../../src/consensus/params.ts";
 import { txVsize } from "../../src/primitives/transaction.ts";
 import { runToEnd } from "../../src/time-slices.ts";
+import { master, xprv } from "../support/keys.ts";
 import { foreignPayment } from "./support/chain.ts";
 import { type Answer, code, openRpc, type RpcNode, withRpc } from "./support/rpc.ts";
-import { elsewhere, openNode, strangersAddress, tidy } from "./support/wallets.ts";
+import { elsewhere, openNode, strangersAddress } from "./support/wallets.ts";
 
-afterEach(tidy);
-
-const versions = { public: regtest.base58.extPublic, private: regtest.base58.extPrivate };
-const master = (seed: number) => HDKey.fromMasterSeed(Buffer.alloc(32, seed), versions);
-const xprv = (seed: number) => master(seed).privateExtendedKey;
 const xpub = (seed: number, path = "m/84'/1'/0'") => master(seed).derive(path).publicExtendedKey;
 
 /** The requests that make a wallet watch the receiving and the change addresses of an account. */

@@ -1,13 +1,11 @@
 import { setImmediate } from "node:timers/promises";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { hashText } from "../../src/primitives/hash.ts";
 import { encodeTransaction, txid as hashOf } from "../../src/primitives/transaction.ts";
 import type { WalletConfig } from "../../src/wallet/config.ts";
 import { foreignPayment } from "./support/chain.ts";
 import { type Answer, code, openRpc } from "./support/rpc.ts";
-import { elsewhere, strangersAddress, tidy } from "./support/wallets.ts";
-
-afterEach(tidy);
+import { elsewhere, strangersAddress } from "./support/wallets.ts";
 
 /** A wallet with coins of this value, all at one address. */
 async function openWith(coins: number, options: Partial<WalletConfig> = {}) {

@@ -7,12 +7,9 @@ import { decodeWallets, encodeWallets } from "../../src/wallet/file/format.ts";
 import { isAffordable, seal, unseal } from "../../src/wallet/file/seal.ts";
 import { miningAddress } from "../../src/wallet/mining-address.ts";
 import { openWallets } from "../../src/wallet/wallets.ts";
-import { elsewhere, openNode, strangersAddress, tidy } from "./support/wallets.ts";
+import { elsewhere, openNode, strangersAddress } from "./support/wallets.ts";
 
-afterEach(async () => {
-  vi.useRealTimers();
-  await tidy();
-});
+afterEach(() => vi.useRealTimers());
 
 const abandon = `${"abandon ".repeat(11)}about`;
 const secret = "entropy that must never be seen";

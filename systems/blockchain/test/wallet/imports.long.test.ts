@@ -1,23 +1,18 @@
 /** What importing descriptors must never do to a wallet: lose keys, addresses or the file. */
 import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { HDKey } from "@scure/bip32";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { withChecksum } from "../../src/address/descriptor.ts";
 import { regtest } from "../../src/consensus/params.ts";
 import { parseDescriptor } from "../../src/descriptors/descriptor.ts";
 import { runToEnd } from "../../src/time-slices.ts";
 import { decodeWallets, encodeWallets } from "../../src/wallet/file/format.ts";
 import { WalletError } from "../../src/wallet-error.ts";
+import { master, xprv } from "../support/keys.ts";
 import { foreignPayment } from "./support/chain.ts";
 import { code, type RpcNode, withRpc } from "./support/rpc.ts";
-import { elsewhere, openNode, strangersAddress, tidy } from "./support/wallets.ts";
+import { elsewhere, openNode, strangersAddress } from "./support/wallets.ts";
 
-afterEach(tidy);
-
-const versions = { public: regtest.base58.extPublic, private: regtest.base58.extPrivate };
-const master = (seed: number) => HDKey.fromMasterSeed(Buffer.alloc(32, seed), versions);
-const xprv = (seed: number) => master(seed).privateExtendedKey;
 const xpub = (seed: number) => master(seed).publicExtendedKey;
 
 const blank = async (passphrase?: string) => {

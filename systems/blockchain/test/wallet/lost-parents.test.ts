@@ -1,10 +1,8 @@
 /** Payments that spend from a transaction which has lost its block. */
-import { afterEach, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { type Transaction, txid } from "../../src/primitives/transaction.ts";
 import { foreignPayment } from "./support/chain.ts";
-import { elsewhere, openNode, strangersAddress, type TestNode, tidy } from "./support/wallets.ts";
-
-afterEach(tidy);
+import { elsewhere, openNode, strangersAddress, type TestNode } from "./support/wallets.ts";
 
 const SMALL = 9_095;
 

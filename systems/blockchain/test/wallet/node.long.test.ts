@@ -2,37 +2,13 @@
  * Wallets with the real chain, mempool and miner. Their payments must be accepted, and after reorganisations they must
  * equal a replay.
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { loadConfig, podIdentity, silentLogger } from "@coracle/pod";
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { scriptOfAddress } from "../../src/address/address.ts";
-import { type BlockchainNode, openNode } from "../../src/node/open-node.ts";
-import { SETTINGS } from "../../src/node/settings.ts";
 import { runToEnd } from "../../src/time-slices.ts";
 import type { Wallet } from "../../src/wallet/api.ts";
+import { openWholeNode } from "../support/whole-node.ts";
 
-const running: BlockchainNode[] = [];
-const folders: string[] = [];
-afterEach(async () => {
-  for (const node of running.splice(0)) await node.stop();
-  for (const folder of folders.splice(0)) await rm(folder, { recursive: true, force: true });
-});
-
-async function open(home: string): Promise<BlockchainNode> {
-  const argv = [
-    ...["--network", "regtest", "--node-addr", "127.0.0.1:0", "--rpc-port", "0", "--verification-threads", "1"],
-    ...["--tree-dir", join(home, "data"), "--wallet-file", join(home, "wallets", "wallets.dat")],
-  ];
-  const settings = loadConfig(SETTINGS, { argv, env: {} });
-  const identity = podIdentity({ POD_NAME: "miner-0" });
-  const node = await openNode({ settings, logger: silentLogger, identity, env: {}, onStop: () => undefined });
-  running.push(node);
-  return node;
-}
-
-const sightOf = (wallet: Wallet) => ({
+const stateOf = (wallet: Wallet) => ({
   balances: wallet.balances(),
   coins: runToEnd(wallet.coins())
     .map(({ txid, vout, value, depth }) => `${txid}:${vout} ${value} ${depth}`)
@@ -41,9 +17,7 @@ const sightOf = (wallet: Wallet) => ({
 
 describe("wallets of a node", { timeout: 180_000 }, () => {
   it("match a wallet restored from the mnemonic after payments, reorganisations and a restart", async () => {
-    const home = await mkdtemp(join(tmpdir(), "coracle-wallet-node-"));
-    folders.push(home);
-    let node = await open(home);
+    let node = await openWholeNode();
     const mine = async (blocks: number, wallet?: Wallet): Promise<void> => {
       const address = wallet ? await wallet.newAddress() : "mipcBbFg9gMiCh81Kj8tqqdgoZub1ZJRfn";
       await node.miner.generate(blocks, scriptOfAddress(address, node.chain.network));
@@ -56,7 +30,7 @@ describe("wallets of a node", { timeout: 180_000 }, () => {
         if (status.kind === "inactive" && own().transaction(txid)?.status.kind === "inactive")
           await own().abandon(txid);
       const replayed = await node.wallets.create(name, { mnemonic: own().mnemonic() });
-      expect(sightOf(replayed)).toEqual(sightOf(own()));
+      expect(stateOf(replayed)).toEqual(stateOf(own()));
       await node.wallets.unload(name);
     };
     const stranger = await (await node.wallets.create("stranger")).newAddress({ type: "bech32m" });
@@ -90,10 +64,10 @@ describe("wallets of a node", { timeout: 180_000 }, () => {
     expect(own().balances().immature).toBe(0);
     await compare("d");
     await node.stop();
-    node = await open(home);
+    node = await openWholeNode([], { dir: node.dir });
     await compare("e");
-    const before = sightOf(own());
+    const before = stateOf(own());
     await own().rescan(0);
-    expect(sightOf(own())).toEqual(before);
+    expect(stateOf(own())).toEqual(before);
   });
 });

@@ -2,24 +2,18 @@
  * A wallet that went through payments, reorganisations, dropped transactions and restarts must equal one that is
  * restored from its words and only reads the final chain.
  */
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { runToEnd } from "../../src/time-slices.ts";
 import type { Wallet } from "../../src/wallet/api.ts";
 import type { HistoryEntry } from "../../src/wallet/types.ts";
+import { Random } from "../chain/support/random.ts";
 import { foreignPayment } from "./support/chain.ts";
-import { elsewhere, openNode, strangersAddress, type TestNode, tidy } from "./support/wallets.ts";
+import { elsewhere, openNode, strangersAddress, type TestNode } from "./support/wallets.ts";
 
-afterEach(tidy);
-
-/** A small seeded generator (mulberry32). */
+/** Returns a function that draws whole numbers below `n`. */
 function randomOf(seed: number): (n: number) => number {
-  let state = seed;
-  return (n) => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) % n;
-  };
+  const random = new Random(seed);
+  return (n) => (random.next() * 2 ** 32) % n;
 }
 
 interface World {
@@ -98,7 +92,7 @@ const expectCode =
   };
 
 /** Everything about the wallet that follows from the chain and the mempool alone. */
-const sightOf = (wallet: Wallet) => ({
+const stateOf = (wallet: Wallet) => ({
   balances: wallet.balances(),
   coins: runToEnd(wallet.coins())
     .map(({ txid, vout, value, depth, spendable }) => `${txid}:${vout} ${value} ${depth} ${spendable}`)
@@ -149,12 +143,12 @@ describe("a wallet after random payments, reorganisations and restarts", { timeo
       if (step % 10 === 0) expectParts(walletOf(node));
       if (step % 40 === 39) {
         await giveUpLost(walletOf(node));
-        const before = sightOf(walletOf(node));
+        const before = stateOf(walletOf(node));
         const replayed = await node.wallets.create(`replay ${step}`, { mnemonic: walletOf(node).mnemonic() });
-        expect(sightOf(replayed)).toEqual(before);
+        expect(stateOf(replayed)).toEqual(before);
         await node.wallets.unload(`replay ${step}`);
         node = await node.reopen();
-        expect(sightOf(walletOf(node))).toEqual(before);
+        expect(stateOf(walletOf(node))).toEqual(before);
       }
     }
   });
@@ -219,7 +213,7 @@ describe("in a wallet, a reorganisation", { timeout: 120_000 }, () => {
     node.chain.mine(node.scriptOf(await wallet.newAddress()));
     await scan;
     const replayed = await node.wallets.create("again", { mnemonic: wallet.mnemonic() });
-    expect(sightOf(wallet)).toEqual(sightOf(replayed));
+    expect(stateOf(wallet)).toEqual(stateOf(replayed));
     expect(wallet.balances().immature).toBe(4 * 50e8);
   });
 });

@@ -1,13 +1,11 @@
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { hashText } from "../../src/primitives/hash.ts";
 import { decodeTransaction, encodeTransaction, type Transaction, txid } from "../../src/primitives/transaction.ts";
 import { inputField } from "../../src/psbt/fields.ts";
 import { formatPsbt, parsePsbt } from "../../src/psbt/psbt.ts";
 import { foreignPayment } from "./support/chain.ts";
 import { type Answer, code, openRpc } from "./support/rpc.ts";
-import { strangersAddress, tidy } from "./support/wallets.ts";
-
-afterEach(tidy);
+import { strangersAddress } from "./support/wallets.ts";
 
 describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
   it("sends, bumps and reports a payment as Bitcoin Core does", async () => {

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { hashFromText, hashText } from "../../src/primitives/hash.ts";
 import { decodeTransaction, type Transaction, txid } from "../../src/primitives/transaction.ts";
 import { TransactionChecker } from "../../src/script/checker.ts";
@@ -11,9 +11,7 @@ import type { WalletEvent } from "../../src/wallet/types.ts";
 import { openWallets } from "../../src/wallet/wallets.ts";
 import { WalletError } from "../../src/wallet-error.ts";
 import { foreignPayment } from "./support/chain.ts";
-import { elsewhere, openNode, strangersAddress, type TestNode, tidy } from "./support/wallets.ts";
-
-afterEach(tidy);
+import { elsewhere, openNode, strangersAddress, type TestNode } from "./support/wallets.ts";
 
 const COIN = 1e8;
 

@@ -8,12 +8,12 @@ import { join } from "node:path";
 import { ownProgram, pathsOpenToOthers } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { chosenKeys, keysPath, loadOrCreateKeys, readKeys } from "../../src/web/api-keys.ts";
-import { tempDir } from "../support/temp-dir.ts";
+import { newTempDir } from "../support/temp-dir.ts";
 import { startNode } from "./support/nodes.ts";
 import { startWeb } from "./support/server.ts";
 
 it("generated API keys are random, distinct and persistent, in a file only its owner can read", async () => {
-  const path = keysPath(join(await tempDir(), "wallets", "wallets.dat"));
+  const path = keysPath(join(await newTempDir(), "wallets", "wallets.dat"));
   const first = await loadOrCreateKeys(path, {});
   expect(first.created).toEqual(first.keys);
   expect(first.keys).toEqual({
@@ -29,13 +29,13 @@ it("generated API keys are random, distinct and persistent, in a file only its o
 });
 
 it("the API key file is parsed with a shell's quoting and comments", async () => {
-  const path = join(await tempDir(), "api-keys.env");
+  const path = join(await newTempDir(), "api-keys.env");
   await writeFile(path, `\ufeffBITCOIN_API_ADMIN_KEY="a #1"  # ours\r\nBITCOIN_API_WALLET_KEY=b#2 # theirs\r\n`);
   expect(await readKeys(path)).toEqual({ admin: "a #1", wallet: "b#2" });
 });
 
 it("configured API keys take precedence over generated ones, except published default keys", async () => {
-  const path = join(await tempDir(), "api-keys.env");
+  const path = join(await newTempDir(), "api-keys.env");
   const chosen = chosenKeys({ bitcoinApiAdminKey: "mine", bitcoinApiWalletKey: "wallet-secret" });
   expect(chosen).toEqual({ admin: "mine" });
   const { keys } = await loadOrCreateKeys(path, chosen);
@@ -60,7 +60,7 @@ it.each(["admin-secret", "wallet-secret"])(
 );
 
 it("a node by default listens on localhost, uses its generated keys, and keeps its folders private", async () => {
-  const dir = await tempDir();
+  const dir = await newTempDir();
   // Earlier versions created the folder with this mode.
   await mkdir(join(dir, "wallets"), { mode: 0o755 });
   await writeFile(join(dir, "wallets", "note"), "", { mode: 0o600 });
@@ -85,7 +85,7 @@ it("a node by default listens on localhost, uses its generated keys, and keeps i
 }, 60_000);
 
 it("`api-keys` creates the key file before the node's first start, and keeps existing keys", async () => {
-  const dir = await tempDir();
+  const dir = await newTempDir();
   const program = ownProgram("systems/blockchain/bin/blockchain.js");
   const run = () => spawnSync(process.execPath, [program, "api-keys"], { cwd: dir, env: {}, encoding: "utf8" });
   expect(run().stdout).toContain(join(dir, "wallets", "api-keys.env"));

@@ -1,9 +1,9 @@
 /** Malicious and malformed requests must be refused in the API's format, and the server must go on. */
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { newTempDir } from "../support/temp-dir.ts";
 import { adminKey, startWeb, type TestServer, walletKey } from "./support/server.ts";
 
 /** Sends these bytes, and resolves with everything that the server answers until it closes the connection. */
@@ -147,8 +147,7 @@ describe("HTTP messages", () => {
 
 describe("the web UI's static files", () => {
   it("are served only from the assets folder, and without a restart once they are built", async () => {
-    const folder = await mkdtemp(join(tmpdir(), "pages-"));
-    onTestFinished(() => rm(folder, { recursive: true, force: true }));
+    const folder = await newTempDir();
     const web = await startWeb({ pagesDir: folder });
     const page = () => web.get("/wallet", { accept: "text/html" });
     expect([(await page()).status, (await page()).body]).toEqual([503, expect.stringContaining("build:pages")]);

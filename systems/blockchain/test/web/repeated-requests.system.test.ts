@@ -2,14 +2,13 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { runToEnd } from "../../src/time-slices.ts";
 import { openIdempotencyStore } from "../../src/web/idempotency.ts";
-import { elsewhere, newFolder, openNode, strangersAddress, type TestNode, tidy } from "../wallet/support/wallets.ts";
+import { newTempDir } from "../support/temp-dir.ts";
+import { elsewhere, openNode, strangersAddress, type TestNode } from "../wallet/support/wallets.ts";
 import { fakeBackend } from "./support/fake-backend.ts";
 import { startWeb, type TestServer, walletKey } from "./support/server.ts";
-
-afterEach(tidy);
 
 const path = "/api/wallet/wallets/rich/payments";
 const payment = { to_address: strangersAddress, amount: 1e8 };
@@ -31,7 +30,7 @@ const serve = async ({ wallets, clock }: TestNode, file: string): Promise<TestSe
 
 describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
   it("is paid once, also after a restart, and one without a key each time", async () => {
-    const file = join(await newFolder(), "keys.json");
+    const file = join(await newTempDir(), "keys.json");
     const node = await richNode();
     const web = await serve(node, file);
     const first = await web.post(path, payment, once("order 1"));
@@ -54,7 +53,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
 
   it("is refused if a different request used the key, until the key expires after a day", async () => {
     const node = await richNode();
-    const web = await serve(node, join(await newFolder(), "keys.json"));
+    const web = await serve(node, join(await newTempDir(), "keys.json"));
     expect((await web.post(path, payment, once("k"))).status).toBe(201);
     const other = { ...payment, amount: 2e8 };
     expect(await web.post(path, other, once("k"))).toMatchObject({
@@ -69,7 +68,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
 
   it("is paid once if it is sent three times concurrently", async () => {
     const node = await richNode();
-    const web = await serve(node, join(await newFolder(), "keys.json"));
+    const web = await serve(node, join(await newTempDir(), "keys.json"));
     const answers = await Promise.all([1, 2, 3].map(() => web.post(path, payment, once("k"))));
     expect(answers.map(({ status }) => status).filter((status) => status === 201).length).toBeGreaterThan(0);
     expect(answers.every(({ status }) => status === 201 || status === 409)).toBe(true);
@@ -77,7 +76,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
   });
 
   it("is retried if the first attempt was never sent, also after a restart", async () => {
-    const file = join(await newFolder(), "keys.json");
+    const file = join(await newTempDir(), "keys.json");
     const node = await richNode();
     const web = await serve(node, file);
     node.pool.refuse = "mempool full";
@@ -96,7 +95,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
     const other = await node.wallets.create("other");
     node.chain.mine(node.scriptOf(await other.newAddress()));
     node.deepen(100);
-    const web = await serve(node, join(await newFolder(), "keys.json"));
+    const web = await serve(node, join(await newTempDir(), "keys.json"));
     const first = await web.post(path, payment, once("k"));
     expect((await web.post("/api/wallet/wallets/other/payments", payment, once("k"))).status).toBe(422);
     expect((await web.post("/api/wallet/wallets", { name: "third" }, once("k"))).status).toBe(422);
@@ -105,7 +104,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
   });
 
   it("is not paid again after a fee bump replaced it", async () => {
-    const file = join(await newFolder(), "keys.json");
+    const file = join(await newTempDir(), "keys.json");
     const node = await richNode();
     const web = await serve(node, file);
     const first = await web.post(path, payment, once("k"));
@@ -119,7 +118,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
 
   it("is not broadcast if its response can't be stored", async () => {
     const node = await richNode();
-    const folder = await newFolder();
+    const folder = await newTempDir();
     await writeFile(join(folder, "file"), "");
     const web = await serve(node, join(folder, "file", "keys.json"));
     expect((await web.post(path, payment, once("k"))).status).toBe(500);
@@ -140,7 +139,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
 
   it("has its fee bumped only once by a repeated request", async () => {
     const node = await richNode();
-    const web = await serve(node, join(await newFolder(), "keys.json"));
+    const web = await serve(node, join(await newTempDir(), "keys.json"));
     const { txid } = (await web.post(path, payment, once("a"))).body.data;
     const bump = `${path}/${txid}/bump`;
     const first = await web.post(bump, {}, once("b"));
@@ -152,7 +151,7 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
 
 describe("a wallet created with an Idempotency-Key", { timeout: 60_000 }, () => {
   it("is created only once, and can be looked up by that key", async () => {
-    const file = join(await newFolder(), "keys.json");
+    const file = join(await newTempDir(), "keys.json");
     const node = await openNode();
     const web = await serve(node, file);
     const body = { name: "savings", passphrase: "open sesame" };

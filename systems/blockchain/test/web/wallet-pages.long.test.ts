@@ -1,10 +1,8 @@
 /** What a person does with a wallet on the web pages: each step, and what may go wrong in it. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { freePort } from "@coracle/testing";
 import type { Page, Route } from "playwright-core";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
+import { newTempDir } from "../support/temp-dir.ts";
 import { confirmWords, executablePath, newWallet, open, provideBrowser, signIn } from "./support/browser.ts";
 import { ask, startNode } from "./support/nodes.ts";
 
@@ -18,11 +16,9 @@ const view = (page: Page, name: string) =>
 /** The values of a list of names and values. */
 const sums = async (page: Page): Promise<Readonly<Record<string, string>>> =>
   Object.fromEntries(
-    (await page.locator(".sum > div").all()).length === 0
-      ? []
-      : await page
-          .locator(".sum > div")
-          .evaluateAll((rows) => rows.map((row) => [...row.children].map((cell) => cell.textContent ?? ""))),
+    await page
+      .locator(".sum > div")
+      .evaluateAll((rows) => rows.map((row) => [...row.children].map((cell) => cell.textContent ?? ""))),
   );
 
 describe.skipIf(!executablePath)("the wallet's pages", () => {
@@ -160,8 +156,7 @@ describe.skipIf(!executablePath)("the wallet's pages", () => {
   }, 300_000);
 
   it("send the whole balance, and show visibly when the node is down", async () => {
-    const dir = await mkdtemp(join(tmpdir(), "blockchain-pages-"));
-    onTestFinished(() => rm(dir, { recursive: true, force: true }));
+    const dir = await newTempDir();
     // A port that the system chose could be taken while the node is down.
     const env = { ...webserver, WEB_PORT: String(await freePort()) };
     const node = await startNode({ dir, env });
@@ -188,9 +183,7 @@ describe.skipIf(!executablePath)("the wallet's pages", () => {
 
   it("stay within the shipped rate limits however fast one user navigates", async () => {
     const limits = new URL("../../compose/Settings.toml", import.meta.url).pathname;
-    const dir = await mkdtemp(join(tmpdir(), "blockchain-pages-"));
-    onTestFinished(() => rm(dir, { recursive: true, force: true }));
-    const node = await startNode({ dir, env: { ...webserver, RL_SETTINGS_PATH: limits } });
+    const node = await startNode({ env: { ...webserver, RL_SETTINGS_PATH: limits } });
     const page = await open(node, "/wallet");
     const refused: string[] = [];
     page.on("response", (response) => response.status() === 429 && refused.push(response.url()));

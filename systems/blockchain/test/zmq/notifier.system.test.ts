@@ -81,7 +81,7 @@ async function heard(socket: ZmqSocket, count: number): Promise<string[]> {
 
 describe.skipIf(!zmq)("a ZeroMQ subscriber", () => {
   it("receives transactions and blocks in the order of the events", async () => {
-    const [coin] = await node.ripe(1);
+    const [coin] = await node.matureCoins(1);
     const socket = await listen("hash", "raw");
     const tx = spend([coin!], [{ value: 49e8, owner: 1 }]);
     const id = hashText(txid(tx));

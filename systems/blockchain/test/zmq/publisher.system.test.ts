@@ -2,14 +2,14 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { connect, type Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Publisher } from "../../src/zmq/publisher.ts";
 import { encodeCommand, encodeMessage, greeting } from "../../src/zmq/zmtp.ts";
+import { newTempDir } from "../support/temp-dir.ts";
 
 const TOPIC = "news";
 const KIB = 1024;
@@ -115,7 +115,7 @@ it.each([
 });
 
 it("the publisher reuses the IPC socket file of a killed process, but not of a running one", async () => {
-  const dir = await mkdtemp(join(tmpdir(), "zmq-"));
+  const dir = await newTempDir();
   const path = join(dir, "news");
   const program = `require("net").createServer().listen(${JSON.stringify(path)}, () => process.kill(process.pid, "SIGKILL"))`;
   await once(spawn(process.execPath, ["-e", program]), "close");
@@ -123,16 +123,14 @@ it("the publisher reuses the IPC socket file of a killed process, but not of a r
   const first = await Publisher.open(`ipc://${path}`, silentLogger);
   await expect(Publisher.open(`ipc://${path}`, silentLogger)).rejects.toMatchObject({ code: "bad-config" });
   await first.close();
-  await rm(dir, { recursive: true });
 });
 
 it("the publisher never removes a file that is not a socket", async () => {
-  const dir = await mkdtemp(join(tmpdir(), "zmq-"));
+  const dir = await newTempDir();
   const path = join(dir, "wallets.dat");
   await writeFile(path, "coins");
   await expect(Publisher.open(`ipc://${path}`, silentLogger)).rejects.toMatchObject({ code: "bad-config" });
   expect(await readFile(path, "utf8")).toBe("coins");
-  await rm(dir, { recursive: true });
 });
 
 it("the publisher refuses invalid addresses and one that is in use", async () => {

@@ -8,6 +8,7 @@ import { type Block, blockHash } from "../../../src/primitives/block.ts";
 import { zeroHash } from "../../../src/primitives/hash.ts";
 import { txMerkleRoot } from "../../../src/primitives/merkle.ts";
 import type { OutPoint, Transaction, TxOutput } from "../../../src/primitives/transaction.ts";
+import { totalValue } from "../../../src/primitives/transaction.ts";
 
 export const SUBSIDY = 1_000_000;
 export const genesis = regtest.genesis;
@@ -69,9 +70,6 @@ export function makeLine(from: Block, length: number, options?: BlockOptions): B
 /** A header with this nonce counts as invalid. */
 export const BAD_NONCE = 666;
 
-const sum = (values: readonly { readonly value: number }[]): number =>
-  values.reduce((all, { value }) => all + value, 0);
-
 export const simpleRules: Rules = {
   checkHeader: (header) => (header.nonce === BAD_NONCE ? rejection("high-hash", "", "header") : undefined),
   checkBlock: (block) =>
@@ -79,7 +77,7 @@ export const simpleRules: Rules = {
       ? undefined
       : rejection("bad-txnmrklroot", "", "mutated"),
   checkInputs: async (block, _parent, spent) =>
-    block.transactions.some((tx, i) => i > 0 && sum(spent[i]!) < sum(tx.outputs))
+    block.transactions.some((tx, i) => i > 0 && totalValue(spent[i]!) < totalValue(tx.outputs))
       ? rejection("bad-txns-in-belowout")
       : undefined,
 };

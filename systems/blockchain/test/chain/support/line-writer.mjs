@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { openDeadly } from "./deadly-database.mjs";
 
-const [dist, dir, fatalWrite, changeGuard] = process.argv.slice(2);
+const [dist, dir, fatalWrite, moment] = process.argv.slice(2);
 const load = (path) => import(pathToFileURL(join(dist, path)).href);
 const { openChain } = await load("chain/open-chain.js");
 const { openDatabase } = await load("chain/store/database.js");
@@ -14,7 +14,7 @@ const { txMerkleRoot } = await load("primitives/merkle.js");
 const { txid } = await load("primitives/transaction.js");
 
 const rules = { checkHeader: () => undefined, checkBlock: () => undefined, checkInputs: async () => undefined };
-const open = () => openDeadly(openDatabase, dir, fatalWrite, changeGuard);
+const open = () => openDeadly(openDatabase, dir, fatalWrite, moment);
 const chain = await openChain({ dir, network: regtest, rules, diskReserveBytes: 0, open });
 const zero = Buffer.alloc(32);
 let unique = Date.now() * 1000;

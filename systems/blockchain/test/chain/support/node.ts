@@ -125,7 +125,7 @@ export class TestNode {
   }
 
   /** Mines coins, and further blocks until they are mature. */
-  async ripe(count: number, owner = 1): Promise<Spend[]> {
+  async matureCoins(count: number, owner = 1): Promise<Spend[]> {
     const coins = await this.mine(count, owner);
     await this.mine(MATURITY, 0);
     return coins;

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { openDeadly } from "./deadly-database.mjs";
 
-const [dist, dir, fatalWrite, changeGuard] = process.argv.slice(2);
+const [dist, dir, fatalWrite, moment] = process.argv.slice(2);
 const load = (path) => import(pathToFileURL(join(dist, path)).href);
 const { openChain } = await load("chain/open-chain.js");
 const { openDatabase } = await load("chain/store/database.js");
@@ -15,7 +15,7 @@ const chain = await openChain({
   rules: {},
   diskReserveBytes: 0,
   prune: { kind: "manual" },
-  open: () => openDeadly(openDatabase, dir, fatalWrite, changeGuard),
+  open: () => openDeadly(openDatabase, dir, fatalWrite, moment),
 });
 await chain.prune(chain.tip.height);
 await chain.close();

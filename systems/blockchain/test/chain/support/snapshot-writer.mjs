@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { openDeadly } from "./deadly-database.mjs";
 
-const [dist, dir, fatalWrite, changeGuard, from, file, hash] = process.argv.slice(2);
+const [dist, dir, fatalWrite, moment, from, file, hash] = process.argv.slice(2);
 const load = (path) => import(pathToFileURL(join(dist, path)).href);
 const { openChain } = await load("chain/open-chain.js");
 const { openDatabase } = await load("chain/store/database.js");
@@ -14,7 +14,7 @@ const rules = { checkHeader: () => undefined, checkBlock: () => undefined, check
 const common = { network: regtest, rules, diskReserveBytes: 0 };
 const source = await openChain({ ...common, dir: from });
 const snapshotHash = Buffer.from(hash, "hex");
-const open = () => openDeadly(openDatabase, dir, fatalWrite, changeGuard);
+const open = () => openDeadly(openDatabase, dir, fatalWrite, moment);
 const chain = await openChain({ ...common, dir, snapshotHash, open });
 const entries = Array.from({ length: source.tip.height }, (_, i) => source.at(i + 1));
 await chain.addHeaders(entries.map((entry) => source.header(entry)));

@@ -1,11 +1,10 @@
 /** Valid regtest blocks on any parent. */
 import type { Chain, ChainEntry } from "../../../src/chain/types.ts";
-import { meetsTarget } from "../../../src/consensus/target.ts";
-import { type Block, type BlockHeader, blockHash } from "../../../src/primitives/block.ts";
-import { zeroHash } from "../../../src/primitives/hash.ts";
+import { type Block, blockHash } from "../../../src/primitives/block.ts";
 import { txMerkleRoot } from "../../../src/primitives/merkle.ts";
 import type { Transaction } from "../../../src/primitives/transaction.ts";
 import { pushNumber } from "../../../src/script/parse.ts";
+import { coinbaseWith, solved } from "../../consensus/blocks.ts";
 
 let unique = 0;
 
@@ -15,26 +14,7 @@ export const OPEN_SCRIPT = Buffer.from([0x51]);
 export function coinbase(height: number, value = Math.floor(50e8 / 2 ** Math.floor(height / 150))): Transaction {
   const extra = Buffer.alloc(5, 4);
   extra.writeUInt32LE(++unique, 1);
-  return {
-    version: 2,
-    inputs: [
-      {
-        prevout: { hash: zeroHash, index: 0xffffffff },
-        script: Buffer.concat([pushNumber(height), extra]),
-        sequence: 0xffffffff,
-        witness: [],
-      },
-    ],
-    outputs: [{ value, script: OPEN_SCRIPT }],
-    lockTime: 0,
-  };
-}
-
-export function solve(header: BlockHeader): BlockHeader {
-  for (let nonce = 0; ; nonce++) {
-    const solved = { ...header, nonce };
-    if (meetsTarget(blockHash(solved), header.bits, 0x207fffff)) return solved;
-  }
+  return coinbaseWith(Buffer.concat([pushNumber(height), extra]), [{ value, script: OPEN_SCRIPT }]);
 }
 
 export interface Parent {
@@ -45,7 +25,7 @@ export interface Parent {
 
 export function makeBlock(parent: Parent, transactions: readonly Transaction[] = [], value?: number): Block {
   const all = [coinbase(parent.height + 1, value), ...transactions];
-  const header = solve({
+  const header = solved({
     version: 0x20000000,
     previous: parent.hash,
     merkleRoot: txMerkleRoot(all).root,

@@ -1,9 +1,9 @@
 /** Nodes of a network inside the process: real chains, real messages, no sockets. */
-import { cp, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
 import { until } from "@coracle/testing";
+import { afterEach } from "vitest";
 import { openChain } from "../../../src/chain/open-chain.ts";
 import type { ChainOptions } from "../../../src/chain/options.ts";
 import type { Chain } from "../../../src/chain/types.ts";
@@ -14,6 +14,7 @@ import { openFilters } from "../../../src/indexes/open-filters.ts";
 import type { Mempool } from "../../../src/mempool/types.ts";
 import { openNetwork, type PeerNetwork } from "../../../src/p2p/network.ts";
 import type { NetworkOptions } from "../../../src/p2p/options.ts";
+import { newTempDir } from "../../support/temp-dir.ts";
 import { extend } from "./blocks.ts";
 import { MemoryNet } from "./memory-net.ts";
 
@@ -51,16 +52,19 @@ export type TestNodeOptions = Partial<NetworkOptions> & {
   readonly servesFilters?: boolean;
 };
 
-export class TestNodes {
-  readonly net = new MemoryNet();
+/** Call this once in a test file. Each test begins with an empty network. */
+export function provideTestNodes(): TestNodes {
+  const nodes = new TestNodes();
+  afterEach(() => nodes.reset());
+  return nodes;
+}
+
+class TestNodes {
+  net = new MemoryNet();
   readonly nodes: TestNode[] = [];
-  readonly #dirs: string[] = [];
-  readonly #verifier = createVerifier({ threads: 0 });
 
   async add(dials: readonly string[] = [], options: TestNodeOptions = {}): Promise<TestNode> {
-    const dir = await mkdtemp(join(tmpdir(), "blockchain-p2p-"));
-    this.#dirs.push(dir);
-    return this.#open(`10.0.0.${this.nodes.length + 1}`, dir, dials, options);
+    return this.#open(`10.0.0.${this.nodes.length + 1}`, await newTempDir(), dials, options);
   }
 
   /** Stops the node if it runs, and starts it again with the chain on its disk. */
@@ -74,8 +78,7 @@ export class TestNodes {
    * same.
    */
   async restore(node: TestNode, dials: readonly string[] = [], options: TestNodeOptions = {}): Promise<TestNode> {
-    const dir = await mkdtemp(join(tmpdir(), "blockchain-p2p-"));
-    this.#dirs.push(dir);
+    const dir = await newTempDir();
     await cp(node.dir, dir, { recursive: true });
     return this.#open(`10.0.0.${this.nodes.length + 1}`, dir, dials, options);
   }
@@ -86,10 +89,11 @@ export class TestNodes {
     dials: readonly string[],
     { mempoolOf, chainOptions, servesFilters, ...options }: TestNodeOptions,
   ): Promise<TestNode> {
+    const verifier = createVerifier({ threads: 0 });
     const chain = await openChain({
       dir: join(dir, "chain"),
       network: regtest,
-      rules: consensusRules(regtest, this.#verifier),
+      rules: consensusRules(regtest, verifier),
       ...chainOptions,
     });
     const filters = servesFilters ? await openFilters(chain, dir, silentLogger) : undefined;
@@ -112,16 +116,16 @@ export class TestNodes {
       await network.stop();
       await filters?.close();
       await chain.close();
+      await verifier.close();
     };
     const node = { host, dir, chain, network, stop };
     this.nodes.push(node);
     return node;
   }
 
-  async stop(): Promise<void> {
-    for (const node of this.nodes) await node.stop();
-    await this.#verifier.close();
-    for (const dir of this.#dirs) await rm(dir, { recursive: true, force: true });
+  async reset(): Promise<void> {
+    for (const node of this.nodes.splice(0)) await node.stop();
+    this.net = new MemoryNet();
   }
 }
 
@@ -135,3 +139,17 @@ export async function settle(nodes: readonly TestNode[]): Promise<void> {
   await extend(first, 1);
   await until(() => agree(nodes), "all in step");
 }
+
+/**
+ * Options with which time runs faster, so that unreachable peers are soon dialled again. Timeouts of answers are longer
+ * by the same factor, for slow machines.
+ */
+export const fastClock = (speed: number) => ({
+  clock: { now: () => performance.now() * speed, wall: () => Date.now() },
+  timing: {
+    handshakeMs: 30_000 * speed,
+    pingAnswerMs: 30_000 * speed,
+    headers: { answerMs: 10_000 * speed, refreshMs: 100 * speed },
+    downloads: { perPeer: 4, stallMs: 2000 * speed, contestedMs: 200 * speed, maxDelays: 2 },
+  },
+});

@@ -13,6 +13,7 @@ import type {
   WalletPool,
 } from "../../../src/wallet/ports.ts";
 import { WalletError } from "../../../src/wallet-error.ts";
+import { coinbaseWith } from "../../consensus/blocks.ts";
 
 export class TestChain implements WalletChain {
   readonly blocks: Block[] = [];
@@ -41,8 +42,8 @@ export class TestChain implements WalletChain {
   }
 
   async *historyOf(script: Buffer, fromHeight: number): AsyncGenerator<ConfirmedTransaction> {
-    for (const placed of this.#index().get(script.toString("latin1")) ?? [])
-      if (placed.height >= fromHeight) yield placed;
+    for (const confirmed of this.#index().get(script.toString("latin1")) ?? [])
+      if (confirmed.height >= fromHeight) yield confirmed;
   }
 
   isUsed(script: Buffer): boolean {
@@ -119,13 +120,13 @@ function indexOf(blocks: readonly Block[]): ReadonlyMap<string, ConfirmedTransac
   const scriptOf = new Map<string, string>();
   for (const [height, { header, transactions }] of blocks.entries())
     for (const [index, transaction] of transactions.entries()) {
-      const placed = { transaction, height, index, blockHash: blockHash(header), blockTime: header.time };
+      const confirmed = { transaction, height, index, blockHash: blockHash(header), blockTime: header.time };
       const scripts = new Set(transaction.inputs.flatMap(({ prevout }) => scriptOf.get(outPointKey(prevout)) ?? []));
       for (const [vout, output] of transaction.outputs.entries()) {
         scripts.add(output.script.toString("latin1"));
         scriptOf.set(outPointKey({ hash: txid(transaction), index: vout }), output.script.toString("latin1"));
       }
-      for (const script of scripts) history.set(script, [...(history.get(script) ?? []), placed]);
+      for (const script of scripts) history.set(script, [...(history.get(script) ?? []), confirmed]);
     }
   return history;
 }
@@ -158,7 +159,7 @@ export class TestPool implements WalletPool {
     if (this.refuse !== undefined) throw new WalletError("rejected", this.refuse);
     if (this.#chain && !this.#hasInputs(transaction, this.#chain))
       throw new WalletError("rejected", "bad-txns-inputs-missingorspent");
-    this.#evictRivals(transaction, "replaced");
+    this.#evictConflicts(transaction, "replaced");
     this.add(transaction);
   }
 
@@ -181,7 +182,7 @@ export class TestPool implements WalletPool {
     for (const transaction of block.transactions) {
       const key = hashKey(txid(transaction));
       if (this.held.delete(key)) this.#emit({ kind: "removed", transaction, reason: "block" });
-      this.#evictRivals(transaction, "conflict");
+      this.#evictConflicts(transaction, "conflict");
     }
   }
 
@@ -214,7 +215,7 @@ export class TestPool implements WalletPool {
     );
   }
 
-  #evictRivals(transaction: Transaction, reason: string): void {
+  #evictConflicts(transaction: Transaction, reason: string): void {
     const spent = new Set(transaction.inputs.map(({ prevout }) => outPointKey(prevout)));
     for (const conflict of [...this.held.values()])
       if (conflict !== transaction && conflict.inputs.some(({ prevout }) => spent.has(outPointKey(prevout))))
@@ -230,14 +231,7 @@ export class TestPool implements WalletPool {
 export function coinbase(script: Buffer, nonce: number, value = 50e8): Transaction {
   const marker = Buffer.alloc(8);
   marker.writeUInt32LE(nonce);
-  return {
-    version: 2,
-    inputs: [
-      { prevout: { hash: Buffer.alloc(32), index: 0xffffffff }, script: marker, sequence: 0xffffffff, witness: [] },
-    ],
-    outputs: [{ value, script }],
-    lockTime: 0,
-  };
+  return coinbaseWith(marker, [{ value, script }]);
 }
 
 /** A payment from a stranger, with made-up inputs. `nonce` makes each one different. */

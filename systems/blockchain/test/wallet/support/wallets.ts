@@ -1,11 +1,11 @@
 /** Wallets on a test chain, in a temporary folder. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { onTestFinished } from "vitest";
 import { scriptOfAddress } from "../../../src/address/address.ts";
 import { regtest } from "../../../src/consensus/params.ts";
 import type { WalletConfig } from "../../../src/wallet/config.ts";
 import { type ChainWallets, openWallets } from "../../../src/wallet/wallets.ts";
+import { newTempDir } from "../../support/temp-dir.ts";
 import { TestChain, TestPool } from "./chain.ts";
 
 /** The script of an address that belongs to no wallet. */
@@ -26,21 +26,6 @@ export interface TestNode {
   deepen(blocks: number): void;
 }
 
-const folders: string[] = [];
-const nodes: TestNode[] = [];
-
-/** Call this in `afterEach`. */
-export async function tidy(): Promise<void> {
-  for (const { wallets } of nodes.splice(0)) await wallets.close();
-  for (const folder of folders.splice(0)) await rm(folder, { recursive: true, force: true });
-}
-
-export async function newFolder(): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "coracle-wallet-"));
-  folders.push(folder);
-  return folder;
-}
-
 export async function openNode(options: Partial<WalletConfig> = {}): Promise<TestNode> {
   const clock = { now: 1_700_000_000_000 };
   const chain = new TestChain();
@@ -55,7 +40,7 @@ export async function openNode(options: Partial<WalletConfig> = {}): Promise<Tes
     gapLimit: 20,
     ...options,
   };
-  return start(join(await newFolder(), "wallets", "wallets.dat"), config, { chain, pool, clock });
+  return start(join(await newTempDir(), "wallets", "wallets.dat"), config, { chain, pool, clock });
 }
 
 async function start(
@@ -64,7 +49,8 @@ async function start(
   parts: { readonly chain: TestChain; readonly pool: TestPool; readonly clock: { now: number } },
 ): Promise<TestNode> {
   const wallets = await openWallets(path, config);
-  const node: TestNode = {
+  onTestFinished(() => wallets.close());
+  return {
     ...parts,
     wallets,
     path,
@@ -78,6 +64,4 @@ async function start(
       for (let count = 0; count < blocks; count++) parts.chain.mine(elsewhere, [], parts.pool);
     },
   };
-  nodes.push(node);
-  return node;
 }

@@ -1,11 +1,9 @@
 /** Runs real nodes in processes and folders of their own. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { freePort, ownProgram, until } from "@coracle/testing";
 import { onTestFinished } from "vitest";
+import { newTempDir } from "../../support/temp-dir.ts";
 import { adminKey, walletKey } from "./server.ts";
 
 const program = ownProgram("systems/blockchain/bin/blockchain.js");
@@ -29,7 +27,7 @@ export interface NodeOptions {
 
 /** Starts a node that is stopped by SIGTERM after the test. */
 export async function startNode({ env = {}, peers = [], ...options }: NodeOptions): Promise<NodeProcess> {
-  const dir = options.dir ?? (await mkdtemp(join(tmpdir(), "blockchain-web-")));
+  const dir = options.dir ?? (await newTempDir());
   const p2pPort = await freePort();
   const child = spawn(process.execPath, [program, "node"], {
     cwd: dir,
@@ -49,10 +47,7 @@ export async function startNode({ env = {}, peers = [], ...options }: NodeOption
       ...env,
     },
   });
-  onTestFinished(async () => {
-    await stop(child);
-    await rm(dir, { recursive: true, force: true });
-  });
+  onTestFinished(() => stop(child));
   const log = linesOf(child);
   await until(() => child.exitCode !== null || log.some(({ msg }) => msg === "node started"));
   if (child.exitCode !== null) throw new TypeError(`the node ended with ${child.exitCode}: ${JSON.stringify(log)}`);

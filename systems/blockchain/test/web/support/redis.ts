@@ -1,11 +1,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { freePort, until } from "@coracle/testing";
 import { onTestFinished } from "vitest";
+import { newTempDir } from "../../support/temp-dir.ts";
 
 export interface RedisServer {
   readonly port: number;
@@ -20,7 +18,7 @@ export interface RedisServer {
 
 /** Starts a Redis that is stopped after the test. */
 export async function startRedis(binary: string): Promise<RedisServer> {
-  const dir = await mkdtemp(join(tmpdir(), "limits-redis-"));
+  const dir = await newTempDir();
   const port = await freePort();
   let child: ChildProcess;
   const start = async (): Promise<void> => {
@@ -34,10 +32,7 @@ export async function startRedis(binary: string): Promise<RedisServer> {
     await once(child, "exit");
   };
   await start();
-  onTestFinished(async () => {
-    await kill();
-    await rm(dir, { recursive: true, force: true });
-  });
+  onTestFinished(kill);
   return {
     port,
     kill,
