@@ -1,10 +1,8 @@
 /** Jobs and CronJobs. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { eventually } from "@coracle/testing";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
+import { tempDir } from "../temp-dir.ts";
 import { walkKind, walkStatus } from "./lifecycle.ts";
 import { condition, core, isRunning, isTrue, script } from "./objects.ts";
 import { gone, hasContainers, must, namespace, unique, useServer, waitFor } from "./server.ts";
@@ -97,10 +95,8 @@ describe.skipIf(!hasContainers)("Jobs", () => {
     const failed = await ends(path, "Failed");
     expect([condition(failed, "Failed")?.reason, failed.status.failed]).toEqual(["PodFailurePolicy", 1]);
   });
-  const markers = mkdtempSync(join(tmpdir(), "coracle-walk-"));
-  afterAll(() => rmSync(markers, { recursive: true, force: true }));
   it("Ensure pod failure policy allows to ignore failure matching on the DisruptionTarget condition", async () => {
-    const volume = { name: "marks", hostPath: { path: markers, type: "DirectoryOrCreate" } };
+    const volume = { name: "marks", hostPath: { path: tempDir(), type: "DirectoryOrCreate" } };
     const pod = script(
       '[ -e "$MARKS/$JOB_COMPLETION_INDEX" ] || { touch "$MARKS/$JOB_COMPLETION_INDEX"; sleep 1000; }',
       {
