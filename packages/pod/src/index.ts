@@ -40,6 +40,7 @@ export {
 export { type PodClock, systemClock } from "./clock.ts";
 export { describeConfig } from "./config/describe.ts";
 export { loadConfig } from "./config/load.ts";
+export { flagName } from "./config/names.ts";
 export { setting } from "./config/settings.ts";
 export type { ConfigOf, ConfigSources, ConfigSpec, Setting } from "./config/types.ts";
 export { handToAnnotation, incarnationAnnotation, type KeptSecretOptions, keptSecret, oneByOne } from "./deprecated.ts";

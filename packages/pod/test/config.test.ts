@@ -113,3 +113,14 @@ test("the variable that Kubernetes sets for a Service is not taken for a setting
   expect([busPort("tcp://10.96.0.7:4222"), busPort("6000")]).toEqual([5557, 6000]);
   expect(() => busPort("tcp")).toThrow(/BUS_PORT/);
 });
+
+test("a custom setting has its own parser, and the help shows its placeholder", () => {
+  const link = { url: setting.custom({ help: "peer", placeholder: "<url>", parse: (text) => new URL(text).host }) };
+  expect(loadConfig(link, { argv: ["--url", "http://a:1/"], env: {} })).toEqual({ url: "a:1" });
+  expect(() => loadConfig(link, { argv: [], env: { URL: "a" } })).toThrow("URL: Invalid URL");
+  expect(describeConfig(link)).toContain("--url <url>");
+});
+
+test.each(["2", "constructor"])("%j is no boolean", (text) => {
+  expect(() => setting.boolean({ help: "more" }).parse(text)).toThrow("expected true or false");
+});

@@ -10,7 +10,8 @@ export function describeConfig(spec: ConfigSpec): string {
 
 function row(key: string, setting: Setting<unknown>): [string, string, string] {
   const env = setting.env ?? envName(key);
-  const flag = setting.secret ? "" : setting.type === "boolean" ? flagName(key) : `${flagName(key)} <${setting.type}>`;
+  const value = setting.placeholder ?? (setting.type === "boolean" ? "" : `<${setting.type}>`);
+  const flag = setting.secret ? "" : `${flagName(key)} ${value}`.trimEnd();
   const note = setting.required ? " (required)" : setting.default === undefined ? "" : ` (default ${setting.default})`;
   return [flag, setting.secret ? `${env} or ${env}_FILE` : env, setting.help + note];
 }

@@ -5,6 +5,7 @@ import type { Setting } from "./types.ts";
 interface Common {
   readonly help: string;
   readonly env?: string;
+  readonly placeholder?: string;
 }
 
 /**
@@ -30,6 +31,7 @@ function kind<T, Extra = unknown>(type: (extra: Extra) => string, parse: (text: 
   const build = (options: AnySettingOptions<T> & Extra): Setting<T | undefined> => ({
     type: type(options),
     help: options.help,
+    placeholder: options.placeholder,
     env: options.env,
     default: options.default,
     required: options.required === true,
@@ -59,16 +61,10 @@ const integer = (text: string, range: Range): number => {
   return Number.isSafeInteger(value) ? value : expected("a whole number", text);
 };
 
-const truths: Readonly<Record<string, boolean>> = {
-  true: true,
-  yes: true,
-  on: true,
-  1: true,
-  false: false,
-  no: false,
-  off: false,
-  0: false,
-};
+function boolean(text: string): boolean {
+  if (/^(true|yes|on|1)$/i.test(text)) return true;
+  return /^(false|no|off|0)$/i.test(text) ? false : expected("true or false", text);
+}
 
 const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 
@@ -102,6 +98,20 @@ function oneOf<const T extends string>(options: AnySettingOptions<T> & Choices<T
   return kind<T>(() => list, parse)(options);
 }
 
+interface Parser<T> {
+  /** Throws an error that says what was expected. */
+  readonly parse: (text: string) => T;
+}
+
+function custom<T>(options: WithDefault<NoInfer<T>> & Parser<T>): Setting<T>;
+function custom<T>(options: Common & Parser<T>): Setting<T | undefined>;
+function custom<T>(options: AnySettingOptions<T> & Parser<T>): Setting<T | undefined> {
+  return kind<T>(
+    () => "text",
+    (text) => options.parse(text),
+  )(options);
+}
+
 /**
  * The kinds of settings. A `secret` is read from its environment variable, or from the file that `<ENV>_FILE` names. It
  * can't be a flag, which would show it in the process list.
@@ -116,10 +126,7 @@ export const setting = {
     () => "number",
     (text, range) => number(text, range, "a number"),
   ),
-  boolean: kind<boolean>(
-    () => "boolean",
-    (text) => truths[text.toLowerCase()] ?? expected("true or false", text),
-  ),
+  boolean: kind<boolean>(() => "boolean", boolean),
   durationMs: kind<number, Timed>(() => "duration", durationMs),
   list: kind<readonly string[]>(
     () => "a,b,...",
@@ -130,6 +137,7 @@ export const setting = {
         .filter(Boolean),
   ),
   oneOf,
+  custom,
   secret: (options: Common & { readonly required?: true }): Setting<string | undefined> => ({
     ...kind<string>(
       () => "secret",

@@ -2,6 +2,8 @@
 export interface Setting<T> {
   readonly type: string;
   readonly help: string;
+  /** How the help shows the value, such as `<file>`. Default: by its type. */
+  readonly placeholder?: string | undefined;
   /** Name of the environment variable; default: the key in SCREAMING_SNAKE case. */
   readonly env: string | undefined;
   readonly default: T | undefined;
@@ -11,7 +13,7 @@ export interface Setting<T> {
    * file. It is never printed.
    */
   readonly secret: boolean;
-  /** Parses `text`. Throws ConfigError with what was expected. */
+  /** Parses `text`. Throws an error that says what was expected. */
   readonly parse: (text: string) => T;
 }
 

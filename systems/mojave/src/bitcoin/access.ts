@@ -1,55 +1,57 @@
 /** The address of the Bitcoin node and the credentials for it. */
 
 import { readText } from "@coracle/kube/text";
+import { type ConfigOf, setting } from "@coracle/pod";
 import { InvalidArgumentError } from "commander";
 import { MojaveError, messageOf } from "../errors.ts";
-import { integer, type OptionRow } from "../options/table.ts";
 import { BitcoinError } from "./errors.ts";
 import type { BitcoinAddress } from "./rpc.ts";
-
-/** The result of commander's `opts()`. */
-export interface BitcoinSettings {
-  readonly "bitcoin.url"?: string | undefined;
-  readonly "bitcoin.user"?: string | undefined;
-  readonly "bitcoin.cookie"?: string | undefined;
-}
 
 /**
  * The options of all programs that use Bitcoin. There is no flag for the password, because other users of a machine can
  * see flags.
  */
-export const BITCOIN_OPTIONS: readonly OptionRow[] = [
-  {
-    flags: "--bitcoin.url <url>",
+export const BITCOIN_OPTIONS = {
+  "bitcoin.url": setting.string({
+    placeholder: "<url>",
     env: "BITCOIN_URL",
     help: "JSON-RPC of a Bitcoin node, such as http://127.0.0.1:18443",
-  },
-  {
-    flags: "--bitcoin.user <name>",
+  }),
+  "bitcoin.user": setting.string({
+    placeholder: "<name>",
     env: "BITCOIN_USER",
     help: "user of the Bitcoin node; set the password in BITCOIN_PASSWORD, or in a file that BITCOIN_PASSWORD_FILE names",
-  },
-  {
-    flags: "--bitcoin.cookie <file>",
+  }),
+  "bitcoin.cookie": setting.string({
+    placeholder: "<file>",
     env: "BITCOIN_COOKIE_FILE",
     help: "the .cookie file of a node on this machine, instead of a user",
-  },
-];
-
-export const FROM_HEIGHT: OptionRow = {
-  flags: "--from-height <height>",
-  help: "Bitcoin's height when the rollup began; earlier blocks are not read",
-  parse: integer(0, 2 ** 31),
+  }),
 };
 
-export const FIRST_REVEAL: OptionRow = {
-  flags: "--first-reveal <txid>",
-  help: "the Bitcoin transaction with the rollup's first commitment (default: the earliest that has the sequencers' seal)",
-  parse: (text) => {
-    if (/^[0-9a-f]{64}$/i.test(text)) return text.toLowerCase();
-    throw new InvalidArgumentError("A transaction's id has 64 hexadecimal digits.");
-  },
+type BitcoinSettings = ConfigOf<typeof BITCOIN_OPTIONS>;
+
+export const FROM_HEIGHT = {
+  fromHeight: setting.integer({
+    placeholder: "<height>",
+    help: "Bitcoin's height when the rollup began; earlier blocks are not read",
+    min: 0,
+    max: 2 ** 31,
+  }),
 };
+
+export const FIRST_REVEAL = {
+  firstReveal: setting.custom({
+    placeholder: "<txid>",
+    help: "the Bitcoin transaction with the rollup's first commitment (default: the earliest that has the sequencers' seal)",
+    parse: parseTxid,
+  }),
+};
+
+function parseTxid(text: string): string {
+  if (/^[0-9a-f]{64}$/i.test(text)) return text.toLowerCase();
+  throw new InvalidArgumentError("A transaction's id has 64 hexadecimal digits.");
+}
 
 /** Undefined if no node is configured. Throws `config` if the address is invalid. */
 export function bitcoinAddress(settings: BitcoinSettings, env = process.env): BitcoinAddress | undefined {

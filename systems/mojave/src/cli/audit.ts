@@ -13,7 +13,7 @@ bridge's coins cover the rollup's. Exits with 1 if not, and with 3 if Bitcoin ca
 
 export function addAuditCommand(root: Command): void {
   const command = root.command("audit").summary("compares the bridge's transfers on both chains").description(ABOUT);
-  addOptions(command, [DATADIR, NETWORK, ...BITCOIN_OPTIONS])
+  addOptions(command, { ...DATADIR, ...NETWORK, ...BITCOIN_OPTIONS })
     .option("--json", "prints JSON")
     .action(async () => {
       const settings = command.opts<SequencerSettings & { readonly json?: boolean }>();

@@ -27,14 +27,14 @@ interface RestoreSettings extends SequencerSettings {
 
 export function addBackupCommands(root: Command): void {
   const backup = root.command("backup").summary("writes a backup to standard output").description(ABOUT_BACKUP);
-  addOptions(backup, [DATADIR]).action(async () => {
+  addOptions(backup, DATADIR).action(async () => {
     const dir = folderOf(root) ?? backup.opts<SequencerSettings>().datadir;
     if (process.stdout.isTTY)
       throw new MojaveError("usage", "A backup is not text: send it to a file, with mojave-sequencer backup > FILE");
     await pipeline(await readBackup(dir), process.stdout, { end: false });
   });
   const restore = root.command("restore").summary("fills an empty folder from a backup").description(ABOUT_RESTORE);
-  addOptions(restore, [DATADIR, NETWORK])
+  addOptions(restore, { ...DATADIR, ...NETWORK })
     .option("--id <pod>", "name of the sequencer that will run on the folder", "standalone")
     .option("--replace", "replaces the folder; one with a key that the backup lacks is kept beside it")
     .action(async () => {

@@ -1,9 +1,11 @@
 /** `mojave-sequencer custody` and `custody plan`: show the bridge's multisig signers, and plan a change of them. */
+
+import { type ConfigOf, setting } from "@coracle/pod";
 import type { Command } from "commander";
 import type { CustodyRecords } from "../custody/overview.ts";
 import { callOperator } from "../operator/client.ts";
-import { type CustodySettings, SIGNER_URLS } from "../options/custody.ts";
-import { addOptions, integer } from "../options/table.ts";
+import { SIGNER_URLS } from "../options/custody.ts";
+import { addOptions } from "../options/table.ts";
 import { DATADIR } from "../sequencer/settings.ts";
 import { folderOf } from "./operator-commands.ts";
 
@@ -15,10 +17,9 @@ then to the sequencers. Every key must be that of a signer in SIGNER_URLS that a
   mojave-sequencer custody plan --threshold 2                # all signers
   mojave-sequencer custody plan --threshold 2 KEY KEY KEY    # these`;
 
-interface Settings extends CustodySettings {
-  readonly datadir: string;
-  readonly json?: boolean;
-}
+const OPTIONS = { ...DATADIR, ...SIGNER_URLS, json: setting.boolean({ help: "prints JSON" }) };
+
+type Settings = ConfigOf<typeof OPTIONS>;
 
 export function addCustodyCommands(root: Command): void {
   const custody = root
@@ -31,19 +32,23 @@ export function addCustodyCommands(root: Command): void {
     const overview = await import("../custody/overview.ts");
     return { ...overview, records, signers: await overview.querySigners(urls) };
   };
-  addOptions(custody, [DATADIR, SIGNER_URLS])
-    .option("--json", "prints JSON")
-    .action(async () => {
-      const { overviewOf, overviewText, records, signers } = await gather();
-      const overview = overviewOf(records, signers);
-      process.stdout.write(`${custody.opts<Settings>().json ? JSON.stringify(overview) : overviewText(overview)}\n`);
-      if (overview.problem !== undefined) process.exitCode = 1;
-    });
+  addOptions(custody, OPTIONS).action(async () => {
+    const { overviewOf, overviewText, records, signers } = await gather();
+    const overview = overviewOf(records, signers);
+    process.stdout.write(`${custody.opts<Settings>().json ? JSON.stringify(overview) : overviewText(overview)}\n`);
+    if (overview.problem !== undefined) process.exitCode = 1;
+  });
   const plan = custody.command("plan").summary("prints the setting that moves the deposits to other signers");
-  plan
+  const threshold = setting.integer({
+    placeholder: "<count>",
+    help: "how many of them must sign",
+    required: true,
+    min: 1,
+    max: 100,
+  });
+  addOptions(plan, { threshold })
     .description(ABOUT_PLAN)
     .argument("[keys...]", "the public keys of the new vault (default: those of all signers)")
-    .requiredOption("--threshold <count>", "how many of them must sign", integer(1, 100))
     .action(async (keys: readonly string[], { threshold }: { readonly threshold: number }) => {
       const { planCustody, records, signers } = await gather();
       process.stdout.write(`${planCustody(records, signers, { threshold, keys })}\n`);

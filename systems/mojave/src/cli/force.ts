@@ -1,7 +1,8 @@
 /** `mojave-node force`: writes a signed transaction to Bitcoin, from where the sequencers must take it. */
 import { type Bytes, decodeTransaction, fromHex, toChecksumAddress, toHex } from "@coracle/evm";
+import { type ConfigOf, setting } from "@coracle/pod";
 import { Command } from "commander";
-import { BITCOIN_OPTIONS, type BitcoinSettings, requireBitcoinAddress } from "../bitcoin/access.ts";
+import { BITCOIN_OPTIONS, requireBitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
 import { rpcOf } from "../bitcoin/rpc.ts";
 import { MojaveError, messageOf } from "../errors.ts";
@@ -9,22 +10,24 @@ import { whyIgnored } from "../forced/envelope.ts";
 import { DEADLINE_BLOCKS } from "../forced/queue.ts";
 import { sendForced } from "../forced/send.ts";
 import { readNetwork } from "../network/network.ts";
-import { addOptions, integer, type OptionRow } from "../options/table.ts";
+import { addOptions } from "../options/table.ts";
 
-interface Settings extends BitcoinSettings {
-  readonly network?: string;
-  readonly feeRate?: number;
-}
-
-const OPTIONS: readonly OptionRow[] = [
-  { flags: "--network <name|file>", env: "ETHREX_NETWORK", help: "the rollup's genesis (default: testnet)" },
+const OPTIONS = {
+  network: setting.string({
+    placeholder: "<name|file>",
+    env: "ETHREX_NETWORK",
+    help: "the rollup's genesis (default: testnet)",
+  }),
   ...BITCOIN_OPTIONS,
-  {
-    flags: "--fee-rate <satoshis>",
+  feeRate: setting.integer({
+    placeholder: "<satoshis>",
     help: "the fee on Bitcoin for each virtual byte (default: the Bitcoin node's estimate)",
-    parse: integer(1, 10_000),
-  },
-];
+    min: 1,
+    max: 10_000,
+  }),
+};
+
+type Settings = ConfigOf<typeof OPTIONS>;
 
 export const forceCommand = (): Command =>
   addOptions(new Command("force").exitOverride(), OPTIONS)

@@ -136,7 +136,7 @@ const ROWS: readonly Row[] = [
 
 export function addOperatorCommands(root: Command): void {
   for (const { name, help, options = [], arguments: words = [], call = name, readsInput, text, exitCode } of ROWS) {
-    const command = addOptions(root.command(name).description(help), [DATADIR]);
+    const command = addOptions(root.command(name).description(help), DATADIR);
     for (const [flags, about] of options) command.option(flags, about);
     for (const [word, about] of words) command.argument(`<${word}>`, about);
     command.option("--json", "prints JSON").action(async () => {

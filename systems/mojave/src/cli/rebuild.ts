@@ -4,14 +4,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
+import { type ConfigOf, setting } from "@coracle/pod";
 import type { Command } from "commander";
-import {
-  BITCOIN_OPTIONS,
-  type BitcoinSettings,
-  FIRST_REVEAL,
-  FROM_HEIGHT,
-  requireBitcoinAddress,
-} from "../bitcoin/access.ts";
+import { BITCOIN_OPTIONS, FIRST_REVEAL, FROM_HEIGHT, requireBitcoinAddress } from "../bitcoin/access.ts";
 import { MojaveError } from "../errors.ts";
 import { NETWORK } from "../options/common.ts";
 import { addOptions } from "../options/table.ts";
@@ -24,18 +19,22 @@ rotated, the newest is needed. The work needs as much room in TMPDIR as a sequen
 
   mojave-sequencer rebuild --bitcoin.url URL > rollup`;
 
-interface Settings extends BitcoinSettings {
-  readonly network: string;
-  readonly fromHeight?: number;
-  readonly firstReveal?: string;
-  readonly backup?: string;
-}
+const OPTIONS = {
+  ...NETWORK,
+  ...BITCOIN_OPTIONS,
+  ...FROM_HEIGHT,
+  ...FIRST_REVEAL,
+  backup: setting.string({
+    placeholder: "<file>",
+    help: "an earlier backup, for its key and its blocks; only later blocks are rebuilt",
+  }),
+};
+
+type Settings = ConfigOf<typeof OPTIONS>;
 
 export function addRebuildCommand(root: Command): void {
   const command = root.command("rebuild").summary("writes a backup from the blocks on Bitcoin").description(ABOUT);
-  addOptions(command, [NETWORK, ...BITCOIN_OPTIONS, FROM_HEIGHT, FIRST_REVEAL])
-    .option("--backup <file>", "an earlier backup, for its key and its blocks; only later blocks are rebuilt")
-    .action(() => run(command.opts<Settings>()));
+  addOptions(command, OPTIONS).action(() => run(command.opts<Settings>()));
 }
 
 async function run(settings: Settings): Promise<void> {

@@ -36,14 +36,14 @@ function program(argv: readonly string[]): Command {
   addRebuildCommand(root);
   addAuditCommand(root);
   addCustodyCommands(root);
-  const stop = addOptions(root.command("stop").description("stops the process that runs in the background"), [DATADIR]);
+  const stop = addOptions(root.command("stop").description("stops the process that runs in the background"), DATADIR);
   stop.action(async () => {
     const { stopInBackground } = await import("./background.ts");
     const dir = folderOf(root) ?? stop.opts<SequencerSettings>().datadir;
     const isStopped = await stopInBackground({ component: "sequencer", dir });
     process.stdout.write(isStopped ? "stopped\n" : `no sequencer runs in the background on ${dir}\n`);
   });
-  const key = addOptions(root.command("get-pub-key").description("prints the public key of node.key"), [DATADIR]);
+  const key = addOptions(root.command("get-pub-key").description("prints the public key of node.key"), DATADIR);
   key.action(async () => {
     const { nodeKeyIn, publicKeyOf } = await import("../sequencer/node-files.ts");
     const dir = folderOf(root) ?? key.opts<SequencerSettings>().datadir;

@@ -1,39 +1,32 @@
 /** `mojave-node verify-l1`: compares the commitments on Bitcoin with a node's blocks. */
 import { encodeRequest, jsonRpc } from "@coracle/base/json-rpc";
 import { type Address, fromHex, toChecksumAddress, toQuantity } from "@coracle/evm";
+import { type ConfigOf, setting } from "@coracle/pod";
 import { Command } from "commander";
-import {
-  BITCOIN_OPTIONS,
-  type BitcoinSettings,
-  FIRST_REVEAL,
-  FROM_HEIGHT,
-  requireBitcoinAddress,
-} from "../bitcoin/access.ts";
+import { BITCOIN_OPTIONS, FIRST_REVEAL, FROM_HEIGHT, requireBitcoinAddress } from "../bitcoin/access.ts";
 import { MojaveError, messageOf } from "../errors.ts";
-import { addOptions, type OptionRow } from "../options/table.ts";
+import { addOptions } from "../options/table.ts";
 import type { MinedCommitment } from "../settlement/reader.ts";
 import type { NodeBlock, RollupNode, Verification } from "../settlement/verify.ts";
 
-interface Settings extends BitcoinSettings {
-  readonly node: string;
-  readonly "sequencer.address"?: string;
-  readonly fromHeight?: number;
-  readonly firstReveal?: string;
-  readonly json?: boolean;
-}
-
-const OPTIONS: readonly OptionRow[] = [
-  { flags: "--node <url>", help: "JSON-RPC of the node to compare with", default: "http://127.0.0.1:8545" },
+const OPTIONS = {
+  node: setting.string({
+    placeholder: "<url>",
+    help: "JSON-RPC of the node to compare with",
+    default: "http://127.0.0.1:8545",
+  }),
   ...BITCOIN_OPTIONS,
-  {
-    flags: "--sequencer.address <account>",
+  "sequencer.address": setting.string({
+    placeholder: "<account>",
     env: "SEQUENCER_ADDRESS",
     help: "the account whose commitments count (default: the signer of the node's first block)",
-  },
-  FROM_HEIGHT,
-  FIRST_REVEAL,
-  { flags: "--json", help: "prints the result as JSON" },
-];
+  }),
+  ...FROM_HEIGHT,
+  ...FIRST_REVEAL,
+  json: setting.boolean({ help: "prints the result as JSON" }),
+};
+
+type Settings = ConfigOf<typeof OPTIONS>;
 
 function accountIn(text: string | undefined): Address | undefined {
   try {

@@ -1,26 +1,25 @@
 /** The command-line options that name the bridge's multisig and the URLs of its signers. */
-import { InvalidArgumentError } from "commander";
-import type { OptionRow } from "./table.ts";
 
-/** The result of commander's `opts()`. */
-export interface CustodySettings {
-  readonly custody?: string;
-  readonly "signer.urls"?: readonly string[];
-}
+import { setting } from "@coracle/pod";
+import { InvalidArgumentError } from "commander";
 
 const MAX_SIGNERS = 32;
 
-export const CUSTODY: OptionRow = {
-  flags: "--custody <text>",
-  env: "CUSTODY",
-  help: "the vaults of the deposits, oldest first, such as 0;2:KEY,KEY,KEY; `mojave-sequencer custody plan` prints it (default: none)",
+export const CUSTODY = {
+  custody: setting.string({
+    placeholder: "<text>",
+    env: "CUSTODY",
+    help: "the vaults of the deposits, oldest first, such as 0;2:KEY,KEY,KEY; `mojave-sequencer custody plan` prints it (default: none)",
+  }),
 };
 
-export const SIGNER_URLS: OptionRow = {
-  flags: "--signer.urls <urls>",
-  env: "SIGNER_URLS",
-  help: "the signers, separated by commas; if they require a token, set SIGNER_TOKEN or SIGNER_TOKEN_FILE",
-  parse: parseUrls,
+export const SIGNER_URLS = {
+  "signer.urls": setting.custom({
+    placeholder: "<urls>",
+    env: "SIGNER_URLS",
+    help: "the signers, separated by commas; if they require a token, set SIGNER_TOKEN or SIGNER_TOKEN_FILE",
+    parse: parseUrls,
+  }),
 };
 
 function parseUrls(text: string): readonly string[] {

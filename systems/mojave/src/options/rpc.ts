@@ -1,12 +1,7 @@
 /** The options of JSON-RPC that sequencers and nodes share. */
 import { type RpcLimits, rpcNamespaces } from "@coracle/evm";
+import { type ConfigOf, setting } from "@coracle/pod";
 import { InvalidArgumentError } from "commander";
-import { integer, type OptionRow } from "./table.ts";
-
-export interface RpcSettings {
-  readonly "http.api"?: readonly string[];
-  readonly "rpc.maxAnswerBytes"?: number;
-}
 
 /** Parses a list of namespaces, separated by commas. */
 export function namespaces(text: string): readonly string[] {
@@ -15,20 +10,22 @@ export function namespaces(text: string): readonly string[] {
   throw new InvalidArgumentError(`Expected some of ${rpcNamespaces.join(",")}.`);
 }
 
-export const RPC_OPTIONS: readonly OptionRow[] = [
-  {
-    flags: "--http.api <names>",
+export const RPC_OPTIONS = {
+  "http.api": setting.custom({
+    placeholder: "<names>",
     env: "ETHREX_HTTP_API",
     help: "namespaces of JSON-RPC, such as eth,net,web3 (default: all)",
     parse: namespaces,
-  },
-  {
-    flags: "--rpc.max-answer-bytes <size>",
+  }),
+  "rpc.maxAnswerBytes": setting.integer({
+    placeholder: "<size>",
     env: "RPC_MAX_ANSWER_BYTES",
     help: "bytes of a trace, a simulation, or a list of logs or receipts (default: 64 MiB with 2 GiB of memory)",
-    parse: integer(1 << 20, 500 << 20),
-  },
-];
+    min: 1 << 20,
+    max: 500 << 20,
+  }),
+};
 
-export const rpcLimits = ({ "rpc.maxAnswerBytes": maxAnswerBytes }: RpcSettings): Partial<RpcLimits> =>
-  maxAnswerBytes === undefined ? {} : { maxAnswerBytes };
+export const rpcLimits = ({
+  "rpc.maxAnswerBytes": maxAnswerBytes,
+}: ConfigOf<typeof RPC_OPTIONS>): Partial<RpcLimits> => (maxAnswerBytes === undefined ? {} : { maxAnswerBytes });

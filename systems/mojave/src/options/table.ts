@@ -1,58 +1,51 @@
-/** The options of mojave's commands as tables. Each row has an option and its environment variable. */
-import { listenHost } from "@coracle/pod";
+/**
+ * Turns settings of `@coracle/pod` into commander's options, since mojave's programs have subcommands. A setting's key
+ * is its name in `opts()`. Unlike with `loadConfig`, only a setting that names an environment variable has one.
+ */
+import { type ConfigSpec, flagName, listenHost, PodError, type Setting, setting } from "@coracle/pod";
 import { type Command, InvalidArgumentError, Option } from "commander";
 
-export interface OptionRow {
-  /** In commander's form, such as `--http.port <port>`. */
-  readonly flags: string;
-  readonly help: string;
-  readonly env?: string;
-  readonly default?: unknown;
-  readonly parse?: (text: string) => unknown;
-  /**
-   * Set if the option exists only because other programs of the Mojave network have it. Says why it has no effect here.
-   */
-  readonly ignored?: string;
-}
+export const PORT = { placeholder: "<port>", min: 0, max: 65_535 };
 
-/** Parses an integer within these bounds. */
-export const integer =
-  (min: number, max: number) =>
-  (text: string): number => {
-    const value = text.trim() === "" ? Number.NaN : Number(text);
-    if (Number.isInteger(value) && value >= min && value <= max) return value;
-    throw new InvalidArgumentError(`Expected a whole number from ${min} to ${max}.`);
-  };
+/** An address to listen on. */
+export const ADDRESS = { placeholder: "<address>", parse: (text: string): string => listenHost(text) };
 
-export const port = integer(0, 65_535);
+/** An option that exists only because other programs of the Mojave network have it. `reason` says why it has no effect. */
+export const ignored = (reason: string, placeholder = "") => ({
+  ...setting.string({ help: reason, placeholder }),
+  isIgnored: true,
+});
 
-/** Parses the address to listen on. */
-export const host = (text: string): string => listenHost(text);
-
-export const boolean = (text: string): boolean => {
-  if (text === "true" || text === "false") return text === "true";
-  throw new InvalidArgumentError("Expected true or false.");
-};
-
-export function addOptions(command: Command, rows: readonly OptionRow[]): Command {
-  for (const row of rows) {
-    const option = new Option(row.flags, row.help);
-    if (row.default !== undefined) option.default(row.default);
+export function addOptions(command: Command, spec: ConfigSpec): Command {
+  for (const [key, declared] of Object.entries(spec)) {
+    const { help, env, placeholder } = declared;
+    // A switch that is on by default can only be turned off.
+    const flag = flagName(!placeholder && declared.default === true ? `no-${key}` : key);
+    const option = new Option(placeholder ? `${flag} ${placeholder}` : flag, help).hideHelp("isIgnored" in declared);
+    if (declared.default !== undefined && !option.negate) option.default(declared.default);
     // Treat an empty variable as unset, since manifests write `value: ""` for that.
-    if (row.env !== undefined && process.env[row.env] !== "") option.env(row.env);
-    if (row.parse) option.argParser(row.parse);
-    if (row.ignored !== undefined) option.hideHelp();
-    command.addOption(option);
+    if (env !== undefined && process.env[env] !== "") option.env(env);
+    if (placeholder && !option.variadic) option.argParser(parserOf(declared));
+    command.addOption(option.makeOptionMandatory(declared.required));
   }
   return command;
 }
 
+/** Commander names the option only in its own kind of error. */
+const parserOf =
+  (declared: Setting<unknown>) =>
+  (text: string): unknown => {
+    try {
+      return declared.parse(text);
+    } catch (error) {
+      throw error instanceof PodError ? new InvalidArgumentError(`${error.message.replace(/^e/, "E")}.`) : error;
+    }
+  };
+
 /** Messages about the given options that have no effect. */
-export function ignoredOptions(command: Command, rows: readonly OptionRow[]): readonly string[] {
-  return rows.flatMap(({ flags, ignored }) => {
-    const option = new Option(flags);
-    const source = command.getOptionValueSource(option.attributeName());
-    const isGiven = source === "cli" || source === "env";
-    return ignored !== undefined && isGiven ? [`${option.long} has no effect here: ${ignored}`] : [];
-  });
+export function ignoredOptions(command: Command, spec: ConfigSpec): readonly string[] {
+  const isGiven = (key: string) => ["cli", "env"].includes(command.getOptionValueSource(key) ?? "");
+  return Object.entries(spec)
+    .filter(([key, declared]) => "isIgnored" in declared && isGiven(key))
+    .map(([key, { help }]) => `${flagName(key)} has no effect here: ${help}`);
 }

@@ -1,48 +1,35 @@
 /** All settings of `mojave-prover`. */
+
+import { type ConfigOf, setting } from "@coracle/pod";
 import { HEALTH_OPTIONS, LOG_LEVEL, NETWORK, NO_DAEMON } from "../options/common.ts";
 import { defaultDir } from "../options/data-dir.ts";
-import { host, integer, type OptionRow, port } from "../options/table.ts";
+import { ADDRESS, ignored, PORT } from "../options/table.ts";
 
-/** The result of commander's `opts()`. */
-export interface ProverSettings {
-  readonly datadir: string;
-  readonly network: string;
-  readonly "prover.host"?: string;
-  readonly "prover.port": number;
-  readonly "prover.queueCapacity": number;
-  readonly "prover.private_key"?: string;
-  readonly "health.addr"?: string;
-  readonly "health.port": number;
-  readonly "log.level"?: string;
-  readonly daemon: boolean;
-}
-
-export const PROVER_OPTIONS: readonly OptionRow[] = [
-  {
-    flags: "--datadir <dir>",
+export const PROVER_OPTIONS = {
+  datadir: setting.string({
+    placeholder: "<dir>",
     env: "ETHREX_DATADIR",
     help: "folder for the prover's key",
     default: defaultDir("prover"),
-  },
-  NETWORK,
-  { flags: "--prover.host <address>", help: "address where sequencers send batches (default: see below)", parse: host },
-  { flags: "--prover.port <port>", help: "port where sequencers send batches", default: 3900, parse: port },
-  {
-    flags: "--prover.queue-capacity <count>",
+  }),
+  ...NETWORK,
+  "prover.host": setting.custom({ ...ADDRESS, help: "address where sequencers send batches (default: see below)" }),
+  "prover.port": setting.integer({ ...PORT, help: "port where sequencers send batches", default: 3900 }),
+  "prover.queueCapacity": setting.integer({
+    placeholder: "<count>",
     help: "maximum number of waiting batches",
     default: 100,
-    parse: integer(1, 10_000),
-  },
-  {
-    flags: "--prover.private_key <hex>",
+    min: 1,
+    max: 10_000,
+  }),
+  "prover.private_key": setting.string({
+    placeholder: "<hex>",
     help: "the private key; other users can see it on the command line, so set PRIVATE_KEY or PRIVATE_KEY_FILE instead",
-  },
+  }),
   ...HEALTH_OPTIONS,
-  LOG_LEVEL,
-  {
-    flags: "--prover.aligned-mode [enabled]",
-    help: "",
-    ignored: "this prover signs what it has executed, and makes no validity proofs",
-  },
-  NO_DAEMON,
-];
+  ...LOG_LEVEL,
+  "prover.alignedMode": ignored("this prover signs what it has executed, and makes no validity proofs", "[enabled]"),
+  ...NO_DAEMON,
+};
+
+export type ProverSettings = ConfigOf<typeof PROVER_OPTIONS>;
