@@ -22,7 +22,9 @@ function recorder(rows) {
 async function metricsOf(system) {
   const rows = new Map();
   const anything = recorder(rows);
-  for (const file of sources(`systems/${system}`).filter(({ text }) => /new (Counter|Gauge|Histogram)/.test(text))) {
+  for (const file of sources(`systems/${system}`).filter(({ text }) =>
+    /new (Counter|Gauge|Histogram)|addGauges/.test(text),
+  )) {
     for (const [, name, help] of file.text.matchAll(new RegExp(`"(${system}_\\w+)",\\s+(?:help: )?"(.+?)",`, "g")))
       if (!rows.has(name)) rows.set(name, ["", help]);
     if (!file.path.endsWith("metrics.ts")) continue;

@@ -24,7 +24,7 @@ const metricsIn = (text: string): readonly string[] =>
 
 it("mojave exports every metric that the dashboard and the alerts use", () => {
   const registry = new Registry();
-  registerNode([registry], undefined as never);
+  registerNode(registry, undefined as never);
   registerCalls([registry]);
   registerSequencer(registry).observe(undefined as never);
   registerSettlementMetrics(registry, undefined as never);

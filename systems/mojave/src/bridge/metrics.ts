@@ -1,11 +1,10 @@
 /** The bridge's Prometheus gauges. */
 import { bridgeGauges } from "@coracle/bridge";
-import { Gauge, type Registry } from "prom-client";
+import type { Registry } from "prom-client";
+import { addGauges, type GaugeTable } from "../gauges.ts";
 import type { BridgeStatus } from "./status.ts";
 
-type Row = readonly [help: string, value: (status: BridgeStatus, nowMs: number) => number];
-
-const GAUGES: Readonly<Record<string, Row>> = {
+const GAUGES: GaugeTable<BridgeStatus> = {
   ...bridgeGauges,
   waiting_withdrawals: ["Withdrawals that are neither paid nor returned", (status) => status.withdrawalsWaiting],
   bridge_problem: [
@@ -15,13 +14,5 @@ const GAUGES: Readonly<Record<string, Row>> = {
 };
 
 export function registerBridgeMetrics(registry: Registry, status: () => BridgeStatus): void {
-  for (const [name, [help, value]] of Object.entries(GAUGES))
-    new Gauge({
-      name: `mojave_${name}`,
-      help,
-      registers: [registry],
-      collect() {
-        this.set(value(status(), Date.now()));
-      },
-    });
+  addGauges(registry, "mojave_", GAUGES, status);
 }

@@ -7,7 +7,7 @@ import { closeSync, openSync, readFileSync } from "node:fs";
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { privateFolder } from "@coracle/pod";
+import { podIdentity, privateFolder } from "@coracle/pod";
 import { MojaveError } from "../errors.ts";
 
 export interface BackgroundProcess {
@@ -52,10 +52,16 @@ export async function startInBackground(where: BackgroundProcess, argv: readonly
   return { pid: child.pid as number, log };
 }
 
-/** As `startInBackground`, and prints where the process and its log are. */
-export async function startDaemon(where: BackgroundProcess, argv: readonly string[]): Promise<void> {
-  const { pid, log } = await startInBackground(where, argv);
-  process.stdout.write(`mojave-${where.component} runs as process ${pid}; its log is ${log}\n`);
+/** Runs a server in this process or, unless that is in a pod or has `--no-daemon`, starts it in the background. */
+export async function startServer(
+  component: string,
+  { daemon, datadir: dir }: { readonly daemon: boolean; readonly datadir: string },
+  argv: readonly string[],
+  run: () => Promise<void>,
+): Promise<void> {
+  if (!daemon || podIdentity().inKubernetes) return run().then(notifyStarted);
+  const { pid, log } = await startInBackground({ component, dir }, argv);
+  process.stdout.write(`mojave-${component} runs as process ${pid}; its log is ${log}\n`);
 }
 
 function started(child: ChildProcess, log: string, begin: number): Promise<void> {

@@ -1,5 +1,6 @@
-/** Runs the command line of any of mojave's programs. */
+/** What the command lines of mojave's programs have in common. */
 import { type Command, CommanderError } from "commander";
+import { startServer, stopDaemon } from "./background.ts";
 
 /** Resolves with the exit code. Rejects with the error of the command. */
 export async function runCommandLine(program: Command, argv: readonly string[]): Promise<number> {
@@ -10,4 +11,21 @@ export async function runCommandLine(program: Command, argv: readonly string[]):
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
     throw error;
   }
+}
+
+/** Makes the server the program's action, and adds the commands `init` and `stop`. */
+export function addServerCommands(
+  root: Command,
+  component: string,
+  argv: readonly string[],
+  serve: () => Promise<void>,
+): void {
+  const start = () => startServer(component, root.opts(), argv, serve);
+  root.action(start);
+  // Earlier versions of Mojave's own program required `init`, so it is still accepted.
+  root.command("init", { hidden: true }).description("the same as without a command").action(start);
+  root
+    .command("stop")
+    .description(`stops the ${component} that runs in the background, in the folder of --datadir`)
+    .action(async () => void process.stdout.write(`${await stopDaemon({ component, dir: root.opts().datadir })}\n`));
 }

@@ -2,15 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { pause } from "@coracle/base/async";
-import {
-  createLogger,
-  type HealthServer,
-  type LogLevel,
-  listenHost,
-  podIdentity,
-  runPod,
-  serveHealth,
-} from "@coracle/pod";
+import { type HealthServer, runPod } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
 import { registerBridgeMetrics } from "../bridge/metrics.ts";
@@ -30,25 +22,19 @@ import { logDirIn, type Sequencer } from "../sequencer/open.ts";
 import { serversOf } from "../sequencer/servers.ts";
 import type { SequencerSettings } from "../sequencer/settings.ts";
 import { leaderTasks } from "../sequencer/tasks.ts";
+import { GRACE_MS, serverContext } from "../server-context.ts";
 import { registerSettlementMetrics } from "../settlement/metrics.ts";
 import { notifyStarted } from "./background.ts";
 
-/** Kubernetes gives pods 60 s to stop. */
-const GRACE_MS = 50_000;
-
 /** Resolves once the sequencer serves. A signal ends the process. `notes` are written to the log. */
 export async function runSequencer(settings: SequencerSettings, notes: readonly string[]): Promise<void> {
-  const { name, inKubernetes } = podIdentity();
-  const level = settings["log.level"] as LogLevel;
-  const logger = createLogger({ level, fields: inKubernetes ? { pod: name } : {} });
-  for (const note of notes) logger.warn(note);
+  const { inKubernetes, logger, host, startHealth } = serverContext(settings, notes);
   const key = configuredKey(settings.private_key, process.env);
   const network = await readNetwork(settings.network);
   // In a cluster, an empty disk may belong to a rollup that exists. There the leader's bridge refuses instead.
   const isNew = !inKubernetes && !existsSync(logDirIn(settings.datadir));
   if (isNew && bitcoinAddress(settings) && !hasWithdrawals(network)) throw new MojaveError("config", NO_CONTRACT);
-  const host = inKubernetes ? listenHost() : "127.0.0.1";
-  const health = await serveHealth({ host: settings["health.addr"] ?? host, port: settings["health.port"] });
+  const health = await startHealth();
   health.hold("starting");
   const metrics = registerMetrics(health.metrics);
   const member = await openMember({ settings, network, host, metrics: metrics.log, logger });

@@ -19,10 +19,7 @@ private key is in PRIVATE_KEY or in the file that PRIVATE_KEY_FILE names; withou
 
 Exit codes: 0 done, 1 refused or not healthy, 2 wrong usage or settings, 3 nobody answered.`;
 
-export const runSequencerProgram = async (argv: readonly string[]): Promise<number> =>
-  runCommandLine(program(argv), argv);
-
-function program(argv: readonly string[]): Command {
+export function runSequencerProgram(argv: readonly string[]): Promise<number> {
   const root = new Command("mojave-sequencer")
     .description("Makes the rollup's blocks, or stands by to take over")
     .enablePositionalOptions()
@@ -49,7 +46,7 @@ function program(argv: readonly string[]): Command {
     const dir = folderOf(root) ?? key.opts<SequencerSettings>().datadir;
     process.stdout.write(`${publicKeyOf(await nodeKeyIn(dir))}\n`);
   });
-  return root;
+  return runCommandLine(root, argv);
 }
 
 const addRun = (command: Command, argv: readonly string[]): void =>

@@ -1,6 +1,5 @@
 /** The commands and options of `mojave-signer`. */
 import { joinHostPort } from "@coracle/base/address";
-import { podIdentity } from "@coracle/pod";
 import { Command } from "commander";
 import type { SignerStatus } from "../custody/client.ts";
 import { MojaveError } from "../errors.ts";
@@ -8,7 +7,7 @@ import { textOf } from "../operator/client.ts";
 import { addOptions } from "../options/table.ts";
 import { importKey, keyText, readKey, readOrCreateKey } from "../signer/key.ts";
 import { SIGNER_OPTIONS, type SignerSettings } from "../signer/settings.ts";
-import { notifyStarted, startDaemon, stopDaemon } from "./background.ts";
+import { startServer, stopDaemon } from "./background.ts";
 import { runCommandLine } from "./command-line.ts";
 
 const HELP = `
@@ -38,28 +37,19 @@ const COMMANDS: readonly Row[] = [
   ],
 ];
 
-export const runSignerProgram = async (argv: readonly string[]): Promise<number> => runCommandLine(program(argv), argv);
-
-function program(argv: readonly string[]): Command {
+export function runSignerProgram(argv: readonly string[]): Promise<number> {
   const root = new Command("mojave-signer")
     .description("Holds one key of the deposits' vault, and signs the payouts that it has derived from Bitcoin")
     .addHelpText("after", HELP)
     .exitOverride();
-  addOptions(root, SIGNER_OPTIONS).action(() => start(root.opts<SignerSettings>(), argv));
+  const serve = async () => (await import("../signer/run.ts")).runSigner(root.opts<SignerSettings>());
+  addOptions(root, SIGNER_OPTIONS).action(() => startServer("signer", root.opts(), argv, serve));
   for (const [name, help, run] of COMMANDS)
     root
       .command(name)
       .description(help)
       .action(async () => void process.stdout.write(`${await run(root.opts<SignerSettings>())}\n`));
-  return root;
-}
-
-async function start(settings: SignerSettings, argv: readonly string[]): Promise<void> {
-  if (settings.daemon && !podIdentity().inKubernetes)
-    return startDaemon({ component: "signer", dir: settings.datadir }, argv);
-  const { runSigner } = await import("../signer/run.ts");
-  await runSigner(settings);
-  notifyStarted();
+  return runCommandLine(root, argv);
 }
 
 async function exportKey({ keyFile }: SignerSettings): Promise<string> {

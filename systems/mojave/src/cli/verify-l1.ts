@@ -1,10 +1,11 @@
 /** `mojave-node verify-l1`: compares the commitments on Bitcoin with a node's blocks. */
 import { encodeRequest, jsonRpc } from "@coracle/base/json-rpc";
-import { type Address, fromHex, toChecksumAddress, toQuantity } from "@coracle/evm";
+import { toChecksumAddress, toQuantity } from "@coracle/evm";
 import { type ConfigOf, setting } from "@coracle/pod";
 import { Command } from "commander";
 import { BITCOIN_OPTIONS, FIRST_REVEAL, FROM_HEIGHT, requireBitcoinAddress } from "../bitcoin/access.ts";
 import { MojaveError, messageOf } from "../errors.ts";
+import { sequencerAccount } from "../options/account.ts";
 import { addOptions } from "../options/table.ts";
 import type { MinedCommitment } from "../settlement/reader.ts";
 import type { NodeBlock, RollupNode, Verification } from "../settlement/verify.ts";
@@ -28,14 +29,6 @@ const OPTIONS = {
 
 type Settings = ConfigOf<typeof OPTIONS>;
 
-function accountIn(text: string | undefined): Address | undefined {
-  try {
-    return text ? fromHex(text, 20) : undefined;
-  } catch (error) {
-    throw new MojaveError("usage", `--sequencer.address: ${messageOf(error)}`, { cause: error });
-  }
-}
-
 /** If there is a difference or no commitment, prints that and then rejects. */
 export const verifyCommand = (): Command =>
   addOptions(new Command("verify-l1").exitOverride(), OPTIONS)
@@ -56,7 +49,7 @@ export const verifyCommand = (): Command =>
       const result = await verifyCommitments({
         bitcoin: connectBitcoin(address),
         node: rollupNode(settings.node),
-        sequencer: accountIn(settings["sequencer.address"]),
+        sequencer: sequencerAccount(settings["sequencer.address"]),
         fromHeight: settings.fromHeight,
         firstReveal: settings.firstReveal,
       });

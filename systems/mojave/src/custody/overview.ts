@@ -1,7 +1,7 @@
 /** Shows an operator the bridge's multisig (vault) and its signers, and plans the CUSTODY setting for a change. */
 
 import { MojaveError, messageOf } from "../errors.ts";
-import { readToken } from "../options/token.ts";
+import { readSecret } from "../options/token.ts";
 import { connectSigner, type SignerStatus } from "./client.ts";
 import { printable } from "./protocol.ts";
 import { parseCustody } from "./setting.ts";
@@ -34,7 +34,7 @@ export interface CustodyOverview extends CustodyRecords {
 }
 
 export function querySigners(urls: readonly string[], signal?: AbortSignal): Promise<readonly SignerReport[]> {
-  const token = readToken("SIGNER_TOKEN");
+  const token = readSecret("SIGNER_TOKEN");
   const query = (url: string) =>
     connectSigner(url, token)
       .status(signal)

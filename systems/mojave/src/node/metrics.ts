@@ -1,10 +1,10 @@
 /** A node's Prometheus metrics. */
 import { registerRpcMetrics } from "@coracle/pod";
-import { Gauge, type Registry } from "prom-client";
+import type { Registry } from "prom-client";
+import { addGauges, type GaugeTable } from "../gauges.ts";
 import type { MojaveNode } from "./open.ts";
 
-/** Values that are read when Prometheus asks. */
-const NOW: Readonly<Record<string, readonly [help: string, value: (node: MojaveNode) => number]>> = {
+const GAUGES: GaugeTable<MojaveNode> = {
   height: ["Height of the newest block", ({ node }) => Number(node.chain.head.number)],
   block_age_seconds: ["Age of the newest block", ({ node }) => Date.now() / 1000 - Number(node.chain.head.timestamp)],
   behind_blocks: ["Blocks that sources have and this node lacks", ({ behind }) => Number(behind)],
@@ -24,16 +24,8 @@ const NOW: Readonly<Record<string, readonly [help: string, value: (node: MojaveN
   pool_transactions: ["Transactions that wait for a block", ({ node }) => node.pool.size.all],
 };
 
-export function registerMetrics(registers: readonly Registry[], node: MojaveNode): void {
-  for (const [name, [help, value]] of Object.entries(NOW))
-    new Gauge({
-      name: `mojave_node_${name}`,
-      help,
-      registers: [...registers],
-      collect() {
-        this.set(value(node));
-      },
-    });
+export function registerMetrics(registry: Registry, node: MojaveNode): void {
+  addGauges(registry, "mojave_node_", GAUGES, () => node);
 }
 
 /** Returns a function that counts calls of JSON-RPC. */

@@ -1,16 +1,6 @@
 /** `mojave-node`: runs a node with all its interfaces. */
 import { type Address, backendSource, type RpcServer, serveRpc } from "@coracle/evm";
-import {
-  createLogger,
-  type HealthServer,
-  type Logger,
-  type LogLevel,
-  listenHost,
-  type Phase,
-  podIdentity,
-  runPod,
-  serveHealth,
-} from "@coracle/pod";
+import { type HealthServer, type Logger, type Phase, runPod } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
 import type { CheckSettings } from "../checks/checker.ts";
 import { MojaveError } from "../errors.ts";
@@ -18,6 +8,7 @@ import { type FeedServer, serveFeed } from "../feed/serve.ts";
 import { readNetwork } from "../network/network.ts";
 import { sequencerAccount } from "../options/account.ts";
 import { rpcLimits } from "../options/rpc.ts";
+import { GRACE_MS, serverContext } from "../server-context.ts";
 import { parseBootnodes } from "./bootnodes.ts";
 import { keepPeers, knownPeers } from "./config-file.ts";
 import { jwtSecret } from "./jwt-secret.ts";
@@ -25,17 +16,9 @@ import { registerCalls, registerMetrics } from "./metrics.ts";
 import { chainDirIn, type MojaveNode, type NodeOptions, openNode } from "./open.ts";
 import type { NodeSettings } from "./settings.ts";
 
-/** Kubernetes gives pods 60 s to stop. */
-const GRACE_MS = 50_000;
-
 /** Resolves once the node serves. A signal ends the process. `notes` are written to the log. */
 export async function runNode(settings: NodeSettings, notes: readonly string[]): Promise<void> {
-  const { name, inKubernetes } = podIdentity();
-  const logger = createLogger({
-    ...(settings["log.level"] && { level: settings["log.level"] as LogLevel }),
-    fields: inKubernetes ? { pod: name } : {},
-  });
-  for (const note of notes) logger.warn(note);
+  const { inKubernetes, logger, host, startHealth } = serverContext(settings, notes);
   const { datadir: dir } = settings;
   const sealer = sequencerAccount(settings["sequencer.address"]);
   const network = await readNetwork(settings.network);
@@ -46,8 +29,7 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
   const bootnodes = parseBootnodes(peers);
   if (bootnodes.length === 0 && !fromBitcoin)
     throw new MojaveError("usage", "A node must follow others: set --bootnodes, such as 127.0.0.1:30305.");
-  const host = inKubernetes ? listenHost() : "127.0.0.1";
-  const health = await serveHealth({ host: settings["health.addr"] ?? host, port: settings["health.port"] });
+  const health = await startHealth();
   health.hold("starting");
   const { minRetainBlocks: retainedBlocks, archive: isArchive } = settings;
   const node = await openNode({
@@ -129,7 +111,7 @@ async function checkerOf(settings: NodeSettings, checks: CheckSettings): Promise
 
 function reportStatus(node: MojaveNode, health: HealthServer): void {
   health.ready("chain", () => node.lag);
-  registerMetrics([health.metrics], node);
+  registerMetrics(health.metrics, node);
   health.tell("/status", () => {
     const { number, timestamp } = node.node.chain.head;
     const { checks } = node;

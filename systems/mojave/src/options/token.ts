@@ -5,14 +5,13 @@ import { readTextSync } from "@coracle/base/text";
 import type { RequestGuard } from "@coracle/evm";
 import { MojaveError, messageOf } from "../errors.ts";
 
-type Environment = Readonly<Record<string, string | undefined>>;
 type TokenName = "PROVER_TOKEN" | "SIGNER_TOKEN";
 
 /**
  * The value of the variable, or the content of the file that `NAME_FILE` names. Undefined if neither is set. Throws
  * `config`.
  */
-export function readToken(name: TokenName, env: Environment = process.env): string | undefined {
+export function readSecret(name: TokenName | "PRIVATE_KEY", env = process.env): string | undefined {
   const file = env[`${name}_FILE`];
   if (env[name] || !file) return env[name]?.trim() || undefined;
   try {

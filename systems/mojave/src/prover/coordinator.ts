@@ -13,7 +13,7 @@ import { ProverPool, proverAddresses, type Resolve } from "./provers.ts";
 export interface ProofCoordinatorOptions {
   /** URLs separated by commas. A host name stands for all its addresses. */
   readonly provers: string;
-  /** The token that the provers require; see `readToken`. */
+  /** The token that the provers require; see `readSecret`. */
   readonly token?: string | undefined;
   /** The accounts of accepted provers. Default: every prover at those addresses is accepted. */
   readonly accounts?: readonly Address[] | undefined;

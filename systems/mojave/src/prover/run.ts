@@ -1,26 +1,21 @@
 /** `mojave-prover`: runs a prover with its probes and metrics. */
 import { addressOfKey, toHex } from "@coracle/evm";
-import { createLogger, type LogLevel, listenHost, podIdentity, runPod, serveHealth } from "@coracle/pod";
+import { runPod } from "@coracle/pod";
 import { Counter, Gauge } from "prom-client";
 import { readNetwork } from "../network/network.ts";
 import { configuredKey } from "../options/private-key.ts";
-import { readToken } from "../options/token.ts";
+import { readSecret } from "../options/token.ts";
+import { serverContext } from "../server-context.ts";
 import { keptKey } from "./key.ts";
 import { openProver, type Prover } from "./open.ts";
 import type { ProverSettings } from "./settings.ts";
 
 /** Resolves once the prover serves. A signal ends the process. `notes` are written to the log. */
 export async function runProver(settings: ProverSettings, notes: readonly string[]): Promise<void> {
-  const { name, inKubernetes } = podIdentity();
-  const logger = createLogger({
-    ...(settings["log.level"] && { level: settings["log.level"] as LogLevel }),
-    fields: inKubernetes ? { pod: name } : {},
-  });
-  for (const note of notes) logger.warn(note);
+  const { logger, host, startHealth } = serverContext(settings, notes);
   const { genesis, chainId } = await readNetwork(settings.network);
   const key = configuredKey(settings["prover.private_key"], process.env) ?? (await keptKey(settings.datadir));
-  const host = inKubernetes ? listenHost() : "127.0.0.1";
-  const health = await serveHealth({ host: settings["health.addr"] ?? host, port: settings["health.port"] });
+  const health = await startHealth();
   const registers = [health.metrics];
   const jobs = new Counter({
     name: "mojave_prover_jobs_total",
@@ -57,7 +52,7 @@ export async function runProver(settings: ProverSettings, notes: readonly string
             config: genesis.config,
             chainId,
             key,
-            token: readToken("PROVER_TOKEN"),
+            token: readSecret("PROVER_TOKEN"),
             settled: ({ id, number }, outcome, ms) => {
               const isDone = "batch" in outcome;
               jobs.inc({ result: isDone ? "proven" : "failed" });

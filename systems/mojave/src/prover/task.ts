@@ -4,7 +4,7 @@ import { type Address, type Chain, fromHex, witnessOf } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import type { LeaderTask } from "../leader/task.ts";
 import type { Network } from "../network/network.ts";
-import { readToken } from "../options/token.ts";
+import { readSecret } from "../options/token.ts";
 import type { Checkpoints } from "../records/checkpoints.ts";
 import { createProofCoordinator } from "./coordinator.ts";
 
@@ -29,7 +29,7 @@ export function proofTask(options: ProofTaskOptions): LeaderTask {
   const { genesis } = network;
   return createProofCoordinator({
     provers,
-    token: readToken("PROVER_TOKEN", env),
+    token: readSecret("PROVER_TOKEN", env),
     accounts: accountsIn(env.PROVER_ACCOUNTS),
     dir: join(dir, "witnesses"),
     makeWitness: async ({ first, last }, signal, mayRebuild) => {

@@ -1,7 +1,8 @@
 /** A sequencer's Prometheus metrics. */
 import type { LogMetrics } from "@coracle/lease-log";
 import type { HealthServer } from "@coracle/pod";
-import { Counter, Gauge, Histogram } from "prom-client";
+import { Counter, Histogram } from "prom-client";
+import { addGauges, type GaugeTable } from "../gauges.ts";
 import { blocksBehind } from "../leader/batches.ts";
 import type { BlockTimer } from "../leader/block-timer.ts";
 import { lastNumber, recordNames } from "../records/names.ts";
@@ -12,34 +13,30 @@ interface MetricSources extends Pick<Sequencer, "log" | "node" | "records" | "id
   readonly blockTimer: Pick<BlockTimer, "sinceMs">;
 }
 
-/** One row per gauge: name, help, value. */
-const GAUGES: readonly (readonly [string, string, (observed: MetricSources) => number])[] = [
-  ["is_leader", "1 on the sequencer that leads", ({ log }) => (log.status().role === "primary" ? 1 : 0)],
-  ["epoch", "Epoch of the Lease as this sequencer knows it", ({ log }) => log.status().epoch],
-  ["in_sync_members", "Sequencers that have every block", ({ log }) => log.status().inSync.length],
-  ["height", "Newest block here", ({ node }) => Number(node.chain.head.number)],
-  ["block_age_seconds", "Since the newest block came here", ({ blockTimer }) => blockTimer.sinceMs / 1000],
-  ["pool_transactions", "Transactions that wait", ({ node }) => node.pool.size.all],
-  ["is_paused", "1 while an operator has paused the blocks", ({ records }) => (records.get(recordNames.pause) ? 1 : 0)],
-  [
-    "is_throttled",
+const GAUGES: GaugeTable<MetricSources> = {
+  is_leader: ["1 on the sequencer that leads", ({ log }) => (log.status().role === "primary" ? 1 : 0)],
+  epoch: ["Epoch of the Lease as this sequencer knows it", ({ log }) => log.status().epoch],
+  in_sync_members: ["Sequencers that have every block", ({ log }) => log.status().inSync.length],
+  height: ["Newest block here", ({ node }) => Number(node.chain.head.number)],
+  block_age_seconds: ["Since the newest block came here", ({ blockTimer }) => blockTimer.sinceMs / 1000],
+  pool_transactions: ["Transactions that wait", ({ node }) => node.pool.size.all],
+  is_paused: ["1 while an operator has paused the blocks", ({ records }) => (records.get(recordNames.pause) ? 1 : 0)],
+  is_throttled: [
     "1 while blocks are small because Bitcoin can't keep up",
     ({ records }) => (records.get(recordNames.throttled) ? 1 : 0),
   ],
-  ["batches", "Number of the last batch", ({ records }) => lastNumber(records, "batch")],
-  ["proven_batches", "Number of the last one with a proof", ({ records }) => lastNumber(records, "proof")],
-  ["committed_batches", "Number of the last one for Bitcoin", ({ records }) => lastCommitted(records)],
-  [
-    "is_idle",
+  batches: ["Number of the last batch", ({ records }) => lastNumber(records, "batch")],
+  proven_batches: ["Number of the last one with a proof", ({ records }) => lastNumber(records, "proof")],
+  committed_batches: ["Number of the last one for Bitcoin", ({ records }) => lastCommitted(records)],
+  is_idle: [
     "1 while the last blocks were all empty, so that blocks and commitments come less often",
     ({ idleTracker, log }) => (idleTracker.isIdle(log.status().epoch) ? 1 : 0),
   ],
-  [
-    "unbatched_blocks",
+  unbatched_blocks: [
     "Blocks that are in no batch yet",
     ({ records, node }) => Number(blocksBehind(records, node.chain.head.number)),
   ],
-];
+};
 
 const BUCKETS = [0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
@@ -61,16 +58,6 @@ export function registerMetrics(registry: HealthServer["metrics"]): SequencerMet
   });
   return {
     log: { becamePrimary: () => terms.inc(), committed: (_count, waitMs) => commits.observe(waitMs / 1000) },
-    observe: (observed) => {
-      for (const [name, help, read] of GAUGES)
-        new Gauge({
-          name: `mojave_${name}`,
-          help,
-          registers,
-          collect() {
-            this.set(read(observed));
-          },
-        });
-    },
+    observe: (observed) => addGauges(registry, "mojave_", GAUGES, () => observed),
   };
 }

@@ -13,7 +13,7 @@ import { ChainClock } from "../leader/clock.ts";
 import { createPolicyTask } from "../leader/policy.ts";
 import type { LeaderTask } from "../leader/task.ts";
 import { hasGenesisCoins, type Network } from "../network/network.ts";
-import { readToken } from "../options/token.ts";
+import { readSecret } from "../options/token.ts";
 import { proofTask } from "../prover/task.ts";
 import { createBacklogTask } from "../settlement/backlog.ts";
 import { createCommitter } from "../settlement/committer.ts";
@@ -105,7 +105,7 @@ function custodyOf({ custody, "signer.urls": urls = [] }: SequencerSettings) {
   if (custody !== undefined) checkCustody(custody);
   if (custody !== undefined && urls.length === 0)
     throw new MojaveError("config", "With CUSTODY, signers sign the payouts: name them in SIGNER_URLS.");
-  const token = readToken("SIGNER_TOKEN");
+  const token = readSecret("SIGNER_TOKEN");
   const signers = urls.map((url) => connectSigner(url, token));
   return { signers: () => signers, wanted: async () => custody };
 }

@@ -1,9 +1,10 @@
 /** The Prometheus gauges for the rollup's commitments on Bitcoin. */
-import { Gauge, type Registry } from "prom-client";
+import type { Registry } from "prom-client";
+import { addGauges, type GaugeTable } from "../gauges.ts";
 import type { Records } from "../records/records.ts";
 import { type SettlementStatus, settlementStatus } from "./status.ts";
 
-const GAUGES: Readonly<Record<string, readonly [help: string, value: (status: SettlementStatus) => number]>> = {
+const GAUGES: GaugeTable<SettlementStatus> = {
   bitcoin_height: ["Newest block of Bitcoin that the committer has seen", ({ bitcoinHeight }) => bitcoinHeight],
   confirmed_batches: ["Number of the last batch in a block of Bitcoin", ({ committed }) => committed],
   settled_batches: ["Number of the last batch that is deep enough on Bitcoin", ({ settled }) => settled],
@@ -20,13 +21,5 @@ const GAUGES: Readonly<Record<string, readonly [help: string, value: (status: Se
 };
 
 export function registerSettlementMetrics(registry: Registry, records: Records): void {
-  for (const [name, [help, value]] of Object.entries(GAUGES))
-    new Gauge({
-      name: `mojave_${name}`,
-      help,
-      registers: [registry],
-      collect() {
-        this.set(value(settlementStatus(records)));
-      },
-    });
+  addGauges(registry, "mojave_", GAUGES, () => settlementStatus(records));
 }

@@ -1,15 +1,6 @@
 /** `mojave-signer`: runs a signer with its port, probes and metrics. */
 import type { Listener } from "@coracle/evm";
-import {
-  createLogger,
-  type Logger,
-  type LogLevel,
-  listenHost,
-  type Phase,
-  podIdentity,
-  runPod,
-  serveHealth,
-} from "@coracle/pod";
+import { type Logger, type Phase, runPod } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
 import type { SignerStatus } from "../custody/client.ts";
@@ -18,30 +9,27 @@ import { checkCustody } from "../custody/setting.ts";
 import { MojaveError } from "../errors.ts";
 import { readNetwork } from "../network/network.ts";
 import { sequencerAccount } from "../options/account.ts";
-import { readToken } from "../options/token.ts";
+import { readSecret } from "../options/token.ts";
+import { GRACE_MS, serverContext } from "../server-context.ts";
 import { readOrCreateKey, type SignerKey } from "./key.ts";
 import { registerSignerMetrics } from "./metrics.ts";
 import { serveSigner } from "./server.ts";
 import type { SignerSettings } from "./settings.ts";
 import type { Signer } from "./signer.ts";
 
-/** Kubernetes gives pods 60 s to stop. */
-const GRACE_MS = 50_000;
 const IS_OFF = "CUSTODY is not set, so it signs nothing";
 
 /** Resolves once the signer serves. A signal ends the process. */
 export async function runSigner(settings: SignerSettings): Promise<void> {
-  const { name, inKubernetes } = podIdentity();
-  const logger = createLogger({ level: settings["log.level"] as LogLevel, fields: inKubernetes ? { pod: name } : {} });
-  const host = inKubernetes ? listenHost() : "127.0.0.1";
+  const { name, inKubernetes, logger, host, startHealth } = serverContext(settings);
   const listening = { host: settings["signer.addr"] ?? host, port: settings["signer.port"] };
-  const token = readToken("SIGNER_TOKEN");
+  const token = readSecret("SIGNER_TOKEN");
   if (!inKubernetes && token === undefined && !/^(127\.|::1$|localhost$)/.test(listening.host))
     throw new MojaveError("config", `Others may reach ${listening.host}: set SIGNER_TOKEN or SIGNER_TOKEN_FILE.`);
   const key = await readOrCreateKey(settings.keyFile);
   const signer = await signerOf(settings, key, logger);
   const status = (): SignerStatus => signer?.status() ?? { key: key.publicKey, problem: IS_OFF };
-  const health = await serveHealth({ host: settings["health.addr"] ?? host, port: settings["health.port"] });
+  const health = await startHealth();
   health.hold("starting");
   health.ready("bitcoin", () => signer?.lag);
   health.tell("/status", () => summaryOf(name, status()));

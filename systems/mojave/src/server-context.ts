@@ -1,0 +1,19 @@
+/** What the sequencer, the node, the prover and the signer all begin with. */
+import { type ConfigOf, createLogger, type LogLevel, listenHost, podIdentity, serveHealth } from "@coracle/pod";
+import type { HEALTH_OPTIONS, LOG_LEVEL } from "./options/common.ts";
+
+/** Kubernetes gives pods 60 s to stop. */
+export const GRACE_MS = 50_000;
+
+/** `notes` are written to the log. `host` is the address to listen on, unless a setting names another. */
+export function serverContext(
+  settings: ConfigOf<typeof HEALTH_OPTIONS & typeof LOG_LEVEL>,
+  notes: readonly string[] = [],
+) {
+  const { name, inKubernetes } = podIdentity();
+  const logger = createLogger({ level: settings["log.level"] as LogLevel, fields: inKubernetes ? { pod: name } : {} });
+  for (const note of notes) logger.warn(note);
+  const host = inKubernetes ? listenHost() : "127.0.0.1";
+  const startHealth = () => serveHealth({ host: settings["health.addr"] ?? host, port: settings["health.port"] });
+  return { name, inKubernetes, logger, host, startHealth };
+}
