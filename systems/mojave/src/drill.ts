@@ -10,13 +10,23 @@
  */
 import { podScenarios, type ScenarioPlugin } from "@coracle/drill";
 import { checkFinalGuarantees } from "./drill/check.ts";
+import {
+  deleteAll,
+  endLeader,
+  ofApi,
+  ofLeader,
+  partition,
+  partitionNodes,
+  pause,
+  restart,
+  scale,
+  unavailable,
+  wipe,
+} from "./drill/faults.ts";
 import { heavy } from "./drill/heavy.ts";
-import { ofApi, ofLeader, partition, partitionNodes, pause } from "./drill/lasting-faults.ts";
 import { PORTS } from "./drill/members.ts";
 import { type Observation, observe } from "./drill/observation.ts";
-import { deleteAll, endLeader, wipe } from "./drill/pods.ts";
 import { scenario } from "./drill/scenario.ts";
-import { restart, scale, unavailable } from "./drill/workloads.ts";
 
 const HERE = "(embedded cluster only)";
 

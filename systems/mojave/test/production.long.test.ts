@@ -16,8 +16,7 @@ import { unspentAt } from "../src/audit/folder.ts";
 import { networkOf } from "../src/bitcoin/keys.ts";
 import { sumOf } from "../src/bridge/coins.ts";
 import { scriptOf } from "../src/bridge/payout.ts";
-import { withdrawalData } from "../src/bridge/withdrawal-data.ts";
-import { WITHDRAWALS_ADDRESS } from "../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS, withdrawalData } from "../src/bridge/withdrawals.ts";
 import { callOperator } from "../src/operator/client.ts";
 import { startBitcoin } from "./support/bitcoin-node.ts";
 

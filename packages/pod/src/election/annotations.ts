@@ -1,4 +1,5 @@
 import { ElectionError } from "../errors.ts";
+import { withChange } from "./lease.ts";
 import type { LeaseRecord } from "./types.ts";
 
 export type AnnotationChange = (
@@ -43,7 +44,7 @@ export class PendingAnnotations {
     let change: Readonly<Record<string, string | null>> = {};
     const batch = this.#pending.filter((entry) => {
       try {
-        change = { ...change, ...entry.change(merged(current, change)) };
+        change = { ...change, ...entry.change(withChange(current, change)) };
         return true;
       } catch (error) {
         entry.reject(error);
@@ -63,9 +64,3 @@ export class PendingAnnotations {
     for (const entry of batch) entry.resolve(record);
   }
 }
-
-const merged = (
-  current: Readonly<Record<string, string>>,
-  change: Readonly<Record<string, string | null>>,
-): Record<string, string> =>
-  Object.fromEntries(Object.entries({ ...current, ...change }).filter((e): e is [string, string] => e[1] !== null));

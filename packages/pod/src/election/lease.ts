@@ -73,7 +73,7 @@ export function acquired(base: Lease | undefined, name: string, taking: Acquisit
   return {
     apiVersion: "coordination.k8s.io/v1",
     kind: "Lease",
-    metadata: { ...(base?.metadata ?? { name }), annotations: changed(base, marks) },
+    metadata: { ...(base?.metadata ?? { name }), annotations: withChange(base?.metadata?.annotations, marks) },
     spec: {
       ...base?.spec,
       holderIdentity: me.name,
@@ -94,7 +94,7 @@ export function renewed(base: Lease, wallMs: number, annotations: AnnotationChan
   const renewTime = microTime(Math.max(wallMs * 1000, last + 1));
   return {
     ...base,
-    metadata: { ...base.metadata, annotations: changed(base, annotations) },
+    metadata: { ...base.metadata, annotations: withChange(base.metadata?.annotations, annotations) },
     spec: { ...base.spec, renewTime },
   };
 }
@@ -108,7 +108,10 @@ export function released(base: Lease, wallMs: number, handTo: string | undefined
   const renewedAt = parseMicroTime(base.spec?.renewTime);
   return {
     ...base,
-    metadata: { ...base.metadata, annotations: changed(base, { [HAND_TO_ANNOTATION]: handTo ?? null }) },
+    metadata: {
+      ...base.metadata,
+      annotations: withChange(base.metadata?.annotations, { [HAND_TO_ANNOTATION]: handTo ?? null }),
+    },
     spec: {
       ...base.spec,
       holderIdentity: "",
@@ -132,8 +135,12 @@ export const reinstated = (copy: Lease, own: Lease): Lease => ({
   metadata: { ...copy.metadata, annotations: own.metadata?.annotations ?? {} },
 });
 
-function changed(base: Lease | undefined, change: AnnotationChange): Record<string, string> {
-  const entries = Object.entries({ ...base?.metadata?.annotations, ...change });
+/** A null removes an annotation. */
+export function withChange(
+  annotations: LeaseRecord["annotations"] | undefined,
+  change: AnnotationChange,
+): Record<string, string> {
+  const entries = Object.entries({ ...annotations, ...change });
   return Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== null));
 }
 

@@ -1,8 +1,9 @@
 /** The proof of a batch of blocks: a prover's signature of the result of executing them, and its RLP encoding. */
-import { type Address, type Bytes, decodeRlp, encodeRlp, recoverAddress, sign, toInteger, toWord } from "@coracle/evm";
+import { type Address, type Bytes, decodeRlp, encodeRlp } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
-import { numberOf } from "../records/names.ts";
+import { lastNumber } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
+import { signatureOf, signerOf } from "../signature.ts";
 import { type Batch, batchId } from "./batch.ts";
 
 /**
@@ -16,11 +17,8 @@ export interface Proof {
   readonly signature: Bytes;
 }
 
-const SIGNATURE_BYTES = 65;
-
 export function signBatch(batch: Batch, chainId: bigint, privateKey: Bytes): Proof {
-  const { r, s, yParity } = sign(batchId(batch, chainId), privateKey);
-  return { kind: "signature", signature: Buffer.concat([toWord(r), toWord(s), Uint8Array.of(yParity)]) };
+  return { kind: "signature", signature: signatureOf(batchId(batch, chainId), privateKey) };
 }
 
 /**
@@ -28,9 +26,7 @@ export function signBatch(batch: Batch, chainId: bigint, privateKey: Bytes): Pro
  * invalid.
  */
 export function proverOf({ signature }: Proof, batch: Batch, chainId: bigint): Address | undefined {
-  if (signature.length !== SIGNATURE_BYTES) return undefined;
-  const [r, s] = [toInteger(signature.subarray(0, 32)), toInteger(signature.subarray(32, 64))];
-  return recoverAddress(batchId(batch, chainId), { r, s, yParity: signature[64] as number });
+  return signerOf(batchId(batch, chainId), signature);
 }
 
 export const encodeProof = ({ kind, signature }: Proof): Bytes => encodeRlp([Buffer.from(kind), signature]);
@@ -48,7 +44,4 @@ export function decodeProof(bytes: Bytes): Proof {
 }
 
 /** The number of the last batch up to which all have proofs; 0 if none has. */
-export function lastProven(records: Records): bigint {
-  for (const [name] of records.list("proof/", { isReversed: true, limit: 1 })) return numberOf(name);
-  return 0n;
-}
+export const lastProven = (records: Records): bigint => lastNumber(records, "proof");

@@ -1,5 +1,4 @@
 /** The address of the Bitcoin node and the credentials for it. */
-
 import { readText } from "@coracle/kube/text";
 import { type ConfigOf, setting } from "@coracle/pod";
 import { InvalidArgumentError } from "commander";

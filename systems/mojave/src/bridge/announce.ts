@@ -2,12 +2,12 @@
  * Tells nodes to start validating blocks against Bitcoin, by the activation message in `records/checks.ts`. The
  * bridge sends it, because it numbers the credits (mints on the rollup) and knows which deposits are credited.
  */
-import { type Bytes, EMPTY, toHex } from "@coracle/evm";
+import { type Bytes, toHex } from "@coracle/evm";
 import type { BlockRef } from "../bitcoin/client.ts";
 import { decodeLocator } from "../bitcoin/follow.ts";
 import { activationPieces, withPiece } from "../records/checks.ts";
 import { origins } from "../records/credits.ts";
-import { numberOf, recordNames } from "../records/names.ts";
+import { numberOf, recordNames, textIn } from "../records/names.ts";
 import { policyIn } from "../records/policy.ts";
 import { type BridgeContext, commit } from "./context.ts";
 import { nextIndexed } from "./cursors.ts";
@@ -27,7 +27,7 @@ export async function announceChecks(context: BridgeContext): Promise<void> {
   const locator = decodeLocator(records.get(recordNames.bridgeLocator) as Bytes);
   const [due] = records.list("due/", { limit: 1 });
   const checks = {
-    chain: Buffer.from(records.get(recordNames.bitcoinChain) ?? EMPTY).toString(),
+    chain: textIn(records, recordNames.bitcoinChain) ?? "",
     start: (locator.at(-1) as BlockRef).height + 1,
     script: toHex(wallet.script),
     from: locator[0].height + 1,

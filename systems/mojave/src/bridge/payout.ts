@@ -2,7 +2,7 @@
 import { type Bytes, decodeRlp, encodeRlp, fromInteger, toInteger } from "@coracle/evm";
 import { Address, type NETWORK, OutScript } from "@scure/btc-signer";
 import { decodeLocator } from "../bitcoin/follow.ts";
-import { numberOf, recordNames } from "../records/names.ts";
+import { lastNumber, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { coinAt, isUnspent, oldestOf, putCoin } from "./coins.ts";
 import type { Draft } from "./draft.ts";
@@ -87,10 +87,7 @@ export const pendingPayouts = (records: Records): readonly NamedPayout[] =>
   [...records.list(PENDING)].flatMap(([name]) => payoutIn(records, name.slice(PENDING.length)) ?? []);
 
 /** The number of the last payout; 0 if there is none. */
-export function lastPayout(records: Records): bigint {
-  for (const [name] of records.list("payout/", { isReversed: true, limit: 1 })) return numberOf(name);
-  return 0n;
-}
+export const lastPayout = (records: Records): bigint => lastNumber(records, "payout");
 
 /**
  * Forgets a payout, so that its withdrawals are paid by another. Anybody may have kept its bytes, so the next payout

@@ -2,7 +2,7 @@
 import type { BridgeHealth } from "@coracle/bridge";
 import { type Chain, toChecksumAddress } from "@coracle/evm";
 import { freeCredit, nextCredit } from "../records/credits.ts";
-import { recordNames } from "../records/names.ts";
+import { recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { coinsIn, sumOf } from "./coins.ts";
 import { totalsIn } from "./draft.ts";
@@ -35,11 +35,11 @@ export function bridgeStatus(records: Records, chain: Chain): BridgeStatus {
   const view = { records, rollup: rollupOf(chain) };
   const { isCurrent, held } = totalsIn(records);
   const problem = problemsIn(records).join("; ");
-  const address = records.get(recordNames.bridgeAddress);
-  const custody = records.get(recordNames.custody);
+  const address = textIn(records, recordNames.bridgeAddress);
+  const custody = textIn(records, recordNames.custody);
   return {
-    ...(address && { address: Buffer.from(address).toString() }),
-    ...(custody && { custody: Buffer.from(custody).toString() }),
+    ...(address && { address }),
+    ...(custody && { custody }),
     satoshis: String(isCurrent ? held : sumOf(coinsIn(records))),
     creditsWaiting: Number(freeCredit(records) - nextCredit(records)),
     withdrawals: toChecksumAddress(WITHDRAWALS_ADDRESS),

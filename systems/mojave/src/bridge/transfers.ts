@@ -4,7 +4,7 @@ import { fromHex, toChecksumAddress } from "@coracle/evm";
 import { readTransaction } from "../bitcoin/block.ts";
 import { MojaveError } from "../errors.ts";
 import { creditIn, nextCredit, WEI_PER_SATOSHI } from "../records/credits.ts";
-import { recordNames } from "../records/names.ts";
+import { recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { settledHeight } from "../settlement/status.ts";
 import { nextIndexed } from "./cursors.ts";
@@ -142,7 +142,7 @@ function withdrawalProgress({ records, settled }: BridgeView, { number, height }
 function whyReturned(records: Records, number: bigint): string {
   const withdrawal = withdrawalIn(records, number);
   if (!withdrawal) return "not known until the leader has recorded this withdrawal";
-  const own = Buffer.from(records.get(recordNames.bridgeAddress) ?? []).toString();
+  const own = textIn(records, recordNames.bridgeAddress);
   if (withdrawal.script.length === 0) return "the address is not valid on this Bitcoin network";
   if (withdrawal.to.toLowerCase() === own) return "the address is the bridge's own";
   return "the amount did not cover its fees, or the bridge had too few coins";

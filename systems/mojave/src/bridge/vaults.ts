@@ -3,8 +3,8 @@
  * point of Bitcoin's chain exactly one vault takes deposits: the first, until a sweep transaction (a "move") names the
  * next (`payout-tag.ts`). So Bitcoin alone says which it is, and only who can spend the coins can change it.
  */
-import { areEqual, type Bytes, EMPTY } from "@coracle/evm";
-import { recordNames } from "../records/names.ts";
+import { areEqual, type Bytes } from "@coracle/evm";
+import { recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import type { Coin, CoinOrder } from "./coins.ts";
 import type { Draft } from "./draft.ts";
@@ -67,8 +67,7 @@ export const laterScripts = (records: Records): readonly Bytes[] =>
 export const ownScript = (records: Records, first: Bytes): Bytes => laterScripts(records).at(-1) ?? first;
 
 /** Signers take all withdrawals below this number for ended: the move from the sequencers' key has said so. */
-export const firstForSigners = (records: Records): bigint =>
-  BigInt(Buffer.from(records.get(recordNames.firstForSigners) ?? EMPTY).toString());
+export const firstForSigners = (records: Records): bigint => BigInt(textIn(records, recordNames.firstForSigners) ?? 0);
 
 export function headIn(records: Records): string | undefined {
   for (const [, head] of records.list("head/", { isReversed: true, limit: 1 })) return Buffer.from(head).toString();

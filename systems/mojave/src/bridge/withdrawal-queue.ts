@@ -59,9 +59,9 @@ export function dueIn(records: Records, number: bigint): DueRecord | undefined {
   return found && decodeJson(found);
 }
 
-/** The due withdrawals from this number on, in order. Don't wait for anything while iterating. */
-export function* dueFrom(records: Records, first = 0n): Generator<IndexedWithdrawal & DueRecord> {
-  for (const [name, value] of records.list("due/", first > 0n ? { after: recordNames.due(first - 1n) } : {}))
+/** The due withdrawals, in order. Don't wait for anything while iterating. */
+export function* dueFrom(records: Records): Generator<IndexedWithdrawal & DueRecord> {
+  for (const [name, value] of records.list("due/"))
     yield { ...(withdrawalIn(records, numberOf(name)) as IndexedWithdrawal), ...decodeJson<DueRecord>(value) };
 }
 

@@ -1,5 +1,15 @@
 /** Withdrawals from the rollup, made through the contract BitcoinWithdrawals, which is part of the genesis. */
-import { type Address, areEqual, fromHex, type Genesis, keccak256, type Receipt, toHex, toInteger } from "@coracle/evm";
+import {
+  type Address,
+  areEqual,
+  fromHex,
+  type Genesis,
+  keccak256,
+  type Receipt,
+  toHex,
+  toInteger,
+  toWord,
+} from "@coracle/evm";
 import { bitcoinWithdrawals } from "./contract.ts";
 
 export const WITHDRAWALS_ADDRESS: Address = fromHex("0x00000000000000000000000000000000000b17c0");
@@ -38,4 +48,12 @@ export function withdrawalsIn(receipts: readonly Receipt[]): readonly Withdrawal
         to: Buffer.from(data.subarray(3 * WORD, 3 * WORD + length)).toString("utf8"),
       };
     });
+}
+
+/** ABI-encodes a call to the withdrawal contract's `withdraw(string)`. `to` is a Bitcoin address. */
+export function withdrawalData(to: string): Uint8Array {
+  const text = Buffer.from(to);
+  const padded = Buffer.concat([text, Buffer.alloc((32 - (text.length % 32)) % 32)]);
+  const selector = keccak256(Buffer.from("withdraw(string)")).subarray(0, 4);
+  return Buffer.concat([selector, toWord(32), toWord(text.length), padded]);
 }

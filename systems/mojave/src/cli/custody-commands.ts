@@ -1,5 +1,4 @@
 /** `mojave-sequencer custody` and `custody plan`: show the bridge's multisig signers, and plan a change of them. */
-
 import { type ConfigOf, setting } from "@coracle/pod";
 import type { Command } from "commander";
 import type { CustodyRecords } from "../custody/overview.ts";

@@ -1,5 +1,4 @@
 /** `mojave-sequencer`: runs a sequencer with all its interfaces. */
-
 import { existsSync } from "node:fs";
 import { pause } from "@coracle/base/async";
 import { type HealthServer, runPod } from "@coracle/pod";

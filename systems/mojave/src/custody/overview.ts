@@ -1,5 +1,4 @@
 /** Shows an operator the bridge's multisig (vault) and its signers, and plans the CUSTODY setting for a change. */
-
 import { MojaveError, messageOf } from "../errors.ts";
 import { readSecret } from "../options/token.ts";
 import { connectSigner, type SignerStatus } from "./client.ts";

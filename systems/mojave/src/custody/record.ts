@@ -8,29 +8,22 @@ import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { laterScripts, vaultWith } from "../bridge/vaults.ts";
 import { MojaveError } from "../errors.ts";
 import { checksIn } from "../records/checks.ts";
-import { recordNames } from "../records/names.ts";
+import { bitcoinChainName, recordNames, textIn } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
 import type { CustodyRecords } from "./overview.ts";
 import { checkCustody, parseCustody, scriptsOf } from "./setting.ts";
-
-const textIn = (records: Records, name: string): string | undefined => {
-  const found = records.get(name);
-  return found && Buffer.from(found).toString();
-};
 
 /** Undefined if the sequencers' key holds the coins, and is to go on doing so. */
 export const custodyIn = (records: Records): string | undefined => textIn(records, recordNames.custody);
 
 /** Throws `refused` if the bridge has not begun. */
 export function custodyRecords(records: Records): CustodyRecords {
-  const [address, locator] = [records.get(recordNames.bridgeAddress), records.get(recordNames.bridgeLocator)];
-  const [chain] = Buffer.from(records.get(recordNames.bitcoinChain) ?? [])
-    .toString()
-    .split(" ");
+  const [address, locator] = [textIn(records, recordNames.bridgeAddress), records.get(recordNames.bridgeLocator)];
+  const chain = bitcoinChainName(records);
   if (!address || !locator || !chain)
     throw new MojaveError("refused", "The bridge has never read Bitcoin. To see why: mojave-sequencer health");
   const fromHeight = (decodeLocator(locator).at(-1)?.height ?? 0) + 1;
-  return { address: Buffer.from(address).toString(), chain, fromHeight, custody: custodyIn(records) };
+  return { address, chain, fromHeight, custody: custodyIn(records) };
 }
 
 /** What a restore must know to find the right `CUSTODY`. Scripts are in hex. */
@@ -53,11 +46,7 @@ export function recordedVaults(records: Records): RecordedVaults {
  * Throws `config` if the text contradicts the bridge's past. `chain` is the name of Bitcoin's chain, by default from the
  * records. Before a leader has reached Bitcoin, there is no past.
  */
-export function custodyChange(
-  records: Records,
-  text: string,
-  chain = textIn(records, recordNames.bitcoinChain)?.split(" ")[0],
-): RecordChange {
+export function custodyChange(records: Records, text: string, chain = bitcoinChainName(records)): RecordChange {
   if (chain) requireSamePast(records, text, chain);
   else checkCustody(text);
   return [recordNames.custody, Buffer.from(text)];

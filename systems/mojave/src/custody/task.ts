@@ -17,15 +17,14 @@ export interface CustodyBridgeOptions extends Omit<BridgeOptions, "custody"> {
    * rejects, the bridge does not run.
    */
   readonly wanted?: ((term: Term) => Promise<string | undefined>) | undefined;
-  /** How long to wait for signatures. Default: 30 s. */
-  readonly timeoutMs?: number;
 }
 
+const SIGN_TIMEOUT_MS = 30_000;
 const NO_DATA =
   "CUSTODY needs the blocks' data on Bitcoin, since signers derive the rollup from it. The bridge waits: set BITCOIN_DATA=true";
 
 export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
-  const { signers, wanted, hasOlderStandby, timeoutMs = 30_000, maxInputs = MAX_VAULT_INPUTS } = options;
+  const { signers, wanted, hasOlderStandby, maxInputs = MAX_VAULT_INPUTS } = options;
   const opened = new WeakMap<Term, CustodyConfig & { readonly text: string }>();
 
   async function custody(term: Term, chain: string): Promise<CustodyConfig | undefined> {
@@ -45,7 +44,7 @@ export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
     if (opened.get(term)?.text !== text) {
       const { fromHeight, vaults: list } = parseCustody(text, chain);
       const pause = () => setImmediate(undefined, { signal });
-      const vaults = openVaults({ list, signers, sequencersKey: key, timeoutMs, pause, signal });
+      const vaults = openVaults({ list, signers, sequencersKey: key, timeoutMs: SIGN_TIMEOUT_MS, pause, signal });
       const requiresChecks = list[0].quorum !== undefined;
       opened.set(term, { text, vaults, maxInputs, startHeight: fromHeight, requiresChecks });
     }

@@ -23,11 +23,11 @@ import {
   type Rlp,
   splitRlp,
   splitRlpList,
-  toCanonicalInteger,
   toInteger,
 } from "@coracle/evm";
 import { MojaveError, messageOf } from "../errors.ts";
 import type { Credit } from "../records/credits.ts";
+import { rlpReaders } from "../rlp.ts";
 
 export interface BlockData {
   /** In seconds since 1970. */
@@ -196,14 +196,4 @@ class Cursor {
 
 const malformed = (why: string): MojaveError => new MojaveError("invalid", `${why}.`);
 
-const integerOf = (item: Rlp | undefined): bigint => toCanonicalInteger(bytesOf(item), 8);
-
-function bytesOf(item: Rlp | undefined): Bytes {
-  if (item instanceof Uint8Array) return item;
-  throw malformed("a list stands where bytes belong");
-}
-
-function listOf(item: Rlp | undefined, length?: number): readonly Rlp[] {
-  if (Array.isArray(item) && item.length === (length ?? item.length)) return item;
-  throw malformed("a list is missing, or has another length");
-}
+const { bytesOf, listOf, integerOf } = rlpReaders(malformed);

@@ -7,8 +7,7 @@ import { type AuditReport, auditText } from "@coracle/bridge";
 import { DrillError, type ScenarioContext, type ScenarioVerdict } from "@coracle/drill";
 import { type DevelopmentAccount, randomAccounts, signTransaction, toHex } from "@coracle/evm";
 import type { BridgeStatus } from "../bridge/status.ts";
-import { withdrawalData } from "../bridge/withdrawal-data.ts";
-import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS, withdrawalData } from "../bridge/withdrawals.ts";
 import type { Members } from "./members.ts";
 import { TestBitcoin } from "./test-bitcoin.ts";
 

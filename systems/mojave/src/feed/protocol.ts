@@ -1,6 +1,7 @@
 /** The block feed's messages between a node and the peer that it syncs from: RLP, in requests over `@coracle/wire`. */
 import { type Bytes, decodeRlp, encodeRlp, type Hash, type Rlp, toHex, toInteger } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
+import { rlpReaders } from "../rlp.ts";
 import type { Finality } from "../settlement/finality.ts";
 import type { SubmitResult } from "./source.ts";
 import type { PendingResponse } from "./waiting.ts";
@@ -138,15 +139,7 @@ function decoded(payload: Bytes): Rlp {
   }
 }
 
-function listOf(item: Rlp | undefined, length?: number): readonly Rlp[] {
-  if (!Array.isArray(item) || (length !== undefined && item.length !== length)) throw senseless();
-  return item;
-}
-
-function bytesOf(item: Rlp | undefined): Bytes {
-  if (!(item instanceof Uint8Array)) throw senseless();
-  return item;
-}
+const { bytesOf, listOf } = rlpReaders(() => senseless());
 
 /** Copies the bytes. A view would keep the whole message in memory. */
 const keptBytes = (item: Rlp | undefined): Bytes => bytesOf(item).slice();

@@ -34,21 +34,19 @@ export interface FeedOptions {
   readonly host?: string | undefined;
   /** With 0, any free port. */
   readonly port: number;
-  /** The most connections at the same time. Further ones are refused. Default: 256. */
-  readonly followers?: number | undefined;
   readonly logger?: Logger | undefined;
 }
 
 export interface FeedServer {
   readonly port: number;
-  /** The number of connected followers. */
-  readonly followers: number;
   stop(): Promise<void>;
 }
 
 /** The most blocks in one answer. */
 const MAX_BLOCKS = 64;
 const MAX_BYTES = 2 << 20;
+/** Further connections are refused. */
+const MAX_FOLLOWERS = 256;
 /** The most simultaneous requests of one follower. It waits for blocks and sends transactions at the same time. */
 const MAX_REQUESTS = 16;
 /** A follower may leave this many bytes of answers unread. */
@@ -57,9 +55,8 @@ const MAX_UNREAD_BYTES = 32 << 20;
 /** Resolves once the feed listens. Rejects if the port is in use. */
 export async function serveFeed(source: FeedSource, options: FeedOptions): Promise<FeedServer> {
   const feed = new Feed(source);
-  const { host, port, followers = 256, logger = silentLogger } = options;
+  const { host, port, logger = silentLogger } = options;
   const copies = new CopySender(source);
-  const connected = new Set<string>();
   const endpoint: WireEndpoint = createEndpoint({
     protocol: PROTOCOL,
     cluster: networkName({ chainId: source.chain.reader.chainId, genesisHash: source.chain.genesisHash }),
@@ -71,23 +68,18 @@ export async function serveFeed(source: FeedSource, options: FeedOptions): Promi
         if (method !== methods.copy) return feed.answer(method, payload, signal);
         return copies.send((...copy) => endpoint.stream(follower, ...copy)).then(() => EMPTY);
       },
-      up: (follower) => void connected.add(follower),
-      down: (follower) => void connected.delete(follower),
       refused: (address, reason) => logger.warn("a follower was refused", { address, reason: reason.message }),
     },
     limits: {
       maxFrameBytes: MAX_REQUEST_BYTES,
       maxBufferedBytes: MAX_UNREAD_BYTES,
       maxRequests: MAX_REQUESTS,
-      maxConnections: followers,
+      maxConnections: MAX_FOLLOWERS,
     },
   });
   await endpoint.start();
   return {
     port: endpoint.port,
-    get followers() {
-      return connected.size;
-    },
     stop: async () => {
       feed.stop();
       await endpoint.stop();

@@ -1,54 +1,33 @@
 /**
  * Encodes a forced transaction: one that a user posts on Bitcoin so that the sequencers can't censor it. Like a
- * commitment, it is in a script that a transaction's first input reveals:
+ * commitment, it is in an envelope (`bitcoin/envelope.ts`) that a transaction's first input reveals.
  *
- *     <key> OP_CHECKSIG OP_0 OP_IF "mojave forced" <piece> ... OP_ENDIF
- *
- * The pieces together are a signed transaction of the rollup. Its own signature says who sends it and its chain id for
+ * The data is a signed transaction of the rollup. Its own signature says who sends it and its chain id for
  * which rollup, so it does not matter who has paid for the script.
  */
 import { type Bytes, decodeTransaction, EvmError, type Transaction } from "@coracle/evm";
-import { Script } from "@scure/btc-signer";
+import { decodeEnvelope, encodeEnvelope } from "../bitcoin/envelope.ts";
 
 export const FORCED_PROTOCOL_ID: Bytes = Buffer.from("mojave forced");
-export const MAX_FORCED_BYTES = 16_384;
+const MAX_FORCED_BYTES = 16_384;
 /** A forced transaction needs no tip, so its gas is nearly free. This bounds what it takes from one block. */
-export const MAX_FORCED_GAS = 5_000_000n;
+const MAX_FORCED_GAS = 5_000_000n;
 /**
  * The lowest `maxFeePerGas`, in wei. Blocks stay empty while the base fee is above that of the next forced transaction.
  * Keeping it above this one burns 650 coins a day, so nobody can empty the blocks of a rollup in ordinary use.
  */
-export const MIN_FORCED_FEE_CAP = 100_000_000n;
+const MIN_FORCED_FEE_CAP = 100_000_000n;
 
-const PIECE_BYTES = 520;
 const MAX_SCRIPT_BYTES = 2 * MAX_FORCED_BYTES;
 
-export function forcedScript(raw: Bytes, key: Bytes): Bytes {
-  const pieces = Array.from({ length: Math.ceil(raw.length / PIECE_BYTES) }, (_, index) =>
-    raw.subarray(index * PIECE_BYTES, (index + 1) * PIECE_BYTES),
-  );
-  return Script.encode([key, "CHECKSIG", 0, "IF", FORCED_PROTOCOL_ID, ...pieces, "ENDIF"]);
-}
+export const forcedScript = (raw: Bytes, key: Bytes): Bytes => encodeEnvelope(key, FORCED_PROTOCOL_ID, raw);
 
 /** The bytes that an input reveals in such a script. Undefined if it reveals none, whatever it contains. */
 export function forcedIn(witness: readonly Bytes[]): Bytes | undefined {
   const script = witness.length === 3 ? witness[1] : undefined;
-  if (!script || script.length > MAX_SCRIPT_BYTES || Buffer.from(script).indexOf(FORCED_PROTOCOL_ID) < 0)
-    return undefined;
-  const [, check, zero, branch, protocolId, ...pieces] = decoded(script);
-  const isOurs = check === "CHECKSIG" && zero === 0 && branch === "IF" && pieces.pop() === "ENDIF";
-  if (!isOurs || !isBytes(protocolId) || !Buffer.from(protocolId).equals(FORCED_PROTOCOL_ID)) return undefined;
-  return pieces.every(isBytes) ? Uint8Array.from(Buffer.concat(pieces)) : undefined;
-}
-
-const isBytes = (item: unknown): item is Bytes => item instanceof Uint8Array;
-
-function decoded(script: Bytes): readonly unknown[] {
-  try {
-    return Script.decode(script);
-  } catch {
-    return [];
-  }
+  if (!script || script.length > MAX_SCRIPT_BYTES) return undefined;
+  const envelope = decodeEnvelope(script, FORCED_PROTOCOL_ID);
+  return envelope && Uint8Array.from(envelope.data);
 }
 
 const RULES: readonly (readonly [reason: string, holds: (transaction: Transaction, chainId: bigint) => boolean])[] = [

@@ -21,7 +21,7 @@ export const DEADLINE_BLOCKS = 36;
  * So many become due with each block of Bitcoin, and the others later. None is lost: otherwise a censor could take all
  * places with transactions of its own. The rollup deals with one in each block, so it keeps up with a block in 4 seconds.
  */
-export const DUE_PER_BLOCK = 128;
+const DUE_PER_BLOCK = 128;
 
 export interface ForcedTransaction {
   readonly forcedId: Bytes;

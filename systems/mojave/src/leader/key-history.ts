@@ -16,11 +16,10 @@ import {
   encodeRlp,
   type Hash,
   keccak256,
-  recoverAddress,
-  sign,
   toInteger,
   toWord,
 } from "@coracle/evm";
+import { SIGNATURE_BYTES, signatureOf, signerOf } from "../signature.ts";
 
 export interface KeyRotation {
   readonly account: Address;
@@ -37,7 +36,6 @@ export interface KeyHistory {
 
 /** Each adds 93 bytes to every later seal. */
 export const MAX_ROTATIONS = 32;
-const SIGNATURE_BYTES = 65;
 const ACCOUNT_BYTES = 20;
 const HEIGHT_BYTES = 8;
 const ROTATION_BYTES = ACCOUNT_BYTES + HEIGHT_BYTES + SIGNATURE_BYTES;
@@ -58,17 +56,6 @@ export function maySeal(keyHistory: KeyHistory | undefined, height: bigint, know
   if (continues(keyHistory, known)) return true;
   const next = known?.rotations[generationOf(keyHistory)];
   return next !== undefined && continues(known, keyHistory) && height < next.firstHeight;
-}
-
-function signatureOf(hash: Hash, key: Bytes): Bytes {
-  const { r, s, yParity } = sign(hash, key);
-  return concat(toWord(r), toWord(s), Uint8Array.of(yParity));
-}
-
-function signerOf(hash: Hash, signature: Bytes): Address | undefined {
-  if (signature.length !== SIGNATURE_BYTES) return undefined;
-  const [r, s] = [toInteger(signature.subarray(0, 32)), toInteger(signature.subarray(32, 64))];
-  return recoverAddress(hash, { r, s, yParity: signature[64] as number });
 }
 
 /** A rotation's signature covers all bytes before it. */

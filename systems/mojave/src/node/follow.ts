@@ -13,14 +13,13 @@ import type { Source } from "./sources.ts";
 export interface FollowOptions {
   readonly blocks: Pick<SealedChain, "next" | "has" | "add" | "flush" | "investigate">;
   readonly logger: Logger;
-  /** How long to ignore a source that sent something invalid. */
-  readonly penaltyMs?: number | undefined;
 }
 
 /** If more blocks than this are missing, they are fetched from a single source. */
 const FEW = 8n;
 const RETRY_MS = 100;
 const HELD_MS = 1_000;
+/** How long to ignore a source that sent something invalid. */
 const PENALTY_MS = 10_000;
 
 export class Follower {
@@ -48,7 +47,7 @@ export class Follower {
   }
 
   async #ask(source: Source): Promise<void> {
-    const { logger, penaltyMs = PENALTY_MS } = this.#options;
+    const { logger } = this.#options;
     try {
       const height = await this.#fetch(source, this.#options.blocks.next);
       if (source.height === undefined) logger.info("a source answers", { source: source.name, height: `${height}` });
@@ -59,7 +58,7 @@ export class Follower {
       if (source.signal.aborted) return;
       if (error instanceof BlockRejectedError) return this.#hold(source, error);
       this.#note(source, error);
-      await pause(codeOf(error) === "invalid" ? penaltyMs : RETRY_MS, source.signal);
+      await pause(codeOf(error) === "invalid" ? PENALTY_MS : RETRY_MS, source.signal);
     }
   }
 

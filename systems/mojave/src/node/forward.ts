@@ -2,6 +2,7 @@
  * Forwards transactions to the leader through the node's peers (sources). Each source either leads, knows the leader,
  * or forwards them again.
  */
+import { pause } from "@coracle/base/async";
 import { type Bytes, keccak256, toHex } from "@coracle/evm";
 import { MojaveError, messageOf } from "../errors.ts";
 import type { FeedClient } from "../feed/connect.ts";
@@ -9,12 +10,9 @@ import { MAX_REQUEST_BYTES, MAX_SUBMITTED } from "../feed/protocol.ts";
 import type { SubmitResult } from "../feed/source.ts";
 import { firstAnswer } from "./first-answer.ts";
 
-export interface ForwardOptions {
-  readonly clients: () => readonly Pick<FeedClient, "submit">[];
-  /** How long a transaction may wait for a leader. Default: 20 s, which is longer than a Lease lasts. */
-  readonly timeoutMs?: number | undefined;
-}
+type Clients = () => readonly Pick<FeedClient, "submit">[];
 
+/** How long a transaction may wait for a leader. It is longer than a Lease lasts. */
 const TIMEOUT_MS = 20_000;
 const RETRY_MS = 100;
 /**
@@ -35,7 +33,7 @@ interface ForwardBatch {
 }
 
 export class Forwarder {
-  readonly #options: ForwardOptions;
+  readonly #clients: Clients;
   /**
    * Transactions on their way, by hash. If the same one comes again, its sender gets the same answer. This also ends
    * loops between nodes that forward to each other.
@@ -45,8 +43,8 @@ export class Forwarder {
   #travelling = 0;
   readonly #queue: (() => void)[] = [];
 
-  constructor(options: ForwardOptions) {
-    this.#options = options;
+  constructor(clients: Clients) {
+    this.#clients = clients;
   }
 
   /**
@@ -95,11 +93,10 @@ export class Forwarder {
   }
 
   async #send(raw: readonly Bytes[]): Promise<readonly SubmitResult[]> {
-    const { clients, timeoutMs = TIMEOUT_MS } = this.#options;
-    for (const end = performance.now() + timeoutMs; ; ) {
+    for (const end = performance.now() + TIMEOUT_MS; ; ) {
       try {
         return await firstAnswer(
-          clients().map((client) => () => client.submit(raw)),
+          this.#clients().map((client) => () => client.submit(raw)),
           STAGGER_MS,
         );
       } catch (error) {
@@ -109,7 +106,7 @@ export class Forwarder {
             `No sequencer has taken the transaction. Send the same again: it is mined once. The last answer: ${messageOf(error)}`,
             { cause: error },
           );
-        await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+        await pause(RETRY_MS);
       }
     }
   }

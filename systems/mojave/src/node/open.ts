@@ -1,5 +1,4 @@
 /** Assembles a full node: its chain, the peers that it syncs from, and what it serves to clients and other nodes. */
-
 import { join } from "node:path";
 import { pause } from "@coracle/base/async";
 import {
@@ -7,39 +6,32 @@ import {
   type Bytes,
   type Chain,
   ChainNode,
-  EvmError,
-  keccak256,
   type NodeService,
   openChain,
-  PoolError,
   type SyncProgress,
   WriteQueue,
   withLagEvents,
 } from "@coracle/evm";
 import { type Logger, privateFolder } from "@coracle/pod";
 import type { Checker, CheckStatus } from "../checks/checker.ts";
-import { ConflictingChainError, MojaveError } from "../errors.ts";
+import { ConflictingChainError } from "../errors.ts";
 import type { FeedAddress } from "../feed/connect.ts";
 import type { FeedSource, SubmitResult } from "../feed/source.ts";
+import { addAccepted, hashOrThrow } from "../feed/submit.ts";
 import { epochOf } from "../leader/epoch.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
 import { SealedChain } from "./blocks.ts";
-import { followFinality } from "./finality.ts";
-import { Follower, type FollowOptions } from "./follow.ts";
-import { Forwarder, type ForwardOptions } from "./forward.ts";
+import { Follower } from "./follow.ts";
+import { Forwarder } from "./forward.ts";
 import type { BitcoinFollower } from "./from-bitcoin.ts";
 import { type InitialSyncOptions, initialSync } from "./initial-sync.ts";
 import { lagOf } from "./lag.ts";
-import { MinimumTip } from "./minimum-tip.ts";
+import { followFinality, followWaiting, MinimumTip } from "./polling.ts";
 import { type Source, Sources } from "./sources.ts";
-import { followWaiting } from "./waiting.ts";
 
-export interface NodeOptions
-  extends Pick<InitialSyncOptions, "manyBlocks">,
-    Pick<FollowOptions, "penaltyMs">,
-    Pick<ForwardOptions, "timeoutMs"> {
+export interface NodeOptions extends Pick<InitialSyncOptions, "manyBlocks"> {
   readonly dir: string;
   readonly network: Network;
   /** Sequencers, or other nodes. */
@@ -118,11 +110,11 @@ export class MojaveNode {
       network: { chainId: chain.reader.chainId, genesisHash: chain.genesisHash },
       found: (source) => {
         this.#following.add(this.#follower.follow(source));
-        this.#following.add(followWaiting(source, (raw) => this.#keep(raw)));
+        this.#following.add(followWaiting(source, (raw) => addAccepted(this.node, raw)));
       },
     });
     // Use only sources with valid blocks: others would accept transactions too.
-    this.#forwarder = new Forwarder({ ...options, clients: () => this.sources.map(({ client }) => client) });
+    this.#forwarder = new Forwarder(() => this.sources.map(({ client }) => client));
     this.#fromBitcoin = options.fromBitcoin?.(this.node, records);
   }
 
@@ -190,11 +182,7 @@ export class MojaveNode {
   /** The functions behind JSON-RPC. */
   get service(): NodeService {
     const { service } = this.node;
-    const add: NodeService["pool"]["add"] = async (raw, sender) => {
-      const submitted = await this.#submit(raw, sender);
-      if ("hash" in submitted) return submitted.hash;
-      throw Object.assign(new MojaveError("refused", submitted.error.message), submitted.error);
-    };
+    const add: NodeService["pool"]["add"] = async (raw, sender) => hashOrThrow(await this.#submit(raw, sender));
     const subscribe = withLagEvents(service.subscribe, () => this.lag);
     return {
       ...service,
@@ -265,21 +253,7 @@ export class MojaveNode {
   async #submit(raw: Bytes, sender?: Address): Promise<SubmitResult> {
     if (this.#fromBitcoin) return { error: { code: -32000, message: READ_ONLY } };
     const submitted = await this.#forwarder.submit(raw);
-    if ("hash" in submitted) this.#keep(raw, sender);
+    if ("hash" in submitted) addAccepted(this.node, raw, sender);
     return submitted;
-  }
-
-  /**
-   * Adds a transaction that the leader has accepted to this node's pool, because its sender may ask for the next nonce.
-   */
-  #keep(raw: Bytes, sender?: Address): void {
-    const hash = keccak256(raw);
-    if (this.node.pool.get(hash) || this.node.chain.reader.position(hash)) return;
-    try {
-      this.node.submit(raw, sender);
-    } catch (error) {
-      // This can happen if this node is a block behind, or if a source sent something invalid.
-      if (!(error instanceof PoolError || error instanceof EvmError)) throw error;
-    }
   }
 }

@@ -1,10 +1,15 @@
 /** All settings of `mojave-node`. */
-
 import { type ConfigOf, setting } from "@coracle/pod";
 import { BITCOIN_OPTIONS, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
-import { HEALTH_OPTIONS, IGNORED_OPTIONS, LOG_LEVEL, NETWORK, NO_DAEMON } from "../options/common.ts";
-import { defaultDir } from "../options/data-dir.ts";
-import { MIN_RETAIN_BLOCKS } from "../options/retention.ts";
+import {
+  defaultDir,
+  HEALTH_OPTIONS,
+  IGNORED_OPTIONS,
+  LOG_LEVEL,
+  MIN_RETAIN_BLOCKS,
+  NETWORK,
+  NO_DAEMON,
+} from "../options/common.ts";
 import { namespaces, RPC_OPTIONS } from "../options/rpc.ts";
 import { ADDRESS, ignored, PORT } from "../options/table.ts";
 

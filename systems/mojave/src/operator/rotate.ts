@@ -1,5 +1,4 @@
 /** Gives the leader a new key for the sequencers. `leader/rotation.ts` takes it from there. */
-
 import { setImmediate } from "node:timers/promises";
 import { addressOfKey, areEqual, type Bytes, toChecksumAddress } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
@@ -12,7 +11,7 @@ import { generationOf } from "../leader/key-history.ts";
 import { keyHistoryIn, whyNotNext } from "../leader/rotation.ts";
 import { waitForEvent } from "../leader/wait-for-event.ts";
 import { configuredKey } from "../options/private-key.ts";
-import { recordNames } from "../records/names.ts";
+import { bitcoinChainName, recordNames } from "../records/names.ts";
 import { policyIn } from "../records/policy.ts";
 import type { Records } from "../records/records.ts";
 import { SEQUENCER_VERSION } from "../sequencer/command.ts";
@@ -83,10 +82,9 @@ function missedRotation(records: Records): string | undefined {
 }
 
 async function haveSignersTheDeposits(records: Records): Promise<boolean> {
-  const [text, chain] = [custodyIn(records), records.get(recordNames.bitcoinChain)];
+  const [text, chain] = [custodyIn(records), bitcoinChainName(records)];
   if (!text || !chain) return false;
-  const [name = ""] = Buffer.from(chain).toString().split(" ");
-  if (parseCustody(text, name).vaults[0].quorum) return true;
+  if (parseCustody(text, chain).vaults[0].quorum) return true;
   if (laterScripts(records).length === 0) return false;
   // Many coins take several moves. Those without a script are still at the address of the sequencers' key.
   return (await unspentCoins(records, () => setImmediate())).every(({ script }) => script !== undefined);

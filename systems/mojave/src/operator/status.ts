@@ -2,7 +2,6 @@
  * The state of a sequencer: for people, for `coracle status mojave`, and for programs that decide whether to replace
  * it.
  */
-
 import type { BridgeHealth } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
 import { bridgeHealth } from "../bridge/health.ts";
@@ -77,8 +76,8 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
     blockAge: secondsOf(ageMs),
     isIdle: sequencer.idleTracker.isIdle(epoch),
     pool: node.pool.size.all,
-    batches: lastNumber(records, "batch"),
-    proven: lastNumber(records, "proof"),
+    batches: Number(lastNumber(records, "batch")),
+    proven: Number(lastNumber(records, "proof")),
     committed: lastCommitted(records),
     inSync,
     ...(pause && { paused: Buffer.from(pause).toString() }),

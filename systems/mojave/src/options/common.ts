@@ -1,5 +1,9 @@
 /** The options that several of mojave's programs have. */
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
 import { setting } from "@coracle/pod";
+import { InvalidArgumentError } from "commander";
 import { ADDRESS, ignored, PORT } from "./table.ts";
 
 export const NETWORK = {
@@ -41,3 +45,29 @@ export const IGNORED_OPTIONS = {
   sponsorableAddresses: ignored("nobody else pays for a transaction", "<file>"),
   force: ignored("data is never removed at a start; empty the folder yourself"),
 };
+
+/** The volume in the manifests. Commands typed in the pod use it too. */
+const VOLUME = "/data/mojave";
+
+/** The default data folder: on the pod's volume if there is one, otherwise in `~/.mojave`. */
+export const defaultDir = (component: string): string =>
+  join(existsSync(VOLUME) ? VOLUME : join(homedir(), ".mojave"), component);
+
+/** A new node executes the blocks of a shorter chain instead of copying it, and needs them all. */
+const MIN_BLOCKS = 10_000;
+
+export const MIN_RETAIN_BLOCKS = {
+  minRetainBlocks: setting.custom({
+    placeholder: "<count>",
+    env: "MIN_RETAIN_BLOCKS",
+    help: `how many of the newest blocks to keep, at least ${MIN_BLOCKS}; 0 keeps all`,
+    default: 0,
+    parse: parseCount,
+  }),
+};
+
+function parseCount(text: string): number {
+  const count = text.trim() === "" ? Number.NaN : Number(text);
+  if (count === 0 || (count >= MIN_BLOCKS && Number.isSafeInteger(count))) return count;
+  throw new InvalidArgumentError(`Expected 0, or at least ${MIN_BLOCKS}.`);
+}

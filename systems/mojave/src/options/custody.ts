@@ -1,5 +1,4 @@
 /** The command-line options that name the bridge's multisig and the URLs of its signers. */
-
 import { setting } from "@coracle/pod";
 import { InvalidArgumentError } from "commander";
 

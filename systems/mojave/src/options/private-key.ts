@@ -1,5 +1,4 @@
 /** Reads the sequencers' private key from the operator's settings. */
-
 import { addressOfKey, type Bytes, fromHex } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import { readSecret } from "./token.ts";

@@ -1,5 +1,4 @@
 /** A token that sequencers share with provers, or with signers. It is needed if others can reach their port. */
-
 import { createHash, timingSafeEqual } from "node:crypto";
 import { readTextSync } from "@coracle/base/text";
 import type { RequestGuard } from "@coracle/evm";

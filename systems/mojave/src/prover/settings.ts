@@ -1,8 +1,6 @@
 /** All settings of `mojave-prover`. */
-
 import { type ConfigOf, setting } from "@coracle/pod";
-import { HEALTH_OPTIONS, LOG_LEVEL, NETWORK, NO_DAEMON } from "../options/common.ts";
-import { defaultDir } from "../options/data-dir.ts";
+import { defaultDir, HEALTH_OPTIONS, LOG_LEVEL, NETWORK, NO_DAEMON } from "../options/common.ts";
 import { ADDRESS, ignored, PORT } from "../options/table.ts";
 
 export const PROVER_OPTIONS = {

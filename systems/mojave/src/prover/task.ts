@@ -17,7 +17,6 @@ export interface ProofTaskOptions {
   readonly chain: Pick<Chain, "settled">;
   readonly checkpoints: Pick<Checkpoints, "upTo" | "fileOf">;
   readonly network: Pick<Network, "genesis">;
-  readonly env?: Readonly<Record<string, string | undefined>>;
 }
 
 /**
@@ -25,12 +24,12 @@ export interface ProofTaskOptions {
  * `PROVER_ACCOUNTS` names the accepted provers. Throws `config`.
  */
 export function proofTask(options: ProofTaskOptions): LeaderTask {
-  const { provers, dir, chainDir, chain, checkpoints, network, env = process.env } = options;
+  const { provers, dir, chainDir, chain, checkpoints, network } = options;
   const { genesis } = network;
   return createProofCoordinator({
     provers,
-    token: readSecret("PROVER_TOKEN", env),
-    accounts: accountsIn(env.PROVER_ACCOUNTS),
+    token: readSecret("PROVER_TOKEN"),
+    accounts: accountsIn(process.env.PROVER_ACCOUNTS),
     dir: join(dir, "witnesses"),
     makeWitness: async ({ first, last }, signal, mayRebuild) => {
       await chain.settled();

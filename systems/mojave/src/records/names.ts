@@ -120,10 +120,20 @@ export const recordNames = {
 } as const;
 
 /** The highest number among the records of this kind; 0 if there are none. */
-export function lastNumber(records: Records, kind: "batch" | "proof" | "commitment"): number {
-  for (const [name] of records.list(`${kind}/`, { isReversed: true, limit: 1 })) return Number(numberOf(name));
-  return 0;
+export function lastNumber(records: Records, kind: "batch" | "proof" | "commitment" | "payout"): bigint {
+  for (const [name] of records.list(`${kind}/`, { isReversed: true, limit: 1 })) return numberOf(name);
+  return 0n;
 }
 
 /** The number in a record's name. */
 export const numberOf = (name: string): bigint => BigInt(name.slice(name.indexOf("/") + 1));
+
+/** Reads a record that is in UTF-8. */
+export function textIn(records: Records, name: string): string | undefined {
+  const found = records.get(name);
+  return found && Buffer.from(found).toString();
+}
+
+/** The name that Bitcoin's nodes give to the rollup's chain. Undefined until a leader has reached one. */
+export const bitcoinChainName = (records: Records): string | undefined =>
+  textIn(records, recordNames.bitcoinChain)?.split(" ")[0];

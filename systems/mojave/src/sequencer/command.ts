@@ -16,7 +16,7 @@ export type Command =
  * Increases when new commands are added. A sequencer stops at a command that it doesn't know, so a leader uses new
  * commands only once all sequencers know them.
  */
-export const COMMANDS_VERSION = 1;
+const COMMANDS_VERSION = 1;
 /**
  * What a sequencer tells its leader. From 2 on, it can take over payouts that have tags, consolidations and raised
  * fees. From 3 on, it follows the rollup's policy, and knows commitments to several batches.

@@ -9,7 +9,6 @@ import { type ClusterEnvironment, detectEnvironment } from "./environment.ts";
 import { forwardTo, timesOf } from "./methods.ts";
 import { rememberPeers } from "./node-files.ts";
 import { openSequencer, type Sequencer } from "./open.ts";
-import { logProtection } from "./replication-warning.ts";
 import type { SequencerSettings } from "./settings.ts";
 
 export interface MemberOptions {
@@ -77,3 +76,17 @@ const rpcAddresses =
     const host = hostOf(id);
     return host && `http://${joinHostPort(host, port)}`;
   };
+
+/** Warns when a sequencer is the only one in sync, because its disk then has the only copy of new blocks. */
+function logProtection(id: string, logger: Logger): NonNullable<LogMetrics["inSyncChanged"]> {
+  let wasAlone = false;
+  return (members) => {
+    const isAlone = members.length === 1 && members[0] === id;
+    if (isAlone && !wasAlone)
+      logger.warn(
+        "this sequencer is alone: its disk has the only copy of new blocks. --min-in-sync 2 would stop it instead",
+      );
+    if (!isAlone && wasAlone) logger.info("new blocks are on several disks again", { inSync: members });
+    wasAlone = isAlone;
+  };
+}

@@ -25,8 +25,8 @@ const GAUGES: GaugeTable<MetricSources> = {
     "1 while blocks are small because Bitcoin can't keep up",
     ({ records }) => (records.get(recordNames.throttled) ? 1 : 0),
   ],
-  batches: ["Number of the last batch", ({ records }) => lastNumber(records, "batch")],
-  proven_batches: ["Number of the last one with a proof", ({ records }) => lastNumber(records, "proof")],
+  batches: ["Number of the last batch", ({ records }) => Number(lastNumber(records, "batch"))],
+  proven_batches: ["Number of the last one with a proof", ({ records }) => Number(lastNumber(records, "proof"))],
   committed_batches: ["Number of the last one for Bitcoin", ({ records }) => lastCommitted(records)],
   is_idle: [
     "1 while the last blocks were all empty, so that blocks and commitments come less often",

@@ -3,27 +3,20 @@
  * how the leader is chosen.
  */
 import { join } from "node:path";
-import {
-  type Bytes,
-  type Candidate,
-  ChainNode,
-  type NodeService,
-  openChain,
-  type PoolLimits,
-  WriteQueue,
-} from "@coracle/evm";
+import { type Bytes, type Candidate, ChainNode, type NodeService, openChain, WriteQueue } from "@coracle/evm";
 import {
   type LeaderElection,
+  type LogSink,
   type OpenReplicatedLog,
   openReplicatedLog,
   type PeerDirectory,
   type ReplicatedLogOptions,
 } from "@coracle/lease-log";
-import { type Logger, privateFolder } from "@coracle/pod";
+import { type LogFields, type Logger, privateFolder } from "@coracle/pod";
 import { withTransfers } from "../bridge/methods.ts";
 import { rollupOf } from "../bridge/rollup.ts";
-import { MojaveError } from "../errors.ts";
 import type { FeedSource, SubmitResult } from "../feed/source.ts";
+import { hashOrThrow } from "../feed/submit.ts";
 import { MAX_BUSY_BLOCKS } from "../leader/batches.ts";
 import { IdleTracker } from "../leader/idle.ts";
 import type { Network } from "../network/network.ts";
@@ -31,7 +24,6 @@ import type { RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
 import { suggestedTip } from "../settlement/fees.ts";
 import { SEQUENCER_VERSION } from "./command.ts";
-import { logSink } from "./log-sink.ts";
 import { submissionMethods } from "./methods.ts";
 import { propose } from "./propose.ts";
 import { Retention } from "./retention.ts";
@@ -39,7 +31,7 @@ import { SequencerState } from "./state.ts";
 import { Submission, type SubmissionOptions } from "./submission.ts";
 
 export interface SequencerOptions
-  extends Pick<SubmissionOptions, "forward" | "timeoutMs" | "maxTransactionGas">,
+  extends Pick<SubmissionOptions, "forward" | "maxTransactionGas">,
     Pick<ReplicatedLogOptions, "proof" | "tls" | "timing" | "minInSync" | "fastFailover" | "isFull" | "metrics"> {
   /** The pod's name. */
   readonly id: string;
@@ -56,7 +48,6 @@ export interface SequencerOptions
   readonly retainedBlocks?: number | undefined;
   /** The most blocks in a batch. Default: 256. */
   readonly batchBlocks?: number | undefined;
-  readonly pool?: Partial<PoolLimits>;
   /** Whether the data may be lost when the machine stops, as in tests. */
   readonly isTemporary?: boolean;
   readonly logger: Logger;
@@ -119,7 +110,7 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
     await chain.close();
   };
   try {
-    const node = new ChainNode(chain, { limits: options.pool ?? {} });
+    const node = new ChainNode(chain);
     let opened: OpenReplicatedLog | undefined;
     const isLeading = () => opened?.status().role === "primary";
     const state = new SequencerState({ chainDir, node, records, isLeading, queue });
@@ -184,12 +175,16 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
 
 function serviceOf(node: ChainNode, submission: Submission, records: RecordStore): NodeService {
   const { service } = node;
-  const add: NodeService["pool"]["add"] = async (raw, sender) => {
-    const submitted = await submission.submitOne(raw, sender);
-    if ("hash" in submitted) return submitted.hash;
-    throw Object.assign(new MojaveError("refused", submitted.error.message), submitted.error);
-  };
+  const add: NodeService["pool"]["add"] = async (raw, sender) => hashOrThrow(await submission.submitOne(raw, sender));
   const extension = withTransfers(submissionMethods(submission), { records, rollup: rollupOf(node.chain) });
   const pool = { ...service.pool, add, minimumTip: async () => suggestedTip(records) };
   return { ...service, pool, mirroredPool: node.pool, extension };
 }
+
+/** Adapts the pod's logger to the log package, which passes the fields before the message. */
+const logSink = (logger: Logger): LogSink => ({
+  debug: (fields, message) => logger.debug(message, fields as LogFields),
+  info: (fields, message) => logger.info(message, fields as LogFields),
+  warn: (fields, message) => logger.warn(message, fields as LogFields),
+  error: (fields, message) => logger.error(message, fields as LogFields),
+});

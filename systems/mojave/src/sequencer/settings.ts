@@ -1,11 +1,16 @@
 /** All settings of `mojave-sequencer`. */
-
 import { type ConfigOf, setting } from "@coracle/pod";
 import { BITCOIN_OPTIONS } from "../bitcoin/access.ts";
-import { HEALTH_OPTIONS, IGNORED_OPTIONS, LOG_LEVEL, NETWORK, NO_DAEMON } from "../options/common.ts";
+import {
+  defaultDir,
+  HEALTH_OPTIONS,
+  IGNORED_OPTIONS,
+  LOG_LEVEL,
+  MIN_RETAIN_BLOCKS,
+  NETWORK,
+  NO_DAEMON,
+} from "../options/common.ts";
 import { CUSTODY, SIGNER_URLS } from "../options/custody.ts";
-import { defaultDir } from "../options/data-dir.ts";
-import { MIN_RETAIN_BLOCKS } from "../options/retention.ts";
 import { RPC_OPTIONS } from "../options/rpc.ts";
 import { ADDRESS, ignored, PORT } from "../options/table.ts";
 import { SETTLEMENT_OPTIONS } from "../settlement/settings.ts";

@@ -1,4 +1,5 @@
 /** Submits users' transactions to the replicated log, whichever sequencer leads. */
+import { pause } from "@coracle/base/async";
 import {
   type Address,
   areEqual,
@@ -16,6 +17,7 @@ import { hasContract } from "../bridge/preconditions.ts";
 import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { SubmitResult } from "../feed/source.ts";
+import { addAccepted } from "../feed/submit.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { requiredTip, requireTip } from "../settlement/fees.ts";
@@ -35,10 +37,9 @@ export interface SubmissionOptions {
    * `unreachable`.
    */
   readonly forward: (leader: string, raw: readonly Bytes[]) => Promise<readonly SubmitResult[]>;
-  /** How long a transaction may wait for a leader. Default: 20 s, which is longer than a Lease lasts. */
-  readonly timeoutMs?: number | undefined;
 }
 
+/** How long a transaction may wait for a leader. It is longer than a Lease lasts. */
 const TIMEOUT_MS = 20_000;
 const RETRY_MS = 50;
 /** The most transactions that may wait for a leader. Further ones are refused. */
@@ -78,15 +79,14 @@ export class Submission {
     if (this.#waiting + raw.length > MAX_WAITING)
       throw new MojaveError("unreachable", "Too many transactions are waiting for a leader. Try again later.");
     this.#waiting += raw.length;
-    const { timeoutMs = TIMEOUT_MS } = this.#options;
-    const end = performance.now() + timeoutMs;
+    const end = performance.now() + TIMEOUT_MS;
     try {
       for (;;) {
         try {
           return await this.#once(raw, senders);
         } catch (error) {
           if (!isPassing(error) || performance.now() > end) throw error;
-          await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+          await pause(RETRY_MS);
         }
       }
     } finally {
@@ -151,12 +151,13 @@ export class Submission {
   }
 
   async #once(raw: readonly Bytes[], senders: Senders): Promise<readonly SubmitResult[]> {
-    const { log, forward } = this.#options;
+    const { node, log, forward } = this.#options;
     const { role, primary } = log.status();
     if (role === "primary") return this.take(raw, senders);
     if (primary === undefined) throw new MojaveError("unreachable", "No sequencer leads now.");
     const submitted = await forward(primary, raw);
-    for (const [index, each] of submitted.entries()) if ("hash" in each) this.#add(raw[index] as Bytes, senders[index]);
+    for (const [index, each] of submitted.entries())
+      if ("hash" in each) addAccepted(node, raw[index] as Bytes, senders[index]);
     return submitted;
   }
 
@@ -196,19 +197,6 @@ export class Submission {
     this.#uncommitted.add(commit);
     commit.then(forget, forget);
     return commit;
-  }
-
-  /**
-   * Adds an accepted transaction to this pool at once. The log would bring it a moment later, but its sender may
-   * already ask for the next nonce.
-   */
-  #add(raw: Bytes, sender: Address | undefined): void {
-    const { node } = this.#options;
-    try {
-      if (!node.chain.reader.position(keccak256(raw))) node.submit(raw, sender);
-    } catch (error) {
-      if (!(error instanceof PoolError || error instanceof EvmError)) throw error;
-    }
   }
 }
 

@@ -1,9 +1,6 @@
 /**
- * A commitment on Bitcoin: a script in the witness of the reveal transaction. The script requires a
- * signature by the committer's key. After that, in a branch that never runs, it has the word `mojave` and the data in
- * pieces of up to 520 bytes:
- *
- *     <key> OP_CHECKSIG OP_0 OP_IF "mojave" <piece> ... OP_ENDIF
+ * A commitment on Bitcoin: an envelope (`bitcoin/envelope.ts`) with the committer's key, in the witness of the reveal
+ * transaction.
  *
  * The data is [content, seal] in RLP. The seal is the sequencers' signature of the content and the key. So nobody can
  * publish a copy as if it came from the sequencers. The content has one of two forms:
@@ -12,10 +9,11 @@
  *     [chain id, [batch, proof, after, first, parent hash, [part?]]]         a span of batches
  */
 import { type Address, type Bytes, decodeRlp, encodeRlp, type Hash, type Rlp, toCanonicalInteger } from "@coracle/evm";
-import { Script } from "@scure/btc-signer";
 import { type Batch, decodeBatch, encodeBatch } from "../batch/batch.ts";
+import { decodeEnvelope, encodeEnvelope, isBytes } from "../bitcoin/envelope.ts";
 import { MojaveError } from "../errors.ts";
 import { type KeyHistory, makeSeal, openSeal } from "../leader/key-history.ts";
+import { rlpReaders } from "../rlp.ts";
 
 export interface Commitment {
   readonly chainId: bigint;
@@ -63,7 +61,6 @@ const SIGNATURE_BYTES = 64;
 /** The control block of a script that is alone in its tree. */
 const CONTROL_BYTES = 33;
 const TAPSCRIPT_VERSION = 0xc0;
-const PIECE_BYTES = 520;
 /** Nodes relay transactions of up to 100,000 virtual bytes, and a byte in a witness counts as a quarter of one. */
 const MAX_BYTES = 380_000;
 const MAX_SCRIPT_BYTES = 400_000;
@@ -82,10 +79,7 @@ export function commitmentScript(commitment: Commitment, key: Bytes, sequencersK
   const data = encodeRlp([content, makeSeal(sealed(content, key), sequencersKey, commitment.keyHistory)]);
   if (data.length > MAX_BYTES)
     throw new MojaveError("invalid", `The proof of batch ${batch.number} is too large for one Bitcoin transaction.`);
-  const pieces = Array.from({ length: Math.ceil(data.length / PIECE_BYTES) }, (_, index) =>
-    data.subarray(index * PIECE_BYTES, (index + 1) * PIECE_BYTES),
-  );
-  return Script.encode([key, "CHECKSIG", 0, "IF", PROTOCOL_ID, ...pieces, "ENDIF"]);
+  return encodeEnvelope(key, PROTOCOL_ID, data);
 }
 
 function contentOf({ chainId, batch, proof, span }: Commitment): Bytes {
@@ -111,7 +105,7 @@ export function commitmentIn(witness: readonly Bytes[]): FoundCommitment | undef
 }
 
 export function commitmentOf(script: Bytes): FoundCommitment | undefined {
-  if (script.length > MAX_SCRIPT_BYTES || Buffer.from(script).indexOf(PROTOCOL_ID) < 0) return undefined;
+  if (script.length > MAX_SCRIPT_BYTES) return undefined;
   try {
     return read(script);
   } catch {
@@ -120,12 +114,9 @@ export function commitmentOf(script: Bytes): FoundCommitment | undefined {
 }
 
 function read(script: Bytes): FoundCommitment | undefined {
-  const [key, check, zero, branch, protocolId, ...pieces] = Script.decode(script);
-  const end = pieces.pop();
-  const isOurs = check === "CHECKSIG" && zero === 0 && branch === "IF" && end === "ENDIF";
-  if (!isOurs || !isBytes(key) || !isBytes(protocolId) || !Buffer.from(protocolId).equals(PROTOCOL_ID))
-    return undefined;
-  const [content, seal] = listOf(decodeRlp(Buffer.concat(pieces.map(bytesOf)), RLP_LIMITS)).map(bytesOf);
+  const { key, data } = decodeEnvelope(script, PROTOCOL_ID) ?? {};
+  if (!data || !isBytes(key)) return undefined;
+  const [content, seal] = listOf(decodeRlp(data, RLP_LIMITS)).map(bytesOf);
   if (!content || !seal) return undefined;
   const commitment = readContent(new Uint8Array(content));
   const sealer = openSeal(sealed(content, key), commitment.chainId, seal);
@@ -153,22 +144,10 @@ function readPart([id, position, length, data]: readonly Rlp[]): PayloadPart {
 
 const malformed = () => new MojaveError("invalid", "This is not a commitment.");
 
-const isBytes = (item: unknown): item is Bytes => item instanceof Uint8Array;
-
-const integerOf = (item: unknown): bigint => toCanonicalInteger(bytesOf(item), 8);
-
-function bytesOf(item: unknown): Bytes {
-  if (isBytes(item)) return item;
-  throw malformed();
-}
+const { bytesOf, listOf, integerOf } = rlpReaders(malformed);
 
 /** Copies it. A view would keep the whole reveal in memory. */
 function hashOf(item: unknown): Hash {
   if (bytesOf(item).length === 32) return bytesOf(item).slice();
-  throw malformed();
-}
-
-function listOf(item: unknown): readonly Rlp[] {
-  if (Array.isArray(item)) return item;
   throw malformed();
 }

@@ -13,7 +13,7 @@ import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { generationOf } from "../leader/key-history.ts";
 import { keyAt, sealingOf } from "../leader/rotation.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
-import { recordNames } from "../records/names.ts";
+import { recordNames, textIn } from "../records/names.ts";
 import { onSameChain } from "./same-chain.ts";
 import type { Wallet } from "./sign.ts";
 import { CommitmentSubmitter } from "./submitter.ts";
@@ -27,11 +27,6 @@ export interface CommitterOptions {
   readonly confirmations?: number;
   /** The highest fee rate allowed, in satoshis per virtual byte. Default: 200. */
   readonly maxFeeRate?: number;
-  /**
-   * At the very first start, the height from which to look for the committer's coins. Default: 1000 blocks below the
-   * tip.
-   */
-  readonly fromHeight?: number;
   /** How often to check Bitcoin. Default: 5 s. */
   readonly pollMs?: number;
 }
@@ -58,7 +53,7 @@ export function walletOf(term: Pick<Term, "key" | "records">, chain: string): Wa
 }
 
 export function createCommitter(options: CommitterOptions): LeaderTask {
-  const { confirmations = DEFAULT_CONFIRMATIONS, maxFeeRate = DEFAULT_MAX_FEE_RATE, fromHeight } = options;
+  const { confirmations = DEFAULT_CONFIRMATIONS, maxFeeRate = DEFAULT_MAX_FEE_RATE } = options;
   const { pollMs = DEFAULT_POLL_MS } = options;
   return {
     name: "committer",
@@ -69,11 +64,7 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
       const round = async (): Promise<string | undefined> => {
         if (!submitter?.isCurrent) {
           const { chain } = await bitcoin.tip();
-          submitter = new CommitmentSubmitter(term, bitcoin, walletOf(term, chain), {
-            confirmations,
-            maxFeeRate,
-            fromHeight,
-          });
+          submitter = new CommitmentSubmitter(term, bitcoin, walletOf(term, chain), { confirmations, maxFeeRate });
         }
         return submitter.round();
       };
@@ -92,8 +83,7 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
 
 /** Records the problem, so that every sequencer's status shows it. */
 async function publish(problem: string | undefined, { records, record, logger }: Term): Promise<void> {
-  const known = records.get(recordNames.settlementProblem);
-  if (problem === (known && Buffer.from(known).toString())) return;
+  if (problem === textIn(records, recordNames.settlementProblem)) return;
   if (problem) logger.warn("commitments wait", { reason: problem });
   else logger.info("commitments go on");
   await record([[recordNames.settlementProblem, problem ? Buffer.from(problem) : undefined]]);

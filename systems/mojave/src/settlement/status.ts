@@ -1,9 +1,8 @@
 /** The state of the settlement on Bitcoin, from the records that every sequencer has. */
-
 import { batchOf } from "../batch/batch.ts";
 import { lastProven } from "../batch/proof.ts";
 import { newestKey } from "../leader/rotation.ts";
-import { lastNumber, recordNames } from "../records/names.ts";
+import { lastNumber, recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { decodePair } from "./commit-reveal.ts";
 import { committerWallet } from "./committer.ts";
@@ -58,7 +57,7 @@ export function recordedFinality(records: Records): Finality {
 
 export function settlementStatus(records: Records): SettlementStatus {
   const ledger = recordedLedger(records);
-  const problem = records.get(recordNames.settlementProblem);
+  const problem = textIn(records, recordNames.settlementProblem);
   const end = ledger?.minedTransactions.at(-1);
   const coins = ledger ? usableCoins(ledger, end).filter(({ spentAt }) => !spentAt) : [];
   return {
@@ -68,7 +67,7 @@ export function settlementStatus(records: Records): SettlementStatus {
     settled: ledger ? Number(lastDeep(ledger)) : 0,
     feesBtc: Number(end?.fees ?? 0n) / SATOSHIS,
     balanceBtc: Number(coins.reduce((sum, { value }) => sum + value, end?.value ?? 0n)) / SATOSHIS,
-    ...(problem && { problem: Buffer.from(problem).toString() }),
+    ...(problem && { problem }),
   };
 }
 
@@ -81,7 +80,10 @@ export function committerAddress(records: Records): string | undefined {
 
 /** The last batch that is in a block of Bitcoin, or that has a commitment of its own on the way there. */
 export const lastCommitted = (records: Records): number =>
-  Math.max(lastNumber(records, "commitment"), Number(recordedLedger(records)?.minedTransactions.at(-1)?.batch ?? 0n));
+  Math.max(
+    Number(lastNumber(records, "commitment")),
+    Number(recordedLedger(records)?.minedTransactions.at(-1)?.batch ?? 0n),
+  );
 
 /** The ids of the committer's last mined transaction, and of those that it has signed since. */
 export function newestTransactions(records: Records): readonly string[] {

@@ -29,7 +29,8 @@ import { findWallet, type Wallet } from "./sign.ts";
 export interface SubmitterOptions {
   readonly confirmations: number;
   readonly maxFeeRate: number;
-  readonly fromHeight: number | undefined;
+  /** At the very first start, the height from which to look for the committer's coins. Default: 1000 below the tip. */
+  readonly fromHeight?: number;
   /** The most bytes of data in one reveal. Default: 96,000. */
   readonly maxPartBytes?: number | undefined;
 }

@@ -17,10 +17,10 @@ export interface RollupNode {
   chainId(): Promise<bigint>;
   /** Undefined if the node does not have the block yet. */
   block(number: bigint): Promise<NodeBlock | undefined>;
-  /** The height from which on the node will keep its blocks during a verification. Default: 1. */
-  firstHeight?(): Promise<bigint>;
-  /** The height of the last block that the node calls settled on Bitcoin. Default: 0. */
-  finalized?(): Promise<bigint>;
+  /** The height from which on the node will keep its blocks during a verification. */
+  firstHeight(): Promise<bigint>;
+  /** The height of the last block that the node calls settled on Bitcoin. */
+  finalized(): Promise<bigint>;
 }
 
 export interface Difference {
@@ -62,13 +62,12 @@ export interface VerifyOptions {
 export async function verifyCommitments(options: VerifyOptions): Promise<Verification> {
   const { bitcoin, node, fromHeight, firstReveal } = options;
   const chainId = await node.chainId();
-  const oldest = async () => (await node.firstHeight?.()) ?? 1n;
-  const sequencer = options.sequencer ?? fromHex((await node.block(await oldest()))?.miner ?? toHex(NOBODY));
-  const finalized = (await node.finalized?.()) ?? 0n;
+  const sequencer = options.sequencer ?? fromHex((await node.block(await node.firstHeight()))?.miner ?? toHex(NOBODY));
+  const finalized = await node.finalized();
   const rollup = { chainId, sequencer, firstReveal };
   const { commitments, replaced } = withoutReplaced((await openReader(bitcoin, rollup, fromHeight)).commitments());
   const provers = new Map(commitments.map(proverIn).map((account) => [toHex(account), account]));
-  const firstHeight = await oldest();
+  const firstHeight = await node.firstHeight();
   return {
     firstHeight,
     sequencer: commitments[0]?.sequencer ?? sequencer,

@@ -2,9 +2,8 @@
 import { join } from "node:path";
 import { type ConfigOf, setting } from "@coracle/pod";
 import { BITCOIN_OPTIONS, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
-import { HEALTH_OPTIONS, LOG_LEVEL, NETWORK, NO_DAEMON } from "../options/common.ts";
+import { defaultDir, HEALTH_OPTIONS, LOG_LEVEL, NETWORK, NO_DAEMON } from "../options/common.ts";
 import { CUSTODY } from "../options/custody.ts";
-import { defaultDir } from "../options/data-dir.ts";
 import { ADDRESS, PORT } from "../options/table.ts";
 
 export const SIGNER_OPTIONS = {

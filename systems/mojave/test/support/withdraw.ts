@@ -1,6 +1,5 @@
 import { type ChainNode, type DevelopmentAccount, type Receipt, signTransaction } from "@coracle/evm";
-import { withdrawalData } from "../../src/bridge/withdrawal-data.ts";
-import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS, withdrawalData } from "../../src/bridge/withdrawals.ts";
 
 const WEI_PER_SATOSHI = 10n ** 10n;
 

@@ -16,9 +16,8 @@ import {
 import { Random } from "@coracle/sim";
 import { parseOutpoint } from "../../../src/bitcoin/block.ts";
 import { rollupOf } from "../../../src/bridge/rollup.ts";
-import { withdrawalData } from "../../../src/bridge/withdrawal-data.ts";
 import { outcomeOf } from "../../../src/bridge/withdrawal-queue.ts";
-import { WITHDRAWALS_ADDRESS } from "../../../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS, withdrawalData } from "../../../src/bridge/withdrawals.ts";
 import { firstForced } from "../../../src/forced/queue.ts";
 import { epochData } from "../../../src/leader/epoch.ts";
 import { labelOf } from "../../../src/records/checks.ts";

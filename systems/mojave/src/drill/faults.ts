@@ -1,19 +1,26 @@
-/** A drill's lasting faults, such as pauses and partitions. Blocks must continue meanwhile, under any leader. */
+/** A drill's faults. While one lasts, such as a pause or a partition, blocks must continue under any leader. */
 import {
   blocksDuring,
   cutOff,
+  findWorkload,
   type Heal,
   injectedSpec,
   injectFault,
   onlyEachOtherPolicy,
+  type PodFault,
   pausePod,
+  replacePods,
+  restartWorkloads,
+  stopWorkload,
+  wipePod,
 } from "@coracle/drill";
+import type { Members } from "./members.ts";
 import type { FaultStep, StepInput } from "./scenario.ts";
 
 /** Added to the Lease's duration, so that another leader has time to take over. */
 const SPARE_MS = 3000;
 
-/** Creates an act from `begin`, which starts the fault. `forMs` returns the least time that it must last. */
+/** Creates a step from `begin`, which starts the fault. `forMs` returns the least time that it must last. */
 const lasting =
   (begin: (input: StepInput) => Promise<Heal>, forMs: (input: StepInput) => number = () => 0): FaultStep =>
   async (input) => {
@@ -65,3 +72,48 @@ export const ofApi = (name: InjectedFault): FaultStep =>
     const target = { namespace: context.namespace, selector: "app=mojave-sequencer" };
     return injectFault(context, name, { ...injectedSpec(name), ...target }, context.holdMs);
   }, pastTheLease);
+
+/** The process that replaces the leader under the same name must not continue the old term. */
+export const endLeader =
+  (fault: PodFault): FaultStep =>
+  async ({ context, watch, leader }) => {
+    await fault(context, leader.pod);
+    await context.waitFor("a new term", async () => ((await watch.members.leader())?.epoch ?? 0) > leader.epoch);
+    return undefined;
+  };
+
+export const wipe = endLeader(async (context, pod) => void (await wipePod(context, pod)));
+
+/** Deletes these pods at once, without grace. */
+export const deleteAll =
+  (which: keyof Pick<Members, "all" | "nodes">): FaultStep =>
+  async ({ context, watch }) => {
+    const pods = watch.members[which].map(({ pod }) => pod);
+    await replacePods(context, pods, 0);
+    return undefined;
+  };
+
+const SEQUENCERS = "mojave-sequencer-deployment";
+
+/** Restarts one sequencer after the other, as an upgrade does. */
+export const restart: FaultStep = ({ context }) => restartWorkloads(context, [SEQUENCERS]);
+
+/** Adds one sequencer, then removes it. */
+export const scale: FaultStep = async ({ context }) => {
+  const { replicas, scaleTo, rolledOut } = await findWorkload(context, SEQUENCERS);
+  try {
+    await scaleTo(replicas + 1);
+    await rolledOut(`${replicas + 1} sequencers to be ready`);
+    context.log(`${replicas + 1} sequencers are ready`);
+  } finally {
+    await scaleTo(replicas);
+  }
+  await rolledOut(`${replicas} sequencers to be left`);
+  return undefined;
+};
+
+/** Stops a workload. Blocks must continue without it, and its own work waits. */
+export const unavailable =
+  (name: string): FaultStep =>
+  async ({ context, watch }) =>
+    blocksDuring(context, watch.history, await stopWorkload(context, name));
