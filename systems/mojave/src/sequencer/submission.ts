@@ -51,11 +51,11 @@ const MAX_WAITING = 10_000;
 const GROUP_BYTES = 16 << 10;
 const TYPE_BLOB = 3;
 
-interface Group {
-  readonly raw: Bytes[];
-  readonly senders: (Address | undefined)[];
-  readonly results: Promise<readonly SubmitResult[]>;
-  bytes: number;
+interface QueuedTransaction {
+  readonly encoded: Bytes;
+  readonly sender: Address | undefined;
+  readonly resolve: (result: SubmitResult) => void;
+  readonly reject: (error: unknown) => void;
 }
 
 export class Submission {
@@ -63,7 +63,7 @@ export class Submission {
   /** The entries of transactions that are in this pool but not yet in the log. */
   readonly #uncommitted = new Set<Promise<unknown>>();
   /** What `submitOne` has got since the last microtask. */
-  #group: Group | undefined;
+  readonly #queued: QueuedTransaction[] = [];
   #waiting = 0;
 
   constructor(options: SubmissionOptions) {
@@ -95,22 +95,20 @@ export class Submission {
   }
 
   /** Like `submit`. Transactions that come together share an entry of the log, or a request to the leader. */
-  async submitOne(raw: Bytes, sender: Address | undefined): Promise<SubmitResult> {
-    const group = this.#group && this.#group.bytes < GROUP_BYTES ? this.#group : this.#openGroup();
-    const index = group.raw.push(raw) - 1;
-    group.senders.push(sender);
-    group.bytes += raw.length;
-    return (await group.results)[index] as SubmitResult;
+  submitOne(encoded: Bytes, sender: Address | undefined): Promise<SubmitResult> {
+    if (this.#queued.length === 0) queueMicrotask(() => this.#submitQueued());
+    return new Promise((resolve, reject) => this.#queued.push({ encoded, sender, resolve, reject }));
   }
 
-  #openGroup(): Group {
-    const results = Promise.resolve().then(() => {
-      if (this.#group === group) this.#group = undefined;
-      return this.submit(group.raw, group.senders);
-    });
-    const group: Group = { raw: [], senders: [], results, bytes: 0 };
-    this.#group = group;
-    return group;
+  #submitQueued(): void {
+    for (const group of inGroups(this.#queued.splice(0))) {
+      const raw = group.map(({ encoded }) => encoded);
+      const senders = group.map(({ sender }) => sender);
+      this.submit(raw, senders).then(
+        (results) => group.map(({ resolve }, index) => resolve(results[index] as SubmitResult)),
+        (error: unknown) => group.map(({ reject }) => reject(error)),
+      );
+    }
   }
 
   /** Accepts transactions if this sequencer leads. Rejects with `not-leader` otherwise. */
@@ -202,8 +200,8 @@ export class Submission {
 
 const isPassing = (error: unknown): boolean => ["not-leader", "unreachable"].includes(codeOf(error) ?? "");
 
-function inGroups(transactions: readonly Transaction[]): readonly (readonly Transaction[])[] {
-  const groups: Transaction[][] = [];
+function inGroups<T extends { readonly encoded: Bytes }>(transactions: readonly T[]): readonly (readonly T[])[] {
+  const groups: T[][] = [];
   let bytes = GROUP_BYTES;
   for (const transaction of transactions) {
     if (bytes >= GROUP_BYTES) {

@@ -96,3 +96,12 @@ it("a standby forwards transactions that come together in one request, and keeps
   expect(forwarded).toEqual([raw]);
   expect(node.pool.nextNonce(payer.address)).toBe(3n);
 });
+
+it("an error reaches all who have submitted in the same group", async () => {
+  const { node, submission } = await sequencer();
+  node.submit = () => {
+    throw new RangeError("the disk has failed");
+  };
+  const outcomes = await Promise.allSettled(payments.slice(0, 2).map((raw) => submission.submitOne(raw, undefined)));
+  expect(outcomes.map(({ reason }) => reason?.message)).toEqual(Array(2).fill("the disk has failed"));
+});
