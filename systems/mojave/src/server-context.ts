@@ -1,5 +1,5 @@
 /** What the sequencer, the node, the prover and the signer all begin with. */
-import { type ConfigOf, createLogger, type LogLevel, listenHost, podIdentity, serveHealth } from "@coracle/pod";
+import { type ConfigOf, createLogger, listenHost, podIdentity, serveHealth } from "@coracle/pod";
 import type { HEALTH_OPTIONS, LOG_LEVEL } from "./options/common.ts";
 
 /** Kubernetes gives pods 60 s to stop. */
@@ -11,7 +11,8 @@ export function serverContext(
   notes: readonly string[] = [],
 ) {
   const { name, inKubernetes } = podIdentity();
-  const logger = createLogger({ level: settings["log.level"] as LogLevel, fields: inKubernetes ? { pod: name } : {} });
+  // Passed as the variable, the level may be in any case, and an unknown one counts as info.
+  const logger = createLogger({ env: { LOG_LEVEL: settings["log.level"] }, fields: inKubernetes ? { pod: name } : {} });
   for (const note of notes) logger.warn(note);
   const host = inKubernetes ? listenHost() : "127.0.0.1";
   const startHealth = () => serveHealth({ host: settings["health.addr"] ?? host, port: settings["health.port"] });
