@@ -1,10 +1,8 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { ForkSchedule, openChain } from "@coracle/evm";
 import { expect, it, onTestFinished } from "vitest";
 import { epochOf } from "../src/leader/epoch.ts";
 import { readNetwork } from "../src/network/network.ts";
+import { tempDir } from "./support/temporary.ts";
 
 it("a network name selects a new rollup's hard fork, and can't change that of an existing one", async () => {
   const networks = await Promise.all(
@@ -15,8 +13,7 @@ it("a network name selects a new rollup's hard fork, and can't change that of an
   expect(networks.map(({ testCoins }) => testCoins > 0n)).toEqual([true, false, false, false, true]);
   await expect(readNetwork("chain:7:cancun")).rejects.toThrow("may end in :osaka");
 
-  const dir = mkdtempSync(join(tmpdir(), "mojave-network-"));
-  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const dir = tempDir(onTestFinished);
   const open = async (index) => (await openChain({ dir, genesis: networks[index].genesis, isTemporary: true })).close();
   await open(1);
   await open(2);

@@ -1,30 +1,31 @@
 /** Walks "A rollup for real bitcoin" of the bridge's guide, with a regtest node behind a proxy that calls it `main`. */
-import { execFile, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
-import { randomAccounts, signTransaction, toHex } from "@coracle/evm";
+import { randomAccounts, toHex } from "@coracle/evm";
 import { peerAt } from "@coracle/evm/drill";
 import { freePort, ownProgram, poll, program, root } from "@coracle/testing";
 import { Address, NETWORK } from "@scure/btc-signer";
-import { afterAll, expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { unspentAt } from "../src/audit/folder.ts";
 import { networkOf } from "../src/bitcoin/keys.ts";
 import { sumOf } from "../src/bridge/coins.ts";
 import { scriptOf } from "../src/bridge/payout.ts";
-import { WITHDRAWALS_ADDRESS, withdrawalData } from "../src/bridge/withdrawals.ts";
 import { callOperator } from "../src/operator/client.ts";
 import { startBitcoin } from "./support/bitcoin-node.ts";
+import { signedBy } from "./support/payments.ts";
+import { startProgram } from "./support/programs.ts";
+import { tempDir } from "./support/temporary.ts";
+import { withdrawalCall } from "./support/withdraw.ts";
 
 const execute = promisify(execFile);
 const kubectl = program("kubectl");
 const SOON = { timeout: 90_000, interval: 250 };
-const dir = mkdtempSync(join(tmpdir(), "mojave-production-"));
-afterAll(() => rmSync(dir, { recursive: true }));
+const dir = tempDir();
 
 const guide = readFileSync(join(root, "docs", "guides", "mojave-bridge.md"), "utf8");
 const overlay = /^ {3}```yaml\n([\s\S]*?)^ {3}```/m.exec(guide)[1].replace(/^ {3}/gm, "");
@@ -59,35 +60,24 @@ async function calledMain(url: string): Promise<string> {
   return `http://127.0.0.1:${proxy.address().port}`;
 }
 
-function start(name: string, argv: readonly unknown[], env: object) {
-  const words = [ownProgram(`systems/mojave/bin/${name}.js`), "--no-daemon", "--health.port", 0, ...argv];
-  const child = spawn(process.execPath, words.map(String), { env, stdio: "ignore" });
-  const ended = once(child, "exit");
-  onTestFinished(async () => {
-    child.kill("SIGKILL");
-    await ended;
-  });
-}
-
 it("a new rollup on mainnet completes deposits and withdrawals, and its audit is clean", {
   timeout: 240_000,
 }, async () => {
   const bitcoin = await startBitcoin();
   onTestFinished(() => bitcoin.stop());
-  await bitcoin.ask("createwallet", "user");
-  await bitcoin.mine(1, await bitcoin.ask("getnewaddress"));
-  await bitcoin.mine(100);
+  await bitcoin.createWallet();
   const env = {
+    HEALTH_PORT: "0",
     ETHREX_NETWORK: network,
     ETHREX_DATADIR: join(dir, "sequencer"),
     BITCOIN_URL: await calledMain(bitcoin.address.url),
     BITCOIN_COOKIE_FILE: bitcoin.settings["bitcoin.cookie"],
   };
   const [port, proverPort] = [await freePort(), await freePort()];
-  start("mojave-prover", ["--datadir", join(dir, "prover"), "--prover.port", proverPort], env);
+  startProgram("prover", ["--datadir", join(dir, "prover"), "--prover.port", proverPort], env);
   const ports = ["--http.port", port, "--p2p.port", 0, "--replication.port", 0];
-  start(
-    "mojave-sequencer",
+  startProgram(
+    "sequencer",
     [...ports, "--batch_time", 1000, "--prover.address", `http://127.0.0.1:${proverPort}`],
     env,
   );
@@ -110,12 +100,8 @@ it("a new rollup on mainnet completes deposits and withdrawals, and its audit is
     .toBeCloseTo(0.5, 3);
 
   const home = await bitcoin.ask("getnewaddress");
-  const call = { to: WITHDRAWALS_ADDRESS, value: 2n * 10n ** 17n, data: withdrawalData(onMain(home)) };
-  const gas = { gasLimit: 200_000n, maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 10n ** 9n };
-  const { encoded } = signTransaction(
-    { type: 2, chainId: BigInt(chainId), nonce: 0n, ...call, ...gas },
-    user.privateKey,
-  );
+  const call = withdrawalCall(2n * 10n ** 17n, onMain(home));
+  const encoded = signedBy(user.privateKey, { chainId: BigInt(chainId), maxPriorityFeePerGas: 10n ** 9n, ...call });
   expect(await request("eth_sendRawTransaction", toHex(encoded))).toMatch(/^0x/);
   const received = async () => {
     if ((await bitcoin.ask("getrawmempool")).length > 0) await bitcoin.mine(6);

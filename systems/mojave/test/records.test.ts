@@ -1,15 +1,13 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { recordNames } from "../src/records/names.ts";
 import { openRecords } from "../src/records/store.ts";
 import { memoryRecords } from "./support/records.ts";
+import { tempDir } from "./support/temporary.ts";
 
 const value = (text: string) => Uint8Array.from(Buffer.from(text));
 
-const dir = mkdtempSync(join(tmpdir(), "mojave-records-"));
-afterAll(() => rmSync(dir, { recursive: true }));
+const dir = tempDir();
 
 describe.each([
   ["on disk", () => openRecords(join(dir, "records"))],

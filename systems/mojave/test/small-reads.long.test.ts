@@ -2,16 +2,15 @@
 import { execFileSync } from "node:child_process";
 import { jsonRpc } from "@coracle/base/json-rpc";
 import { backendSource, fromInteger, type NodeService, serveRpc, toHex, toQuantity } from "@coracle/evm";
-import { silentLogger } from "@coracle/pod";
 import { expect, it, onTestFinished } from "vitest";
 import { encodeJson } from "../src/bridge/draft.ts";
-import { serveFeed } from "../src/feed/serve.ts";
 import { readNetwork } from "../src/network/network.ts";
-import { chainDirIn, openNode } from "../src/node/open.ts";
+import { chainDirIn } from "../src/node/open.ts";
 import { recordNames } from "../src/records/names.ts";
 import { recordsDirIn } from "../src/sequencer/open.ts";
 import { propose } from "../src/sequencer/propose.ts";
 import { sequencerReads } from "../src/sequencer/reads.ts";
+import { startFeed, startNode } from "./support/nodes.ts";
 import { payer, payment } from "./support/payments.ts";
 import { TestSequencers } from "./support/sequencers.ts";
 
@@ -43,15 +42,7 @@ it.each(["sequencer", "node"])(
 
     let served: { readonly service: NodeService; readonly id: string } = leader;
     if (role === "node") {
-      const feed = await serveFeed(leader.feed, { host: "127.0.0.1", port: 0 });
-      const [bootnodes, end] = [[{ host: "127.0.0.1", port: feed.port }], new AbortController()];
-      const node = await openNode({ dir: group.dirOf("node"), network, bootnodes, logger: silentLogger });
-      void node.run(end.signal);
-      onTestFinished(async () => {
-        end.abort();
-        await node.close();
-        await feed.stop();
-      });
+      const node = await startNode({ dir: group.dirOf("node"), network, bootnodes: [await startFeed(leader.feed)] });
       await expect.poll(() => node.node.chain.state.account(payer.address)?.balance, SOON).toBeGreaterThan(0n);
       served = { service: node.service, id: "node" };
     }

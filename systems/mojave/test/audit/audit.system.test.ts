@@ -1,7 +1,4 @@
 /** The audit of a real chain's folder, on which the test plays a bridge that is honest or not. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { ChainNode, developmentGenesis, openChain, openView, randomAccounts } from "@coracle/evm";
 import { RawTx } from "@scure/btc-signer";
 import { expect, it, onTestFinished } from "vitest";
@@ -16,6 +13,7 @@ import { afterCredits, creditsDue, encodeCredit, nextCredit, origins } from "../
 import { recordNames } from "../../src/records/names.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { memoryRecords } from "../support/records.ts";
+import { tempDir } from "../support/temporary.ts";
 import { withdraw } from "../support/withdraw.ts";
 
 const [sequencers, user, other] = randomAccounts(3);
@@ -37,11 +35,11 @@ const genesisWith = (balance: bigint) =>
 
 /** One deposit was credited, and one withdrawal was paid. */
 async function bridge(balance = 0n) {
-  const dir = mkdtempSync(join(tmpdir(), "mojave-audit-"));
+  const dir = tempDir(onTestFinished);
   const genesis = genesisWith(balance);
   let keepFrom = 0n;
   const chain = await openChain({ dir, genesis, isTemporary: true, keepFrom: () => keepFrom });
-  onTestFinished(() => chain.close().then(() => rmSync(dir, { recursive: true })));
+  onTestFinished(() => chain.close());
   const [node, bitcoin, records] = [new ChainNode(chain), new FakeBitcoin(), memoryRecords()];
   records.write([
     [recordNames.key, sequencers.privateKey],

@@ -1,11 +1,8 @@
 /** A rollup that is restored from a backup continues from there, with its key, its coins and its transactions. */
-
-import { mkdtempSync } from "node:fs";
-import { readdir, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { type Bytes, fromHex } from "@coracle/evm";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { beforeAll, expect, it, vi } from "vitest";
 import { replaceByBackup, restoreBackup, writeBackup } from "../../src/backup/copy.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { pay } from "../../src/operator/pay.ts";
@@ -13,10 +10,11 @@ import { recordNames } from "../../src/records/names.ts";
 import { openRecords } from "../../src/records/store.ts";
 import { ownRows } from "../../src/sequencer/log-position.ts";
 import { TestSequencers } from "../support/sequencers.ts";
+import { tempDir } from "../support/temporary.ts";
 
 const SOON = { timeout: 15_000 };
 const WALLET = `0x${"19".repeat(20)}`;
-const work = mkdtempSync(join(tmpdir(), "mojave-restore-"));
+const work = tempDir();
 const chunks: Bytes[] = [];
 let key: Bytes | undefined;
 let height = 0n;
@@ -30,7 +28,6 @@ beforeAll(async () => {
   for await (const chunk of writeBackup(leader)) chunks.push(Uint8Array.from(chunk));
   key = leader.records.get(recordNames.key);
 });
-afterAll(() => rm(work, { recursive: true, force: true }));
 
 async function* stream(parts: readonly Bytes[]): AsyncGenerator<Bytes> {
   yield* parts;

@@ -1,9 +1,8 @@
 /** Restores with an API that only stores objects. Pods exist and are ready as soon as they are wanted. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { KubeError } from "@coracle/kube";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import {
   CONTAINER,
   CUSTODY_FILE,
@@ -17,10 +16,10 @@ import {
 import { restore } from "../../src/backup/restore.ts";
 import { taprootOf } from "../../src/bitcoin/keys.ts";
 import { publicKeyOf, scriptsOf } from "../../src/custody/setting.ts";
+import { tempDir } from "../support/temporary.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "mojave-restore-"));
+const folder = tempDir();
 writeFileSync(join(folder, FILE), "");
-afterAll(() => rmSync(folder, { recursive: true }));
 
 const HASH = `0x${"ab".repeat(32)}`;
 const WORKLOADS = [

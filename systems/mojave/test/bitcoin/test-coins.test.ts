@@ -1,20 +1,9 @@
-import { mkdtempSync } from "node:fs";
-import { rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { createTestCoins } from "../../src/settlement/test-coins.ts";
-import { testChain, testTerm } from "../support/term.ts";
+import { tempChain } from "../support/temporary.ts";
+import { testTerm } from "../support/term.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "mojave-coins-"));
-let chain: Awaited<ReturnType<typeof testChain>>;
-beforeAll(async () => {
-  chain = await testChain(dir);
-});
-afterAll(async () => {
-  await chain?.close();
-  await rm(dir, { recursive: true, force: true });
-});
+const chain = await tempChain();
 
 /** Runs the task in two successive terms. Returns the payments that it requested. */
 async function payments(name: string): Promise<readonly unknown[]> {

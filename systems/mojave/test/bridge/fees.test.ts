@@ -1,22 +1,18 @@
 import { describe, expect } from "vitest";
 import { readTransaction } from "../../src/bitcoin/block.ts";
 import { pendingPayouts } from "../../src/bridge/payout.ts";
-import { withdraw } from "../support/withdraw.ts";
-import { CONFIRMATIONS, it, payer, someone } from "./fixture.js";
+import { it } from "./fixture.js";
 
 /** After this many blocks, three have left a payout out and have their confirmations. */
 const LATE = 5;
 const pendingIn = (fixture) => pendingPayouts(fixture.term.records)[0];
 
 /** Lets blocks pass that take no transaction. */
-async function missBlocks(fixture, count = LATE) {
-  fixture.bitcoin.mine(count, 0);
-  await fixture.nextRound();
-}
+const missBlocks = (fixture, count = LATE) => fixture.mine(count, 0);
 
 async function send(fixture, satoshis) {
   await fixture.credited(900_000n);
-  withdraw(fixture.node, payer, satoshis, someone.address);
+  fixture.withdraw(satoshis);
   await fixture.nextRound();
 }
 
@@ -27,11 +23,10 @@ describe("a withdrawal too small for Bitcoin's current fee rate", () => {
     fixture.bitcoin.fee = 100;
     await missBlocks(fixture);
     expect(pendingIn(fixture)).toMatchObject({ numbers: [0n], feeRate: 3 });
-    withdraw(fixture.node, payer, 300_000n, someone.address);
+    fixture.withdraw(300_000n);
     await missBlocks(fixture);
     expect(pendingIn(fixture)).toMatchObject({ numbers: [1n], feeRate: 100 });
-    fixture.bitcoin.mine(CONFIRMATIONS);
-    await fixture.nextRound();
+    await fixture.mine();
     expect(fixture.transfers("0")).toMatchObject([{ state: "waiting", waitsFor: "lower fees on Bitcoin" }]);
     fixture.bitcoin.fee = 2;
     await fixture.payAll();
@@ -53,8 +48,7 @@ describe("the fee of a payout", () => {
     await send(fixture, 200_000n);
     const [id] = fixture.bitcoin.waiting;
     await missBlocks(fixture, LATE - 1);
-    fixture.bitcoin.mine();
-    await fixture.nextRound();
+    await fixture.mine(1);
     expect(readTransaction(pendingIn(fixture).transaction).id).toBe(id);
   });
 
@@ -62,7 +56,7 @@ describe("the fee of a payout", () => {
     await fixture.credited(900_000n);
     const backup = [...fixture.term.records.copy()];
     fixture.bitcoin.fee = 3;
-    withdraw(fixture.node, payer, 200_000n, someone.address);
+    fixture.withdraw(200_000n);
     await fixture.nextRound();
     fixture.bitcoin.fee = 2;
     await fixture.restore(backup);

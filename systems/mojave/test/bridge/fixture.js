@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { ChainNode, randomAccounts, toHex } from "@coracle/evm";
 import { expect, test } from "vitest";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
@@ -11,13 +8,18 @@ import { findTransfers } from "../../src/bridge/transfers.ts";
 import { creditsDue } from "../../src/records/credits.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { memoryRecords } from "../support/records.ts";
-import { testChain, testTerm } from "../support/term.ts";
+import { tempChain } from "../support/temporary.ts";
+import { testTerm } from "../support/term.ts";
+import { withdraw } from "../support/withdraw.ts";
 
 export const CONFIRMATIONS = 3;
 export const MAX_FEE_RATE = 6;
 const MAX_INPUTS = 3;
+/** A round takes a few milliseconds, much less than the default time between two polls. */
+const OFTEN = { interval: 1 };
 export const [payer] = randomAccounts(1);
 export const someone = taprootOf(new Uint8Array(32).fill(5), "regtest");
+export const wei = (satoshis) => String(satoshis * 10n ** 10n);
 export const account = new Uint8Array(20).fill(9);
 export const accountScript = Buffer.concat([Buffer.from("6a14", "hex"), account]);
 
@@ -26,10 +28,9 @@ class BridgeFixture {
   bitcoin = new FakeBitcoin();
   rounds = 0;
 
-  static async open() {
+  static async open(onTestFinished) {
     const fixture = new BridgeFixture();
-    fixture.dir = mkdtempSync(join(tmpdir(), "mojave-bridge-"));
-    fixture.node = new ChainNode(await testChain(fixture.dir, [payer]));
+    fixture.node = new ChainNode(await tempChain([payer], onTestFinished));
     fixture.bitcoin.mine(10);
     await fixture.lead(testTerm(fixture.node.chain));
     return fixture;
@@ -43,7 +44,7 @@ class BridgeFixture {
       bitcoin: this.bitcoin,
       confirmations: CONFIRMATIONS,
       settled,
-      everyMs: 5,
+      everyMs: 1,
       maxFeeRate: MAX_FEE_RATE,
       maxInputs: MAX_INPUTS,
       ...given,
@@ -59,7 +60,7 @@ class BridgeFixture {
   /** Resolves when the bridge has done a whole round from now on. */
   async nextRound() {
     const before = this.rounds;
-    await expect.poll(() => this.rounds - before, { interval: 2, timeout: 5000 }).toBeGreaterThan(1);
+    await expect.poll(() => this.rounds - before, OFTEN).toBeGreaterThan(1);
   }
 
   async stop() {
@@ -82,12 +83,6 @@ class BridgeFixture {
     await this.lead(testTerm(this.node.chain, { key, epoch: epoch + 1, records }), options);
   }
 
-  async close() {
-    await this.stop();
-    await this.node.chain.close();
-    rmSync(this.dir, { recursive: true });
-  }
-
   deposit(satoshis) {
     const { script } = this;
     return this.bitcoin.pay([
@@ -101,8 +96,32 @@ class BridgeFixture {
     const id = this.deposit(satoshis);
     const before = this.credits.length;
     this.bitcoin.mine(CONFIRMATIONS);
-    await expect.poll(() => this.credits.length).toBe(before + 1);
+    await expect.poll(() => this.credits.length, OFTEN).toBe(before + 1);
     return id;
+  }
+
+  withdraw(satoshis, to = someone.address, count = 1) {
+    withdraw(this.node, payer, satoshis, to, count);
+  }
+
+  /** Waits until exactly one transaction is in Bitcoin's mempool. */
+  async expectPayout() {
+    await expect.poll(() => this.bitcoin.waiting.length, OFTEN).toBe(1);
+  }
+
+  /** Mines blocks on Bitcoin, and waits until the bridge has read them. */
+  async mine(count = CONFIRMATIONS, maxTransactions = undefined) {
+    this.bitcoin.mine(count, maxTransactions);
+    await this.nextRound();
+  }
+
+  states(...ids) {
+    return ids.map((id) => this.transfers(id)[0]?.state);
+  }
+
+  /** `paid` in units of 10,000 satoshis, so that fees don't show. */
+  get paidRounded() {
+    return this.paid.map((satoshis) => Math.round(satoshis / 10_000));
   }
 
   get status() {
@@ -118,8 +137,7 @@ class BridgeFixture {
   async payAll() {
     for (let round = 0; round < 20 && this.status.withdrawalsWaiting > 0; round++) {
       await this.nextRound();
-      this.bitcoin.mine(CONFIRMATIONS);
-      await this.nextRound();
+      await this.mine();
     }
   }
 
@@ -142,10 +160,9 @@ class BridgeFixture {
 }
 
 export const it = test.extend({
-  // biome-ignore lint/correctness/noEmptyPattern: vitest looks for what a fixture takes
-  fixture: async ({}, use) => {
-    const fixture = await BridgeFixture.open();
+  fixture: async ({ onTestFinished }, use) => {
+    const fixture = await BridgeFixture.open(onTestFinished);
     await use(fixture);
-    await fixture.close();
+    await fixture.stop();
   },
 });

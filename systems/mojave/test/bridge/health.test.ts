@@ -10,8 +10,7 @@ import { Supervisor } from "../../src/leader/supervisor.ts";
 import { activationPieces, withPiece } from "../../src/records/checks.ts";
 import { afterCredits, creditsDue } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
-import { withdraw } from "../support/withdraw.ts";
-import { CONFIRMATIONS, it, payer, someone } from "./fixture.js";
+import { CONFIRMATIONS, it } from "./fixture.js";
 
 /** Withdrawal 0, after the block that gives its coins back. */
 function returned({ node, term: { records } }) {
@@ -22,8 +21,8 @@ function returned({ node, term: { records } }) {
 it("the status reports a withdrawal that is stuck behind one that waits for lower fees", async ({ fixture }) => {
   await fixture.credited(500_000n);
   await fixture.stop();
-  withdraw(fixture.node, payer, 10_000n, someone.address);
-  withdraw(fixture.node, payer, 900_000n, someone.address);
+  fixture.withdraw(10_000n);
+  fixture.withdraw(900_000n);
   // An earlier version has signed for both.
   fixture.term.records.write([legacyCursorChange({ number: 2n, height: 1n })]);
   fixture.bitcoin.fee = 100;
@@ -39,20 +38,18 @@ it("the status reports a withdrawal that is stuck behind one that waits for lowe
 
 it("the status reports for a day that a withdrawal was refunded for lack of coins", async ({ fixture }) => {
   await fixture.credited(500_000n);
-  withdraw(fixture.node, payer, 900_000n, someone.address);
+  fixture.withdraw(900_000n);
   await fixture.nextRound();
-  fixture.bitcoin.mine(143);
-  await fixture.nextRound();
+  await fixture.mine(143);
   expect(fixture.status.problem).toContain("0 was returned");
   expect(returned(fixture).reason).toContain("too few coins");
-  fixture.bitcoin.mine();
-  await fixture.nextRound();
+  await fixture.mine(1);
   expect(fixture.status.problems).toEqual([]);
 });
 
 it("a withdrawal to the bridge's own address is refunded", async ({ fixture }) => {
   await fixture.credited(500_000n);
-  withdraw(fixture.node, payer, 100_000n, fixture.status.address);
+  fixture.withdraw(100_000n, fixture.status.address);
   await fixture.nextRound();
   expect([fixture.bitcoin.waiting, fixture.amounts]).toEqual([[], [5_000_000n, 1_000_000n]]);
   expect(returned(fixture).reason).toContain("the bridge's own");
@@ -64,7 +61,7 @@ it("the bridge pays nothing while the Bitcoin node is behind, and the status say
   const height = (await bitcoin.tip()).height - CONFIRMATIONS;
   bitcoin.tip = async () => ({ chain: "regtest", height, hash: await bitcoin.hashAt(height) });
   await fixture.nextRound();
-  withdraw(fixture.node, payer, 100_000n, someone.address);
+  fixture.withdraw(100_000n);
   await fixture.nextRound();
   expect([bitcoin.waiting, fixture.status.shortfall]).toEqual([[], undefined]);
   expect(fixture.status.problems).toEqual([expect.stringContaining(`lacks block ${height + 1}`)]);
@@ -77,7 +74,7 @@ it("no block is pruned before its withdrawals are indexed, and the status report
   fixture,
 }) => {
   await fixture.stop();
-  withdraw(fixture.node, payer, 100_000n, someone.address);
+  fixture.withdraw(100_000n);
   const { chain } = fixture.node;
   fixture.term.records.write([legacyCursorChange({ number: 1n, height: 1n })]);
   expect(firstNeededHeight(fixture.term.records, chain.state)).toBe(1n);

@@ -1,19 +1,18 @@
 /** Rollups with a genesis file of their own, and the contract for withdrawals. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { developmentGenesis, signTransaction } from "@coracle/evm";
-import { afterAll, expect, it } from "vitest";
+import { developmentGenesis } from "@coracle/evm";
+import { expect, it } from "vitest";
 import { bridgeStatus } from "../../src/bridge/status.ts";
 import { createBridge } from "../../src/bridge/task.ts";
 import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
 import { hasGenesisCoins, hasWithdrawals, readNetwork } from "../../src/network/network.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
-import { payer } from "../support/payments.ts";
+import { payer, signedBy } from "../support/payments.ts";
 import { TestSequencers } from "../support/sequencers.ts";
+import { tempDir } from "../support/temporary.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "mojave-genesis-"));
-afterAll(() => rmSync(dir, { recursive: true }));
+const dir = tempDir();
 
 function network(mojave: object, balance: bigint) {
   const given = { chainId: 4242n, accounts: [payer], balance, gasLimit: 30_000_000n, timestamp: 0n };
@@ -36,8 +35,7 @@ it("without the withdrawal contract there is no deposit address, and a withdrawa
   expect(bridgeStatus(records, node.chain).address).toBeUndefined();
   expect(await service.extension?.call("moj_getTransfers", ["0"])).toEqual([]);
   await expect(service.extension?.call("moj_getTransfers", [])).rejects.toMatchObject({ code: -32602 });
-  const fields = { type: 2, chainId: 4242n, nonce: 0n, to: WITHDRAWALS_ADDRESS, value: 10n ** 15n } as const;
-  const fees = { data: new Uint8Array(), gasLimit: 100_000n, maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 0n };
-  const { encoded } = signTransaction({ ...fields, ...fees }, payer.privateKey);
+  const fields = { chainId: 4242n, to: WITHDRAWALS_ADDRESS, value: 10n ** 15n, gasLimit: 100_000n };
+  const encoded = signedBy(payer.privateKey, fields);
   await expect(service.pool.add(encoded)).rejects.toThrow("the coins would be lost");
 });

@@ -9,20 +9,17 @@ import { DEFAULT_POLICY, policyChange } from "../../src/records/policy.ts";
 import { sequencersKey } from "../../src/sequencer/bootstrap.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { testTerm } from "../support/term.ts";
-import { withdraw } from "../support/withdraw.ts";
 import { account, accountScript, CONFIRMATIONS, it, MAX_FEE_RATE, payer, someone } from "./fixture.js";
 
 describe("deposits", () => {
   it("are credited once they have enough confirmations, even if the leader changes", async ({ fixture }) => {
     fixture.deposit(50_000n);
-    fixture.bitcoin.mine(CONFIRMATIONS - 1);
-    await fixture.nextRound();
+    await fixture.mine(CONFIRMATIONS - 1);
     expect(fixture.credits).toEqual([]);
     fixture.bitcoin.mine();
     await expect.poll(() => fixture.credits).toEqual([[toHex(account), 500_000n, 1n]]);
     await fixture.succeed();
-    fixture.bitcoin.mine(5);
-    await fixture.nextRound();
+    await fixture.mine(5);
     expect(fixture.credits).toHaveLength(1);
   });
 
@@ -32,8 +29,7 @@ describe("deposits", () => {
     await fixture.succeed({ confirmations: 1 });
     const id = fixture.deposit(50_000n);
     const credit = () => fixture.term.records.get(recordNames.deposit(id));
-    fixture.bitcoin.mine(CONFIRMATIONS - 1);
-    await fixture.nextRound();
+    await fixture.mine(CONFIRMATIONS - 1);
     expect(credit()).toBeUndefined();
     fixture.bitcoin.mine();
     await expect.poll(credit).toBeDefined();
@@ -72,46 +68,41 @@ describe("withdrawals", () => {
       await term.record(changes);
     };
     await fixture.lead({ ...term, record });
-    withdraw(fixture.node, payer, 200_000n, someone.address);
+    fixture.withdraw(200_000n);
     await expect.poll(() => commit).toBeDefined();
     await turn();
     const sentBefore = fixture.bitcoin.waiting.length;
     commit!();
     expect(sentBefore).toBe(0);
-    await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
+    await fixture.expectPayout();
   });
 
   it("are paid once, less the fee, across leader changes; one without a valid address is refunded", async ({
     fixture,
   }) => {
-    fixture.deposit(1_000_000n);
-    fixture.bitcoin.mine(CONFIRMATIONS);
-    await expect.poll(() => fixture.amounts).toHaveLength(1);
-    withdraw(fixture.node, payer, 200_000n, someone.address);
-    withdraw(fixture.node, payer, 100_000n, "no address");
-    await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
+    await fixture.credited(1_000_000n);
+    fixture.withdraw(200_000n);
+    fixture.withdraw(100_000n, "no address");
+    await fixture.expectPayout();
     await fixture.succeed();
-    fixture.bitcoin.mine(CONFIRMATIONS);
-    await fixture.nextRound();
+    await fixture.mine();
     expect(fixture.paid).toHaveLength(1);
     expect(fixture.paid[0]).toBeGreaterThan(199_000);
     expect(fixture.paid[0]).toBeLessThan(200_000);
     expect(fixture.credits.slice(1)).toEqual([[toHex(payer.address), 1_000_000n, 2n]]);
     // The first payment's change funds the next one.
-    withdraw(fixture.node, payer, 700_000n, someone.address);
-    await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
+    fixture.withdraw(700_000n);
+    await fixture.expectPayout();
     fixture.bitcoin.mine(CONFIRMATIONS);
     expect(fixture.paid).toHaveLength(2);
   });
 
   it("are paid in the next payout if an earlier block fills a payout's limit of 100", async ({ fixture }) => {
-    fixture.deposit(50_000_000n);
-    fixture.bitcoin.mine(CONFIRMATIONS);
-    await expect.poll(() => fixture.amounts).toHaveLength(1);
-    withdraw(fixture.node, payer, 20_000n, someone.address, 100);
-    withdraw(fixture.node, payer, 30_000n, someone.address);
+    await fixture.credited(50_000_000n);
+    fixture.withdraw(20_000n, someone.address, 100);
+    fixture.withdraw(30_000n);
     for (const count of [100, 101]) {
-      await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
+      await fixture.expectPayout();
       fixture.bitcoin.mine(CONFIRMATIONS);
       expect(fixture.paid).toHaveLength(count);
     }
@@ -119,13 +110,13 @@ describe("withdrawals", () => {
 
   it("that exceed the bridge's coins are refunded, and block no others", async ({ fixture }) => {
     await fixture.credited(500_000n);
-    withdraw(fixture.node, payer, 900_000n, someone.address);
-    withdraw(fixture.node, payer, 300_000n, someone.address);
-    await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
+    fixture.withdraw(900_000n);
+    fixture.withdraw(300_000n);
+    await fixture.expectPayout();
     expect(fixture.credits.slice(1)).toEqual([[toHex(payer.address), 9_000_000n, 2n]]);
     expect(fixture.status).toMatchObject({ withdrawalsWaiting: 1, problem: expect.stringContaining("0 was returned") });
     fixture.bitcoin.mine(CONFIRMATIONS);
-    expect(fixture.paid.map((satoshis) => Math.round(satoshis / 10_000))).toEqual([30]);
+    expect(fixture.paidRounded).toEqual([30]);
     await expect.poll(() => fixture.status.withdrawalsWaiting).toBe(0);
   });
 
@@ -133,28 +124,26 @@ describe("withdrawals", () => {
     fixture,
   }) => {
     await fixture.credited(5_000_000n);
-    withdraw(fixture.node, payer, 400_000n, someone.address);
-    await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
+    fixture.withdraw(400_000n);
+    await fixture.expectPayout();
     const rates = [];
     for (const blocks of [0, 4, 1, 5, 5, 5]) {
       await fixture.nextRound();
-      fixture.bitcoin.mine(blocks, 0);
-      await fixture.nextRound();
+      await fixture.mine(blocks, 0);
       await fixture.nextRound();
       rates.push(decodePayout(fixture.term.records.get("payout/000000000000001")).feeRate);
     }
     expect(rates).toEqual([2, 2, 3, 4.5, MAX_FEE_RATE, MAX_FEE_RATE]);
     expect(fixture.bitcoin.waiting).toHaveLength(1);
-    fixture.bitcoin.mine(CONFIRMATIONS);
-    await fixture.nextRound();
+    await fixture.mine();
     expect(fixture.paid).toEqual([400_000 - 155 * MAX_FEE_RATE]);
   });
 
   it("start at the maximum fee rate if Bitcoin's estimate is higher", async ({ fixture }) => {
     fixture.bitcoin.fee = 5_000;
     await fixture.credited(5_000_000n);
-    withdraw(fixture.node, payer, 1_000_000n, someone.address);
-    await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
+    fixture.withdraw(1_000_000n);
+    await fixture.expectPayout();
     fixture.bitcoin.mine();
     expect(fixture.paid).toEqual([1_000_000 - 155 * MAX_FEE_RATE]);
   });
@@ -168,8 +157,8 @@ describe("a withdrawal whose payout spent a deposit that a reorg removed:", () =
     await fixture.credited(500_000n);
     await fixture.credited(700_000n);
     const deposit = await fixture.credited(900_000n);
-    withdraw(fixture.node, payer, 600_000n, someone.address);
-    await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
+    fixture.withdraw(600_000n);
+    await fixture.expectPayout();
     fixture.bitcoin.mine(CONFIRMATIONS);
     await expect.poll(() => fixture.status.withdrawalsWaiting).toBe(0);
     fixture.bitcoin.reorganise(2 * CONFIRMATIONS, isGone ? [deposit] : [], 0);
@@ -178,10 +167,9 @@ describe("a withdrawal whose payout spent a deposit that a reorg removed:", () =
     expect(fixture.status.problem).toEqual(isGone ? expect.stringContaining("Bitcoin refuses") : undefined);
     // The deposit that returns takes its time.
     for (let block = 0; block < 18; block++) {
-      fixture.bitcoin.mine(1, isGone || block > 10 ? 10 : 0);
-      await fixture.nextRound();
+      await fixture.mine(1, isGone || block > 10 ? 10 : 0);
     }
-    expect(fixture.paid.map((satoshis) => Math.round(satoshis / 10_000))).toEqual([60]);
+    expect(fixture.paidRounded).toEqual([60]);
     expect([fixture.status.withdrawalsWaiting, fixture.status.problem]).toEqual([0, undefined]);
   });
 });
@@ -230,27 +218,24 @@ describe("after a reorg has removed several payouts", () => {
     ["still has them", false],
     ["has forgotten them", true],
   ])("every withdrawal is paid once if Bitcoin %s", async ([, isForgotten], { fixture }) => {
-    fixture.deposit(5_000_000n);
-    fixture.bitcoin.mine(CONFIRMATIONS);
-    await expect.poll(() => fixture.amounts).toHaveLength(1);
+    await fixture.credited(5_000_000n);
     const payouts = [];
     for (const satoshis of [100_000n, 200_000n]) {
-      withdraw(fixture.node, payer, satoshis, someone.address);
-      await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
+      fixture.withdraw(satoshis);
+      await fixture.expectPayout();
       payouts.push(...fixture.bitcoin.waiting);
       fixture.bitcoin.mine(CONFIRMATIONS);
     }
     await fixture.nextRound();
     fixture.bitcoin.reorganise(2 * CONFIRMATIONS, isForgotten ? payouts : [], 0);
     expect(fixture.paid).toEqual([]);
-    withdraw(fixture.node, payer, 400_000n, someone.address);
+    fixture.withdraw(400_000n);
     const mineUntilPaid = () => {
       fixture.bitcoin.mine();
       return fixture.paid.length;
     };
     await expect.poll(mineUntilPaid, { interval: 10 }).toBe(3);
-    fixture.bitcoin.mine(CONFIRMATIONS);
-    await fixture.nextRound();
+    await fixture.mine();
     expect(fixture.bitcoin.waiting).toEqual([]);
     expect(fixture.paid.map((satoshis) => Math.round(satoshis / 100_000))).toEqual([1, 2, 4]);
   });
@@ -264,8 +249,8 @@ describe("after a backup was restored", () => {
     fixture.bitcoin.mine(CONFIRMATIONS);
     await expect.poll(() => fixture.amounts).toHaveLength(2);
     const backup = [...fixture.term.records.copy()];
-    withdraw(fixture.node, payer, 200_000n, someone.address);
-    await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
+    fixture.withdraw(200_000n);
+    await fixture.expectPayout();
     return backup;
   }
 
@@ -292,12 +277,11 @@ describe("after a backup was restored", () => {
     const backup = await payAfterBackup(fixture);
     fixture.bitcoin.mine(blocks);
     await fixture.restore(backup);
-    withdraw(fixture.node, payer, 300_000n, someone.address);
+    fixture.withdraw(300_000n);
     fixture.bitcoin.mine(CONFIRMATIONS);
-    await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
-    fixture.bitcoin.mine(CONFIRMATIONS);
-    await fixture.nextRound();
-    expect(fixture.paid.map((satoshis) => Math.round(satoshis / 10_000))).toEqual([20, 30]);
+    await fixture.expectPayout();
+    await fixture.mine();
+    expect(fixture.paidRounded).toEqual([20, 30]);
   });
 
   it("nothing is paid from other UTXOs while an earlier payout is unconfirmed", async ({ fixture }) => {
@@ -311,8 +295,7 @@ describe("after a backup was restored", () => {
     await fixture.restore(backup);
     await fixture.nextRound();
     expect(fixture.bitcoin.waiting).toHaveLength(1);
-    fixture.bitcoin.mine(CONFIRMATIONS);
-    await fixture.nextRound();
+    await fixture.mine();
     expect(fixture.bitcoin.waiting).toEqual([]);
     expect(fixture.paid).toHaveLength(1);
   });
@@ -325,15 +308,14 @@ describe("after a backup was restored", () => {
     const transaction = payoutIn(fixture);
     fixture.bitcoin.forget();
     fixture.bitcoin.fee = 2;
-    withdraw(fixture.node, payer, 300_000n, someone.address);
+    fixture.withdraw(300_000n);
     await fixture.restore(backup);
-    await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
+    await fixture.expectPayout();
     expect(await fixture.bitcoin.send(transaction)).toBeUndefined();
     fixture.bitcoin.mine(CONFIRMATIONS);
-    await expect.poll(() => fixture.bitcoin.waiting.length).toBe(1);
-    fixture.bitcoin.mine(CONFIRMATIONS);
-    await fixture.nextRound();
+    await fixture.expectPayout();
+    await fixture.mine();
     expect(fixture.bitcoin.waiting).toEqual([]);
-    expect(fixture.paid.map((satoshis) => Math.round(satoshis / 10_000))).toEqual([20, 30]);
+    expect(fixture.paidRounded).toEqual([20, 30]);
   });
 });

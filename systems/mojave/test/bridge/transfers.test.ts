@@ -1,27 +1,21 @@
 import { toChecksumAddress, toHex } from "@coracle/evm";
 import { expect } from "vitest";
 import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
-import { withdraw } from "../support/withdraw.ts";
-import { account, CONFIRMATIONS, it, payer, someone } from "./fixture.js";
-
-const wei = (satoshis) => String(satoshis * 10n ** 10n);
-const statesOf = (fixture, ...ids) => ids.map((id) => fixture.transfers(id)[0]?.state);
+import { account, CONFIRMATIONS, it, wei } from "./fixture.js";
 
 it("a deposit can be tracked from its first confirmation, and one without an account shows why it is stuck", async ({
   fixture,
 }) => {
   const [id, unnamed] = [fixture.deposit(50_000n), fixture.bitcoin.pay([{ satoshis: 1_000n, script: fixture.script }])];
-  fixture.bitcoin.mine();
-  await fixture.nextRound();
+  await fixture.mine(1);
   expect(fixture.transfers(id)).toMatchObject([
     { id, direction: "deposit", state: "confirming", amount: wei(50_000n), to: toChecksumAddress(account) },
   ]);
   expect(fixture.status).toMatchObject({ waiting: 1, oldest: { id }, shortfall: "0", problems: [] });
   expect(fixture.status.stuck).toBe(`1 deposit is stuck because it names no account: ${unnamed}`);
   fixture.bitcoin.pay([{ satoshis: 2_000n, script: fixture.script }]);
-  fixture.bitcoin.mine(CONFIRMATIONS - 1);
-  await fixture.nextRound();
-  expect(statesOf(fixture, id, unnamed, "ab".repeat(32), "0")).toEqual(["waiting", "stuck", undefined, undefined]);
+  await fixture.mine(CONFIRMATIONS - 1);
+  expect(fixture.states(id, unnamed, "ab".repeat(32), "0")).toEqual(["waiting", "stuck", undefined, undefined]);
   expect(fixture.transfers(unnamed)[0].waitsFor).toContain("does not name exactly one account");
   expect(fixture.status).toMatchObject({ stuck: expect.stringMatching(/^2 deposits are stuck/), problems: [] });
   expect(() => fixture.transfers("what")).toThrow("hash of its transaction");
@@ -29,7 +23,7 @@ it("a deposit can be tracked from its first confirmation, and one without an acc
 
 it("a withdrawal can be tracked by its number or its transaction", async ({ fixture }) => {
   await fixture.credited(500_000n);
-  withdraw(fixture.node, payer, 200_000n, someone.address);
+  fixture.withdraw(200_000n);
   const { reader, headHash } = fixture.node.chain;
   const mojave = toHex(reader.block(headHash).transactions[0].hash);
   expect(fixture.transfers(mojave)).toMatchObject([{ id: "0", state: "waiting", amount: wei(200_000n) }]);
@@ -44,12 +38,11 @@ it("a deposit lost in a reorg shows as a shortfall, until a deposit to the contr
   const id = await fixture.credited(500_000n);
   fixture.bitcoin.reorganise(CONFIRMATIONS, [id]);
   await fixture.nextRound();
-  expect(statesOf(fixture, id)).toEqual(["undone"]);
+  expect(fixture.states(id)).toEqual(["undone"]);
   expect(fixture.status).toMatchObject({ shortfall: wei(500_000n), problems: [expect.stringContaining(id)] });
   const named = { satoshis: 0n, script: Buffer.concat([Buffer.from("6a14", "hex"), WITHDRAWALS_ADDRESS]) };
   fixture.bitcoin.pay([{ satoshis: 500_000n, script: fixture.script }, named]);
-  fixture.bitcoin.mine(CONFIRMATIONS);
-  await fixture.nextRound();
+  await fixture.mine();
   expect(fixture.status).toMatchObject({ shortfall: "0", problems: [] });
 });
 
@@ -58,12 +51,12 @@ it("a withdrawal that needs many UTXOs pays for consolidating them, and a small 
 }) => {
   for (let count = 0; count < 8; count++) fixture.deposit(100_000n);
   fixture.bitcoin.mine(CONFIRMATIONS);
-  withdraw(fixture.node, payer, 750_000n, someone.address);
+  fixture.withdraw(750_000n);
   await fixture.nextRound();
   expect(fixture.transfers("0")[0].waitsFor).toContain("merges small coins");
-  withdraw(fixture.node, payer, 20_000n, someone.address);
+  fixture.withdraw(20_000n);
   await fixture.payAll();
-  expect(fixture.paid.map((satoshis) => Math.round(satoshis / 10_000))).toEqual([2, 75]);
+  expect(fixture.paidRounded).toEqual([2, 75]);
   expect(Math.max(...fixture.bitcoin.transactions.map(({ inputs }) => inputs.length))).toBe(3);
   expect(fixture.status).toMatchObject({ satoshis: "30000", shortfall: "0" });
 });
@@ -71,11 +64,10 @@ it("a withdrawal that needs many UTXOs pays for consolidating them, and a small 
 it("a Bitcoin node that is far behind is not mistaken for a reorg", async ({ fixture }) => {
   fixture.bitcoin.mine(2);
   const id = await fixture.credited(500_000n);
-  fixture.bitcoin.mine(80);
-  await fixture.nextRound();
+  await fixture.mine(80);
   const { bitcoin } = fixture;
   // The locator has thinned out, and lacks the deposit's block.
   bitcoin.tip = async () => ({ chain: "regtest", height: 15, hash: await bitcoin.hashAt(15) });
   await fixture.nextRound();
-  expect([fixture.status.satoshis, ...statesOf(fixture, id)]).toEqual(["500000", "waiting"]);
+  expect([fixture.status.satoshis, ...fixture.states(id)]).toEqual(["500000", "waiting"]);
 });

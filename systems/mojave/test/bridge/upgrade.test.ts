@@ -7,16 +7,12 @@ import { coinsIn } from "../../src/bridge/coins.ts";
 import { legacyCursorChange } from "../../src/bridge/cursors.ts";
 import { encodePayout, heightRead, payoutIn } from "../../src/bridge/payout.ts";
 import { recordNames } from "../../src/records/names.ts";
-import { withdraw } from "../support/withdraw.ts";
-import { CONFIRMATIONS, it, payer, someone } from "./fixture.js";
+import { CONFIRMATIONS, it, someone, wei } from "./fixture.js";
 import { encode } from "./sim/bitcoin.ts";
 import { coinsAfterUndoing } from "./sim/released.ts";
 
 const RELEASED = /^(key|bridge-(address|trail)|next-(withdrawal|credit)|(coin|deposit|credit|payout|advance)\/.*)$/;
 const FIRST = recordNames.payout(1n);
-const wei = (satoshis) => String(satoshis * 10n ** 10n);
-const statesOf = (fixture, ...ids) => ids.map((id) => fixture.transfers(id)[0]?.state);
-const paidIn = (fixture) => fixture.paid.map((satoshis) => Math.round(satoshis / 10_000));
 
 /** Goes on with only the records that the released version writes. */
 const upgrade = (fixture) => fixture.restore([...fixture.term.records.copy()].filter(([name]) => RELEASED.test(name)));
@@ -53,10 +49,9 @@ async function payFrom(fixture, deposit, recordsOf, number = 0n) {
   const spends = [`${deposit}:0`];
   const transaction = payoutOf(fixture, spends, 200_000n, 700_000n);
   await fixture.bitcoin.send(transaction);
-  fixture.bitcoin.mine(CONFIRMATIONS);
-  await fixture.nextRound();
+  await fixture.mine();
   await fixture.stop();
-  withdraw(fixture.node, payer, 200_000n, someone.address);
+  fixture.withdraw(200_000n);
   const payout = { numbers: [number], height: 1n, transaction, spends, feeRate: 2 };
   const { id } = readTransaction(transaction);
   fixture.term.records.write([legacyCursorChange({ number: number + 1n, height: 1n }), ...recordsOf(payout, id)]);
@@ -87,7 +82,7 @@ describe("after an upgrade, a withdrawal that the previous release recorded as p
     fixture.bitcoin.reorganise(CONFIRMATIONS, [bitcoin]);
     await fixture.nextRound();
     await fixture.payAll();
-    expect(paidIn(fixture)).toEqual([20]);
+    expect(fixture.paidRounded).toEqual([20]);
   });
 
   it.for([
@@ -103,14 +98,14 @@ describe("after an upgrade, a withdrawal that the previous release recorded as p
     expect(fixture.status).toMatchObject({ withdrawalsWaiting: 1, shortfall: isDepositLost ? wei(900_000n) : "0" });
     await fixture.payAll();
     await upgrade(fixture);
-    expect([paidIn(fixture), fixture.bitcoin.waiting]).toEqual([[20], []]);
-    expect(statesOf(fixture, "0", deposit)).toEqual(["paid", isDepositLost ? "undone" : "waiting"]);
+    expect([fixture.paidRounded, fixture.bitcoin.waiting]).toEqual([[20], []]);
+    expect(fixture.states("0", deposit)).toEqual(["paid", isDepositLost ? "undone" : "waiting"]);
   });
 
   it("is paid again even if its UTXO has since paid the same amount for another withdrawal", async ({ fixture }) => {
     const deposit = await fixture.credited(900_000n);
     await fixture.stop();
-    withdraw(fixture.node, payer, 200_000n, someone.address);
+    fixture.withdraw(200_000n);
     await fixture.succeed({ settled: () => undefined });
     const both = (payout) => [
       ...asPayout({ ...payout, numbers: [0n] }),
@@ -118,10 +113,9 @@ describe("after an upgrade, a withdrawal that the previous release recorded as p
     ];
     await payFrom(fixture, deposit, both, 1n);
     await upgrade(fixture);
-    expect(statesOf(fixture, "0", "1")).toEqual(["sent", "paid"]);
-    fixture.bitcoin.mine(CONFIRMATIONS);
-    await fixture.nextRound();
-    expect([paidIn(fixture), statesOf(fixture, "0", "1")]).toEqual([
+    expect(fixture.states("0", "1")).toEqual(["sent", "paid"]);
+    await fixture.mine();
+    expect([fixture.paidRounded, fixture.states("0", "1")]).toEqual([
       [20, 20],
       ["paid", "paid"],
     ]);
@@ -137,11 +131,11 @@ describe("after an upgrade, a withdrawal that the previous release recorded as p
         : Promise.reject(new BitcoinError("error", "Block not available (pruned data)"));
     await upgrade(fixture);
     await fixture.credited(50_000n);
-    expect([fixture.status.shortfall, bitcoin.waiting, ...statesOf(fixture, "0")]).toEqual([undefined, [], "sent"]);
+    expect([fixture.status.shortfall, bitcoin.waiting, ...fixture.states("0")]).toEqual([undefined, [], "sent"]);
     expect(fixture.status.problem).toContain("a node with all blocks");
     delete bitcoin.block;
     await fixture.succeed();
-    expect([fixture.status.shortfall, fixture.status.problems, ...statesOf(fixture, "0")]).toEqual(["0", [], "paid"]);
+    expect([fixture.status.shortfall, fixture.status.problems, ...fixture.states("0")]).toEqual(["0", [], "paid"]);
   });
 });
 
@@ -158,10 +152,9 @@ it("a deposit without an account is known after the upgrade, and is owed once", 
   const id = fixture.bitcoin.pay([{ satoshis: 1_000n, script: fixture.script }]);
   await fixture.credited(500_000n);
   await upgrade(fixture);
-  expect(statesOf(fixture, id)).toEqual(["stuck"]);
+  expect(fixture.states(id)).toEqual(["stuck"]);
   fixture.bitcoin.reorganise(CONFIRMATIONS);
-  fixture.bitcoin.mine(CONFIRMATIONS);
-  await fixture.nextRound();
+  await fixture.mine();
   expect(fixture.status).toMatchObject({ satoshis: "501000", shortfall: "0" });
 });
 
@@ -171,23 +164,23 @@ it("withdrawals wait while a sequencer of the previous release could take over, 
   let isMixed = true;
   await fixture.succeed({ hasOlderStandby: () => isMixed });
   await fixture.credited(900_000n);
-  withdraw(fixture.node, payer, 100_000n, someone.address);
+  fixture.withdraw(100_000n);
   await fixture.nextRound();
   expect([fixture.bitcoin.waiting, fixture.status.problem]).toEqual([[], expect.stringContaining("are upgraded")]);
   isMixed = false;
   await fixture.payAll();
-  expect([paidIn(fixture), fixture.status.problems]).toEqual([[10], []]);
+  expect([fixture.paidRounded, fixture.status.problems]).toEqual([[10], []]);
 });
 
 describe("after a sequencer of the previous release has led in between", () => {
   /** The change of this version's payout is smaller than another coin, and a second withdrawal is due. */
   async function payOnce(fixture) {
     await fixture.credited(900_000n);
-    withdraw(fixture.node, payer, 100_000n, someone.address);
+    fixture.withdraw(100_000n);
     await fixture.payAll();
     const largest = await fixture.credited(1_000_000n);
     await fixture.stop();
-    withdraw(fixture.node, payer, 200_000n, someone.address);
+    fixture.withdraw(200_000n);
     return largest;
   }
 
@@ -197,7 +190,7 @@ describe("after a sequencer of the previous release has led in between", () => {
     await fixture.bitcoin.send(payoutOf(fixture, [`${largest}:0`], 200_000n, 800_000n));
     await fixture.restore(backup);
     await fixture.payAll();
-    expect([paidIn(fixture), fixture.status.shortfall]).toEqual([[10, 20], "0"]);
+    expect([fixture.paidRounded, fixture.status.shortfall]).toEqual([[10, 20], "0"]);
   });
 
   it("and read the confirmation of a payout, the next one still spends its change", async ({ fixture }) => {
@@ -244,9 +237,9 @@ describe("after a sequencer of the previous release has led in between", () => {
     await fixture.bitcoin.send(payoutOf(fixture, [`${deposit}:0`], 200_000n, 700_000n));
     fixture.bitcoin.mine(CONFIRMATIONS);
     await fixture.succeed();
-    withdraw(fixture.node, payer, 100_000n, someone.address);
+    fixture.withdraw(100_000n);
     await fixture.payAll();
-    expect(paidIn(fixture)).toEqual([20, 10]);
+    expect(fixture.paidRounded).toEqual([20, 10]);
   });
 
   it("and bumped a fee without knowing of a UTXO consolidation, the withdrawal is not paid again", async ({
@@ -254,10 +247,9 @@ describe("after a sequencer of the previous release has led in between", () => {
   }) => {
     for (let count = 0; count < 6; count++) fixture.deposit(100_000n);
     fixture.bitcoin.mine(CONFIRMATIONS);
-    withdraw(fixture.node, payer, 450_000n, someone.address);
+    fixture.withdraw(450_000n);
     await fixture.nextRound();
-    fixture.bitcoin.mine(CONFIRMATIONS);
-    await fixture.nextRound();
+    await fixture.mine();
     await fixture.stop();
     fixture.bitcoin.forget();
     const payout = payoutIn(fixture.term.records, recordNames.payout(2n));
@@ -265,7 +257,7 @@ describe("after a sequencer of the previous release has led in between", () => {
     expect(await fixture.bitcoin.send(payoutOf(fixture, payout.spends, 450_000n, change))).toBeUndefined();
     fixture.bitcoin.mine(CONFIRMATIONS);
     await fixture.succeed();
-    expect([...statesOf(fixture, "0"), fixture.status.shortfall]).toEqual(["paid", wei(456n)]);
+    expect([...fixture.states("0"), fixture.status.shortfall]).toEqual(["paid", wei(456n)]);
   });
 });
 
@@ -276,7 +268,7 @@ describe("after a backup of the previous release was restored", () => {
     const transaction = payoutOf(fixture, [`${await fixture.credited(900_000n)}:0`], 200_000n, 700_000n);
     await fixture.credited(1_000_000n);
     await fixture.stop();
-    withdraw(fixture.node, payer, 200_000n, someone.address);
+    fixture.withdraw(200_000n);
     return transaction;
   }
 
@@ -292,7 +284,7 @@ describe("after a backup of the previous release was restored", () => {
     await upgrade(fixture);
     expect(fixture.status.problem).toContain("a transaction that the records lack");
     await fixture.payAll();
-    expect([paidIn(fixture), fixture.status.problems]).toEqual([[20], []]);
+    expect([fixture.paidRounded, fixture.status.problems]).toEqual([[20], []]);
   });
 });
 
@@ -303,10 +295,10 @@ describe("withdrawals recorded by the previous release", () => {
   ])("%s", async ([, refusal], { fixture }) => {
     // One withdrawal is paid, one returned, and the payout of the third has no tag and was never sent.
     await fixture.credited(900_000n);
-    withdraw(fixture.node, payer, 100_000n, someone.address);
-    withdraw(fixture.node, payer, 50_000n, "no address");
+    fixture.withdraw(100_000n);
+    fixture.withdraw(50_000n, "no address");
     await fixture.payAll();
-    withdraw(fixture.node, payer, 200_000n, someone.address);
+    fixture.withdraw(200_000n);
     await fixture.nextRound();
     await fixture.stop();
     fixture.bitcoin.forget();
@@ -316,9 +308,9 @@ describe("withdrawals recorded by the previous release", () => {
     const send = fixture.bitcoin.send.bind(fixture.bitcoin);
     fixture.bitcoin.send = async (raw) => (refusal && transaction.equals(raw) ? refusal : send(raw));
     await upgrade(fixture);
-    expect(statesOf(fixture, "0", "1", "2")).toEqual(["paid", "waiting", "sent"]);
+    expect(fixture.states("0", "1", "2")).toEqual(["paid", "waiting", "sent"]);
     await fixture.payAll();
-    expect(paidIn(fixture)).toEqual([10, 20]);
+    expect(fixture.paidRounded).toEqual([10, 20]);
     expect(fixture.amounts).toEqual([9_000_000n, 500_000n]);
     expect(fixture.status).toMatchObject({ satoshis: "600000", shortfall: "0", withdrawalsWaiting: 0, problems: [] });
   });

@@ -1,21 +1,12 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { ChainNode, randomAccounts } from "@coracle/evm";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { compiled } from "../../contracts/compile.mjs";
 import { WITHDRAWALS_ADDRESS, withdrawalsIn } from "../../src/bridge/withdrawals.ts";
-import { testChain } from "../support/term.ts";
+import { tempChain } from "../support/temporary.ts";
 import { withdraw } from "../support/withdraw.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "mojave-withdrawals-"));
 const [payer] = randomAccounts(1);
-const node = new ChainNode(await testChain(dir, [payer]));
-
-afterAll(async () => {
-  await node.chain.close();
-  rmSync(dir, { recursive: true });
-});
+const node = new ChainNode(await tempChain([payer]));
 
 it("the committed withdrawal contract matches what its Solidity source compiles to", async () => {
   const { readFileSync } = await import("node:fs");

@@ -1,5 +1,5 @@
 /** What the simulation does not reach: the beginning of the checks, their rare cases, and a sequencer's tricks with fees. */
-import { addressOfKey, EMPTY, fromHex, keccak256, signTransaction, toHex } from "@coracle/evm";
+import { addressOfKey, fromHex, keccak256, toHex } from "@coracle/evm";
 import { Random } from "@coracle/sim";
 import { expect, it, onTestFinished } from "vitest";
 import { parseOutpoint } from "../../src/bitcoin/block.ts";
@@ -13,6 +13,7 @@ import { checksIn } from "../../src/records/checks.ts";
 import { creditIn, nextCredit, origins } from "../../src/records/credits.ts";
 import { DEFAULT_POLICY, policyChange } from "../../src/records/policy.ts";
 import { encode, Network } from "../bridge/sim/bitcoin.ts";
+import { signedBy } from "../support/payments.ts";
 import { openRollup, USER_KEY } from "../support/rollup.ts";
 import { Reader } from "./sim/readers.ts";
 import { CONFIRMATIONS, force, named, OWN, Sequencer, scriptOf, sealed } from "./sim/sequencer.ts";
@@ -48,11 +49,7 @@ async function fixture(checksFrom = 1) {
   };
 }
 
-const transfer = (maxFeePerGas: bigint) => {
-  const gas = { gasLimit: 21_000n, maxFeePerGas, maxPriorityFeePerGas: 0n };
-  return signTransaction({ type: 2, chainId: 1729n, nonce: 0n, to: USER, value: 1n, data: EMPTY, ...gas }, USER_KEY)
-    .encoded;
-};
+const transfer = (maxFeePerGas: bigint) => signedBy(USER_KEY, { to: USER, maxFeePerGas });
 
 it("a running rollup enables validation against Bitcoin, and earlier deposits can't be credited again", async () => {
   const { sequencer, step, deposit, reader, crediting } = await fixture(4);

@@ -1,22 +1,25 @@
 /** The programs, with a real Bitcoin node: a user forces a transaction, and a node refuses sequencers that censor or mint. */
-import { execFile, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { promisify } from "node:util";
-import { fromHex, keccak256, randomAccounts, signTransaction, toHex } from "@coracle/evm";
+import { fromHex, keccak256, randomAccounts, toHex } from "@coracle/evm";
 import { freePort, ownProgram } from "@coracle/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
 import { createBridge } from "../../src/bridge/task.ts";
-import { serveFeed } from "../../src/feed/serve.ts";
 import { createForcedTask } from "../../src/forced/task.ts";
 import type { Term } from "../../src/leader/task.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { encodeCredit, freeCredit, origins } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { startBitcoin } from "../support/bitcoin-node.ts";
+import { startFeed } from "../support/nodes.ts";
+import { signedBy } from "../support/payments.ts";
+import { startProgram } from "../support/programs.ts";
 import { KEY } from "../support/rollup.ts";
 import { TestSequencers } from "../support/sequencers.ts";
 import { refusalsOf } from "../support/standard.ts";
+import { tempDir } from "../support/temporary.ts";
 
 const SOON = { timeout: 60_000, interval: 100 };
 const PROGRAM = ownProgram("systems/mojave/bin/mojave-node.js");
@@ -26,9 +29,7 @@ it("a node follows the sequencers only while they include forced transactions an
 }, async () => {
   const node = await startBitcoin();
   onTestFinished(() => node.stop());
-  await node.ask("createwallet", "user");
-  await node.mine(1, await node.ask("getnewaddress"));
-  await node.mine(100);
+  await node.createWallet();
 
   // A censor reads Bitcoin as if it had ended here.
   let frozen: Awaited<ReturnType<typeof node.bitcoin.tip>> | undefined;
@@ -53,8 +54,7 @@ it("a node follows the sequencers only while they include forced transactions an
     blockMs: 200,
   });
   const leader = await group.start("a");
-  const feed = await serveFeed(leader.feed, { host: "127.0.0.1", port: 0 });
-  onTestFinished(() => feed.stop());
+  const feed = await startFeed(leader.feed);
 
   const env = {
     ETHREX_NETWORK: "chain:4242",
@@ -62,23 +62,9 @@ it("a node follows the sequencers only while they include forced transactions an
     BITCOIN_COOKIE_FILE: node.settings["bitcoin.cookie"],
   };
   const port = await freePort();
-  const argv = [
-    "--bootnodes",
-    `127.0.0.1:${feed.port}`,
-    "--require-checks",
-    "--datadir",
-    group.dirOf("node"),
-    "--no-daemon",
-  ];
+  const argv = ["--bootnodes", `127.0.0.1:${feed.port}`, "--require-checks", "--datadir", tempDir(onTestFinished)];
   const ports = ["--http.port", "0", "--authrpc.port", "0", "--p2p.port", "0", "--health.port", String(port)];
-  const child = spawn(process.execPath, [PROGRAM, ...argv, ...ports], { env, stdio: "ignore" });
-  const ended = once(child, "exit");
-  await using _ = {
-    async [Symbol.asyncDispose]() {
-      child.kill("SIGKILL");
-      await ended;
-    },
-  };
+  startProgram("node", [...argv, ...ports], env);
   const get = (path: string) => fetch(`http://127.0.0.1:${port}${path}`);
   const status = () =>
     get("/status")
@@ -111,17 +97,8 @@ it("a node follows the sequencers only while they include forced transactions an
   await follows();
 
   frozen = await node.bitcoin.tip();
-  const gas = { gasLimit: 700_000n, maxFeePerGas: 10n ** 9n, maxPriorityFeePerGas: 0n };
-  const fields = {
-    type: 2,
-    chainId: 4242n,
-    nonce: 0n,
-    to: user.address,
-    value: 1n,
-    data: new Uint8Array(16_000).fill(1),
-    ...gas,
-  } as const;
-  const { encoded } = signTransaction(fields, user.privateKey);
+  const fields = { chainId: 4242n, to: user.address, data: new Uint8Array(16_000).fill(1) };
+  const encoded = signedBy(user.privateKey, { ...fields, gasLimit: 700_000n, maxFeePerGas: 10n ** 9n });
   const force = (...words: string[]) => promisify(execFile)(process.execPath, [PROGRAM, "force", ...words], { env });
   const [{ stdout }] = await Promise.all([
     force(toHex(encoded)),

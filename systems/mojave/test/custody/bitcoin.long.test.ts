@@ -1,8 +1,5 @@
 /** A rollup's coins go from the sequencers' key through two vaults. A real Bitcoin node checks every script. */
 import { EventEmitter, once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { ChainNode, randomAccounts, toHex } from "@coracle/evm";
 import { afterAll, expect, it } from "vitest";
@@ -24,7 +21,8 @@ import { recordNames } from "../../src/records/names.ts";
 import { FIRST_VERSION_POLICY, policyChange } from "../../src/records/policy.ts";
 import { startBitcoin } from "../support/bitcoin-node.ts";
 import { refusalsOf } from "../support/standard.ts";
-import { testChain, testTerm } from "../support/term.ts";
+import { tempChain } from "../support/temporary.ts";
+import { testTerm } from "../support/term.ts";
 import { withdraw } from "../support/withdraw.ts";
 
 const CONFIRMATIONS = 2;
@@ -34,17 +32,15 @@ const [user] = randomAccounts(1);
 const [a, b, c, d] = [1, 2, 3, 4].map((byte) => new Uint8Array(32).fill(byte));
 const twoOf = (...keys: Uint8Array[]) => `2:${keys.map(publicKeyOf)}`;
 
-const dir = mkdtempSync(join(tmpdir(), "mojave-custody-"));
 const node = await startBitcoin();
-const rollup = new ChainNode(await testChain(dir, [user]));
+const rollup = new ChainNode(await tempChain([user]));
 const { chain } = rollup;
 const term = testTerm(chain);
 let running: Promise<void> | undefined;
 afterAll(async () => {
   term.end();
   await running?.catch(() => undefined);
-  await Promise.all([node.stop(), chain.close()]);
-  rmSync(dir, { recursive: true });
+  await node.stop();
 });
 
 function signer(name: string, key: Uint8Array, custody: string): RemoteSigner {

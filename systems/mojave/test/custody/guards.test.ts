@@ -1,9 +1,6 @@
 /** Settings with which the coins would be locked or forgotten. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { toHex } from "@coracle/evm";
-import { afterAll, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
 import { bridgeStatus } from "../../src/bridge/status.ts";
 import { custodyIn, recordedVaults } from "../../src/custody/record.ts";
@@ -15,14 +12,10 @@ import { decodeCredit, origins } from "../../src/records/credits.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { DEFAULT_POLICY, type Policy, policyChange, policyIn } from "../../src/records/policy.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
-import { type TestTerm, testChain, testTerm } from "../support/term.ts";
+import { tempChain } from "../support/temporary.ts";
+import { type TestTerm, testTerm } from "../support/term.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "mojave-guards-"));
-const chain = await testChain(dir);
-afterAll(async () => {
-  await chain.close();
-  rmSync(dir, { recursive: true });
-});
+const chain = await tempChain();
 
 const [ours, other] = [1, 2].map((byte) => custodyText(1, 1, [publicKeyOf(new Uint8Array(32).fill(byte))]));
 const [vault] = parseCustody(ours, "regtest").vaults;

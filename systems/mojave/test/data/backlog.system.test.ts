@@ -1,20 +1,18 @@
 import { randomBytes } from "node:crypto";
-import { signTransaction } from "@coracle/evm";
 import { expect, it } from "vitest";
 import { recordNames } from "../../src/records/names.ts";
 import { createBacklogTask, THROTTLED_BYTES_PER_SECOND, Throttle, waitingSizes } from "../../src/settlement/backlog.ts";
 import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
-import { FakeBitcoin } from "../support/bitcoin.ts";
+import { signedBy } from "../support/payments.ts";
 import { memoryRecords } from "../support/records.ts";
 import { KEY, openRollup, SEQUENCER, USER_KEY, WALLET } from "../support/rollup.ts";
+import { funded } from "../support/settlement.ts";
 import { testTerm } from "../support/term.ts";
 
 it("blocks are throttled while too much data waits to be published on Bitcoin, also after a reorg", async () => {
   await using rollup = await openRollup();
   const { chain, records } = rollup;
-  const bitcoin = new FakeBitcoin();
-  bitcoin.pay([{ satoshis: 10n ** 8n, script: WALLET.script }]);
-  bitcoin.mine(3);
+  const bitcoin = funded(3);
   const term = testTerm(chain, { key: KEY, records });
   const settling = new CommitmentSubmitter(term, bitcoin, WALLET, { confirmations: 1, maxFeeRate: 100, fromHeight: 0 });
   const reason = () => Buffer.from(records.get(recordNames.throttled) ?? []).toString();
@@ -48,21 +46,10 @@ it("throttled blocks accumulate their byte budget for a large transaction", () =
 it("small transactions with lower tips don't starve a large one in throttled blocks", async () => {
   await using rollup = await openRollup();
   const { node, records } = rollup;
-  const gas = { gasLimit: 100_000n, maxFeePerGas: 10n ** 10n };
-  const fields = {
-    type: 2,
-    chainId: 1729n,
-    nonce: 0n,
-    to: SEQUENCER,
-    value: 0n,
-    data: new Uint8Array(),
-    ...gas,
-  } as const;
-  const funding = { ...fields, value: 10n ** 18n, maxPriorityFeePerGas: 1n };
-  node.submit(signTransaction(funding, USER_KEY).encoded);
+  const fields = { to: SEQUENCER, gasLimit: 100_000n };
+  node.submit(signedBy(USER_KEY, { ...fields, value: 10n ** 18n, maxPriorityFeePerGas: 1n }));
   rollup.mine();
-  const large = signTransaction({ ...fields, data: randomBytes(700), maxPriorityFeePerGas: 9n }, KEY);
-  node.submit(large.encoded);
+  const large = node.submit(signedBy(KEY, { ...fields, value: 0n, data: randomBytes(700), maxPriorityFeePerGas: 9n }));
   for (let count = 0; count < 12; count++) rollup.send();
   records.write([[recordNames.throttled, Buffer.from("slow")]]);
   const throttle = new Throttle();
@@ -72,5 +59,5 @@ it("small transactions with lower tips don't starve a large one in throttled blo
     return block.transactions.length;
   });
   expect(counts).toEqual([0, 0, 0, 1, 3]);
-  expect(node.chain.reader.position(large.hash)).toBeDefined();
+  expect(node.chain.reader.position(large)).toBeDefined();
 });

@@ -1,15 +1,14 @@
 /** Wallets pay for their bytes on Bitcoin without knowing of it. */
 import { randomBytes } from "node:crypto";
 import { backendSource, serveRpc, toHex } from "@coracle/evm";
-import { silentLogger } from "@coracle/pod";
 import { libraries } from "@coracle/testing";
 import { expect, it, onTestFinished } from "vitest";
-import { serveFeed } from "../../src/feed/serve.ts";
 import { readNetwork } from "../../src/network/network.ts";
-import { chainDirIn, openNode } from "../../src/node/open.ts";
+import { chainDirIn } from "../../src/node/open.ts";
 import { createCommitter } from "../../src/settlement/committer.ts";
 import { createDataFeeTask, nextTip, suggestedTip, tipFor } from "../../src/settlement/fees.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
+import { startFeed, startNode } from "../support/nodes.ts";
 import { KEY } from "../support/rollup.ts";
 import { TestSequencers } from "../support/sequencers.ts";
 
@@ -38,23 +37,11 @@ it.runIf(load)(
     const leader = await group.start("a");
     await expect.poll(() => suggestedTip(leader.records), SOON).toBeGreaterThan(0n);
 
-    const feed = await serveFeed(leader.feed, { host: "127.0.0.1", port: 0 });
-    const [dir, network, end] = [group.dirOf("node"), await readNetwork(), new AbortController()];
-    const node = await openNode({
-      dir,
-      network,
-      bootnodes: [{ host: "127.0.0.1", port: feed.port }],
-      logger: silentLogger,
-    });
-    void node.run(end.signal);
+    const [dir, network] = [group.dirOf("node"), await readNetwork()];
+    const node = await startNode({ dir, network, bootnodes: [await startFeed(leader.feed)] });
     const backend = backendSource(node.service, { dir: chainDirIn(dir), config: network.genesis.config });
     const rpc = await serveRpc({ http: { host: "127.0.0.1", port: 0 }, backend });
-    onTestFinished(async () => {
-      end.abort();
-      await rpc.stop();
-      await node.close();
-      await feed.stop();
-    });
+    onTestFinished(() => rpc.stop());
     await expect.poll(() => node.service.pool.minimumTip(), SOON).toBe(suggestedTip(leader.records));
 
     const url = `http://127.0.0.1:${rpc.http.port}`;

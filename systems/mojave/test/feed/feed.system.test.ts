@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { decodeBlock, hashHeader, keccak256, randomAccounts, toHex } from "@coracle/evm";
 import { createEndpoint } from "@coracle/wire";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -13,8 +10,9 @@ import { epochOf } from "../../src/leader/epoch.ts";
 import { sealerOf } from "../../src/leader/seal.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { payment, type TestSource, testSource } from "../support/source.ts";
+import { tempDir } from "../support/temporary.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "mojave-feed-"));
+const dir = tempDir();
 const [sealer] = randomAccounts(1);
 let source: TestSource;
 let server: FeedServer;
@@ -34,7 +32,6 @@ afterAll(async () => {
   await client.stop();
   await server.stop();
   await source.close();
-  rmSync(dir, { recursive: true });
 });
 
 describe("the block feed server", () => {

@@ -1,4 +1,4 @@
-import { EMPTY, signTransaction } from "@coracle/evm";
+import { EMPTY } from "@coracle/evm";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { Draft } from "../../src/bridge/draft.ts";
@@ -6,15 +6,12 @@ import { forcedIn, forcedScript, whyIgnored } from "../../src/forced/envelope.ts
 import { addForced, firstForced, forcedQueueChanges } from "../../src/forced/queue.ts";
 import { bitcoinReferenceOf, epochData, epochOf } from "../../src/leader/epoch.ts";
 import { activationPieces, checksIn, withPiece } from "../../src/records/checks.ts";
+import { signedBy } from "../support/payments.ts";
 import { memoryRecords } from "../support/records.ts";
 
 const KEY = new Uint8Array(32).fill(5);
-const gas = { gasLimit: 5_000_000n, maxFeePerGas: 10n ** 8n, maxPriorityFeePerGas: 0n };
 const signed = (fields = {}) =>
-  signTransaction(
-    { type: 2, chainId: 7n, nonce: 0n, to: KEY.slice(12), value: 0n, data: EMPTY, ...gas, ...fields },
-    KEY,
-  ).encoded;
+  signedBy(KEY, { chainId: 7n, gasLimit: 5_000_000n, maxFeePerGas: 10n ** 8n, ...fields });
 const witnessOf = (script: Uint8Array) => [new Uint8Array(64), script, new Uint8Array(33)];
 
 it("spam delays the deadlines of later forced transactions, and evicts none", () => {

@@ -1,24 +1,13 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { type Chain, ChainNode, fromInteger } from "@coracle/evm";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { ChainNode, fromInteger } from "@coracle/evm";
+import { expect, it } from "vitest";
 import { decodeBatch, encodeBatch, lastBatch } from "../../src/batch/batch.ts";
 import { batchLimits, createBatchProducer } from "../../src/leader/batches.ts";
 import { recordNames } from "../../src/records/names.ts";
-import { testChain, testTerm } from "../support/term.ts";
+import { tempChain } from "../support/temporary.ts";
+import { testTerm } from "../support/term.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "mojave-batches-"));
-let chain: Chain;
-let node: ChainNode;
-beforeAll(async () => {
-  chain = await testChain(dir);
-  node = new ChainNode(chain);
-});
-afterAll(async () => {
-  await chain.close();
-  rmSync(dir, { recursive: true });
-});
+const chain = await tempChain();
+const node = new ChainNode(chain);
 
 const batches = ({ records }) =>
   [...records.list("batch/")].map(([, value]) => {

@@ -2,9 +2,6 @@
  * How soon a leader whose work hangs loses the Lease, by a stepped clock. The term, the block producer, the watchdog
  * and both sequencers' elections are the real ones, with the manifests' times. The log only follows the election.
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { type Candidate, ChainNode } from "@coracle/evm";
 import { createElection, silentLogger as logger, memoryLease, type PodClock } from "@coracle/pod";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -15,7 +12,7 @@ import { followLeadership } from "../../src/sequencer/leadership.ts";
 import type { Sequencer } from "../../src/sequencer/open.ts";
 import { payer, payment } from "../support/payments.ts";
 import { memoryRecords } from "../support/records.ts";
-import { testChain } from "../support/term.ts";
+import { tempChain } from "../support/temporary.ts";
 
 const BLOCK_MS = 1_000;
 /** What the guide promises. */
@@ -35,8 +32,7 @@ const clock: PodClock = {
 
 /** Sequencer `a` with a standby `b`. Only an orderly handover needs the log, so here it never completes. */
 async function twoSequencers({ isIdle = false, lagEntries = 0 } = {}) {
-  const dir = await mkdtemp(join(tmpdir(), "mojave-"));
-  const node = new ChainNode(await testChain(dir, [payer]));
+  const node = new ChainNode(await tempChain([payer], onTestFinished));
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
   const access = memoryLease("lease");
   const [a, b] = ["a", "b"].map((name) =>
@@ -84,8 +80,6 @@ async function twoSequencers({ isIdle = false, lagEntries = 0 } = {}) {
     await vi.advanceTimersByTimeAsync(COMMIT_MS);
     vi.useRealTimers();
     await stopped;
-    await node.chain.close();
-    await rm(dir, { recursive: true });
   });
   const untilLeads = async (election: typeof a) => {
     const start = performance.now();

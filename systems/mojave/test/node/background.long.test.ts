@@ -1,14 +1,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ownProgram } from "@coracle/testing";
-import { afterAll, expect, it } from "vitest";
+import { expect, it } from "vitest";
+import { tempDir } from "../support/temporary.ts";
 
 const program = ownProgram("systems/mojave/bin/mojave-node.js");
-const dir = mkdtempSync(join(tmpdir(), "mojave-background-"));
-afterAll(() => rmSync(dir, { recursive: true }));
+const dir = tempDir();
 
 async function run(...argv: readonly string[]): Promise<readonly [code: number, text: string]> {
   const env = { ...process.env, KUBERNETES_SERVICE_HOST: "", HEALTH_PORT: "", LOG_LEVEL: "" };

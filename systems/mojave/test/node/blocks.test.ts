@@ -1,5 +1,3 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Chain, decodeBlock, encodeBlock, hashHeader, openChain, randomAccounts } from "@coracle/evm";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -9,8 +7,9 @@ import { SealedChain } from "../../src/node/blocks.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { memoryRecords } from "../support/records.ts";
 import { type TestSource, testGenesis, testSource } from "../support/source.ts";
+import { tempDir } from "../support/temporary.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "mojave-blocks-"));
+const dir = tempDir();
 const [sequencers, stranger] = randomAccounts(2);
 const records = memoryRecords();
 let source: TestSource;
@@ -44,10 +43,7 @@ beforeAll(async () => {
   blocks = new SealedChain({ chain, records });
 });
 
-afterAll(async () => {
-  await Promise.all([source.close(), fork.close(), chain.close()]);
-  rmSync(dir, { recursive: true });
-});
+afterAll(() => Promise.all([source.close(), fork.close(), chain.close()]));
 
 describe("a node", () => {
   it("adds signed blocks in order, once, and stores their signatures", () => {

@@ -1,43 +1,21 @@
-import { addressOfKey, type Bytes, randomAccounts, toHex } from "@coracle/evm";
-import { silentLogger } from "@coracle/pod";
-import { afterEach, expect, it } from "vitest";
-import { type FeedServer, serveFeed } from "../../src/feed/serve.ts";
+import { addressOfKey, type Bytes, toHex } from "@coracle/evm";
+import { expect, it, onTestFinished } from "vitest";
 import { readNetwork } from "../../src/network/network.ts";
-import { openNode } from "../../src/node/open.ts";
+import { startFeed, startNode } from "../support/nodes.ts";
+import { payee, payer, signedBy } from "../support/payments.ts";
 import { TestSequencers } from "../support/sequencers.ts";
-import { paymentOf } from "../support/source.ts";
-
-const HOST = "127.0.0.1";
-const [payer, payee] = randomAccounts(2);
-const ends: (() => Promise<unknown>)[] = [];
-afterEach(async () => {
-  for (const end of ends.splice(0).reverse()) await end();
-});
 
 it("after a failover, a node follows the new leader and forwards pending transactions to it once", async () => {
   const { privateKey: key } = payer!;
   // All other tests have the default rules.
   const network = await readNetwork("testnet:osaka");
   const group = await TestSequencers.create({ key, network });
-  ends.push(() => group[Symbol.asyncDispose]());
+  onTestFinished(() => group[Symbol.asyncDispose]());
   await group.start("sequencer-0");
   await group.start("sequencer-1");
-  const feeds = new Map<string, FeedServer>();
-  for (const { id, feed } of group.members) feeds.set(id, await serveFeed(feed, { host: HOST, port: 0 }));
-  ends.push(() => Promise.all([...feeds.values()].map((feed) => feed.stop())));
-  const node = await openNode({
-    dir: group.dirOf("node"),
-    network,
-    bootnodes: [...feeds.values()].map(({ port }) => ({ host: HOST, port })),
-    logger: silentLogger,
-  });
-  const stopping = new AbortController();
-  const running = node.run(stopping.signal);
-  ends.push(async () => {
-    stopping.abort();
-    await running;
-    await node.close();
-  });
+  const feeds = new Map();
+  for (const { id, feed } of group.members) feeds.set(id, await startFeed(feed));
+  const node = await startNode({ dir: group.dirOf("node"), network, bootnodes: [...feeds.values()] });
   const { chain } = node.node;
   await expect.poll(() => chain.state.account(addressOfKey(key))?.balance, { timeout: 60_000 }).toBeGreaterThan(0n);
 
@@ -45,7 +23,7 @@ it("after a failover, a node follows the new leader and forwards pending transac
   let isOver = false;
   const paying = (async () => {
     for (let nonce = 0n; !isOver; nonce++)
-      hashes.push(await node.service.pool.add(paymentOf({ key, nonce, to: payee!.address })));
+      hashes.push(await node.service.pool.add(signedBy(key, { nonce, maxPriorityFeePerGas: 1n })));
   })();
   await expect.poll(() => hashes.length, { timeout: 60_000 }).toBeGreaterThan(5);
   // On a busy machine the other sequencer may have fallen behind, and could not take over.

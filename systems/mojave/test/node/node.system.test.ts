@@ -1,49 +1,30 @@
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { EMPTY, keccak256, randomAccounts, toHex } from "@coracle/evm";
-import { silentLogger } from "@coracle/pod";
 import { createEndpoint } from "@coracle/wire";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { BlockRejectedError, MojaveError } from "../../src/errors.ts";
 import { networkName, PROTOCOL, SOURCE } from "../../src/feed/protocol.ts";
 import { type FeedServer, serveFeed } from "../../src/feed/serve.ts";
 import type { FeedSource } from "../../src/feed/source.ts";
-import { type MojaveNode, openNode } from "../../src/node/open.ts";
+import type { MojaveNode, NodeOptions } from "../../src/node/open.ts";
 import { recordNames } from "../../src/records/names.ts";
+import { startFeed, startNode } from "../support/nodes.ts";
 import { payer, payment, type TestSource, testGenesis, testSource } from "../support/source.ts";
+import { tempDir } from "../support/temporary.ts";
 
 const HOST = "127.0.0.1";
-const dir = mkdtempSync(join(tmpdir(), "mojave-node-"));
+const dir = tempDir();
 const [sequencers, liars] = randomAccounts(2);
 const ends: (() => Promise<unknown>)[] = [];
 const network = { genesis: testGenesis, chainId: 1729n, testCoins: 0n };
 
-async function follow(
-  name: string,
-  ports: readonly number[],
-  manyBlocks?: number,
-  isArchive?: boolean,
-): Promise<MojaveNode> {
-  const bootnodes = ports.map((port) => ({ host: HOST, port }));
-  const sealer = sequencers!.address;
-  const options = { dir: join(dir, name), network, bootnodes };
-  const node = await openNode({ ...options, sealer, manyBlocks, isArchive, logger: silentLogger });
-  const stopping = new AbortController();
-  const running = node.run(stopping.signal);
-  ends.push(async () => {
-    stopping.abort();
-    await running;
-    await node.close();
-  });
-  return node;
-}
+const atEnd = (end) => ends.push(end);
+const serve = (source: FeedSource) => startFeed(source, atEnd);
 
-async function serve(source: FeedSource): Promise<FeedServer> {
-  const server = await serveFeed(source, { host: HOST, port: 0 });
-  ends.push(() => server.stop());
-  return server;
+function follow(name: string, ports: readonly number[], options: Partial<NodeOptions> = {}): Promise<MojaveNode> {
+  const bootnodes = ports.map((port) => ({ host: HOST, port }));
+  return startNode({ dir: join(dir, name), network, bootnodes, sealer: sequencers!.address, ...options }, atEnd);
 }
 
 /** Starts a source that accepts requests but never answers. */
@@ -92,7 +73,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   for (const end of ends.reverse()) await end();
-  rmSync(dir, { recursive: true });
 });
 
 const headOf = (chain: { readonly headHash: Uint8Array }) => Buffer.from(chain.headHash).toString("hex");
@@ -105,11 +85,11 @@ const sealOf = ({ records }: FeedSource) => toHex(records.get(recordNames.seal(1
 
 describe("nodes", () => {
   it("start from the sequencers' snapshot of a long chain, and serve it to others from the first block", async () => {
-    const copied = await follow("copied", [lying.port, second.port], 10);
+    const copied = await follow("copied", [lying.port, second.port], { manyBlocks: 10 });
     const server = await serve(copied.feed);
     const next = await follow("next", [server.port]);
     const { reader } = source.chain;
-    const archive = await follow("archive", [second.port], 10, true);
+    const archive = await follow("archive", [second.port], { manyBlocks: 10, isArchive: true });
     for (const { node, feed } of [copied, next, archive]) {
       await expect.poll(() => sealOf(feed), { timeout: 15_000 }).toBe(sealOf(source));
       expect(headOf(node.chain)).toBe(headOf(source.chain));
@@ -185,20 +165,12 @@ describe("nodes", () => {
 });
 
 it("a node follows while its checker reads old blocks, if the checker allows it", async () => {
-  const stopping = new AbortController();
   const openChecker = async (_node, _records, signal: AbortSignal, mayFollow: () => void) => {
     mayFollow();
     await once(signal, "abort");
     return undefined;
   };
-  const bootnodes = [{ host: HOST, port: (await serve(liar)).port }];
-  const reading = await openNode({ dir: join(dir, "reading"), network, bootnodes, openChecker, logger: silentLogger });
-  const running = reading.run(stopping.signal);
-  ends.push(async () => {
-    stopping.abort();
-    await running;
-    await reading.close();
-  });
+  const reading = await follow("reading", [(await serve(liar)).port], { openChecker, sealer: undefined });
   await expect.poll(() => reading.node.chain.head.number, { timeout: 20_000 }).toBeGreaterThanOrEqual(20n);
   expect(reading.checks.state).toBe("waiting");
 });
@@ -218,15 +190,8 @@ it("a node is not ready once the chain has gone on while its checker reads Bitco
       throw checker.held;
     },
   };
-  const bootnodes = [{ host: HOST, port: (await serve(ahead)).port }];
-  const options = { dir: join(dir, "held"), network, bootnodes, logger: silentLogger };
-  const held = await openNode({ ...options, openChecker: async () => checker as never });
-  const running = held.run(stopping.signal);
-  ends.push(async () => {
-    stopping.abort();
-    await running;
-    await held.close();
-  });
+  const held = await follow("held", [(await serve(ahead)).port], { openChecker: async () => checker as never });
+  ends.push(async () => stopping.abort());
   await expect.poll(() => checker.held).toBeDefined();
   expect(held.lag).toBeUndefined();
   ahead.mine(20);

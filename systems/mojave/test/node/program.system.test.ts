@@ -5,8 +5,7 @@
 import { spawn } from "node:child_process";
 import { createHmac } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { randomAccounts, toHex } from "@coracle/evm";
@@ -14,10 +13,11 @@ import { libraries, ownProgram } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type FeedServer, serveFeed } from "../../src/feed/serve.ts";
 import { payer, type TestSource, testGenesis, testSource } from "../support/source.ts";
+import { tempDir } from "../support/temporary.ts";
 
 const load = libraries("viem", "ethers");
 const program = ownProgram("systems/mojave/bin/mojave-node.js");
-const dir = mkdtempSync(join(tmpdir(), "mojave-program-"));
+const dir = tempDir();
 const dataDir = join(dir, "node");
 const to = "0x00000000000000000000000000000000000000ff";
 /** Creation code that logs one empty event, and leaves a contract without code. */
@@ -64,7 +64,6 @@ afterAll(async () => {
   const [code] = await once(node, "exit");
   await server.stop();
   await source.close();
-  rmSync(dir, { recursive: true });
   expect(code).toBe(0);
 });
 

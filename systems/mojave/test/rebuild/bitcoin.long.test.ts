@@ -1,13 +1,9 @@
 /** Readers of Bitcoin, while it changes or has commitments that are wrong. */
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { silentLogger as logger } from "@coracle/pod";
 import { RawTx } from "@scure/btc-signer";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { BitcoinFollower } from "../../src/node/from-bitcoin.ts";
-import { openNode } from "../../src/node/open.ts";
 import { rebuild } from "../../src/rebuild/backup.ts";
 import { activationPieces } from "../../src/records/checks.ts";
 import { encodeCredit, origins } from "../../src/records/credits.ts";
@@ -16,27 +12,19 @@ import { policyIn } from "../../src/records/policy.ts";
 import { finalityOf, markFinality } from "../../src/settlement/finality.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
 import { settlementStatus } from "../../src/settlement/status.ts";
-import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
-import { FakeBitcoin } from "../support/bitcoin.ts";
-import { KEY, NETWORK, openRollup, ROLLUP, SEQUENCER, type TestRollup, WALLET } from "../support/rollup.ts";
-import { testTerm } from "../support/term.ts";
+import type { FakeBitcoin } from "../support/bitcoin.ts";
+import { startNode } from "../support/nodes.ts";
+import { KEY, NETWORK, openRollup, ROLLUP, SEQUENCER, type TestRollup } from "../support/rollup.ts";
+import { funded, settle } from "../support/settlement.ts";
+import { tempDir } from "../support/temporary.ts";
 
 const SOON = { timeout: 20_000, interval: 5 };
-const OPTIONS = { confirmations: 1, maxFeeRate: 100, fromHeight: 0 };
-
-function funded(): FakeBitcoin {
-  const bitcoin = new FakeBitcoin();
-  bitcoin.pay([{ satoshis: 10n ** 8n, script: WALLET.script }]);
-  bitcoin.mine();
-  return bitcoin;
-}
 
 /** Adds blocks, and sends their commitment. It is not mined yet. */
 async function send(rollup: TestRollup, bitcoin: FakeBitcoin, blocks = { count: 2, seconds: 1 }): Promise<void> {
   rollup.mine(blocks);
   rollup.prove();
-  const term = testTerm(rollup.chain, { key: KEY, records: rollup.records });
-  expect(await new CommitmentSubmitter(term, bitcoin, WALLET, OPTIONS).round()).toBeUndefined();
+  expect(await settle(rollup, bitcoin)).toBeUndefined();
 }
 
 async function commit(...args: Parameters<typeof send>): Promise<void> {
@@ -45,16 +33,9 @@ async function commit(...args: Parameters<typeof send>): Promise<void> {
 }
 
 async function follow(bitcoin: FakeBitcoin) {
-  const [dir, end] = [mkdtempSync(join(tmpdir(), "mojave-follower-")), new AbortController()];
   const options = { bitcoin, confirmations: 1, pollMs: 5, sealer: SEQUENCER, logger };
   const fromBitcoin = (node, records) => new BitcoinFollower({ ...options, node, records });
-  const follower = await openNode({ dir, network: NETWORK, bootnodes: [], fromBitcoin, logger });
-  void follower.run(end.signal);
-  onTestFinished(async () => {
-    end.abort();
-    await follower.close();
-    rmSync(dir, { recursive: true });
-  });
+  const follower = await startNode({ dir: tempDir(onTestFinished), network: NETWORK, bootnodes: [], fromBitcoin });
   const { chain } = follower.node;
   // As on the thread of JSON-RPC, which reads the files again only after an event.
   let tags = finalityOf(chain);

@@ -1,42 +1,39 @@
 /** All disks are lost, and the programs bring the rollup back from a real Bitcoin node. */
-import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { execFile } from "node:child_process";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { promisify } from "node:util";
-import { randomAccounts, signTransaction, toHex } from "@coracle/evm";
+import { randomAccounts, toHex } from "@coracle/evm";
 import { peerAt } from "@coracle/evm/drill";
 import { freePort, ownProgram } from "@coracle/testing";
-import { afterAll, expect, it, onTestFinished } from "vitest";
+import { afterAll, expect, it } from "vitest";
 import { auditFolder } from "../../src/audit/folder.ts";
 import { restoreBackup, writeBackup } from "../../src/backup/copy.ts";
-import { lastBatch } from "../../src/batch/batch.ts";
 import { decodeLocator } from "../../src/bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
 import { bridgeHealth } from "../../src/bridge/health.ts";
 import { rollupOf } from "../../src/bridge/rollup.ts";
 import { createBridge } from "../../src/bridge/task.ts";
-import { WITHDRAWALS_ADDRESS, withdrawalData } from "../../src/bridge/withdrawals.ts";
 import { batchLimits, createBatchProducer } from "../../src/leader/batches.ts";
-import type { LeaderTask } from "../../src/leader/task.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { createCommitter } from "../../src/settlement/committer.ts";
 import { readCommitments, withoutReplaced } from "../../src/settlement/reader.ts";
 import { recordedFinality, settledHeight } from "../../src/settlement/status.ts";
 import { startBitcoin } from "../support/bitcoin-node.ts";
+import { signedBy } from "../support/payments.ts";
+import { startProgram } from "../support/programs.ts";
 import { KEY, SEQUENCER, WALLET } from "../support/rollup.ts";
 import { type TestSequencer, TestSequencers } from "../support/sequencers.ts";
+import { fakeProofs } from "../support/settlement.ts";
+import { tempDir } from "../support/temporary.ts";
+import { withdrawalCall } from "../support/withdraw.ts";
 
 const SOON = { timeout: 60_000, interval: 50 };
-const dir = mkdtempSync(join(tmpdir(), "mojave-rebuilt-"));
+const dir = tempDir();
 const node = await startBitcoin();
-afterAll(async () => {
-  await node.stop();
-  rmSync(dir, { recursive: true });
-});
+afterAll(() => node.stop());
 
 const network = await readNetwork("chain:4242");
 const [user] = randomAccounts(1);
@@ -47,23 +44,13 @@ const env = {
   TMPDIR: dir,
 };
 
-const proofs: LeaderTask = {
-  name: "proofs",
-  isVital: false,
-  async run({ signal, records, record, nextChange }) {
-    for (let next = lastBatch(records)?.number ?? 1n; !signal.aborted; )
-      if (records.get(recordNames.batch(next))) await record([[recordNames.proof(next++), Buffer.from("proof")]]);
-      else await nextChange(1_000);
-  },
-};
-
 /** Withdrawals above this height are not paid. */
 let payable = 10n ** 9n;
 const settled = (records) => [settledHeight(records) ?? 0n, payable].reduce((a, b) => (a < b ? a : b));
 const onBitcoin = { bitcoin: node.bitcoin, confirmations: 2 };
 const tasks = () => [
   createBatchProducer({ batchMs: 2_000, limits: batchLimits(2_000, 1_000) }),
-  proofs,
+  fakeProofs,
   createCommitter({ ...onBitcoin, pollMs: 100 }),
   createBridge({ ...onBitcoin, everyMs: 100, startHeight: 100, settled }),
 ];
@@ -84,11 +71,9 @@ const received = (address: string) => node.ask("getreceivedbyaddress", address, 
 
 /** Resolves with the height of its block, or a later one. */
 async function withdraw({ service, node: { chain } }: TestSequencer, to: string): Promise<bigint> {
-  const call = { to: WITHDRAWALS_ADDRESS, value: 10n ** 17n, data: withdrawalData(to) };
-  const gas = { gasLimit: 200_000n, maxFeePerGas: 10n ** 9n, maxPriorityFeePerGas: 0n };
   const nonce = await service.pool.nonce(user.address);
-  const fields = { type: 2, chainId: 4242n, nonce, ...call, ...gas } as const;
-  const hash = await service.pool.add(signTransaction(fields, user.privateKey).encoded);
+  const fields = { chainId: 4242n, nonce, maxFeePerGas: 10n ** 9n, ...withdrawalCall(10n ** 17n, to) };
+  const hash = await service.pool.add(signedBy(user.privateKey, fields));
   await expect.poll(() => chain.reader.position(hash), SOON).toBeDefined();
   return chain.head.number;
 }
@@ -102,9 +87,7 @@ async function rebuilt(argv: readonly string[], more = {}): Promise<Buffer> {
 it("a rollup rebuilt from Bitcoin has the same hashes, and pays each withdrawal once", {
   timeout: 240_000,
 }, async () => {
-  await node.ask("createwallet", "user");
-  await node.mine(1, await node.ask("getnewaddress"));
-  await node.mine(100);
+  await node.createWallet();
   const bridge = taprootOf(bitcoinKey(KEY, "deposits"), "regtest").address;
   const [early, late] = [await node.ask("getnewaddress"), await node.ask("getnewaddress")];
   const oldBackup = join(dir, "old backup");
@@ -131,15 +114,9 @@ it("a rollup rebuilt from Bitcoin has the same hashes, and pays each withdrawal 
   payable = 10n ** 9n;
 
   const port = await freePort();
-  const argv = ["--from-bitcoin", "--bitcoin.confirmations", "2", "--datadir", join(dir, "node"), "--no-daemon"];
+  const argv = ["--from-bitcoin", "--bitcoin.confirmations", "2", "--datadir", join(dir, "node")];
   const ports = ["--http.port", String(port), "--authrpc.port", "0", "--health.port", "0"];
-  const words = [ownProgram("systems/mojave/bin/mojave-node.js"), ...argv, ...ports];
-  const child = spawn(process.execPath, words, { env, stdio: "ignore" });
-  const ended = once(child, "exit");
-  onTestFinished(async () => {
-    child.kill("SIGKILL");
-    await ended;
-  });
+  startProgram("node", [...argv, ...ports], env);
 
   const [, ...backups] = await Promise.all([
     expect(rebuilt([])).rejects.toMatchObject({ code: 2 }),

@@ -6,14 +6,11 @@ import { adoptNextKey } from "../../src/leader/rotation.ts";
 import { rotateKey } from "../../src/operator/rotate.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { SEQUENCER_VERSION } from "../../src/sequencer/command.ts";
-import { walletOf } from "../../src/settlement/committer.ts";
-import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
-import { FakeBitcoin } from "../support/bitcoin.ts";
 import { memoryRecords } from "../support/records.ts";
 import { KEY, openRollup, type TestRollup, WALLET } from "../support/rollup.ts";
+import { funded, settle } from "../support/settlement.ts";
 import { testTerm } from "../support/term.ts";
 
-const OPTIONS = { confirmations: 1, maxFeeRate: 100, fromHeight: 0 };
 const SIGNERS = [31, 32, 33].map((byte) => publicKeyOf(new Uint8Array(32).fill(byte)));
 /** The log ends the command with this message, once all its checks have passed. */
 const ACCEPTED = "accepted";
@@ -21,28 +18,22 @@ const log = { commandsVersion: () => SEQUENCER_VERSION, propose: () => Promise.r
 
 /** Gives the rollup signers and a settled commitment. */
 async function begin(rollup: TestRollup) {
-  const bitcoin = new FakeBitcoin();
-  const settle = (records = rollup.records) => {
-    const term = testTerm(rollup.chain, { key: KEY, records });
-    return new CommitmentSubmitter(term, bitcoin, walletOf(term, "regtest"), OPTIONS).round();
-  };
+  const bitcoin = funded();
   const commit = async () => {
     rollup.send();
     rollup.mine();
     rollup.prove();
-    expect(await settle()).toBeUndefined();
+    expect(await settle(rollup, bitcoin)).toBeUndefined();
   };
   const rotate = (records = rollup.records) => rotateKey({ records, log, bitcoin } as never, "02".repeat(32));
   rollup.records.write([
     [recordNames.custody, Buffer.from(custodyText(0, 2, SIGNERS))],
     [recordNames.bitcoinChain, Buffer.from("regtest 00")],
   ]);
-  bitcoin.pay([{ satoshis: 10n ** 8n, script: WALLET.script }]);
-  bitcoin.mine();
   await commit();
   bitcoin.mine();
-  await settle();
-  return { bitcoin, settle, commit, rotate };
+  await settle(rollup, bitcoin);
+  return { bitcoin, commit, rotate };
 }
 
 it("the key can be rotated while the rollup's own commitment is in the mempool, or mined and not read yet", async () => {
@@ -57,7 +48,7 @@ it("the key can be rotated while the rollup's own commitment is in the mempool, 
 
 it("a backup from before a rotation refuses another one, even before its leader has read Bitcoin", async () => {
   await using rollup = await openRollup();
-  const { bitcoin, settle, commit, rotate } = await begin(rollup);
+  const { bitcoin, commit, rotate } = await begin(rollup);
   const restored = memoryRecords();
   restored.replace(rollup.records.list(""));
   rollup.records.write([[recordNames.nextKey, new Uint8Array(32).fill(21)]]);
@@ -70,7 +61,7 @@ it("a backup from before a rotation refuses another one, even before its leader 
   const isSpent = bitcoin.isSpent.bind(bitcoin);
   bitcoin.isSpent = async (outpoint) => {
     bitcoin.isSpent = isSpent;
-    await settle(restored);
+    await settle({ ...rollup, records: restored }, bitcoin);
     return isSpent(outpoint);
   };
   await expect(rotate(restored)).rejects.toThrow("Bitcoin has a rotation that this rollup lacks");

@@ -4,32 +4,30 @@ import { withRotation } from "../../src/leader/key-history.ts";
 import { adoptNextKey } from "../../src/leader/rotation.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { commitmentScript } from "../../src/settlement/commitment.ts";
-import { committerWallet, walletOf } from "../../src/settlement/committer.ts";
+import { committerWallet } from "../../src/settlement/committer.ts";
 import { decodeLedger } from "../../src/settlement/ledger.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
 import { signCommit, signReveal } from "../../src/settlement/sign.ts";
-import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { KEY, openRollup, ROLLUP, WALLET } from "../support/rollup.ts";
+import { settle } from "../support/settlement.ts";
 import { testTerm } from "../support/term.ts";
 
 const [NEW_KEY, THIEF] = [21, 22].map((byte) => new Uint8Array(32).fill(byte));
 const NEW_WALLET = committerWallet(NEW_KEY, "regtest");
-const OPTIONS = { confirmations: 1, maxFeeRate: 100, fromHeight: 0 };
 
 it("the commitment chain takes its coins to the new key, and no longer counts the old one", async () => {
   await using rollup = await openRollup();
   const { chain, records } = rollup;
   const [bitcoin, term] = [new FakeBitcoin(), testTerm(chain, { key: KEY, records })];
-  const settle = (by = term) => new CommitmentSubmitter(by, bitcoin, walletOf(by, "regtest"), OPTIONS).round();
   const commit = async () => {
     bitcoin.pay([{ satoshis: 10n ** 8n, script: WALLET.script }]);
     bitcoin.mine();
     rollup.mine();
     rollup.prove();
-    expect(await settle()).toBeUndefined();
+    expect(await settle(rollup, bitcoin)).toBeUndefined();
     bitcoin.mine();
-    await settle();
+    await settle(rollup, bitcoin);
     return decodeLedger(records.get(recordNames.settlement)).minedTransactions.at(-1);
   };
   await commit();
@@ -42,9 +40,7 @@ it("the commitment chain takes its coins to the new key, and no longer counts th
   const end = await commit();
   expect(Buffer.from(end.script)).toEqual(Buffer.from(NEW_WALLET.script));
   expect(Number(end.value) / 1e8).toBeCloseTo(2, 2);
-  expect(await settle(testTerm(chain, { key: KEY, records: restored.records }))).toContain(
-    "a key that this rollup lacks",
-  );
+  expect(await settle({ chain, records: restored.records }, bitcoin)).toContain("a key that this rollup lacks");
 
   // Not even on the commitment chain itself, for which a thief would need the new key.
   const before = await readCommitments(bitcoin, ROLLUP);

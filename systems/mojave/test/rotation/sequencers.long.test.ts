@@ -7,17 +7,14 @@ import { silentLogger as logger } from "@coracle/pod";
 import { ownProgram } from "@coracle/testing";
 import { afterAll, expect, it } from "vitest";
 import { restoreBackup, writeBackup } from "../../src/backup/copy.ts";
-import { lastProven } from "../../src/batch/proof.ts";
 import { custodyText, publicKeyOf } from "../../src/custody/setting.ts";
-import { serveFeed } from "../../src/feed/serve.ts";
 import { batchLimits, createBatchProducer } from "../../src/leader/batches.ts";
 import { newestKey } from "../../src/leader/rotation.ts";
 import { sealBlock } from "../../src/leader/seal.ts";
-import type { LeaderTask } from "../../src/leader/task.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { SealedChain } from "../../src/node/blocks.ts";
 import { BitcoinFollower } from "../../src/node/from-bitcoin.ts";
-import { type NodeOptions, openNode } from "../../src/node/open.ts";
+import type { NodeOptions } from "../../src/node/open.ts";
 import { rotateKey } from "../../src/operator/rotate.ts";
 import { serveOperator } from "../../src/operator/serve.ts";
 import { rebuildBackup } from "../../src/rebuild/backup.ts";
@@ -28,13 +25,14 @@ import { decodeLedger } from "../../src/settlement/ledger.ts";
 import { recordedFinality, settlementStatus } from "../../src/settlement/status.ts";
 import { verifyCommitments } from "../../src/settlement/verify.ts";
 import { startBitcoin } from "../support/bitcoin-node.ts";
+import { startFeed, startNode } from "../support/nodes.ts";
 import { KEY, SEQUENCER, WALLET } from "../support/rollup.ts";
 import { type TestSequencer, TestSequencers } from "../support/sequencers.ts";
+import { fakeProofs } from "../support/settlement.ts";
 
 const SOON = { timeout: 60_000, interval: 50 };
 /** Faster blocks would saturate the one thread that all share, and make the rollup idle before the test has ended. */
 const BLOCK_MS = 1_000;
-const HOST = "127.0.0.1";
 const NEW_KEY = new Uint8Array(32).fill(21);
 const ACCOUNT = addressOfKey(NEW_KEY);
 const network = await readNetwork("chain:4242");
@@ -42,18 +40,9 @@ const node = await startBitcoin();
 const { bitcoin } = node;
 afterAll(() => node.stop());
 
-const proofs: LeaderTask = {
-  name: "proofs",
-  isVital: false,
-  async run({ signal, records, record, nextChange }) {
-    for (let next = lastProven(records) + 1n; !signal.aborted; )
-      if (records.get(recordNames.batch(next))) await record([[recordNames.proof(next++), Buffer.from("proof")]]);
-      else await nextChange(1_000);
-  },
-};
 const tasks = () => [
   createBatchProducer({ batchMs: 1_000, limits: batchLimits(2_000, BLOCK_MS) }),
-  proofs,
+  fakeProofs,
   createCommitter({ bitcoin, confirmations: 1, pollMs: 100 }),
 ];
 
@@ -66,20 +55,6 @@ async function finalizedAbove({ records }: TestSequencer, height: bigint) {
   await expect.poll(finalized, { ...SOON, interval: 200 }).toBeGreaterThan(height);
 }
 
-type Ends = (() => Promise<unknown>)[];
-
-async function follow(ends: Ends, dir: string, options: Partial<NodeOptions>) {
-  const opened = await openNode({ dir, network, bootnodes: [], sealer: SEQUENCER, logger, ...options });
-  const end = new AbortController();
-  const running = opened.run(end.signal);
-  ends.push(async () => {
-    end.abort();
-    await running;
-    await opened.close();
-  });
-  return opened;
-}
-
 /** Runs the operator's command. */
 async function rotate(sequencer: TestSequencer, dir: string) {
   const server = await serveOperator(dir, { sequencer, status: undefined, bitcoin });
@@ -90,15 +65,16 @@ async function rotate(sequencer: TestSequencer, dir: string) {
 }
 
 it("a rollup goes on with its new key, after a failover and after a rebuild", { timeout: 240_000 }, async () => {
-  await node.ask("createwallet", "user");
-  await node.mine(1, await node.ask("getnewaddress"));
-  await node.mine(100);
+  await node.createWallet();
   await node.ask("sendtoaddress", WALLET.address, 1);
   await using later = await TestSequencers.create({ network, tasks, blockMs: BLOCK_MS });
   const restore = (id: string, backup) => restoreBackup({ dir: later.dirOf(id), id, network }, backup);
   {
     await using group = await TestSequencers.create({ key: KEY, network, tasks, blockMs: BLOCK_MS });
-    const ends: Ends = [];
+    const ends: (() => unknown)[] = [];
+    const atEnd = (end) => ends.push(end);
+    const follow = (name: string, options: Partial<NodeOptions>) =>
+      startNode({ dir: group.dirOf(name), network, bootnodes: [], sealer: SEQUENCER, ...options }, atEnd);
     await using _ = {
       async [Symbol.asyncDispose]() {
         for (const end of ends.reverse()) await end();
@@ -108,10 +84,8 @@ it("a rollup goes on with its new key, after a failover and after a rebuild", { 
     await group.start("b");
     const leader = await group.settled();
     const standby = group.members.find(({ id }) => id !== leader.id);
-    const feed = await serveFeed(standby.feed, { host: HOST, port: 0 });
-    ends.push(() => feed.stop());
-    const bootnodes = [{ host: HOST, port: feed.port }];
-    const early = await follow(ends, group.dirOf("early"), { bootnodes });
+    const bootnodes = [await startFeed(standby.feed, atEnd)];
+    const early = await follow("early", { bootnodes });
 
     await expect.poll(() => leader.node.chain.head.number, SOON).toBeGreaterThan(0n);
     await expect(rotateKey(leader, toHex(NEW_KEY))).rejects.toThrow("once a commitment is settled");
@@ -140,10 +114,10 @@ it("a rollup goes on with its new key, after a failover and after a rebuild", { 
     expect(toHex(reveal.script)).toBe(toHex(committerWallet(NEW_KEY, "regtest").script));
     expect(settlementStatus(standby.records).balanceBtc).toBeGreaterThan(0.99);
 
-    const copied = await follow(ends, group.dirOf("copied"), { bootnodes, manyBlocks: 1 });
+    const copied = await follow("copied", { bootnodes, manyBlocks: 1 });
     const fromBitcoin = (node, records) =>
       new BitcoinFollower({ bitcoin, confirmations: 1, pollMs: 50, sealer: SEQUENCER, logger, node, records });
-    const derived = await follow(ends, group.dirOf("derived"), { fromBitcoin });
+    const derived = await follow("derived", { fromBitcoin });
     for (const [name, follower] of Object.entries({ early, copied, derived })) {
       const found = () => toHex(follower.node.chain.reader.hashAt(first) ?? EMPTY);
       await expect.poll(found, { ...SOON, message: name }).toBe(toHex(reader.hashAt(first)));

@@ -1,8 +1,7 @@
-import { signTransaction } from "@coracle/evm";
 import { expect, it } from "vitest";
 import { recordNames } from "../../src/records/names.ts";
 import { propose } from "../../src/sequencer/propose.ts";
-import { payee, payer } from "../support/payments.ts";
+import { payer, signedBy } from "../support/payments.ts";
 import { TestSequencers } from "../support/sequencers.ts";
 
 const CAP = 2n ** 24n;
@@ -10,11 +9,7 @@ const CAP = 2n ** 24n;
 async function begin(group: TestSequencers) {
   const { node, service, log } = await group.start("a");
   await expect.poll(() => node.chain.state.account(payer.address), { timeout: 60_000 }).toBeDefined();
-  const send = (nonce: bigint, gasLimit: bigint) => {
-    const fees = { gasLimit, maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 0n };
-    const fields = { type: 2, chainId: 1729n, nonce, to: payee.address, value: 1n, data: new Uint8Array() } as const;
-    return service.pool.add(signTransaction({ ...fields, ...fees }, payer.privateKey).encoded);
-  };
+  const send = (nonce: bigint, gasLimit: bigint) => service.pool.add(signedBy(payer.privateKey, { nonce, gasLimit }));
   return { send, log };
 }
 

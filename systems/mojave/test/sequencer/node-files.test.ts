@@ -1,20 +1,15 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { configuredKey } from "../../src/options/private-key.ts";
 import { nodeKeyIn, publicKeyOf, rememberPeers } from "../../src/sequencer/node-files.ts";
-
-let dir: string;
-beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), "mojave-files-"));
-});
-afterEach(() => rmSync(dir, { recursive: true }));
+import { tempDir } from "../support/temporary.ts";
 
 const live = (...peers) => ({ peers: () => peers, subscribe: () => () => undefined });
 const other = { id: "sequencer-1", host: "fd00::7", port: 30306 };
 
 it("a restarted sequencer uses its saved peers until discovery finds some", async () => {
+  const dir = tempDir(onTestFinished);
   await (await rememberPeers(dir, live(other))).save();
   const again = await rememberPeers(dir, live());
   expect(again.directory.peers()).toEqual([other]);
@@ -27,6 +22,7 @@ it("a restarted sequencer uses its saved peers until discovery finds some", asyn
 });
 
 it("node.key may be any 32 bytes, even text with a trailing newline", async () => {
+  const dir = tempDir(onTestFinished);
   const made = await nodeKeyIn(dir);
   expect(await nodeKeyIn(dir)).toEqual(made);
   expect(publicKeyOf(made)).toMatch(/^[0-9a-f]{128}$/);
@@ -37,6 +33,7 @@ it("node.key may be any 32 bytes, even text with a trailing newline", async () =
 });
 
 it("no private key is configured by default, and an invalid one is refused without being printed", () => {
+  const dir = tempDir(onTestFinished);
   const key = "11".repeat(32);
   expect(configuredKey(undefined, {})).toBeUndefined();
   expect(configuredKey(undefined, { PRIVATE_KEY: "" })).toBeUndefined();

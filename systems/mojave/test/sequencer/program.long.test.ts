@@ -1,15 +1,15 @@
 /** Runs `mojave-sequencer` as its users do. */
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ownProgram } from "@coracle/testing";
 import { afterAll, expect, it, vi } from "vitest";
+import { tempDir } from "../support/temporary.ts";
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
 const program = ownProgram("systems/mojave/bin/mojave-sequencer.js");
-const dir = mkdtempSync(join(tmpdir(), "mojave-program-"));
+const dir = tempDir();
 
 const run = (...argv: readonly string[]) => {
   const env = { PATH: process.env.PATH, HOME: dir };
@@ -20,10 +20,7 @@ const at = ["--datadir", join(dir, "data")];
 const ports = ["http", "p2p", "health", "replication"].flatMap((name) => [`--${name}.port`, "0"]);
 const statusNow = () => JSON.parse(run("status", "--json", ...at).stdout);
 
-afterAll(() => {
-  run("stop", ...at);
-  rmSync(dir, { recursive: true });
-});
+afterAll(() => void run("stop", ...at));
 
 it("mojave-sequencer runs in the background with earlier versions' options, stops, and resumes its chain", async () => {
   const key = "0x1111111111111111111111111111111111111111111111111111111111111111";

@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import { fromInteger } from "@coracle/evm";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -10,6 +7,7 @@ import { recordNames } from "../../src/records/names.ts";
 import type { RecordChange } from "../../src/records/records.ts";
 import { openRecords } from "../../src/records/store.ts";
 import { createMethods } from "../../src/sequencer/reads.ts";
+import { tempDir } from "../support/temporary.ts";
 
 const DEPOSIT = "d0".repeat(32);
 const FROM_CHAIN = "the answer of the chain's thread";
@@ -18,12 +16,9 @@ const CREDITED: RecordChange = [recordNames.nextCredit, fromInteger(1n)];
 
 /** The files at block 1: a deposit waits for the next block, and the only withdrawal has no record. */
 async function atFirstBlock() {
-  const dir = mkdtempSync(join(tmpdir(), "mojave-reads-"));
+  const dir = tempDir(onTestFinished);
   const records = openRecords(dir, { isTemporary: true });
-  onTestFinished(async () => {
-    await records.close();
-    rmSync(dir, { recursive: true });
-  });
+  onTestFinished(() => records.close());
   const write = (...changes: RecordChange[]) => {
     records.write(changes);
     return records.flush();

@@ -1,26 +1,18 @@
 /** Sequencers that delete old blocks, and what proofs and withdrawals still need. */
 import { join } from "node:path";
-import {
-  decodeWitness,
-  executeWitness,
-  ForkSchedule,
-  keccak256,
-  signTransaction,
-  toWord,
-  witnessOf,
-} from "@coracle/evm";
+import { decodeWitness, executeWitness, ForkSchedule, witnessOf } from "@coracle/evm";
 import { expect, it } from "vitest";
 import { restoreBackup, writeBackup } from "../../src/backup/copy.ts";
 import { encodeBatch } from "../../src/batch/batch.ts";
 import { legacyCursorChange } from "../../src/bridge/cursors.ts";
-import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { firstHeight } from "../../src/records/first-height.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { chainDirIn } from "../../src/sequencer/open.ts";
 import { propose } from "../../src/sequencer/propose.ts";
-import { payer } from "../support/payments.ts";
+import { payer, signedBy } from "../support/payments.ts";
 import { type TestSequencer, TestSequencers } from "../support/sequencers.ts";
+import { withdrawalCall } from "../support/withdraw.ts";
 
 const SOON = { timeout: 60_000 };
 const network = await readNetwork();
@@ -45,19 +37,12 @@ async function prove({ log, node }: TestSequencer, number: bigint): Promise<bigi
   return last;
 }
 
-function withdraw({ service }: TestSequencer) {
-  const data = Buffer.concat([keccak256(Buffer.from("withdraw(string)")).subarray(0, 4), toWord(32), toWord(0)]);
-  const fees = { gasLimit: 100_000n, maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 0n };
-  const fields = { type: 2, chainId: 1729n, nonce: 0n, to: WITHDRAWALS_ADDRESS, value: 10n ** 15n, data } as const;
-  return service.pool.add(signTransaction({ ...fields, ...fees }, payer.privateKey).encoded);
-}
-
 it("blocks are pruned once proven and their withdrawals paid; a restored sequencer can prove the rest", async () => {
   await using group = await TestSequencers.create({ key: payer.privateKey, blockMs: 10, retainedBlocks: 10 });
   const first = await group.start("a");
   const { node, records, state, log } = first;
   await grown(first, 3n);
-  await withdraw(first);
+  await first.service.pool.add(signedBy(payer.privateKey, withdrawalCall(10n ** 15n, "")));
   await expect.poll(() => state.checkpoints.newest, SOON).toBeDefined();
   const base = state.checkpoints.newest as bigint;
   await grown(first, 20n);

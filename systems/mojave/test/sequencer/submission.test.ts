@@ -1,23 +1,17 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
-import { ChainNode, decodeRlp, encodeRlp, keccak256, openChain } from "@coracle/evm";
+import { ChainNode, decodeRlp, encodeRlp, keccak256 } from "@coracle/evm";
 import { expect, it, onTestFinished } from "vitest";
-import { readNetwork } from "../../src/network/network.ts";
 import { decodeCommand } from "../../src/sequencer/command.ts";
 import { Submission } from "../../src/sequencer/submission.ts";
 import { payer, payment } from "../support/payments.ts";
+import { tempChain } from "../support/temporary.ts";
 
-const { genesis } = await readNetwork();
 const payments = Array.from({ length: 200 }, (_, nonce) => payment(nonce));
 const accepted = (raw) => ({ hash: keccak256(raw) });
 
 /** A sequencer whose log commits or refuses an entry when the test says so. */
 async function sequencer(role = "primary") {
-  const dir = mkdtempSync(join(tmpdir(), "mojave-submission-"));
-  const chain = await openChain({ dir, genesis, isTemporary: true });
-  onTestFinished(() => chain.close().then(() => rmSync(dir, { recursive: true })));
+  const chain = await tempChain([], onTestFinished);
   const node = new ChainNode(chain);
   node.mine({ withdrawals: [{ index: 0n, validatorIndex: 0n, address: payer.address, amount: 10n ** 9n }] });
   const [entries, forwarded] = [[], []];

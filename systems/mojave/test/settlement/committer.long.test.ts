@@ -1,10 +1,6 @@
 /** The committer with a real Bitcoin node. It is killed at the worst moments. */
-
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { addressOfKey, toHex } from "@coracle/evm";
@@ -21,19 +17,15 @@ import { createTestCoins } from "../../src/settlement/test-coins.ts";
 import { verifyCommitments } from "../../src/settlement/verify.ts";
 import { batchAt, proven } from "../support/batches.ts";
 import { NOBODY, startBitcoin } from "../support/bitcoin-node.ts";
-import { testChain, testTerm } from "../support/term.ts";
+import { tempChain } from "../support/temporary.ts";
+import { testTerm } from "../support/term.ts";
 
 const execute = promisify(execFile);
 const PROGRAM = ownProgram("systems/mojave/bin/mojave-node.js");
 
-const dir = mkdtempSync(join(tmpdir(), "mojave-committer-"));
-const chain = await testChain(dir);
+const chain = await tempChain();
 const node = await startBitcoin();
-afterAll(async () => {
-  await node.stop();
-  await chain.close();
-  rmSync(dir, { recursive: true });
-});
+afterAll(() => node.stop());
 
 const SETTINGS = { bitcoin: node.bitcoin, confirmations: 2, pollMs: 100 };
 

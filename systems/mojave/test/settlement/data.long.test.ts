@@ -4,22 +4,18 @@ import { afterAll, expect, it } from "vitest";
 import { rebuild } from "../../src/rebuild/backup.ts";
 import { derive } from "../../src/rebuild/derive.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
-import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
 import { NOBODY, startBitcoin } from "../support/bitcoin-node.ts";
 import { KEY, NETWORK, openRollup, ROLLUP, type TestRollup, WALLET } from "../support/rollup.ts";
+import { settle } from "../support/settlement.ts";
 import { refusalsOf } from "../support/standard.ts";
-import { testTerm } from "../support/term.ts";
 
 const node = await startBitcoin();
 const { bitcoin } = node;
 afterAll(() => node.stop());
 
 /** One round of a new leader. Resolves with the transactions that then wait. */
-async function settle({ chain, records }: TestRollup): Promise<readonly string[]> {
-  const options = { confirmations: 1, maxFeeRate: 100, fromHeight: 0 };
-  expect(
-    await new CommitmentSubmitter(testTerm(chain, { key: KEY, records }), bitcoin, WALLET, options).round(),
-  ).toBeUndefined();
+async function sendCommitments(rollup: TestRollup): Promise<readonly string[]> {
+  expect(await settle(rollup, bitcoin)).toBeUndefined();
   const ids = await node.ask("getrawmempool");
   const raw = await Promise.all(ids.map(async (id) => Buffer.from(await node.ask("getrawtransaction", id), "hex")));
   expect(refusalsOf(raw)).toEqual([]);
@@ -33,10 +29,10 @@ it("large commitments fill the mempool's limit with standard transactions, and s
   for (let count = 0; count < 4; count++) lost.send(randomBytes(119_000));
   lost.mine();
   lost.prove();
-  expect(await settle(lost)).toHaveLength(8);
+  expect(await sendCommitments(lost)).toHaveLength(8);
   await node.mine();
   expect(await readCommitments(bitcoin, ROLLUP), "one part of five is missing").toEqual([]);
-  expect(await settle(lost)).toHaveLength(2);
+  expect(await sendCommitments(lost)).toHaveLength(2);
   await node.mine();
 
   // Only the next commit reaches Bitcoin before all disks are lost.
@@ -45,13 +41,7 @@ it("large commitments fill the mempool's limit with standard transactions, and s
   lost.prove();
   const sent: Uint8Array[] = [];
   const unheard = { ...bitcoin, send: async (raw) => void sent.push(raw) };
-  const options = { confirmations: 1, maxFeeRate: 100, fromHeight: 0 };
-  await new CommitmentSubmitter(
-    testTerm(lost.chain, { key: KEY, records: lost.records }),
-    unheard,
-    WALLET,
-    options,
-  ).round();
+  await settle(lost, unheard);
   await node.ask("generateblock", `addr(${NOBODY})`, [Buffer.from(sent[0]).toString("hex")]);
 
   await using rebuilt = await openRollup(false);
@@ -59,7 +49,7 @@ it("large commitments fill the mempool's limit with standard transactions, and s
   expect(rebuilt.chain.headHash).toEqual(committed);
   rebuilt.mine({ epoch: 2 });
   rebuilt.prove();
-  expect(await settle(rebuilt)).toHaveLength(2);
+  expect(await sendCommitments(rebuilt)).toHaveLength(2);
   await node.mine();
   await using follower = await openRollup(false);
   await derive({ bitcoin, node: follower.node }, await readCommitments(bitcoin, ROLLUP));

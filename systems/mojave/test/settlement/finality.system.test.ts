@@ -1,13 +1,11 @@
-import { silentLogger } from "@coracle/pod";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { encodeBatch } from "../../src/batch/batch.ts";
-import { serveFeed } from "../../src/feed/serve.ts";
 import { readNetwork } from "../../src/network/network.ts";
-import { openNode } from "../../src/node/open.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { propose } from "../../src/sequencer/propose.ts";
 import { finalityOf } from "../../src/settlement/finality.ts";
 import { encodeLedger } from "../../src/settlement/ledger.ts";
+import { startFeed, startNode } from "../support/nodes.ts";
 import { TestSequencers } from "../support/sequencers.ts";
 
 const SOON = { timeout: 60_000 };
@@ -15,7 +13,8 @@ const zero = new Uint8Array(32);
 const txid = "00".repeat(32);
 
 it("safe and finalized follow the commitments on Bitcoin, on sequencers and on nodes", async () => {
-  await using group = await TestSequencers.create();
+  const group = await TestSequencers.create();
+  onTestFinished(() => group[Symbol.asyncDispose]());
   const { node: own, log, feed } = await group.start("a");
   await expect.poll(() => own.chain.head.number, SOON).toBeGreaterThan(6n);
   expect(finalityOf(own.chain)).toEqual({ safe: 0n, finalized: 0n });
@@ -37,19 +36,7 @@ it("safe and finalized follow the commitments on Bitcoin, on sequencers and on n
   await propose(log, { kind: "records", changes: [batch(1n, 2n), batch(2n, 5n), [recordNames.settlement, ledger]] });
   expect(finalityOf(own.chain)).toEqual({ safe: 5n, finalized: 2n });
 
-  const server = await serveFeed(feed, { host: "127.0.0.1", port: 0, logger: silentLogger });
-  const bootnodes = [{ host: "127.0.0.1", port: server.port }];
-  const node = await openNode({
-    dir: group.dirOf("node"),
-    network: await readNetwork(),
-    bootnodes,
-    logger: silentLogger,
-  });
-  const end = new AbortController();
-  const running = node.run(end.signal);
+  const bootnodes = [await startFeed(feed)];
+  const node = await startNode({ dir: group.dirOf("node"), network: await readNetwork(), bootnodes });
   await expect.poll(() => finalityOf(node.node.chain), SOON).toEqual({ safe: 5n, finalized: 2n });
-  end.abort();
-  await running;
-  await node.close();
-  await server.stop();
 }, 120_000);

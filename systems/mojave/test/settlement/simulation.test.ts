@@ -3,14 +3,10 @@
  * what it likes. Each batch must be committed once, in order. `SETTLEMENT_SEEDS=1000` runs more seeds, and
  * `SETTLEMENT_SEED=7,12` only these.
  */
-
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { addressOfKey } from "@coracle/evm";
 import { Random } from "@coracle/sim";
 import { seedCount } from "@coracle/testing";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { recordNames } from "../../src/records/names.ts";
 import { committerWallet } from "../../src/settlement/committer.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
@@ -19,7 +15,8 @@ import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
 import { proven } from "../support/batches.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { faulty } from "../support/faulty.ts";
-import { testChain, testTerm } from "../support/term.ts";
+import { tempChain } from "../support/temporary.ts";
+import { testTerm } from "../support/term.ts";
 
 const SEEDS = process.env.SETTLEMENT_SEED
   ? process.env.SETTLEMENT_SEED.split(",").map(Number)
@@ -27,12 +24,7 @@ const SEEDS = process.env.SETTLEMENT_SEED
 const BATCHES = 5;
 const OPTIONS = { confirmations: 2, maxFeeRate: 1000, fromHeight: 0 };
 
-const dir = mkdtempSync(join(tmpdir(), "mojave-settlement-"));
-const chain = await testChain(dir);
-afterAll(async () => {
-  await chain.close();
-  rmSync(dir, { recursive: true });
-});
+const chain = await tempChain();
 
 const key = new Uint8Array(32).fill(8);
 const wallet = committerWallet(key, "regtest");

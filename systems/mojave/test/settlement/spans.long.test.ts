@@ -8,25 +8,9 @@ import { recordNames } from "../../src/records/names.ts";
 import { DEFAULT_POLICY, policyChange } from "../../src/records/policy.ts";
 import { spanOf } from "../../src/settlement/commitment.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
-import { CommitmentSubmitter } from "../../src/settlement/submitter.ts";
-import { FakeBitcoin } from "../support/bitcoin.ts";
-import { KEY, openRollup, ROLLUP, type TestRollup, WALLET } from "../support/rollup.ts";
-import { testTerm } from "../support/term.ts";
-
-function funded(): FakeBitcoin {
-  const bitcoin = new FakeBitcoin();
-  bitcoin.pay([{ satoshis: 10n ** 8n, script: WALLET.script }]);
-  bitcoin.mine();
-  return bitcoin;
-}
-
-/** One round of a new leader. */
-const settle = ({ chain, records }: TestRollup, bitcoin: FakeBitcoin) =>
-  new CommitmentSubmitter(testTerm(chain, { key: KEY, records }), bitcoin, WALLET, {
-    confirmations: 1,
-    maxFeeRate: 100,
-    fromHeight: 0,
-  }).round();
+import type { FakeBitcoin } from "../support/bitcoin.ts";
+import { openRollup, ROLLUP, type TestRollup } from "../support/rollup.ts";
+import { funded, settle } from "../support/settlement.ts";
 
 /** Makes a batch, and gives the committer a block of Bitcoin. */
 async function commit(rollup: TestRollup, bitcoin: FakeBitcoin, blocks = {}): Promise<void> {

@@ -1,11 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { importKey, keyText, readKey, readOrCreateKey } from "../../src/signer/key.ts";
+import { tempDir } from "../support/temporary.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "mojave-signer-key-"));
-afterAll(() => rmSync(dir, { recursive: true }));
+const dir = tempDir();
 
 /** The first vector of BIP 340. */
 const THREE = "3".padStart(64, "0");

@@ -7,15 +7,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
-import { randomAccounts, signTransaction, toHex } from "@coracle/evm";
+import { randomAccounts, toHex } from "@coracle/evm";
 import { peerAt } from "@coracle/evm/drill";
 import { freePort, ownProgram, poll } from "@coracle/testing";
-import { WITHDRAWALS_ADDRESS, withdrawalData } from "../../src/bridge/withdrawals.ts";
 import { connectSigner } from "../../src/custody/client.ts";
 import { callOperator } from "../../src/operator/client.ts";
 import { readOrCreateKey } from "../../src/signer/key.ts";
 import { NOBODY, startBitcoin } from "../support/bitcoin-node.ts";
+import { signedBy } from "../support/payments.ts";
 import { KEY } from "../support/rollup.ts";
+import { withdrawalCall } from "../support/withdraw.ts";
 
 const TIMEOUT_MS = 180_000;
 /** Earlier blocks only give the wallet its coins. */
@@ -27,9 +28,7 @@ const programOf = (name: string) => ownProgram(`systems/mojave/bin/mojave-${name
 export async function startPrograms(signerCount: number) {
   const dir = await mkdtemp(join(tmpdir(), "mojave-signers-"));
   const bitcoin = await startBitcoin();
-  await bitcoin.ask("createwallet", "user");
-  await bitcoin.mine(3, await bitcoin.ask("getnewaddress"));
-  await bitcoin.mine(100);
+  await bitcoin.createWallet(3);
   const [port, proverPort] = [await freePort(), await freePort()];
   const signers = [];
   for (let n = 0; n < signerCount; n++) {
@@ -149,9 +148,7 @@ export async function startPrograms(signerCount: number) {
     async withdraw() {
       const home = await bitcoin.ask("getnewaddress");
       const nonce = BigInt(await mineUntil(() => ask("eth_getTransactionCount", account, "latest"), Boolean));
-      const call = { to: WITHDRAWALS_ADDRESS, value: 10n ** 17n, data: withdrawalData(home) };
-      const gas = { gasLimit: 200_000n, maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 0n };
-      const { encoded } = signTransaction({ type: 2, chainId: 4242n, nonce, ...call, ...gas }, user.privateKey);
+      const encoded = signedBy(user.privateKey, { chainId: 4242n, nonce, ...withdrawalCall(10n ** 17n, home) });
       await mineUntil(() => ask("eth_sendRawTransaction", toHex(encoded)), Boolean);
       await operator("end-batch");
       return home;

@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
 import { until } from "@coracle/testing";
 import { expect, it, onTestFinished } from "vitest";
@@ -8,12 +5,13 @@ import { custodyText, publicKeyOf } from "../../src/custody/setting.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { Signer } from "../../src/signer/signer.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
+import { tempDir } from "../support/temporary.ts";
 
 it.each([
   [1, 3],
   [3, 1],
 ])("before it answers, a signer that needs %i confirmations reads %i of 3 new blocks", async (confirmations, read) => {
-  const dir = await mkdtemp(join(tmpdir(), "mojave-signer-"));
+  const dir = tempDir(onTestFinished);
   const privateKey = new Uint8Array(32).fill(1);
   const key = { privateKey, publicKey: publicKeyOf(privateKey) };
   const bitcoin = new FakeBitcoin();
@@ -25,7 +23,6 @@ it.each([
     stopping.abort();
     await running;
     await signer.close();
-    await rm(dir, { recursive: true });
   });
   await until(() => signer.lag === undefined);
   bitcoin.mine(3);

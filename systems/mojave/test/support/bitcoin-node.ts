@@ -4,8 +4,7 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
-import { freePort, ownProgram } from "@coracle/testing";
+import { freePort, ownProgram, until } from "@coracle/testing";
 import { bitcoinAddress } from "../../src/bitcoin/access.ts";
 import { connectBitcoin } from "../../src/bitcoin/client.ts";
 import { rpcOf } from "../../src/bitcoin/rpc.ts";
@@ -22,8 +21,7 @@ export async function startBitcoin() {
     ...["--tree-dir", join(dir, "data"), "--wallet-file", join(dir, "wallets", "wallets.dat")],
     ...["--verification-threads", "1"],
   ];
-  const start = () => spawn(process.execPath, [PROGRAM, ...argv], { cwd: dir, env: {}, stdio: "ignore" });
-  let child = start();
+  const child = spawn(process.execPath, [PROGRAM, ...argv], { cwd: dir, env: {}, stdio: "ignore" });
   // Only this node accepts the cookie, so no other one can be used by mistake.
   const settings = {
     "bitcoin.url": `http://127.0.0.1:${port}`,
@@ -32,37 +30,36 @@ export async function startBitcoin() {
   const address = bitcoinAddress(settings);
   const call = rpcOf(address);
   const request = (method, ...params) => call(method, params);
-  const isUp = async () => {
-    for (;;) {
-      const height = await request("getblockcount").catch(() => undefined);
-      if (height !== undefined) return;
+  await until(
+    async () => {
       if (child.exitCode !== null) throw new TypeError(`The Bitcoin node ended with ${child.exitCode}`);
-      await delay(20);
-    }
-  };
+      return (await request("getblockcount").catch(() => undefined)) !== undefined;
+    },
+    "the Bitcoin node",
+    120_000,
+  );
   const end = async () => {
     if (child.exitCode !== null || child.signalCode !== null) return;
     child.kill("SIGTERM");
     await once(child, "exit");
   };
-  await isUp();
   return {
     address,
     settings,
     bitcoin: connectBitcoin(address),
     ask: request,
     mine: (count = 1, to = NOBODY) => request("generatetoaddress", count, to),
+    /** Creates a wallet with the coins of so many blocks, and mines until they can be spent. */
+    async createWallet(blocks = 1) {
+      await request("createwallet", "user");
+      await request("generatetoaddress", blocks, await request("getnewaddress"));
+      await request("generatetoaddress", 100, NOBODY);
+    },
     /** Removes so many blocks, and mines one more than that without any unconfirmed transactions. */
     async reorganise(depth) {
       const height = await request("getblockcount");
       await request("invalidateblock", await request("getblockhash", height - depth + 1));
       for (let block = 0; block <= depth; block++) await request("generateblock", `addr(${NOBODY})`, []);
-    },
-    /** Stops the node. Until `back`, nobody answers. */
-    away: end,
-    async back() {
-      child = start();
-      await isUp();
     },
     async stop() {
       await end();

@@ -9,6 +9,7 @@ import {
   type BitcoinBlock,
   type BitcoinTransaction,
   type Outpoint,
+  outpointOf,
   readBlock,
   readTransaction,
 } from "../../src/bitcoin/block.ts";
@@ -28,7 +29,6 @@ interface Mined extends BitcoinBlock {
 
 const doubleHash = (bytes: Bytes): Buffer =>
   createHash("sha256").update(createHash("sha256").update(bytes).digest()).digest();
-const outpointOf = ({ txid, index }: { txid: string; index: number }): string => `${txid}:${index}`;
 
 /** Roughly: the few bytes that give the lengths in a witness count in full. */
 const virtualSizeOf = ({ bytes, inputs }: BitcoinTransaction): number =>

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { addressOfKey, ChainNode, developmentGenesis, openChain, signTransaction } from "@coracle/evm";
+import { addressOfKey, ChainNode, developmentGenesis, openChain } from "@coracle/evm";
 import { encodeBatch, lastBatch } from "../../src/batch/batch.ts";
 import { withWithdrawals } from "../../src/bridge/withdrawals.ts";
 import { templateOf } from "../../src/data/blocks.ts";
@@ -13,6 +13,7 @@ import { afterCredits, creditsDue, encodeCredit, freeCredit } from "../../src/re
 import { recordNames } from "../../src/records/names.ts";
 import { firstRecords } from "../../src/sequencer/bootstrap.ts";
 import { committerWallet } from "../../src/settlement/committer.ts";
+import { signedBy } from "./payments.ts";
 import { memoryRecords } from "./records.ts";
 
 export const KEY = new Uint8Array(32).fill(8);
@@ -43,9 +44,8 @@ export async function openRollup(isNew = true) {
     /** Sends a transaction with this calldata. */
     send(data: Uint8Array = new Uint8Array()): void {
       const nonce = node.pool.nextNonce(addressOfKey(privateKey));
-      const gas = { gasLimit: 21_000n + 40n * BigInt(data.length), maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 1n };
-      const fields = { type: 2, chainId: 1729n, nonce, to: SEQUENCER, value: 1n, data, ...gas } as const;
-      node.submit(signTransaction(fields, privateKey).encoded);
+      const gas = { gasLimit: 21_000n + 40n * BigInt(data.length), maxPriorityFeePerGas: 1n };
+      node.submit(signedBy(privateKey, { nonce, to: SEQUENCER, data, ...gas }));
     },
     credit(origin: bigint, source: string): void {
       const credit = encodeCredit({ origin, to: SEQUENCER, gwei: 1_000n, source });

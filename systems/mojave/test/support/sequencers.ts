@@ -8,6 +8,7 @@ import { join } from "node:path";
 import type { Bytes } from "@coracle/evm";
 import type { PeerDirectory, ReplicatedLogOptions } from "@coracle/lease-log";
 import { createElection, type Election, type LeaseAccess, type Logger, memoryLease, silentLogger } from "@coracle/pod";
+import { poll } from "@coracle/testing";
 import { MojaveError } from "../../src/errors.ts";
 import type { LeaderTask } from "../../src/leader/task.ts";
 import { type Network, readNetwork } from "../../src/network/network.ts";
@@ -134,13 +135,14 @@ export class TestSequencers implements AsyncDisposable {
 
   /** Resolves with the leader once there is one and all sequencers are in sync. */
   async settled(): Promise<TestSequencer> {
-    return until(() =>
-      this.members.find(({ log }) => log.status().inSync.length === this.#members.size && isLeading(log)),
+    return poll(
+      () => this.members.find(({ log }) => log.status().inSync.length === this.#members.size && isLeading(log)),
+      Boolean,
     );
   }
 
   async leader(): Promise<TestSequencer> {
-    return until(() => this.members.find(({ log }) => isLeading(log)));
+    return poll(() => this.members.find(({ log }) => isLeading(log)), Boolean);
   }
 
   /**
@@ -187,14 +189,6 @@ export class TestSequencers implements AsyncDisposable {
 }
 
 const isLeading = (log: Sequencer["log"]): boolean => log.status().role === "primary";
-
-async function until<T>(find: () => T | undefined): Promise<T> {
-  for (;;) {
-    const found = find();
-    if (found !== undefined) return found;
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-}
 
 /** Access to the Lease that fails while it can't be reached. */
 function reachable(lease: LeaseAccess, isReachable: () => boolean): LeaseAccess {

@@ -1,25 +1,17 @@
 /** A single sequencer, for testing programs that follow one. The blocks that it mines are final at once. */
-import {
-  ChainNode,
-  type DevelopmentAccount,
-  developmentGenesis,
-  type Genesis,
-  keccak256,
-  openChain,
-  randomAccounts,
-  signTransaction,
-} from "@coracle/evm";
+import { ChainNode, developmentGenesis, type Genesis, keccak256, openChain } from "@coracle/evm";
 import { messageOf } from "../../src/errors.ts";
 import type { FeedSource, SubmitResult } from "../../src/feed/source.ts";
 import { epochData } from "../../src/leader/epoch.ts";
 import { sealBlock } from "../../src/leader/seal.ts";
 import { recordNames } from "../../src/records/names.ts";
 import type { RecordStore } from "../../src/records/records.ts";
+import { payer, signedBy } from "./payments.ts";
 import { memoryRecords } from "./records.ts";
 
-const [first] = randomAccounts(1);
-/** An account that has coins from the beginning. */
-export const payer = first as DevelopmentAccount;
+export { payer };
+
+/** `payer` has coins from the beginning. */
 export const testGenesis: Genesis = developmentGenesis({
   chainId: 1729n,
   accounts: [payer],
@@ -92,28 +84,5 @@ function taken(node: ChainNode, raw: Uint8Array): SubmitResult {
   }
 }
 
-export interface Payment {
-  readonly key: Uint8Array;
-  readonly nonce: bigint;
-  readonly to: Uint8Array;
-}
-
-/** A payment of one wei. */
-export const paymentOf = ({ key, nonce, to }: Payment): Uint8Array =>
-  signTransaction(
-    {
-      type: 2,
-      chainId: 1729n,
-      nonce,
-      to,
-      value: 1n,
-      data: new Uint8Array(),
-      gasLimit: 21_000n,
-      maxFeePerGas: 10n ** 10n,
-      maxPriorityFeePerGas: 1n,
-    },
-    key,
-  ).encoded;
-
 export const payment = (nonce: bigint, to = new Uint8Array(20).fill(7)): Uint8Array =>
-  paymentOf({ key: payer.privateKey, nonce, to });
+  signedBy(payer.privateKey, { nonce, to, maxPriorityFeePerGas: 1n });

@@ -1,7 +1,14 @@
-import { type ChainNode, type DevelopmentAccount, type Receipt, signTransaction } from "@coracle/evm";
+import type { ChainNode, DevelopmentAccount, Receipt } from "@coracle/evm";
 import { WITHDRAWALS_ADDRESS, withdrawalData } from "../../src/bridge/withdrawals.ts";
+import { signedBy } from "./payments.ts";
 
-const WEI_PER_SATOSHI = 10n ** 10n;
+/** The fields of a transaction that withdraws to this address on Bitcoin. */
+export const withdrawalCall = (wei: bigint, to: string) => ({
+  to: WITHDRAWALS_ADDRESS,
+  value: wei,
+  data: withdrawalData(to),
+  gasLimit: 200_000n,
+});
 
 /** Makes a withdrawal, or `count` alike, and mines a block for them. */
 export function withdraw(
@@ -12,10 +19,8 @@ export function withdraw(
   count = 1,
 ): readonly Receipt[] {
   const first = node.chain.state.account(payer.address)?.nonce ?? 0n;
-  const fees = { gasLimit: 200_000n, maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 0n };
-  const call = { to: WITHDRAWALS_ADDRESS, value: satoshis * WEI_PER_SATOSHI, data: withdrawalData(to) };
-  const fields = { type: 2, chainId: node.chain.forks.chainId, ...call, ...fees } as const;
+  const call = withdrawalCall(satoshis * 10n ** 10n, to);
   for (let nonce = first; nonce < first + BigInt(count); nonce++)
-    node.submit(signTransaction({ ...fields, nonce }, payer.privateKey).encoded);
+    node.submit(signedBy(payer.privateKey, { ...call, chainId: node.chain.forks.chainId, nonce }));
   return node.mine({}).receipts;
 }

@@ -8,22 +8,22 @@ import {
   type BlockTemplate,
   type Bytes,
   decodeTransaction,
-  EMPTY,
   keccak256,
-  signTransaction,
   type Withdrawal,
 } from "@coracle/evm";
 import { Random } from "@coracle/sim";
 import { parseOutpoint } from "../../../src/bitcoin/block.ts";
 import { rollupOf } from "../../../src/bridge/rollup.ts";
 import { outcomeOf } from "../../../src/bridge/withdrawal-queue.ts";
-import { WITHDRAWALS_ADDRESS, withdrawalData } from "../../../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS } from "../../../src/bridge/withdrawals.ts";
 import { firstForced } from "../../../src/forced/queue.ts";
 import { epochData } from "../../../src/leader/epoch.ts";
 import { labelOf } from "../../../src/records/checks.ts";
 import { creditIn, creditsDue, nextCredit, origins } from "../../../src/records/credits.ts";
 import { encode, Network } from "../../bridge/sim/bitcoin.ts";
+import { signedBy } from "../../support/payments.ts";
 import { openRollup, USER_KEY } from "../../support/rollup.ts";
+import { withdrawalCall } from "../../support/withdraw.ts";
 import { type Commitment, Reader } from "./readers.ts";
 import { CONFIRMATIONS, force, named, OWN, Sequencer } from "./sequencer.ts";
 
@@ -46,11 +46,8 @@ function ensure(holds: unknown, problem: string): void {
   if (!holds) throw new Problem(problem);
 }
 
-const signed = (key: Bytes, fields: object): Bytes => {
-  const gas = { gasLimit: 200_000n, maxFeePerGas: 10n ** 9n, maxPriorityFeePerGas: 0n };
-  return signTransaction({ type: 2, chainId: 1729n, to: STRANGER, value: 1n, data: EMPTY, ...gas, ...fields }, key)
-    .encoded;
-};
+const signed = (key: Bytes, fields: object): Bytes =>
+  signedBy(key, { to: STRANGER, gasLimit: 200_000n, maxFeePerGas: 10n ** 9n, ...fields });
 
 class World {
   readonly history: string[] = [];
@@ -316,7 +313,7 @@ class World {
 
   #withdraw(to: string): void {
     const { node } = this.#sequencer.rollup;
-    const call = { to: WITHDRAWALS_ADDRESS, value: 20_000n * 10n ** 10n, data: withdrawalData(to) };
+    const call = withdrawalCall(20_000n * 10n ** 10n, to);
     node.submit(signed(USER_KEY, { nonce: node.pool.nextNonce(USER), ...call }));
   }
 
