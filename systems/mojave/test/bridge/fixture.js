@@ -18,6 +18,8 @@ const MAX_INPUTS = 3;
 /** A round takes a few milliseconds, much less than the default time between two polls. */
 const OFTEN = { interval: 1 };
 export const [payer] = randomAccounts(1);
+const KEY = new Uint8Array(32).fill(4);
+const BRIDGE = taprootOf(bitcoinKey(KEY, "deposits"), "regtest");
 export const someone = taprootOf(new Uint8Array(32).fill(5), "regtest");
 export const wei = (satoshis) => String(satoshis * 10n ** 10n);
 export const account = new Uint8Array(20).fill(9);
@@ -27,18 +29,18 @@ export const accountScript = Buffer.concat([Buffer.from("6a14", "hex"), account]
 class BridgeFixture {
   bitcoin = new FakeBitcoin();
   rounds = 0;
+  script = BRIDGE.script;
 
   static async open(onTestFinished) {
     const fixture = new BridgeFixture();
     fixture.node = new ChainNode(await tempChain([payer], onTestFinished));
     fixture.bitcoin.mine(10);
-    await fixture.lead(testTerm(fixture.node.chain));
+    await fixture.lead(testTerm(fixture.node.chain, { key: KEY }));
     return fixture;
   }
 
   async lead(term, given = {}) {
     this.term = term;
-    this.script = taprootOf(bitcoinKey(term.key, "deposits"), "regtest").script;
     const settled = () => this.node.chain.head.number;
     const options = {
       bitcoin: this.bitcoin,

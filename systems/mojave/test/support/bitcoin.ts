@@ -27,9 +27,6 @@ interface Mined extends BitcoinBlock {
   readonly sent: readonly Sent[];
 }
 
-const doubleHash = (bytes: Bytes): Buffer =>
-  createHash("sha256").update(createHash("sha256").update(bytes).digest()).digest();
-
 /** Roughly: the few bytes that give the lengths in a witness count in full. */
 const virtualSizeOf = ({ bytes, inputs }: BitcoinTransaction): number =>
   bytes.length - 0.75 * inputs.flatMap(({ witness }) => witness).reduce((sum, { length }) => sum + length, 0);
@@ -151,7 +148,7 @@ export class FakeBitcoin implements Bitcoin {
       const header = Buffer.alloc(80);
       const previous = this.#chain.at(-1);
       if (previous) Buffer.from(previous.hash, "hex").reverse().copy(header, 4);
-      doubleHash(randomBytes(32)).copy(header, 36);
+      randomBytes(32).copy(header, 36);
       header.writeUInt32LE(this.time, 68);
       const transactions = [coinbase(this.#chain.length), ...sent.map(({ raw }) => raw)];
       const bytes = Buffer.concat([header, Buffer.of(transactions.length), ...transactions]);
