@@ -15,7 +15,7 @@ export interface TimeSources {
 }
 
 /** Shorter jumps are ignored. */
-const LEAP_MS = 50;
+const MIN_JUMP_MS = 50;
 
 /** Returns a clock of milliseconds that never goes back. */
 export function bootTimeClock({ monotonicMs, wallMs, uptimeMs }: TimeSources): () => number {
@@ -28,10 +28,10 @@ export function bootTimeClock({ monotonicMs, wallMs, uptimeMs }: TimeSources): (
   return () => {
     const now = monotonicMs();
     const lead = wallMs() - now;
-    if (Math.abs(lead - wallLead) <= LEAP_MS) return now + suspendedMs;
+    if (Math.abs(lead - wallLead) <= MIN_JUMP_MS) return now + suspendedMs;
     wallLead = lead;
     const uptimeGapMs = uptimeLead() - leadAtStart;
-    if (uptimeGapMs - suspendedMs > LEAP_MS) suspendedMs = uptimeGapMs;
+    if (uptimeGapMs - suspendedMs > MIN_JUMP_MS) suspendedMs = uptimeGapMs;
     return monotonicMs() + suspendedMs;
   };
 }

@@ -39,7 +39,7 @@ export function keepRoleLabel(options: RoleLabelOptions): { refresh(): void; sto
   return label;
 }
 
-const STOP_WITHIN_MS = 2_000;
+const STOP_TIMEOUT_MS = 2_000;
 /**
  * How often the leader checks the labels. If two pods lead in quick succession, each may remove the other's word, and
  * the one that still leads corrects that here.
@@ -96,7 +96,7 @@ class RoleLabel {
     this.#unsubscribe();
     this.#isLeading = false;
     clearInterval(this.#timer);
-    const timer = setTimeout(() => this.#stopping.abort(), STOP_WITHIN_MS);
+    const timer = setTimeout(() => this.#stopping.abort(), STOP_TIMEOUT_MS);
     this.#want(null);
     await this.#work;
     clearTimeout(timer);

@@ -28,7 +28,7 @@ export type SiblingSearch = () => Promise<readonly Peer[]>;
 const FIRST_QUERY_MS = 2_000;
 const STEP_MS = 1_000;
 /** How long every DNS cache keeps an answer. */
-const ANSWER_MS = 30_000;
+const DNS_CACHE_MS = 30_000;
 const MAX_SIBLINGS = 5;
 
 export function siblingSearch(
@@ -62,7 +62,7 @@ export function siblingSearch(
 const zoneIn = (names: readonly string[], pod: string): string | undefined =>
   names.find((each) => each.startsWith(`${pod}.`))?.slice(pod.length + 1);
 
-/** Asks the same question only once per `ANSWER_MS`, even if it failed. */
+/** Asks the same question only once per `DNS_CACHE_MS`, even if it failed. */
 function cachedQuery<T>(
   clock: PodClock,
   query: (what: string) => Promise<T>,
@@ -70,7 +70,7 @@ function cachedQuery<T>(
   const known = new Map<string, { readonly at: number; readonly answer: Promise<T | undefined> }>();
   return (what) => {
     const before = known.get(what);
-    if (before && clock.now() - before.at < ANSWER_MS) return before.answer;
+    if (before && clock.now() - before.at < DNS_CACHE_MS) return before.answer;
     const answer = query(what).catch(() => undefined);
     known.set(what, { at: clock.now(), answer });
     return answer;

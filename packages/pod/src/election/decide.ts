@@ -28,7 +28,7 @@ export interface Observation {
   /** From this time on, the holder has no claim to the Lease. */
   readonly expiresAt: number;
   /** Whether an older copy was put in the Lease's place. */
-  readonly isPutBack?: boolean;
+  readonly isRolledBack?: boolean;
 }
 
 export interface View {
@@ -41,7 +41,7 @@ export interface View {
   /** Until this time, this process has promised not to take the Lease. */
   readonly yieldUntil: number;
   /** After handing the Lease over, this process leaves it to others until this time, unless it is handed back. */
-  readonly givesWayUntil: number;
+  readonly holdOffUntil: number;
   /** Whether the holder is silent and may be replaced before its Lease ends. */
   readonly mayTakeEarly?: boolean;
   /** See `ElectionOptions.predecessor`. */
@@ -72,11 +72,11 @@ export function observe(
   }
   if (previous?.lease && heartbeatOf(previous.lease) === heartbeatOf(lease)) return { ...previous, lease, record };
   const lastsMs = record.holder === undefined ? 0 : recordedDurationMs(lease, fallbackDurationMs);
-  const isPutBack = previous !== undefined && isOlder(record, previous.record);
+  const isRolledBack = previous !== undefined && isOlder(record, previous.record);
   // The copy does not show who holds the Lease now. So the last holder's claim stays valid until it expires, as after a
   // deletion.
-  const heldUntil = isPutBack || previous?.lease === undefined ? (previous?.expiresAt ?? now) : now;
-  return { lease, record, seenAt: now, expiresAt: Math.max(now + lastsMs, heldUntil), isPutBack };
+  const heldUntil = isRolledBack || previous?.lease === undefined ? (previous?.expiresAt ?? now) : now;
+  return { lease, record, seenAt: now, expiresAt: Math.max(now + lastsMs, heldUntil), isRolledBack };
 }
 
 export type Decide = (view: View, now: number) => Action;
@@ -93,22 +93,23 @@ export function decide(view: View, now: number): Action {
 function decideAsHolder({ me, observation }: View, term: NonNullable<View["term"]>, now: number): Action {
   if (now >= term.validUntil) return { kind: "end", reason: "the renew deadline has passed" };
   if (!observation) return { kind: "end", reason: "the Lease was never seen" };
-  const { record, isPutBack } = observation;
-  if (isPutBack) return { kind: "end", reason: "an older Lease was put in its place, and another may have taken it" };
+  const { record, isRolledBack } = observation;
+  if (isRolledBack)
+    return { kind: "end", reason: "an older Lease was put in its place, and another may have taken it" };
   if (isHeldBy(record, me) && record.epoch === term.epoch) return { kind: "renew" };
   return { kind: "end", reason: `the Lease is held by ${record.holder ?? "nobody"} (epoch ${record.epoch})` };
 }
 
 function decideAsCandidate(view: View, now: number): Action {
-  const { me, timing, observation, yieldUntil, givesWayUntil, mayTakeEarly, predecessor } = view;
+  const { me, timing, observation, yieldUntil, holdOffUntil, mayTakeEarly, predecessor } = view;
   if (!observation) return { kind: "wait", until: now, reason: "the Lease was not seen yet" };
   if (now < yieldUntil) return { kind: "wait", until: yieldUntil, reason: "promised to hold back" };
-  const { record, seenAt, expiresAt, isPutBack } = observation;
-  if (isPutBack && now < expiresAt)
+  const { record, seenAt, expiresAt, isRolledBack } = observation;
+  if (isRolledBack && now < expiresAt)
     return { kind: "wait", until: expiresAt, reason: "the Lease was put back to an older state" };
-  const favourite = record.holder === undefined ? record.annotations[HAND_TO_ANNOTATION] : undefined;
-  if (favourite !== me.name && now < givesWayUntil)
-    return { kind: "wait", until: givesWayUntil, reason: "handed it over" };
+  const successor = record.holder === undefined ? record.annotations[HAND_TO_ANNOTATION] : undefined;
+  if (successor !== me.name && now < holdOffUntil)
+    return { kind: "wait", until: holdOffUntil, reason: "handed it over" };
   // The Lease is in our name, but we have no term: the answer to a write was lost, or the term ran out. No other
   // process has this incarnation, and this one holds no term, so there is nobody to wait for. The new acquisition is a
   // compare-and-swap with a new epoch.
@@ -118,9 +119,9 @@ function decideAsCandidate(view: View, now: number): Action {
   if (isHeldByPredecessor(record, me)) return { kind: predecessor === "succeed" ? "take" : "release" };
   if (now < expiresAt && !mayTakeEarly)
     return { kind: "wait", until: expiresAt, reason: `held by ${record.holder ?? "a deleted Lease's holder"}` };
-  const favouredUntil = seenAt + timing.retryPeriodMs;
-  if (favourite !== undefined && favourite !== me.name && now < favouredUntil) {
-    return { kind: "wait", until: favouredUntil, reason: `handed to ${favourite}` };
+  const reservedUntil = seenAt + timing.retryPeriodMs;
+  if (successor !== undefined && successor !== me.name && now < reservedUntil) {
+    return { kind: "wait", until: reservedUntil, reason: `handed to ${successor}` };
   }
   return { kind: "take" };
 }

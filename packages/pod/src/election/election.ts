@@ -59,7 +59,7 @@ const MIN_ABSTENTION_MS = 50;
  * After a handover, the old holder does not take the Lease for this many retry periods. That is longer than others wait
  * for the named successor.
  */
-const HELD_BACK_PERIODS = 2;
+const HOLD_OFF_PERIODS = 2;
 
 interface Release {
   readonly handTo: string | undefined;
@@ -82,7 +82,7 @@ class LeaseElection implements Election {
   readonly #stopping = new AbortController();
   #term: LiveTerm | undefined;
   #yieldUntil = Number.NEGATIVE_INFINITY;
-  #givesWayUntil = Number.NEGATIVE_INFINITY;
+  #holdOffUntil = Number.NEGATIVE_INFINITY;
   #conflicts = 0;
   #releases: Release[] = [];
   #loop: Promise<void> | undefined;
@@ -126,7 +126,7 @@ class LeaseElection implements Election {
     if (this.#stopping.signal.aborted) throw new ElectionError("stopped", "the election was stopped; create a new one");
     if (this.#loop) return;
     this.#loop = this.#run();
-    void this.#followHints();
+    void this.#wakeOnChanges();
     this.#watchLag();
   }
 
@@ -138,8 +138,8 @@ class LeaseElection implements Election {
   async stepDown(reason: string, handTo?: string): Promise<void> {
     if (!this.#term) return;
     const { leaseDurationMs, retryPeriodMs } = this.#timing;
-    const waysMs = handTo === undefined ? leaseDurationMs : retryPeriodMs * HELD_BACK_PERIODS;
-    this.#givesWayUntil = this.#clock.now() + waysMs;
+    const holdOffMs = handTo === undefined ? leaseDurationMs : retryPeriodMs * HOLD_OFF_PERIODS;
+    this.#holdOffUntil = this.#clock.now() + holdOffMs;
     const done = new Promise<void>((resolve) => this.#releases.push({ handTo, done: resolve }));
     this.#term.end(handTo === undefined ? reason : `${reason}; handing over to ${handTo}`);
     await done;
@@ -182,7 +182,7 @@ class LeaseElection implements Election {
   async #step(): Promise<number> {
     if (this.#releases.length > 0) await this.#serveReleases();
     if (!this.#term || this.#lease.isUncertain) await this.#lease.read(this.#stopping.signal);
-    if (this.#isHeldByAnother) this.#givesWayUntil = Number.NEGATIVE_INFINITY;
+    if (this.#isHeldByAnother) this.#holdOffUntil = Number.NEGATIVE_INFINITY;
     return this.#perform(this.#decide(this.#view(), this.#clock.now()));
   }
 
@@ -349,8 +349,8 @@ class LeaseElection implements Election {
    * out of order. Renewals wake it, too: a candidate that sees each renewal when it happens knows to the millisecond
    * when the holder's claim expires.
    */
-  #followHints(): Promise<void> {
-    return this.#lease.followNews(this.#stopping.signal, () => {
+  #wakeOnChanges(): Promise<void> {
+    return this.#lease.watchChanges(this.#stopping.signal, () => {
       if (!this.#term) this.#sleeper.wake();
     });
   }
@@ -366,7 +366,7 @@ class LeaseElection implements Election {
   #view(): View {
     const { observation } = this.#lease;
     const { identity: me, predecessor = "release" } = this.#options;
-    const [yieldUntil, givesWayUntil] = [this.#yieldUntil, this.#givesWayUntil];
+    const [yieldUntil, holdOffUntil] = [this.#yieldUntil, this.#holdOffUntil];
     const mayTakeEarly = this.#fastFailover.mayTake(observation?.record);
     return {
       me,
@@ -374,7 +374,7 @@ class LeaseElection implements Election {
       observation,
       term: this.#term,
       yieldUntil,
-      givesWayUntil,
+      holdOffUntil,
       mayTakeEarly,
       predecessor,
     };

@@ -71,12 +71,12 @@ export class LeaseHandle {
     return this.#isUncertain;
   }
 
-  /** Calls `onNews` when the Lease changes, and for each sign of life of its holder, as far as it can be watched. */
-  async followNews(stop: AbortSignal, onNews: () => void): Promise<void> {
+  /** Calls `onChange` when the Lease changes, and for each sign of life of its holder, as far as it can be watched. */
+  async watchChanges(stop: AbortSignal, onChange: () => void): Promise<void> {
     const readings = this.#options.access.watch?.(stop);
     if (!readings) return;
     try {
-      for await (const lease of readings) if (this.#hasChanged(lease)) onNews();
+      for await (const lease of readings) if (this.#hasChanged(lease)) onChange();
     } catch (error) {
       this.#warn("the Lease can't be watched; polling it instead", error);
     }

@@ -3,7 +3,7 @@ import { messageOf } from "../errors.ts";
 import type { HealthCheck, HealthReport } from "./types.ts";
 
 /** A check that takes longer fails, because probes have short timeouts themselves. */
-const ANSWER_WITHIN_MS = 1000;
+const CHECK_TIMEOUT_MS = 1000;
 const MAX_CHECKS = 100;
 
 /** Runs named checks together. */
@@ -31,7 +31,7 @@ export class Checks {
 async function reasonOf(check: HealthCheck): Promise<string | undefined> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<string>((resolve) => {
-    timer = setTimeout(resolve, ANSWER_WITHIN_MS, `no answer within ${ANSWER_WITHIN_MS} ms`);
+    timer = setTimeout(resolve, CHECK_TIMEOUT_MS, `no answer within ${CHECK_TIMEOUT_MS} ms`);
   });
   try {
     return await Promise.race([check(), late]);

@@ -26,7 +26,7 @@ const view = (parts: Partial<View>): View => ({
   observation: undefined,
   term: undefined,
   yieldUntil: 0,
-  givesWayUntil: 0,
+  holdOffUntil: 0,
   predecessor: "release",
   ...parts,
 });
@@ -50,10 +50,10 @@ test.each<[string, View, number, string, number?]>([
     "wait",
     5000,
   ],
-  ["I have handed it over", view({ observation: seen(handed("pod-2")), givesWayUntil: 9000 }), 8999, "wait", 9000],
+  ["I have handed it over", view({ observation: seen(handed("pod-2")), holdOffUntil: 9000 }), 8999, "wait", 9000],
   [
     "I have handed it over, and it was handed back",
-    view({ observation: seen(handed("pod-0")), givesWayUntil: 5000 }),
+    view({ observation: seen(handed("pod-0")), holdOffUntil: 5000 }),
     1000,
     "take",
   ],

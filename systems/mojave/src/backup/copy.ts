@@ -43,9 +43,9 @@ export interface RestoreOptions {
   readonly id: string;
   readonly network: Network;
   /** Called with the hash of the backup's newest block, and with what its records say about the vaults. */
-  readonly filled?: (hash: Bytes, vaults: RecordedVaults) => void;
+  readonly onRestored?: (hash: Bytes, vaults: RecordedVaults) => void;
   /** Called with each folder in which `replaceByBackup` has kept former data, now or earlier. */
-  readonly kept?: (dir: string) => void;
+  readonly onKept?: (dir: string) => void;
 }
 
 /**
@@ -80,13 +80,13 @@ export async function replaceByBackup(options: RestoreOptions, chunks: AsyncIter
   await rename(dir, aside);
   await renameDurably(draft, dir);
   await rm(old, { recursive: true, force: true });
-  // Also those of an earlier attempt, which may have ended before anybody was told.
+  // Include those of an earlier attempt, which may have ended before it reported them.
   for (const name of await readdir(dirname(dir)))
-    if (name.startsWith(`${basename(dir)}.kept-`)) options.kept?.(join(dirname(dir), name));
+    if (name.startsWith(`${basename(dir)}.kept-`)) options.onKept?.(join(dirname(dir), name));
   return height;
 }
 
-async function fill({ dir, id, network, filled }: RestoreOptions, chunks: AsyncIterable<Bytes>): Promise<number> {
+async function fill({ dir, id, network, onRestored }: RestoreOptions, chunks: AsyncIterable<Bytes>): Promise<number> {
   const { head, rest } = await readHead(chunks);
   const chainDir = chainDirIn(dir);
   const chain = await openChain({ dir: chainDir, genesis: network.genesis });
@@ -97,7 +97,7 @@ async function fill({ dir, id, network, filled }: RestoreOptions, chunks: AsyncI
     await state.flush();
     // Create the log last: without one, the sequencer ignores everything else in the folder.
     await beginLog({ dir: logDirIn(dir), id, at: head });
-    filled?.(chain.headHash, recordedVaults(records));
+    onRestored?.(chain.headHash, recordedVaults(records));
     return Number(chain.head.number);
   } finally {
     await records.close();
@@ -109,18 +109,18 @@ export async function readHead(
   chunks: AsyncIterable<Bytes>,
 ): Promise<{ readonly head: Position; readonly rest: AsyncIterable<Bytes> }> {
   const source = chunks[Symbol.asyncIterator]();
-  let held = Buffer.alloc(0);
-  while (!held.includes(LINE_FEED) && held.length < MAX_HEAD_BYTES) {
+  let buffered = Buffer.alloc(0);
+  while (!buffered.includes(LINE_FEED) && buffered.length < MAX_HEAD_BYTES) {
     const { value, done } = await source.next();
     if (done) break;
-    held = Buffer.concat([held, value]);
+    buffered = Buffer.concat([buffered, value]);
   }
-  const end = held.indexOf(LINE_FEED);
-  const { format, epoch, index } = headIn(held.subarray(0, Math.max(0, end)).toString());
+  const end = buffered.indexOf(LINE_FEED);
+  const { format, epoch, index } = headIn(buffered.subarray(0, Math.max(0, end)).toString());
   if (format !== FORMAT)
     throw new MojaveError("invalid", "This is not a backup of a rollup, or one of a newer version.");
   const rest = async function* (): AsyncGenerator<Bytes> {
-    yield held.subarray(end + 1);
+    yield buffered.subarray(end + 1);
     for (let next = await source.next(); !next.done; next = await source.next()) yield next.value;
   };
   return { head: { epoch, index }, rest: rest() };

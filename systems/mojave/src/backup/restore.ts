@@ -126,8 +126,8 @@ async function removeClaims(context: BackupContext, set: StatefulSet): Promise<v
   const start = nameOf(claimOf(set)).replace(/\d+$/, "");
   const { items } = await context.kube.list(claims, { namespace: context.namespace });
   const own = items.map(nameOf).filter((name) => name.startsWith(start) && /^\d+$/.test(name.slice(start.length)));
-  const doomed = own.filter((name) => nameOf(set) !== SEQUENCERS || name !== `${start}0`);
-  await Promise.all(doomed.map((name) => remove(context, claims, name)));
+  const obsolete = own.filter((name) => nameOf(set) !== SEQUENCERS || name !== `${start}0`);
+  await Promise.all(obsolete.map((name) => remove(context, claims, name)));
 }
 
 /** Writes the backup to the first sequencer's volume, using a temporary pod. */

@@ -47,13 +47,13 @@ const HEADER_BYTES = 80;
 const doubleHash = (bytes: Bytes): Buffer =>
   createHash("sha256").update(createHash("sha256").update(bytes).digest()).digest();
 /** Hashes are shown with their bytes reversed. */
-const shown = (hash: Bytes): string => Buffer.from(hash).reverse().toString("hex");
+const displayHex = (hash: Bytes): string => Buffer.from(hash).reverse().toString("hex");
 
 /** Throws `invalid`. */
 export function readBlock(bytes: Buffer, height: number): BitcoinBlock {
   if (bytes.length <= HEADER_BYTES) throw new MojaveError("invalid", "This is not a Bitcoin block: it is too short.");
-  const hash = shown(doubleHash(bytes.subarray(0, HEADER_BYTES)));
-  return { height, hash, previous: shown(bytes.subarray(4, 36)), bytes };
+  const hash = displayHex(doubleHash(bytes.subarray(0, HEADER_BYTES)));
+  return { height, hash, previous: displayHex(bytes.subarray(4, 36)), bytes };
 }
 
 /**
@@ -112,7 +112,7 @@ class Parser {
     if (hasWitnesses) this.#take(2);
     const bodyStart = this.#at;
     const inputs = this.#list(() => {
-      const [txid, index] = [shown(this.#take(32)), this.#uint32()];
+      const [txid, index] = [displayHex(this.#take(32)), this.#uint32()];
       this.#field();
       return { txid, index, sequence: this.#uint32(), witness: [] as Bytes[] };
     });
@@ -120,7 +120,7 @@ class Parser {
     const body = this.#bytes.subarray(bodyStart, this.#at);
     if (hasWitnesses) for (const input of inputs) input.witness = this.#list(() => this.#field());
     const lockTime = this.#take(4);
-    const id = shown(doubleHash(Buffer.concat([version, body, lockTime])));
+    const id = displayHex(doubleHash(Buffer.concat([version, body, lockTime])));
     return { id, inputs, outputs, lockTime: lockTime.readUInt32LE(), bytes: this.#bytes.subarray(start, this.#at) };
   }
 

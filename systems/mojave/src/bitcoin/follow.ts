@@ -41,7 +41,7 @@ const MAX_BLOCKS = 16;
 /** `blockByBlock` fetches about this much at once, judging by the blocks before. */
 const STEP_BYTES = 1_000_000;
 /** Every block up to this far below the last block is kept. */
-const DENSE = 32;
+const DENSE_BLOCKS = 32;
 
 /**
  * Starts a locator whose first block will be the one at this height. If the chain is not that high yet, it will be the
@@ -161,7 +161,7 @@ function extended(locator: BlockLocator, { height, hash }: BlockRef): BlockLocat
   const first = locator.length - 1;
   const stays = (blockRef: BlockRef, index: number) => {
     const age = height - blockRef.height;
-    return index === first || age < DENSE || blockRef.height % 2 ** (Math.floor(Math.log2(age)) - 3) === 0;
+    return index === first || age < DENSE_BLOCKS || blockRef.height % 2 ** (Math.floor(Math.log2(age)) - 3) === 0;
   };
   return [{ height, hash }, ...locator.filter(stays)];
 }

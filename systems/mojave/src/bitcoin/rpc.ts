@@ -1,7 +1,6 @@
 /**
  * Calls Bitcoin's JSON-RPC. A call that got no answer is repeated, which is safe for all calls that this program makes.
  */
-
 import { setTimeout as pause } from "node:timers/promises";
 import { JsonRpcError, jsonRpc } from "@coracle/base/json-rpc";
 import { messageOf } from "../errors.ts";
@@ -33,7 +32,7 @@ export function rpcOf({ url, credentials, timeoutMs = 30_000 }: BitcoinAddress):
       try {
         return await once(method, params, signal);
       } catch (error) {
-        if (!isPassing(error) || signal?.aborted) throw error;
+        if (!isTransient(error) || signal?.aborted) throw error;
         await pause(waitMs, undefined, signal && { signal });
       }
     }
@@ -41,7 +40,7 @@ export function rpcOf({ url, credentials, timeoutMs = 30_000 }: BitcoinAddress):
   };
 }
 
-const isPassing = (error: unknown): boolean =>
+const isTransient = (error: unknown): boolean =>
   error instanceof BitcoinError && (error.kind === "away" || error.kind === "busy");
 
 function failureOf(url: string, cause: unknown): BitcoinError {

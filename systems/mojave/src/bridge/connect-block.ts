@@ -43,7 +43,7 @@ export async function connectBlock(draft: Draft, block: BitcoinBlock, first: Byt
   await visitBlock(block, pause, (transaction) => {
     const spent = transaction.inputs.flatMap((input) => coinAt(draft, outpointOf(input)) ?? []);
     for (const coin of spent) putCoin(draft, { ...coin, spentAt: height });
-    // Who has the keys of an earlier vault can take what is left there, but has no say.
+    // Whoever has an earlier vault's keys can spend what is left there, but that is no payout and no move.
     const isOwn = spent.some((coin) => isAt(coin, own, first));
     const move = isOwn ? vaultMoveIn(transaction) : undefined;
     const isHandover = move !== undefined && !areEqual(move.script, own);

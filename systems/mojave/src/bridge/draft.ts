@@ -5,10 +5,10 @@ import { type Credit, encodeCredit, freeCredit, origins } from "../records/credi
 import { recordNames } from "../records/names.ts";
 import type { ListOptions, NamedValue, RecordChange, Records } from "../records/records.ts";
 
-/** Lets other work have the thread. */
+/** Yields to the event loop. */
 export type Pause = () => Promise<void>;
 
-/** The value of a record that says all by existing. */
+/** The value of a record that is only a flag. */
 export const PRESENT: Bytes = Uint8Array.of(1);
 
 export interface BridgeTotals {
@@ -117,7 +117,7 @@ export class Draft implements Records {
 
 const PAGE = 500;
 
-/** Calls `visit` for each record with this prefix, in pages between which other work has the thread. */
+/** Calls `visit` for each record with this prefix, and yields to the event loop between pages. */
 export async function walk(
   { records, pause }: { readonly records: Records; readonly pause: Pause },
   prefix: string,

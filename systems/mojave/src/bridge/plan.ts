@@ -70,7 +70,7 @@ export function planPayout(request: PlanRequest): PayoutPlan {
   const obstacles = new Map<PendingWithdrawal, Obstacle>();
   let consolidation: PlannedTransaction | undefined;
   let batch: PayoutBatch | undefined;
-  // A payment is read as that of the first withdrawal in the payout's range which it fits. So none may pass a like one.
+  // A payment counts for the first withdrawal in the payout's range that it matches, so none may overtake a similar one.
   const passedOver = new Set<string>();
   for (const withdrawal of request.withdrawals) {
     const alone = withdrawal.script.length > 0 ? selector.of([withdrawal]) : undefined;

@@ -66,7 +66,7 @@ class Reconciliation {
   readonly #context: BridgeContext;
   readonly #source: { readonly records: Records; readonly pause: Pause };
   /** Changes that are true by themselves, and are written in parts. */
-  readonly #facts: Draft;
+  readonly #corrections: Draft;
   readonly #draft: Draft;
   /** By `partiesOf`. */
   readonly #spendings = new Map<string, ConfirmedSpend>();
@@ -76,9 +76,9 @@ class Reconciliation {
   constructor(context: BridgeContext) {
     const { records, record } = context;
     this.#context = context;
-    this.#facts = new Draft(records);
+    this.#corrections = new Draft(records);
     this.#draft = new Draft(records);
-    const pause = () => (this.#facts.size > MAX_CHANGES ? record(this.#facts.takePart()) : context.pause());
+    const pause = () => (this.#corrections.size > MAX_CHANGES ? record(this.#corrections.takePart()) : context.pause());
     this.#source = { records, pause };
   }
 
@@ -89,35 +89,39 @@ class Reconciliation {
     await this.#readSpendings();
     const undone = await this.#matchPayouts();
     await this.#matchPayments();
-    await this.#noteHeights();
+    await this.#recordHeights();
     for (const payout of undone) this.#undo(payout);
     for (const number of this.#unproven.keys()) {
       logger.warn("Bitcoin has no payment for a withdrawal that counted as paid", { number: Number(number) });
       reopenWithdrawal(draft, number);
     }
     draft.delete(recordNames.rescanLocator);
-    if (this.#facts.size > 0) await record(this.#facts.takePart());
+    if (this.#corrections.size > 0) await record(this.#corrections.takePart());
     await commit(this.#context, draft);
   }
 
   /** Resolves with the sum of all deposits, as `applyDeposit` and `undoDeposit` count it. */
   async #takeDeposits(): Promise<bigint> {
-    const [facts, source] = [this.#facts, this.#source];
-    const isFound = (id: string) => facts.get(recordNames.rescanned("deposit", id)) !== undefined;
+    const [corrections, source] = [this.#corrections, this.#source];
+    const isFound = (id: string) => corrections.get(recordNames.rescanned("deposit", id)) !== undefined;
     let sum = 0n;
     await walk(source, "credit/", (_, value) => {
       const { origin, to, gwei, source: id } = decodeCredit(value);
       if (origin !== origins.bitcoin) return;
       if (!areEqual(to, WITHDRAWALS_ADDRESS)) sum += gwei / GWEI_PER_SATOSHI;
-      if (isFound(id)) facts.delete(recordNames.uncredited("undone", id));
-      else facts.set(recordNames.uncredited("undone", id), PRESENT);
+      if (isFound(id)) corrections.delete(recordNames.uncredited("undone", id));
+      else corrections.set(recordNames.uncredited("undone", id), PRESENT);
     });
-    await walk(source, recordNames.uncredited("unnamed", ""), (name) => isFound(idIn(name)) || facts.delete(name));
+    await walk(
+      source,
+      recordNames.uncredited("unnamed", ""),
+      (name) => isFound(idIn(name)) || corrections.delete(name),
+    );
     await walk(source, recordNames.rescanned("deposit", ""), (name, value) => {
       const { to, satoshis } = decodeJson<UncreditedDeposit>(value);
       if (to !== "") return;
       sum += BigInt(satoshis);
-      facts.set(recordNames.uncredited("unnamed", idIn(name)), value);
+      corrections.set(recordNames.uncredited("unnamed", idIn(name)), value);
     });
     return sum;
   }
@@ -196,7 +200,7 @@ class Reconciliation {
   #prove({ number }: PaidWithdrawal, { id, payments }: ConfirmedSpend, payment: Payment | undefined): void {
     if (payment) payments.splice(payments.indexOf(payment), 1);
     this.#unproven.delete(number);
-    this.#facts.set(
+    this.#corrections.set(
       recordNames.ended(number),
       encodeJson({ state: "paid", transaction: id } satisfies WithdrawalOutcome),
     );
@@ -213,7 +217,7 @@ class Reconciliation {
     draft.set(spending.payout, encodePayout({ ...payout, numbers: [...payout.numbers, number] }));
   }
 
-  async #noteHeights(): Promise<void> {
+  async #recordHeights(): Promise<void> {
     const draft = this.#draft;
     const final = heightRead(draft) - FINAL_AFTER;
     const heights = new Map<string, number>();

@@ -37,7 +37,7 @@ export async function upgradeRecords(
   const pause = () => (draft.size > MAX_CHANGES ? record(draft.takePart()) : context.pause());
   const source = { records, pause };
   let lacking = draft.totals.owed - draft.totals.held;
-  await walk(source, "mined/", (name) => doubtMined(draft, name));
+  await walk(source, "mined/", (name) => markMinedAsPending(draft, name));
   await walk(source, "payout/", (name, value) => takePayout(draft, { name, ...decodePayout(value) }), PAYOUTS_AT_ONCE);
   // An earlier version may have deleted a payout. The next one with its name must not count as pending.
   await walk({ records: draft, pause }, PENDING, (name) => draft.get(name.slice(PENDING.length)) ?? draft.delete(name));
@@ -71,7 +71,7 @@ export async function upgradeRecords(
 }
 
 /** An earlier version may have followed a reorganisation that undid this payout, or moved it to another height. */
-function doubtMined(draft: Draft, name: string): void {
+function markMinedAsPending(draft: Draft, name: string): void {
   const [, height, ...payout] = name.split("/");
   draft.delete(name);
   if (isRecent(draft, Number(height)))

@@ -24,7 +24,7 @@ export const names = {
   credited: (kind: string) => `credited/${kind}`,
   /** What was paid out before validation against Bitcoin began, and what nothing could ever back. */
   unchecked: "unchecked",
-  baseless: "baseless",
+  unbacked: "baseless",
   withdrawal: (number: bigint) => `withdrawal/${padded(number)}`,
   /** The number of the withdrawal that the next return is for. */
   label: "label",
@@ -70,7 +70,7 @@ export const amountIn = (records: Records, name: string): bigint => toInteger(re
 export const addTo = (draft: Draft, name: string, gwei: bigint): void =>
   draft.set(name, fromInteger(amountIn(draft, name) + gwei));
 
-/** Marks what these changes of Bitcoin's side may have put in doubt. */
+/** Marks the kinds and scripts that must be compared again after these changes from Bitcoin. */
 export const rechecksAfter = (records: Records, changes: readonly RecordChange[]): readonly RecordChange[] =>
   changes.flatMap(([name]): readonly RecordChange[] => {
     const [table, key = "", rest] = name.split("/");
@@ -93,10 +93,10 @@ export interface Deficit {
 
 const satoshisOf = (gwei: bigint): string => `${Number(gwei) / Number(GWEI_PER_SATOSHI)} satoshis`;
 
-/** What the rollup has paid out and Bitcoin does not back. Removes the doubts that have no cause. */
+/** What the rollup has paid out and Bitcoin does not back. Removes the marks of those that agree. */
 export function deficitOf(draft: Draft, numbers: WithdrawalRange): Deficit | undefined {
-  const baseless = amountIn(draft, names.baseless);
-  const causes = [{ gwei: baseless, example: `${satoshisOf(baseless)} come from no deposit and no withdrawal` }];
+  const unbacked = amountIn(draft, names.unbacked);
+  const causes = [{ gwei: unbacked, example: `${satoshisOf(unbacked)} come from no deposit and no withdrawal` }];
   for (const [name] of [...draft.list("doubtful/")]) {
     const [, what, key = "", rest] = name.split("/");
     const cause = what === "kind" ? undeposited(draft, key, `${key}/${rest}`) : overpaid(draft, key, numbers);

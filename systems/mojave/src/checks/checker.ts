@@ -10,7 +10,6 @@
  * wait: a sequencer gains nothing by lying about it. No verdict is final. A deposit may return after a reorganisation,
  * and sequencers that were down for long go on by including what they have missed.
  */
-
 import { setImmediate } from "node:timers/promises";
 import {
   areEqual,
@@ -90,10 +89,10 @@ interface CheckerProgress {
   readonly trustedTo?: number;
 }
 
-/** Blocks that change nothing in the store are noted only now and then. */
-const NOTED_EVERY = 256;
+/** Blocks that change nothing in the store are saved only now and then. */
+const SAVE_EVERY_BLOCKS = 256;
 /** If so many blocks have no activation message, the rollup may well have none. More than a restart reads again. */
-const LONG_SEARCH = 2 * NOTED_EVERY;
+const LONG_SEARCH = 2 * SAVE_EVERY_BLOCKS;
 const READING = "it is reading Bitcoin's blocks";
 
 export class Checker {
@@ -107,9 +106,9 @@ export class Checker {
   #deficit: Deficit | undefined;
   /** Why the store may lack blocks of Bitcoin. */
   #failure: string | undefined = "it has not asked its Bitcoin node yet";
-  #held: BlockRejectedError | undefined;
+  #lastRejection: BlockRejectedError | undefined;
   /** The overdue transaction, and the height of the rollup when it was found to be so. */
-  #found: { readonly forcedId: Bytes; readonly highest: bigint } | undefined;
+  #overdueSeen: { readonly forcedId: Bytes; readonly highest: bigint } | undefined;
   #updating: Promise<void> | undefined;
 
   constructor(options: CheckerOptions) {
@@ -201,8 +200,8 @@ export class Checker {
    */
   admit(block: Block, options: AdmitOptions = {}): () => void {
     const draft = this.#draftOf(block);
-    this.#held = this.#rejectionOf(block, draft, options);
-    if (this.#held) throw this.#held;
+    this.#lastRejection = this.#rejectionOf(block, draft, options);
+    if (this.#lastRejection) throw this.#lastRejection;
     return () => this.#enter(block.header, draft);
   }
 
@@ -213,7 +212,7 @@ export class Checker {
     const needed = checks ? Math.max(neededHeight(header), this.#deficit ? this.#progress.needed : 0) : 0;
     if (this.#checks && (this.#failure === READING || (needed > 0 && needed > heightRead(this.#store))))
       return new BlockRejectedError("missing", `${name} waits: ${this.#failure ?? lacks(needed, this.#checks)}`);
-    const deficit = draft.size > 0 ? deficitOf(draft, this.#numbers(checks)) : this.#deficit;
+    const deficit = draft.size > 0 ? deficitOf(draft, this.#withdrawalRange(checks)) : this.#deficit;
     if (deficit) return new BlockRejectedError("invalid", `${name} is refused: ${this.#describe(deficit)}`);
     if (!this.#checks) return undefined;
     const fault = this.#faultOf(block);
@@ -224,7 +223,7 @@ export class Checker {
       areEqual(bitcoinReferenceOf(header).forcedId ?? EMPTY, forced.forcedId) ||
       options.isHandledLater?.(forced.forcedId);
     if (!overdue || isExcused(overdue)) return undefined;
-    return new BlockRejectedError("invalid", `${name} is refused: ${leftOut(overdue)}`, overdue.forcedId);
+    return new BlockRejectedError("invalid", `${name} is refused: ${overdueReason(overdue)}`, overdue.forcedId);
   }
 
   /**
@@ -232,8 +231,9 @@ export class Checker {
    * never true of a block that has appeared since the node found the transaction overdue.
    */
   #isOlder({ number, timestamp }: Header, { forcedId, time }: ForcedTransaction, highest = number): boolean {
-    if (!this.#found || !areEqual(this.#found.forcedId, forcedId)) this.#found = { forcedId, highest };
-    return timestamp <= time && number < this.#found.highest;
+    if (!this.#overdueSeen || !areEqual(this.#overdueSeen.forcedId, forcedId))
+      this.#overdueSeen = { forcedId, highest };
+    return timestamp <= time && number < this.#overdueSeen.highest;
   }
 
   /** How the block breaks the rules for forced transactions, if it does. */
@@ -269,7 +269,7 @@ export class Checker {
     for (const withdrawal of this.#rollup.withdrawalsAt(header.number)) enterWithdrawal(draft, this.#rules, withdrawal);
     const changes = [...draft.takePart(), ...(this.#checks ? forcedQueueChanges(header) : [])];
     const height = Number(header.number);
-    if (changes.length === 0 && height % NOTED_EVERY !== 0) return;
+    if (changes.length === 0 && height % SAVE_EVERY_BLOCKS !== 0) return;
     const needed = Math.max(this.#progress.needed, this.#checks ? neededHeight(header) : 0);
     this.#progress = { ...this.#progress, height, hash: toHex(reader.hashAt(header.number) ?? EMPTY), needed };
     this.#store.write([...changes, [names.progress, encodeJson(this.#progress)]]);
@@ -283,7 +283,7 @@ export class Checker {
 
   #compare(): void {
     const draft = new Draft(this.#store);
-    this.#deficit = deficitOf(draft, this.#numbers(this.#checks));
+    this.#deficit = deficitOf(draft, this.#withdrawalRange(this.#checks));
     if (draft.size > 0) this.#store.write(draft.takePart());
   }
 
@@ -291,7 +291,7 @@ export class Checker {
     return firstWithdrawal(this.#store) ?? this.#rollup.count();
   }
 
-  #numbers(checks: Activation | undefined) {
+  #withdrawalRange(checks: Activation | undefined) {
     const [known, open] = [this.#firstKnown, BigInt(checks?.withdrawal ?? 0)];
     return { first: known > open ? known : open, end: this.#rollup.count() };
   }
@@ -321,8 +321,8 @@ export class Checker {
   }
 
   /** Why the last block that was offered is not taken. */
-  get held(): BlockRejectedError | undefined {
-    return this.#held;
+  get lastRejection(): BlockRejectedError | undefined {
+    return this.#lastRejection;
   }
 
   get status(): CheckStatus {
@@ -340,12 +340,12 @@ export class Checker {
   }
 
   #verdict(): Pick<CheckStatus, "state" | "reason"> {
-    const held = this.rejection ?? this.#held;
-    if (held) return { state: held.code === "invalid" ? "refused" : "waiting", reason: held.message };
+    const rejection = this.rejection ?? this.#lastRejection;
+    if (rejection) return { state: rejection.code === "invalid" ? "refused" : "waiting", reason: rejection.message };
     if (!this.#checks) return { state: "off", reason: "no block that this node has seen switches the checks on" };
     if (this.#failure !== undefined) return { state: "waiting", reason: this.#failure };
     const overdue = this.#overdue();
-    return overdue ? { state: "waiting", reason: leftOut(overdue) } : { state: "checked" };
+    return overdue ? { state: "waiting", reason: overdueReason(overdue) } : { state: "checked" };
   }
 }
 
@@ -354,5 +354,5 @@ const inSatoshis = (gwei: bigint): number => Number(gwei) / Number(GWEI_PER_SATO
 const lacks = (height: number, { confirmations }: Activation): string =>
   `this node's Bitcoin node lacks block ${height} with ${confirmations} confirmations`;
 
-const leftOut = ({ raw, height, due }: ForcedTransaction): string =>
+const overdueReason = ({ raw, height, due }: ForcedTransaction): string =>
   `the chain leaves out the forced transaction ${toHex(keccak256(raw))} of Bitcoin's block ${height}, which was due at block ${due}. It goes on once the sequencers have dealt with it.`;

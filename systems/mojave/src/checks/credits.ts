@@ -40,12 +40,12 @@ export function enterCredit(draft: Draft, rules: CreditRules, credit: Credit, fi
     const isTestCoins = origin === origins.beginning && index === 0n && amount <= rules.testGwei;
     // Nodes don't check the numbers of credits, so there may be several with the first.
     if (isTestCoins && !draft.get(names.credited("test"))) draft.set(names.credited("test"), fromInteger(amount));
-    else addTo(draft, rules.isRequired ? names.baseless : names.unchecked, amount);
+    else addTo(draft, rules.isRequired ? names.unbacked : names.unchecked, amount);
   } else if (origin === origins.bitcoin) {
     addTo(draft, names.credited(kindOf(address, amount)), amount);
     draft.set(names.recheck("kind", kindOf(address, amount)), PRESENT);
   } else if (origin === origins.returned) enterReturn(draft, rules, credit, checks, firstKnown);
-  else addTo(draft, names.baseless, amount);
+  else addTo(draft, names.unbacked, amount);
 }
 
 function enterPiece(draft: Draft, rules: CreditRules, piece: Bytes): void {
@@ -71,7 +71,7 @@ function enterReturn(draft: Draft, rules: CreditRules, credit: Credit, checks: A
     BigInt(withdrawal.gwei) !== amount
   ) {
     const isPruned = number >= checks.withdrawal && number < firstKnown;
-    addTo(draft, isPruned ? names.unchecked : names.baseless, amount);
+    addTo(draft, isPruned ? names.unchecked : names.unbacked, amount);
     return;
   }
   draft.set(names.withdrawal(number), encodeJson({ ...withdrawal, isReturned: true }));

@@ -34,7 +34,7 @@ interface Member {
 
 const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
-const REASONS = ({ problems, paused }: SequencerStatus): readonly string[] => [
+const reasonsOf = ({ problems, paused }: SequencerStatus): readonly string[] => [
   ...problems,
   ...(paused === undefined ? [] : [`paused: ${paused}`]),
 ];
@@ -49,7 +49,7 @@ const ROWS: readonly Row[] = [
     name: "health",
     help: "says whether all is well, or what is wrong; the exit code tells too",
     call: "status",
-    text: (status: SequencerStatus) => REASONS(status).join("\n") || "healthy",
+    text: (status: SequencerStatus) => reasonsOf(status).join("\n") || "healthy",
     exitCode: ({ problems }: SequencerStatus) => (problems.length === 0 ? 0 : 1),
   },
   {
@@ -164,7 +164,7 @@ function statusText(status: SequencerStatus): string {
     ["waiting", `${pool} transactions`],
     ["batches", `${batches}, ${proven} proven, ${committed} committed`],
     ["in sync", `${inSync.join(", ") || "-"}${isAlone ? " (unprotected: one disk has the only copy)" : ""}`],
-    ...REASONS(status).map((reason) => ["problem", reason]),
+    ...reasonsOf(status).map((reason) => ["problem", reason]),
   ]);
 }
 

@@ -61,8 +61,8 @@ export async function collect(
   done.abort();
   options.signal.throwIfAborted();
   if (isComplete()) return signatures;
-  const told = Array.from(reasons, ([{ name }, reason]) => `${name}: ${reason}`).join("; ") || "none is configured";
-  throw new MojaveError("refused", `too few signers sign (${told})`);
+  const details = Array.from(reasons, ([{ name }, reason]) => `${name}: ${reason}`).join("; ") || "none is configured";
+  throw new MojaveError("refused", `too few signers sign (${details})`);
 }
 
 async function verified(answer: unknown, inputs: readonly VaultInput[], { pause, signal }: CollectOptions) {

@@ -73,7 +73,7 @@ export class VaultState {
     const [move, vault] = [vaultMoveIn(transaction), this.scripts.length - 1];
     const isHandover = move !== undefined && !areEqual(move.script, this.own);
     for (const { outpoint } of spent) this.coins.delete(outpoint);
-    // Who has the keys of an earlier vault can take what is left there, but has no say.
+    // Whoever has an earlier vault's keys can spend what is left there, but that is no payout and no move.
     if (!spent.some((coin) => isAt(coin, this.own, this.own))) return;
     if (isHandover || extendsPayoutChain(this.head, spent))
       this.head = outpointOf({ txid: id, index: outputs.length - 1 });

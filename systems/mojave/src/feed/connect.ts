@@ -78,7 +78,7 @@ async function paced<T>(call: () => Promise<readonly [answer: T, count: number]>
  */
 export function connectFeed({ host, port }: FeedAddress, network: FeedNetwork): FeedClient {
   const waiting = new Set<{ resolve(): void; reject(reason: Error): void }>();
-  let taking: TakeCopy | undefined;
+  let onCopy: TakeCopy | undefined;
   const endpoint: WireEndpoint = createEndpoint({
     protocol: PROTOCOL,
     cluster: networkName(network),
@@ -88,8 +88,8 @@ export function connectFeed({ host, port }: FeedAddress, network: FeedNetwork): 
     handlers: {
       up: () => settle(({ resolve }) => resolve()),
       stream: async (_, head, chunks) => {
-        if (!taking) throw new MojaveError("refused", "Nobody has asked for a copy.");
-        await taking(decodeCopyHead(head), chunks);
+        if (!onCopy) throw new MojaveError("refused", "Nobody has asked for a copy.");
+        await onCopy(decodeCopyHead(head), chunks);
       },
       down: (_, reason) => settle(({ reject }) => reject(reason)),
     },
@@ -134,10 +134,10 @@ export function connectFeed({ host, port }: FeedAddress, network: FeedNetwork): 
     seals: async (from) => decodeSeals(await call(methods.seals, fromInteger(from), TIMEOUT_MS)),
     copy: async (take) => {
       const deadline = new CopyDeadline();
-      taking = (head, chunks) => take(head, deadline.counted(chunks));
+      onCopy = (head, chunks) => take(head, deadline.counted(chunks));
       await call(methods.copy, EMPTY, MAX_TIMER_MS, deadline.signal).finally(() => {
         deadline.stop();
-        taking = undefined;
+        onCopy = undefined;
       });
     },
     stop: async () => {

@@ -14,7 +14,7 @@ import type { FeedSource } from "./source.ts";
 /** The most copies to send at the same time. */
 const MAX_COPIES = 2;
 /** The share of the source's time that copies may take, since it also has to make blocks. */
-const SHARE = 0.2;
+const MAX_TIME_SHARE = 0.2;
 const TURN_MS = 5;
 /** The most seals in one answer. */
 const MAX_SEALS = 512n;
@@ -44,7 +44,7 @@ export class CopySender {
       const { number, hash } = copy.newest;
       const seal = records.get(recordNames.seal(number));
       if (!seal) throw new MojaveError("refused", "The newest block has no seal yet. Ask again.");
-      await send(encodeCopyHead({ number, hash, seal }), deadline.counted(inTurns(copy)), deadline.signal);
+      await send(encodeCopyHead({ number, hash, seal }), deadline.counted(throttled(copy)), deadline.signal);
     } finally {
       deadline.stop();
       this.#count--;
@@ -64,7 +64,7 @@ export function sealsFrom({ records }: Pick<FeedSource, "records">, from: bigint
   return encodeRlp(seals);
 }
 
-async function* inTurns(copy: ChainCopy): AsyncGenerator<Bytes> {
+async function* throttled(copy: ChainCopy): AsyncGenerator<Bytes> {
   const items = copy.items();
   for (let worked = 0; ; ) {
     const begin = performance.now();
@@ -73,7 +73,7 @@ async function* inTurns(copy: ChainCopy): AsyncGenerator<Bytes> {
     if (done) return;
     yield value;
     if (worked < TURN_MS) continue;
-    await wait(worked / SHARE - worked);
+    await wait(worked / MAX_TIME_SHARE - worked);
     worked = 0;
   }
 }

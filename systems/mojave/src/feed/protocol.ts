@@ -96,20 +96,20 @@ export const encodeCopyHead = ({ number, hash, seal }: CopyHead): Bytes => encod
 
 export function decodeCopyHead(payload: Bytes): CopyHead {
   const [number, hash, seal] = listOf(decoded(payload), 3);
-  return { number: toInteger(bytesOf(number)), hash: keptBytes(hash), seal: keptBytes(seal) };
+  return { number: toInteger(bytesOf(number)), hash: copyOf(hash), seal: copyOf(seal) };
 }
 
-export const decodeSeals = (payload: Bytes): readonly Bytes[] => listOf(decoded(payload)).map(keptBytes);
+export const decodeSeals = (payload: Bytes): readonly Bytes[] => listOf(decoded(payload)).map(copyOf);
 
 export const encodeWaiting = ({ end, raw }: PendingResponse): Bytes => encodeRlp([end, raw]);
 
 export function decodeWaiting(payload: Bytes): PendingResponse {
   const [end, raw] = listOf(decoded(payload), 2);
-  return { end: toInteger(bytesOf(end)), raw: listOf(raw).map(keptBytes) };
+  return { end: toInteger(bytesOf(end)), raw: listOf(raw).map(copyOf) };
 }
 
 export const encodeTransactions = (raw: readonly Bytes[]): Bytes => encodeRlp(raw);
-export const decodeTransactions = (payload: Bytes): readonly Bytes[] => listOf(decoded(payload)).map(keptBytes);
+export const decodeTransactions = (payload: Bytes): readonly Bytes[] => listOf(decoded(payload)).map(copyOf);
 
 /** Encodes the answers. RLP has no negative numbers, but the codes of errors may be negative. */
 export const encodeSubmitted = (answers: readonly SubmitResult[]): Bytes =>
@@ -121,25 +121,25 @@ export const encodeSubmitted = (answers: readonly SubmitResult[]): Bytes =>
 
 export const decodeSubmitted = (payload: Bytes): readonly SubmitResult[] =>
   listOf(decoded(payload)).map((item) => {
-    const [first, message] = listOf(item).map(keptBytes);
-    if (!first) throw senseless();
+    const [first, message] = listOf(item).map(copyOf);
+    if (!first) throw malformed();
     return message ? { error: { code: Number(textOf(first)), message: textOf(message) } } : { hash: first };
   });
 
 const textOf = (bytes: Bytes): string => Buffer.from(bytes).toString("utf8");
 
-const senseless = (cause?: unknown): MojaveError =>
+const malformed = (cause?: unknown): MojaveError =>
   new MojaveError("invalid", "The other side of the feed sent a malformed message.", { cause });
 
 function decoded(payload: Bytes): Rlp {
   try {
     return decodeRlp(new Uint8Array(payload.buffer, payload.byteOffset, payload.length), { maxDepth: 4 });
   } catch (error) {
-    throw senseless(error);
+    throw malformed(error);
   }
 }
 
-const { bytesOf, listOf } = rlpReaders(() => senseless());
+const { bytesOf, listOf } = rlpReaders(() => malformed());
 
 /** Copies the bytes. A view would keep the whole message in memory. */
-const keptBytes = (item: Rlp | undefined): Bytes => bytesOf(item).slice();
+const copyOf = (item: Rlp | undefined): Bytes => bytesOf(item).slice();

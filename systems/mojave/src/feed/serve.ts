@@ -98,7 +98,7 @@ class Feed {
     [methods.blocks]: async (payload, signal) => {
       const from = numberIn(payload);
       if (!this.#blockAt(from)) await waitForEvent(BLOCKS_POLL_MS, signal, (wake) => this.#source.subscribe(wake));
-      return this.#newsFrom(from);
+      return this.#responseFrom(from);
     },
     [methods.waiting]: async (payload, signal) => {
       const from = numberIn(payload);
@@ -134,7 +134,7 @@ class Feed {
     return encodeSubmitted(await this.#source.submit(raw));
   }
 
-  #newsFrom(from: bigint): Bytes {
+  #responseFrom(from: bigint): Bytes {
     const { chain, epoch } = this.#source;
     const status = { height: chain.head.number, epoch: epoch() };
     const name = [from, ...Object.values(status)].join();

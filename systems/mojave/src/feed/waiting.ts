@@ -21,7 +21,7 @@ const MAX_ANNOUNCED = 256;
 export class WaitingTransactions {
   readonly #node: Pick<ChainNode, "pool" | "service">;
   readonly #unsubscribe: () => void;
-  #kept: Bytes[] = [];
+  #transactions: Bytes[] = [];
   #bytes = 0;
   /**
    * The number of the first transaction that is kept. It starts at a random value, so that followers notice a restart.
@@ -34,13 +34,13 @@ export class WaitingTransactions {
       if (event.type !== "pending") return;
       for (const hash of event.transactions) {
         const raw = node.pool.get(hash)?.encoded;
-        if (raw) this.#keep(raw);
+        if (raw) this.#append(raw);
       }
     });
   }
 
   get end(): number {
-    return this.#first + this.#kept.length;
+    return this.#first + this.#transactions.length;
   }
 
   /** Calls the listener when a transaction was added. */
@@ -54,7 +54,7 @@ export class WaitingTransactions {
   since(number: bigint): PendingResponse {
     const isKnown = number >= this.#first && number <= this.end;
     const start = isKnown ? Number(number) - this.#first : 0;
-    const raw = this.#kept.slice(start, start + MAX_ANNOUNCED);
+    const raw = this.#transactions.slice(start, start + MAX_ANNOUNCED);
     return { end: BigInt(this.#first + start + raw.length), raw };
   }
 
@@ -62,12 +62,12 @@ export class WaitingTransactions {
     this.#unsubscribe();
   }
 
-  #keep(raw: Bytes): void {
-    this.#kept.push(raw);
+  #append(raw: Bytes): void {
+    this.#transactions.push(raw);
     this.#bytes += raw.length;
-    if (this.#kept.length <= MAX_TRANSACTIONS && this.#bytes <= MAX_BYTES) return;
+    if (this.#transactions.length <= MAX_TRANSACTIONS && this.#bytes <= MAX_BYTES) return;
     // Remove half of them at once, since removing any means moving the rest.
-    const gone = this.#kept.splice(0, Math.ceil(this.#kept.length / 2));
+    const gone = this.#transactions.splice(0, Math.ceil(this.#transactions.length / 2));
     this.#first += gone.length;
     this.#bytes -= gone.reduce((sum, { length }) => sum + length, 0);
   }

@@ -31,7 +31,7 @@ export class ChainClock {
    */
   #offset: number | undefined;
   #askedAt = Number.NEGATIVE_INFINITY;
-  #isDoubted = false;
+  #isWallClockRejected = false;
 
   constructor(options: ClockOptions) {
     this.#options = options;
@@ -65,10 +65,10 @@ export class ChainClock {
 
   async #compare(): Promise<void> {
     const { others, logger } = this.#options;
-    const leapMs = this.#wallOffset - (this.#offset ?? this.#wallOffset);
-    if (Math.abs(leapMs) <= TOLERANCE_MS) {
+    const jumpMs = this.#wallOffset - (this.#offset ?? this.#wallOffset);
+    if (Math.abs(jumpMs) <= TOLERANCE_MS) {
       this.#offset = this.#wallOffset;
-      this.#isDoubted = false;
+      this.#isWallClockRejected = false;
       return;
     }
     if (this.#monotonic() - this.#askedAt < POLL_MS) return;
@@ -76,10 +76,10 @@ export class ChainClock {
     const clocks = await others();
     const isRight = clocks.length === 0 || clocks.some((time) => Math.abs(time - this.#wall()) <= TOLERANCE_MS);
     if (isRight) this.#offset = this.#wallOffset;
-    else if (!this.#isDoubted)
+    else if (!this.#isWallClockRejected)
       logger.warn("not using this machine's clock, because it differs from the chain and the other sequencers", {
-        aheadSeconds: Math.round(leapMs / 1000),
+        aheadSeconds: Math.round(jumpMs / 1000),
       });
-    this.#isDoubted = !isRight;
+    this.#isWallClockRejected = !isRight;
   }
 }

@@ -22,7 +22,7 @@ export interface LeaderHealth {
   /** Why vital tasks are failing, and for how long. */
   readonly failing: { readonly reason: string; readonly forMs: number } | undefined;
   /** Why there should be no blocks now: an operator has paused them, or too few sequencers are in sync. */
-  readonly excuse: string | undefined;
+  readonly pauseReason: string | undefined;
   /** Other sequencers that could take over at once. */
   readonly successors: readonly string[];
   readonly stepDowns: StepDowns | undefined;
@@ -38,30 +38,30 @@ const STALLED_MS = 10_000;
 const STALLED_BLOCKS = 10;
 const FAILING_MS = 30_000;
 /** A sequencer that gave up may lead again after this many blocks. */
-const FORGIVEN_BLOCKS = 600n;
+const COOLDOWN_BLOCKS = 600n;
 
 export function assess(health: LeaderHealth): Verdict {
-  const reason = unfitness(health);
+  const reason = whyUnfit(health);
   if (reason === undefined) return { isFit: true };
-  const tried = triedOf(health);
+  const tried = recentStepDowns(health);
   const to = health.successors.find((id) => !tried.includes(id));
   return { isFit: false, reason, ...(to !== undefined && { to }) };
 }
 
-function unfitness({ excuse, sinceBlockMs, blockMs, failing }: LeaderHealth): string | undefined {
-  if (excuse !== undefined) return undefined;
+function whyUnfit({ pauseReason, sinceBlockMs, blockMs, failing }: LeaderHealth): string | undefined {
+  if (pauseReason !== undefined) return undefined;
   if (sinceBlockMs > Math.max(STALLED_MS, STALLED_BLOCKS * blockMs))
     return `no block for ${Math.round(sinceBlockMs / 1000)} s`;
   return failing && failing.forMs > FAILING_MS ? failing.reason : undefined;
 }
 
-const triedOf = ({ stepDowns, height }: Pick<LeaderHealth, "stepDowns" | "height">): readonly string[] =>
-  stepDowns && height <= stepDowns.height + FORGIVEN_BLOCKS ? stepDowns.members : [];
+const recentStepDowns = ({ stepDowns, height }: Pick<LeaderHealth, "stepDowns" | "height">): readonly string[] =>
+  stepDowns && height <= stepDowns.height + COOLDOWN_BLOCKS ? stepDowns.members : [];
 
 /** The record after this sequencer has given up too. */
 export const withStepDown = (health: Pick<LeaderHealth, "id" | "stepDowns" | "height">): StepDowns => ({
   height: health.height,
-  members: [...new Set([...triedOf(health), health.id])],
+  members: [...new Set([...recentStepDowns(health), health.id])],
 });
 
 export const encodeStepDowns = ({ height, members }: StepDowns): Bytes =>

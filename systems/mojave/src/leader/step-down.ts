@@ -31,7 +31,7 @@ export interface StepDownOptions {
  * The time allowed for an orderly handover: one write, and the log's 2 s for a switchover. With a disk that hangs, it
  * never completes. With the 10 s that make a stall and one check, it leaves a successor time to begin within 15 s.
  */
-const ORDERLY_MS = 3_000;
+const HANDOVER_TIMEOUT_MS = 3_000;
 
 /** The in-sync replicas that are answering, the one that lacks least first. Under load, all lack the newest entries. */
 export const successorsOf = ({ inSync, replicas }: Pick<LogStatus, "inSync" | "replicas">): readonly string[] =>
@@ -47,15 +47,15 @@ export const successorsOf = ({ inSync, replicas }: Pick<LogStatus, "inSync" | "r
 export async function watchLeader(options: StepDownOptions, term: WatchedTerm): Promise<void> {
   const { pollMs = 500, now = () => performance.now() } = options;
   const blockTimer = new BlockTimer(term.chain, now);
-  let excusedAt = Number.NEGATIVE_INFINITY;
+  let notDueAt = Number.NEGATIVE_INFINITY;
   let lastReason: string | undefined;
   let replicas: LogStatus["replicas"] = [];
   const check = async () => {
     const status = options.log.status();
     const successors = successorsOf({ ...status, replicas: withoutStuck(status.replicas, replicas) });
     replicas = status.replicas;
-    if (!isBlockDue(options, term, blockTimer.sinceMs)) excusedAt = now();
-    const sinceBlockMs = Math.min(blockTimer.sinceMs, now() - excusedAt);
+    if (!isBlockDue(options, term, blockTimer.sinceMs)) notDueAt = now();
+    const sinceBlockMs = Math.min(blockTimer.sinceMs, now() - notDueAt);
     const health = { ...healthOf(options, term), sinceBlockMs, successors };
     const verdict = assess(health);
     if (verdict.isFit) lastReason = undefined;
@@ -63,7 +63,7 @@ export async function watchLeader(options: StepDownOptions, term: WatchedTerm): 
     else if (lastReason === undefined) {
       lastReason = verdict.reason;
       term.logger.error("this leader can't do its work, and neither could another", {
-        ...lineOf(term),
+        ...logFields(term),
         reason: lastReason,
       });
     }
@@ -82,14 +82,14 @@ const withoutStuck = (replicas: LogStatus["replicas"], before: LogStatus["replic
 
 /** An idle leader may wait with its next block, but only while nobody needs one. */
 const isBlockDue = ({ log, idleTracker, hasWork }: StepDownOptions, term: WatchedTerm, sinceBlockMs: number): boolean =>
-  excuseOf(log, term) === undefined && (sinceBlockMs >= idleTracker.idleMs(term.epoch) || hasWork());
+  whyNoBlocks(log, term) === undefined && (sinceBlockMs >= idleTracker.idleMs(term.epoch) || hasWork());
 
-function excuseOf(log: StepDownOptions["log"], { records }: WatchedTerm): string | undefined {
+function whyNoBlocks(log: StepDownOptions["log"], { records }: WatchedTerm): string | undefined {
   if (records.get(recordNames.pause)) return "paused";
   return log.refusal()?.code === "blocked" ? "too few are in sync" : undefined;
 }
 
-const lineOf = ({ epoch, chain }: WatchedTerm) => ({ epoch, height: String(chain.head.number) });
+const logFields = ({ epoch, chain }: WatchedTerm) => ({ epoch, height: String(chain.head.number) });
 
 function healthOf({ id, log, failures, blockMs }: StepDownOptions, term: WatchedTerm) {
   const failing = failures().find(({ isVital }) => isVital);
@@ -99,7 +99,7 @@ function healthOf({ id, log, failures, blockMs }: StepDownOptions, term: Watched
     height: term.chain.head.number,
     blockMs,
     failing: failing && { reason: `${failing.task}: ${failing.reason}`, forMs: performance.now() - failing.since },
-    excuse: excuseOf(log, term),
+    pauseReason: whyNoBlocks(log, term),
     stepDowns: stepDowns && decodeStepDowns(stepDowns),
   };
 }
@@ -111,11 +111,11 @@ async function stepDown(
   reason: string,
   to: string,
 ): Promise<void> {
-  term.logger.error("this leader can't do its work and hands over to another", { ...lineOf(term), reason, to });
+  term.logger.error("this leader can't do its work and hands over to another", { ...logFields(term), reason, to });
   const orderly = term
     .record([[recordNames.stepDowns, encodeStepDowns(withStepDown(health))]])
     .then(() => log.switchover(to))
     .catch((error: unknown) => term.logger.warn("the hand-over failed", { reason: String(error) }));
-  await Promise.race([orderly, pause(ORDERLY_MS, term.signal)]);
+  await Promise.race([orderly, pause(HANDOVER_TIMEOUT_MS, term.signal)]);
   if (!term.signal.aborted) await election.stepDown(reason, to);
 }

@@ -89,7 +89,7 @@ export class SealedChain {
     if (number === this.#next) this.#next++;
   }
 
-  /** Looks for what a block that is held lacks: on Bitcoin, or in the later blocks that `fetch` returns. */
+  /** Looks for what a rejected block lacks: on Bitcoin, or in the later blocks that `fetch` returns. */
   async investigate(
     { forcedId }: BlockRejectedError,
     fetch: (from: bigint) => Promise<readonly SealedBlock[]>,

@@ -11,10 +11,10 @@ export function firstAnswer<T>(attempts: readonly (() => Promise<T>)[], staggerM
       const attempt = attempts[begun];
       if (!attempt || isOver) return;
       const number = ++begun;
-      const goOn = () => {
+      const tryNext = () => {
         if (begun === number) begin();
       };
-      const timer = setTimeout(goOn, staggerMs);
+      const timer = setTimeout(tryNext, staggerMs);
       attempt()
         .then(
           (value) => {
@@ -23,7 +23,7 @@ export function firstAnswer<T>(attempts: readonly (() => Promise<T>)[], staggerM
           },
           (error: unknown) => {
             if (++failed === attempts.length) reject(error);
-            else goOn();
+            else tryNext();
           },
         )
         .finally(() => clearTimeout(timer));

@@ -16,9 +16,9 @@ export interface FollowOptions {
 }
 
 /** If more blocks than this are missing, they are fetched from a single source. */
-const FEW = 8n;
+const MAX_SMALL_GAP = 8n;
 const RETRY_MS = 100;
-const HELD_MS = 1_000;
+const REJECTED_RETRY_MS = 1_000;
 /** How long to ignore a source that sent something invalid. */
 const PENALTY_MS = 10_000;
 
@@ -26,8 +26,8 @@ export class Follower {
   readonly #options: FollowOptions;
   /** The source from which missed blocks are being fetched. */
   #fetching: Source | undefined;
-  #heardAt = performance.now();
-  #lastHeld: string | undefined;
+  #lastAnswerAt = performance.now();
+  #lastRejection: string | undefined;
 
   constructor(options: FollowOptions) {
     this.#options = options;
@@ -35,36 +35,36 @@ export class Follower {
 
   /** How long no source has given a valid answer. */
   get silentMs(): number {
-    return performance.now() - this.#heardAt;
+    return performance.now() - this.#lastAnswerAt;
   }
 
   /** Requests blocks from this source until its signal aborts. Never rejects. */
   async follow(source: Source): Promise<void> {
     while (!source.signal.aborted) {
       if (this.#fetching) await pause(RETRY_MS, source.signal);
-      else await this.#ask(source);
+      else await this.#poll(source);
     }
   }
 
-  async #ask(source: Source): Promise<void> {
+  async #poll(source: Source): Promise<void> {
     const { logger } = this.#options;
     try {
       const height = await this.#fetch(source, this.#options.blocks.next);
       if (source.height === undefined) logger.info("a source answers", { source: source.name, height: `${height}` });
       source.height = height;
       source.failure = undefined;
-      this.#heardAt = performance.now();
+      this.#lastAnswerAt = performance.now();
     } catch (error) {
       if (source.signal.aborted) return;
-      if (error instanceof BlockRejectedError) return this.#hold(source, error);
-      this.#note(source, error);
+      if (error instanceof BlockRejectedError) return this.#waitAfterRejection(source, error);
+      this.#logFailure(source, error);
       await pause(codeOf(error) === "invalid" ? PENALTY_MS : RETRY_MS, source.signal);
     }
   }
 
   /** Resolves with the source's height, as do `#take`, `#add` and `#trackHeight`: it may rise while a block waits. */
   async #fetch(source: Source, from: bigint): Promise<bigint> {
-    if (source.height !== undefined && source.height > from + FEW) this.#fetching = source;
+    if (source.height !== undefined && source.height > from + MAX_SMALL_GAP) this.#fetching = source;
     try {
       const response = await source.client.blocks(from);
       const height = await this.#take(source, response, from);
@@ -115,7 +115,7 @@ export class Follower {
         // The source is not at fault, and still takes transactions.
         source.height = height;
         source.failure = undefined;
-        this.#heardAt = performance.now();
+        this.#lastAnswerAt = performance.now();
         if (attempt === 3) throw error;
         const fetch = async (from: bigint) => (from > height ? [] : (await source.client.blocks(from)).blocks);
         height = await this.#trackHeight(source, height, blocks.investigate(error, fetch));
@@ -134,7 +134,7 @@ export class Follower {
         if (done.signal.aborted) return;
         height = response.height;
         source.height = height;
-        this.#heardAt = performance.now();
+        this.#lastAnswerAt = performance.now();
       }
     };
     // A race for each answer would keep its blocks in memory until `work` is done, which may take hours.
@@ -142,16 +142,16 @@ export class Follower {
     return height;
   }
 
-  async #hold(source: Source, { code, message: reason }: BlockRejectedError): Promise<void> {
+  async #waitAfterRejection(source: Source, { code, message: reason }: BlockRejectedError): Promise<void> {
     const { logger } = this.#options;
-    if (reason !== this.#lastHeld && code === "invalid") logger.error("the chain breaks a rule", { reason });
-    else if (reason !== this.#lastHeld) logger.warn("waiting for Bitcoin", { reason });
-    this.#lastHeld = reason;
-    await pause(HELD_MS, source.signal);
+    if (reason !== this.#lastRejection && code === "invalid") logger.error("the chain breaks a rule", { reason });
+    else if (reason !== this.#lastRejection) logger.warn("waiting for Bitcoin", { reason });
+    this.#lastRejection = reason;
+    await pause(REJECTED_RETRY_MS, source.signal);
   }
 
   /** Logs a failure only when its reason has changed. */
-  #note(source: Source, error: unknown): void {
+  #logFailure(source: Source, error: unknown): void {
     const { logger } = this.#options;
     const fields = { source: source.name, reason: messageOf(error) };
     const isNew = messageOf(source.failure) !== fields.reason;

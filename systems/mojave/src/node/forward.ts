@@ -22,8 +22,8 @@ const RETRY_MS = 100;
 const STAGGER_MS = 1000;
 /** The most transactions on their way. Further ones are refused. */
 const MAX_WAITING = 10_000;
-/** The most bundles on their way. Transactions that come meanwhile join the next bundle. */
-const MAX_TRAVELLING = 8;
+/** The most batches on their way. Transactions that come meanwhile join the next batch. */
+const MAX_BATCHES_IN_FLIGHT = 8;
 const MAX_BYTES = MAX_REQUEST_BYTES / 2;
 
 interface ForwardBatch {
@@ -38,9 +38,9 @@ export class Forwarder {
    * Transactions on their way, by hash. If the same one comes again, its sender gets the same answer. This also ends
    * loops between nodes that forward to each other.
    */
-  readonly #coming = new Map<string, Promise<SubmitResult>>();
-  #bundle: ForwardBatch | undefined;
-  #travelling = 0;
+  readonly #inFlight = new Map<string, Promise<SubmitResult>>();
+  #openBatch: ForwardBatch | undefined;
+  #batchesInFlight = 0;
   readonly #queue: (() => void)[] = [];
 
   constructor(clients: Clients) {
@@ -53,43 +53,43 @@ export class Forwarder {
    */
   submit(raw: Bytes): Promise<SubmitResult> {
     const name = toHex(keccak256(raw));
-    const known = this.#coming.get(name);
+    const known = this.#inFlight.get(name);
     if (known) return known;
-    if (this.#coming.size >= MAX_WAITING)
+    if (this.#inFlight.size >= MAX_WAITING)
       return Promise.reject(
         new MojaveError("unreachable", "Too many transactions are waiting here. Send this one again later."),
       );
-    const submitted = this.#join(raw).finally(() => this.#coming.delete(name));
-    this.#coming.set(name, submitted);
+    const submitted = this.#addToBatch(raw).finally(() => this.#inFlight.delete(name));
+    this.#inFlight.set(name, submitted);
     return submitted;
   }
 
-  /** Adds the transaction to the bundle that leaves next. */
-  async #join(raw: Bytes): Promise<SubmitResult> {
-    const open = this.#bundle;
+  /** Adds the transaction to the batch that leaves next. */
+  async #addToBatch(raw: Bytes): Promise<SubmitResult> {
+    const open = this.#openBatch;
     const hasRoom = open && open.raw.length < MAX_SUBMITTED && open.bytes + raw.length <= MAX_BYTES;
-    const bundle = hasRoom ? open : this.#begin();
-    const index = bundle.raw.push(raw) - 1;
-    bundle.bytes += raw.length;
-    return (await bundle.answers)[index] as SubmitResult;
+    const batch = hasRoom ? open : this.#beginBatch();
+    const index = batch.raw.push(raw) - 1;
+    batch.bytes += raw.length;
+    return (await batch.answers)[index] as SubmitResult;
   }
 
-  #begin(): ForwardBatch {
+  #beginBatch(): ForwardBatch {
     const raw: Bytes[] = [];
-    const leave = async () => {
+    const dispatch = async () => {
       await new Promise((resolve) => setImmediate(resolve));
-      if (this.#travelling < MAX_TRAVELLING) this.#travelling++;
+      if (this.#batchesInFlight < MAX_BATCHES_IN_FLIGHT) this.#batchesInFlight++;
       else await new Promise<void>((resolve) => this.#queue.push(resolve));
-      if (this.#bundle === bundle) this.#bundle = undefined;
+      if (this.#openBatch === batch) this.#openBatch = undefined;
       return this.#send(raw).finally(() => {
         const next = this.#queue.shift();
         if (next) next();
-        else this.#travelling--;
+        else this.#batchesInFlight--;
       });
     };
-    const bundle: ForwardBatch = { raw, bytes: 0, answers: leave() };
-    this.#bundle = bundle;
-    return bundle;
+    const batch: ForwardBatch = { raw, bytes: 0, answers: dispatch() };
+    this.#openBatch = batch;
+    return batch;
   }
 
   async #send(raw: readonly Bytes[]): Promise<readonly SubmitResult[]> {

@@ -20,7 +20,7 @@ export interface BitcoinFollowerOptions {
   readonly confirmations: number;
   /** Bitcoin's height when the rollup began. Default: 0. */
   readonly fromHeight?: number | undefined;
-  /** See `Rollup.firstReveal`. */
+  /** See `RollupIdentity.firstReveal`. */
   readonly firstReveal?: string | undefined;
   /** Default: 5 s. */
   readonly pollMs?: number;
@@ -82,7 +82,7 @@ export class BitcoinFollower {
     };
     for (; !signal.aborted; await pause(pollMs, signal)) {
       const lag = await round().catch((error: unknown) => {
-        if (isPassing(error) || signal.aborted) return messageOf(error);
+        if (isTransient(error) || signal.aborted) return messageOf(error);
         throw error;
       });
       if (lag !== undefined && lag !== this.lag && !signal.aborted) logger.warn("not following", { reason: lag });
@@ -131,12 +131,12 @@ const verifiedHeight = ({ reader }: Chain, commitments: readonly MinedCommitment
   commitments.findLast(({ batch }) => areEqual(reader.hashAt(batch.last) ?? EMPTY, batch.hash))?.batch.last ?? 0n;
 
 /** Whether to try again without a new block of Bitcoin. */
-const isPassing = (error: unknown): boolean =>
+const isTransient = (error: unknown): boolean =>
   error instanceof BitcoinError || (error instanceof BlockRejectedError && error.code === "missing");
 
 /** A later commitment may replace one that is of no use. */
 function ifUnusable(error: unknown): string {
   if (error instanceof ConflictingChainError) return `${error.message} Empty this node's folder`;
-  if (error instanceof MojaveError && !isPassing(error)) return error.message;
+  if (error instanceof MojaveError && !isTransient(error)) return error.message;
   throw error;
 }

@@ -12,7 +12,7 @@ import { bitcoinReferenceOf } from "../leader/epoch.ts";
 
 /** Blocks of 48 days, and ids of more forced transactions than become due in a week. */
 const MAX_BLOCKS = 1n << 22n;
-const MAX_CLAIMS = 1 << 17;
+const MAX_FORCED_IDS = 1 << 17;
 const PINNED_EVERY = 16n;
 
 interface Position {
@@ -44,7 +44,8 @@ export class Lookahead {
   async find(forcedId: Bytes, fetch: (from: bigint) => Promise<readonly SealedBlock[]>): Promise<boolean> {
     while (!this.isHandledLater(forcedId)) {
       const end = this.#end();
-      if (end.height - this.#options.head().height >= MAX_BLOCKS || this.#forcedIds.size >= MAX_CLAIMS) return false;
+      if (end.height - this.#options.head().height >= MAX_BLOCKS || this.#forcedIds.size >= MAX_FORCED_IDS)
+        return false;
       const blocks = await fetch(end.height + 1n);
       if (blocks.length === 0) return this.isHandledLater(forcedId);
       // Another source may have been quicker.

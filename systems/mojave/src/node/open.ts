@@ -139,11 +139,11 @@ export class MojaveNode {
   get lag(): string | undefined {
     if (this.#fromBitcoin) return this.#fromBitcoin.lag;
     const { checker } = this.#blocks;
-    const held = checker?.rejection ?? checker?.held;
-    if (held?.code === "invalid") return held.message;
+    const rejection = checker?.rejection ?? checker?.lastRejection;
+    if (rejection?.code === "invalid") return rejection.message;
     // A block may wait for a moment, while this node asks Bitcoin.
     const lag = this.#lagBehindSources;
-    return lag && (held?.message ?? lag);
+    return lag && (rejection?.message ?? lag);
   }
 
   /** What the node has checked against Bitcoin. */

@@ -6,7 +6,7 @@ import type { Source } from "./sources.ts";
 
 const RETRY_MS = 1000;
 /** How many transactions to add before other work gets a turn. Recovering the sender of each takes a while. */
-const TOGETHER = 32;
+const MAX_ADDED_AT_ONCE = 32;
 
 /** Passes the source's waiting transactions to `keep` until its signal aborts. Never rejects. */
 export async function followWaiting({ client, signal }: Source, keep: (raw: Bytes) => void): Promise<void> {
@@ -15,7 +15,7 @@ export async function followWaiting({ client, signal }: Source, keep: (raw: Byte
       const { end, raw } = await client.waiting(number);
       for (const [index, each] of raw.entries()) {
         keep(each);
-        if (index % TOGETHER === TOGETHER - 1) await new Promise((resolve) => setImmediate(resolve));
+        if (index % MAX_ADDED_AT_ONCE === MAX_ADDED_AT_ONCE - 1) await new Promise((resolve) => setImmediate(resolve));
       }
       number = end;
     } catch {

@@ -2,7 +2,6 @@
  * The peers that a node syncs from (sources). A DNS name may stand for several pods, and for others later. So names are
  * resolved again and again, and each address is a separate source.
  */
-
 import { lookup } from "node:dns/promises";
 import { joinHostPort } from "@coracle/base/address";
 import { pause } from "@coracle/base/async";
@@ -32,14 +31,14 @@ export interface SourcesOptions {
 }
 
 /** How often names are resolved: while all sources answer, and while one does not. */
-const CALM_MS = 10_000;
-const WORRIED_MS = 1000;
+const RESOLVE_MS = 10_000;
+const RESOLVE_RETRY_MS = 1000;
 const MAX_ADDRESSES = 16;
 
 export class Sources {
   readonly #options: SourcesOptions;
   readonly #known = new Map<string, { readonly source: Source; readonly end: AbortController }>();
-  /** Why a name has no address, by its place. */
+  /** Why a name has no address. */
   readonly #failures = new Map<FeedAddress, unknown>();
 
   constructor(options: SourcesOptions) {
@@ -56,15 +55,15 @@ export class Sources {
    */
   get areDown(): boolean {
     const failures = [...this.#failures.values(), ...this.all.map(({ failure }) => failure)];
-    return failures.length > 0 && failures.every(isNameNotFound);
+    return failures.length > 0 && failures.every(isDown);
   }
 
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const found = await Promise.all(this.#options.addresses.map((address) => this.#lookUp(address)));
       if (!signal.aborted) this.#update(new Map(found.flat().map((address) => [nameOf(address), address])));
-      const isCalm = this.#failures.size === 0 && this.all.every(({ height }) => height !== undefined);
-      await pause(isCalm ? CALM_MS : WORRIED_MS, signal);
+      const allAnswer = this.#failures.size === 0 && this.all.every(({ height }) => height !== undefined);
+      await pause(allAnswer ? RESOLVE_MS : RESOLVE_RETRY_MS, signal);
     }
     for (const name of [...this.#known.keys()]) await this.#remove(name);
   }
@@ -103,10 +102,10 @@ export class Sources {
 
 const nameOf = ({ host, port }: FeedAddress): string => joinHostPort(host, port);
 
-const NOBODY = ["ECONNREFUSED", "ENOTFOUND", "ENODATA"];
+const DOWN_CODES = ["ECONNREFUSED", "ENOTFOUND", "ENODATA"];
 
-function isNameNotFound(failure: unknown): boolean {
+function isDown(failure: unknown): boolean {
   for (let error = failure; error instanceof Error; error = error.cause)
-    if (NOBODY.includes(codeOf(error) ?? "")) return true;
+    if (DOWN_CODES.includes(codeOf(error) ?? "")) return true;
   return false;
 }

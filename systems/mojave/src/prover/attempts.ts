@@ -5,7 +5,7 @@ import { type Batch, encodeBatch } from "../batch/batch.ts";
 import { type Proof, proverOf } from "../batch/proof.ts";
 import { codeOf, MojaveError } from "../errors.ts";
 import type { WitnessStore } from "../witness/store.ts";
-import { askForProof, greet, type ProverClientOptions } from "./client.ts";
+import { askForProof, type ProverClientOptions, ping } from "./client.ts";
 import type { ProofAnswer } from "./protocol.ts";
 import type { ProverPool } from "./provers.ts";
 
@@ -19,10 +19,10 @@ export interface AttemptContext {
 
 /** The pause after a witness could not be created. The reasons, such as a full disk, don't disappear at once. */
 const WITNESS_PAUSE_MS = 60_000;
-/** The pause while all provers are resting or unknown. After that, names are resolved again. */
-const RESTING_MS = 1000;
+/** The pause while all provers are in backoff or unknown. After that, names are resolved again. */
+const NO_PROVER_PAUSE_MS = 1000;
 /** After this time, another prover is asked. */
-const PROOF_LIMIT_MS = 15 * 60_000;
+const PROOF_TIMEOUT_MS = 15 * 60_000;
 
 /** Asks one prover. Rejects with what went wrong. The next attempt may use another prover. */
 export async function attemptProof(
@@ -31,15 +31,15 @@ export async function attemptProof(
   chainId: bigint,
   signal: AbortSignal,
 ): Promise<Proof> {
-  const address = await someProver(provers, signal);
+  const address = await nextProver(provers, signal);
   const use = <T>(work: () => Promise<T>) => provers.use(address, work, () => performance.now());
   // Check first that the prover answers: creating a witness can be much work, and useless without a prover.
-  await use(() => greet(address, client, signal));
+  await use(() => ping(address, client, signal));
   const witness = await witnesses.of(batch, signal, true).catch(async (error: unknown) => {
     await pause(WITNESS_PAUSE_MS, signal);
     throw error;
   });
-  const limit = withTimeout(signal, PROOF_LIMIT_MS);
+  const limit = withTimeout(signal, PROOF_TIMEOUT_MS);
   try {
     return await use(async () => {
       const answer = await askForProof(address, { ...batch, witness }, client, limit);
@@ -54,12 +54,12 @@ export async function attemptProof(
   }
 }
 
-async function someProver(provers: ProverPool, signal: AbortSignal): Promise<string> {
+async function nextProver(provers: ProverPool, signal: AbortSignal): Promise<string> {
   for (;;) {
     signal.throwIfAborted();
     const address = await provers.next(performance.now());
     if (address !== undefined) return address;
-    await pause(RESTING_MS, signal);
+    await pause(NO_PROVER_PAUSE_MS, signal);
     if (!provers.isAnyKnown) throw new MojaveError("unreachable", "No prover in --prover.address can be reached.");
   }
 }

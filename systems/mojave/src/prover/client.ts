@@ -1,5 +1,4 @@
 /** Sends a batch to one prover and gets the proof. */
-
 import { setTimeout as pause } from "node:timers/promises";
 import { encodeRequest, JsonRpcError, type JsonRpcResponse, jsonRpc } from "@coracle/base/json-rpc";
 import { type Bytes, toQuantity } from "@coracle/evm";
@@ -19,10 +18,10 @@ type Body = string | ReadableStream<Uint8Array>;
 const MAX_ANSWER_BYTES = 1 << 20;
 const REQUEST_TIMEOUT_MS = 10_000;
 /** The time allowed for sending a witness. */
-const SEND_LIMIT_MS = 120_000;
+const SEND_TIMEOUT_MS = 120_000;
 
 /** Rejects with `unreachable` unless there is a prover at this address. */
-export async function greet(address: string, { token }: ProverClientOptions, signal: AbortSignal): Promise<void> {
+export async function ping(address: string, { token }: ProverClientOptions, signal: AbortSignal): Promise<void> {
   const { error } = await call(
     address,
     { body: encodeRequest(calls.pending), token, timeoutMs: REQUEST_TIMEOUT_MS },
@@ -48,7 +47,7 @@ export async function askForProof(
   const question = encodeRequest(calls.proof, [jobIdOf(witness)]);
   let { result, error } = await send(question);
   if (error?.code === codes.unknown || error?.code === codes.failed) {
-    ({ error } = await send(ReadableStream.from(sending(number, witness)), SEND_LIMIT_MS));
+    ({ error } = await send(ReadableStream.from(requestPieces(number, witness)), SEND_TIMEOUT_MS));
     result = null;
     if (error?.code === codes.duplicate) error = undefined;
   }
@@ -65,7 +64,7 @@ export async function askForProof(
 const PIECE_BYTES = 3 << 18;
 
 /** Yields the request in pieces. Creating it as a single text would block the leader's thread. */
-function* sending(batchNumber: bigint, witness: Bytes): Generator<Uint8Array> {
+function* requestPieces(batchNumber: bigint, witness: Bytes): Generator<Uint8Array> {
   const input: ProofInput = { batchNumber: toQuantity(batchNumber), witness: "" };
   const whole = encodeRequest(calls.send, [input]);
   const end = whole.lastIndexOf('"');

@@ -1,5 +1,4 @@
 /** The key with which a prover signs. */
-
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Bytes, fromHex, randomAccounts, toHex } from "@coracle/evm";
@@ -10,7 +9,7 @@ import { codeOf, MojaveError } from "../errors.ts";
 /**
  * Reads the key in this folder, or creates it at the first start. Rejects with `config` if the file contains no key.
  */
-export async function keptKey(dir: string): Promise<Bytes> {
+export async function readOrCreateKey(dir: string): Promise<Bytes> {
   const file = join(dir, "prover.key");
   const text = await readText(file).catch((error: unknown) => {
     if (codeOf(error) === "ENOENT") return undefined;

@@ -22,10 +22,10 @@ export interface Prover extends Pick<Listener, "host" | "port"> {
 }
 
 /** The longest time for a job. The largest batches take some minutes on a slow machine. */
-const JOB_LIMIT_MS = 20 * 60_000;
+const JOB_TIMEOUT_MS = 20 * 60_000;
 /** The longest time for a request. Witnesses usually come from the same data centre. */
-const REQUEST_LIMIT_MS = 120_000;
-const CONNECTIONS = 64;
+const REQUEST_TIMEOUT_MS = 120_000;
+const MAX_CONNECTIONS = 64;
 
 /** Rejects with Node's error if the port is in use. */
 export async function openProver(options: ProverOptions): Promise<Prover> {
@@ -35,7 +35,7 @@ export async function openProver(options: ProverOptions): Promise<Prover> {
     capacity,
     settled,
     maxBytes: 2 * MAX_INPUT_BYTES,
-    limitMs: JOB_LIMIT_MS,
+    limitMs: JOB_TIMEOUT_MS,
     execute: ({ number, witness }, signal) => thread.execute({ number, witness, config }, signal),
   });
   const inBase64 = Math.ceil(MAX_INPUT_BYTES / 3) * 4;
@@ -48,8 +48,8 @@ export async function openProver(options: ProverOptions): Promise<Prover> {
     limits: {
       maxBodyBytes: inBase64 + 1024,
       backlogBytes: 2 * inBase64,
-      httpTimeoutMs: REQUEST_LIMIT_MS,
-      maxOpenConnections: CONNECTIONS,
+      httpTimeoutMs: REQUEST_TIMEOUT_MS,
+      maxOpenConnections: MAX_CONNECTIONS,
       batchRequestLimit: 100,
     },
   });

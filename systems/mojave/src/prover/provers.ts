@@ -20,13 +20,13 @@ export function proverAddresses(list: string): readonly URL[] {
   });
 }
 
-const FIRST_REST_MS = 1000;
-const MAX_REST_MS = 60_000;
+const FIRST_BACKOFF_MS = 1000;
+const MAX_BACKOFF_MS = 60_000;
 
 interface ProverRecord {
   jobs: number;
   failures: number;
-  restsUntil: number;
+  retryAt: number;
 }
 
 /** The provers among which the leader spreads its jobs. */
@@ -44,18 +44,18 @@ export class ProverPool {
   isAnyKnown = false;
 
   /**
-   * The prover with the least work among those that have not failed recently. Undefined if all are resting or none is
+   * The prover with the least work among those that have not failed recently. Undefined if all are in backoff or none is
    * known.
    */
   async next(now: number): Promise<string | undefined> {
     const all = await this.#all();
     this.isAnyKnown = all.length > 0;
-    const ready = all.filter((address) => this.#recordOf(address).restsUntil <= now);
+    const ready = all.filter((address) => this.#recordOf(address).retryAt <= now);
     const load = (address: string) => this.#recordOf(address).jobs + this.#recordOf(address).failures;
     return ready.sort((a, b) => load(a) - load(b))[0];
   }
 
-  /** Runs work that uses a prover. A prover that fails rests afterwards, longer each time. */
+  /** Runs work that uses a prover. A prover that fails is not used for a while, longer each time. */
   async use<T>(address: string, work: () => Promise<T>, now: () => number): Promise<T> {
     const record = this.#recordOf(address);
     record.jobs++;
@@ -64,7 +64,7 @@ export class ProverPool {
       record.failures = 0;
       return result;
     } catch (error) {
-      record.restsUntil = now() + Math.min(FIRST_REST_MS * 2 ** record.failures, MAX_REST_MS);
+      record.retryAt = now() + Math.min(FIRST_BACKOFF_MS * 2 ** record.failures, MAX_BACKOFF_MS);
       record.failures++;
       throw error;
     } finally {
@@ -73,7 +73,7 @@ export class ProverPool {
   }
 
   #recordOf(address: string): ProverRecord {
-    const known = this.#records.get(address) ?? { jobs: 0, failures: 0, restsUntil: 0 };
+    const known = this.#records.get(address) ?? { jobs: 0, failures: 0, retryAt: 0 };
     this.#records.set(address, known);
     return known;
   }

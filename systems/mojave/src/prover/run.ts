@@ -6,7 +6,7 @@ import { readNetwork } from "../network/network.ts";
 import { configuredKey } from "../options/private-key.ts";
 import { readSecret } from "../options/token.ts";
 import { serverContext } from "../server-context.ts";
-import { keptKey } from "./key.ts";
+import { readOrCreateKey } from "./key.ts";
 import { openProver, type Prover } from "./open.ts";
 import type { ProverSettings } from "./settings.ts";
 
@@ -14,7 +14,7 @@ import type { ProverSettings } from "./settings.ts";
 export async function runProver(settings: ProverSettings, notes: readonly string[]): Promise<void> {
   const { logger, host, startHealth } = serverContext(settings, notes);
   const { genesis, chainId } = await readNetwork(settings.network);
-  const key = configuredKey(settings["prover.private_key"], process.env) ?? (await keptKey(settings.datadir));
+  const key = configuredKey(settings["prover.private_key"], process.env) ?? (await readOrCreateKey(settings.datadir));
   const health = await startHealth();
   const registers = [health.metrics];
   const jobs = new Counter({

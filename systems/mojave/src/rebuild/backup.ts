@@ -23,7 +23,7 @@ import { policyChange, policyIn } from "../records/policy.ts";
 import type { RecordChange, RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
 import { firstRecords } from "../sequencer/bootstrap.ts";
-import { encodePosition, ownRows, positionIn } from "../sequencer/log-position.ts";
+import { encodePosition, localRecordNames, positionIn } from "../sequencer/log-position.ts";
 import { chainDirIn, recordsDirIn } from "../sequencer/open.ts";
 import { SequencerState } from "../sequencer/state.ts";
 import { DEFAULT_CONFIRMATIONS, walletOf } from "../settlement/committer.ts";
@@ -44,7 +44,7 @@ export interface RebuildOptions {
   readonly bitcoin: Bitcoin;
   /** A height of Bitcoin before the committer got its first coins. Default: 0. */
   readonly fromHeight?: number | undefined;
-  /** See `Rollup.firstReveal`. */
+  /** See `RollupIdentity.firstReveal`. */
   readonly firstReveal?: string | undefined;
   /** The sequencers' newest private key. Not needed with a `backup` that has it. */
   readonly key?: Bytes | undefined;
@@ -97,14 +97,14 @@ export async function rebuild(
   await checker.forget();
   records.write([[recordNames.settlement, encodeLedger(ledger)]]);
   // The next leader's epoch must be above that of every block.
-  const { epoch, index } = positionIn(records, ownRows.recorded);
+  const { epoch, index } = positionIn(records, localRecordNames.recorded);
   const position = encodePosition({ epoch: Math.max(epoch, epochOf(chain.head)), index: index + 1 });
   const policy = policyIn(records);
   // The checks can't be switched off again, so the default for new rollups must not switch them on.
   const checksFrom = hasBackup || records.get(recordNames.checks) ? policy.checksFrom : 0;
   records.write([
-    [ownRows.recorded, position],
-    [ownRows.flushed, position],
+    [localRecordNames.recorded, position],
+    [localRecordNames.flushed, position],
     // The backup may be from before the data was switched on.
     policyChange({ ...policy, checksFrom, dataFrom: policy.dataFrom || 1 }),
   ]);

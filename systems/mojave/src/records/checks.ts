@@ -68,5 +68,5 @@ const isValid = ({ chain, start, script, from, confirmations, withdrawal }: Acti
   isWithin(confirmations, 1, 144) &&
   isWithin(withdrawal, 0, Number.MAX_SAFE_INTEGER);
 
-/** The account of the credit of nothing that comes before a return, and names its withdrawal. */
+/** A refund follows a mint of zero coins whose recipient is the withdrawal's number. This is that recipient. */
 export const labelOf = (withdrawal: bigint): Address => toWord(withdrawal).slice(-PIECE_BYTES);

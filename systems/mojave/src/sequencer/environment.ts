@@ -37,7 +37,7 @@ type CandidacyCheck = (
 ) => Candidacy;
 
 /** The fixed name of a sequencer that is alone, so that its folder can be moved to another machine. */
-const ALONE = "standalone";
+const STANDALONE_ID = "standalone";
 const LEASE = "sequencer-leader";
 /** The label in the manifests. */
 const SELECTOR = "app=mojave-sequencer";
@@ -52,9 +52,17 @@ export async function detectEnvironment(
 }
 
 function alone(candidacy: CandidacyCheck, logger: Logger): ClusterEnvironment {
-  const identity = { name: ALONE, incarnation: ALONE };
+  const identity = { name: STANDALONE_ID, incarnation: STANDALONE_ID };
   const arbiter = createElection({ access: memoryLease(LEASE), identity, candidacy, logger });
-  return { id: ALONE, lease: LEASE, arbiter, peers: undefined, proof: undefined, hostOf: () => undefined, phases: [] };
+  return {
+    id: STANDALONE_ID,
+    lease: LEASE,
+    arbiter,
+    peers: undefined,
+    proof: undefined,
+    hostOf: () => undefined,
+    phases: [],
+  };
 }
 
 async function inKubernetes(port: number, candidacy: CandidacyCheck, logger: Logger): Promise<ClusterEnvironment> {

@@ -7,7 +7,7 @@ import type { Position } from "@coracle/lease-log";
 import type { Records } from "../records/records.ts";
 
 /** Records that each sequencer has for itself. No command changes them. */
-export const ownRows = {
+export const localRecordNames = {
   /** The last entry whose changes are in the records. */
   recorded: "log/recorded",
   /** The last entry whose effects were all on disk when this was written. */

@@ -38,12 +38,12 @@ export async function openMember({ settings, network, host, metrics, logger }: M
   let opened: Sequencer | undefined;
   const candidacy: Parameters<typeof detectEnvironment>[1] = (record) =>
     opened?.log.candidacy(record) ?? { abstain: "still starting", retryMs: START_RETRY_MS };
-  const around = await detectEnvironment(replicationPort, candidacy, logger);
-  const addressOf = rpcAddresses(around, settings["http.port"]);
-  const known = around.peers && (await rememberPeers(dir, around.peers));
+  const environment = await detectEnvironment(replicationPort, candidacy, logger);
+  const addressOf = rpcAddresses(environment, settings["http.port"]);
+  const known = environment.peers && (await rememberPeers(dir, environment.peers));
   const disk = watchDisk(dir);
   const sequencer = await openSequencer({
-    ...around,
+    ...environment,
     ...{ dir, host, replicationPort, minInSync, fastFailover, network, logger },
     retainedBlocks: settings.minRetainBlocks,
     batchBlocks: batchLimits(settings.batch_time, settings.block_time).blocks,
@@ -52,18 +52,18 @@ export async function openMember({ settings, network, host, metrics, logger }: M
     tls: membersTls ? undefined : false,
     forward: forwardTo(addressOf),
     isFull: () => disk.isFull,
-    metrics: { ...metrics, inSyncChanged: logProtection(around.id, logger) },
+    metrics: { ...metrics, inSyncChanged: warnWhenAlone(environment.id, logger) },
   });
   opened = sequencer;
-  const others = () => sequencer.log.status().inSync.filter((id) => id !== around.id);
+  const others = () => sequencer.log.status().inSync.filter((id) => id !== environment.id);
   return {
     sequencer,
-    election: around.arbiter,
+    election: environment.arbiter,
     times: () => timesOf(others().map(addressOf)),
     phases: [
       { name: "disk", stop: () => disk.stop() },
-      ...around.phases,
-      { name: "election", start: () => around.arbiter.start(), stop: () => around.arbiter.stop() },
+      ...environment.phases,
+      { name: "election", start: () => environment.arbiter.start(), stop: () => environment.arbiter.stop() },
       { name: "stores", stop: () => sequencer.close() },
       { name: "node_config.json", stop: () => known?.save() },
     ],
@@ -78,7 +78,7 @@ const rpcAddresses =
   };
 
 /** Warns when a sequencer is the only one in sync, because its disk then has the only copy of new blocks. */
-function logProtection(id: string, logger: Logger): NonNullable<LogMetrics["inSyncChanged"]> {
+function warnWhenAlone(id: string, logger: Logger): NonNullable<LogMetrics["inSyncChanged"]> {
   let wasAlone = false;
   return (members) => {
     const isAlone = members.length === 1 && members[0] === id;

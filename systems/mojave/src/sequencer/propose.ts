@@ -5,7 +5,7 @@ import { type Command, encodeCommand } from "./command.ts";
 import type { Outcome } from "./state.ts";
 
 /** The errors with which the term is over, or about to be. After any other error it continues. */
-const ENDS = ["not-primary", "indeterminate", "closed", "failed"];
+const TERM_END_CODES = ["not-primary", "indeterminate", "closed", "failed"];
 
 /**
  * Resolves once every in-sync sequencer has the command.
@@ -17,7 +17,7 @@ export async function propose(log: Pick<ReplicatedLog, "propose">, command: Comm
   const { refused } = await log.propose(encodeCommand(command)).then(
     (outcome) => outcome as Outcome,
     (cause: unknown) => {
-      const isOver = ENDS.includes(codeOf(cause) ?? "");
+      const isOver = TERM_END_CODES.includes(codeOf(cause) ?? "");
       throw new MojaveError(isOver ? "not-leader" : "refused", messageOf(cause), { cause });
     },
   );

@@ -31,17 +31,17 @@ export function* encodeSnapshot({ waiting, records, chain }: Snapshot): Generato
 }
 
 function* recordParts(records: Iterable<NamedValue>): Generator<Bytes> {
-  let gathered: Bytes[][] = [];
+  let rows: Bytes[][] = [];
   let size = 0;
   for (const [name, value] of records) {
-    gathered.push([Buffer.from(name), value]);
+    rows.push([Buffer.from(name), value]);
     size += name.length + value.length;
     if (size < PART_BYTES) continue;
-    yield part(gathered);
-    gathered = [];
+    yield part(rows);
+    rows = [];
     size = 0;
   }
-  if (gathered.length > 0) yield part(gathered);
+  if (rows.length > 0) yield part(rows);
 }
 
 function part(content: RlpInput): Bytes {
@@ -81,7 +81,7 @@ const bad = (why: string): MojaveError => new MojaveError("invalid", `This is no
 
 class Input {
   readonly #chunks: AsyncIterator<Bytes>;
-  #held: Buffer = Buffer.alloc(0);
+  #buffered: Buffer = Buffer.alloc(0);
 
   constructor(chunks: AsyncIterable<Bytes>) {
     this.#chunks = chunks[Symbol.asyncIterator]();
@@ -95,21 +95,21 @@ class Input {
   }
 
   async *rest(): AsyncGenerator<Bytes> {
-    if (this.#held.length > 0) yield this.#held;
+    if (this.#buffered.length > 0) yield this.#buffered;
     for (let next = await this.#chunks.next(); !next.done; next = await this.#chunks.next()) yield next.value;
   }
 
   async #take(length: number): Promise<Buffer> {
-    const parts = [this.#held];
-    let size = this.#held.length;
+    const parts = [this.#buffered];
+    let size = this.#buffered.length;
     while (size < length) {
       const { value, done } = await this.#chunks.next();
       if (done) throw bad("it is cut short");
       parts.push(Buffer.from(value.buffer, value.byteOffset, value.length));
       size += value.length;
     }
-    const all = parts.length === 1 ? this.#held : Buffer.concat(parts);
-    this.#held = all.subarray(length);
+    const all = parts.length === 1 ? this.#buffered : Buffer.concat(parts);
+    this.#buffered = all.subarray(length);
     return all.subarray(0, length);
   }
 }

@@ -36,7 +36,7 @@ import { oldSeals } from "../records/seals.ts";
 import { markFinality } from "../settlement/finality.ts";
 import { recordedFinality } from "../settlement/status.ts";
 import { type Command, decodeCommand } from "./command.ts";
-import { encodePosition, ORIGIN, ownRows, positionIn } from "./log-position.ts";
+import { encodePosition, localRecordNames, ORIGIN, positionIn } from "./log-position.ts";
 import { encodeSnapshot, readSnapshot } from "./snapshot.ts";
 
 /** If a block was not added, `refused` says why. */
@@ -73,16 +73,16 @@ export class SequencerState implements StateMachine {
    * Committed entries that are left for later turns. A sequencer that was away for long has many to apply, but must
    * answer the others meanwhile.
    */
-  #rest: readonly Entry[] = [];
+  #unapplied: readonly Entry[] = [];
 
   constructor(options: StateOptions) {
     this.#options = options;
     this.checkpoints = new Checkpoints(options.chainDir);
-    this.#applied = positionIn(options.records, ownRows.flushed);
-    this.#recorded = positionIn(options.records, ownRows.recorded);
+    this.#applied = positionIn(options.records, localRecordNames.flushed);
+    this.#recorded = positionIn(options.records, localRecordNames.recorded);
     this.#markFinality();
-    const waiting = options.records.get(ownRows.pool);
-    if (waiting) for (const raw of decodeRlp(waiting) as readonly Bytes[]) this.#wait(raw);
+    const waiting = options.records.get(localRecordNames.pool);
+    if (waiting) for (const raw of decodeRlp(waiting) as readonly Bytes[]) this.#addToPool(raw);
   }
 
   applied(): Position {
@@ -101,7 +101,7 @@ export class SequencerState implements StateMachine {
 
   /** The number of entries that are committed but not yet applied. */
   get backlog(): number {
-    return this.#rest.length;
+    return this.#unapplied.length;
   }
 
   /**
@@ -118,25 +118,25 @@ export class SequencerState implements StateMachine {
       this.#applied = at;
       if ((performance.now() >= end || (queue?.length ?? 0) > MAX_UNWRITTEN) && !isLeading()) break;
     }
-    this.#rest = entries.slice(outcomes.length);
-    if (this.#rest.length > 0) this.#goOn(this.#rest);
+    this.#unapplied = entries.slice(outcomes.length);
+    if (this.#unapplied.length > 0) this.#applyLater(this.#unapplied);
     for (const listener of this.#listeners) listener();
     return outcomes;
   }
 
-  #goOn(rest: readonly Entry[]): void {
+  #applyLater(unapplied: readonly Entry[]): void {
     const { isLeading = () => true, node } = this.#options;
-    const goOn = () => {
+    const resume = () => {
       // Stop if newer entries have come. On a leader, the log itself passes the entries.
-      if (this.#rest === rest && !isLeading()) this.apply(rest);
+      if (this.#unapplied === unapplied && !isLeading()) this.apply(unapplied);
     };
-    void Promise.resolve(node.chain.settled()).then(() => setImmediate(goOn));
+    void Promise.resolve(node.chain.settled()).then(() => setImmediate(resume));
   }
 
   #perform(command: Command, at: Position): Outcome {
     if (command.kind === "block") return this.#addBlock(this.#decode(command.block), command.seal, at);
     if (command.kind === "records") this.#record(command.changes, at);
-    else for (const [index, raw] of command.raw.entries()) this.#wait(raw, command.senders?.[index]);
+    else for (const [index, raw] of command.raw.entries()) this.#addToPool(raw, command.senders?.[index]);
     return DONE;
   }
 
@@ -149,7 +149,7 @@ export class SequencerState implements StateMachine {
 
   #record(changes: readonly RecordChange[], at: Position): void {
     if (at.index <= this.#recorded.index) return;
-    this.#options.records.write([...changes, [ownRows.recorded, encodePosition(at)]]);
+    this.#options.records.write([...changes, [localRecordNames.recorded, encodePosition(at)]]);
     this.#recorded = at;
     if (changes.some(([name]) => name === recordNames.settlement)) this.#markFinality();
   }
@@ -168,8 +168,8 @@ export class SequencerState implements StateMachine {
     if (!isNew && !(present && areEqual(present, hash)))
       return { refused: `block ${number} builds on ${toHex(parentHash)}, and the head is ${toHex(chain.headHash)}` };
     const isRecorded = at.index <= this.#recorded.index || records.get(recordNames.seal(number)) !== undefined;
-    const isOwed = isRecorded || areCreditsDue(block, records);
-    if (!isOwed) return { refused: `block ${number} pays out other credits than those that are due` };
+    const areCreditsValid = isRecorded || areCreditsDue(block, records);
+    if (!areCreditsValid) return { refused: `block ${number} pays out other credits than those that are due` };
     if (isNew) chain.add(this.#executed(block, hash));
     if (!isRecorded)
       this.#record(
@@ -198,7 +198,7 @@ export class SequencerState implements StateMachine {
    * Adds a waiting transaction to the pool. Ignores its errors, since the leader has already reported them to the
    * sender.
    */
-  #wait(raw: Bytes, sender?: Address): void {
+  #addToPool(raw: Bytes, sender?: Address): void {
     const { node } = this.#options;
     // On the leader, the pool already has the transaction.
     if (node.pool.get(keccak256(raw))) return;
@@ -231,7 +231,7 @@ export class SequencerState implements StateMachine {
 
   async restore(at: Position, chunks: AsyncIterable<Bytes>): Promise<void> {
     const { records, node } = this.#options;
-    this.#rest = [];
+    this.#unapplied = [];
     // Remove the records first. Without them, a sequencer counts as empty, whatever else is on its disk.
     records.replace([]);
     await records.flush();
@@ -246,12 +246,12 @@ export class SequencerState implements StateMachine {
     await node.chain.restore(snapshot.chain());
     this.#markFinality();
     await records.flush();
-    for (const raw of snapshot.waiting) this.#wait(raw);
+    for (const raw of snapshot.waiting) this.#addToPool(raw);
     const position = encodePosition(at);
     records.write([
-      [ownRows.recorded, position],
-      [ownRows.flushed, position],
-      [ownRows.pool, encodeRlp(snapshot.waiting)],
+      [localRecordNames.recorded, position],
+      [localRecordNames.flushed, position],
+      [localRecordNames.pool, encodeRlp(snapshot.waiting)],
     ]);
     await records.flush();
     this.#applied = this.#recorded = at;
@@ -265,14 +265,14 @@ export class SequencerState implements StateMachine {
     await node.chain.flush();
     await records.flush();
     records.write([
-      [ownRows.flushed, encodePosition(at)],
-      [ownRows.pool, waiting],
+      [localRecordNames.flushed, encodePosition(at)],
+      [localRecordNames.pool, waiting],
     ]);
     await records.flush();
   }
 }
 
-const isOwn = (name: string): boolean => Object.values<string>(ownRows).includes(name);
+const isOwn = (name: string): boolean => Object.values<string>(localRecordNames).includes(name);
 
 const areCreditsDue = ({ withdrawals = [] }: Block, records: RecordStore): boolean => {
   const due = creditsDue(records);

@@ -85,7 +85,7 @@ export class Submission {
         try {
           return await this.#once(raw, senders);
         } catch (error) {
-          if (!isPassing(error) || performance.now() > end) throw error;
+          if (!isTransient(error) || performance.now() > end) throw error;
           await pause(RETRY_MS);
         }
       }
@@ -198,7 +198,7 @@ export class Submission {
   }
 }
 
-const isPassing = (error: unknown): boolean => ["not-leader", "unreachable"].includes(codeOf(error) ?? "");
+const isTransient = (error: unknown): boolean => ["not-leader", "unreachable"].includes(codeOf(error) ?? "");
 
 function inGroups<T extends { readonly encoded: Bytes }>(transactions: readonly T[]): readonly (readonly T[])[] {
   const groups: T[][] = [];

@@ -2,7 +2,6 @@
  * Slows the blocks down while Bitcoin can't keep up with their transactions. What is not on Bitcoin yet can't be
  * rebuilt from it, and withdrawals wait behind it.
  */
-
 import { setImmediate } from "node:timers/promises";
 import { pause } from "@coracle/base/async";
 import type { Block, Chain, ChainNode, Hash } from "@coracle/evm";
@@ -25,7 +24,7 @@ export const THROTTLED_BYTES_PER_SECOND = 300;
 /** The largest transaction fits after a while. */
 const MAX_SAVED_BYTES = 256 << 10;
 /** The share of the limit at which the blocks get their full size again. */
-const RELIEF = 0.9;
+const LOW_WATERMARK = 0.9;
 const BLOCKS_AT_ONCE = 64n;
 
 const sizeOf = ({ transactions }: Block): number => transactions.reduce((sum, { encoded }) => sum + encoded.length, 0);
@@ -55,7 +54,7 @@ export const createBacklogTask = ({ maxBytes, pollMs = 1_000 }: BacklogOptions):
 /** Records it, so that every sequencer's status shows it, and the next leader is slow from its first block on. */
 async function publish({ records, record, logger }: Term, bytes: number, maxBytes: number): Promise<void> {
   const wasSlow = records.get(recordNames.throttled) !== undefined;
-  const isSlow = bytes > (wasSlow ? RELIEF : 1) * maxBytes;
+  const isSlow = bytes > (wasSlow ? LOW_WATERMARK : 1) * maxBytes;
   if (isSlow === wasSlow) return;
   const reason = `blocks take only ${THROTTLED_BYTES_PER_SECOND} bytes a second, because Bitcoin is behind by more than ${maxBytes} bytes of transactions (BITCOIN_MAX_BACKLOG)`;
   if (isSlow) logger.warn("the blocks slow down", { reason });

@@ -93,7 +93,7 @@ function contentOf({ chainId, batch, proof, span }: Commitment): Bytes {
  * The commitment that an input reveals. Undefined if it reveals none, whatever it contains.
  *
  * Bitcoin runs no script of an unknown leaf version, so anybody could reveal a copy in one. It also runs none for an
- * output of an unknown witness version, which the input does not show. See `Rollup.firstReveal`.
+ * output of an unknown witness version, which the input does not show. See `RollupIdentity.firstReveal`.
  */
 export function commitmentIn(witness: readonly Bytes[]): FoundCommitment | undefined {
   const [signature, script, control] = witness;

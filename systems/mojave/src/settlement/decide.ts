@@ -68,7 +68,7 @@ interface ChainPosition extends Pick<SignDecision, "inscription" | "from"> {
  * By how much to raise the fee rate. A replacement must pay the old fee, plus at least one satoshi for each of its own
  * virtual bytes.
  */
-const RAISE = 1.5;
+const FEE_BUMP_FACTOR = 1.5;
 /** Bitcoin Core takes a transaction that pays over 10,000 satoshis for each virtual byte for a mistake. */
 const MAX_OWN_RATE = 9_000;
 /** The virtual bytes of a pair besides its script, if its commit spends the most coins that it may. */
@@ -76,7 +76,7 @@ const MAX_PAIR_OVERHEAD = 1_500;
 
 export function decide(state: DecisionInput): Decision {
   if (state.refused) return afterRefusal(state, state.refused);
-  return (state.isStuck ? raised(state) : undefined) ?? nextInscription(state);
+  return (state.isStuck ? bumpFee(state) : undefined) ?? nextInscription(state);
 }
 
 /** Whether the commitment chain ends with the commit of this inscription. */
@@ -95,21 +95,21 @@ function afterRefusal(state: DecisionInput, { entry, transaction, reason }: Refu
   if (!/fee not met|insufficient fee/.test(reason))
     return { problem: `Bitcoin refuses transaction ${transaction.id} of batch ${batch}: ${reason}` };
   const paid = Number(transaction.fee) / transaction.size;
-  const rate = Math.min(state.maxFeeRate, Math.max(state.feeRate, paid * RAISE));
+  const rate = Math.min(state.maxFeeRate, Math.max(state.feeRate, paid * FEE_BUMP_FACTOR));
   if (rate <= paid)
     return {
       problem: `Batch ${batch} waits: Bitcoin wants higher fees than ${state.maxFeeRate} satoshis for each virtual byte, which is the most allowed.`,
     };
   // A commit may have to outbid a conflicting transaction with all that follows it. Its reveal, which is far larger, need not.
   if (transaction === pair.commit) return wholePair(state, entry, rate);
-  return withReveal(state, entry, pair.commit, commitOf(pair.reveal), atRate(rate)) ?? anew(state, entry);
+  return withReveal(state, entry, pair.commit, commitOf(pair.reveal), atRate(rate)) ?? withNewCommit(state, entry);
 }
 
 /**
  * Raises the fee of the last reveal so that it pays for all unconfirmed transactions before it. Miners then take them
  * together.
  */
-function raised(state: DecisionInput): Decision {
+function bumpFee(state: DecisionInput): Decision {
   const { pending, feeRate, maxFeeRate } = state;
   const last = pending.entries.at(-1);
   if (!last) return undefined;
@@ -117,7 +117,7 @@ function raised(state: DecisionInput): Decision {
   const waiting = pending.entries.flatMap((entry) => entry.waiting);
   const size = sizeOf(waiting);
   const paid = waiting.reduce((sum, each) => sum + each.fee, 0n);
-  const rate = Math.min(maxFeeRate, Math.max(feeRate, (Number(paid) / size) * RAISE));
+  const rate = Math.min(maxFeeRate, Math.max(feeRate, (Number(paid) / size) * FEE_BUMP_FACTOR));
   const [wanted, highest] = [atRate(rate)(size) - paid + reveal.fee, atRate(MAX_OWN_RATE)(reveal.size)];
   const fee = wanted < highest ? wanted : highest;
   if (fee < reveal.fee + BigInt(reveal.size)) return undefined;
@@ -130,7 +130,7 @@ function nextInscription(state: DecisionInput): Decision {
   if (!inscription || !hasRoom(pending, inscription.script.length / 4 + MAX_PAIR_OVERHEAD)) return undefined;
   const position = { inscription, from: end, pair: earlier };
   if (end && isCommitted(inscription, end, wallet))
-    return withReveal(state, position, earlier?.commit, end, atRate(feeRate)) ?? anew(state, position);
+    return withReveal(state, position, earlier?.commit, end, atRate(feeRate)) ?? withNewCommit(state, position);
   if (!end?.commits || end.leaf) return wholePair(state, position, feeRate);
   return {
     problem: `Transaction ${end.txid} spent the committer's coins, and is none of its own. Another program must have used its key.`,
@@ -138,7 +138,7 @@ function nextInscription(state: DecisionInput): Decision {
 }
 
 /** The commit has too few coins for its reveal. Once it is in a block, another commit can spend it, and add coins. */
-const anew = (state: DecisionInput, position: ChainPosition): Decision =>
+const withNewCommit = (state: DecisionInput, position: ChainPosition): Decision =>
   position.from?.leaf ? wholePair(state, position, state.feeRate) : withoutCoins(state, position);
 
 /** `rate` is that of the commit. */

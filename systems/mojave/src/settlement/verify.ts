@@ -55,7 +55,7 @@ export interface VerifyOptions {
   readonly sequencer?: Address | undefined;
   /** The height on Bitcoin from which to look for commitments. Default: 0. */
   readonly fromHeight?: number | undefined;
-  /** See `Rollup.firstReveal`. */
+  /** See `RollupIdentity.firstReveal`. */
   readonly firstReveal?: string | undefined;
 }
 

@@ -8,7 +8,7 @@ import { readNetwork } from "../../src/network/network.ts";
 import { pay } from "../../src/operator/pay.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { openRecords } from "../../src/records/store.ts";
-import { ownRows } from "../../src/sequencer/log-position.ts";
+import { localRecordNames } from "../../src/sequencer/log-position.ts";
 import { TestSequencers } from "../support/sequencers.ts";
 import { tempDir } from "../support/temporary.ts";
 
@@ -35,7 +35,7 @@ async function* stream(parts: readonly Bytes[]): AsyncGenerator<Bytes> {
 
 it("a restore preserves another rollup's data folder, whose key may hold coins, but not its own rollup's", async () => {
   const kept: string[] = [];
-  const options = { dir: join(work, "two"), id: "a", network: await readNetwork(), kept: (dir) => kept.push(dir) };
+  const options = { dir: join(work, "two"), id: "a", network: await readNetwork(), onKept: (dir) => kept.push(dir) };
   await replaceByBackup(options, stream(chunks));
   await replaceByBackup(options, stream(chunks));
   expect(kept).toEqual([]);
@@ -55,9 +55,9 @@ it("a restore preserves another rollup's data folder, whose key may hold coins, 
 
 it("a restore does not preserve the folder of a sequencer that never had a key", async () => {
   const kept: string[] = [];
-  const options = { dir: join(work, "empty"), id: "a", network: await readNetwork(), kept: (dir) => kept.push(dir) };
+  const options = { dir: join(work, "empty"), id: "a", network: await readNetwork(), onKept: (dir) => kept.push(dir) };
   const records = openRecords(join(options.dir, "records"));
-  records.write(Object.values(ownRows).map((name) => [name, Uint8Array.of(0xc0)]));
+  records.write(Object.values(localRecordNames).map((name) => [name, Uint8Array.of(0xc0)]));
   await records.close();
   await replaceByBackup(options, stream(chunks));
   expect(kept).toEqual([]);
@@ -65,7 +65,7 @@ it("a restore does not preserve the folder of a sequencer that never had a key",
 
 it("a restore preserves a folder whose key was rotated after the backup", async () => {
   const kept: string[] = [];
-  const options = { dir: join(work, "later"), id: "a", network: await readNetwork(), kept: (dir) => kept.push(dir) };
+  const options = { dir: join(work, "later"), id: "a", network: await readNetwork(), onKept: (dir) => kept.push(dir) };
   await replaceByBackup(options, stream(chunks));
   const records = openRecords(join(options.dir, "records"));
   records.write([[recordNames.laterKey(2n), new Uint8Array(32).fill(7)]]);

@@ -45,7 +45,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken build"
       'decideInclusion(node, raw, header.timestamp) === "drop"',
       "true",
     ],
-    ["believes the timestamps", "checks/checker", " && number < this.#found.highest", ""],
+    ["believes the timestamps", "checks/checker", " && number < this.#overdueSeen.highest", ""],
     ["has a later deadline", "checks/checker", "first.due <= height", "first.due < height"],
     [
       "stops sequencers that were down",

@@ -7,7 +7,7 @@ const well = {
   sinceBlockMs: 900,
   blockMs: 1000,
   failing: undefined,
-  excuse: undefined,
+  pauseReason: undefined,
   successors: ["b"],
   stepDowns: undefined,
 };
@@ -24,7 +24,7 @@ it("a leader steps down when no block is produced, or a vital task keeps failing
 });
 
 it("a leader does not step down while no block is due", () => {
-  expect(assess({ ...stalled, excuse: "paused" })).toEqual({ isFit: true });
+  expect(assess({ ...stalled, pauseReason: "paused" })).toEqual({ isFit: true });
 });
 
 it("leadership does not flap between unhealthy sequencers", () => {

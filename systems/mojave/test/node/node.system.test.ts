@@ -182,17 +182,17 @@ it("a node is not ready once the chain has gone on while its checker reads Bitco
   const stopping = new AbortController();
   const stopped = once(stopping.signal, "abort").then(() => undefined);
   const checker = {
-    held: undefined as BlockRejectedError | undefined,
+    lastRejection: undefined as BlockRejectedError | undefined,
     update: () => stopped,
     admit({ header }) {
       if (header.number === 1n) return undefined;
-      checker.held = new BlockRejectedError("missing", "Block 2 waits for Bitcoin");
-      throw checker.held;
+      checker.lastRejection = new BlockRejectedError("missing", "Block 2 waits for Bitcoin");
+      throw checker.lastRejection;
     },
   };
   const held = await follow("held", [(await serve(ahead)).port], { openChecker: async () => checker as never });
   ends.push(async () => stopping.abort());
-  await expect.poll(() => checker.held).toBeDefined();
+  await expect.poll(() => checker.lastRejection).toBeDefined();
   expect(held.lag).toBeUndefined();
   ahead.mine(20);
   await expect.poll(() => held.lag).toBe("Block 2 waits for Bitcoin");

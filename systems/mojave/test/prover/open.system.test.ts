@@ -1,6 +1,6 @@
 import { encodeBlock, encodeWitness, randomAccounts } from "@coracle/evm";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { greet } from "../../src/prover/client.ts";
+import { ping } from "../../src/prover/client.ts";
 import { openProver } from "../../src/prover/open.ts";
 import { chainId, config, prover, rollup } from "./support.ts";
 
@@ -52,8 +52,8 @@ it("a prover requires its token, if it has one", async () => {
   const one = await openProver({ ...options, token: "open sesame" });
   const address = `http://127.0.0.1:${one.port}`;
   const { signal } = new AbortController();
-  await expect(greet(address, { token: undefined, pollMs: 1 }, signal)).rejects.toThrow("PROVER_TOKEN");
-  await expect(greet(address, { token: "open", pollMs: 1 }, signal)).rejects.toThrow("401");
-  await greet(address, { token: "open sesame", pollMs: 1 }, signal);
+  await expect(ping(address, { token: undefined, pollMs: 1 }, signal)).rejects.toThrow("PROVER_TOKEN");
+  await expect(ping(address, { token: "open", pollMs: 1 }, signal)).rejects.toThrow("401");
+  await ping(address, { token: "open sesame", pollMs: 1 }, signal);
   await one.stop();
 });

@@ -2,7 +2,7 @@
  * A simulated chain with Bitcoin's transactions, for tests. Only the test mines blocks, signatures are not checked, and
  * blocks can be undone.
  */
-import { createHash, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import type { Bytes } from "@coracle/evm";
 import { RawTx } from "@scure/btc-signer";
 import {
