@@ -26,6 +26,8 @@ export interface ProcessGroupOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Returns the port at which others reach a member, given the member's own port; default: the same port. */
   readonly reachedAt?: (port: number) => Promise<number>;
+  /** Called with each line that a member writes. */
+  readonly onLine?: (name: string, line: string) => void;
 }
 
 export interface MemberProcess {
@@ -82,7 +84,7 @@ export class ProcessGroup implements AsyncDisposable {
   async start(name: string): Promise<MemberProcess> {
     const running = this.#members.get(name);
     if (running) return running;
-    const { dir, size = 3, flags = [], env = {} } = this.#options;
+    const { dir, size = 3, flags = [], env = {}, onLine } = this.#options;
     const { port, etcdPort, reachedAt } = await this.#portsOf(name);
     const address = `${HOST}:${reachedAt}`;
     const ports = ["--port", String(port), "--etcd-port", String(etcdPort), "--advertise", address];
@@ -104,6 +106,7 @@ export class ProcessGroup implements AsyncDisposable {
     for (const stream of [child.stdout, child.stderr])
       stream.on("data", (chunk: Buffer) => {
         output = (output + chunk).slice(-200_000);
+        for (const line of String(chunk).split("\n")) if (line !== "") onLine?.(name, line);
       });
     const exited = new Promise<number | null>((resolve) => child.once("exit", resolve));
     const member: MemberProcess = {
