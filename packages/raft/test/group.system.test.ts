@@ -43,6 +43,16 @@ describe("a group of one", () => {
     expect(await again.raft.propose(bytes("c"))).toBe(3);
     expect(again.machine.list).toEqual(["a", "b", "c"]);
   });
+
+  it("reports each round of read barriers to the metrics", async () => {
+    const waitsMs: number[] = [];
+    const { raft } = (await open(1, { metrics: { readBarrier: (ms) => waitsMs.push(ms) } })).get(1);
+    const startedAt = performance.now();
+    await Promise.all([raft.readBarrier(), raft.readBarrier()]);
+    expect(waitsMs).toHaveLength(1);
+    expect(waitsMs[0]).toBeGreaterThan(0);
+    expect(waitsMs[0]).toBeLessThanOrEqual(performance.now() - startedAt);
+  });
 });
 
 describe("a group of three", () => {

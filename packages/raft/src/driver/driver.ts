@@ -89,6 +89,7 @@ export class RaftDriver implements OpenRaft {
         readIndex: () => this.#calls.readIndex(),
         waitFor: (index) => this.#applier.waitFor(index),
         pause: () => this.#calls.nextLeader(timing.heartbeatMs),
+        served: (ms) => metrics.readBarrier?.(ms),
       },
       timing.requestMs,
       limits.maxReads,

@@ -14,6 +14,8 @@ export interface ReadSource {
   waitFor(index: number): Promise<void>;
   /** Resolves after a while, or as soon as there may be another leader. */
   pause(): Promise<void>;
+  /** Called once for each round that succeeds, with the longest wait among its callers. */
+  served(waitMs: number): void;
 }
 
 export class ReadBarriers {
@@ -64,7 +66,12 @@ export class ReadBarriers {
     try {
       const index = await this.#source.readIndex();
       void this.#source.waitFor(index).then(() => {
-        for (const { resolve } of callers) resolve();
+        let oldestAt = Infinity;
+        for (const { at, resolve } of callers) {
+          oldestAt = Math.min(oldestAt, at);
+          resolve();
+        }
+        this.#source.served(this.#source.now() - oldestAt);
       });
       return undefined;
     } catch (error) {
