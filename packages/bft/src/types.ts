@@ -98,8 +98,8 @@ export interface Application {
    */
   lastHeight?(): Promise<bigint>;
   /**
-   * Receives what another node's application sent with `Bft.tell`. Anybody who may connect can send anything, in any
-   * order and repeatedly.
+   * Receives what another node's application sent with `Bft.broadcast`. Anybody who may connect can send anything, in
+   * any order and repeatedly.
    */
   onBroadcast?(data: Uint8Array): void;
   /** @deprecated Use `onBroadcast`. */

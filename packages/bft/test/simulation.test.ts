@@ -91,8 +91,8 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the consensus co
       [
         change(
           "gossip.ts",
-          "const isTrue = isCommitted(config, chain.validators, next.commit);",
-          "const isTrue = true;",
+          "const hasQuorum = isCommitted(config, chain.validators, next.commit);",
+          "const hasQuorum = true;",
         ),
       ],
     ],

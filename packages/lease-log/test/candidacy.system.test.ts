@@ -196,7 +196,7 @@ describe("a Lease that was rolled back to an older state", () => {
    */
   function putBack() {
     const node = new Stepper({ meta: seen });
-    node.step({ type: "lease", observed: leaseAt(6), isKept: false });
+    node.step({ type: "lease", observed: leaseAt(6), shouldPersist: false });
     const { now } = node;
     node.probe("b", 4);
     return { node, now };
@@ -221,8 +221,8 @@ describe("a Lease that was rolled back to an older state", () => {
 
   it("is detectable: the newest Lease is persisted periodically, and at once if it excludes this node", () => {
     const node = new Stepper();
-    expect(node.step({ type: "lease", observed: leaseAt(8), isKept: false }).backgroundMeta).toBeUndefined();
-    expect(node.step({ type: "lease", observed: leaseAt(9), isKept: true }).backgroundMeta?.lease).toEqual({
+    expect(node.step({ type: "lease", observed: leaseAt(8), shouldPersist: false }).backgroundMeta).toBeUndefined();
+    expect(node.step({ type: "lease", observed: leaseAt(9), shouldPersist: true }).backgroundMeta?.lease).toEqual({
       epoch: 4,
       renewal: 9,
     });

@@ -6,7 +6,7 @@ it("LeaseWatch reports each renewal of the Lease once, and marks one for persist
   const told = [];
   let now = 0;
   const core = { isPrimarySilent: () => false, mayTakeEarly: () => false, isUndisputed: () => true };
-  const submit = ({ observed, isKept }) => told.push([observed.renewal, isKept]);
+  const submit = ({ observed, shouldPersist }) => told.push([observed.renewal, shouldPersist]);
   const watch = new LeaseWatch(election, { now: () => now }, submit, core);
   watch.check();
   expect(told).toEqual([]);

@@ -290,7 +290,7 @@ describe("a primary with fast failover", () => {
   it("retakes a Lease that was rolled back, once it has asked the other members", () => {
     const node = primary(true);
     const lease = { ...recordOf(5, ["a", "b"]), renewal: 7 };
-    node.step({ type: "lease", observed: lease, isKept: false });
+    node.step({ type: "lease", observed: lease, shouldPersist: false });
     node.step({ type: "election", observed: { ...lease, renewal: 3 }, termEpoch: undefined });
     node.termLeftMs = 0;
     expect(node.core.candidacy({ ...lease, renewal: 3 }, node.now)).toHaveProperty("abstain");

@@ -110,7 +110,7 @@ describe("5.2: elections", () => {
   });
 });
 
-describe("5.4.1: who may win", () => {
+describe("5.4.1: the election restriction", () => {
   it.each([
     [2, 1, true, "the same log"],
     [3, 1, true, "longer in the same term"],

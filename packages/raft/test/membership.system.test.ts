@@ -25,7 +25,7 @@ const votersOf = (group: Cores, id: string) =>
     .map((member) => member.id);
 
 describe("thesis 4.2.1: a new member", () => {
-  it("comes as a learner, which receives the log and neither counts nor campaigns", () => {
+  it("joins as a learner, which receives the log but neither votes nor campaigns", () => {
     const group = withLearner();
     expect([group.get("d").commit, group.get("d").role]).toEqual([3, "learner"]);
     group.propose("a", "x");
@@ -35,7 +35,7 @@ describe("thesis 4.2.1: a new member", () => {
     expect(group.mail.filter(({ from }) => from === "d")).toEqual([]);
   });
 
-  it("is promoted once it has caught up, and then it counts", () => {
+  it("is promoted once it has caught up, and then counts towards the quorum", () => {
     const group = withLearner();
     for (let i = 0; i < 5; i++) {
       group.propose("a", `${i}`);

@@ -31,7 +31,7 @@ describe("5.3: log replication", () => {
     ["has more of a later term", [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7]],
     ["has and lacks", [1, 1, 1, 4, 4, 4, 4]],
     ["has much of other terms", [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3]],
-  ])("figure 7: a follower that %s comes to equal the leader", (_, terms) => {
+  ])("figure 7: a follower that %s converges to the leader's log", (_, terms) => {
     const group = new Cores("abc");
     group.add("a", logOf(1, 1, 1, 4, 4, 5, 5, 6, 6, 6), 7);
     group.add("b", logOf(1, 1, 1, 4, 4, 5, 5, 6, 6, 6), 7);

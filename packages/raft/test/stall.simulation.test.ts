@@ -65,7 +65,7 @@ describe.each(PARTS)("a leader whose %s hangs", (part) => {
       expect(scene.elections).toBe(1);
     }));
 
-  it("would stay without the limit", () =>
+  it("would stay leader without maxStallTicks", () =>
     play({ maxStallTicks: Infinity }, (scene) => {
       scene.leader.hang(part);
       scene.pass(DEADLINE_MS);
@@ -81,7 +81,7 @@ describe.each(PARTS)("a leader whose %s hangs", (part) => {
       expect(scene.elections).toBe(1);
     }));
 
-  it.each([1, 3])("stays if that of all %i members does", (size) =>
+  it.each([1, 3])("stays if the same part hangs on all %i members", (size) =>
     play({ size }, (scene) => {
       for (const node of scene.nodes) node.hang(part);
       scene.pass(DEADLINE_MS);
@@ -91,7 +91,7 @@ describe.each(PARTS)("a leader whose %s hangs", (part) => {
 });
 
 describe("a leader stays", () => {
-  it("while a long apply gets further", () =>
+  it("while a long apply makes progress", () =>
     play({}, (scene) => {
       scene.leader.hang("apply");
       for (let i = 0; i < 4; i++) {
@@ -208,7 +208,7 @@ describe("a member whose apply hangs", () => {
     }));
 });
 
-it("Raft's promises hold if hangs come among all other faults", { timeout: 3_600_000 }, () => {
+it("Raft's guarantees hold when hangs are mixed with all other faults", { timeout: 3_600_000 }, () => {
   for (const seed of seedsOf(seedCount(60))) {
     const { problems, faults } = run({ seed, hasHangs: true, maxStallTicks: 8 });
     expect(problems, `seed ${seed}\n${faults.join("\n")}`).toEqual([]);

@@ -54,7 +54,7 @@ it("a leader whose apply hangs warns once and hands over, and its proposal is an
   expect(await proposed).toBeGreaterThan(1);
 });
 
-it("an apply that reports progress is no hang, and a lone voter leads on even if it is one", async () => {
+it("an apply that reports progress is not a hang, and a single voter stays leader even if it hangs", async () => {
   const { raft, machine, release, stalls } = await open(1);
   let ticks = 0;
   machine.progress = () => ++ticks;

@@ -87,7 +87,7 @@ class SegmentedWal implements Wal {
   #failure: WalError | undefined;
   #isClosing = false;
   /** Ends the pause before the next attempt on a full disk. */
-  #tryAgain: (() => void) | undefined;
+  #retryNow: (() => void) | undefined;
   #nextIndex: number;
   #durableIndex: number;
 
@@ -161,7 +161,7 @@ class SegmentedWal implements Wal {
   }
 
   roll(): Promise<void> {
-    return this.#enqueue({ firstIndex: 0, makesRoom: true, run: () => this.#rollWhereRoom() });
+    return this.#enqueue({ firstIndex: 0, makesRoom: true, run: () => this.#rollUnlessFull() });
   }
 
   reset(nextIndex: number): Promise<void> {
@@ -172,7 +172,7 @@ class SegmentedWal implements Wal {
 
   async close(): Promise<void> {
     this.#isClosing = true;
-    this.#tryAgain?.();
+    this.#retryNow?.();
     await this.#draining;
     if (this.#failure?.code === "closed") return;
     this.#failure = new WalError("closed", `The log in ${this.#options.dir} is closed.`);
@@ -224,7 +224,7 @@ class SegmentedWal implements Wal {
     try {
       this.#check();
       const run = batch[0]?.run;
-      await (run ? run() : this.#commitWhenRoom(batch));
+      await (run ? run() : this.#commitWithRetries(batch));
       for (const operation of batch) operation.resolve();
     } catch (error) {
       this.#failure ??= new WalError(
@@ -240,15 +240,15 @@ class SegmentedWal implements Wal {
    * Writes a batch, and waits if the disk is full. Waiting is safe: none of these appends is acknowledged before the
    * whole batch is durable.
    */
-  async #commitWhenRoom(batch: Operation[]): Promise<void> {
-    await this.#whenRoom(async (isAgain) => {
-      if (isAgain) await this.#makeRoom();
-      if (!isAgain || !(await this.#giveUpDropped(batch))) await this.#commit(batch);
+  async #commitWithRetries(batch: Operation[]): Promise<void> {
+    await this.#retryWhileFull(async (isRetry) => {
+      if (isRetry) await this.#makeRoom();
+      if (!isRetry || !(await this.#discardIfDropped(batch))) await this.#commit(batch);
     });
   }
 
   /** Repeats `write` for as long as it fails for lack of space. */
-  async #whenRoom(write: (isAgain: boolean) => Promise<void>): Promise<void> {
+  async #retryWhileFull(write: (isRetry: boolean) => Promise<void>): Promise<void> {
     for (let wasFull = false; ; wasFull = true) {
       try {
         await write(wasFull);
@@ -266,7 +266,7 @@ class SegmentedWal implements Wal {
    * Whether the next operation that is not an append drops the whole batch. If so, removes what was already written of
    * it, so that it is never read as part of the log.
    */
-  async #giveUpDropped(batch: Operation[]): Promise<boolean> {
+  async #discardIfDropped(batch: Operation[]): Promise<boolean> {
     const at = this.#queue.findIndex(({ run }) => run);
     const { dropsFrom = Number.POSITIVE_INFINITY } = this.#queue[at] ?? {};
     if (dropsFrom > (batch[0] as Operation).firstIndex) return false;
@@ -291,7 +291,7 @@ class SegmentedWal implements Wal {
   #pause(): Promise<void> {
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, this.#options.retryMs);
-      this.#tryAgain = () => {
+      this.#retryNow = () => {
         clearTimeout(timer);
         resolve();
       };
@@ -301,7 +301,7 @@ class SegmentedWal implements Wal {
   async #commit(batch: Operation[]): Promise<void> {
     // With a reserve, the present segment still has space on a full disk, so don't wait for a new one.
     if (this.#last.end >= this.#options.segmentBytes)
-      await (this.#options.reserveBytes > 0 ? this.#rollWhereRoom() : this.#roll());
+      await (this.#options.reserveBytes > 0 ? this.#rollUnlessFull() : this.#roll());
     const encoded: Buffer[] = [];
     for (const { records = [], firstIndex } of batch)
       for (const [position, record] of records.entries()) {
@@ -325,7 +325,7 @@ class SegmentedWal implements Wal {
     await next.reserve();
   }
 
-  async #rollWhereRoom(): Promise<void> {
+  async #rollUnlessFull(): Promise<void> {
     if (this.#last.nextIndex === this.#last.firstIndex) return;
     await this.#roll().catch((error: unknown) => {
       if (!isNoSpace(error)) throw error;
@@ -351,7 +351,9 @@ class SegmentedWal implements Wal {
     const { dir, reserveBytes } = this.#options;
     const old = this.#segments.splice(0);
     while (old.length > 0) await this.#remove(old.pop() as Segment);
-    await this.#whenRoom(async () => void this.#segments.push(await Segment.create(dir, nextIndex, reserveBytes)));
+    await this.#retryWhileFull(
+      async () => void this.#segments.push(await Segment.create(dir, nextIndex, reserveBytes)),
+    );
     await syncFolder(this.#options.dir);
     this.#durableIndex = nextIndex - 1;
   }

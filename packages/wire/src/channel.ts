@@ -81,7 +81,7 @@ export function acceptChannel(socket: Duplex, head: Uint8Array | undefined, open
 }
 
 /** Whether OpenSSL complains about what the other side sent. A lost connection is no such error. */
-const isNoTls = ({ code }: NodeJS.ErrnoException): boolean =>
+const isTlsProtocolError = ({ code }: NodeJS.ErrnoException): boolean =>
   code === "EPROTO" || (code?.startsWith("ERR_SSL_") ?? false);
 
 /**
@@ -94,12 +94,12 @@ export function dialChannel(socket: Duplex, signal: AbortSignal): Promise<Channe
   return new Promise((resolve, reject) => {
     const begin = (): void => {
       const client = connect({ socket, secureContext: ownContext(), rejectUnauthorized: false });
-      let speaksOtherwise = false;
+      let isPlainReply = false;
       client.on("error", (error) => {
-        speaksOtherwise ||= isNoTls(error);
+        isPlainReply ||= isTlsProtocolError(error);
       });
       client.once("close", () => {
-        if (speaksOtherwise) resolve(undefined);
+        if (isPlainReply) resolve(undefined);
         else reject(new WireError("unreachable", "the connection was closed before TLS began"));
       });
       client.once("secureConnect", () => resolve(secured(client)));

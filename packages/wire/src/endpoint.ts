@@ -154,12 +154,12 @@ class Endpoint implements WireEndpoint {
     }
     this.#accepted.add(socket);
     if (speaksTls(this.#options) && !(socket instanceof TLSSocket))
-      acceptChannel(socket, head, (channel) => this.#greet(socket, channel));
-    else this.#greet(socket, { socket, head, speaksTls: false });
+      acceptChannel(socket, head, (channel) => this.#startSession(socket, channel));
+    else this.#startSession(socket, { socket, head, speaksTls: false });
   }
 
   /** `socket` is the accepted socket. The channel's socket may be a TLS one on top of it. */
-  #greet(socket: Duplex, channel: Channel): void {
+  #startSession(socket: Duplex, channel: Channel): void {
     const address = socket instanceof Socket ? socket.remoteAddress : undefined;
     const context = this.#context(false);
     const opened: SessionContext["opened"] = (connection, isProven) => {

@@ -54,9 +54,9 @@ export function beginDialling(
   const hello = encodeHello(prover ? { ...own, nonce: newNonce() } : own);
   let transcript: readonly Buffer[] | undefined;
 
-  const greeted: Handshake = ({ type, payload }) => {
+  const onHello: Handshake = ({ type, payload }) => {
     if (type !== FrameType.welcome && (type !== FrameType.challenge || !prover)) throw unexpected(type);
-    const { id, nonce } = greetingIn(payload, own, binding);
+    const { id, nonce } = readHello(payload, own, binding);
     if (id !== expected) throw new WireError("unreachable", `the address of ${expected} leads to ${id}`);
     if (type === FrameType.welcome || !prover) return { peer: unproven(id, proof) };
     if (nonce === undefined) throw new WireError("protocol", "a challenge without a nonce");
@@ -64,7 +64,7 @@ export function beginDialling(
     return { answer: { type: FrameType.prove, payload: prover.prove("dialler", transcript) } };
   };
   const take: Handshake = (frame) => {
-    if (!transcript) return greeted(frame);
+    if (!transcript) return onHello(frame);
     if (frame.type !== FrameType.welcome) throw unexpected(frame.type);
     if (!prover?.isProof("acceptor", transcript, frame.payload, expected)) throw notProven(proof);
     return { peer: { id: expected, isProven: true } };
@@ -75,9 +75,9 @@ export function beginDialling(
 export function beginAccepting(own: Hello, proof: Proof, binding?: Buffer): Handshake {
   let challenged: { readonly id: string; readonly prover: Prover; readonly transcript: readonly Buffer[] } | undefined;
 
-  const greeted: Handshake = ({ type, payload }) => {
+  const onHello: Handshake = ({ type, payload }) => {
     if (type !== FrameType.hello) throw unexpected(type);
-    const { id, nonce } = greetingIn(payload, own, binding);
+    const { id, nonce } = readHello(payload, own, binding);
     const prover = nonce === undefined ? undefined : proverOf(proof);
     if (!prover) return { peer: unproven(id, proof), answer: { type: FrameType.welcome, payload: encodeHello(own) } };
     const challenge = encodeHello({ ...own, nonce: newNonce() });
@@ -85,7 +85,7 @@ export function beginAccepting(own: Hello, proof: Proof, binding?: Buffer): Hand
     return { answer: { type: FrameType.challenge, payload: challenge } };
   };
   return (frame) => {
-    if (!challenged) return greeted(frame);
+    if (!challenged) return onHello(frame);
     if (frame.type !== FrameType.prove) throw unexpected(frame.type);
     const { id, prover, transcript } = challenged;
     if (!prover.isProof("dialler", transcript, frame.payload, id)) throw notProven(proof);
@@ -97,7 +97,7 @@ export function beginAccepting(own: Hello, proof: Proof, binding?: Buffer): Hand
 const transcriptOf = (hello: Buffer, challenge: Buffer, binding: Buffer | undefined): readonly Buffer[] =>
   binding ? [hello, challenge, binding] : [hello, challenge];
 
-function greetingIn(payload: Buffer, own: Hello, binding: Buffer | undefined): Hello {
+function readHello(payload: Buffer, own: Hello, binding: Buffer | undefined): Hello {
   const hello = checkHello(payload, own);
   if (!binding && own.tls && hello.tls)
     throw new WireError(

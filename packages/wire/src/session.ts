@@ -32,7 +32,7 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
   const { socket, head, speaksTls, binding } = channel;
   const { limits, proof } = context;
   const own = speaksTls ? { ...context.own, tls: true } : context.own;
-  let shake: Handshake = () => ({});
+  let handshake: Handshake = () => ({});
   let connection: Connection | undefined;
   let isProven = false;
   let reason: Error | undefined;
@@ -53,7 +53,7 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
   const send = (type: FrameType, payload: Buffer) => {
     socket.write(Buffer.concat([frameHeader(type, 0, payload.length), payload]));
   };
-  const go = ({ answer, peer }: Step) => {
+  const applyStep = ({ answer, peer }: Step) => {
     if (answer) send(answer.type, answer.payload);
     if (!peer) return;
     isProven = peer.isProven;
@@ -66,7 +66,7 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
     if (reason) return;
     if (frame.type === FrameType.refuse) finish(refusedBy(connection?.peer ?? expected, frame.payload));
     else if (connection) connection.take(frame);
-    else go(shake(frame));
+    else applyStep(handshake(frame));
   };
   /** Any error ends the session. Until the handshake is done, the other side is told the reason. */
   const attempt = (action: () => void) => {
@@ -91,20 +91,20 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
   );
   // Only received data counts. Our own pings into a dead connection are no sign of life. If data has just come, the next
   // ping is early enough.
-  const attendMs = Math.ceil(limits.idleMs / 3);
-  let attendedAt = heardAt;
-  const attend = () => {
+  const checkEveryMs = Math.ceil(limits.idleMs / 3);
+  let checkedAt = heardAt;
+  const checkIdle = () => {
     const now = performance.now();
     // While this process was busy, it neither sent pings nor read what came. That time is not the peer's silence.
-    heardAt = Math.min(now, heardAt + Math.max(0, now - attendedAt - attendMs));
-    attendedAt = now;
+    heardAt = Math.min(now, heardAt + Math.max(0, now - checkedAt - checkEveryMs));
+    checkedAt = now;
     const silentMs = now - (connection ? context.aliveAt(connection.peer, heardAt) : heardAt);
     if (connection && !isProven && isRequired(proof)) finish(withoutProof(connection.peer));
     else if (silentMs < limits.idleMs / 6) return;
     else if (silentMs < limits.idleMs) connection?.ping();
     else finish(new WireError("timeout", `silent for ${limits.idleMs} ms`));
   };
-  const pinger = setInterval(attend, attendMs);
+  const pinger = setInterval(checkIdle, checkEveryMs);
   pinger.unref();
   if (socket instanceof Socket) socket.setNoDelay(true);
   socket.on("data", onData);
@@ -113,10 +113,10 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
   for (const event of ["end", "close"])
     socket.on(event, () => finish(new WireError("unreachable", "the connection was closed")));
   attempt(() => {
-    if (expected === undefined) shake = beginAccepting(own, proof, binding);
+    if (expected === undefined) handshake = beginAccepting(own, proof, binding);
     else {
       const { first, take } = beginDialling(own, expected, proof, binding);
-      shake = take;
+      handshake = take;
       send(first.type, first.payload);
     }
   });

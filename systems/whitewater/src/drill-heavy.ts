@@ -9,7 +9,7 @@ const VALUE_BYTES = (1536 << 10) - 1024;
 /** How many writes are under way at once. */
 const WRITERS = 32;
 
-export function heavyWork(prefix: string, call: (asked: HttpRequest) => Promise<unknown>): HeavyWork {
+export function heavyWork(prefix: string, call: (request: HttpRequest) => Promise<unknown>): HeavyWork {
   const pathOf = (name: string): string => `/v1/kv/${encodeURIComponent(prefix + name)}`;
   const putAll = (group: string, count: number, body: Uint8Array): Promise<unknown> => {
     let next = 0;

@@ -33,7 +33,7 @@ const SECRET = "whitewater-members";
 const MAX_VOTERS = 5;
 
 /** Codes which guarantee that nothing was done. With any other, the operation may have taken effect. */
-const NOTHING_DONE: ReadonlySet<string> = new Set<WhitewaterErrorCode>([
+const DEFINITE_FAILURES: ReadonlySet<string> = new Set<WhitewaterErrorCode>([
   "unreachable",
   "not-formed",
   "no-leader",
@@ -58,7 +58,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   processId: async (access, member) => (await statusOf(access, member)).pid,
   unsettled: whyNotSettled,
   heavy: (access, leader, prefix) =>
-    heavyWork(prefix, async (asked) => sendRequest(await targetOf(access, leader, HEAVY_MS), asked)),
+    heavyWork(prefix, async (request) => sendRequest(await targetOf(access, leader, HEAVY_MS), request)),
 };
 
 interface Status {
@@ -162,7 +162,7 @@ class RoamingClient implements DrillClient<RegisterInput, RegisterOutput> {
     } catch (error) {
       if (input.op === "get" && systemCode(error) === "not-found") return { kind: "done", output: null };
       this.#turn++;
-      const isUndone = NOTHING_DONE.has(systemCode(error) ?? "");
+      const isUndone = DEFINITE_FAILURES.has(systemCode(error) ?? "");
       return { kind: isUndone ? "refused" : "unknown", reason: messageOf(error) };
     }
   }

@@ -26,11 +26,11 @@ export const isSigned = ({ chainId, crypto }: ValidationConfig, vote: Vote): boo
  * application can silence its validator.
  */
 export function withoutInvalidExtension(rules: ValidationConfig, vote: Vote): Vote {
-  if (vote.extension === undefined || hasSoundExtension(rules, vote)) return vote;
+  if (vote.extension === undefined || hasValidExtension(rules, vote)) return vote;
   return { ...vote, extension: undefined };
 }
 
-function hasSoundExtension({ chainId, crypto, maxExtensionBytes }: ValidationConfig, vote: Vote): boolean {
+function hasValidExtension({ chainId, crypto, maxExtensionBytes }: ValidationConfig, vote: Vote): boolean {
   const { extension, type, hash, validator } = vote;
   if (!extension) return true;
   if (type !== "precommit" || hash === undefined || extension.data.length > maxExtensionBytes * 1.4 + 4) return false;
@@ -52,7 +52,7 @@ export function isCommitted(rules: ValidationConfig, set: ValidatorSet, commit: 
     const ownPower = powerOf(set, signature.validator);
     const vote: Vote = { type: "precommit", height, round, hash, ...signature };
     const isKnown = isSameSignature(signature, checked.get(signature.validator));
-    if (ownPower === 0 || !(isKnown || (isSigned(rules, vote) && hasSoundExtension(rules, vote)))) return false;
+    if (ownPower === 0 || !(isKnown || (isSigned(rules, vote) && hasValidExtension(rules, vote)))) return false;
     power += ownPower;
   }
   return hasTwoThirds(power, set.total);
@@ -86,16 +86,16 @@ export function isPolka(
 ): boolean {
   const voters = new Set(votes.map(({ validator }) => validator));
   if (voters.size < votes.length || votes.length > set.members.length) return false;
-  const isFit = (vote: Vote): boolean =>
+  const isMatching = (vote: Vote): boolean =>
     vote.type === "prevote" && vote.height === at.height && vote.round === at.round && vote.hash === at.hash;
-  if (!votes.every((vote) => isFit(vote) && isSigned(rules, vote))) return false;
+  if (!votes.every((vote) => isMatching(vote) && isSigned(rules, vote))) return false;
   return hasTwoThirds(
     votes.reduce((power, { validator }) => power + powerOf(set, validator), 0),
     set.total,
   );
 }
 
-/** Identifies an offence. One accusation is enough, however many votes prove it. */
+/** Identifies an offence. It is recorded once, however many votes prove it. */
 export const evidenceKey = ({ first }: Evidence): string =>
   `${first.validator} ${first.height} ${first.round} ${first.type}`;
 
@@ -112,7 +112,7 @@ function isEvidence(rules: ValidationConfig, chain: ChainState, { first, second 
 export function blockProblem(rules: ValidationConfig, chain: ChainState, block: Block): string | undefined {
   const { header, lastCommit, evidence, payload } = block;
   const { crypto } = rules;
-  const facts: readonly (readonly [problem: string, isRight: () => boolean])[] = [
+  const checks: readonly (readonly [problem: string, isValid: () => boolean])[] = [
     ["its height is not the next", () => header.height === chain.height + 1],
     ["it does not follow the last block", () => header.previous === chain.hash],
     ["its application hash differs", () => header.appHash === chain.appHash],
@@ -124,9 +124,9 @@ export function blockProblem(rules: ValidationConfig, chain: ChainState, block: 
     ["its commit is not the one it names", () => header.lastCommit === hashCommit(crypto, lastCommit)],
     ["the last block's commit is not valid", () => hasLastCommit(rules, chain, lastCommit)],
     ["its evidence is not the one it names", () => header.evidence === hashEvidence(crypto, evidence)],
-    ["its evidence proves nothing", () => hasSoundEvidence(rules, chain, evidence)],
+    ["its evidence proves nothing", () => hasValidEvidence(rules, chain, evidence)],
   ];
-  return facts.find(([, isRight]) => !isRight())?.[0];
+  return checks.find(([, isValid]) => !isValid())?.[0];
 }
 
 function hasLastCommit(rules: ValidationConfig, chain: ChainState, commit: Commit | undefined): boolean {
@@ -135,7 +135,7 @@ function hasLastCommit(rules: ValidationConfig, chain: ChainState, commit: Commi
   return isOfLast && isCommitted(rules, chain.lastValidators, commit, chain.commit);
 }
 
-function hasSoundEvidence(rules: ValidationConfig, chain: ChainState, evidence: readonly Evidence[]): boolean {
+function hasValidEvidence(rules: ValidationConfig, chain: ChainState, evidence: readonly Evidence[]): boolean {
   const isNew = new Set(evidence.map(evidenceKey)).size === evidence.length;
   const isShort = evidence.every((it) => evidenceText(it).length < 2000 && !it.first.extension && !it.second.extension);
   return isNew && isShort && evidence.length <= MAX_EVIDENCE && evidence.every((it) => isEvidence(rules, chain, it));

@@ -44,7 +44,7 @@ export class Core {
       candidates: new Map(),
       newestRounds: new Map(),
       isBehind: false,
-      armed: new Set(),
+      startedTimers: new Set(),
       locked: undefined,
       valid: undefined,
       deciding: undefined,
@@ -56,7 +56,7 @@ export class Core {
       heard: undefined,
       refusalReportedAt: -1,
       evidence: new Map(),
-      punished: new Map(),
+      committedEvidence: new Map(),
       early: new Map(),
       fetched: new Map(),
       ticks: 0,
@@ -197,13 +197,13 @@ function withLateVotes(node: Node, commit: Commit): Commit {
   return { ...commit, signatures: [...commit.signatures, ...late] };
 }
 
-function settleEvidence(node: Node, accusations: readonly string[]): void {
+function settleEvidence(node: Node, evidenceIds: readonly string[]): void {
   const oldest = node.chain.height + 1 - node.config.evidenceHeights;
-  for (const accusation of accusations) node.punished.set(accusation, node.chain.height);
-  for (const [accusation, height] of node.punished)
-    if (height < oldest - node.config.evidenceHeights) node.punished.delete(accusation);
-  for (const [accusation, { first }] of node.evidence)
-    if (node.punished.has(accusation) || first.height < oldest) node.evidence.delete(accusation);
+  for (const evidenceId of evidenceIds) node.committedEvidence.set(evidenceId, node.chain.height);
+  for (const [evidenceId, height] of node.committedEvidence)
+    if (height < oldest - node.config.evidenceHeights) node.committedEvidence.delete(evidenceId);
+  for (const [evidenceId, { first }] of node.evidence)
+    if (node.committedEvidence.has(evidenceId) || first.height < oldest) node.evidence.delete(evidenceId);
 }
 
 function beginHeight(step: Step): void {
@@ -216,7 +216,8 @@ function beginHeight(step: Step): void {
   node.valid = undefined;
   node.deciding = undefined;
   node.ownVotes = [];
-  for (const past of [node.rounds, node.proposals, node.candidates, node.newestRounds, node.armed]) past.clear();
+  for (const past of [node.rounds, node.proposals, node.candidates, node.newestRounds, node.startedTimers])
+    past.clear();
   const early = [...node.early.values()];
   node.early.clear();
   for (const height of node.fetched.keys()) if (height <= node.chain.height) node.fetched.delete(height);

@@ -51,13 +51,17 @@ function onVote(step: Step, vote: Vote, from: string): void {
   if (vote.height === heightOf(node) + 1) keepEarlyVote(node, from, vote);
   else if (vote.height === node.chain.height) onLatePrecommit(step, vote);
   if (vote.height !== heightOf(node) || powerOf(node.chain.validators, vote.validator) === 0) return;
-  const isNews = vote.round > (node.newestRounds.get(vote.validator) ?? -1);
-  const isKept = vote.round >= node.round - 1 && vote.round <= Math.max(0, node.round + 1);
-  if (!(isKept ? votesOf(node, vote.round)[vote.type].wants(vote) : isNews) || !isSigned(node.config, vote)) return;
-  if (isNews) node.newestRounds.set(vote.validator, vote.round);
+  const isNewestRound = vote.round > (node.newestRounds.get(vote.validator) ?? -1);
+  const isRoundTracked = vote.round >= node.round - 1 && vote.round <= Math.max(0, node.round + 1);
+  if (
+    !(isRoundTracked ? votesOf(node, vote.round)[vote.type].wants(vote) : isNewestRound) ||
+    !isSigned(node.config, vote)
+  )
+    return;
+  if (isNewestRound) node.newestRounds.set(vote.validator, vote.round);
   node.isBehind ||= vote.round > node.round;
   if (vote.validator === node.config.key?.publicKey) onOwnVote(node, vote);
-  if (!isKept) return;
+  if (!isRoundTracked) return;
   const contradicted = votesOf(node, vote.round)[vote.type].add(withoutInvalidExtension(node.config, vote));
   if (contradicted) addEvidence(step, { first: contradicted, second: vote });
 }
@@ -81,9 +85,9 @@ function onLatePrecommit(step: Step, vote: Vote): void {
 
 function addEvidence({ node, out }: Step, { first, second }: Evidence): void {
   const evidence = { first: { ...first, extension: undefined }, second: { ...second, extension: undefined } };
-  const accusation = evidenceKey(evidence);
-  if (node.punished.has(accusation) || node.evidence.has(accusation)) return;
-  node.evidence.set(accusation, evidence);
+  const evidenceId = evidenceKey(evidence);
+  if (node.committedEvidence.has(evidenceId) || node.evidence.has(evidenceId)) return;
+  node.evidence.set(evidenceId, evidence);
   out.evidence.push(evidence);
 }
 
@@ -164,9 +168,9 @@ export function takeFetched(step: Step): void {
   node.fetched.delete(height);
   const { config, chain } = node;
   const hash = hashHeader(config.crypto, next.block.header);
-  const isRight = next.commit.height === height && next.commit.hash === hash;
-  const isTrue = isCommitted(config, chain.validators, next.commit);
-  if (isRight && isTrue) {
+  const isForBlock = next.commit.height === height && next.commit.hash === hash;
+  const hasQuorum = isCommitted(config, chain.validators, next.commit);
+  if (isForBlock && hasQuorum) {
     takeBlock(node, hash, next.block);
     commit(step, hash, next.commit, false);
   }
@@ -190,8 +194,8 @@ function statusOf(node: Node): Status {
     round,
     hasProposal: proposals.has(round),
     blocks: [...candidates.keys()].slice(-8),
-    prevotes: votes?.prevote.digits(chain.validators) ?? "",
-    precommits: votes?.precommit.digits(chain.validators) ?? "",
+    prevotes: votes?.prevote.bitArray(chain.validators) ?? "",
+    precommits: votes?.precommit.bitArray(chain.validators) ?? "",
   };
 }
 
@@ -238,7 +242,7 @@ function sendMissing(step: Step, status: Status, to: string): void {
  * nothing.
  */
 function missingOf(votes: VoteSet, heard: string, validators: ValidatorSet): readonly Vote[] {
-  if (votes.all.length === 0 || votes.digits(validators) === heard) return [];
+  if (votes.all.length === 0 || votes.bitArray(validators) === heard) return [];
   const lacks = new Set(validators.members.filter((_, i) => heard[i] !== "1").map(({ publicKey }) => publicKey));
   return votes.all.filter(({ validator }) => lacks.has(validator));
 }

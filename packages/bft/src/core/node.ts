@@ -55,7 +55,7 @@ export interface Node {
   /** Whether a validator has voted in a later round than this node's since the skip rule last ran. */
   isBehind: boolean;
   /** Timers that were started in this round. Each starts only once a round. */
-  readonly armed: Set<"prevote" | "precommit">;
+  readonly startedTimers: Set<"prevote" | "precommit">;
   locked: { readonly round: number; readonly hash: Hash } | undefined;
   valid: ValidBlock | undefined;
   deciding: { readonly hash: Hash; readonly commit: Commit; readonly isLive: boolean } | undefined;
@@ -73,10 +73,10 @@ export interface Node {
   refusalReportedAt: number;
 
   /**
-   * Evidence that is not in a block yet, and the heights at which offences were recorded in blocks. Both by accusation.
+   * Evidence that is not in a block yet, and the heights at which offences were recorded in blocks. Both by `evidenceKey`.
    */
   readonly evidence: Map<string, Evidence>;
-  readonly punished: Map<string, number>;
+  readonly committedEvidence: Map<string, number>;
   /**
    * Votes for the next height, and its first proposal, because they may come before this height is over. Keeps one of
    * each type per validator.

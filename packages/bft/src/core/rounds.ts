@@ -47,7 +47,7 @@ function startRound(step: Step, round: number): void {
   const { node } = step;
   node.round = round;
   node.step = "propose";
-  node.armed.clear();
+  node.startedTimers.clear();
   // Keep the votes of the last round, because peers that lag behind may need them. If an older round still decides a
   // block, this node fetches that block.
   for (const old of node.rounds.keys()) if (old < round - 1) node.rounds.delete(old);
@@ -147,7 +147,7 @@ const skip: Rule = (step) => {
 };
 
 /** Asks the application about a block when it is proposed for the first time. */
-const judge: Rule = ({ node, out }) => {
+const processProposal: Rule = ({ node, out }) => {
   const proposal = node.proposals.get(node.round)?.proposal;
   const candidate = proposal && node.candidates.get(proposal.hash);
   if (node.step !== "propose" || proposal?.validRound !== -1 || candidate?.verdict !== "not asked") return false;
@@ -202,7 +202,7 @@ export function onExtended(step: Step, { height, round, data }: Extract<Input, {
 }
 
 /** Line 44. */
-const precommitNothing: Rule = (step) => {
+const precommitNil: Rule = (step) => {
   const { node } = step;
   if (node.step !== "prevote" || !isQuorum(node, votesOf(node, node.round).prevote.powerFor(undefined))) return false;
   node.step = "precommit";
@@ -211,13 +211,13 @@ const precommitNothing: Rule = (step) => {
 };
 
 /** Lines 34 and 47: two thirds have voted, but not for the same block. Waits for the other votes for a limited time. */
-const armPrevote: Rule = (step) => step.node.step === "prevote" && armOnce(step, "prevote");
-const armPrecommit: Rule = (step) => step.node.round >= 0 && armOnce(step, "precommit");
+const startPrevoteTimer: Rule = (step) => step.node.step === "prevote" && startTimerOnce(step, "prevote");
+const startPrecommitTimer: Rule = (step) => step.node.round >= 0 && startTimerOnce(step, "precommit");
 
-function armOnce(step: Step, type: "prevote" | "precommit"): boolean {
+function startTimerOnce(step: Step, type: "prevote" | "precommit"): boolean {
   const { node } = step;
-  if (node.armed.has(type) || !isQuorum(node, votesOf(node, node.round)[type].power)) return false;
-  node.armed.add(type);
+  if (node.startedTimers.has(type) || !isQuorum(node, votesOf(node, node.round)[type].power)) return false;
+  node.startedTimers.add(type);
   scheduleTimeout(step, type);
   return true;
 }
@@ -227,7 +227,16 @@ function scheduleTimeout({ node, out }: Step, step: "propose" | "prevote" | "pre
   out.timers.push({ timer: { height: heightOf(node), round: node.round, step }, ms: baseMs + node.round * growthMs });
 }
 
-const RULES: readonly Rule[] = [decide, skip, judge, prevote, lock, precommitNothing, armPrevote, armPrecommit];
+const RULES: readonly Rule[] = [
+  decide,
+  skip,
+  processProposal,
+  prevote,
+  lock,
+  precommitNil,
+  startPrevoteTimer,
+  startPrecommitTimer,
+];
 
 /** Lines 57 to 67. */
 export function onTimeout(step: Step, timer: Timer): void {
@@ -236,10 +245,10 @@ export function onTimeout(step: Step, timer: Timer): void {
   if (isPast || node.signingState === "listening") return;
   if (timer.step === "pause") startRound(step, 0);
   else if (timer.step === "precommit") startRound(step, node.round + 1);
-  else if (timer.step === node.step) voteForNothing(step, timer.step);
+  else if (timer.step === node.step) voteNil(step, timer.step);
 }
 
-function voteForNothing(step: Step, at: "propose" | "prevote"): void {
+function voteNil(step: Step, at: "propose" | "prevote"): void {
   const type = at === "propose" ? "prevote" : "precommit";
   step.node.step = type;
   castVote(step, type, undefined);

@@ -18,7 +18,7 @@ import type { Commit, Proposal, SignState, Vote } from "./types.ts";
 import { hasTwoThirds, powerOf } from "./validators.ts";
 
 const WATCHED_HEIGHTS = 2;
-const CALM_TICKS = 3;
+const CAUGHT_UP_TICKS = 3;
 /** The longest time that a peer can hold a validator back by claiming to be ahead without sending a block. */
 const TIMEOUT_TICKS = 60;
 const STEPS = { proposal: 1, prevote: 2, precommit: 3 };
@@ -142,7 +142,7 @@ export function countListeningTick(node: Node): void {
   node.heard = undefined;
   if (heard === "ahead" && node.ticks - node.heightSince < TIMEOUT_TICKS) node.watched = 0;
   else if (heard) node.watched++;
-  if (node.watched >= CALM_TICKS) node.signingState = "sure";
+  if (node.watched >= CAUGHT_UP_TICKS) node.signingState = "sure";
 }
 
 /**

@@ -6,7 +6,7 @@ import type { ValidatorSet } from "./validators.ts";
  * A validator that contradicts itself counts for each block it voted for, as in the paper. More than two votes add no
  * information.
  */
-const MAX_VOTES_OF_ONE = 2;
+const MAX_VOTES_PER_VALIDATOR = 2;
 
 export class VoteSet {
   readonly #weigh: (validator: string) => number;
@@ -14,7 +14,7 @@ export class VoteSet {
   readonly #all: Vote[] = [];
   readonly #powers = new Map<Hash | undefined, number>();
   /** Cached, because it is needed several times a second and rarely changes. */
-  #digits: string | undefined;
+  #bitArray: string | undefined;
   /** The power of all validators that voted, for any block or none. */
   power = 0;
 
@@ -25,7 +25,7 @@ export class VoteSet {
   /** Whether this vote would add anything. Ask this before checking the signature, which costs more. */
   wants(vote: Vote): boolean {
     const known = this.#byValidator.get(vote.validator) ?? [];
-    return known.length < MAX_VOTES_OF_ONE && !known.some(({ hash }) => hash === vote.hash);
+    return known.length < MAX_VOTES_PER_VALIDATOR && !known.some(({ hash }) => hash === vote.hash);
   }
 
   /** Adds a vote whose signature was checked. Returns the earlier vote that it contradicts, if any. */
@@ -36,7 +36,7 @@ export class VoteSet {
     this.#powers.set(vote.hash, this.powerFor(vote.hash) + power);
     this.#byValidator.set(vote.validator, [...known, vote]);
     this.#all.push(vote);
-    this.#digits = undefined;
+    this.#bitArray = undefined;
     return known[0];
   }
 
@@ -61,8 +61,8 @@ export class VoteSet {
    * Returns one digit per member of the set: 1 if it has voted. All votes here belong to one height, so `members` must
    * always be the same.
    */
-  digits({ members }: ValidatorSet): string {
-    this.#digits ??= members.map(({ publicKey }) => (this.#byValidator.has(publicKey) ? "1" : "0")).join("");
-    return this.#digits;
+  bitArray({ members }: ValidatorSet): string {
+    this.#bitArray ??= members.map(({ publicKey }) => (this.#byValidator.has(publicKey) ? "1" : "0")).join("");
+    return this.#bitArray;
   }
 }

@@ -23,7 +23,7 @@ export class ApplicationCalls {
    */
   async prepare(request: PrepareRequest, { lastValidators }: ChainState): Promise<Answer<"prepared">> {
     const { application, limits } = this.#settings;
-    const lastCommit = await this.#withSoundExtensions(request.lastCommit, lastValidators);
+    const lastCommit = await this.#withValidExtensions(request.lastCommit, lastValidators);
     const payload = await application.prepareProposal({
       height: BigInt(request.height),
       time: BigInt(request.time),
@@ -41,9 +41,9 @@ export class ApplicationCalls {
 
   async process(hash: Hash, block: Block, { lastValidators }: ChainState): Promise<Answer<"processed">> {
     const { application, logger } = this.#settings;
-    const sound = await this.#withSoundExtensions(block.lastCommit, lastValidators);
-    const isSound = sound === block.lastCommit;
-    const { accept, reason } = isSound
+    const validCommit = await this.#withValidExtensions(block.lastCommit, lastValidators);
+    const isValid = validCommit === block.lastCommit;
+    const { accept, reason } = isValid
       ? await application.processProposal(block.payload, contextOf(block, lastValidators))
       : { accept: false, reason: "it has an extension that the application does not accept" };
     if (!accept)
@@ -100,14 +100,14 @@ export class ApplicationCalls {
   }
 
   /** Returns the same object if all extensions are sound. */
-  async #withSoundExtensions(commit: Commit | undefined, set: ValidatorSet): Promise<Commit | undefined> {
+  async #withValidExtensions(commit: Commit | undefined, set: ValidatorSet): Promise<Commit | undefined> {
     const { application } = this.#settings;
     if (!commit || !application.verifyVoteExtension) return commit;
     const height = BigInt(commit.height);
     const verdicts = await Promise.all(
       extensionsOf(commit, set).map(async ({ validator, data }) => {
-        const isSound = await application.verifyVoteExtension?.(data, validator, height).catch(() => false);
-        return isSound ? undefined : validator.publicKey;
+        const isValid = await application.verifyVoteExtension?.(data, validator, height).catch(() => false);
+        return isValid ? undefined : validator.publicKey;
       }),
     );
     const refused = new Set(verdicts);

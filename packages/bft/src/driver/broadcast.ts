@@ -11,7 +11,7 @@ export const MAX_BROADCAST_BYTES = 1 << 20;
  * The number of items to handle without a break. An application may need a tenth of a millisecond per item, and votes
  * must not wait long.
  */
-const AT_ONCE = 32;
+const ITEMS_PER_TURN = 32;
 const LENGTH_BYTES = 4;
 
 export class BroadcastBatcher {
@@ -62,6 +62,6 @@ export async function decodeBatch(bundle: Uint8Array, take: (item: Uint8Array) =
     // Copy the item, so that keeping it does not keep the whole bundle in memory.
     take(new Uint8Array(bundle.subarray(start, end)));
     at = end;
-    if (++count % AT_ONCE === 0) await turn();
+    if (++count % ITEMS_PER_TURN === 0) await turn();
   }
 }

@@ -63,7 +63,7 @@ const proposal = record<Proposal>({ height: number, round: number, validRound: n
 
 type MessageShapes = { readonly [Type in Message["type"]]: Shape<Extract<Message, { readonly type: Type }>> };
 const type = <T extends string>(name: T): Shape<T> => oneOf(name);
-const digits = text(MAX_VALIDATORS);
+const bitArray = text(MAX_VALIDATORS);
 
 const SHAPES: MessageShapes = {
   vote: record({ type: type("vote"), vote }),
@@ -76,8 +76,8 @@ const SHAPES: MessageShapes = {
     round: number,
     hasProposal: bool,
     blocks: list(hash, 8),
-    prevotes: digits,
-    precommits: digits,
+    prevotes: bitArray,
+    precommits: bitArray,
   }),
   "ask-proposal": record({ type: type("ask-proposal"), height: number, round: number }),
   "ask-block": record({ type: type("ask-block"), height: number, hash }),

@@ -54,10 +54,10 @@ const MAX_TRIES = 20;
 
 /** Keeps connecting to all peers until `stop`. */
 export function watchValidators(options: EquivocationMonitorOptions): EquivocationMonitor {
-  return new Listener(options);
+  return new Monitor(options);
 }
 
-class Listener implements EquivocationMonitor {
+class Monitor implements EquivocationMonitor {
   readonly contradictions: Equivocation[] = [];
   readonly heard = new Map<string, number>();
   readonly heardAt = new Map<string, number>();

@@ -21,11 +21,11 @@ export function failedRound(state: HeightState, round: number, set: ValidatorSet
   const powerFor = (votes: typeof prevotes) =>
     votes.reduce((power, { hash, validator }) => power + (hash ? powerOf(set, validator) : 0), 0);
   const heard = [...voters].reduce((power, validator) => power + powerOf(set, validator), 0);
-  const reasons: readonly (readonly [reason: string, isSo: boolean])[] = [
+  const reasons: readonly (readonly [reason: string, applies: boolean])[] = [
     [`validators with ${heard} of ${set.total} power take part, which is too few`, !hasTwoThirds(heard, set.total)],
     ["no proposal came in time", proposal === undefined],
     ["too few accepted the proposal in time", !hasTwoThirds(powerFor(prevotes), set.total)],
   ];
-  const reason = reasons.find(([, isSo]) => isSo)?.[0] ?? "too few saw in time that the proposal was accepted";
+  const reason = reasons.find(([, applies]) => applies)?.[0] ?? "too few saw in time that the proposal was accepted";
   return { height: state.height, round, proposer, reason, silent };
 }

@@ -137,7 +137,7 @@ export class BftNode implements Bft {
   }
 
   async #start(): Promise<void> {
-    if (isLast(this.chain, this.#deps.settings.halt)) this.#endChain();
+    if (isHaltReached(this.chain, this.#deps.settings.halt)) this.#endChain();
     await this.#peers.start();
     this.#enqueue({ type: "start" });
     // Limit the queue, because ticks would pile up while the node waits for room on a full disk.
@@ -229,13 +229,13 @@ export class BftNode implements Bft {
       for (let input = this.#inputs.shift(); input && !this.#isOver; input = this.#inputs.shift()) {
         const { round, chain } = core;
         const batch = core.step(input, Date.now());
-        if (input.type === "committed" && isLast(core.chain, settings.halt)) this.#endChain();
+        if (input.type === "committed" && isHaltReached(core.chain, settings.halt)) this.#endChain();
         if (this.#isHalted) {
           this.#serveOthers(batch);
           continue;
         }
         if (core.chain.height === chain.height && core.round > round) this.#logFailure(round);
-        if (batch.save) await this.#whenRoom(() => writeSignState(signStateFile, batch.save as DurableState));
+        if (batch.save) await this.#retryWhileDiskFull(() => writeSignState(signStateFile, batch.save as DurableState));
         if (!this.#isOver) this.#perform(batch);
       }
     } catch (error) {
@@ -253,7 +253,7 @@ export class BftNode implements Bft {
   }
 
   /** Waits while the disk is full. Nothing of the batch has been sent yet, and nothing is signed in the meantime. */
-  async #whenRoom(write: () => Promise<void>): Promise<void> {
+  async #retryWhileDiskFull(write: () => Promise<void>): Promise<void> {
     const { logger } = this.#deps.settings;
     for (let wasFull = false; !this.#isOver; wasFull = true) {
       try {
@@ -358,7 +358,7 @@ export class BftNode implements Bft {
   }
 }
 
-const isLast = ({ height, time }: ChainState, halt: Settings["halt"] = {}): boolean =>
+const isHaltReached = ({ height, time }: ChainState, halt: Settings["halt"] = {}): boolean =>
   height >= (halt.height ?? Number.POSITIVE_INFINITY) || time >= (halt.time ?? Number.POSITIVE_INFINITY);
 
 /** Whether the message belongs to this height, which shows that others have begun to decide it. */

@@ -42,7 +42,7 @@ export function readOffer(rules: ValidationConfig, trusted: ValidatorSet, bytes:
     validators: withTotalPower(validators),
     lastValidators: withTotalPower(lastValidators),
   };
-  const facts: readonly (readonly [problem: string, isRight: () => boolean])[] = [
+  const checks: readonly (readonly [problem: string, isValid: () => boolean])[] = [
     ["its commit is for another block", () => commit.hash === hashHeader(rules.crypto, block.header)],
     ["its commit has another height", () => commit.height === block.header.height],
     ["too few have signed", () => isCommitted(rules, before.validators, commit)],
@@ -55,7 +55,7 @@ export function readOffer(rules: ValidationConfig, trusted: ValidatorSet, bytes:
     ],
     ["its block does not fit", () => blockProblem(rules, before, block) === undefined],
   ];
-  refuseUnless(facts);
+  refuseUnless(checks);
   return { block, commit, before, previous };
 }
 
@@ -80,9 +80,9 @@ const withTotalPower = ({ members }: ValidatorSet): ValidatorSet => ({
   total: members.reduce((total, { power }) => total + power, 0),
 });
 
-function refuseUnless(facts: readonly (readonly [problem: string, isRight: () => boolean])[]): void {
-  for (const [problem, isRight] of facts)
-    if (!isRight()) throw new BftError("invalid", `a peer's proof was refused: ${problem}`);
+function refuseUnless(checks: readonly (readonly [problem: string, isValid: () => boolean])[]): void {
+  for (const [problem, isValid] of checks)
+    if (!isValid()) throw new BftError("invalid", `a peer's proof was refused: ${problem}`);
 }
 
 /**

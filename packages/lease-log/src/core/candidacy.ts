@@ -56,9 +56,9 @@ function answerFor(node: NodeState, observed: ObservedLease | undefined, now: nu
   const lacking = { observed, why: record ? "the Lease was put back to an older state" : "there is no record" };
   if (!record) return withoutRecord(node, lacking, now);
   const believed = { epochAbove: node.meta.epochSeen };
-  if (isOwnStart(node, record)) return believed;
-  const unfitHere = whyDiskIneligible(node, record);
-  if (unfitHere !== undefined) return { abstain: unfitHere };
+  if (isOwnBootstrap(node, record)) return believed;
+  const diskProblem = whyDiskIneligible(node, record);
+  if (diskProblem !== undefined) return { abstain: diskProblem };
   if (isOld) return withoutRecord(node, lacking, now);
   const unnamed = whyMemberIneligible(node, record, now);
   if (unnamed !== undefined) return { abstain: unnamed };
@@ -114,7 +114,7 @@ function whyMemberIneligible(node: NodeState, record: InSyncRecord, now: number)
  * Whether this node wrote the record to start an empty cluster and got no further than the opening entry. Then no write
  * to that data has been acknowledged, whatever this log may hold.
  */
-export function isOwnStart({ meta, config }: Pick<NodeState, "meta" | "config">, record: InSyncRecord): boolean {
+export function isOwnBootstrap({ meta, config }: Pick<NodeState, "meta" | "config">, record: InSyncRecord): boolean {
   const isAlone = record.members.length === 1 && record.members[0] === config.id;
   return meta.dataId === undefined && record.dataId === meta.freshDataId && isAlone;
 }
@@ -147,7 +147,7 @@ function withoutRecord(node: NodeState, lacking: MissingRecord, now: number): Ca
   // failover: members may have taken the Lease and promised afterwards.
   if (own && meta.inSync && !node.config.fastFailover && isConfirmed(own, now))
     return { epochAbove: epochAbove(node, reports), annotations: rebuiltAnnotations(node, own.dataId, meta.inSync) };
-  const lastSet = setNamedSince(node);
+  const lastSet = inSyncSetSinceRecordLost(node);
   if (lastSet)
     return { epochAbove: epochAbove(node, reports), annotations: rebuiltAnnotations(node, meta.dataId ?? "", lastSet) };
   const leading = [...reports].find(([, report]) => report.isLeading);
@@ -162,9 +162,15 @@ function withoutRecord(node: NodeState, lacking: MissingRecord, now: number): Ca
  * It can't have removed anyone since, because that takes a write of the Lease. So this disk holds everything
  * acknowledged, just as if a record named this node.
  */
-function setNamedSince({ following, recordLost: gone, lease, meta, config }: NodeState): InSyncSet | undefined {
+function inSyncSetSinceRecordLost({
+  following,
+  recordLost: gone,
+  lease,
+  meta,
+  config,
+}: NodeState): InSyncSet | undefined {
   if (config.mode !== "sync" || !following || !gone || !meta.isComplete) return undefined;
-  return following.epoch >= lease.epoch && following.namedAt >= gone.since ? following.inSync : undefined;
+  return following.epoch >= lease.epoch && following.inSyncAt >= gone.since ? following.inSync : undefined;
 }
 
 function firstBoot(node: NodeState, reports: ReadonlyMap<string, StatusReport>, now: number): Candidacy {

@@ -6,9 +6,9 @@
  */
 import type { NodeState } from "./node.ts";
 
-/** In heartbeats: a member that hears the primary has heard it within this time, ... */
+/** A member counts as recently heard for this many heartbeats. This is also the minimum timeout. */
 export const RECENT_HEARTBEATS = 3;
-/** ... and the timeout never exceeds this. */
+/** The maximum timeout, in heartbeats. */
 const MAX_HEARTBEATS = 50;
 /** In heartbeats: if a replaced primary speaks again within this time, replacing it was a mistake. */
 const STALL_HEARTBEATS = 16;

@@ -56,7 +56,7 @@ function follow(leader: string, epoch: number, now: number): FollowerState {
     busyAt: -Infinity,
     completeAt: undefined,
     inSync: undefined,
-    namedAt: -Infinity,
+    inSyncAt: -Infinity,
     asOf: -Infinity,
     next: undefined,
   };
@@ -205,10 +205,10 @@ export function onHeartbeat(step: Step, from: string, heartbeat: Heartbeat): voi
  * have been emptied in between.
  */
 function learnInSync(step: Step, following: FollowerState, { inSync, commit, openIndex, echo }: Heartbeat): void {
-  if (isOwnTime(step, echo)) following.completeAt ??= Math.max(commit, openIndex);
+  if (isOwnTimestamp(step, echo)) following.completeAt ??= Math.max(commit, openIndex);
   following.inSync = inSync;
-  if (!inSync.members.includes(step.node.config.id)) following.namedAt = -Infinity;
-  else if (isOwnTime(step, echo)) following.namedAt = echo;
+  if (!inSync.members.includes(step.node.config.id)) following.inSyncAt = -Infinity;
+  else if (isOwnTimestamp(step, echo)) following.inSyncAt = echo;
   setMetaInBackground(step, { inSync: isNewer(inSync, step.node.meta.inSync) ? inSync : step.node.meta.inSync });
   reviewComplete(step, following);
 }
@@ -223,7 +223,7 @@ function reviewComplete(step: Step, following: FollowerState): void {
  * Whether `echo` is a time of this very process. Each process starts its clock at a random time, so another process's
  * times are out of range.
  */
-function isOwnTime({ node, at }: Step, echo: number): boolean {
+function isOwnTimestamp({ node, at }: Step, echo: number): boolean {
   return node.startedAt <= echo && echo <= at.now;
 }
 
@@ -235,7 +235,7 @@ function learnCommit(step: Step, following: FollowerState, commit: number, echo:
   const { durable } = step.node;
   if (following.commit <= durable && commit > durable) step.node.progressAt = step.at.now;
   following.commit = Math.max(following.commit, commit);
-  if (isOwnTime(step, echo) && !following.next) following.next = { commit, at: echo };
+  if (isOwnTimestamp(step, echo) && !following.next) following.next = { commit, at: echo };
 }
 
 /** Applies entries that are committed, match the primary's log, and are durable here. */

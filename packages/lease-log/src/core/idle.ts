@@ -17,7 +17,7 @@ export const idleHeartbeatMs = ({ heartbeatMs }: Timing): number =>
   2 * heartbeatMs > MAX_IDLE_HEARTBEAT_MS ? heartbeatMs : 2 * heartbeatMs;
 /** Whoever was heard within this time has missed no heartbeat. */
 export const maxHeartbeatGapMs = (timing: Timing): number => idleHeartbeatMs(timing) + timing.heartbeatMs / 2;
-/** In heartbeats: the interval of a replica's ticks. Longer gaps would look as if the process got no CPU time (`HEARD`). */
+/** A replica's tick interval, in heartbeats. A gap above `RECENT_HEARTBEATS` would be taken for a process pause. */
 const REPLICA_TICK_HEARTBEATS = 2;
 
 /** How long the next tick may wait; 0 if ticks must come as often as they can. */

@@ -1,7 +1,7 @@
 /** What the protocol does with each input and each message: a table for either. */
 import type { ObservedLease, Position } from "../types.ts";
 import { onBusy } from "./busy.ts";
-import { isOwnStart, storeReport } from "./candidacy.ts";
+import { isOwnBootstrap, storeReport } from "./candidacy.ts";
 import { acknowledge, advance, onAppend, onHeartbeat, onProbe, onSnapshotOffered } from "./follower.ts";
 import { maxHeartbeatGapMs } from "./idle.ts";
 import { detectOverwrittenRecord, onRecorded, reviewInSync } from "./in-sync.ts";
@@ -37,9 +37,9 @@ export const INPUTS: Handlers<Input, []> = {
   message: (step, { from, message }) => MESSAGES[message.type](step, message as never, from),
   fed: (step, fed) => ifLeading(step, (leading) => onFed(step, leading, fed)),
   election: (step, { observed, termEpoch }) => onElection(step, observed, termEpoch),
-  lease: (step, { observed, isKept }) => {
+  lease: (step, { observed, shouldPersist }) => {
     observeLease(step.node, observed, step.at.now);
-    if (isKept) persistLeaseVersion(step);
+    if (shouldPersist) persistLeaseVersion(step);
   },
   recorded: (step, { version, isWritten }) =>
     ifLeading(step, (leading) => afterRecorded(step, leading, version, isWritten)),
@@ -170,7 +170,7 @@ function onElection(step: Step, observed: ObservedLease | undefined, termEpoch: 
   // A member that is left out may hear nothing more of the Lease. Remember it now, so that an older one is not believed
   // later.
   if (record && !record.members.includes(node.config.id)) persistLeaseVersion(step);
-  if (record && !isOwnStart(node, record)) node.hasSeenData = true;
+  if (record && !isOwnBootstrap(node, record)) node.hasSeenData = true;
   if (record?.dataId !== undefined && record.dataId === node.meta.dataId) node.isForeign = false;
   node.termEpoch = termEpoch;
   checkAuthority(step);

@@ -1,5 +1,5 @@
 /** The primary's side of replication: starts its epoch, commits entries, and steps down when it loses leadership. */
-import { isOwnStart } from "./candidacy.ts";
+import { isOwnBootstrap } from "./candidacy.ts";
 import { recomputeAwaited, reviewInSync } from "./in-sync.ts";
 import { readRecord } from "./in-sync-record.ts";
 import type { InSyncSet } from "./messages.ts";
@@ -25,7 +25,7 @@ export function becomeLeader(step: Step, epoch: number): void {
   node.following = undefined;
   setMeta(
     step,
-    isOwnStart(node, record) ? { epochSeen: epoch } : { epochSeen: epoch, isComplete: true, inSync: recorded },
+    isOwnBootstrap(node, record) ? { epochSeen: epoch } : { epochSeen: epoch, isComplete: true, inSync: recorded },
   );
   node.progressAt = at.now;
   node.log.append(epoch, 1);
@@ -77,7 +77,7 @@ function markFormerPrimaryDown({ at }: Step, leading: LeaderState, former: strin
 /** Checks again now that the term is won: much may have changed since this node agreed to take it. */
 function whyCannotLead({ node }: Step, epoch: number, record: ReturnType<typeof readRecord>): string | undefined {
   const { meta, config } = node;
-  const isFirst = record !== undefined && isOwnStart(node, record);
+  const isFirst = record !== undefined && isOwnBootstrap(node, record);
   if (epoch <= meta.epochSeen) return `epoch ${epoch} is not above ${meta.epochSeen}, seen here`;
   if (node.isLeaving || node.isInstalling) return "this node is not ready to lead";
   if (!isFirst && record?.dataId !== meta.dataId) return "the record is of other data than this disk's";
@@ -228,14 +228,14 @@ export function tickLeader(step: Step, leading: LeaderState): void {
     out.handoverFailed = `${leading.handover.to} did not catch up in time`;
     leading.handover = undefined;
   }
-  if (node.leading === leading) yieldIfDiskHangs(step, leading);
+  if (node.leading === leading) handOverIfDiskHangs(step, leading);
 }
 
 /**
  * Heartbeats go on while a disk hangs, so nobody would replace this primary. It hands over to the in-sync replica that
  * has written the most of what this disk has not.
  */
-function yieldIfDiskHangs(step: Step, { recorded, replicas }: LeaderState): void {
+function handOverIfDiskHangs(step: Step, { recorded, replicas }: LeaderState): void {
   const { node, at } = step;
   const { maxBusyMs } = node.config.timing;
   if (node.durable === node.log.last || at.now - node.progressAt < maxBusyMs || at.termLeftMs <= 0) return;

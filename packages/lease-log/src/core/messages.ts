@@ -135,7 +135,7 @@ export interface StatusReport {
   readonly heardMs?: number | undefined;
   /** The newest state of the Lease that the member knows. Earlier versions leave this out. */
   readonly lease?: LeaseVersion | undefined;
-  /** See `Node.endedEpoch`. Earlier versions leave this out. */
+  /** See `NodeState.endedEpoch`. Earlier versions leave this out. */
   readonly endedEpoch?: number | undefined;
 }
 

@@ -114,7 +114,7 @@ export interface FollowerState {
   /** The last in-sync set that the primary sent. */
   inSync: InSyncSet | undefined;
   /** On this node's clock: at this time or later, the primary still counted on this node. */
-  namedAt: number;
+  inSyncAt: number;
   /** On this node's clock: the state was current at this time. */
   asOf: number;
   /** `at` becomes `asOf` once entries up to `commit` are applied. */

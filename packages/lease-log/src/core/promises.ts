@@ -40,10 +40,10 @@ import type { CoreConfig } from "./types.ts";
  * way.
  */
 const CLOCK_MARGIN = 1.25;
-/** With fast failover, in heartbeats: how long a promise lasts, ... */
+/** How many heartbeats a promise lasts with fast failover. */
 const PROMISE_HEARTBEATS = 10;
 /**
- * ... and how long after its own promise has run out a member waits if it does not hear the primary but others do. By
+ * How many heartbeats a member waits after its promise has expired, if it does not hear the primary but others do. By
  * then the primary has removed it from the record.
  */
 const HOLD_BACK_HEARTBEATS = 14;

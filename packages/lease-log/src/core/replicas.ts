@@ -193,7 +193,7 @@ export function onAck(step: Step, leading: LeaderState, replica: ReplicaProgress
   return hasProgress;
 }
 
-/** Regular care of one replica: probes, heartbeats, and appends that were lost. */
+/** Sends one replica the probes and heartbeats that are due, and resends appends that were lost. */
 export function tickReplica(step: Step, leading: LeaderState, replica: ReplicaProgress): void {
   const { node, at } = step;
   const { timing } = node.config;
@@ -204,8 +204,8 @@ export function tickReplica(step: Step, leading: LeaderState, replica: ReplicaPr
   const pauseMs = replica.isForeign ? heartbeatMs * 20 : heartbeatMs;
   if (replica.state === "probing" && at.now - replica.probedAt >= pauseMs) probe(step, leading, replica);
   feed(step, leading, replica);
-  const isCalm = replica.match === node.log.last && node.commit === node.log.last;
-  const isDue = at.now - replica.sentAt >= (isCalm ? idleHeartbeatMs(timing) : heartbeatMs) * HEARTBEAT_DUE_SHARE;
+  const isCaughtUp = replica.match === node.log.last && node.commit === node.log.last;
+  const isDue = at.now - replica.sentAt >= (isCaughtUp ? idleHeartbeatMs(timing) : heartbeatMs) * HEARTBEAT_DUE_SHARE;
   if (isDue || (replica.state === "streaming" && replica.sentCommit < node.commit)) heartbeat(step, leading, replica);
 }
 

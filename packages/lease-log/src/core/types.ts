@@ -91,8 +91,8 @@ export type Input =
       readonly isSent: boolean;
     }
   | { readonly type: "election"; readonly observed: LeaderElection["observed"]; readonly termEpoch: number | undefined }
-  /** The Lease was renewed or changed in another way. `isKept` asks to remember it on disk. */
-  | { readonly type: "lease"; readonly observed: LeaderElection["observed"]; readonly isKept: boolean }
+  /** The Lease was renewed or changed in another way. `shouldPersist` asks to remember it on disk. */
+  | { readonly type: "lease"; readonly observed: LeaderElection["observed"]; readonly shouldPersist: boolean }
   /** The record was written as asked, or (`isWritten` is false) the outcome is unknown. */
   | { readonly type: "recorded"; readonly version: number; readonly isWritten: boolean }
   | { readonly type: "peers"; readonly ids: readonly string[] }
@@ -144,7 +144,7 @@ export interface EffectBatch {
   /** Drop the log's entries after this index. */
   readonly truncateAfter: number | undefined;
   /**
-   * Append the proposals of this input (`from` is undefined; if `opens`, the entry that opens an epoch), or the
+   * Append the proposals of this input (if `opens`, the entry that opens an epoch), or the
    * message's entries from the `skip`-th on.
    */
   readonly append:

@@ -21,9 +21,9 @@ import type { Storage } from "./storage.ts";
 interface PendingApply {
   readonly to: number;
   readonly since: number;
-  /** Whether a long one is among them. Only noted if they have to wait for earlier ones. */
+  /** Whether a long entry is among them. Only set if they have to wait for earlier ones. */
   readonly hasLong: boolean;
-  /** The state is as of this time once it has them. */
+  /** Once they are applied, the state is current as of this time. */
   readonly asOf: number;
 }
 
@@ -38,7 +38,7 @@ export class Applier {
   #asOf = -Infinity;
   /** The index of the entry that is being prepared. */
   #preparing: number | undefined;
-  /** The index of the last entry that was. */
+  /** The index of the last entry that was prepared. */
   #prepared = 0;
 
   /** `wake` must lead to a call of `advance`, unless the log has stopped. */
@@ -106,11 +106,11 @@ export class Applier {
     this.#asOf = this.#due.splice(0, done + 1).at(-1)?.asOf ?? this.#asOf;
     if (!long || this.#preparing !== undefined) return;
     this.#preparing = long.index;
-    const goOn = (): void => {
+    const resume = (): void => {
       [this.#preparing, this.#prepared] = [undefined, long.index];
       this.#wake();
     };
-    longEntries.prepare(long.command).then(goOn, goOn);
+    longEntries.prepare(long.command).then(resume, resume);
   }
 
   /** The last index that may wait no longer; 0 if there is none. */

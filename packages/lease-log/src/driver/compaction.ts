@@ -13,9 +13,9 @@ import type { Storage } from "./storage.ts";
  * Flush early once this much was written since the last flush. This bounds how much log is read again after a crash.
  */
 const FLUSH_BYTES = 128 << 20;
-/** On a disk that is short of room, cut the log whenever it has grown by this much ... */
+/** On a disk that is short of room, cut the log whenever it has grown by this much. */
 const SHORT_LOG_BYTES = 1 << 20;
-/** ... and this often for as long as it is longer than that. */
+/** On such a disk, also cut it this often while it is longer than `SHORT_LOG_BYTES`. */
 const SHORT_LOG_MS = 1000;
 /**
  * While writes are refused, the log does not grow to that size. But its room may be just what they lack, so it is cut
@@ -48,7 +48,7 @@ export class Compaction {
   #leftBytes = 0;
   #ranAt = -Infinity;
   #running: Promise<unknown> | undefined;
-  #isHeld = false;
+  #isPaused = false;
 
   /** `propose` is called with an empty entry if the log needs one more entry before it can be cut. */
   constructor(
@@ -94,18 +94,18 @@ export class Compaction {
    * may use the state machine.
    */
   async hold(task: () => Promise<void>): Promise<void> {
-    this.#isHeld = true;
+    this.#isPaused = true;
     try {
       await this.#running?.catch(() => {});
       await task();
     } finally {
-      this.#isHeld = false;
+      this.#isPaused = false;
     }
   }
 
   /** Returns the index of the log's new base if something was dropped. */
   async run(): Promise<number | undefined> {
-    if (this.#running || this.#isHeld) return undefined;
+    if (this.#running || this.#isPaused) return undefined;
     const running = this.#flushAndDrop();
     this.#running = running;
     try {

@@ -12,7 +12,7 @@ export class DiskFullTracker {
   /** Number of log writes that wait for room. */
   #waiting = 0;
   #isSystemFull = false;
-  #reviewed = false;
+  #wasFull = false;
   #fullSince: number | undefined;
   #isFlushed = true;
   #isStopped = false;
@@ -63,8 +63,8 @@ export class DiskFullTracker {
     this.#isSystemFull = isSystemFull;
     this.#remember();
     const isFull = this.#fullSince !== undefined;
-    if (isFull === this.#reviewed) return undefined;
-    this.#reviewed = isFull;
+    if (isFull === this.#wasFull) return undefined;
+    this.#wasFull = isFull;
     return isFull;
   }
 

@@ -29,7 +29,7 @@ export class Feeder {
    * Feeds that wait for the end of the pause. At most one per replica, because the core requests the next one only when
    * it is told of the last.
    */
-  #held: FeedRequest[] = [];
+  #pending: FeedRequest[] = [];
   #pausedUntil = -Infinity;
   #cancel: (() => void) | undefined;
 
@@ -55,7 +55,7 @@ export class Feeder {
       for (const feed of feeds) this.#feedNow(feed);
       return;
     }
-    this.#held.push(...feeds);
+    this.#pending.push(...feeds);
     const waitMs = this.#pausedUntil - this.#clock.now();
     if (waitMs <= 0) this.#release();
     else this.#cancel ??= this.#clock.after(waitMs, () => this.#release());
@@ -64,15 +64,15 @@ export class Feeder {
   /** Drops the feeds that wait. */
   stop(): void {
     this.#cancel?.();
-    this.#held = [];
+    this.#pending = [];
   }
 
   #release(): void {
     this.#cancel?.();
     this.#cancel = undefined;
     this.#pausedUntil = this.#clock.now() + this.#pauseMs;
-    const held = this.#held;
-    this.#held = [];
+    const held = this.#pending;
+    this.#pending = [];
     for (const feed of held) this.#feedNow(feed);
   }
 

@@ -7,15 +7,15 @@ import type { LogClock } from "../options.ts";
 import type { LeaderElection } from "../types.ts";
 import { PrimaryWatch, type WatchedCore } from "./primary-watch.ts";
 
-const KEEP_MS = 30_000;
+const PERSIST_INTERVAL_MS = 30_000;
 
 export class LeaseWatch {
-  readonly #arbiter: Pick<LeaderElection, "observed">;
+  readonly #election: Pick<LeaderElection, "observed">;
   readonly #clock: Pick<LogClock, "now">;
   readonly #primary: PrimaryWatch;
   readonly #submit: (input: Input) => void;
   #seen: LeaderElection["observed"];
-  #keptAt = -Infinity;
+  #persistedAt = -Infinity;
 
   constructor(
     election: Pick<LeaderElection, "observed" | "takeEarly">,
@@ -24,19 +24,19 @@ export class LeaseWatch {
     core: WatchedCore,
   ) {
     this.#primary = new PrimaryWatch(core, election, clock);
-    this.#arbiter = election;
+    this.#election = election;
     this.#clock = clock;
     this.#submit = submit;
   }
 
   check(): void {
     this.#primary.check();
-    const { observed } = this.#arbiter;
+    const { observed } = this.#election;
     if (observed === this.#seen) return;
     this.#seen = observed;
     const now = this.#clock.now();
-    const isKept = now - this.#keptAt >= KEEP_MS;
-    if (isKept) this.#keptAt = now;
-    this.#submit({ type: "lease", observed, isKept });
+    const shouldPersist = now - this.#persistedAt >= PERSIST_INTERVAL_MS;
+    if (shouldPersist) this.#persistedAt = now;
+    this.#submit({ type: "lease", observed, shouldPersist });
   }
 }

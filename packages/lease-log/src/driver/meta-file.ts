@@ -1,6 +1,6 @@
 /**
  * Reads and writes the meta file: a member's cluster id, highest epoch and last known in-sync set. It is replaced as a
- * whole, and is durable together with its folder when `write` resolves.
+ * whole, and is durable together with its folder when `writeMeta` resolves.
  *
  * A replica with a full disk must still be able to say that it is full, and to mark its data incomplete before it
  * installs a snapshot. So the file is written in a way that needs no extra space.

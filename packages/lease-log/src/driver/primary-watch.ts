@@ -15,14 +15,14 @@ export type WatchedCore = Pick<Core, "isPrimarySilent" | "mayTakeEarly" | "isUnd
 
 export class PrimaryWatch {
   readonly #core: WatchedCore;
-  readonly #arbiter: Pick<LeaderElection, "takeEarly">;
+  readonly #election: Pick<LeaderElection, "takeEarly">;
   readonly #clock: Pick<LogClock, "now">;
   readonly #rules: EarlyTakeoverRules;
   #wokenAt = -Infinity;
 
   constructor(core: WatchedCore, election: Pick<LeaderElection, "takeEarly">, clock: Pick<LogClock, "now">) {
     this.#core = core;
-    this.#arbiter = election;
+    this.#election = election;
     this.#clock = clock;
     this.#rules = {
       mayTake: (record) => core.mayTakeEarly(record, clock.now()),
@@ -36,7 +36,7 @@ export class PrimaryWatch {
     if (!this.#core.isPrimarySilent(now)) this.#wokenAt = -Infinity;
     else if (now - this.#wokenAt >= WAKE_MS) {
       this.#wokenAt = now;
-      this.#arbiter.takeEarly?.(this.#rules);
+      this.#election.takeEarly?.(this.#rules);
     }
   }
 }

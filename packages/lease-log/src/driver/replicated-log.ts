@@ -89,11 +89,11 @@ export class LogDriver implements OpenReplicatedLog {
     const lease = new LeaseWatch(settings.election, settings.clock, submit, core);
     this.#ticker = new Ticker(settings, {
       tick: () => this.#onTick(lease),
-      tickDelayMs: () => core.tickDelayMs(this.#instant()),
+      tickDelayMs: () => core.tickDelayMs(this.#stepTime()),
       scheduled: (ms) => this.#endpoint.expectTurn(ms),
     });
     this.#stepper = new Stepper(core, {
-      stepTime: () => this.#instant(),
+      stepTime: () => this.#stepTime(),
       persist: persistTo(this.#meta, storage, settings.logger, (error) => this.#fail(error)),
       perform: (input, batch, payload) => this.#perform(input, batch, payload),
       drop: (payload) => this.#refuseAll(payload),
@@ -124,7 +124,7 @@ export class LogDriver implements OpenReplicatedLog {
     connect();
     this.#stops.push(
       peers.subscribe(connect),
-      election.subscribe(({ observed, term }) => this.#onArbiter(observed, term?.epoch)),
+      election.subscribe(({ observed, term }) => this.#onElection(observed, term?.epoch)),
       this.#ticker.start(),
       clock.every(timing.compactMs, () => this.#compact()),
     );
@@ -153,7 +153,7 @@ export class LogDriver implements OpenReplicatedLog {
     await this.#stepper.halt();
     await this.#meta.done().catch(() => undefined);
     this.#failure ??= new LeaseLogError("closed", "the log was stopped");
-    this.#lose("the log was stopped");
+    this.#rejectPending("the log was stopped");
     await this.#snapshots.stop(() => this.#endpoint.stop());
     await this.#storage.close();
   }
@@ -225,13 +225,13 @@ export class LogDriver implements OpenReplicatedLog {
   readBarrier(): Promise<void> {
     if (this.#failure) return Promise.reject(this.#failure);
     if (this.canRead()) return Promise.resolve();
-    if (!this.#core.hasAuthority(this.#instant())) return Promise.reject(this.#notPrimary());
+    if (!this.#core.hasAuthority(this.#stepTime())) return Promise.reject(this.#notPrimary());
     return new Promise((resolve, reject) => this.#barriers.push({ resolve, reject }));
   }
 
   canRead(): boolean {
     if (this.#failure) return false;
-    return this.#core.canRead(this.#instant(), this.#settings.stateMachine.applied().index);
+    return this.#core.canRead(this.#stepTime(), this.#settings.stateMachine.applied().index);
   }
 
   commandsVersion(): number {
@@ -254,11 +254,11 @@ export class LogDriver implements OpenReplicatedLog {
   async #handOver(to: string, withinMs: number): Promise<void> {
     this.#flush();
     const handover = new Handover(to, this.#roles, this.#settings.clock, withinMs);
-    this.#stepper.submit({ type: "handover", to }, { done: (batch) => this.#began(handover, batch) });
+    this.#stepper.submit({ type: "handover", to }, { done: (batch) => this.#onHandoverBegun(handover, batch) });
     await handover.result;
   }
 
-  #began(handover: Handover, { handoverFailed }: EffectBatch): void {
+  #onHandoverBegun(handover: Handover, { handoverFailed }: EffectBatch): void {
     if (handoverFailed !== undefined) handover.giveUp(handoverFailed);
     else this.#handover = handover;
   }
@@ -277,7 +277,7 @@ export class LogDriver implements OpenReplicatedLog {
     return this.#roles.subscribe(listener);
   }
 
-  #instant(): StepTime {
+  #stepTime(): StepTime {
     const { election, clock } = this.#settings;
     const { term } = election;
     // Ignore a newer term that the core does not know of yet: another node may have led between the two.
@@ -287,7 +287,7 @@ export class LogDriver implements OpenReplicatedLog {
     return { now: clock.now(), termLeftMs };
   }
 
-  #onArbiter(observed: LeaderElection["observed"], termEpoch: number | undefined): void {
+  #onElection(observed: LeaderElection["observed"], termEpoch: number | undefined): void {
     this.#termEpoch = termEpoch;
     this.#stepper.submit({ type: "election", observed, termEpoch });
   }
@@ -320,12 +320,12 @@ export class LogDriver implements OpenReplicatedLog {
     for (const { to, message } of batch.sends) sendMessage(this.#endpoint, to, this.#applier.limit(message));
     this.#feeder.feed(batch.feeds);
     this.#applier.advance(batch);
-    if (batch.lost !== undefined) this.#lose(batch.lost);
-    if (isOffFastPath(input, batch)) this.#performRare(input, batch);
+    if (batch.lost !== undefined) this.#rejectPending(batch.lost);
+    if (isOffFastPath(input, batch)) this.#performSlowPath(input, batch);
     if (this.#barriers.length > 0 && this.canRead()) for (const barrier of this.#barriers.splice(0)) barrier.resolve();
   }
 
-  #performRare(input: Input, batch: EffectBatch): void {
+  #performSlowPath(input: Input, batch: EffectBatch): void {
     const { logger } = this.#settings;
     if (batch.record) writeRecord(this.#settings, this.#meta, batch.record, this.#stepper);
     for (const { to, session, epoch } of batch.snapshots) void this.#sendSnapshot(to, session, epoch);
@@ -335,7 +335,7 @@ export class LogDriver implements OpenReplicatedLog {
       if (this.#proposals.hasStaged) this.#scheduleFlush();
     }
     for (const warning of batch.warnings) logger.warn({}, warning);
-    this.#announce(input);
+    this.#publishRole(input);
   }
 
   #refuseAll({ proposals = [] }: InputPayload): void {
@@ -362,17 +362,17 @@ export class LogDriver implements OpenReplicatedLog {
     );
   }
 
-  #announce(input: Input): void {
+  #publishRole(input: Input): void {
     const { role, isLeading } = this.#core;
     if (this.#roles.update(role) === "gained") {
       const { inSync } = this.status();
       this.#settings.metrics.becamePrimary?.(role.epoch);
       this.#settings.logger.info({ epoch: role.epoch, inSync }, "replication: is the primary");
     }
-    if (!isLeading && input.type === "election" && this.#proposals.hasStaged) this.#lose("not the primary");
+    if (!isLeading && input.type === "election" && this.#proposals.hasStaged) this.#rejectPending("not the primary");
   }
 
-  #lose(reason: string): void {
+  #rejectPending(reason: string): void {
     const { primary } = this.#core.role;
     const other = primary === this.#settings.id ? undefined : primary;
     this.#proposals.lose(reason, other);
@@ -391,7 +391,7 @@ export class LogDriver implements OpenReplicatedLog {
     const cause = String(error.cause ?? "");
     logger.error({ error: error.message, cause }, "the log has failed, so this member no longer takes part");
     void this.#stepper.halt();
-    this.#lose(error.message);
+    this.#rejectPending(error.message);
     this.#roles.update({ role: "replica", primary: undefined, epoch: this.#roles.epoch });
     void this.#stepDown(error.message);
   }

@@ -146,7 +146,7 @@ export class SimNode {
     this.submit({ type: "peers", ids: world.ids });
     this.#beat.start();
     this.#every(900, () => this.#compact());
-    this.#every(1000, () => this.submit({ type: "lease", observed: this.#elector.observed, isKept: true }));
+    this.#every(1000, () => this.submit({ type: "lease", observed: this.#elector.observed, shouldPersist: true }));
   }
 
   get applied(): Position {

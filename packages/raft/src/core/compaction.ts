@@ -18,13 +18,13 @@ export function compact(node: Node, wanted: number): void {
   const isAffordable = (held: number): boolean =>
     index - held <= config.catchUpEntries && log.bytesBetween(held, index) <= config.catchUpBytes;
   const held = [...(node.leading?.peers.values() ?? [])]
-    .map((peer) => heldFor(node, peer))
+    .map((peer) => neededAfter(node, peer))
     .filter((each) => each >= log.base.index && each < index && isAffordable(each));
   log.compactTo(Math.min(index, ...held));
 }
 
 /** The index after which the member needs the log. */
-function heldFor({ log, ticks, config }: Node, peer: Progress): number {
+function neededAfter({ log, ticks, config }: Node, peer: Progress): number {
   if (peer.state === "snapshot") return peer.snapshotFrom;
   if (peer.isDown || ticks - peer.heardAt > ABSENCE_TIMEOUTS * config.electionTicks) return log.last;
   return peer.state === "probe" ? peer.next - 1 : peer.match;

@@ -66,7 +66,7 @@ export class Core {
       votes: new Map(),
       leading: undefined,
       ack: undefined,
-      isToldRemoved: false,
+      isRemovalReported: false,
       stall: { applied, steps: 0, ticks: 0, slowUntil: 0 },
     };
     resetTimer(this.#node);
@@ -141,7 +141,7 @@ export class Core {
     const node = this.#node;
     const { id } = node.config;
     if (node.role !== "follower") return node.role;
-    if (node.isToldRemoved || isRemovalCommitted(node, id)) return "removed";
+    if (node.isRemovalReported || isRemovalCommitted(node, id)) return "removed";
     return mayCampaign(node) ? "follower" : "learner";
   }
 
@@ -208,7 +208,7 @@ const MESSAGES: Handlers<Message, [from: string]> = {
     const { node } = step;
     if (!memberOf(node.log.membership, from) || node.leading) return;
     becomeFollower(step, node.term, undefined);
-    node.isToldRemoved = true;
+    node.isRemovalReported = true;
   },
 };
 
@@ -231,7 +231,7 @@ function onMessage(step: Step, from: string, message: Message): void {
     onStale(step, from, message);
     return;
   }
-  if (message.term > node.term && !isHypothetical(message)) {
+  if (message.term > node.term && !isPreVote(message)) {
     const isLeaders = message.type === "append" || message.type === "heartbeat";
     becomeFollower(step, message.term, isLeaders ? from : undefined);
   }
@@ -244,7 +244,7 @@ function onMessage(step: Step, from: string, message: Message): void {
 }
 
 /** Whether the message names a term that nobody has entered yet, as pre-votes do. */
-const isHypothetical = (message: Message): boolean =>
+const isPreVote = (message: Message): boolean =>
   (message.type === "vote" && message.isPre) || (message.type === "vote-reply" && message.isPre && message.isGranted);
 
 function onStale(step: Step, from: string, message: Message): void {

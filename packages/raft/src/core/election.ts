@@ -18,19 +18,19 @@ import { becomeFollower, resetTimer } from "./step-down.ts";
 /** After the connection to the leader ends, an election begins within 1 to this many ticks, drawn at random. */
 const LOST_LEADER_TICKS = 3;
 /**
- * For so many ticks after it has asked, a member would rather win itself than let an equal one win. After that it grants
- * pre-votes again, since it may be unable to win.
+ * For this many ticks after requesting pre-votes, a member denies them to an equal candidate. After that it grants
+ * them again, since it may be unable to win.
  */
 const CONTENTION_TICKS = 2;
-/** A member that has not won by then repeats its question to those that have not answered. Competing candidates now grant it. */
+/** After this many ticks a pre-candidate repeats its unanswered requests. Competing candidates grant them by then. */
 const REPEAT_TICKS = CONTENTION_TICKS + LOST_LEADER_TICKS;
 
 export function tickElection(step: Step): void {
   const { node } = step;
   node.elapsed++;
   const isDue = node.elapsed >= node.timeout + campaignDelay(node);
-  if (isDue && mayCampaign(node) && !node.isToldRemoved) campaign(step, true, false);
-  else if (node.role === "pre-candidate" && node.elapsed === REPEAT_TICKS) askAll(step, true, false);
+  if (isDue && mayCampaign(node) && !node.isRemovalReported) campaign(step, true, false);
+  else if (node.role === "pre-candidate" && node.elapsed === REPEAT_TICKS) requestVotes(step, true, false);
 }
 
 export function onLeaderLost(node: Node): void {
@@ -52,12 +52,12 @@ export function campaign(step: Step, isPre: boolean, isTransfer: boolean): void 
     node.vote = id;
   }
   node.votes = new Map([[id, true]]);
-  askAll(step, isPre, isTransfer);
+  requestVotes(step, isPre, isTransfer);
   count(step);
 }
 
 /** Asks all voters that have not answered. */
-function askAll(step: Step, isPre: boolean, isTransfer: boolean): void {
+function requestVotes(step: Step, isPre: boolean, isTransfer: boolean): void {
   const { log, votes } = step.node;
   for (const voter of votersOf(log.membership)) if (!votes.has(voter)) requestVote(step, voter, isPre, isTransfer);
 }
@@ -81,7 +81,7 @@ export function onVote(step: Step, from: string, vote: Vote): void {
   const { node } = step;
   const { isPre, term } = vote;
   if (isPre && isCompetingCandidate(node, from, vote)) {
-    // It may have ignored the first question, if it still had a leader then.
+    // It may have ignored the first request, if it still had a leader then.
     requestVote(step, from, true, false);
     return;
   }
@@ -99,7 +99,7 @@ export function onVote(step: Step, from: string, vote: Vote): void {
  * both were granted, the votes of the election would be split, and everyone would wait for another one.
  */
 function isCompetingCandidate({ role, elapsed, term, log, config }: Node, from: string, vote: Vote): boolean {
-  // Whoever knows of a later term would refuse a question of this one.
+  // A member with a later term would refuse this member's request.
   const isEqual = vote.term === term + 1 && vote.lastIndex === log.last && vote.lastTerm === log.lastTerm;
   return role === "pre-candidate" && elapsed < CONTENTION_TICKS && isEqual && config.id > from;
 }

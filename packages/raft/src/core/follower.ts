@@ -12,7 +12,7 @@ function follow(step: Step, from: string): void {
   if (node.role !== "follower" || node.leader !== from) becomeFollower(step, node.term, from);
   node.hasLostLeader = false;
   node.leaderHeardAt = node.ticks;
-  node.isToldRemoved = false;
+  node.isRemovalReported = false;
   resetTimer(node);
 }
 

@@ -42,7 +42,7 @@ function checkLeading(node: Node, leading: LeaderState): void {
   assert(open <= 1, "6: one change of membership at a time");
   for (const peer of leading.peers.values()) {
     assert(peer.match < peer.next && peer.next <= log.last + 1, "7: what a member is sent follows what it holds");
-    assert(peer.flights <= config.maxInflight, "7: no more is on its way to a member than may be");
+    assert(peer.inflightCount <= config.maxInflight, "7: no more is on its way to a member than may be");
   }
   for (const { id } of log.membership.members)
     assert(id === config.id || leading.peers.has(id), "7: every member is known");

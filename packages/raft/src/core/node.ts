@@ -11,7 +11,7 @@ export type CoreRole = "follower" | "pre-candidate" | "candidate" | "leader";
 /**
  * Invariants, checked by `invariants.ts`:
  * (1) `term` and `commit` never go down, and `vote` changes only with the term or from undefined;
- * (2) base <= handed <= min(commit, durable) and commit, durable <= last;
+ * (2) base <= applyRequested <= min(commit, durable) and commit, durable <= last;
  * (3) terms in the log never go down and never exceed `term`;
  * (4) `leading` exists exactly while the role is leader, and then `leader` is this member;
  * (5) a member that campaigns is a voter of the membership in force, or of the previous one while the latest change may
@@ -59,7 +59,7 @@ export interface Node {
    */
   ack: { readonly to: string; through: number; sent: number } | undefined;
   /** Whether another member said that this one was removed. */
-  isToldRemoved: boolean;
+  isRemovalReported: boolean;
   readonly stall: StallState;
 }
 
@@ -80,7 +80,7 @@ export interface LeaderState {
   readonly termStartIndex: number;
   uncommittedBytes: number;
   heartbeatElapsed: number;
-  transfer: { readonly to: string; readonly deadline: number; isTold: boolean } | undefined;
+  transfer: { readonly to: string; readonly deadline: number; isTimeoutNowSent: boolean } | undefined;
   /** The voters to which this leader has offered the lead because it is stalled, and the tick of its next offer. */
   offeredTo: string[];
   nextOfferAt: number;

@@ -33,8 +33,8 @@ export class Progress {
   round = 0;
   /** In `snapshot`: the log's base when the transfer began. The snapshot is not older. */
   snapshotFrom = 0;
-  #flights: InflightAppend[] = [];
-  #flightBytes = 0;
+  #inflights: InflightAppend[] = [];
+  #inflightBytes = 0;
 
   constructor(next: number) {
     this.next = next;
@@ -44,30 +44,30 @@ export class Progress {
     return Math.max(this.heardAt, this.busyAt);
   }
 
-  get flights(): number {
-    return this.#flights.length;
+  get inflightCount(): number {
+    return this.#inflights.length;
   }
 
   canSend(maxInflight: number, maxInflightBytes: number): boolean {
     if (this.state === "probe") return !this.isWaiting;
     if (this.state === "snapshot") return false;
-    return this.#flights.length < maxInflight && this.#flightBytes < maxInflightBytes;
+    return this.#inflights.length < maxInflight && this.#inflightBytes < maxInflightBytes;
   }
 
   sent(last: number, bytes: number): void {
     if (this.state === "probe") this.isWaiting = true;
     else {
       this.next = last + 1;
-      this.#flights.push({ last, bytes });
-      this.#flightBytes += bytes;
+      this.#inflights.push({ last, bytes });
+      this.#inflightBytes += bytes;
     }
   }
 
   /** Notes that the member holds everything up to `match`. Returns false if that was known already. */
   acknowledged(match: number): boolean {
     this.isWaiting = false;
-    while (this.#flights.length > 0 && (this.#flights[0] as InflightAppend).last <= match)
-      this.#flightBytes -= (this.#flights.shift() as InflightAppend).bytes;
+    while (this.#inflights.length > 0 && (this.#inflights[0] as InflightAppend).last <= match)
+      this.#inflightBytes -= (this.#inflights.shift() as InflightAppend).bytes;
     this.next = Math.max(this.next, match + 1);
     if (this.state === "probe") this.state = "replicate";
     if (match <= this.match) return false;
@@ -92,8 +92,8 @@ export class Progress {
     this.state = "probe";
     this.isWaiting = false;
     this.next = next;
-    this.#flights = [];
-    this.#flightBytes = 0;
+    this.#inflights = [];
+    this.#inflightBytes = 0;
   }
 
   beginSnapshot(base: number): void {

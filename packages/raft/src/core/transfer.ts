@@ -16,7 +16,7 @@ export function onTransfer(step: Step, wanted: string | undefined): Refusal | un
   if (!isVoter(log.membership, to)) return refusal("invalid", `${to} is not a voter`);
   if (leading.transfer && leading.transfer.to !== to)
     return refusal("busy", `leadership goes to ${leading.transfer.to}`);
-  leading.transfer ??= { to, deadline: node.ticks + config.electionTicks, isTold: false };
+  leading.transfer ??= { to, deadline: node.ticks + config.electionTicks, isTimeoutNowSent: false };
   continueTransfer(step, leading);
   return undefined;
 }
@@ -25,9 +25,9 @@ export function onTransfer(step: Step, wanted: string | undefined): Refusal | un
 export function continueTransfer(step: Step, leading: LeaderState): void {
   const { node } = step;
   const { transfer } = leading;
-  if (!transfer || transfer.isTold) return;
+  if (!transfer || transfer.isTimeoutNowSent) return;
   if ((leading.peers.get(transfer.to)?.match ?? 0) < node.log.last) return;
-  transfer.isTold = true;
+  transfer.isTimeoutNowSent = true;
   send(step, transfer.to, { type: "timeout-now", term: node.term });
 }
 

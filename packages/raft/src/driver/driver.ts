@@ -1,4 +1,4 @@
-/** A running Raft member: wires the pure core to disk, network and state machine, and shows who calls whom. */
+/** A running Raft member: wires the pure core to disk, network and state machine. */
 import type { Duplex } from "node:stream";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";

@@ -24,8 +24,8 @@ export class LeaderCalls {
   readonly #applier: Applier;
   readonly #timeoutMs: number;
   readonly #reads = new Map<number, PendingCall<number>>();
-  readonly #changes = new Set<() => void>();
-  readonly #ending = new Set<(error: RaftError) => void>();
+  readonly #changeListeners = new Set<() => void>();
+  readonly #endListeners = new Set<(error: RaftError) => void>();
   #nextRead = 1;
   #transferProblem: string | undefined;
   #ended: RaftError | undefined;
@@ -66,7 +66,7 @@ export class LeaderCalls {
   /** Resolves with the index of the change once the leader has applied it. */
   async change(change: MemberChange, signal?: AbortSignal): Promise<number> {
     checkChange(change);
-    await this.#someLeader(signal);
+    await this.#waitForLeader(signal);
     if (this.#core.isLeading) return this.changeAsLeader(change);
     return decodeIndex(
       await this.#forwardToLeader("change", Buffer.from(JSON.stringify(change)), "indeterminate", signal),
@@ -84,7 +84,7 @@ export class LeaderCalls {
   }
 
   async transfer(to: string | undefined, signal?: AbortSignal): Promise<void> {
-    await this.#someLeader(signal);
+    await this.#waitForLeader(signal);
     if (this.#core.isLeading) await this.transferAsLeader(to);
     else await this.#forwardToLeader("transfer", Buffer.from(to ?? ""), "not-transferred", signal);
   }
@@ -111,7 +111,7 @@ export class LeaderCalls {
 
   /** Call this when role, term, leader or membership has changed. */
   changed(): void {
-    for (const check of [...this.#changes]) check();
+    for (const check of [...this.#changeListeners]) check();
   }
 
   /** Resolves when one of these has changed, or after `ms`. */
@@ -119,17 +119,17 @@ export class LeaderCalls {
     await new Promise<void>((resolve) => {
       const done = () => {
         clearTimeout(timer);
-        this.#changes.delete(done);
+        this.#changeListeners.delete(done);
         resolve();
       };
       const timer = setTimeout(done, ms);
-      this.#changes.add(done);
+      this.#changeListeners.add(done);
     });
   }
 
   end(error: RaftError): void {
     this.#ended = error;
-    for (const reject of [...this.#ending]) reject(error);
+    for (const reject of [...this.#endListeners]) reject(error);
   }
 
   /** Settles like `promise`, or rejects if this member stops first. */
@@ -138,12 +138,12 @@ export class LeaderCalls {
     let onEnd: (error: RaftError) => void = () => {};
     const ended = new Promise<never>((_, reject) => {
       onEnd = reject;
-      this.#ending.add(reject);
+      this.#endListeners.add(reject);
     });
     try {
       return await Promise.race([promise, ended]);
     } finally {
-      this.#ending.delete(onEnd);
+      this.#endListeners.delete(onEnd);
     }
   }
 
@@ -179,7 +179,7 @@ export class LeaderCalls {
     }
   }
 
-  #someLeader(signal?: AbortSignal): Promise<void> {
+  #waitForLeader(signal?: AbortSignal): Promise<void> {
     return this.#waitUntil(() => this.#core.leader !== undefined, "no-leader", "no leader is known", signal);
   }
 
@@ -193,9 +193,9 @@ export class LeaderCalls {
     let check = () => {};
     const met = new Promise<void>((resolve) => {
       check = () => condition() && resolve();
-      this.#changes.add(check);
+      this.#changeListeners.add(check);
     });
-    return this.#withTimeout(met, code, problem, signal).finally(() => this.#changes.delete(check));
+    return this.#withTimeout(met, code, problem, signal).finally(() => this.#changeListeners.delete(check));
   }
 
   #withTimeout<T>(

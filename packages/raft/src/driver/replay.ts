@@ -48,9 +48,9 @@ export class LogReplay {
     const found = this.#termAt(index, first);
     // If the beginning of the log was dropped, the term right before it is unknown. That is fine: it was dropped
     // because the snapshot covers it.
-    const isOn = found === term || (found === undefined && index === first - 1);
-    const entries = isOn ? this.#entries.slice(index + 1 - first) : [];
-    const isCut = !isOn && (this.#entries.length > 0 || this.#base !== undefined);
+    const isContiguous = found === term || (found === undefined && index === first - 1);
+    const entries = isContiguous ? this.#entries.slice(index + 1 - first) : [];
+    const isCut = !isContiguous && (this.#entries.length > 0 || this.#base !== undefined);
     // The member entered the snapshot's term before it took the snapshot. It did not vote in that term, or the vote
     // would be recorded here.
     const hardState = this.#hardState.term < term ? { term, vote: undefined } : this.#hardState;

@@ -126,7 +126,8 @@ export class SnapshotExchange {
 /** The receiver uses the name as part of a file name, so no other characters are allowed. */
 const NAME = /^[0-9a-z-]{1,80}$/;
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
-const nameOf = ({ meta, sizeBytes, mark }: StoredSnapshot): string => `${meta.index}-${meta.term}-${sizeBytes}-${mark}`;
+const nameOf = ({ meta, sizeBytes, fingerprint }: StoredSnapshot): string =>
+  `${meta.index}-${meta.term}-${sizeBytes}-${fingerprint}`;
 
 async function* readFrom(path: string, offset: number): AsyncIterable<Uint8Array> {
   const file = await open(path, "r");

@@ -108,9 +108,9 @@ class Reader {
     const front = await this.#read(HEAD_AT);
     const length = front.readUInt32BE(MAGIC.length);
     if (!front.subarray(0, MAGIC.length).equals(MAGIC) || length > MAX_HEAD_BYTES)
-      throw this.#damage("no snapshot begins so");
+      throw this.#corruptError("no snapshot begins so");
     const json = await this.#read(length);
-    if (crc32(json) !== front.readUInt32BE(MAGIC.length + 4)) throw this.#damage("its head is damaged");
+    if (crc32(json) !== front.readUInt32BE(MAGIC.length + 4)) throw this.#corruptError("its head is damaged");
     return JSON.parse(json.toString("utf8")) as SnapshotHead;
   }
 
@@ -119,19 +119,19 @@ class Reader {
     const head = await this.#read(CHUNK_HEAD_BYTES);
     const length = head.readUInt32BE(0);
     const sum = head.readUInt32BE(4);
-    if (length > CHUNK_BYTES) throw this.#damage("a chunk is too long");
+    if (length > CHUNK_BYTES) throw this.#corruptError("a chunk is too long");
     if (length === 0) {
-      if (sum !== sumBefore) throw this.#damage("its end is damaged");
+      if (sum !== sumBefore) throw this.#corruptError("its end is damaged");
       return undefined;
     }
     const bytes = await this.#read(length);
-    if (crc32(bytes) !== sum) throw this.#damage("a chunk is damaged");
+    if (crc32(bytes) !== sum) throw this.#corruptError("a chunk is damaged");
     return { bytes, sum: crc32(head.subarray(4), sumBefore) };
   }
 
   async expectEnd(): Promise<void> {
     const { bytesRead } = await this.#file.read(Buffer.alloc(1), 0, 1, this.#at);
-    if (bytesRead > 0) throw this.#damage("bytes follow its end");
+    if (bytesRead > 0) throw this.#corruptError("bytes follow its end");
   }
 
   close(): Promise<void> {
@@ -141,12 +141,12 @@ class Reader {
   async #read(length: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafe(length);
     const { bytesRead } = await this.#file.read(bytes, 0, length, this.#at);
-    if (bytesRead < length) throw this.#damage("it ends too early");
+    if (bytesRead < length) throw this.#corruptError("it ends too early");
     this.#at += length;
     return bytes;
   }
 
-  #damage(what: string): RaftError {
+  #corruptError(what: string): RaftError {
     return new RaftError("corrupt", `the snapshot ${this.#path} is damaged before byte ${this.#at}: ${what}`);
   }
 }

@@ -17,7 +17,7 @@ export interface StoredSnapshot {
   readonly path: string;
   readonly sizeBytes: number;
   /** The file's last bytes, which tell this snapshot from another of the same position. */
-  readonly mark: string;
+  readonly fingerprint: string;
 }
 
 export class SnapshotStore {
@@ -55,7 +55,7 @@ export class SnapshotStore {
   async write(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<StoredSnapshot> {
     const path = join(this.#dir, nameOf(meta.index));
     await replaceFile(path, (file) =>
-      writeSnapshot(file, { clusterId: this.#clusterId, ...meta }, leavingRoom(this.#dir, chunks)),
+      writeSnapshot(file, { clusterId: this.#clusterId, ...meta }, checkingFreeSpace(this.#dir, chunks)),
     );
     return this.#adopt(await this.#describe(path));
   }
@@ -136,7 +136,7 @@ export class SnapshotStore {
         `the snapshot ${path} is of cluster ${clusterId}, not of ${this.#clusterId}`,
       );
     const sizeBytes = await sizeOf(path);
-    return { meta: { index, term, membership }, path, sizeBytes, mark: await lastBytes(path, sizeBytes) };
+    return { meta: { index, term, membership }, path, sizeBytes, fingerprint: await lastBytes(path, sizeBytes) };
   }
 }
 
@@ -147,15 +147,15 @@ const LOG_ROOM_BYTES = 8 << 20;
  * Passes the chunks on, but throws before the disk is full. On a full disk the log would have to wait, and so would the
  * very changes that could make the state smaller.
  */
-async function* leavingRoom(dir: string, chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-  let unseen = Number.POSITIVE_INFINITY;
+async function* checkingFreeSpace(dir: string, chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  let uncheckedBytes = Number.POSITIVE_INFINITY;
   for await (const chunk of chunks) {
-    unseen += chunk.length;
-    if (unseen > CHECK_EVERY_BYTES) {
+    uncheckedBytes += chunk.length;
+    if (uncheckedBytes > CHECK_EVERY_BYTES) {
       const { freeBytes, totalBytes } = await diskSpace(dir);
       const logRoom = Math.min(LOG_ROOM_BYTES, totalBytes / 16);
       if (freeBytes < logRoom + chunk.length) throw new RaftError("disk-full", NO_ROOM);
-      unseen = 0;
+      uncheckedBytes = 0;
     }
     yield chunk;
   }

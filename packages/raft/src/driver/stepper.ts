@@ -8,7 +8,7 @@ import type { Core } from "../core/core.ts";
 import type { Batch, Input } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
 
-/** A disk may hang for hours, and a leader sends a heartbeat for each round of reads. Beyond this many inputs, they are dropped. */
+/** Heartbeats are dropped once this many inputs are queued: a disk may hang for hours, and each read sends one. */
 const MAX_QUEUED_FOR_HEARTBEATS = 4096;
 
 export interface Effects {

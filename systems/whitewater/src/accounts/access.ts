@@ -20,16 +20,16 @@ export class PermissionChecker {
     this.#authInfo = authInfo;
   }
 
-  get #rights(): UserPermissions | undefined {
-    return this.#authInfo && this.#accounts.rights.of(this.#authInfo.user);
+  get #permissions(): UserPermissions | undefined {
+    return this.#authInfo && this.#accounts.permissions.of(this.#authInfo.user);
   }
 
   get isRoot(): boolean {
-    return !this.#accounts.isEnabled || this.#rights?.isRoot === true;
+    return !this.#accounts.isEnabled || this.#permissions?.isRoot === true;
   }
 
   /** Throws Refused unless the sender has signed in. All methods below throw Refused, too. */
-  known(): void {
+  requireSignedIn(): void {
     if (this.#accounts.isEnabled && this.#authInfo === undefined) throw new Refused("user-empty");
   }
 
@@ -37,12 +37,12 @@ export class PermissionChecker {
    * Requires the role root. The revision does not matter here, so that one token is good for several changes of users
    * in a row.
    */
-  root(): void {
+  requireRoot(): void {
     if (!this.#accounts.isEnabled) return;
-    this.known();
-    const rights = this.#rights;
-    if (rights === undefined) throw new Refused("user-not-found");
-    if (!rights.isRoot) throw new Refused("permission-denied");
+    this.requireSignedIn();
+    const permissions = this.#permissions;
+    if (permissions === undefined) throw new Refused("user-not-found");
+    if (!permissions.isRoot) throw new Refused("permission-denied");
   }
 
   read(key: string, rangeEnd = ""): void {
@@ -55,12 +55,12 @@ export class PermissionChecker {
 
   /** Access to a user's own record, or to any with the role root. */
   user(name: string): void {
-    if ((this.#authInfo?.user ?? "") !== name) this.root();
+    if ((this.#authInfo?.user ?? "") !== name) this.requireRoot();
   }
 
   /** Access to a role that the sender has, or to any with the role root. */
   role(name: string): void {
-    if (this.#rights?.roles.includes(name) !== true) this.root();
+    if (this.#permissions?.roles.includes(name) !== true) this.requireRoot();
   }
 
   #requireRange(kind: "read" | "write", key: string, rangeEnd: string): void {
@@ -70,8 +70,8 @@ export class PermissionChecker {
     if (authInfo === undefined) throw new Refused("user-empty");
     // Rights may have changed since the sender signed in, so it must sign in again.
     if (authInfo.revision < accounts.revision) throw new Refused("auth-old-revision");
-    const rights = this.#rights;
-    if (rights === undefined || !(rights.isRoot || rights[kind].covers(intervalOf(key, rangeEnd))))
+    const permissions = this.#permissions;
+    if (permissions === undefined || !(permissions.isRoot || permissions[kind].covers(intervalOf(key, rangeEnd))))
       throw new Refused("permission-denied");
   }
 }

@@ -22,15 +22,15 @@ export class Accounts {
   /** By name. Records are replaced as a whole, never modified. */
   readonly users = new Map<string, User>();
   readonly roles = new Map<string, Role>();
-  #known: PermissionCache | undefined;
+  #cache: PermissionCache | undefined;
 
   /**
    * The rights that follow from all of it. Each change makes a new object, so anyone who kept the old one can see that
    * it is outdated.
    */
-  get rights(): PermissionCache {
-    this.#known ??= new PermissionCache(this);
-    return this.#known;
+  get permissions(): PermissionCache {
+    this.#cache ??= new PermissionCache(this);
+    return this.#cache;
   }
 
   /** About how much memory they take. */
@@ -47,8 +47,8 @@ export class Accounts {
   }
 
   /** Call this after each change. */
-  forgetRights(): void {
-    this.#known = undefined;
+  invalidatePermissions(): void {
+    this.#cache = undefined;
   }
 
   /** Whether there is nothing here that earlier versions of whitewater would not understand. */

@@ -41,7 +41,7 @@ export const accountAppliers: { readonly [N in Name]: Change<N> } = {
     if (first === undefined) throw new Refused("root-user-not-exist");
     if (!first.roles.includes(ROOT)) throw new Refused("root-role-not-exist");
     accounts.isEnabled = true;
-    accounts.forgetRights();
+    accounts.invalidatePermissions();
     events.permissionsChanged();
   },
   authDisable({ accounts }, _, events) {
@@ -104,10 +104,10 @@ export const accountAppliers: { readonly [N in Name]: Change<N> } = {
   roleGrantPermission({ accounts }, { name, perm }, events) {
     if (perm === undefined) throw new Refused("permission-not-given");
     if (!isRange(perm)) throw new Refused("invalid-auth-management");
-    const { keyPermission: had } = roleOf(accounts, name);
-    const at = had.findIndex((each) => isSameRange(each, perm));
-    if (at < 0 && had.length >= MAX_PERMISSIONS) throw new Refused("no-space");
-    const has = at < 0 ? [...had, perm].sort((a, b) => compareBytewise(a.key, b.key)) : had.with(at, perm);
+    const { keyPermission: before } = roleOf(accounts, name);
+    const at = before.findIndex((each) => isSameRange(each, perm));
+    if (at < 0 && before.length >= MAX_PERMISSIONS) throw new Refused("no-space");
+    const has = at < 0 ? [...before, perm].sort((a, b) => compareBytewise(a.key, b.key)) : before.with(at, perm);
     accounts.roles.set(name, { name, keyPermission: has });
     changed(accounts, events);
   },
@@ -122,7 +122,7 @@ export const accountAppliers: { readonly [N in Name]: Change<N> } = {
 
 function changed(accounts: Accounts, events: AccountEvents): void {
   accounts.revision++;
-  accounts.forgetRights();
+  accounts.invalidatePermissions();
   events.permissionsChanged();
 }
 

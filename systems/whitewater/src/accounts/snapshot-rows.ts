@@ -26,7 +26,7 @@ export function loadAccounts(into: Accounts, { accounts, users, roles }: Account
   if (accounts !== undefined) Object.assign(into, accounts);
   for (const user of users) into.users.set(user.name, { ...user, password: Buffer.from(user.password) });
   for (const role of roles) into.roles.set(role.name, role);
-  into.forgetRights();
+  into.invalidatePermissions();
 }
 
 /** Whether someone could still administer a store with these users. */

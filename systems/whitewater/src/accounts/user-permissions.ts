@@ -12,11 +12,11 @@ export interface UserPermissions {
 }
 
 /** The types of permission that allow reading and writing. */
-const given = { read: [0, 2], write: [1, 2] } as const;
+const permTypes = { read: [0, 2], write: [1, 2] } as const;
 
 export class PermissionCache {
   readonly #accounts: Pick<Accounts, "users" | "roles">;
-  readonly #known = new Map<string, UserPermissions>();
+  readonly #cache = new Map<string, UserPermissions>();
 
   constructor(accounts: Pick<Accounts, "users" | "roles">) {
     this.#accounts = accounts;
@@ -24,17 +24,17 @@ export class PermissionCache {
 
   /** Undefined if there is no such user. */
   of(name: string): UserPermissions | undefined {
-    const known = this.#known.get(name);
+    const known = this.#cache.get(name);
     if (known !== undefined) return known;
     const user = this.#accounts.users.get(name);
     if (user === undefined) return undefined;
-    const made = rightsOf(user, this.#accounts.roles);
-    this.#known.set(name, made);
+    const made = permissionsOf(user, this.#accounts.roles);
+    this.#cache.set(name, made);
     return made;
   }
 }
 
-function rightsOf({ roles }: User, all: ReadonlyMap<string, Role>): UserPermissions {
+function permissionsOf({ roles }: User, all: ReadonlyMap<string, Role>): UserPermissions {
   const permissions = roles.flatMap((name) => all.get(name)?.keyPermission ?? []);
   const spans = (types: readonly number[]): KeyInterval[] =>
     permissions
@@ -43,7 +43,7 @@ function rightsOf({ roles }: User, all: ReadonlyMap<string, Role>): UserPermissi
   return {
     isRoot: roles.includes(ROOT),
     roles,
-    read: new KeyRangeSet(spans(given.read)),
-    write: new KeyRangeSet(spans(given.write)),
+    read: new KeyRangeSet(spans(permTypes.read)),
+    write: new KeyRangeSet(spans(permTypes.write)),
   };
 }

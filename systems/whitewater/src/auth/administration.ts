@@ -81,9 +81,9 @@ export class Administration {
     return this.#options.guard.store.accounts;
   }
 
-  async #mayRead<T>(need: PermissionCheck<T>, what: T, signal: AbortSignal | undefined): Promise<void> {
+  async #mayRead<T>(authorize: PermissionCheck<T>, what: T, signal: AbortSignal | undefined): Promise<void> {
     await this.#options.barrier(signal);
-    await this.#options.guard.admit(need, what, signal);
+    await this.#options.guard.admit(authorize, what, signal);
   }
 }
 

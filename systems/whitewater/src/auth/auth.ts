@@ -61,7 +61,7 @@ type GuardedServices = CallerServices & { readonly guard: CallerGuard };
 
 export interface Auth {
   /** For callers that have not signed in, or need not. */
-  readonly nobody: CallerServices;
+  readonly anonymous: CallerServices;
   /** Throws or rejects if the caller is refused. */
   enter(rule: RequiredAccess, caller: Caller): CallerServices | Promise<CallerServices>;
   /** Checks the password and resolves with a token. */
@@ -70,7 +70,7 @@ export interface Auth {
   stop(): Promise<void>;
 }
 
-const needs = { open: undefined, content: undefined, user: requireUser, root: requireRoot } as const;
+const permissionChecks = { open: undefined, content: undefined, user: requireUser, root: requireRoot } as const;
 const ADDITIONS: ReadonlySet<string> = new Set(["userAdd", "userGrantRole", "roleAdd", "roleGrantPermission"]);
 const MAX_CACHED_CALLERS = 10_000;
 const DEFAULT_TTL_MS = 300_000;
@@ -95,7 +95,7 @@ export function createAuth(options: AuthOptions): Auth {
   const passwords = new PasswordHasher(options.bcryptCost ?? DEFAULT_COST);
   const watches = new GuardedWatches();
   const guardOptions: CallerGuardOptions = { store, barrier };
-  const nobody = createServices(undefined);
+  const anonymous = createServices(undefined);
   const tokens =
     options.tokens ??
     createSimpleTokens({
@@ -116,7 +116,7 @@ export function createAuth(options: AuthOptions): Auth {
   });
 
   const servicesByCaller = new Map<string, GuardedServices>();
-  const unfollow = store.followAccounts({
+  const unsubscribe = store.subscribeToAccounts({
     signedIn: () => undefined,
     signedOut: () => undefined,
     permissionsChanged: () => watches.check(),
@@ -150,24 +150,24 @@ export function createAuth(options: AuthOptions): Auth {
   }
 
   function check(rule: RequiredAccess, services: GuardedServices): CallerServices | Promise<CallerServices> {
-    const need = needs[rule];
-    return need === undefined ? services : services.guard.admit(need, undefined).then(() => services);
+    const authorize = permissionChecks[rule];
+    return authorize === undefined ? services : services.guard.admit(authorize, undefined).then(() => services);
   }
 
   return {
-    nobody,
+    anonymous,
     enter(rule, { token, commonName }) {
-      if (rule === "open" || !store.accounts.isEnabled) return nobody;
-      if (token === undefined) return check(rule, commonName ? cachedServices({ user: commonName }) : nobody);
+      if (rule === "open" || !store.accounts.isEnabled) return anonymous;
+      if (token === undefined) return check(rule, commonName ? cachedServices({ user: commonName }) : anonymous);
       const found = tokens.find(token);
       if (found !== undefined && !(found instanceof Promise)) return check(rule, cachedServices(found));
       return identify(token).then((identity) =>
-        check(rule, identity === undefined ? nobody : cachedServices(identity)),
+        check(rule, identity === undefined ? anonymous : cachedServices(identity)),
       );
     },
     authenticate: (...credentials) => signIn.authenticate(...credentials),
     async stop() {
-      unfollow();
+      unsubscribe();
       tokens.stop();
       await passwords.stop();
     },

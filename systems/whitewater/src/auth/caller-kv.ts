@@ -25,10 +25,10 @@ const MAX_ATTEMPTS = 10;
  * Checks first whether the request is valid, then whether it is allowed. As in etcd, anyone is told what is wrong with
  * an invalid request.
  */
-const checkRequest = <T>(check: (request: T) => void, need: PermissionCheck<T>): PermissionCheck<T> =>
+const checkRequest = <T>(check: (request: T) => void, authorize: PermissionCheck<T>): PermissionCheck<T> =>
   function* (access, leases, request) {
     check(request);
-    yield* need(access, leases, request);
+    yield* authorize(access, leases, request);
   };
 const ranges = checkRequest(checkRange, authorizeRange);
 const puts = checkRequest(checkPut, authorizePut);
@@ -46,32 +46,32 @@ export function callerKv(kv: Kv, guard: CallerGuard, watches: GuardedWatches): K
    * changed meanwhile.
    */
   async function read<Q, A>(
-    need: PermissionCheck<Q>,
+    authorize: PermissionCheck<Q>,
     request: Q,
     run: () => Promise<A>,
     signal?: AbortSignal,
   ): Promise<A> {
-    if (store.accounts.isEnabled) await guard.admit(need, request, signal);
-    const { rights } = store.accounts;
+    if (store.accounts.isEnabled) await guard.admit(authorize, request, signal);
+    const { permissions } = store.accounts;
     const answer = await run();
-    if (store.accounts.rights !== rights) await guard.admit(need, request, signal);
+    if (store.accounts.permissions !== permissions) await guard.admit(authorize, request, signal);
     return answer;
   }
 
   /** The log decides whether a write is allowed. Checking here, too, keeps refused writes out of the log. */
   async function write<Q, A>(
-    need: PermissionCheck<Q>,
+    authorize: PermissionCheck<Q>,
     request: Q,
-    run: (by?: AuthInfo) => Promise<A>,
+    run: (authInfo?: AuthInfo) => Promise<A>,
     signal?: AbortSignal,
   ) {
     if (!store.accounts.isEnabled) return run();
     for (let attempt = 1; ; attempt++) {
-      await guard.admit(need, request, signal);
+      await guard.admit(authorize, request, signal);
       try {
         return await run(guard.authInfo);
       } catch (error) {
-        if (attempt === MAX_ATTEMPTS || !guard.mayRepeat(error)) throw error;
+        if (attempt === MAX_ATTEMPTS || !guard.shouldRetry(error)) throw error;
       }
     }
   }
@@ -93,19 +93,21 @@ export function callerKv(kv: Kv, guard: CallerGuard, watches: GuardedWatches): K
     rangePart: (request, signal) => read(ranges, request, () => kv.rangePart(request, signal), signal),
     put(draft, signal, given) {
       const { request, encoded } = completeRequest(putRequest, draft, given);
-      return write(puts, request, (by) => kv.put(request, signal, encoded, by), signal);
+      return write(puts, request, (authInfo) => kv.put(request, signal, encoded, authInfo), signal);
     },
     deleteRange(draft, signal, given) {
       const { request, encoded } = completeRequest(deleteRangeRequest, draft, given);
-      return write(deletions, request, (by) => kv.deleteRange(request, signal, encoded, by), signal);
+      return write(deletions, request, (authInfo) => kv.deleteRange(request, signal, encoded, authInfo), signal);
     },
     txn(draft, signal, given) {
       const { request, encoded } = completeRequest(txnRequest, draft, given);
       if (isReadOnly(request)) return read(txns, request, () => kv.txn(request, signal, encoded), signal);
-      return write(txns, request, (by) => kv.txn(request, signal, encoded, by), signal);
+      return write(txns, request, (authInfo) => kv.txn(request, signal, encoded, authInfo), signal);
     },
-    leaseGrant: (request, signal) => write(requireUser, request, (by) => kv.leaseGrant(request, signal, by), signal),
-    leaseRevoke: (id, signal) => write(authorizeLease("write"), { id }, (by) => kv.leaseRevoke(id, signal, by), signal),
+    leaseGrant: (request, signal) =>
+      write(requireUser, request, (authInfo) => kv.leaseGrant(request, signal, authInfo), signal),
+    leaseRevoke: (id, signal) =>
+      write(authorizeLease("write"), { id }, (authInfo) => kv.leaseRevoke(id, signal, authInfo), signal),
     leaseKeepAlive: (id, signal) => read(authorizeLease("write"), { id }, () => kv.leaseKeepAlive(id, signal), signal),
     leaseTimeToLive: (id, withKeys, signal) =>
       read(
@@ -116,7 +118,7 @@ export function callerKv(kv: Kv, guard: CallerGuard, watches: GuardedWatches): K
       ),
     leases(signal) {
       const all: PermissionCheck<undefined> = function* (access, leases) {
-        access.known();
+        access.requireSignedIn();
         for (const { id } of store.leases()) {
           yield* authorizeLease("read")(access, leases, { id });
           yield 1;

@@ -40,7 +40,7 @@ export class CallerGuard {
    * Rights for something that was already allowed and continues, such as a watch. An outdated token only prevents new
    * requests.
    */
-  get lastingAccess(): PermissionChecker {
+  get ongoingAccess(): PermissionChecker {
     const { accounts } = this.store;
     return new PermissionChecker(
       accounts,
@@ -52,27 +52,27 @@ export class CallerGuard {
    * Resolves if the caller may do this. Before it refuses, this member catches up, because new rights may already be
    * known elsewhere.
    */
-  async admit<T>(need: PermissionCheck<T>, request: T, signal?: AbortSignal): Promise<void> {
+  async admit<T>(authorize: PermissionCheck<T>, request: T, signal?: AbortSignal): Promise<void> {
     if (!this.store.accounts.isEnabled) return;
     try {
-      await this.#check(need, request);
+      await this.#check(authorize, request);
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       await this.#barrier(signal);
-      await this.#check(need, request).catch(rethrow);
+      await this.#check(authorize, request).catch(rethrow);
     }
   }
 
   /**
    * Whether to try again: nothing was done, because rights changed while the request was on its way through the log.
    */
-  mayRepeat(error: unknown): boolean {
+  shouldRetry(error: unknown): boolean {
     const isOld = error instanceof WhitewaterError && error.code === "auth-old-revision";
     return isOld && this.#identity !== undefined && this.#identity.revision === undefined;
   }
 
-  async #check<T>(need: PermissionCheck<T>, request: T): Promise<void> {
-    await runInSlices(need(this.access, { get: (id) => this.store.lease(id) }, request));
+  async #check<T>(authorize: PermissionCheck<T>, request: T): Promise<void> {
+    await runInSlices(authorize(this.access, { get: (id) => this.store.lease(id) }, request));
   }
 }
 

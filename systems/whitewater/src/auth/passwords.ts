@@ -44,7 +44,7 @@ export class PasswordHasher {
    * Checks a password. An empty password is never right, and neither is any for a user without one. The check takes
    * equally long in these cases.
    */
-  async isRight(password: string, hash: Uint8Array): Promise<boolean> {
+  async verify(password: string, hash: Uint8Array): Promise<boolean> {
     const text = Buffer.from(hash).toString();
     const isUsable = Number(BCRYPT_HASH.exec(text)?.[1]) <= MAX_COST;
     const compared = isUsable ? text : `$2b$${String(this.#cost).padStart(2, "0")}$${DUMMY_HASH}`;

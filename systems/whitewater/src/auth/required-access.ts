@@ -6,7 +6,7 @@
 /**
  * `open`: none. `user`: the caller must have signed in. `root`: the caller must have the role root. `content`: it
  * depends on the request, and is checked key by key (`caller-kv.ts`), user by user (`administration.ts`), and once more
- * in the log (`peer-auth.ts`). While authentication is off, all calls are open.
+ * in the log (`store/authorize.ts`). While authentication is off, all calls are open.
  */
 export type RequiredAccess = "open" | "user" | "root" | "content";
 

@@ -12,7 +12,7 @@ export interface SignInDependencies {
   readonly accounts: () => Store["accounts"];
   /** Resolves when this member has caught up. */
   readonly barrier: (signal?: AbortSignal) => Promise<void>;
-  readonly passwords: Pick<PasswordHasher, "isRight">;
+  readonly passwords: Pick<PasswordHasher, "verify">;
   readonly tokens: Pick<Tokens, "issue">;
   readonly throttle: LoginThrottle;
   readonly onWrongPassword: (user: string, address: string) => void;
@@ -39,7 +39,7 @@ export class SignIn {
       if (!isEnabled) throw refuse("auth-not-enabled");
       if (user?.options?.noPassword === true) throw refuse("no-password-user");
       if (user === undefined || user !== checked) {
-        if (!(await this.#isRight(user, name, password, address))) throw refuse("auth-failed");
+        if (!(await this.#verifyPassword(user, name, password, address))) throw refuse("auth-failed");
         // The user may have changed meanwhile, so look it up again.
         checked = user;
         continue;
@@ -52,11 +52,11 @@ export class SignIn {
     }
   }
 
-  async #isRight(user: User | undefined, name: string, password: string, address: string): Promise<boolean> {
+  async #verifyPassword(user: User | undefined, name: string, password: string, address: string): Promise<boolean> {
     const { throttle, passwords, onWrongPassword } = this.#deps;
     const key = `${address} ${name}`;
     await throttle.waitForAttempt(key);
-    if (await passwords.isRight(password, user?.password ?? new Uint8Array())) {
+    if (await passwords.verify(password, user?.password ?? new Uint8Array())) {
       throttle.recordSuccess(key);
       return true;
     }

@@ -10,7 +10,7 @@ import type { Store } from "../store/types.ts";
 import type { Identity, Tokens } from "./tokens.ts";
 
 export interface SimpleTokensOptions {
-  readonly store: Pick<Store, "applied" | "followAccounts">;
+  readonly store: Pick<Store, "applied" | "subscribeToAccounts">;
   readonly signIn: (request: Draft<Request<"signIn">>, signal?: AbortSignal) => Promise<unknown>;
   readonly ttlMs: number;
   /**
@@ -46,7 +46,7 @@ export function createSimpleTokens(options: SimpleTokensOptions): Tokens {
     forgetOldest();
   };
 
-  const unfollow = store.followAccounts({
+  const unsubscribe = store.subscribeToAccounts({
     signedIn(user, token) {
       if (store.applied() >= startIndex) remember(user, token);
     },
@@ -69,7 +69,7 @@ export function createSimpleTokens(options: SimpleTokensOptions): Tokens {
       remember(found.user, hashed);
       return { user: found.user };
     },
-    stop: unfollow,
+    stop: unsubscribe,
   };
 }
 

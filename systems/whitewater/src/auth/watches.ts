@@ -43,7 +43,7 @@ export class GuardedWatches {
   check(): void {
     for (const { guard, range, end } of this.#all) {
       try {
-        guard.lastingAccess.read(range.key, range.rangeEnd);
+        guard.ongoingAccess.read(range.key, range.rangeEnd);
       } catch (error) {
         if (!(error instanceof Refused)) throw error;
         end(error);

@@ -40,20 +40,20 @@ function checkLength(file: string, read: ReadAt, size: number): void {
   try {
     openBolt(read, size);
   } catch (cause) {
-    throw notCopy(file, cause);
+    throw invalidBackup(file, cause);
   }
 }
 
-const notCopy = (file: string, cause: unknown): WhitewaterError =>
+const invalidBackup = (file: string, cause: unknown): WhitewaterError =>
   new WhitewaterError("corrupt", `${file} is not a copy of a store: ${messageOf(cause)}.`, { cause });
 
 /** Yields the content in order: leases, every revision that was kept, and the totals. Rejects with `corrupt`. */
 export async function* contentOf(file: string): AsyncGenerator<Draft<BackupPart>, void, void> {
   try {
     if (isDatabase(file)) yield* databaseContent(file);
-    else yield* earlierContent(file);
+    else yield* legacyContent(file);
   } catch (cause) {
-    throw notCopy(file, cause);
+    throw invalidBackup(file, cause);
   }
 }
 
@@ -69,12 +69,12 @@ export async function* partsOf(
   let size = 0;
   for await (const piece of content) {
     const encoded = backupPart.encode(piece);
-    const isWanted = encoded.length === 0;
-    if (isWanted || (part.length > 0 && size + encoded.length > partBytes)) {
+    const isFlush = encoded.length === 0;
+    if (isFlush || (part.length > 0 && size + encoded.length > partBytes)) {
       yield Buffer.concat(part);
       [part, size] = [[], 0];
     }
-    if (isWanted) continue;
+    if (isFlush) continue;
     // Encoded messages can be concatenated: they are decoded as one message with all of their lists.
     part.push(encoded);
     size += encoded.length;
@@ -112,7 +112,7 @@ async function* databaseContent(file: string): AsyncGenerator<Draft<BackupPart>,
   }
 }
 
-async function* earlierContent(file: string): AsyncGenerator<Draft<BackupPart>, void, void> {
+async function* legacyContent(file: string): AsyncGenerator<Draft<BackupPart>, void, void> {
   for await (const frame of framesOf(createReadStream(file))) {
     const { totals, leases, alarms, versions, accounts, users, roles } = frame;
     if (totals !== undefined) yield { totals };

@@ -39,19 +39,19 @@ const isSafe = ({ method = "GET", isRepeatable = method === "GET" }: HttpRequest
  * Rejects with `unreachable` if no endpoint can be reached, with `timeout` if no answer came, and otherwise with the
  * server's own code.
  */
-export async function sendRequest(target: Target, asked: HttpRequest): Promise<HttpResponse> {
+export async function sendRequest(target: Target, request: HttpRequest): Promise<HttpResponse> {
   let failure: unknown;
   for (const endpoint of target.endpoints) {
     try {
-      const answered = await askOne(target, endpoint, asked);
-      if (answered.status < 300) return answered;
-      const refusal = responseError(answered);
+      const response = await sendTo(target, endpoint, request);
+      if (response.status < 300) return response;
+      const refusal = responseError(response);
       // A pod that is not a member yet refuses with this code. Another one may be a member.
       if (refusal.code !== "not-formed") throw refusal;
       failure = refusal;
     } catch (error) {
       failure = error;
-      const mayRepeat = systemCode(error) === "unreachable" || (isSafe(asked) && systemCode(error) === "timeout");
+      const mayRepeat = systemCode(error) === "unreachable" || (isSafe(request) && systemCode(error) === "timeout");
       if (!mayRepeat && systemCode(error) !== "not-formed") throw error;
     }
   }
@@ -59,12 +59,12 @@ export async function sendRequest(target: Target, asked: HttpRequest): Promise<H
 }
 
 /** Resolves with the answer, parsed as JSON. */
-export async function requestJson<T>(target: Target, asked: HttpRequest): Promise<T> {
-  return JSON.parse((await sendRequest(target, asked)).body.toString()) as T;
+export async function requestJson<T>(target: Target, request: HttpRequest): Promise<T> {
+  return JSON.parse((await sendRequest(target, request)).body.toString()) as T;
 }
 
-const askOne = async (target: Target, endpoint: string, asked: HttpRequest): Promise<HttpResponse> =>
-  readResponse(endpoint, await open(target, endpoint, asked));
+const sendTo = async (target: Target, endpoint: string, request: HttpRequest): Promise<HttpResponse> =>
+  readResponse(endpoint, await open(target, endpoint, request));
 
 /** Reads the whole answer. */
 export async function readResponse(endpoint: string, response: IncomingMessage): Promise<HttpResponse> {
@@ -78,9 +78,9 @@ export async function readResponse(endpoint: string, response: IncomingMessage):
 }
 
 /** For endless answers: the caller reads `response`. */
-export async function open(target: Target, endpoint: string, asked: HttpRequest): Promise<IncomingMessage> {
+export async function open(target: Target, endpoint: string, request: HttpRequest): Promise<IncomingMessage> {
   const { session } = target;
-  if (session === undefined) return send(target, endpoint, asked);
+  if (session === undefined) return send(target, endpoint, request);
   const signIn = async (body: string): Promise<HttpResponse> => {
     try {
       return await readResponse(
@@ -93,13 +93,13 @@ export async function open(target: Target, endpoint: string, asked: HttpRequest)
     }
   };
   const token = await session.token(signIn);
-  const response = await send(target, endpoint, asked, token);
+  const response = await send(target, endpoint, request, token);
   if (response.statusCode !== 401) return response;
   // A token expires when it is not used for a while or when its member restarts. The request was not carried out, so
   // sign in again and repeat it.
   response.resume();
   session.renew(token);
-  return send(target, endpoint, asked, await session.token(signIn));
+  return send(target, endpoint, request, await session.token(signIn));
 }
 
 function send(

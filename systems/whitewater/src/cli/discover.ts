@@ -26,7 +26,7 @@ export interface DiscoverOptions {
  */
 export async function printPeers(options: DiscoverOptions, isJson: boolean): Promise<void> {
   const isWriting = options.write !== undefined && !isJson;
-  if (isWriting) print(`Discovering peers via ${wayOf(options)}...`);
+  if (isWriting) print(`Discovering peers via ${discoveryMethodOf(options)}...`);
   const found = await discoverOnce(options);
   const peers = found?.peers ?? [];
   const list = { peers: peers.map(addressOf) };
@@ -39,7 +39,7 @@ export async function printPeers(options: DiscoverOptions, isJson: boolean): Pro
 }
 
 /** Uses the same order of preference as packages/pod. */
-const wayOf = ({ file, selector }: DiscoverOptions): string =>
+const discoveryMethodOf = ({ file, selector }: DiscoverOptions): string =>
   file ? "a file" : selector ? "the Kubernetes API" : "DNS";
 
 async function discoverOnce({ service, portName, namespace, selector, file, wait, port }: DiscoverOptions) {

@@ -56,7 +56,7 @@ export async function* changesAfter(followed: FollowOptions): AsyncGenerator<Dra
   try {
     await client.signIn();
     const revision = yield* watchChanges(client, followed);
-    yield { leases: await leasesBeside(client, followed.leases), totals: { revision } };
+    yield { leases: await newLeases(client, followed.leases), totals: { revision } };
   } finally {
     client.close();
   }
@@ -72,7 +72,7 @@ export async function* watchChanges(
   let last: RevisionPosition = { modRevision: from, sub: 0 };
   let sent = { revision: from, atMs: performance.now() };
   let goal = Number.POSITIVE_INFINITY;
-  for (let isWhole = true; last.modRevision < goal || !isWhole; ) {
+  for (let isComplete = true; last.modRevision < goal || !isComplete; ) {
     if (goal === Number.POSITIVE_INFINITY && isOver()) {
       await client.signIn();
       goal = await revisionOf(client);
@@ -83,7 +83,7 @@ export async function* watchChanges(
       yield { versions: [version] };
       last = version;
     }
-    isWhole = answer === undefined ? isWhole : !answer.fragment;
+    isComplete = answer === undefined ? isComplete : !answer.fragment;
     const isIdle = answer === undefined && last.modRevision > sent.revision;
     if (!isIdle && performance.now() - sent.atMs < silenceMs) continue;
     yield {};
@@ -133,7 +133,7 @@ async function revisionOf(client: Pick<EtcdClient, "answer">): Promise<number> {
   return header?.revision ?? 0;
 }
 
-async function leasesBeside(client: EtcdClient, known: ReadonlySet<bigint>): Promise<Draft<LeaseRow>[]> {
+async function newLeases(client: EtcdClient, known: ReadonlySet<bigint>): Promise<Draft<LeaseRow>[]> {
   const found: Draft<LeaseRow>[] = [];
   for (const { id } of (await client.answer(methods.leases, {})).leases) {
     if (known.has(id)) continue;

@@ -153,12 +153,12 @@ class RetryingClient {
     this.#timeoutMs = timeoutMs;
   }
 
-  async json<T>(asked: HttpRequest): Promise<T> {
+  async json<T>(request: HttpRequest): Promise<T> {
     this.wasLost = false;
     const deadline = performance.now() + this.#timeoutMs;
     for (;;) {
       try {
-        return await requestJson<T>(this.#target, { ...asked, isRepeatable: true });
+        return await requestJson<T>(this.#target, { ...request, isRepeatable: true });
       } catch (error) {
         const code = systemCode(error);
         this.wasLost ||= code === "timeout" || code === "indeterminate";

@@ -72,7 +72,7 @@ export function addSnapshotCommands(program: Command, globals: () => GlobalOptio
     .option("--follow", "with --from, also copy later writes until a line arrives on standard input")
     .addHelpText("after", RESTORE_HELP)
     .action(async (file: string | undefined, options: RestoreOptions) => {
-      const restored = await restoring(globals(), file, options);
+      const restored = await runRestore(globals(), file, options);
       const source = options.from ?? file;
       print(
         globals().json
@@ -82,7 +82,7 @@ export function addSnapshotCommands(program: Command, globals: () => GlobalOptio
     });
 }
 
-async function restoring(
+async function runRestore(
   { target }: GlobalOptions,
   file: string | undefined,
   options: RestoreOptions,

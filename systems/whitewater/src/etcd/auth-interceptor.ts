@@ -44,7 +44,7 @@ export function createAuthInterceptor(
    */
   const refusingWatch = (error: unknown): Method | undefined => {
     if (systemCode(error) !== "invalid-auth-token") throw error;
-    const { kv, administration } = auth.nobody;
+    const { kv, administration } = auth.anonymous;
     const checkWatch = (): never => {
       throw error;
     };
@@ -61,5 +61,5 @@ export function createAuthInterceptor(
     return path === WATCH_PATH ? method.catch(refusingWatch) : method;
   };
   const named = [AUTHENTICATE_PATH, authenticate({ address: "", token: undefined, commonName: undefined })] as const;
-  return { admit, methods: new Map([...methodsFor(auth.nobody), named]) };
+  return { admit, methods: new Map([...methodsFor(auth.anonymous), named]) };
 }

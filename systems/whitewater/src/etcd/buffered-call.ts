@@ -4,7 +4,7 @@ import { grpc } from "../refusals.ts";
 import type { CallHandler, ServerCall } from "./http2/call.ts";
 
 /** Memory that a kept message needs besides its bytes. */
-const HELD_BYTES = 200;
+const OVERHEAD_BYTES = 200;
 
 export class BufferedCall implements CallHandler {
   readonly #call: ServerCall;
@@ -13,12 +13,12 @@ export class BufferedCall implements CallHandler {
 
   constructor(call: ServerCall) {
     this.#call = call;
-    call.work();
+    call.beginWork();
   }
 
   message(body: Buffer): void {
     try {
-      this.#call.reserve(body.length + HELD_BYTES);
+      this.#call.reserve(body.length + OVERHEAD_BYTES);
       this.#messages.push(body);
     } catch (error) {
       if (!(error instanceof WhitewaterError)) throw error;

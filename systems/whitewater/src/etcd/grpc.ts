@@ -129,18 +129,18 @@ function bufferUntilResolved(
   call.handler = buffered;
   admitted.then(
     (method) => {
-      call.worked();
+      call.endWork();
       const handler = call.isClosed ? undefined : handlerOf(call, method, callStats, onFault);
       if (handler !== undefined) buffered.release(handler);
     },
     (error: unknown) => {
-      call.worked();
+      call.endWork();
       refuseCall(call, error, onFault);
     },
   );
 }
 
-/** Shorter requests are covered by the price of their call. */
+/** Shorter requests are covered by the fixed overhead that is counted for each stream. */
 const COUNTED_REQUEST_BYTES = 2048;
 
 /** One call of a unary method. */
@@ -152,7 +152,7 @@ class UnaryCall implements CallHandler, CallContext {
   /** Set while a long answer is sent, for which memory stays reserved. */
   #isSending = false;
   /** Created only if needed: most methods don't wait for anything that could be aborted. */
-  #over: AbortController | undefined;
+  #controller: AbortController | undefined;
 
   constructor(call: ServerCall, method: Unary, onFault: (error: unknown) => void) {
     this.#call = call;
@@ -171,22 +171,22 @@ class UnaryCall implements CallHandler, CallContext {
   }
 
   closed(): void {
-    this.#over?.abort();
-    if (this.#isSending) this.#call.worked();
+    this.#controller?.abort();
+    if (this.#isSending) this.#call.endWork();
     this.#isSending = false;
   }
 
   signal(): AbortSignal {
-    this.#over ??= new AbortController();
-    if (this.#call.isClosed) this.#over.abort();
-    return this.#over.signal;
+    this.#controller ??= new AbortController();
+    if (this.#call.isClosed) this.#controller.abort();
+    return this.#controller.signal;
   }
 
   #answer(body: Buffer): void {
     const call = this.#call;
-    call.work();
+    call.beginWork();
     const refuse = (error: unknown): void => {
-      call.worked();
+      call.endWork();
       refuseCall(call, error, this.#onFault);
     };
     try {
@@ -198,7 +198,7 @@ class UnaryCall implements CallHandler, CallContext {
     }
     this.#method.run(body, this).then((answer) => {
       if (answer instanceof LargeResponse && !call.isClosed) return this.#sendLong(answer, refuse);
-      call.worked();
+      call.endWork();
       if (!(answer instanceof LargeResponse)) call.respond(answer);
     }, refuse);
   }

@@ -14,11 +14,15 @@ export class ProtocolDetector implements LimitedConnection {
 
   /**
    * `connect` gets the first bytes, and must process them before all others. A client that sends nothing for
-   * `greetingMs` is disconnected.
+   * `prefaceTimeoutMs` is disconnected.
    */
-  constructor(socket: Duplex, greetingMs: number, connect: (isHttp2: boolean, first: Buffer) => LimitedConnection) {
+  constructor(
+    socket: Duplex,
+    prefaceTimeoutMs: number,
+    connect: (isHttp2: boolean, first: Buffer) => LimitedConnection,
+  ) {
     this.#socket = socket;
-    const silence = setTimeout(() => socket.destroy(), greetingMs).unref();
+    const silence = setTimeout(() => socket.destroy(), prefaceTimeoutMs).unref();
     let first: Buffer = Buffer.alloc(0);
     const onData = (chunk: Buffer): void => {
       first = Buffer.concat([first, chunk]);
@@ -41,8 +45,8 @@ export class ProtocolDetector implements LimitedConnection {
     return this.#connection?.keptBytes ?? 0;
   }
 
-  get movedBytes(): number {
-    return this.#connection?.movedBytes ?? 0;
+  get transferredBytes(): number {
+    return this.#connection?.transferredBytes ?? 0;
   }
 
   drain(): void {

@@ -24,7 +24,7 @@ interface Job {
   readonly release: () => void;
 }
 
-/** So many bytes of an answer take about as long as one key. */
+/** Encoding this many bytes of a response takes about as long as reading one key. */
 const BYTES_PER_KEY = 16;
 
 export class ResponseQueue {

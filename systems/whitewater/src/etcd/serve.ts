@@ -50,7 +50,7 @@ export interface ServeEtcdOptions {
   /** Certificate and key. With `ca`, clients must have a certificate of that CA. */
   readonly tls?: SecureContextOptions | undefined;
   /** Whether the common name of a client's certificate is its user name, if it sends no token. */
-  readonly namesClients?: boolean;
+  readonly clientCertAuth?: boolean;
   /** Default 1.5 MiB. Messages may be 512 KiB larger. */
   readonly maxRequestBytes?: number;
   /** Default 10,000. If there are more, an idle connection is closed. */
@@ -89,7 +89,7 @@ export interface EtcdServer {
   stop(graceMs?: number): Promise<void>;
 }
 
-const LEAVING_CONNECTIONS = 100;
+const MAX_DRAINING_CONNECTIONS = 100;
 const OVERHEAD_BYTES = 512 * 1024;
 
 export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> {
@@ -99,7 +99,7 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
   const { context, release } = contextOf(options, maxRequestBytes, onFault);
   const { admit, methods } = createAuthInterceptor(options.auth, context, methodsOf);
   const open = dispatch(admit, callStats, onFault);
-  const { maxMessageBytes, maxKeptBytes, greetingMs } = limits;
+  const { maxMessageBytes, maxKeptBytes, prefaceTimeoutMs } = limits;
   const web = gateway({ context, methods, open, guard: options.guard ?? requestGuard(), maxMessageBytes });
   const connections = new Set<LimitedConnection>();
   const budget = new MemoryBudget(maxKeptBytes);
@@ -110,14 +110,14 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
     if (connections.size >= maxConnections && !makeRoom(connections)) return void socket.destroy();
     socket.setNoDelay(true);
     socket.setKeepAlive(true, 30_000);
-    const commonName = options.namesClients === true ? certifiedName(socket) : undefined;
+    const commonName = options.clientCertAuth === true ? certifiedName(socket) : undefined;
     const client = { address: socket.remoteAddress ?? "", commonName };
     const handlers = {
       call: (call: Call) => open(call, client),
       web: (exchange: Exchange) => web(exchange, client),
       callStats,
     };
-    const connection = new ProtocolDetector(socket, greetingMs, (isHttp2, first) => {
+    const connection = new ProtocolDetector(socket, prefaceTimeoutMs, (isHttp2, first) => {
       if (!isHttp2) return http1.take(socket, first, handlers.web);
       const connection = new Connection(socket, limits, budget, handlers);
       socket.emit("data", first);
@@ -131,10 +131,10 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
   const secured =
     tls === undefined
       ? undefined
-      : createTlsServer({ ...tlsOptions(tls, greetingMs), ALPNProtocols: ["h2", "http/1.1"] }, gate.arrive);
+      : createTlsServer({ ...tlsOptions(tls, prefaceTimeoutMs), ALPNProtocols: ["h2", "http/1.1"] }, gate.arrive);
   const server: Server = secured ?? createServer(gate.arrive);
   // Connections that are closed to make room still exist for a moment.
-  server.maxConnections = maxConnections + LEAVING_CONNECTIONS;
+  server.maxConnections = maxConnections + MAX_DRAINING_CONNECTIONS;
   secured?.on("tlsClientError", (_error, socket) => socket.destroy());
   await listening(server, options);
   const address = server.address();
@@ -143,7 +143,7 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
   return {
     port: typeof address === "object" && address !== null ? address.port : options.port,
     connections: () => connections.size,
-    setTls: (renewed) => secured?.setSecureContext(tlsOptions(renewed, greetingMs)),
+    setTls: (renewed) => secured?.setSecureContext(tlsOptions(renewed, prefaceTimeoutMs)),
     stop(graceMs = 1000) {
       limiter.stop();
       gate.close();

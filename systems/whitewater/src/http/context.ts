@@ -33,9 +33,13 @@ export interface HttpContext {
 }
 
 /** Returns the context with the store as the caller may use it. Rejects if the caller is refused. */
-export async function contextForCaller(context: HttpContext, by: RequiredAccess, caller: Caller): Promise<HttpContext> {
+export async function contextForCaller(
+  context: HttpContext,
+  access: RequiredAccess,
+  caller: Caller,
+): Promise<HttpContext> {
   const member = context.member();
   if (member === undefined) return context;
-  const { kv } = await member.auth.enter(by, caller);
+  const { kv } = await member.auth.enter(access, caller);
   return { ...context, member: () => ({ ...member, kv }) };
 }

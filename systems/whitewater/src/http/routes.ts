@@ -17,7 +17,7 @@ export interface Route {
   /** A path. `*` matches any text. */
   readonly path: string;
   /** The permission that the caller needs once authentication is on. */
-  readonly by: RequiredAccess;
+  readonly access: RequiredAccess;
   /** With TLS, only for clients that have a certificate of the cluster's CA. */
   readonly isForPeers?: boolean;
   /** The answer continues for as long as the client listens, so there is no deadline. */
@@ -83,30 +83,30 @@ const askMembership = async (context: HttpContext, call: RouteRequest): Promise<
 };
 
 export const routes: readonly Route[] = [
-  { method: "GET", path: "/v1/kv/*", by: "content", run: byLeader(({ kv }, call) => getKey(kv, call)) },
-  { method: "PUT", path: "/v1/kv/*", by: "content", run: byLeader(({ kv }, call) => putKey(kv, call)) },
-  { method: "DELETE", path: "/v1/kv/*", by: "content", run: byLeader(({ kv }, call) => deleteKey(kv, call)) },
+  { method: "GET", path: "/v1/kv/*", access: "content", run: byLeader(({ kv }, call) => getKey(kv, call)) },
+  { method: "PUT", path: "/v1/kv/*", access: "content", run: byLeader(({ kv }, call) => putKey(kv, call)) },
+  { method: "DELETE", path: "/v1/kv/*", access: "content", run: byLeader(({ kv }, call) => deleteKey(kv, call)) },
   {
     method: "GET",
     path: "/v1/watch/*",
-    by: "content",
+    access: "content",
     isEndless: true,
     run: withMember(({ kv }, call) => watchKey(kv, call)),
   },
-  { method: "GET", path: "/v1/cluster", by: "user", run: withMember(cluster) },
-  { method: "GET", path: "/v1/members", by: "user", run: withMember(listMembers) },
-  { method: "POST", path: "/v1/members", by: "root", run: withMember(addMember) },
-  { method: "DELETE", path: "/v1/members/*", by: "root", run: withMember(removeMember) },
-  { method: "POST", path: "/v1/members/*/promote", by: "root", run: withMember(promoteMember) },
-  { method: "POST", path: "/v1/leader", by: "root", run: withMember(moveLeader) },
-  { method: "GET", path: "/v1/snapshot", by: "root", isEndless: true, run: withMember(snapshot) },
-  { method: "POST", path: "/v1/restore", by: "root", run: withMember(beginRestore) },
-  { method: "PUT", path: "/v1/restore/*", by: "root", run: withMember(addPart) },
-  { method: "POST", path: "/v1/restore/*", by: "root", run: withMember(finishRestore) },
-  { method: "DELETE", path: "/v1/restore/*", by: "root", run: withMember(dropRestore) },
-  { method: "POST", path: "/v1/authenticate", by: "open", run: withMember(authenticate) },
-  { method: "GET", path: "/v1/status", by: "user", run: status },
-  { method: "POST", path: PEER_PATH, by: "open", isForPeers: true, run: askMembership },
+  { method: "GET", path: "/v1/cluster", access: "user", run: withMember(cluster) },
+  { method: "GET", path: "/v1/members", access: "user", run: withMember(listMembers) },
+  { method: "POST", path: "/v1/members", access: "root", run: withMember(addMember) },
+  { method: "DELETE", path: "/v1/members/*", access: "root", run: withMember(removeMember) },
+  { method: "POST", path: "/v1/members/*/promote", access: "root", run: withMember(promoteMember) },
+  { method: "POST", path: "/v1/leader", access: "root", run: withMember(moveLeader) },
+  { method: "GET", path: "/v1/snapshot", access: "root", isEndless: true, run: withMember(snapshot) },
+  { method: "POST", path: "/v1/restore", access: "root", run: withMember(beginRestore) },
+  { method: "PUT", path: "/v1/restore/*", access: "root", run: withMember(addPart) },
+  { method: "POST", path: "/v1/restore/*", access: "root", run: withMember(finishRestore) },
+  { method: "DELETE", path: "/v1/restore/*", access: "root", run: withMember(dropRestore) },
+  { method: "POST", path: "/v1/authenticate", access: "open", run: withMember(authenticate) },
+  { method: "GET", path: "/v1/status", access: "user", run: status },
+  { method: "POST", path: PEER_PATH, access: "open", isForPeers: true, run: askMembership },
 ];
 
 export interface RouteMatch {

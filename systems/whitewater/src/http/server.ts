@@ -82,7 +82,7 @@ class Listener implements HttpServer {
     this.#server.maxConnections = limits.maxConnections;
     this.#server.on("request", (request, response) => void this.#handle(request, response));
     this.#server.on("upgrade", (request, socket, head) => this.#upgrade(request, socket, head));
-    this.#server.on("clientError", refuseBroken);
+    this.#server.on("clientError", refuseMalformed);
   }
 
   /** Clients need no certificate. The paths for members check whether there is one. */
@@ -133,19 +133,19 @@ class Listener implements HttpServer {
     const found = findRoute(request.method ?? "", path);
     if (!("route" in found)) return this.#refuse(request, response, found);
     if (this.#running.size >= limits.maxRequests) return this.#refuse(request, response, tooMany(limits.maxRequests));
-    const over = new AbortController();
-    this.#running.add(over);
-    const end = (): void => over.abort();
+    const controller = new AbortController();
+    this.#running.add(controller);
+    const end = (): void => controller.abort();
     response.once("close", end);
     const timer = found.route.isEndless ? undefined : setTimeout(end, limits.requestMs);
     try {
-      await this.#run(found.route, found.rest, request, response, over.signal);
+      await this.#run(found.route, found.rest, request, response, controller.signal);
     } catch (error) {
       logger.warn("an answer could not be written", { path, error });
       response.destroy();
     } finally {
       clearTimeout(timer);
-      this.#running.delete(over);
+      this.#running.delete(controller);
     }
   }
 
@@ -174,7 +174,7 @@ class Listener implements HttpServer {
       if (route.isForPeers && !call.isPeer) return notAPeer();
       const token = tokenIn((name) => [request.headers[name]].flat()[0]);
       const caller = { token, commonName: undefined, address: call.address };
-      return route.run(await contextForCaller(context, route.by, caller), call);
+      return route.run(await contextForCaller(context, route.access, caller), call);
     };
     await write(response, await run().catch(errorResponse));
     // Discard a body that nobody has read, or it would be taken for the next request.
@@ -228,7 +228,7 @@ class Listener implements HttpServer {
  */
 const LINGER_MS = 1000;
 
-const BROKEN: Readonly<Record<string, readonly [string, { readonly code: string; readonly message: string }]>> = {
+const PARSE_ERRORS: Readonly<Record<string, readonly [string, { readonly code: string; readonly message: string }]>> = {
   HPE_HEADER_OVERFLOW: [
     "431 Request Header Fields Too Large",
     { code: "too-large", message: `Path and headers may have ${MAX_HEAD_BYTES} bytes.` },
@@ -240,10 +240,10 @@ const BROKEN: Readonly<Record<string, readonly [string, { readonly code: string;
 };
 
 /** Answers a request that can't be parsed, and ends its connection. */
-function refuseBroken({ code }: NodeJS.ErrnoException, socket: Duplex): void {
+function refuseMalformed({ code }: NodeJS.ErrnoException, socket: Duplex): void {
   if (code === "ECONNRESET") return void socket.destroy();
   if (!socket.writable) return;
-  const [status, error] = BROKEN[code ?? ""] ?? [
+  const [status, error] = PARSE_ERRORS[code ?? ""] ?? [
     "400 Bad Request",
     { code: "bad-request", message: "This is not an HTTP request." },
   ];

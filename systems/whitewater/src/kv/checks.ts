@@ -54,7 +54,7 @@ function checkOp({ requestRange, requestPut, requestDeleteRange, requestTxn }: R
   return 1;
 }
 
-/** So many comparisons of keys take about as long as reading one from the store. */
+/** This many comparisons of keys take about as long as reading one from the store. */
 const COMPARISONS_PER_KEY = 32;
 
 interface Range {
@@ -117,8 +117,8 @@ export const isReadOnly = ({ success, failure }: TxnRequest): boolean =>
   [...success, ...failure].every(({ requestRange }) => requestRange !== undefined);
 
 /**
- * Whether the client has asked for a stale read, which it does in each range. etcd also takes a transaction without
- * any operation for one, and then compares keys on a member that may be behind.
+ * Whether every range in the transaction asks for a stale read. etcd also treats a transaction without operations as
+ * serializable, and then compares keys on a member that may be behind.
  */
 export function isSerializable({ success, failure }: TxnRequest): boolean {
   const ops = [...success, ...failure];

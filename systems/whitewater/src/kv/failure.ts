@@ -3,7 +3,7 @@ import { RaftError, type RaftErrorCode } from "@coracle/raft";
 import { WhitewaterError } from "../errors.ts";
 import { type Refusal, refuse } from "../refusals.ts";
 
-const meanings: Readonly<Partial<Record<RaftErrorCode, Refusal>>> = {
+const refusalByRaftCode: Readonly<Partial<Record<RaftErrorCode, Refusal>>> = {
   "no-leader": "no-leader",
   overloaded: "too-many-requests",
   "too-large": "request-too-large",
@@ -18,7 +18,7 @@ const meanings: Readonly<Partial<Record<RaftErrorCode, Refusal>>> = {
 /** Returns the error to send to the client, whatever was thrown. */
 export function toClientError(cause: unknown): WhitewaterError {
   if (cause instanceof WhitewaterError) return cause;
-  if (cause instanceof RaftError) return refuse(meanings[cause.code] ?? "unhealthy", { cause });
+  if (cause instanceof RaftError) return refuse(refusalByRaftCode[cause.code] ?? "unhealthy", { cause });
   if (cause instanceof Error && cause.name === "AbortError") return refuse("canceled", { cause });
   return refuse("unhealthy", { cause });
 }

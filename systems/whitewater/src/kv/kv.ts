@@ -131,18 +131,20 @@ function rangesOf({
       if (!request.serializable) await proposer.barrier(signal);
       return reading(() => store.rangePart(request));
     },
-    async put(draft, signal, encoded, by) {
+    async put(draft, signal, encoded, authInfo) {
       const request = complete(putRequest, draft, encoded);
       checkPut(request);
-      return quota.admit(costOfPut(store, request), () => proposer.propose("put", request, { signal, by }, encoded));
+      return quota.admit(costOfPut(store, request), () =>
+        proposer.propose("put", request, { signal, authInfo }, encoded),
+      );
     },
-    async deleteRange(draft, signal, encoded, by) {
+    async deleteRange(draft, signal, encoded, authInfo) {
       const request = complete(deleteRangeRequest, draft, encoded);
       checkDelete(request);
       const cost = costOfDeletion(request);
-      return quota.admit(cost, () => proposer.propose("deleteRange", request, { signal, by }, encoded));
+      return quota.admit(cost, () => proposer.propose("deleteRange", request, { signal, authInfo }, encoded));
     },
-    async txn(draft, signal, encoded, by) {
+    async txn(draft, signal, encoded, authInfo) {
       const request = complete(txnRequest, draft, encoded);
       const checking = runInSlices(checkTxn(request));
       if (checking instanceof Promise) await checking;
@@ -152,7 +154,7 @@ function rangesOf({
         return reading(() => store.readTxn(request));
       }
       const command = encoded === undefined ? encodeCommand("txn", request) : wrapCommand("txn", encoded);
-      return quota.admit(costOfTxn(store, request), () => proposer.submit<"txn">(command, { signal, by }));
+      return quota.admit(costOfTxn(store, request), () => proposer.submit<"txn">(command, { signal, authInfo }));
     },
   };
 }
@@ -164,15 +166,15 @@ function leasesOf(
   const renewals = new RenewalBatcher((ids) => proposer.propose("leaseRenew", { leases: ids.map((id) => ({ id })) }));
   const header = (): Header => ({ revision: store.revision });
   return {
-    async leaseGrant({ ttl, id = 0n }, signal, by) {
+    async leaseGrant({ ttl, id = 0n }, signal, authInfo) {
       // Check this before the request is encoded: the protocol's largest numbers are rounded up here, and would be
       // negative when read from the log.
       if (ttl > MAX_TTL) throw refuse("lease-ttl-too-large");
       const request = { id: id === 0n ? freshId() : id, ttl: Math.max(ttl, MIN_LEASE_TTL) };
-      return quota.admit(COST_OF_LEASE, () => proposer.propose("leaseGrant", request, { signal, by }));
+      return quota.admit(COST_OF_LEASE, () => proposer.propose("leaseGrant", request, { signal, authInfo }));
     },
-    leaseRevoke: (id, signal, by) =>
-      quota.admit(costOfRevocation(store, id), () => proposer.propose("leaseRevoke", { id }, { signal, by })),
+    leaseRevoke: (id, signal, authInfo) =>
+      quota.admit(costOfRevocation(store, id), () => proposer.propose("leaseRevoke", { id }, { signal, authInfo })),
     async leaseKeepAlive(id) {
       if (store.lease(id) === undefined) await proposer.barrier();
       const ttl = await renewals.add(id);
@@ -180,7 +182,7 @@ function leasesOf(
     },
     async leaseTimeToLive(id, withKeys, signal) {
       await proposer.barrier(signal);
-      if (withKeys) await store.whole();
+      if (withKeys) await store.waitForApply();
       const lease = store.lease(id);
       if (lease === undefined) return { header: header(), id, ttl: -1, grantedTtl: 0, keys: [] };
       const keys = withKeys ? await runInSlices(sorted([...lease.keys], byKey)) : [];

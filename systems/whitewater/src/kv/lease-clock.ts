@@ -81,11 +81,11 @@ export class LeaseClock {
     if (leaderTerm !== this.#leaderTerm) this.#extendAll(now);
     this.#leaderTerm = leaderTerm;
     if (!this.#options.isLeader() || this.#isExpiring) return;
-    const over = this.#overdue(now);
-    if (over.length === 0) return;
+    const expired = this.#overdue(now);
+    if (expired.length === 0) return;
     this.#isExpiring = true;
     this.#options
-      .expire(over)
+      .expire(expired)
       // Refused or undecided: the leases are still overdue at the next tick.
       .catch(() => undefined)
       .finally(() => {
@@ -106,16 +106,16 @@ export class LeaseClock {
   }
 
   #overdue(now: number): { id: bigint; renewals: number }[] {
-    const over: { id: bigint; renewals: number }[] = [];
+    const expired: { id: bigint; renewals: number }[] = [];
     let keysLeft = this.#options.maxKeys();
     for (const { id, atMs } of this.#deadlines.values()) {
       if (atMs > now) continue;
       const lease = this.#options.find(id);
       if (lease === undefined || lease.keys.size > keysLeft) continue;
       keysLeft -= lease.keys.size;
-      over.push({ id, renewals: lease.renewals });
-      if (over.length >= MAX_AT_ONCE) break;
+      expired.push({ id, renewals: lease.renewals });
+      if (expired.length >= MAX_AT_ONCE) break;
     }
-    return over;
+    return expired;
   }
 }

@@ -20,7 +20,7 @@ export const ALARMS = { noSpace: 1, activate: 1, deactivate: 2 } as const;
 export interface ProposeOptions {
   readonly signal?: AbortSignal | undefined;
   /** Whose rights the log checks. */
-  readonly by?: AuthInfo | undefined;
+  readonly authInfo?: AuthInfo | undefined;
   /** Default: the limit for clients' requests. */
   readonly maxBytes?: number | undefined;
 }
@@ -58,10 +58,10 @@ export class Proposer {
 
   async submit<N extends CommandName>(
     command: Buffer,
-    { signal, by, maxBytes = this.#options.maxRequestBytes }: ProposeOptions = {},
+    { signal, authInfo, maxBytes = this.#options.maxRequestBytes }: ProposeOptions = {},
   ): Promise<Results[N]> {
     if (command.length - 1 > maxBytes) throw refuse("request-too-large");
-    const signed = by === undefined ? command : withAuthInfo(command, by);
+    const signed = authInfo === undefined ? command : withAuthInfo(command, authInfo);
     const result = await this.#options.raft.propose(signed, signal).catch(throwClientError);
     if (result instanceof Refused) throw result.toError();
     return result as Results[N];

@@ -47,10 +47,13 @@ export class RevisionPins {
 export const whilePinned = <T>(
   pinRevisions: Kv["pinRevisions"],
   chunks: AsyncIterable<T>,
-): AsyncGenerator<T, void, void> => passOn(pinRevisions, { chunks: chunks[Symbol.asyncIterator]() });
+): AsyncGenerator<T, void, void> => yieldWhilePinned(pinRevisions, { chunks: chunks[Symbol.asyncIterator]() });
 
 /** Only `source` refers to the chunks, so they can be freed while this waits for a reader that does not read. */
-async function* passOn<T>(pinRevisions: Kv["pinRevisions"], source: { chunks: AsyncIterator<T> | undefined }) {
+async function* yieldWhilePinned<T>(
+  pinRevisions: Kv["pinRevisions"],
+  source: { chunks: AsyncIterator<T> | undefined },
+) {
   const release = pinRevisions(() => {
     source.chunks = undefined;
   });

@@ -40,7 +40,7 @@ export interface WatchOptions {
   readonly prevKv?: boolean;
 }
 
-/** All watches that are told of a change alike share one event. */
+/** Watches with the same options share one event object for a change. */
 export interface WatchEvent {
   readonly type: "put" | "delete";
   readonly kv: KeyValue;
@@ -106,7 +106,7 @@ export interface StagedRestores {
 /**
  * Requests have the same fields as in etcd, and each may be left out. Keys are strings with one character per byte
  * (`keyOf` makes them from text). Rejects only with WhitewaterError, whose codes are the rows of `refusals`;
- * RaftError's `indeterminate` becomes the code `timeout`. `by` is the sender of a request, whose rights the log checks
+ * RaftError's `indeterminate` becomes the code `timeout`. `authInfo` is the sender of a request, whose rights the log checks
  * once authentication is on.
  */
 export interface Kv {
@@ -121,22 +121,22 @@ export interface Kv {
    * `encoded` is the request as it arrived, so that it need not be encoded again for the log. Pass it only together
    * with the request decoded from it.
    */
-  put(request: Draft<PutRequest>, signal?: AbortSignal, encoded?: Uint8Array, by?: AuthInfo): Promise<PutResult>;
+  put(request: Draft<PutRequest>, signal?: AbortSignal, encoded?: Uint8Array, authInfo?: AuthInfo): Promise<PutResult>;
   deleteRange(
     request: Draft<DeleteRangeRequest>,
     signal?: AbortSignal,
     encoded?: Uint8Array,
-    by?: AuthInfo,
+    authInfo?: AuthInfo,
   ): Promise<DeleteRangeResult>;
-  txn(request: Draft<TxnRequest>, signal?: AbortSignal, encoded?: Uint8Array, by?: AuthInfo): Promise<TxnResult>;
+  txn(request: Draft<TxnRequest>, signal?: AbortSignal, encoded?: Uint8Array, authInfo?: AuthInfo): Promise<TxnResult>;
   compact(revision: number, signal?: AbortSignal): Promise<Header>;
   /** If `id` is 0n or undefined, an id is chosen here. The granted TTL is at least 2 s. */
   leaseGrant(
     request: { readonly ttl: number; readonly id?: bigint },
     signal?: AbortSignal,
-    by?: AuthInfo,
+    authInfo?: AuthInfo,
   ): Promise<LeaseResult>;
-  leaseRevoke(id: bigint, signal?: AbortSignal, by?: AuthInfo): Promise<Header>;
+  leaseRevoke(id: bigint, signal?: AbortSignal, authInfo?: AuthInfo): Promise<Header>;
   /** A `ttl` of 0 means that there is no such lease. */
   leaseKeepAlive(id: bigint, signal?: AbortSignal): Promise<LeaseResult>;
   /** A `ttl` of -1 means that there is no such lease. */

@@ -5,15 +5,15 @@
 import { type Ballot, type BootstrapAction, compareBallots, type DiskRecord, type InitialCluster } from "./types.ts";
 
 /** Returns the same object if nothing changes. */
-export function applyAction(record: DiskRecord, call: BootstrapAction): DiskRecord {
+export function applyAction(record: DiskRecord, action: BootstrapAction): DiskRecord {
   // Invariant 3: a disk that belongs to a cluster does not change, and its report names that cluster.
   if (record.cluster) return record;
-  if (call.kind === "prepare" && compareBallots(call.ballot, record.promised) > 0)
-    return { ...record, promised: call.ballot };
-  if (call.kind === "accept" && compareBallots(call.vote.ballot, record.promised) >= 0)
-    return { ...record, promised: call.vote.ballot, accepted: call.vote };
-  if (call.kind === "form" && isNewest(record, call.vote.ballot) && hasMember(call.vote.roster, record.disk))
-    return { ...record, cluster: call.vote.roster };
+  if (action.kind === "prepare" && compareBallots(action.ballot, record.promised) > 0)
+    return { ...record, promised: action.ballot };
+  if (action.kind === "accept" && compareBallots(action.vote.ballot, record.promised) >= 0)
+    return { ...record, promised: action.vote.ballot, accepted: action.vote };
+  if (action.kind === "form" && isNewest(record, action.vote.ballot) && hasMember(action.vote.roster, record.disk))
+    return { ...record, cluster: action.vote.roster };
   return record;
 }
 

@@ -47,24 +47,24 @@ export interface BootstrapOptions {
 export async function bootstrap(options: BootstrapOptions, signal: AbortSignal): Promise<InitialCluster> {
   const { memberRecord } = options;
   await checkRejoin(options, signal);
-  let call: BootstrapAction = { kind: "standing" };
+  let action: BootstrapAction = { kind: "standing" };
   let waits = "";
   for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(pauseMs * 1.5, MAX_PAUSE_MS)) {
     const record = memberRecord.record;
-    const reports = await round(options, call, signal);
+    const reports = await round(options, action, signal);
     if (memberRecord.record.cluster) return memberRecord.record.cluster;
     const { size, first, clusterIdOf } = options;
     const view = {
       self: memberRecord.identity,
       record: memberRecord.record,
-      asked: { ask: call, record },
+      asked: { ask: action, record },
       size,
       first,
       clusterIdOf,
     };
     const step = nextStep({ ...view, others: options.others(), reports });
-    const isRepeated = call.kind === "join";
-    call = step.kind === "ask" ? step.ask : { kind: "standing" };
+    const isRepeated = action.kind === "join";
+    action = step.kind === "ask" ? step.ask : { kind: "standing" };
     if (step.kind === "sit") await memberRecord.recordCluster(step.roster);
     if (step.kind === "renew") await memberRecord.renew();
     const reason = reasonOf(step.kind === "wait" ? step.reason : step.kind === "ask" ? step.ask.kind : step.kind);
@@ -72,7 +72,7 @@ export async function bootstrap(options: BootstrapOptions, signal: AbortSignal):
     waits = reason;
     options.waits(reason);
     // Don't pause between the steps of forming a cluster, because the other pods wait for them.
-    if (step.kind === "wait" || (isRepeated && call.kind === "join")) await delay(pauseMs, undefined, { signal });
+    if (step.kind === "wait" || (isRepeated && action.kind === "join")) await delay(pauseMs, undefined, { signal });
   }
 }
 
@@ -89,7 +89,7 @@ async function checkRejoin(options: BootstrapOptions, signal: AbortSignal): Prom
   const { memberRecord, logger } = options;
   const { cluster } = memberRecord.record;
   if (!cluster) return;
-  await somebodyToAsk(options, signal);
+  await waitForContacts(options, signal);
   if (!(await isRemoved(options, signal))) return;
   logger.warn("the cluster has removed this member; its disk is emptied, and joins as a new one", {
     ...memberRecord.identity,
@@ -117,7 +117,7 @@ export async function isRemoved(options: BootstrapOptions, signal: AbortSignal):
  * Waits a moment for discovery's first answer. If there is none, go on: all members may be starting at once, like this
  * one.
  */
-async function somebodyToAsk({ locations }: BootstrapOptions, signal: AbortSignal): Promise<void> {
+async function waitForContacts({ locations }: BootstrapOptions, signal: AbortSignal): Promise<void> {
   for (let left = MAX_FIRST_ANSWER_MS / PAUSE_MS; left > 0 && locations.contacts().length === 0; left--)
     await delay(PAUSE_MS, undefined, { signal });
 }
@@ -127,7 +127,7 @@ async function somebodyToAsk({ locations }: BootstrapOptions, signal: AbortSigna
  */
 async function round(
   options: BootstrapOptions,
-  call: BootstrapAction,
+  action: BootstrapAction,
   signal: AbortSignal,
 ): Promise<Map<string, PodReport>> {
   const { memberRecord, locations, first } = options;
@@ -140,7 +140,7 @@ async function round(
     const question = {
       from: memberRecord.identity,
       ...(at && { at }),
-      ask: actionFor(names.get(address) ?? "", call, first),
+      ask: actionFor(names.get(address) ?? "", action, first),
     };
     const report = await options.ask(address, question, signal).catch(() => undefined);
     if (!report) return;
@@ -148,7 +148,7 @@ async function round(
     locations.noteDirect({ ...report.self, ...(report.at && { at: report.at }) });
     for (const location of report.known) locations.noteIndirect(location);
   };
-  await memberRecord.ask(actionFor(memberRecord.identity.name, call, first));
+  await memberRecord.ask(actionFor(memberRecord.identity.name, action, first));
   await Promise.all(locations.contacts().map(askOne));
   reports.set(memberRecord.identity.name, await memberRecord.report(memberRecord.identity.id));
   return reports;

@@ -2,7 +2,7 @@
 import { isKubeError, type KubeClient, resources } from "@coracle/kube";
 import type { Logger } from "@coracle/pod";
 
-interface Set {
+interface StatefulSet {
   readonly spec?: { readonly replicas?: number; readonly ordinals?: { readonly start?: number } };
 }
 
@@ -36,7 +36,7 @@ export function watchDesiredReplicas(
   const stopping = new AbortController();
   let replicas: number | undefined;
   let start: number | undefined;
-  const note = (found: Set | undefined): number | undefined => {
+  const note = (found: StatefulSet | undefined): number | undefined => {
     replicas = found && (found.spec?.replicas ?? 1);
     // If the set was deleted, its pods keep their ordinals.
     if (found) start = found.spec?.ordinals?.start ?? 0;

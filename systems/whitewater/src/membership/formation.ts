@@ -46,19 +46,21 @@ export type Step =
 export function nextStep(view: FormationView): Step {
   const reports = [...view.reports.values()];
   const mismatched = reports.find((report) => isOfAnotherSet(view.self, report.self))?.self.name;
-  const shown = reports.flatMap(({ self, cluster }) => (cluster && !isOfAnotherSet(view.self, self) ? [cluster] : []));
-  const [cluster] = shown;
+  const clusters = reports.flatMap(({ self, cluster }) =>
+    cluster && !isOfAnotherSet(view.self, self) ? [cluster] : [],
+  );
+  const [cluster] = clusters;
   if (!cluster && mismatched !== undefined)
     return wait(
       `${mismatched} is of another StatefulSet with the same labels; give this one labels and a Service of its own`,
     );
   if (!cluster) return formFirst(view);
-  const other = shown.find(({ clusterId }) => clusterId !== cluster.clusterId);
+  const other = clusters.find(({ clusterId }) => clusterId !== cluster.clusterId);
   if (other)
     return wait(
       `peers belong to two clusters, ${cluster.clusterId} and ${other.clusterId}; one must be removed by hand`,
     );
-  return enter(view, cluster, new Set(shown.map(({ you }) => you)));
+  return joinCluster(view, cluster, new Set(clusters.map(({ you }) => you)));
 }
 
 /**
@@ -71,11 +73,11 @@ function isOfAnotherSet(self: MemberIdentity, other: MemberIdentity): boolean {
   return own !== undefined && others !== undefined && own !== others;
 }
 
-function enter(view: FormationView, roster: InitialCluster, verdicts: ReadonlySet<MembershipStatus>): Step {
+function joinCluster(view: FormationView, roster: InitialCluster, statuses: ReadonlySet<MembershipStatus>): Step {
   const { record, asked, self } = view;
-  const isRemoved = verdicts.has("removed");
-  const isSeated = verdicts.has("member") || hasMember(roster, self.id);
-  if (!isSeated && !isRemoved) return { kind: "ask", ask: { kind: "join" } };
+  const isRemoved = statuses.has("removed");
+  const isMember = statuses.has("member") || hasMember(roster, self.id);
+  if (!isMember && !isRemoved) return { kind: "ask", ask: { kind: "join" } };
   // Invariant 4: an answer from before this disk's last promise may come from a disk that no longer exists.
   if (asked.record !== record) return wait("asks again after its own promise");
   if (mayStillForm(view, roster)) return wait(`has accepted another cluster, ${record.accepted?.roster.clusterId}`);
@@ -105,13 +107,13 @@ function formFirst(view: FormationView): Step {
 }
 
 /** Asks for promises, then for acceptance, then to form the cluster. Each step needs all answers to the one before. */
-function propose({ asked: { ask: call }, self, clusterIdOf }: FormationView, founders: readonly PodReport[]): Step {
-  if (call.kind === "accept" && founders.every(({ accepted }) => accepted && isSame(accepted, call.vote)))
-    return { kind: "ask", ask: { kind: "form", vote: call.vote } };
-  if (call.kind === "prepare" && founders.every(({ promised }) => compareBallots(promised, call.ballot) === 0))
+function propose({ asked: { ask: action }, self, clusterIdOf }: FormationView, founders: readonly PodReport[]): Step {
+  if (action.kind === "accept" && founders.every(({ accepted }) => accepted && isSame(accepted, action.vote)))
+    return { kind: "ask", ask: { kind: "form", vote: action.vote } };
+  if (action.kind === "prepare" && founders.every(({ promised }) => compareBallots(promised, action.ballot) === 0))
     return {
       kind: "ask",
-      ask: { kind: "accept", vote: { ballot: call.ballot, roster: rosterOf(founders, clusterIdOf) } },
+      ask: { kind: "accept", vote: { ballot: action.ballot, roster: rosterOf(founders, clusterIdOf) } },
     };
   const highest =
     founders

@@ -37,7 +37,7 @@ export class MemberRecord {
   readonly #options: MemberRecordOptions;
   #record: DiskRecord;
   #cluster: ClusterView | undefined;
-  readonly #inTurn = createSerialQueue();
+  readonly #enqueue = createSerialQueue();
 
   private constructor(options: MemberRecordOptions, record: DiskRecord) {
     this.#options = options;
@@ -62,16 +62,16 @@ export class MemberRecord {
     this.#cluster = cluster;
   }
 
-  async answer({ from, at, ask: call }: BootstrapRequest): Promise<PodReport> {
+  async answer({ from, at, ask: action }: BootstrapRequest): Promise<PodReport> {
     this.#options.locations.noteDirect({ ...from, ...(at && { at }) });
-    await this.ask(call);
-    if (call.kind === "join") await this.#cluster?.requestJoin(from);
+    await this.ask(action);
+    if (action.kind === "join") await this.#cluster?.requestJoin(from);
     return this.report(from.id);
   }
 
   /** Answers a question on behalf of this pod's own disk. It asks itself whatever it asks others. */
-  ask(call: BootstrapAction): Promise<void> {
-    return this.#change((record) => applyAction(record, call));
+  ask(action: BootstrapAction): Promise<void> {
+    return this.#change((record) => applyAction(record, action));
   }
 
   recordCluster(cluster: InitialCluster): Promise<void> {
@@ -106,6 +106,6 @@ export class MemberRecord {
       await writeRecord(this.#options.dir, next);
       this.#record = next;
     };
-    return this.#inTurn(run);
+    return this.#enqueue(run);
   }
 }

@@ -157,9 +157,9 @@ function admit(view: ReconcileView): Action | undefined {
 export function trackAbsence(
   before: ReadonlyMap<string, number>,
   members: readonly Member[],
-  shown: ReadonlySet<string>,
+  discovered: ReadonlySet<string>,
   now: number,
 ): Map<string, number> {
-  const absent = members.filter(({ name }) => !shown.has(name));
+  const absent = members.filter(({ name }) => !discovered.has(name));
   return new Map(absent.map(({ name }) => [name, before.get(name) ?? now]));
 }

@@ -86,20 +86,20 @@ const asks: Readonly<Record<string, (fields: Fields) => BootstrapAction>> = {
 
 /** Throws WhitewaterError `malformed`, like the other functions here. */
 export function parseBootstrapRequest(value: unknown): BootstrapRequest {
-  const { from, at, ask: call } = fieldsOf(value, "question");
-  const fields = fieldsOf(call, "ask");
+  const { from, at, ask: action } = fieldsOf(value, "question");
+  const fields = fieldsOf(action, "ask");
   const parse = asks[text(fields.kind, "kind")];
   return { from: parseMemberIdentity(from), ...atOf(at), ask: parse ? parse(fields) : bad("an unknown question") };
 }
 
-const verdicts: readonly MembershipStatus[] = ["member", "removed", "absent", "unknown"];
+const statuses: readonly MembershipStatus[] = ["member", "removed", "absent", "unknown"];
 
 const clusterOf = (value: unknown): NonNullable<PodReport["cluster"]> => {
   const { hasLeader, you } = fieldsOf(value, "cluster");
   return {
     ...roster(value),
     hasLeader: hasLeader === true,
-    you: verdicts.find((verdict) => verdict === you) ?? bad("an unknown verdict"),
+    you: statuses.find((status) => status === you) ?? bad("an unknown verdict"),
   };
 };
 

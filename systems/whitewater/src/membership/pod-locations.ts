@@ -49,9 +49,9 @@ export class PodLocations {
    * itself reported, then names, which DNS may know by now.
    */
   addressesOf(name: string): readonly string[] {
-    const shown = this.#discoveredAddresses(name);
+    const discovered = this.#discoveredAddresses(name);
     const { at, address } = this.#reported.get(name) ?? {};
-    const ordered = [...shown.filter(isNumeric), at, ...shown, address];
+    const ordered = [...discovered.filter(isNumeric), at, ...discovered, address];
     return [...new Set(ordered.filter((each) => each !== undefined))];
   }
 
@@ -68,9 +68,9 @@ export class PodLocations {
 
   /** Every address at which someone may answer, except this pod's own. */
   contacts(): readonly string[] {
-    const shown = this.#peers().filter(({ id, terminating }) => id !== this.#self.name && terminating !== true);
+    const discovered = this.#peers().filter(({ id, terminating }) => id !== this.#self.name && terminating !== true);
     const heard = [...this.#reported.values()].flatMap(({ address, at }) => [address, at ?? address]);
-    const all = new Set([...shown.map(addressOf), ...heard, ...(this.#rendezvous ? [this.#rendezvous] : [])]);
+    const all = new Set([...discovered.map(addressOf), ...heard, ...(this.#rendezvous ? [this.#rendezvous] : [])]);
     all.delete(this.#self.address);
     return [...all];
   }

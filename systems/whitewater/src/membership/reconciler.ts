@@ -130,8 +130,8 @@ export class Reconciler {
     const known = discovery.source === "file" ? members.filter(({ id }) => this.#isHeard(id)) : [];
     const { trustsListing = () => true } = this.#options;
     const listed = discovery.peers().map(({ id }) => id);
-    const shown = new Set([...listed.filter((name) => trustsListing(name)), ...known.map(({ name }) => name)]);
-    return trackAbsence(this.#absentSince, members, shown, this.#options.now());
+    const discovered = new Set([...listed.filter((name) => trustsListing(name)), ...known.map(({ name }) => name)]);
+    return trackAbsence(this.#absentSince, members, discovered, this.#options.now());
   }
 
   #isHeard(id: string): boolean {

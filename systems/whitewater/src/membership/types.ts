@@ -10,8 +10,7 @@
  * Invariants:
  * 1. A disk belongs to at most one cluster, forever.
  * 2. A cluster is formed only after every one of the first N disks has accepted its members, and only by disks that
- * have
- *    promised nothing newer since.
+ *    have promised nothing newer since.
  * 3. A disk that belongs to a cluster makes no more promises, and accepts nothing more.
  * 4. A disk joins a cluster only if a member of that cluster has reported the cluster in a round that began after the
  *    disk's own last promise.
@@ -107,8 +106,8 @@ export const NO_BALLOT: Ballot = { round: 0, disk: "" };
  * Returns the action for this pod. Promises are asked only of the pods that form the first cluster; the others are
  * only asked for their state.
  */
-export const actionFor = (name: string, call: BootstrapAction, first: readonly string[]): BootstrapAction =>
-  call.kind === "join" || first.includes(name) ? call : { kind: "standing" };
+export const actionFor = (name: string, action: BootstrapAction, first: readonly string[]): BootstrapAction =>
+  action.kind === "join" || first.includes(name) ? action : { kind: "standing" };
 
 export const compareBallots = (a: Ballot, b: Ballot): number =>
   a.round - b.round || Number(a.disk > b.disk) - Number(a.disk < b.disk);

@@ -36,8 +36,8 @@ export function readiness({ member, waitsFor, maxLagEntries, isVoter, now }: Rea
     if (leader === undefined) return "no leader is known";
     const self = committed.members.find((each) => each.id === id);
     learnerSince = self?.isLearner === true ? (learnerSince ?? now()) : undefined;
-    const isPassedOver = learnerSince !== undefined && now() - learnerSince >= PROMOTION_MS;
-    if (isVoter() && self?.isLearner !== false && !isPassedOver)
+    const hasPromotionTimedOut = learnerSince !== undefined && now() - learnerSince >= PROMOTION_MS;
+    if (isVoter() && self?.isLearner !== false && !hasPromotionTimedOut)
       return "the leader has not promoted this member to a voter yet";
     const lag = commitIndex - appliedIndex;
     return lag <= maxLagEntries ? undefined : `${lag} committed entries are not applied yet`;

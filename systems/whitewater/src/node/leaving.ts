@@ -37,7 +37,7 @@ export async function leaveIfScaledDown(
 }
 
 /** Leaves enough of the default grace period to stop cleanly. */
-const OTHERS_MS = 18_000;
+const WAIT_FOR_MEMBERS_MS = 18_000;
 /** Without a leader for this long, the others are stopping too. */
 const LEADERLESS_MS = 3000;
 
@@ -55,13 +55,13 @@ export interface WaitOptions {
  * either, all disks would be gone before any new pod has the data, and the new pods would form an empty cluster.
  */
 export async function waitForOthers(
-  { isClusterComplete: isWhole, nowMs, pause }: WaitOptions,
+  { isClusterComplete, nowMs, pause }: WaitOptions,
   logger: Logger,
   signal: AbortSignal,
 ) {
   const startMs = nowMs();
-  for (let ledMs = startMs; !signal.aborted && nowMs() - startMs < OTHERS_MS; await pause()) {
-    const answer = await isWhole();
+  for (let ledMs = startMs; !signal.aborted && nowMs() - startMs < WAIT_FOR_MEMBERS_MS; await pause()) {
+    const answer = await isClusterComplete();
     if (answer === true) return;
     if (answer === false) ledMs = nowMs();
     else if (nowMs() - ledMs >= LEADERLESS_MS) return;

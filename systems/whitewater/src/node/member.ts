@@ -63,7 +63,7 @@ export interface MemberOptions {
 
 export interface WhitewaterMember extends RunningMember, ClusterView {
   readonly etcdPort: number;
-  /** Whether the leader sees all members in their places; undefined if no leader answers. */
+  /** Whether the leader sees all members active and promoted; undefined if no leader answers. */
   isClusterComplete(): Promise<boolean | undefined>;
   /** If this member leads, hands leadership over; then closes everything. */
   stop(): Promise<void>;
@@ -72,8 +72,8 @@ export interface WhitewaterMember extends RunningMember, ClusterView {
 /** Without a shared secret, connections are still encrypted, so that nobody can listen in. */
 const NO_PROOF: RaftOptions["proof"] = { secrets: () => [], isRequired: () => false };
 
-const GRANT_MS = 400;
-/** Its name between members, which earlier versions use too. */
+const JOIN_TIMEOUT_MS = 400;
+/** The method's name on the wire, which earlier versions use too. */
 const JOIN_REQUEST = "wish";
 const IS_CLUSTER_COMPLETE = "is-whole";
 /** How long etcd's clients use other members at most while this one catches up. */
@@ -97,7 +97,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     graceMs: settings.removeAfter,
     maxVoters: settings.maxVoters,
     ordinalOf: options.relativeOrdinalOf,
-    // In a pod, the file is as old as the pod. The first members stay all the same: a failure is likelier for them.
+    // In a pod, the file is as old as the pod. An absent initial member has more likely failed, so it stays.
     trustsListing:
       discovery.source === "file" && options.self.inKubernetes
         ? (name) => (options.relativeOrdinalOf(name) ?? 0) < settings.initialClusterSize
@@ -143,7 +143,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     // Without a leader, or if its disk is full, it answers after a while all the same, so that its data can be saved.
     ready: raft.readBarrier(AbortSignal.timeout(CATCH_UP_MS)).catch(() => undefined),
     onFault: (error) => logger.error("an etcd call failed unexpectedly", { error }),
-    namesClients: settings.clientCertAuth,
+    clientCertAuth: settings.clientCertAuth,
     ...(clientTls && { tls: clientTls.adapt(readTls(clientTls.files)) }),
   });
   const unfollowTls =
@@ -217,9 +217,11 @@ const hostOf = (address: string): string => address.slice(0, address.lastIndexOf
  * log can't be taken back.
  */
 async function checkUsersKnown(raft: Raft): Promise<void> {
-  const unfit = await membersWithoutFeature(raft, "knows-users");
-  if (unfit.length === 0) return;
-  const reasons = unfit.map(({ name, isSilent }) => `${name} ${isSilent ? "does not answer" : "is older"}`).join(", ");
+  const outdated = await membersWithoutFeature(raft, "knows-users");
+  if (outdated.length === 0) return;
+  const reasons = outdated
+    .map(({ name, isSilent }) => `${name} ${isSilent ? "does not answer" : "is older"}`)
+    .join(", ");
   throw refuse("users-not-known", {}, reasons);
 }
 
@@ -254,7 +256,7 @@ async function forwardJoinRequest(
   const { role, leader } = raft.status();
   if (role === "leader") return requestJoinAndWait(reconciler, identity);
   if (leader === undefined) return;
-  const signal = AbortSignal.timeout(GRANT_MS);
+  const signal = AbortSignal.timeout(JOIN_TIMEOUT_MS);
   await raft.request(leader, JOIN_REQUEST, Buffer.from(JSON.stringify(identity)), signal).catch((error: unknown) => {
     logger.debug("a seat request could not be passed on", { seat: identity, error });
   });
@@ -262,10 +264,10 @@ async function forwardJoinRequest(
 
 /** Waits briefly for the step that may grant the request, so that the pod learns of it in the same answer. */
 async function requestJoinAndWait(reconciler: Reconciler, identity: MemberIdentity): Promise<void> {
-  const over = new AbortController();
-  const late = delay(GRANT_MS, undefined, { signal: over.signal, ref: false }).catch(() => undefined);
+  const controller = new AbortController();
+  const late = delay(JOIN_TIMEOUT_MS, undefined, { signal: controller.signal, ref: false }).catch(() => undefined);
   await Promise.race([reconciler.requestJoin(identity), late]);
-  over.abort();
+  controller.abort();
 }
 
 const memberOf = (raft: Raft, id: string): Member | undefined =>

@@ -39,28 +39,28 @@ export function membersSecret({
   namespace,
   logger,
 }: MembersSecretOptions): MembersSecret | undefined {
-  const kept = name && kube ? followSharedSecret({ kube, name, namespace, parse: parseSecrets, logger }) : undefined;
-  if (file === undefined && kept === undefined) return undefined;
+  const shared = name && kube ? followSharedSecret({ kube, name, namespace, parse: parseSecrets, logger }) : undefined;
+  if (file === undefined && shared === undefined) return undefined;
   return {
     values: () => {
-      const known = kept?.values() ?? [];
+      const known = shared?.values() ?? [];
       return [...new Set([...known, ...inFile(file, known.length > 0)])].slice(0, MAX_SECRETS);
     },
     looked: async () => {
       const late = new Promise<void>((resolve) => setTimeout(resolve, MAX_WAIT_MS).unref());
-      await Promise.race([kept?.looked(), late]);
+      await Promise.race([shared?.looked(), late]);
     },
-    stop: () => kept?.stop(),
+    stop: () => shared?.stop(),
   };
 }
 
 /** A mistake in the Secret is in the mounted file, too. It must not separate members that know the last valid one. */
-function inFile(file: string | undefined, isSpare: boolean): readonly string[] {
+function inFile(file: string | undefined, isOptional: boolean): readonly string[] {
   if (file === undefined) return [];
   try {
     return readSecrets(file);
   } catch (error) {
-    if (isSpare) return [];
+    if (isOptional) return [];
     throw error;
   }
 }

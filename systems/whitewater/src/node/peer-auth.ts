@@ -35,30 +35,30 @@ export interface PeerAuthOptions {
 export class PeerAuth {
   readonly #options: PeerAuthOptions;
   readonly #proven = new Map<string, boolean>();
-  #isClosed: boolean;
+  #isProofRequired: boolean;
   #timer: NodeJS.Timeout | undefined;
   #hasWarned = false;
 
-  private constructor(options: PeerAuthOptions, isClosed: boolean) {
+  private constructor(options: PeerAuthOptions, isProofRequired: boolean) {
     this.#options = options;
-    this.#isClosed = isClosed;
+    this.#isProofRequired = isProofRequired;
   }
 
   /** Rejects with WireError `refused` if the secret can't be used. */
   static async open(options: PeerAuthOptions): Promise<PeerAuth> {
-    const note = join(options.dataDir, FILE);
-    if (options.isOptional) await rm(note, { force: true });
-    const [isNoted, isOldDisk] = [existsSync(note), existsSync(options.raftDir)];
-    const peerAuth = new PeerAuth(options, isNoted);
+    const markerPath = join(options.dataDir, FILE);
+    if (options.isOptional) await rm(markerPath, { force: true });
+    const [hasMarker, isOldDisk] = [existsSync(markerPath), existsSync(options.raftDir)];
+    const peerAuth = new PeerAuth(options, hasMarker);
     // The others may demand proof from the start.
     if (options.secret.values().length === 0) await options.secret.looked();
-    if (!isNoted && !isOldDisk && !options.isOptional) await peerAuth.#close();
+    if (!hasMarker && !isOldDisk && !options.isOptional) await peerAuth.#requireProof();
     return peerAuth;
   }
 
   readonly proof: NonNullable<RaftOptions["proof"]> = {
     secrets: () => this.#options.secret.values(),
-    isRequired: () => this.#isClosed,
+    isRequired: () => this.#isProofRequired,
     dialled: (member, isProven) => void this.#proven.set(member, isProven),
   };
 
@@ -71,8 +71,8 @@ export class PeerAuth {
     isValid: (mac, by, ...parts) => {
       const secrets = this.#options.secret.values();
       if (mac === undefined || secrets.length === 0) {
-        if (this.#isClosed && by === "answerer" && secrets.length > 0) this.#warn();
-        return !this.#isClosed;
+        if (this.#isProofRequired && by === "answerer" && secrets.length > 0) this.#warn();
+        return !this.#isProofRequired;
       }
       return isSeal(by, secrets, parts, mac);
     },
@@ -90,14 +90,15 @@ export class PeerAuth {
 
   /** Checks once whether every member has proven itself. Never rejects. */
   async check(raft: Pick<Raft, "status">): Promise<void> {
-    if (this.#isClosed || this.#options.isOptional) return;
+    if (this.#isProofRequired || this.#options.isOptional) return;
     const { id, members } = raft.status();
     const isKnown = (member: string): boolean => member === id || this.#proven.get(member) === true;
     const isMember = members.some((member) => member.id === id);
     if (!isMember || !members.every((member) => isKnown(member.id))) return;
     const { logger } = this.#options;
-    await this.#close().then(
-      (isClosed) => isClosed && logger.info("all members have proven themselves: from now on nobody else is let in"),
+    await this.#requireProof().then(
+      (isProofRequired) =>
+        isProofRequired && logger.info("all members have proven themselves: from now on nobody else is let in"),
       (error: unknown) => logger.warn("members without proof are still let in", { reason: messageOf(error) }),
     );
   }
@@ -112,15 +113,15 @@ export class PeerAuth {
   }
 
   /** Requires proof from now on. Resolves with false if there is no secret yet. */
-  async #close(): Promise<boolean> {
+  async #requireProof(): Promise<boolean> {
     const { dataDir, secret } = this.#options;
     if (secret.values().length === 0) return false;
     // Operators take the file as the sign that proof is required, so it must be true before the file appears.
-    this.#isClosed = true;
+    this.#isProofRequired = true;
     try {
       await replaceFile(join(dataDir, FILE), "");
     } catch (error) {
-      this.#isClosed = false;
+      this.#isProofRequired = false;
       throw error;
     }
     return true;

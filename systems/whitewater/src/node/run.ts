@@ -39,7 +39,11 @@ import { startDiscovery } from "./peers.ts";
 import { mibToBytes, SETTINGS, type ServerSettings } from "./settings.ts";
 
 /** Discovery for a pod without peers. */
-const NOBODY: Pick<Discovery, "peers" | "staleMs" | "source"> = { peers: () => [], staleMs: () => 0, source: "file" };
+const NO_DISCOVERY: Pick<Discovery, "peers" | "staleMs" | "source"> = {
+  peers: () => [],
+  staleMs: () => 0,
+  source: "file",
+};
 
 /** How often a member without a leader asks whether it has been removed. */
 const LEADERLESS_MS = 1000;
@@ -118,7 +122,7 @@ class Server {
     const kube = await this.#kube();
     const watched = this.#settings.labelSelector === undefined ? undefined : kube;
     const discovery = startDiscovery(this.#settings, watched, logger, () => metrics.asked());
-    const source = discovery ?? NOBODY;
+    const source = discovery ?? NO_DISCOVERY;
     if (discovery) void announcePeers(discovery);
     if (watched && self.set !== undefined)
       this.#wanted = watchDesiredReplicas(watched, self.set, self.namespace, logger);
@@ -200,8 +204,8 @@ class Server {
   /** Forms or joins the cluster, and runs this member until the cluster removes it. */
   async #attachCluster(resources: ProcessResources, pod: PodRuntime, signal: AbortSignal): Promise<void> {
     const { memberRecord, metrics, disk, health, guard } = resources;
-    const around = this.#bootstrapOptions(resources);
-    const roster = await bootstrap(around, signal);
+    const bootstrapOptions = this.#bootstrapOptions(resources);
+    const roster = await bootstrap(bootstrapOptions, signal);
     const { identity } = memberRecord;
     const member = await startMember({
       ...resources,
@@ -222,8 +226,8 @@ class Server {
     memberRecord.attachCluster(member);
     metrics.observe({ ...member, disk, requests: () => this.#http?.requests() ?? 0 });
     announceRoles(member.raft, this.#logger);
-    await this.#untilRemoved(member, around, signal);
-    if (!signal.aborted) await this.#startAnew(member, memberRecord, pod);
+    await this.#untilRemoved(member, bootstrapOptions, signal);
+    if (!signal.aborted) await this.#rejoinWithEmptyDisk(member, memberRecord, pod);
   }
 
   #bootstrapOptions({ memberRecord, locations, source, tls, peerAuth }: ProcessResources): BootstrapOptions {
@@ -295,11 +299,15 @@ class Server {
    * Resolves when the cluster has removed this member. If that happened while the member was away, it has no leader,
    * and learns of it only by asking.
    */
-  async #untilRemoved(member: WhitewaterMember, around: BootstrapOptions, signal: AbortSignal): Promise<void> {
+  async #untilRemoved(
+    member: WhitewaterMember,
+    bootstrapOptions: BootstrapOptions,
+    signal: AbortSignal,
+  ): Promise<void> {
     while (!signal.aborted) {
       await delay(LEADERLESS_MS, undefined, { signal }).catch(() => undefined);
       const { role } = member.raft.status();
-      const isGone = role === "removed" || (!member.hasLeader() && (await isRemoved(around, signal)));
+      const isGone = role === "removed" || (!member.hasLeader() && (await isRemoved(bootstrapOptions, signal)));
       if (isGone && !this.#isScaledDown()) return;
     }
   }
@@ -334,7 +342,7 @@ class Server {
    * If a member was removed although its pod is wanted, the cluster thought that it was lost. It joins again with an
    * empty disk.
    */
-  async #startAnew(member: WhitewaterMember, memberRecord: MemberRecord, pod: PodRuntime): Promise<void> {
+  async #rejoinWithEmptyDisk(member: WhitewaterMember, memberRecord: MemberRecord, pod: PodRuntime): Promise<void> {
     this.#logger.warn("the cluster has removed this member");
     this.#member = undefined;
     await member.stop();

@@ -48,7 +48,7 @@ export function* measure(type: Type, draft: object): Generator<Buffer, MeasuredM
     if (inner !== undefined && hasLists(inner))
       for (const item of list) {
         const nested = yield* measure(inner, item as object);
-        const front = frontOf(row, nested.sizeBytes);
+        const front = prefixOf(row, nested.sizeBytes);
         sizeBytes += front.length + nested.sizeBytes;
         parts.push(function* () {
           yield front;
@@ -163,7 +163,7 @@ const sizeOfMessage = (type: Type, values: Values): number =>
   }, 0);
 
 /** The tag and the length that stand before a nested message. */
-function frontOf({ number }: FieldEntry, sizeBytes: number): Buffer {
+function prefixOf({ number }: FieldEntry, sizeBytes: number): Buffer {
   const front = Buffer.allocUnsafe(varintSize(number * 8) + varintSize(sizeBytes));
   writeVarint(front, writeVarint(front, 0, number * 8 + 2), sizeBytes);
   return front;

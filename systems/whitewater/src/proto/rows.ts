@@ -4,7 +4,7 @@
  * twice.
  */
 import type { KeyValue } from "./kv.ts";
-import { digitsOf } from "./writer.ts";
+import { varintOf } from "./writer.ts";
 
 /** Tags of mvccpb.KeyValue, in front of each field. */
 const tags = { key: 0x0a, createRevision: 0x10, modRevision: 0x18, version: 0x20, value: 0x2a, lease: 0x30 } as const;
@@ -28,7 +28,7 @@ export function encodeRows(field: number, rows: readonly KeyValue[]): Buffer {
 export function sizeOfRow(row: KeyValue): number {
   const { key, createRevision, modRevision, version, lease } = row;
   const numbers = numberSize(createRevision) + numberSize(modRevision) + numberSize(version);
-  const leaseSize = lease === 0n ? 0 : 1 + digitsOf(lease).length;
+  const leaseSize = lease === 0n ? 0 : 1 + varintOf(lease).length;
   return numbers + bytesSize(key.length) + bytesSize(valueBytesOf(row)) + leaseSize;
 }
 
@@ -51,7 +51,7 @@ function writeRow(target: Buffer, start: number, row: KeyValue): number {
     at += value.length;
   }
   if (lease === 0n) return at;
-  const digits = digitsOf(lease);
+  const digits = varintOf(lease);
   target[at] = tags.lease;
   target.set(digits, at + 1);
   return at + 1 + digits.length;

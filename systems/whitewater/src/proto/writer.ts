@@ -114,7 +114,7 @@ export class Writer {
   }
 
   #bigint(value: bigint): void {
-    this.#bytes(digitsOf(value));
+    this.#bytes(varintOf(value));
   }
 
   #room(size: number): void {
@@ -128,16 +128,16 @@ export class Writer {
 }
 
 /** An id as it is written after its tag. */
-export function digitsOf(value: bigint): Uint8Array {
+export function varintOf(value: bigint): Uint8Array {
   const known = recent.get(value);
   if (known !== undefined) return known;
-  const made = newDigitsOf(value);
+  const made = encodeVarint(value);
   if (recent.size >= MAX_RECENT) recent.clear();
   recent.set(value, made);
   return made;
 }
 
-function newDigitsOf(value: bigint): Uint8Array {
+function encodeVarint(value: bigint): Uint8Array {
   const digits: number[] = [];
   let rest = BigInt.asUintN(64, value);
   for (; rest >= 128n; rest >>= 7n) digits.push(Number(rest & 127n) | 128);

@@ -100,11 +100,11 @@ const appliers: Appliers = {
     return renewed;
   },
   *leaseExpire(state, { leases }, events) {
-    const over = leases.flatMap(({ id, renewals }) => {
+    const expired = leases.flatMap(({ id, renewals }) => {
       const lease = state.leases.get(id);
       return lease?.renewals === renewals ? [lease] : [];
     });
-    return yield* revoke(state, over, events);
+    return yield* revoke(state, expired, events);
   },
   alarm(state, { action, memberId, alarm }) {
     const wanted = { memberId, alarm };
@@ -122,7 +122,7 @@ const appliers: Appliers = {
   restorePart: stagedRestore.add,
   restoreFinish: stagedRestore.finish,
   restoreDrop: stagedRestore.drop,
-  restoreBeginBackup: stagedRestore.beginCopy,
+  restoreBeginBackup: stagedRestore.beginBackup,
   ...accountAppliers,
 };
 
@@ -130,7 +130,7 @@ const appliers: Appliers = {
  * Commands that are still performed if the store is reported as corrupt. They must not change anything that someone may
  * want to examine.
  */
-const harmless: ReadonlySet<string> = new Set(["leaseRenew", "alarm", ...Object.keys(accountCommands)]);
+const allowedWhileCorrupt: ReadonlySet<string> = new Set(["leaseRenew", "alarm", ...Object.keys(accountCommands)]);
 
 /**
  * Deletes the keys of all these leases in one revision, in order for each lease. Leases can't be read at an earlier
@@ -170,7 +170,7 @@ export function applyCommand(state: State, command: Uint8Array, events: Events, 
     const known = byNumber[body[0] ?? 0];
     if (known === undefined) return new Refused("malformed");
     const [name, type] = known;
-    if (hasAlarm(state, CORRUPT) && !harmless.has(name)) return new Refused("corrupt");
+    if (hasAlarm(state, CORRUPT) && !allowedWhileCorrupt.has(name)) return new Refused("corrupt");
     const request = type.decode(body.subarray(1));
     const applier = appliers[name] as (...all: [State, unknown, Events, RowAllowance]) => unknown;
     const first = state.accounts.isEnabled ? authorizeCommand(state, signed, name, request) : undefined;

@@ -23,7 +23,7 @@ import type { Steps } from "./steps.ts";
  */
 const checkedByInterceptor = undefined;
 
-const needs: { readonly [N in CommandName]: PermissionCheck<Request<N>> | typeof checkedByInterceptor } = {
+const permissionChecks: { readonly [N in CommandName]: PermissionCheck<Request<N>> | typeof checkedByInterceptor } = {
   put: authorizePut,
   deleteRange: authorizeDelete,
   txn: authorizeTxn,
@@ -59,6 +59,6 @@ export function authorizeCommand(
   name: CommandName,
   request: unknown,
 ): Steps<void> | undefined {
-  const need = needs[name] as PermissionCheck<unknown> | undefined;
-  return need?.(new PermissionChecker(accounts, authInfo), leases, request);
+  const authorize = permissionChecks[name] as PermissionCheck<unknown> | undefined;
+  return authorize?.(new PermissionChecker(accounts, authInfo), leases, request);
 }

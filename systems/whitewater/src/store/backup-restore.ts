@@ -30,7 +30,7 @@ export interface BackupPart extends BackupMetadata {
   readonly versions: readonly VersionRow[];
 }
 
-/** The content of one part. Its field numbers differ from the one in `rows`. */
+/** The content of one part. Its field numbers differ from the one that `rows` uses. */
 export const backupPart: Message<BackupPart> = message("whitewater.CopyPart", {
   leases: many(2, () => leaseRow),
   alarms: many(3, () => alarmMember),
@@ -51,21 +51,21 @@ export const emptyMetadata: BackupMetadata = {
 /** Adds a part. If the part is out of order, it is refused before anything is taken from it. */
 export function* addBackupPart(
   keys: Keyspace,
-  copied: BackupMetadata,
+  metadata: BackupMetadata,
   body: Uint8Array,
-): Steps<{ readonly copied: BackupMetadata; readonly rowCount: number }> {
+): Steps<{ readonly metadata: BackupMetadata; readonly rowCount: number }> {
   const part = backupPart.decode(body);
   checkOrder(keys, part.versions);
   if (part.leases.some(({ id, ttl }) => id === 0n || ttl > MAX_TTL)) throw new Refused("malformed");
   yield* loadAll(keys, part.versions);
   return {
-    copied: {
-      totals: part.totals ?? copied.totals,
-      leases: [...copied.leases, ...part.leases],
-      alarms: [...copied.alarms, ...part.alarms],
-      accounts: part.accounts ?? copied.accounts,
-      users: [...copied.users, ...part.users],
-      roles: [...copied.roles, ...part.roles],
+    metadata: {
+      totals: part.totals ?? metadata.totals,
+      leases: [...metadata.leases, ...part.leases],
+      alarms: [...metadata.alarms, ...part.alarms],
+      accounts: part.accounts ?? metadata.accounts,
+      users: [...metadata.users, ...part.users],
+      roles: [...metadata.roles, ...part.roles],
     },
     rowCount: part.versions.length,
   };
@@ -96,12 +96,12 @@ export function* loadAll(keys: Keyspace, versions: readonly VersionRow[]): Steps
 /** Prepares `keys` to replace a store whose revision is `before`. Returns the keys of each lease. */
 export function* prepareRestoredKeys(
   keys: Keyspace,
-  copied: BackupMetadata,
+  metadata: BackupMetadata,
   before: number,
 ): Steps<ReadonlyMap<bigint, Set<string>>> {
-  const { totals: known } = copied;
+  const { totals: known } = metadata;
   if (known === undefined) throw new Refused("replacement-incomplete");
-  if (!hasRootUser(copied)) throw new Refused("malformed");
+  if (!hasRootUser(metadata)) throw new Refused("malformed");
   const { revision, hasBeenCompacted } = known;
   const compactRevision = hasBeenCompacted ? known.compactRevision : NEVER_COMPACTED;
   if ((keys.history.last?.modRevision ?? 0) > revision || compactRevision > revision) throw new Refused("malformed");

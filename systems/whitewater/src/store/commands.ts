@@ -11,8 +11,8 @@ import { alarmRequest } from "../proto/maintenance.ts";
 import { type Draft, type Message, message } from "../proto/message.ts";
 
 /** `renewals` is the lease's number of renewals when its time ran out. */
-const leaseMark = message("whitewater.LeaseMark", { id: id(1), renewals: int(2) });
-const leaseMarks = message("whitewater.LeaseMarks", { leases: many(1, () => leaseMark) });
+const leaseRef = message("whitewater.LeaseMark", { id: id(1), renewals: int(2) });
+const leaseRefs = message("whitewater.LeaseMarks", { leases: many(1, () => leaseRef) });
 
 const restoreBegin = message("whitewater.ReplaceBegin", { id: text(1) });
 const restorePart = message("whitewater.ReplacePart", { id: text(1), number: int(2), body: bytes(3) });
@@ -32,8 +32,8 @@ export const commands = {
   compact: [4, compactionRequest],
   leaseGrant: [5, leaseGrantRequest],
   leaseRevoke: [6, leaseRevokeRequest],
-  leaseRenew: [7, leaseMarks],
-  leaseExpire: [8, leaseMarks],
+  leaseRenew: [7, leaseRefs],
+  leaseExpire: [8, leaseRefs],
   alarm: [9, alarmRequest],
   restoreBegin: [10, restoreBegin],
   restorePart: [11, restorePart],

@@ -8,12 +8,12 @@ type Side = KeyVersion | undefined;
 const order = <T extends number | bigint>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** How the key's state compares with the requested value. A missing key counts as having only zeros. */
-const targets: Readonly<Record<(typeof compareTargets)[number], (side: Side, asked: Compare) => number>> = {
-  version: (side, asked) => order(side?.version ?? 0, asked.version),
-  create: (side, asked) => order(side?.createRevision ?? 0, asked.createRevision),
-  mod: (side, asked) => order(side?.modRevision ?? 0, asked.modRevision),
-  value: (side, asked) => (side === undefined ? 0 : side.value.compare(asked.value)),
-  lease: (side, asked) => order(side?.lease ?? 0n, asked.lease),
+const targets: Readonly<Record<(typeof compareTargets)[number], (side: Side, comparison: Compare) => number>> = {
+  version: (side, comparison) => order(side?.version ?? 0, comparison.version),
+  create: (side, comparison) => order(side?.createRevision ?? 0, comparison.createRevision),
+  mod: (side, comparison) => order(side?.modRevision ?? 0, comparison.modRevision),
+  value: (side, comparison) => (side === undefined ? 0 : side.value.compare(comparison.value)),
+  lease: (side, comparison) => order(side?.lease ?? 0n, comparison.lease),
 };
 
 const results: Readonly<Record<(typeof compareResults)[number], (order: number) => boolean>> = {
@@ -27,21 +27,21 @@ const results: Readonly<Record<(typeof compareResults)[number], (order: number) 
  * Whether the condition holds. In a range, every key must satisfy it. An empty range counts as one key with only zeros,
  * but has no value to compare.
  */
-export function* comparisonHolds(keys: Keyspace, asked: Compare, revision: number): Steps<boolean> {
-  if (asked.rangeEnd === "") return holdsFor(keys.get(asked.key, revision), asked);
+export function* comparisonHolds(keys: Keyspace, comparison: Compare, revision: number): Steps<boolean> {
+  if (comparison.rangeEnd === "") return holdsFor(keys.get(comparison.key, revision), comparison);
   let isAny = false;
-  for (const { found, scanned } of keys.pieces(asked.key, asked.rangeEnd, revision)) {
+  for (const { found, scanned } of keys.pieces(comparison.key, comparison.rangeEnd, revision)) {
     isAny ||= found.length > 0;
-    const isAll = found.every((version) => holdsFor(version, asked));
-    yield 1 + scanned + (found.length * asked.value.length) / BYTES_PER_KEY;
+    const isAll = found.every((version) => holdsFor(version, comparison));
+    yield 1 + scanned + (found.length * comparison.value.length) / BYTES_PER_KEY;
     if (!isAll) return false;
   }
-  return isAny || holdsFor(undefined, asked);
+  return isAny || holdsFor(undefined, comparison);
 }
 
-function holdsFor(side: Side, asked: Compare): boolean {
-  const target = compareTargets[asked.target];
-  const result = compareResults[asked.result];
+function holdsFor(side: Side, comparison: Compare): boolean {
+  const target = compareTargets[comparison.target];
+  const result = compareResults[comparison.result];
   if (target === undefined || result === undefined) return true;
-  return (side !== undefined || target !== "value") && results[result](targets[target](side, asked));
+  return (side !== undefined || target !== "value") && results[result](targets[target](side, comparison));
 }

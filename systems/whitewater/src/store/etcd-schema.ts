@@ -13,7 +13,7 @@ export const buckets = {
   authRoles: Buffer.from("authRoles"),
   authUsers: Buffer.from("authUsers"),
   cluster: Buffer.from("cluster"),
-  /** Every revision that is kept, from `revisionKey` to `mvccpb.KeyValue`. */
+  /** Every revision that is kept, from `RevisionKey` to `mvccpb.KeyValue`. */
   key: Buffer.from("key"),
   lease: Buffer.from("lease"),
   members: Buffer.from("members"),

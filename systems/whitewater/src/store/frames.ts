@@ -22,7 +22,7 @@ export const magicWithAccounts: Buffer = Buffer.from("WHITEWATER-2\n");
 const MAX_FRAME_BYTES = 512 * 1024 * 1024;
 
 const end = message("whitewater.End", { frames: int(1), sum: int(2) });
-const copiedRow = message("whitewater.Copied", {
+const metadataRow = message("whitewater.Copied", {
   totals: one(1, () => totals),
   leases: many(2, () => leaseRow),
   alarms: many(3, () => alarmMember),
@@ -33,7 +33,7 @@ const stagedRestoreRow = message("whitewater.Replacement", {
   parts: int(2),
   sum: int(3),
   rowCount: int(4),
-  copied: one(5, () => copiedRow),
+  metadata: one(5, () => metadataRow),
 });
 const finishedRestoreRow = message("whitewater.Replaced", { id: text(1), revision: int(2), keys: int(3) });
 export const frame = message("whitewater.Frame", {

@@ -18,7 +18,7 @@ export type Block = readonly KeyVersion[];
 export interface Changes {
   readonly found: readonly KeyVersion[];
   /** Whether there are no more. */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
   /** If the next revision has too many changes for `found`: its number, and the blocks that hold them. */
   readonly large?: { readonly revision: number; readonly blocks: readonly Block[] };
 }
@@ -53,21 +53,21 @@ export class History {
     for (let at = this.#blockOf(revision); at < this.#blocks.length; at++) {
       for (const version of this.#blocks[at]!) {
         if (version.modRevision < revision) continue;
-        if (version.modRevision > last) return { found, isWhole: true };
+        if (version.modRevision > last) return { found, isComplete: true };
         const isFull = found.length >= limit || size > MAX_BYTES;
-        if (isFull && found.at(-1)!.modRevision !== version.modRevision) return { found, isWhole: false };
+        if (isFull && found.at(-1)!.modRevision !== version.modRevision) return { found, isComplete: false };
         if (version.sub >= maxOfRevision) return this.#before(version.modRevision, found);
         found.push(version);
         size += version.sizeBytes;
       }
     }
-    return { found, isWhole: true };
+    return { found, isComplete: true };
   }
 
   #before(revision: number, found: readonly KeyVersion[]): Changes {
     const blocks = this.#blocks.slice(this.#blockOf(revision), this.#blockOf(revision + 1) + 1);
     const earlier = found.filter(({ modRevision }) => modRevision < revision);
-    return { found: earlier, isWhole: false, large: { revision, blocks } };
+    return { found: earlier, isComplete: false, large: { revision, blocks } };
   }
 
   /**

@@ -34,8 +34,8 @@ export class KeyIndex {
   get(key: string): KeyVersion | undefined {
     const hash = this.#hash(key);
     const buckets = this.#tables[tableOf(hash)]!;
-    const held = buckets[this.#find(buckets, key, hash)]!;
-    return held === EMPTY ? undefined : this.at(held - 1);
+    const entry = buckets[this.#find(buckets, key, hash)]!;
+    return entry === EMPTY ? undefined : this.at(entry - 1);
   }
 
   /** Undefined only for a slot that `slotOf` has just made. */
@@ -84,8 +84,8 @@ export class KeyIndex {
   #find(buckets: Int32Array, key: string, hash: number): number {
     const mask = buckets.length - 1;
     for (let at = (hash << 1) & mask; ; at = (at + 2) & mask) {
-      const held = buckets[at]!;
-      if (held === EMPTY || (buckets[at + 1] === hash && this.at(held - 1)!.key === key)) return at;
+      const entry = buckets[at]!;
+      if (entry === EMPTY || (buckets[at + 1] === hash && this.at(entry - 1)!.key === key)) return at;
     }
   }
 

@@ -36,16 +36,16 @@ export class Leases {
   }
 
   /**
-   * Adapts the leases after all keys were replaced. Leases in `copied` are added, and each lease gets the keys in
-   * `held`, or none.
+   * Adapts the leases after all keys were replaced. Leases in `metadata` are added, and each lease gets the keys in
+   * `keysByLease`, or none.
    */
-  follow(copied: Iterable<Pick<Lease, "id" | "ttl">>, held: ReadonlyMap<bigint, Set<string>>): void {
-    for (const { id, ttl } of copied) {
+  applyRestore(metadata: Iterable<Pick<Lease, "id" | "ttl">>, keysByLease: ReadonlyMap<bigint, Set<string>>): void {
+    for (const { id, ttl } of metadata) {
       const lease = this.#byId.get(id) ?? this.grant(id, ttl);
       // Count this as a renewal: a proposal to expire the lease may be on its way, from when it had other keys.
       lease.renewals++;
     }
-    for (const lease of this.#byId.values()) lease.keys = held.get(lease.id) ?? new Set();
+    for (const lease of this.#byId.values()) lease.keys = keysByLease.get(lease.id) ?? new Set();
   }
 
   remove(id: bigint): void {

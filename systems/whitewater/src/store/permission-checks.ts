@@ -18,8 +18,8 @@ const singleStep = <T>(check: (access: PermissionChecker, request: T) => void): 
   };
 
 /** The caller must have signed in. */
-export const requireUser: PermissionCheck<unknown> = singleStep((access) => access.known());
-export const requireRoot: PermissionCheck<unknown> = singleStep((access) => access.root());
+export const requireUser: PermissionCheck<unknown> = singleStep((access) => access.requireSignedIn());
+export const requireRoot: PermissionCheck<unknown> = singleStep((access) => access.requireRoot());
 /** The caller's own user record, and the roles that the caller has. */
 export const requireOwnUser: PermissionCheck<string> = singleStep((access, name) => access.user(name));
 export const requireOwnRole: PermissionCheck<string> = singleStep((access, name) => access.role(name));
@@ -43,11 +43,11 @@ export const authorizeDelete: PermissionCheck<DeleteRangeRequest> = singleStep((
 /** Checks both branches: which one is taken would reveal something about keys that the caller may not read. */
 export const authorizeTxn: PermissionCheck<TxnRequest> = function* (access, leases, { compare, success, failure }) {
   for (const { key, rangeEnd } of compare) access.read(key, rangeEnd);
-  for (const op of success) yield* opNeeds(access, leases, op);
-  for (const op of failure) yield* opNeeds(access, leases, op);
+  for (const op of success) yield* authorizeOp(access, leases, op);
+  for (const op of failure) yield* authorizeOp(access, leases, op);
 };
 
-const opNeeds: PermissionCheck<RequestOp> = function* (access, leases, op) {
+const authorizeOp: PermissionCheck<RequestOp> = function* (access, leases, op) {
   if (op.requestRange !== undefined) yield* authorizeRange(access, leases, op.requestRange);
   if (op.requestPut !== undefined) yield* authorizePut(access, leases, op.requestPut);
   if (op.requestDeleteRange !== undefined) yield* authorizeDelete(access, leases, op.requestDeleteRange);
@@ -57,12 +57,12 @@ const opNeeds: PermissionCheck<RequestOp> = function* (access, leases, op) {
 /** Rights for all keys that are attached to the lease. */
 export const authorizeLease = (kind: "read" | "write"): PermissionCheck<{ readonly id: bigint }> =>
   function* (access, leases, { id }) {
-    access.known();
+    access.requireSignedIn();
     if (access.isRoot) return;
-    let looked = 0;
+    let scanned = 0;
     for (const key of leases.get(id)?.keys ?? []) {
       access[kind](key);
-      if (++looked % STEP_KEYS === 0) yield STEP_KEYS;
+      if (++scanned % STEP_KEYS === 0) yield STEP_KEYS;
     }
-    yield looked % STEP_KEYS;
+    yield scanned % STEP_KEYS;
   };

@@ -30,7 +30,7 @@ export interface CapturedState {
   readonly blocks: readonly Block[];
   /** The last finished restore, for a client that asks for its outcome again. */
   readonly finishedRestore: FinishedRestore | undefined;
-  /** The restore that is under way. `copied` is set in it if it restores revisions, and not only keys and values. */
+  /** The restore that is under way. `metadata` is set in it if it restores revisions, and not only keys and values. */
   readonly stagedRestore: StagedRestore | undefined;
   /** What that restore has received so far. */
   readonly stagedRows: readonly Block[];
@@ -107,15 +107,15 @@ export function* visibleVersions({ blocks, revision, compactRevision }: Captured
 /** The last block may by now contain rows that were added after the copied index. They are left out. */
 function* stagedRestoreFrames({ stagedRestore, stagedRows }: CapturedState): Generator<Buffer, void, void> {
   if (stagedRestore === undefined) return;
-  const { id, parts, sum, rowCount, copied } = stagedRestore;
-  yield frame.encode({ stagedRestore: { id, parts, sum, rowCount, copied } });
+  const { id, parts, sum, rowCount, metadata } = stagedRestore;
+  yield frame.encode({ stagedRestore: { id, parts, sum, rowCount, metadata } });
   let left = rowCount;
   for (const block of stagedRows) {
     const own = block.slice(0, left);
     left -= own.length;
     for (const group of grouped(own))
       yield frame.encode(
-        copied === undefined
+        metadata === undefined
           ? { stagedRows: group.map(({ key, value }) => ({ key, value })) }
           : { stagedVersions: group },
       );
@@ -145,7 +145,7 @@ export async function read(chunks: AsyncIterable<Uint8Array>): Promise<{ state: 
     index = part.totals?.index ?? index;
     load(state, part);
     loadAccounts(state.accounts, part);
-    for (const _ of loadReplacement(state, part));
+    for (const _ of loadStagedRestore(state, part));
   }
   return { state, index };
 }
@@ -160,7 +160,7 @@ function load({ keys, leases, alarms }: State, part: Frame): void {
   for (const row of part.versions) attachToLease({ leases }, keys.load(row));
 }
 
-function* loadReplacement(state: State, part: Frame): Steps<void> {
+function* loadStagedRestore(state: State, part: Frame): Steps<void> {
   const { finishedRestore, stagedRestore, stagedRows, stagedVersions } = part;
   if (finishedRestore !== undefined) state.finishedRestore = finishedRestore;
   if (stagedRestore !== undefined) state.stagedRestore = { ...stagedRestore, keys: new Keyspace() };

@@ -39,7 +39,7 @@ export interface StagedRestore extends PartsChecksum {
   readonly rowCount: number;
   readonly keys: Keyspace;
   /** Undefined if there are only keys and values. */
-  readonly copied?: BackupMetadata | undefined;
+  readonly metadata?: BackupMetadata | undefined;
 }
 
 /** The last restore that took effect. A client that lost the answer asks again. */
@@ -56,9 +56,9 @@ export function begin(state: State, { id }: { readonly id: string }): number {
 }
 
 /** Begins a restore whose parts are `backupPart`s. */
-export function beginCopy(state: State, request: { readonly id: string }): number {
+export function beginBackup(state: State, request: { readonly id: string }): number {
   begin(state, request);
-  state.stagedRestore = { ...current(state, request.id), copied: emptyMetadata };
+  state.stagedRestore = { ...current(state, request.id), metadata: emptyMetadata };
   return 0;
 }
 
@@ -78,10 +78,10 @@ export interface Part {
 /** Adds a part, and returns how many there are. If a part is sent again, nothing changes. */
 export function* add(state: State, { id, number, body }: Part): Steps<number> {
   const stagedRestore = current(state, id);
-  const { parts, sum, keys, copied } = stagedRestore;
+  const { parts, sum, keys, metadata } = stagedRestore;
   if (number < parts) return parts;
   if (number > parts) throw new Refused("replacement-incomplete");
-  const added = copied === undefined ? yield* addRows(keys, body) : yield* addBackupPart(keys, copied, body);
+  const added = metadata === undefined ? yield* addRows(keys, body) : yield* addBackupPart(keys, metadata, body);
   const rowCount = stagedRestore.rowCount + added.rowCount;
   state.stagedRestore = { ...stagedRestore, ...added, parts: parts + 1, sum: crc32(body, sum), rowCount };
   return parts + 1;
@@ -120,13 +120,13 @@ export function* finish(
   const stagedRestore = current(state, id);
   if (stagedRestore.parts !== parts || stagedRestore.sum !== sum) throw new Refused("replacement-incomplete");
   if (isFirst && state.keys.liveKeys > 0) throw new Refused("not-empty");
-  const { keys, copied } = stagedRestore;
+  const { keys, metadata } = stagedRestore;
   const { revision } = state.keys;
-  const held = copied === undefined ? new Map() : yield* prepareRestoredKeys(keys, copied, revision);
-  if (copied === undefined) yield* keys.moveTo(revision + 1);
-  state.leases.follow(copied?.leases ?? [], held);
-  for (const alarm of copied?.alarms ?? []) state.alarms.set(alarmKey(alarm), alarm);
-  if (copied !== undefined) replaceAccounts(state.accounts, copied, events);
+  const keysByLease = metadata === undefined ? new Map() : yield* prepareRestoredKeys(keys, metadata, revision);
+  if (metadata === undefined) yield* keys.moveTo(revision + 1);
+  state.leases.applyRestore(metadata?.leases ?? [], keysByLease);
+  for (const alarm of metadata?.alarms ?? []) state.alarms.set(alarmKey(alarm), alarm);
+  if (metadata !== undefined) replaceAccounts(state.accounts, metadata, events);
   state.keys = keys;
   state.stagedRestore = undefined;
   state.finishedRestore = { id, revision: keys.revision, keys: keys.liveKeys };

@@ -34,14 +34,14 @@ export const createStore = (options: StoreOptions = {}): Store => new Replicated
 class ReplicatedStore implements Store {
   readonly #options: StoreOptions;
   readonly #listeners = new Set<StoreListener>();
-  readonly #followers = new Set<AccountEvents>();
+  readonly #accountListeners = new Set<AccountEvents>();
   readonly #events: Events = {
     granted: (lease) => this.#notify((listener) => listener.granted(lease)),
     renewed: (lease) => this.#notify((listener) => listener.renewed(lease)),
     removed: (id) => this.#notify((listener) => listener.removed(id)),
-    signedIn: (user, token) => this.#notifyFollowers((follower) => follower.signedIn(user, token)),
-    signedOut: (user) => this.#notifyFollowers((follower) => follower.signedOut(user)),
-    permissionsChanged: () => this.#notifyFollowers((follower) => follower.permissionsChanged()),
+    signedIn: (user, token) => this.#notifyAccountListeners((listener) => listener.signedIn(user, token)),
+    signedOut: (user) => this.#notifyAccountListeners((listener) => listener.signedOut(user)),
+    permissionsChanged: () => this.#notifyAccountListeners((listener) => listener.permissionsChanged()),
   };
   readonly #reclaimer = new Reclaimer(() => this.#state);
   readonly #countTurn = () => void this.#applyTurns++;
@@ -52,7 +52,7 @@ class ReplicatedStore implements Store {
   /** Set while a snapshot is loaded for which the keys had to make room. */
   #loading: Promise<unknown> | undefined;
   /** The memory of keyspaces that were replaced, with all that was freed in them. */
-  #finishedRestore = NO_FOOTPRINT;
+  #retiredFootprint = NO_FOOTPRINT;
 
   constructor(options: StoreOptions) {
     this.#options = options;
@@ -83,7 +83,7 @@ class ReplicatedStore implements Store {
   }
 
   get freed(): Footprint {
-    return plus(this.#finishedRestore, this.#state.keys.freed);
+    return plus(this.#retiredFootprint, this.#state.keys.freed);
   }
 
   get isReclaiming(): boolean {
@@ -194,7 +194,7 @@ class ReplicatedStore implements Store {
     return runInSlices(hashOf(keys, revision === 0 ? keys.revision : revision));
   }
 
-  async whole(): Promise<void> {
+  async waitForApply(): Promise<void> {
     await this.#applying;
     await this.#loading;
   }
@@ -208,9 +208,9 @@ class ReplicatedStore implements Store {
     return () => this.#listeners.delete(listener);
   }
 
-  followAccounts(follower: AccountEvents): () => void {
-    this.#followers.add(follower);
-    return () => this.#followers.delete(follower);
+  subscribeToAccounts(listener: AccountEvents): () => void {
+    this.#accountListeners.add(listener);
+    return () => this.#accountListeners.delete(listener);
   }
 
   /** Throws Refused while the keys are not there. */
@@ -229,15 +229,15 @@ class ReplicatedStore implements Store {
   }
 
   #retire(keys: Keyspace): void {
-    this.#finishedRestore = plus(this.#finishedRestore, plus(keys, keys.freed));
+    this.#retiredFootprint = plus(this.#retiredFootprint, plus(keys, keys.freed));
   }
 
   #notify(emit: (listener: StoreListener) => void): void {
     for (const listener of this.#listeners) emit(listener);
   }
 
-  #notifyFollowers(emit: (follower: AccountEvents) => void): void {
-    for (const follower of this.#followers) emit(follower);
+  #notifyAccountListeners(emit: (listener: AccountEvents) => void): void {
+    for (const listener of this.#accountListeners) emit(listener);
   }
 
   *#performAll(entries: readonly Entry[]): Steps<readonly unknown[]> {

@@ -65,13 +65,13 @@ export interface Store extends StateMachine {
   /**
    * The follower is called while an entry is being applied, when `applied()` is still the index of the previous one.
    */
-  followAccounts(follower: AccountEvents): () => void;
+  subscribeToAccounts(listener: AccountEvents): () => void;
   /** 0 means now. */
   hash(revision: number): number | Promise<number>;
   /**
    * Resolves when no command is half done. Needed because leases and their keys can't be read at an earlier revision.
    */
-  whole(): Promise<void>;
+  waitForApply(): Promise<void>;
   subscribe(listener: StoreListener): () => void;
   /** After a compaction, the memory of old revisions is freed in small steps. Resolves when that is done. */
   settled(): Promise<void>;

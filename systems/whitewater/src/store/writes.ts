@@ -107,7 +107,7 @@ function check(state: State, request: TxnRequest, path: Path): void {
     if (requestPut === undefined) continue;
     checkPrevious(state, requestPut);
     checkLease(state, requestPut);
-    checkLeft(requestPut, deletedFrom);
+    checkNotDeleted(requestPut, deletedFrom);
   }
   for (const { requestRange } of selectedOps(request, path))
     if (requestRange !== undefined) checkRevision(state.keys, requestRange.revision, state.keys.revision);
@@ -117,7 +117,7 @@ function check(state: State, request: TxnRequest, path: Path): void {
  * Refuses a put that keeps its old value or lease if the same transaction deletes the key before. Only a deletion to
  * the last key can do that (`checkTxn` refuses all others). etcd notices it halfway, and its process ends.
  */
-function checkLeft({ key, ignoreValue, ignoreLease }: PutRequest, deletedFrom: string | undefined): void {
+function checkNotDeleted({ key, ignoreValue, ignoreLease }: PutRequest, deletedFrom: string | undefined): void {
   if (!ignoreValue && !ignoreLease) return;
   if (deletedFrom !== undefined && key >= deletedFrom) throw new Refused("key-not-found");
 }

@@ -14,7 +14,7 @@ describe("simple tokens", () => {
     const followers: AccountEvents[] = [];
     const store = {
       applied: () => 5,
-      followAccounts: (each: AccountEvents) => {
+      subscribeToAccounts: (each: AccountEvents) => {
         followers.push(each);
         return () => undefined;
       },

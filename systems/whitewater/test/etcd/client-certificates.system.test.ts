@@ -19,7 +19,7 @@ it.skipIf(openssl === undefined || etcdctl === undefined)(
     for (const name of ["server", "root", "ann"]) makeCertificate(dir, name, { by: "ca", altNames: "IP:127.0.0.1" });
     const read = (name: string) => readFile(join(dir, name));
     const [cert, key, ca] = await Promise.all(["server.crt", "server.key", "ca.crt"].map(read));
-    server = await startServer({ tls: { cert, key, ca }, namesClients: true });
+    server = await startServer({ tls: { cert, key, ca }, clientCertAuth: true });
     const { port } = server;
     const run = async (name: string, args: string): Promise<string> => {
       const files = [

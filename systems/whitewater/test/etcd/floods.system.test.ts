@@ -115,7 +115,7 @@ describe("unread responses", () => {
     const connection = (name: string, keptBytes: number) => ({
       name,
       keptBytes,
-      movedBytes: 0,
+      transferredBytes: 0,
       destroy: () => cut.push(name),
     });
     const [reader, sleeper, small] = [
@@ -127,7 +127,7 @@ describe("unread responses", () => {
     const looks = (): void => {
       for (let look = 0; look < 2; look++) {
         limiter.check();
-        reader.movedBytes += 100_000;
+        reader.transferredBytes += 100_000;
       }
     };
     looks();

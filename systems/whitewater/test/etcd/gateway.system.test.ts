@@ -223,7 +223,7 @@ describe("the gateway", () => {
   });
 
   it("limits the time for sending headers", async () => {
-    const hasty = await startServer({ limits: { greetingMs: 100 } });
+    const hasty = await startServer({ limits: { prefaceTimeoutMs: 100 } });
     // If the time is up before the server has read these bytes, it resets the connection.
     const socket = connect(hasty.port, "127.0.0.1").on("error", () => undefined);
     socket.write("GET /version HTTP/1.1\r\nx: ");

@@ -13,7 +13,7 @@ afterEach(() => void vi.useRealTimers());
 
 const nobody = { call: () => undefined, web: () => undefined, callStats: new CallStats() };
 const open = (socket: PassThrough) =>
-  new ProtocolDetector(socket, defaultLimits.greetingMs, (_, first) => {
+  new ProtocolDetector(socket, defaultLimits.prefaceTimeoutMs, (_, first) => {
     const connection = new Connection(socket, defaultLimits, new MemoryBudget(1), nobody);
     socket.emit("data", first);
     return connection;
@@ -24,7 +24,7 @@ async function after(text: string): Promise<PassThrough> {
   const socket = new PassThrough();
   open(socket);
   socket.emit("data", Buffer.from(text));
-  vi.advanceTimersByTime(defaultLimits.greetingMs - 1);
+  vi.advanceTimersByTime(defaultLimits.prefaceTimeoutMs - 1);
   expect(socket.destroyed).toBe(false);
   vi.advanceTimersByTime(1);
   return socket;
@@ -39,7 +39,7 @@ it.each(["", "P", preface.slice(0, -1)])(
 
 it("a client that has sent its preface may stay idle indefinitely", async () => {
   const socket = await after(preface);
-  vi.advanceTimersByTime(100 * defaultLimits.greetingMs);
+  vi.advanceTimersByTime(100 * defaultLimits.prefaceTimeoutMs);
   expect(socket.destroyed).toBe(false);
 });
 

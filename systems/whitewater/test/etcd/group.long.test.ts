@@ -28,9 +28,11 @@ describe.skipIf(etcdctl === undefined)("etcdctl and three members", () => {
   }
 
   it("lists each member with its own client port", async () => {
-    const isWhole = (text: string): boolean => all().every((address) => text.includes(`http://${address},`));
+    const isComplete = (text: string): boolean => all().every((address) => text.includes(`http://${address},`));
     for (const endpoint of all())
-      await expect.poll(async () => isWhole(await run([endpoint], "member", "list")), { timeout: 20_000 }).toBe(true);
+      await expect
+        .poll(async () => isComplete(await run([endpoint], "member", "list")), { timeout: 20_000 })
+        .toBe(true);
   });
 
   it("exports the Prometheus metrics that etcd's dashboards read", async () => {

@@ -26,7 +26,7 @@ export interface RunningServer {
 type Overrides = Partial<
   Pick<
     ServeEtcdOptions,
-    "maxRequestBytes" | "maxWatches" | "limits" | "progressIntervalMs" | "tls" | "guard" | "namesClients"
+    "maxRequestBytes" | "maxWatches" | "limits" | "progressIntervalMs" | "tls" | "guard" | "clientCertAuth"
   >
 > &
   Partial<Pick<KvOptions, "quotaBytes" | "memory" | "nowMs">> &

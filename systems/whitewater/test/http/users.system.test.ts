@@ -49,12 +49,12 @@ it("each HTTP route requires the authorization that the route table lists", asyn
   expect((await call("PUT", "/v1/kv/b", "1", token)).status).toBe(403);
   expect((await call("GET", "/v1/watch/b", undefined, token)).status).toBe(403);
   expect((await call("GET", "/v1/kv/a", undefined, "nonsense")).status).toBe(401);
-  for (const { method, path, by } of routes) {
-    if (by === "open") continue;
+  for (const { method, path, access } of routes) {
+    if (access === "open") continue;
     const asked = path.replaceAll("*", "x");
     const body = method === "GET" || method === "DELETE" ? undefined : "{}";
     expect([method, path, (await call(method, asked, body)).status]).toEqual([method, path, 401]);
-    if (by === "root") expect([path, (await call(method, asked, body, token)).status]).toEqual([path, 403]);
+    if (access === "root") expect([path, (await call(method, asked, body, token)).status]).toEqual([path, 403]);
   }
 });
 

@@ -309,12 +309,12 @@ export class Pod {
     });
     this.waits = step.kind === "wait" ? step.reason : "";
     if (step.kind === "ask") return void this.#round(step.ask);
-    if (step.kind === "renew") return void this.#startAnew();
+    if (step.kind === "renew") return void this.#rejoinWithEmptyDisk();
     if (step.kind === "wait") return void this.#round({ kind: "standing" });
     this.#save({ ...this.record, cluster: step.roster }, () => this.#attachCluster(step.roster));
   }
 
-  #startAnew(): void {
+  #rejoinWithEmptyDisk(): void {
     this.wipe();
     this.start();
   }
@@ -336,7 +336,7 @@ export class Pod {
     const judgement = decideRejoin(cluster, others);
     this.waits = judgement.kind;
     if (judgement.kind === "start") this.#attachCluster(cluster);
-    else if (judgement.kind === "rejoin") this.#startAnew();
+    else if (judgement.kind === "rejoin") this.#rejoinWithEmptyDisk();
     else this.#round({ kind: "standing" });
   }
 }

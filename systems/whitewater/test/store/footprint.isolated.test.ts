@@ -43,7 +43,7 @@ it.each<[string, (at: number) => { key: string; lease?: bigint }]>([
   expect(ratio).toBeLessThan(1.1);
 });
 
-it("values that stay don't keep the slabs of those that many small compactions have freed", async () => {
+it("live values don't pin slabs whose other values were freed by many small compactions", async () => {
   const { store, apply } = open();
   for (let at = 0; at < 1000; at++) apply("put", { key: `k${at}`, value: Buffer.alloc(4000) });
   for (let at = 0; at < 1000; at++) {

@@ -89,7 +89,7 @@ describe.each(removals)("%s of very many keys", (_, remove) => {
           } as never),
         ).responses[0]?.responseRange?.count,
       ).toBe(1);
-      expect(store.history(revision + 1, 10)).toEqual({ found: [], isWhole: true });
+      expect(store.history(revision + 1, 10)).toEqual({ found: [], isComplete: true });
       expect(store.lease(7n)).toBeDefined();
     });
     expect(turns).toBeGreaterThanOrEqual(Math.floor((count - FIRST_KEYS) / TURN_KEYS));

@@ -16,20 +16,20 @@ export class Http1Server {
 
   constructor(limits: Http2Limits, budget: MemoryBudget) {
     this.#budget = budget;
-    const { greetingMs, maxHeaderBytes } = limits;
+    const { prefaceTimeoutMs, maxHeaderBytes } = limits;
     this.#server = createServer(
       {
-        headersTimeout: greetingMs,
+        headersTimeout: prefaceTimeoutMs,
         // As in etcd, no time limit: the requests of a stream may arrive for as long as it lasts, and connections stay
         // open for the next request.
         requestTimeout: 0,
         keepAliveTimeout: 0,
-        connectionsCheckingInterval: Math.min(POLL_MS, greetingMs),
+        connectionsCheckingInterval: Math.min(POLL_MS, prefaceTimeoutMs),
         maxHeaderSize: maxHeaderBytes,
       },
       (request, response) => this.#connections.get(request.socket)?.beginExchange(request, response),
     );
-    this.#server.on("clientError", (_error, socket) => refuseBroken(socket));
+    this.#server.on("clientError", (_error, socket) => refuseMalformed(socket));
     // This event makes the server start to check for requests whose headers arrive too slowly.
     this.#server.emit("listening");
   }
@@ -51,13 +51,13 @@ export class Http1Server {
   }
 }
 
-function refuseBroken(socket: Duplex): void {
+function refuseMalformed(socket: Duplex): void {
   if (socket.writable) socket.end("HTTP/1.1 400 Bad Request\r\nconnection: close\r\ncontent-length: 0\r\n\r\n");
   else socket.destroy();
 }
 
 class Http1Connection implements LimitedConnection {
-  movedBytes = 0;
+  transferredBytes = 0;
   readonly budget: ConnectionBudget;
   readonly #socket: Duplex;
   readonly #open: (exchange: Exchange) => void;
@@ -117,7 +117,7 @@ class Http1Exchange implements Exchange {
     this.#response = response;
     this.#connection = connection;
     request.on("data", (bytes: Buffer) => {
-      connection.movedBytes += bytes.length;
+      connection.transferredBytes += bytes.length;
       if (!this.isClosed) this.handler?.data(bytes);
     });
     request.on("end", () => {
@@ -129,7 +129,7 @@ class Http1Exchange implements Exchange {
     response.on("close", () => this.#closed());
   }
 
-  work(): void {}
+  beginWork(): void {}
 
   reserve(bytes: number): void {
     if (!this.#connection.budget.hasRoomFor(bytes)) throw refuse("answers-unread");
@@ -141,7 +141,7 @@ class Http1Exchange implements Exchange {
     this.#connection.budget.keep(bytes);
   }
 
-  worked(): void {
+  endWork(): void {
     this.#connection.budget.keep(-this.#reservedBytes);
     this.#reservedBytes = 0;
   }
@@ -167,7 +167,7 @@ class Http1Exchange implements Exchange {
     if (this.isClosed) return;
     this.#waitingBytes += bytes;
     this.#connection.budget.keep(bytes);
-    if (bytes < 0) this.#connection.movedBytes -= bytes;
+    if (bytes < 0) this.#connection.transferredBytes -= bytes;
   }
 
   #closed(): void {

@@ -100,12 +100,12 @@ export class JsonCall implements ServerCall, ExchangeHandler {
     else this.#responseQueue.drained();
   }
 
-  work(): void {
-    this.#exchange.work();
+  beginWork(): void {
+    this.#exchange.beginWork();
   }
 
-  worked(): void {
-    this.#exchange.worked();
+  endWork(): void {
+    this.#exchange.endWork();
   }
 
   reserve(bytes: number): void {
@@ -133,14 +133,14 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   respond(message: Buffer): void {
     if (this.isClosed) return;
     try {
-      this.#exchange.work();
+      this.#exchange.beginWork();
       this.#exchange.reserve(GROWTH * message.length);
     } catch {
-      this.#exchange.worked();
+      this.#exchange.endWork();
       this.end(...refusals["answers-unread"]);
       return;
     }
-    this.#exchange.worked();
+    this.#exchange.endWork();
     this.outcome = grpc.ok;
     this.#finish(200, messageJson(this.#method.answer, message));
   }

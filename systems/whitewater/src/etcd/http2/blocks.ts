@@ -34,7 +34,8 @@ export class HeaderBlocks {
     const block = this.#open!;
     if (type === frameType.continuation) block.parts.push(payload);
     block.size += payload.length;
-    if (block.size > this.#maxBytes || block.parts.length > MAX_PARTS) throw new ConnectionError(http2Error.calm);
+    if (block.size > this.#maxBytes || block.parts.length > MAX_PARTS)
+      throw new ConnectionError(http2Error.enhanceYourCalm);
     if ((flags & flag.endHeaders) === 0) return undefined;
     this.#open = undefined;
     const { parts } = block;

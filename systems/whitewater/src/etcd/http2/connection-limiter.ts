@@ -7,7 +7,7 @@ export interface LimitedConnection {
   readonly isIdle: boolean;
   readonly keptBytes: number;
   /** Bytes of requests and answers, in both directions. */
-  readonly movedBytes: number;
+  readonly transferredBytes: number;
   /** Accepts nothing new, and ends after the calls under way. */
   drain(): void;
   destroy(): void;
@@ -55,10 +55,10 @@ export class ConnectionLimiter {
     this.#seen = new Map();
     if (this.#budget.usedBytes * 2 <= this.#budget.maxBytes) return;
     for (const connection of this.#connections) {
-      const { keptBytes, movedBytes } = connection;
+      const { keptBytes, transferredBytes } = connection;
       if (keptBytes < LARGE_BYTES) continue;
-      if (movedBytes - (before.get(connection) ?? Number.NEGATIVE_INFINITY) < LARGE_BYTES) connection.destroy();
-      else this.#seen.set(connection, movedBytes);
+      if (transferredBytes - (before.get(connection) ?? Number.NEGATIVE_INFINITY) < LARGE_BYTES) connection.destroy();
+      else this.#seen.set(connection, transferredBytes);
     }
   }
 

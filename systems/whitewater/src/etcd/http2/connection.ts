@@ -42,7 +42,7 @@ export interface RequestHandlers {
   readonly callStats: { receivedBytes: number; sentBytes: number };
 }
 
-/** In idle frames: this walks every open call, so it costs more of the allowance than one frame. */
+/** A change of the initial window updates every open call, so it counts as this many control frames. */
 const WINDOW_CHANGE_COST = 10;
 /** How long a client has to notice the end before it is disconnected. */
 const CLOSE_TIMEOUT_MS = 1000;
@@ -51,7 +51,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   readonly limits: Http2Limits;
   sendWindow = DEFAULT_WINDOW;
   /** Bytes of messages, in both directions. */
-  movedBytes = 0;
+  transferredBytes = 0;
   readonly #socket: Duplex;
   readonly #open: RequestHandlers;
   readonly #calls = new Map<number, Stream>();
@@ -70,7 +70,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   /** Whether a call was told to wait until there is room. */
   #hasWaiting = false;
   #rest: Buffer | undefined;
-  #isGreeted = false;
+  #hasPreface = false;
   readonly #idleTimer: NodeJS.Timeout;
   #isOver = false;
   #isDraining = false;
@@ -83,7 +83,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     this.#budget = new ConnectionBudget(budget);
     const keep = (bytes: number): void => this.keep(bytes);
     this.#writeBatcher = new WriteBatcher(socket, limits.maxUnsentBytes, keep, () => this.#onDrained());
-    this.#idleTimer = setTimeout(() => socket.destroy(), limits.greetingMs).unref();
+    this.#idleTimer = setTimeout(() => socket.destroy(), limits.prefaceTimeoutMs).unref();
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("error", () => socket.destroy());
     socket.on("close", () => this.#closed());
@@ -122,7 +122,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   answer(...parts: readonly Buffer[]): void {
     this.#controlFrames.earn();
     for (const part of parts) {
-      this.movedBytes += part.length;
+      this.transferredBytes += part.length;
       this.#open.callStats.sentBytes += part.length;
       this.#writeBatcher.push(part);
     }
@@ -187,17 +187,17 @@ export class Connection implements StreamConnection, LimitedConnection {
   #read(input: Buffer): void {
     let at = 0;
     this.#rest = undefined;
-    if (!this.#isGreeted) {
+    if (!this.#hasPreface) {
       const start = input.subarray(0, preface.length);
       if (!preface.subarray(0, start.length).equals(start)) throw new ConnectionError(http2Error.protocol);
       if (start.length === preface.length) {
         at = preface.length;
-        this.#isGreeted = true;
+        this.#hasPreface = true;
         clearTimeout(this.#idleTimer);
         this.write(serverPreface(this.limits));
       }
     }
-    while (this.#isGreeted && !this.#isOver && input.length - at >= HEAD_BYTES) {
+    while (this.#hasPreface && !this.#isOver && input.length - at >= HEAD_BYTES) {
       const length = input.readUIntBE(at, 3);
       if (length > FRAME_BYTES) throw new ConnectionError(http2Error.frameSize);
       const stop = at + HEAD_BYTES + length;
@@ -231,7 +231,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     const call = this.#calls.get(stream);
     if (call?.isEndedByClient === true) throw new ConnectionError(http2Error.streamClosed);
     const content = unpadded(flags, payload);
-    this.movedBytes += content.length;
+    this.transferredBytes += content.length;
     this.#open.callStats.receivedBytes += content.length;
     if (content.length > 0) call?.receive(content);
     else if (!endsStream(flags)) this.#controlFrames.spend();
@@ -305,7 +305,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     const increment = numberIn(payload) & 0x7fffffff;
     if (increment === 0) throw new ConnectionError(http2Error.protocol);
     if (stream === 0) this.#growWindow(increment);
-    else this.#widenCall(this.#calls.get(stream), increment);
+    else this.#growStreamWindow(this.#calls.get(stream), increment);
   }
 
   #growWindow(increment: number): void {
@@ -320,7 +320,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     }
   }
 
-  #widenCall(call: Stream | undefined, increment: number): void {
+  #growStreamWindow(call: Stream | undefined, increment: number): void {
     if (call === undefined) return;
     call.sendWindow += increment;
     if (call.sendWindow > MAX_WINDOW) throw new ConnectionError(http2Error.flowControl);

@@ -29,7 +29,7 @@ export class ControlFrameLimiter {
     const now = this.#nowMs();
     this.#left = Math.min(MAX_FRAMES, this.#left + (now - this.#refilledMs) * PER_MS);
     this.#refilledMs = now;
-    if (this.#left < 0) throw new ConnectionError(http2Error.calm);
+    if (this.#left < 0) throw new ConnectionError(http2Error.enhanceYourCalm);
   }
 
   /** Call this when something was sent for a call. */

@@ -17,11 +17,11 @@ export interface Exchange {
   handler: ExchangeHandler | undefined;
   readonly isClosed: boolean;
   /**
-   * Call `work` when work on the answer begins, and `worked` when it ends. Memory can be reserved for the answer in
+   * Call `beginWork` when work on the answer begins, and `endWork` when it ends. Memory can be reserved for the answer in
    * between.
    */
-  work(): void;
-  worked(): void;
+  beginWork(): void;
+  endWork(): void;
   /** Throws WhitewaterError `answers-unread` if too much is already kept for this client. */
   reserve(bytes: number): void;
   /** Reports that this many more bytes wait for the client, or fewer if negative. */

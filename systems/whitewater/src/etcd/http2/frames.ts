@@ -34,7 +34,7 @@ export const http2Error = {
   refused: 7,
   cancel: 8,
   compression: 9,
-  calm: 11,
+  enhanceYourCalm: 11,
 } as const;
 
 export const preface: Buffer = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");

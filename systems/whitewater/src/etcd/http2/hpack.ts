@@ -8,7 +8,7 @@ import { decodeHuffman } from "./huffman.ts";
 type Header = readonly [name: string, value: string];
 
 /** The static table of appendix A. */
-const fixed: readonly Header[] = [
+const staticTable: readonly Header[] = [
   [":authority", ""],
   [":method", "GET"],
   [":method", "POST"],
@@ -84,7 +84,7 @@ export class HpackDecoder {
   }
 
   #entry(index: number): Header {
-    const found = index <= fixed.length ? fixed[index - 1] : this.#table[index - fixed.length - 1];
+    const found = index <= staticTable.length ? staticTable[index - 1] : this.#table[index - staticTable.length - 1];
     if (found === undefined) throw new HpackError("a header that was never sent");
     return found;
   }

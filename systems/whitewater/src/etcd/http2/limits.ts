@@ -15,7 +15,7 @@ export interface Http2Limits {
   readonly maxKeptBytes: number;
   readonly maxHeaderBytes: number;
   /** Time from the connection to the end of the client's preface. A slower client is disconnected. Default 10 s. */
-  readonly greetingMs: number;
+  readonly prefaceTimeoutMs: number;
 }
 
 export const defaultLimits: Http2Limits = {
@@ -25,5 +25,5 @@ export const defaultLimits: Http2Limits = {
   maxUnsentBytes: 64 * 1024 * 1024,
   maxKeptBytes: 512 * 1024 * 1024,
   maxHeaderBytes: 16 * 1024,
-  greetingMs: 10_000,
+  prefaceTimeoutMs: 10_000,
 };

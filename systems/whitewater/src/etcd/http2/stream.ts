@@ -92,7 +92,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   }
 
   /** Call this when work on the answer begins. That work continues even if the client cancels. */
-  work(): void {
+  beginWork(): void {
     this.#isWorking = true;
   }
 
@@ -108,7 +108,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     this.connection.keep(bytes);
   }
 
-  worked(): void {
+  endWork(): void {
     this.#isWorking = false;
     this.connection.keep(-this.#reservedBytes);
     this.#reservedBytes = 0;
@@ -159,7 +159,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     return isWithinWindows && bytes <= FRAME_BYTES && this.#queue.length === 0 && !connection.isCongested;
   }
 
-  /** `frame` has so many bytes of data. */
+  /** `bytes` is the size of the data in `frame`. */
   protected sendNow(frame: Buffer, bytes: number): void {
     this.sendWindow -= bytes;
     this.connection.sendWindow -= bytes;

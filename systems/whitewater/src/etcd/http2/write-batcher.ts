@@ -3,26 +3,26 @@ import type { Duplex } from "node:stream";
 import { sendAtEndOfTurn } from "@coracle/wire";
 
 /** Up to this average length in bytes, it costs less to join parts than to write them one by one. */
-const WORTH_WRITING = 2048;
+const MAX_CONCAT_BYTES = 2048;
 
 export class WriteBatcher {
   readonly #socket: Duplex;
   readonly #maxBytes: number;
   readonly #keep: (bytes: number) => void;
-  readonly #emptied: () => void;
+  readonly #onEmpty: () => void;
   #parts: Buffer[] = [];
   #bytes = 0;
   #isClosed = false;
 
   /**
    * Disconnects the client if more than `maxBytes` wait. Only a client that keeps asking without reading exceeds that.
-   * `keep` is called whenever the number of waiting bytes changes, and `emptied` each time that none is left.
+   * `keep` is called whenever the number of waiting bytes changes, and `onEmpty` each time that none is left.
    */
-  constructor(socket: Duplex, maxBytes: number, keep: (bytes: number) => void, emptied: () => void) {
+  constructor(socket: Duplex, maxBytes: number, keep: (bytes: number) => void, onEmpty: () => void) {
     this.#socket = socket;
     this.#maxBytes = maxBytes;
     this.#keep = keep;
-    this.#emptied = emptied;
+    this.#onEmpty = onEmpty;
   }
 
   get unsentBytes(): number {
@@ -45,7 +45,7 @@ export class WriteBatcher {
     this.#parts = [];
     this.#bytes = 0;
     const done = (error: Error | null | undefined): void => this.#written(bytes, error);
-    if (bytes < parts.length * WORTH_WRITING) this.#socket.write(Buffer.concat(parts), done);
+    if (bytes < parts.length * MAX_CONCAT_BYTES) this.#socket.write(Buffer.concat(parts), done);
     else this.#writeEach(parts, done);
   }
 
@@ -62,7 +62,7 @@ export class WriteBatcher {
   /** The socket's event `drain` would not do: there is none if the kernel takes everything at once. */
   #written(bytes: number, error: Error | null | undefined): void {
     this.#keep(-bytes);
-    if (!error && !this.#isClosed && this.unsentBytes === 0) this.#emptied();
+    if (!error && !this.#isClosed && this.unsentBytes === 0) this.#onEmpty();
   }
 
   close(): void {

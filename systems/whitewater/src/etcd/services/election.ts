@@ -25,8 +25,8 @@ export function electionMethods(context: EtcdContext): Service {
   }
 
   return service("v3electionpb.Election", {
-    Campaign: unary(messages.campaignRequest, messages.campaignResponse, async ({ name, lease, value }, _, asking) => {
-      const signal = asking.signal();
+    Campaign: unary(messages.campaignRequest, messages.campaignResponse, async ({ name, lease, value }, _, call) => {
+      const signal = call.signal();
       const entry = await joinQueue(kv, name, lease, value);
       const leader = { name, key: entry.key, rev: entry.revision, lease: entry.lease };
       if (entry.before !== undefined && Buffer.compare(entry.before.value, value) !== 0) await asLeader(leader, value);

@@ -19,19 +19,19 @@ export const requiringLeader = (context: EtcdContext, streaming: Streaming): Str
 });
 
 function guard({ raft, leaderlessMs, onFault }: EtcdContext, call: ServerCall, handler: CallHandler): CallHandler {
-  let alarm: NodeJS.Timeout | undefined;
+  let timer: NodeJS.Timeout | undefined;
   const unsubscribe = raft.subscribe(({ leader }) => {
     if (leader !== undefined) {
-      clearTimeout(alarm);
-      alarm = undefined;
-    } else alarm ??= setTimeout(() => refuseCall(call, refuse("no-leader"), onFault), leaderlessMs);
+      clearTimeout(timer);
+      timer = undefined;
+    } else timer ??= setTimeout(() => refuseCall(call, refuse("no-leader"), onFault), leaderlessMs);
   });
   return {
     message: (body) => handler.message(body),
     ended: () => handler.ended(),
     drained: () => handler.drained?.(),
     closed() {
-      clearTimeout(alarm);
+      clearTimeout(timer);
       unsubscribe();
       handler.closed();
     },

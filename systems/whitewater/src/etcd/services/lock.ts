@@ -11,8 +11,8 @@ import { joinQueue, waitUntilFirst } from "./queue.ts";
 
 export const lockMethods = ({ kv, header }: EtcdContext): Service =>
   service("v3lockpb.Lock", {
-    Lock: unary(lockRequest, lockResponse, async ({ name, lease }, _, asking) => {
-      const signal = asking.signal();
+    Lock: unary(lockRequest, lockResponse, async ({ name, lease }, _, call) => {
+      const signal = call.signal();
       const entry = await joinQueue(kv, name, lease, noBytes);
       await waitUntilFirst(kv, name, entry, signal);
       // The lease may have expired during the wait, and the key with it.

@@ -47,7 +47,7 @@ async function* parts(
   }
 }
 
-/** As in etcd, keys come in order, and all that the range has. */
+/** As in etcd, a streamed range supports neither sorting nor revision filters. */
 function checkPlain(request: RangeRequest): void {
   const { sortOrder, sortTarget, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   const isInOrder = sortOrder === 0 || (sortOrder === 1 && sortTarget === 0);

@@ -13,12 +13,12 @@ export const serverStream = <Q, A>(
   run: (request: Q, signal: AbortSignal) => AsyncIterable<Buffer>,
 ): Streaming =>
   streaming(request, answer, (call) => {
-    const over = new AbortController();
+    const controller = new AbortController();
     let asked: Buffer = noBytes;
     let room = (): void => {};
     const send = async (): Promise<void> => {
-      for await (const message of run(request.decode(asked), over.signal)) {
-        if (over.signal.aborted) return;
+      for await (const message of run(request.decode(asked), controller.signal)) {
+        if (controller.signal.aborted) return;
         const hasRoom = call.send(message);
         if (!hasRoom)
           await new Promise<void>((resolve) => {
@@ -34,13 +34,13 @@ export const serverStream = <Q, A>(
         send().then(
           () => call.end(grpc.ok, ""),
           (error: unknown) => {
-            if (!over.signal.aborted) refuseCall(call, error, onFault);
+            if (!controller.signal.aborted) refuseCall(call, error, onFault);
           },
         );
       },
       drained: () => room(),
       closed() {
-        over.abort();
+        controller.abort();
         room();
       },
     };

@@ -17,7 +17,7 @@ type CreateRequest = NonNullable<ReturnType<typeof watchRequest.decode>["createR
 
 /** The id in answers that are about no watch, or about all. */
 const NO_WATCH = -1n;
-/** About the memory that a watch takes. So many bytes of keys count as another watch. */
+/** Approximate memory of one watch. This many bytes of watched keys count as one more watch. */
 const WATCH_BYTES = 2560;
 const PROGRESS_RETRY_MS = 50;
 const filter = { noPut: 0, noDelete: 1 } as const;

@@ -16,30 +16,30 @@ export class WatchesByKey {
     return this.#single.size + this.#prefixes.size + this.#others.size === 0;
   }
 
-  add(watching: WatchState): void {
-    if (watching.isSingle) group(this.#single, watching.key).add(watching);
-    else if (!isPrefix(watching)) this.#others.add(watching);
+  add(watch: WatchState): void {
+    if (watch.isSingle) group(this.#single, watch.key).add(watch);
+    else if (!isPrefix(watch)) this.#others.add(watch);
     else {
-      const { length } = watching.key;
-      if (!this.#prefixes.has(watching.key)) this.#lengths.set(length, (this.#lengths.get(length) ?? 0) + 1);
-      group(this.#prefixes, watching.key).add(watching);
+      const { length } = watch.key;
+      if (!this.#prefixes.has(watch.key)) this.#lengths.set(length, (this.#lengths.get(length) ?? 0) + 1);
+      group(this.#prefixes, watch.key).add(watch);
     }
   }
 
-  remove(watching: WatchState): void {
-    this.#others.delete(watching);
-    if (watching.isSingle) leave(this.#single, watching);
-    else if (leave(this.#prefixes, watching)) this.#forget(watching.key.length);
+  remove(watch: WatchState): void {
+    this.#others.delete(watch);
+    if (watch.isSingle) leave(this.#single, watch);
+    else if (leave(this.#prefixes, watch)) this.#forget(watch.key.length);
   }
 
   /** Returns how many prefixes and ranges it had to try. */
-  visit(key: string, found: (watching: WatchState) => void): number {
-    for (const watching of this.#single.get(key) ?? []) found(watching);
+  visit(key: string, found: (watch: WatchState) => void): number {
+    for (const watch of this.#single.get(key) ?? []) found(watch);
     for (const length of this.#lengths.keys()) {
       if (length > key.length) continue;
-      for (const watching of this.#prefixes.get(key.slice(0, length)) ?? []) found(watching);
+      for (const watch of this.#prefixes.get(key.slice(0, length)) ?? []) found(watch);
     }
-    for (const watching of this.#others) if (watching.covers(key)) found(watching);
+    for (const watch of this.#others) if (watch.covers(key)) found(watch);
     return this.#lengths.size + this.#others.size;
   }
 
@@ -61,9 +61,9 @@ function group(groups: Map<string, Set<WatchState>>, key: string): Set<WatchStat
 }
 
 /** Returns true if that was the last watch of the key. */
-function leave(groups: Map<string, Set<WatchState>>, watching: WatchState): boolean {
-  const known = groups.get(watching.key);
-  if (known === undefined || !known.delete(watching) || known.size > 0) return false;
-  groups.delete(watching.key);
+function leave(groups: Map<string, Set<WatchState>>, watch: WatchState): boolean {
+  const known = groups.get(watch.key);
+  if (known === undefined || !known.delete(watch) || known.size > 0) return false;
+  groups.delete(watch.key);
   return true;
 }

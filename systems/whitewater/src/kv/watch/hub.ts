@@ -17,7 +17,7 @@ import { Change, WatchState } from "./watch-state.ts";
 const HISTORY_PER_STEP = 1000;
 /** Events that are collected for all watches from one batch of changes. Further watches read it from the history. */
 const MAX_COLLECTED = 1_000_000;
-/** So many ranges are tried in the time that one key takes. */
+/** Checking this many ranges takes about as long as reading one key. */
 const TRIES_PER_KEY = 32;
 
 type WatchedStore = Pick<Store, "revision" | "compactRevision" | "history" | "isLoading">;
@@ -48,17 +48,17 @@ export class WatchHub {
   watch(options: WatchOptions, sink: WatchSink): Watcher {
     const { startRevision = 0 } = options;
     const { revision } = this.#store;
-    const watching = new WatchState(options, startRevision > 0 ? startRevision : revision + 1, sink);
-    this.#all.add(watching);
-    this.#keyBytes += keyBytesOf(watching);
-    if (watching.next <= revision) this.#fallBehind(watching);
-    else this.#keepUp(watching);
+    const watch = new WatchState(options, startRevision > 0 ? startRevision : revision + 1, sink);
+    this.#all.add(watch);
+    this.#keyBytes += keyBytesOf(watch);
+    if (watch.next <= revision) this.#markBehind(watch);
+    else this.#markCurrent(watch);
     return {
       resume: () => {
-        if (watching.state === "paused") this.#fallBehind(watching);
+        if (watch.state === "paused") this.#markBehind(watch);
       },
-      isCurrent: () => watching.state === "current" && this.#pendingNotifications.length === 0,
-      cancel: () => this.#end(watching),
+      isCurrent: () => watch.state === "current" && this.#pendingNotifications.length === 0,
+      cancel: () => this.#end(watch),
     };
   }
 
@@ -70,87 +70,87 @@ export class WatchHub {
 
   /** Call this when the state was replaced. Every watch continues from where it was, or is told that it can't. */
   restored(): void {
-    for (const watching of this.#all) if (watching.state !== "paused") this.#fallBehind(watching);
+    for (const watch of this.#all) if (watch.state !== "paused") this.#markBehind(watch);
   }
 
   stop(): void {
-    for (const watching of [...this.#all]) this.#end(watching);
+    for (const watch of [...this.#all]) this.#end(watch);
   }
 
-  #end(watching: WatchState): void {
-    if (watching.state === "current") this.#current.remove(watching);
-    watching.state = "ended";
-    this.#behind.delete(watching);
-    if (this.#all.delete(watching)) this.#keyBytes -= keyBytesOf(watching);
+  #end(watch: WatchState): void {
+    if (watch.state === "current") this.#current.remove(watch);
+    watch.state = "ended";
+    this.#behind.delete(watch);
+    if (this.#all.delete(watch)) this.#keyBytes -= keyBytesOf(watch);
   }
 
-  #keepUp(watching: WatchState): void {
-    watching.state = "current";
-    this.#current.add(watching);
+  #markCurrent(watch: WatchState): void {
+    watch.state = "current";
+    this.#current.add(watch);
   }
 
-  #fallBehind(watching: WatchState): void {
-    if (watching.state === "current") this.#current.remove(watching);
-    watching.state = "behind";
-    this.#behind.add(watching);
+  #markBehind(watch: WatchState): void {
+    if (watch.state === "current") this.#current.remove(watch);
+    watch.state = "behind";
+    this.#behind.add(watch);
     if (this.#isCatchingUp) return;
     this.#isCatchingUp = true;
     setImmediate(() => void runInSlices(this.#catchUp()));
   }
 
-  #send(watching: WatchState, events: readonly WatchEvent[]): void {
-    if (events.length > 0 && !watching.sink.events(events, this.#store.revision)) this.#pause(watching);
+  #send(watch: WatchState, events: readonly WatchEvent[]): void {
+    if (events.length > 0 && !watch.sink.events(events, this.#store.revision)) this.#pause(watch);
   }
 
-  #pause(watching: WatchState): void {
-    if (watching.state === "ended") return;
-    if (watching.state === "current") this.#current.remove(watching);
-    this.#behind.delete(watching);
-    watching.state = "paused";
+  #pause(watch: WatchState): void {
+    if (watch.state === "ended") return;
+    if (watch.state === "current") this.#current.remove(watch);
+    this.#behind.delete(watch);
+    watch.state = "paused";
   }
 
   /** Does one step for each watch that is behind, again and again until none is. */
   *#catchUp(): Steps<void> {
     // While the store loads a snapshot, watches stay behind. `restored` goes on with them.
     while (this.#behind.size > 0 && !this.#store.isLoading)
-      for (const watching of [...this.#behind])
-        if (watching.state === "behind" && !this.#store.isLoading) yield* this.#step(watching);
+      for (const watch of [...this.#behind])
+        if (watch.state === "behind" && !this.#store.isLoading) yield* this.#step(watch);
     this.#isCatchingUp = false;
   }
 
-  *#step(watching: WatchState): Steps<void> {
+  *#step(watch: WatchState): Steps<void> {
     const { compactRevision, revision } = this.#store;
-    if (watching.next < compactRevision) {
-      this.#end(watching);
-      watching.sink.compacted(compactRevision);
+    if (watch.next < compactRevision) {
+      this.#end(watch);
+      watch.sink.compacted(compactRevision);
       return yield 1;
     }
-    const { found, isWhole, large } = this.#store.history(watching.next, HISTORY_PER_STEP, LARGE_CHANGES);
-    if (large !== undefined && found.length === 0) return yield* this.#sendLarge(watching, large);
-    const events = eventsFor(watching, found, compactRevision);
-    const last = isWhole ? revision : found.at(-1)!.modRevision;
-    watching.next = Math.max(watching.next, last + 1);
+    const { found, isComplete, large } = this.#store.history(watch.next, HISTORY_PER_STEP, LARGE_CHANGES);
+    if (large !== undefined && found.length === 0) return yield* this.#sendLarge(watch, large);
+    const events = eventsFor(watch, found, compactRevision);
+    const last = isComplete ? revision : found.at(-1)!.modRevision;
+    watch.next = Math.max(watch.next, last + 1);
     if (last >= revision) {
-      this.#behind.delete(watching);
-      this.#keepUp(watching);
+      this.#behind.delete(watch);
+      this.#markCurrent(watch);
     }
-    this.#send(watching, events);
+    this.#send(watch, events);
     yield 1 + found.length + bytesOf(events) / BYTES_PER_KEY;
   }
 
   /** The watch stays behind, and goes on after that revision. */
-  *#sendLarge(watching: WatchState, { revision, blocks }: NonNullable<Changes["large"]>): Steps<void> {
+  *#sendLarge(watch: WatchState, { revision, blocks }: NonNullable<Changes["large"]>): Steps<void> {
     const known = this.#large?.deref();
     const large = known?.revision === revision ? known : yield* LargeRevision.of(revision, blocks);
     this.#large = new WeakRef(large);
-    const { sink } = watching;
-    const events = large.eventsFor(watching, this.#store.compactRevision);
-    // A sink that takes them as they are needs to know only that there is one.
+    const { sink } = watch;
+    const events = large.eventsFor(watch, this.#store.compactRevision);
+    // A sink with `manyEvents` reads the list itself, so it is enough to check that the list is not empty.
     const first = yield* firstOf(events, sink.manyEvents === undefined ? Number.POSITIVE_INFINITY : 1);
-    if (watching.state !== "behind" || watching.next < this.#store.compactRevision) return;
-    watching.next = revision + 1;
-    if (sink.manyEvents === undefined || first.length === 0) this.#send(watching, first);
-    else if (!sink.manyEvents(events, this.#store.revision)) this.#pause(watching);
+    if (watch.state !== "behind" || watch.next < this.#store.compactRevision) return;
+    watch.next = revision + 1;
+    if (sink.manyEvents === undefined || first.length === 0) this.#send(watch, first);
+    else if (!sink.manyEvents(events, this.#store.revision)) this.#pause(watch);
   }
 
   /**
@@ -174,17 +174,17 @@ export class WatchHub {
     let room = versions.length > LARGE_CHANGES ? 0 : MAX_COLLECTED;
     for (const version of versions) {
       const change = new Change(version, version.previous, this.#store.compactRevision);
-      const tries = this.#current.visit(version.key, (watching) => {
+      const tries = this.#current.visit(version.key, (watch) => {
         done++;
-        const event = version.modRevision < watching.next ? undefined : watching.eventOf(change);
+        const event = version.modRevision < watch.next ? undefined : watch.eventOf(change);
         if (event === undefined) return;
         if (room-- > 0) {
-          watching.collected.push(event);
-          touched.add(watching);
+          watch.collected.push(event);
+          touched.add(watch);
         } else {
-          watching.collected = [];
-          watching.next = Math.max(watching.next, versions[0]!.modRevision);
-          this.#fallBehind(watching);
+          watch.collected = [];
+          watch.next = Math.max(watch.next, versions[0]!.modRevision);
+          this.#markBehind(watch);
         }
       });
       done += 1 + tries / TRIES_PER_KEY;
@@ -193,12 +193,12 @@ export class WatchHub {
       done = 0;
     }
     const next = versions.at(-1)!.modRevision + 1;
-    for (const watching of touched) {
-      const events = watching.collected;
-      watching.collected = [];
-      if (watching.state === "current" && watching.next < next) {
-        watching.next = next;
-        this.#send(watching, events);
+    for (const watch of touched) {
+      const events = watch.collected;
+      watch.collected = [];
+      if (watch.state === "current" && watch.next < next) {
+        watch.next = next;
+        this.#send(watch, events);
       }
       done += Math.max(1, events.length) + bytesOf(events) / BYTES_PER_KEY;
       if (done < STEP_KEYS) continue;
@@ -208,11 +208,11 @@ export class WatchHub {
   }
 }
 
-function eventsFor(watching: WatchState, versions: readonly KeyVersion[], compactRevision: number): WatchEvent[] {
+function eventsFor(watch: WatchState, versions: readonly KeyVersion[], compactRevision: number): WatchEvent[] {
   const events: WatchEvent[] = [];
   for (const version of versions) {
-    if (!watching.covers(version.key) || version.isDeadAt(compactRevision)) continue;
-    const event = watching.eventOf(new Change(version, version.previous, compactRevision));
+    if (!watch.covers(version.key) || version.isDeadAt(compactRevision)) continue;
+    const event = watch.eventOf(new Change(version, version.previous, compactRevision));
     if (event !== undefined) events.push(event);
   }
   return events;

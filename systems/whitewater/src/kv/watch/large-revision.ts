@@ -37,14 +37,14 @@ export class LargeRevision {
     return new LargeRevision(revision, parts);
   }
 
-  eventsFor(watching: WatchState, compactRevision: number): LazyList<WatchEvent> {
+  eventsFor(watch: WatchState, compactRevision: number): LazyList<WatchEvent> {
     const parts = this.#parts;
     return {
       *[Symbol.iterator]() {
         for (const { versions, previous } of parts)
           for (const [at, version] of versions.entries())
-            yield watching.covers(version.key)
-              ? watching.eventOf(new Change(version, previous[at], compactRevision))
+            yield watch.covers(version.key)
+              ? watch.eventOf(new Change(version, previous[at], compactRevision))
               : undefined;
       },
     };

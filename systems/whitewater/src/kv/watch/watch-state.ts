@@ -42,7 +42,7 @@ export class WatchState {
   }
 }
 
-/** A change, and what watches are told of it: all of them the same, so the event is made once. */
+/** A change and its events, which are created once and shared by all watches. */
 export class Change {
   readonly version: KeyVersion;
   readonly #previous: KeyVersion | undefined;
