@@ -5,12 +5,12 @@
  * Each round makes a namespace, then creates, gets, patches and lists ConfigMaps while one watch is open. Before each
  * step, the control (see parts/control.ts) receives the same number of requests and returns answers of the same size.
  */
-import { fork } from "node:child_process";
-import { loadavg } from "node:os";
-import { fileURLToPath } from "node:url";
+
+import { median, pluck, ratios } from "./harness/measure.ts";
+import { forkProcess, nextMessage, residentMb } from "./harness/processes.ts";
+import { benchmark, fixed, type Row, spread, table } from "./harness/report.ts";
 import { type Answer, connectTo, type Figures, measure, type Send } from "./parts/client.ts";
-import { type BenchCluster, ended, residentMb, said, startBenchCluster } from "./parts/cluster.ts";
-import { publish, type Row, table } from "./parts/report.ts";
+import { type BenchCluster, startBenchCluster } from "./parts/cluster.ts";
 
 const [requests = 2000, concurrency = 16, rounds = 3] = process.argv.slice(2).map(Number);
 const lists = 50;
@@ -88,29 +88,26 @@ async function runRound(round: number, cluster: BenchCluster, api: Send, control
 /** The size of the API's answers, by step. */
 const sizes = new Map<string, number>();
 
-const median = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
-
 function rowOf(name: string, pairs: readonly Pair[]): Row {
-  const of = (read: (pair: Pair) => number): number => median(pairs.map(read));
+  const [api, control] = [pluck(pairs, "api"), pluck(pairs, "control")];
   return [
     name,
-    of(({ api }) => api.perSecond).toFixed(0),
-    of(({ control }) => control.perSecond).toFixed(0),
-    of(({ api, control }) => api.perSecond / control.perSecond).toFixed(2),
-    of(({ api }) => api.p99Ms).toFixed(1),
-    of(({ api }) => api.serverMicros).toFixed(0),
-    of(({ control }) => control.serverMicros).toFixed(0),
-    of(({ api }) => api.clientMicros).toFixed(0),
+    spread(pluck(api, "perSecond")),
+    spread(pluck(control, "perSecond")),
+    spread(ratios(pluck(api, "perSecond"), pluck(control, "perSecond")), 2),
+    fixed(median(pluck(api, "p99Ms")), 1),
+    fixed(median(pluck(api, "serverMicros"))),
+    fixed(median(pluck(control, "serverMicros"))),
+    fixed(median(pluck(api, "clientMicros"))),
   ];
 }
 
 const columns = ["", "API/s", "control/s", "ratio", "p99 ms", "CPU µs", "control's CPU µs", "client's CPU µs"];
 
-const loadBefore = loadavg()[0] ?? 0;
-const cluster = await startBenchCluster();
-const control = fork(fileURLToPath(new URL("./parts/control.js", import.meta.url)), [cluster.pkiDir]);
-try {
-  const controlUrl = `https://127.0.0.1:${await said(control, "its port")}`;
+await benchmark(async () => {
+  const cluster = await startBenchCluster();
+  const control = forkProcess(new URL("./parts/control.js", import.meta.url), [cluster.pkiDir]);
+  const controlUrl = `https://127.0.0.1:${await nextMessage(control)}`;
   const atStart = residentMb(cluster.pid);
   // One connection for each concurrent request, and one for each round's watch.
   const api = connectTo(cluster.url, cluster.token, concurrency + rounds);
@@ -125,13 +122,9 @@ try {
         some.map((pairs) => pairs.get(name) as Pair),
       ),
     );
-  publish("api", `npm run bench -- api ${requests} ${concurrency} ${rounds}`, loadBefore, [
+  return [
     `Ready after ${cluster.startMs.toFixed(0)} ms. Resident: ${atStart} MB after the start, ${residentMb(cluster.pid)} MB after the run.`,
     `First round (nothing compiled yet):\n\n${table(columns, rowsOf(results.slice(0, 1)))}`,
     `Median of ${rounds} rounds:\n\n${table(columns, rowsOf(results))}`,
-  ]);
-} finally {
-  await ended(control);
-  await cluster.stop();
-}
-process.exit(0);
+  ];
+});

@@ -5,37 +5,32 @@
  * new pod, and the pod votes. Second, how many requests to DNS and the API an idle minute causes. Third, how long
  * writes stop, and a deleted pod stays away, while DNS or the API is unavailable. Takes about three minutes.
  */
-import { execFile } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { loadavg, tmpdir } from "node:os";
+
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
-import { publish, type Row, table } from "./parts/report.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import { root } from "@coracle/testing";
+import { tempDir } from "./harness/cleanup.ts";
+import { pluck } from "./harness/measure.ts";
+import { benchmark, type Row, spread, table } from "./harness/report.ts";
+import { type BenchCluster, startBenchCluster } from "./parts/cluster.ts";
 
 const VARIANTS = ["dns-srv", "kubernetes-api", "init-container"] as const;
 const REPLICAS = 3;
 const IDLE_MS = 15_000;
-const AWAY_S = 8;
+const OUTAGE_S = 8;
 /** A pod that is not seen within this time will never be: DNS is asked again within its TTL of 5 s. */
 const SEEN_MS = 12_000;
 /** The limit for everything else, which will happen sooner or later. It is long because the machine may be busy. */
 const TIMEOUT_MS = 120_000;
 const NEW_POD = `whitewater-${REPLICAS}`;
 
-const root = fileURLToPath(new URL("..", import.meta.url));
-const home = mkdtempSync(join(tmpdir(), "coracle-bench-"));
-const env = { ...process.env, CORACLE_HOME: home, KUBECONFIG: join(home, "kubeconfig") };
 const [, , roundsAsked = "2", ...variantsAsked] = process.argv;
 const rounds = Number(roundsAsked);
 const variants = VARIANTS.filter((variant) => variantsAsked.length === 0 || variantsAsked.includes(variant));
-const loadBefore = loadavg()[0] ?? 0;
 
-const execute = promisify(execFile);
-const run = async (file: string, ...args: string[]): Promise<string> => (await execute(file, args, { env })).stdout;
-const coracle = (...args: string[]) => run(process.execPath, join(root, "packages/cli/dist/main.js"), ...args);
-const kubectl = (...args: string[]) => run("kubectl", ...args);
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+let coracle: BenchCluster["coracle"];
+let kubectl: BenchCluster["kubectl"];
 
 interface Status {
   readonly peers: readonly { readonly name: string; readonly address: string }[];
@@ -58,16 +53,16 @@ async function statusOf(address: string): Promise<Status | undefined> {
   }
 }
 
-/** How many milliseconds it takes until `isSo` holds on all `addresses`; undefined if it takes too long. */
+/** How many milliseconds it takes until `condition` holds on all `addresses`; undefined if it takes too long. */
 async function timeUntil(
   addresses: readonly string[],
-  isSo: (status: Status) => boolean,
+  condition: (status: Status) => boolean,
   withinMs = TIMEOUT_MS,
 ): Promise<number | undefined> {
   const startedAt = performance.now();
   while (performance.now() - startedAt < withinMs) {
     const all = await Promise.all(addresses.map(statusOf));
-    if (all.every((status) => status !== undefined && isSo(status))) return performance.now() - startedAt;
+    if (all.every((status) => status !== undefined && condition(status))) return performance.now() - startedAt;
     await sleep(20);
   }
   return undefined;
@@ -79,8 +74,12 @@ const isMember =
     raft?.members.some((each) => each.name === name && !each.isLearner) ?? false;
 
 /** Like `timeUntil`, for something that must happen. */
-async function awaited(what: string, addresses: readonly string[], isSo: (status: Status) => boolean): Promise<number> {
-  const tookMs = await timeUntil(addresses, isSo);
+async function waitFor(
+  what: string,
+  addresses: readonly string[],
+  condition: (status: Status) => boolean,
+): Promise<number> {
+  const tookMs = await timeUntil(addresses, condition);
   if (tookMs === undefined) throw new TypeError(`waited ${TIMEOUT_MS / 1000} s in vain for ${what}`);
   return tookMs;
 }
@@ -88,7 +87,7 @@ async function awaited(what: string, addresses: readonly string[], isSo: (status
 async function settled(): Promise<void> {
   await kubectl("rollout", "status", "statefulset", "whitewater", "--timeout=120s");
   const all = await podAddresses();
-  await awaited("all pods to vote", [...all.values()], (status) =>
+  await waitFor("all pods to vote", [...all.values()], (status) =>
     [...all.keys()].every((name) => isMember(name)(status)),
   );
 }
@@ -104,11 +103,11 @@ async function timeNewPod(): Promise<Seen> {
   const isShown = ({ peers }: Status): boolean => peers.some(({ name }) => name === NEW_POD);
   const [shown, member] = await Promise.all([
     timeUntil(old, isShown, SEEN_MS),
-    awaited("the new pod to vote", old, isMember(NEW_POD)),
+    waitFor("the new pod to vote", old, isMember(NEW_POD)),
   ]);
   await kubectl("scale", "statefulset", "whitewater", `--replicas=${REPLICAS}`);
   await kubectl("wait", "--for=delete", `pod/${NEW_POD}`, "--timeout=60s");
-  await awaited("the new pod to be removed", old, (status) => status.raft?.members.length === REPLICAS);
+  await waitFor("the new pod to be removed", old, (status) => status.raft?.members.length === REPLICAS);
   await kubectl("delete", "pvc", `data-${NEW_POD}`, "--ignore-not-found");
   return { shown, member };
 }
@@ -120,7 +119,7 @@ async function timeNewPods(): Promise<readonly Seen[]> {
   return seen;
 }
 
-async function questions(addresses: readonly string[]): Promise<number> {
+async function dnsQueries(addresses: readonly string[]): Promise<number> {
   const texts = await Promise.all(
     addresses.map(async (address) => (await fetch(`http://${address}:8090/metrics`)).text()),
   );
@@ -138,10 +137,10 @@ const apiRequests = async (): Promise<number> =>
 /** Requests per minute and pod. */
 async function idleMinute(): Promise<{ dns: number; api: number }> {
   const addresses = [...(await podAddresses()).values()];
-  const before = { dns: await questions(addresses), api: await apiRequests() };
+  const before = { dns: await dnsQueries(addresses), api: await apiRequests() };
   await sleep(IDLE_MS);
   const api = (await apiRequests()) - before.api;
-  const dns = (await questions(addresses)) - before.dns;
+  const dns = (await dnsQueries(addresses)) - before.dns;
   const perMinute = 60_000 / IDLE_MS / REPLICAS;
   return { dns: dns * perMinute, api: api * perMinute };
 }
@@ -177,11 +176,11 @@ function startWriting(addresses: readonly string[]): Writing {
 }
 
 /** How long writes stop while `fault` lasts, and how long a pod stays away that is deleted during it. */
-async function awayFrom(...fault: string[]): Promise<{ gapMs: number; backMs: number }> {
+async function duringOutage(...fault: string[]): Promise<{ gapMs: number; backMs: number }> {
   const [gone, ...stay] = [...(await podAddresses())].sort(([a], [b]) => (a < b ? 1 : -1));
   const name = gone?.[0] ?? "";
   const writing = startWriting(stay.map(([, address]) => address));
-  await coracle("fault", "add", ...fault, "selector=app=whitewater", "--for", String(AWAY_S));
+  await coracle("fault", "add", ...fault, "selector=app=whitewater", "--for", String(OUTAGE_S));
   const begunAt = performance.now();
   await kubectl("delete", "pod", name, "--wait=true");
   const deletedAt = performance.now();
@@ -192,25 +191,21 @@ async function awayFrom(...fault: string[]): Promise<{ gapMs: number; backMs: nu
     await sleep(50);
   }
   const backMs = performance.now() - deletedAt;
-  await sleep(AWAY_S * 1000 - (performance.now() - begunAt));
+  await sleep(OUTAGE_S * 1000 - (performance.now() - begunAt));
   const gapMs = await writing.stop();
   await coracle("fault", "clear");
   await settled();
   return { gapMs, backMs };
 }
 
-const median = (values: readonly (number | undefined)[]): number | undefined => {
-  const sorted = values.filter((value) => value !== undefined).sort((a, b) => a - b);
-  return sorted.length === values.length ? sorted[sorted.length >> 1] : undefined;
-};
-const ms = (value: number | undefined): string => (value === undefined ? "never" : `${Math.round(value)} ms`);
+const ms = (value: number): string => `${Math.round(value)} ms`;
 
 /**
  * The variant's manifests with fewer pods, and with a grace period so short that a removed pod is gone before the next
  * round.
  */
 function manifestsOf(variant: string): string {
-  const folder = join(home, variant);
+  const folder = tempDir();
   cpSync(join(root, "systems/whitewater/k8s", variant), folder, { recursive: true });
   const file = join(folder, "statefulset.yaml");
   const text = readFileSync(file, "utf8")
@@ -232,16 +227,17 @@ async function measure(variant: string): Promise<Row> {
   say("idle");
   const idle = await idleMinute();
   say("DNS away");
-  const dns = await awayFrom("dns-error", "code=SERVFAIL");
+  const dns = await duringOutage("dns-error", "code=SERVFAIL");
   say("API away");
-  const api = await awayFrom("api-hang");
+  const api = await duringOutage("api-hang");
   await kubectl("delete", "-f", manifests);
   await kubectl("wait", "--for=delete", "pod", "-l", "app=whitewater", "--timeout=60s");
   await kubectl("delete", "pvc", "--all");
+  const shown = seen.flatMap((each) => each.shown ?? []);
   return [
     variant,
-    ms(median(seen.map(({ shown }) => shown))),
-    ms(median(seen.map(({ member }) => member))),
+    shown.length < seen.length ? "never" : spread(shown),
+    spread(pluck(seen, "member")),
     idle.dns.toFixed(0),
     idle.api.toFixed(0),
     `${ms(dns.gapMs)} / ${ms(dns.backMs)}`,
@@ -249,25 +245,19 @@ async function measure(variant: string): Promise<Row> {
   ];
 }
 
-try {
-  await coracle("cluster", "start");
+await benchmark(async () => {
+  ({ coracle, kubectl } = await startBenchCluster({}));
   const rows: Row[] = [];
   for (const variant of variants) rows.push(await measure(variant));
   const head = [
     "variant",
-    "new pod shown by all",
-    "new pod votes",
+    "new pod shown by all, ms",
+    "new pod votes, ms",
     "DNS questions a minute and pod",
     "API requests a minute and pod",
     "DNS away: longest gap / pod back",
     "API away: longest gap / pod back",
   ];
-  const note = `Median of ${rounds} rounds, ${REPLICAS} pods. Away: ${AWAY_S} s, in which one pod is deleted; the gap is between acknowledged writes, "back" from the pod's end to taking part.`;
-  publish("discovery", `npm run bench -- discovery ${process.argv.slice(2).join(" ")}`.trim(), loadBefore, [
-    table(head, rows),
-    note,
-  ]);
-} finally {
-  await coracle("cluster", "delete", "--yes");
-  rmSync(home, { recursive: true, force: true });
-}
+  const note = `Median of ${rounds} rounds, ${REPLICAS} pods. Away: ${OUTAGE_S} s, in which one pod is deleted; the gap is between acknowledged writes, "back" from the pod's end to taking part.`;
+  return [table(head, rows), note];
+});

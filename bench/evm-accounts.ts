@@ -2,8 +2,9 @@
  * Measures what a payment costs as the number of accounts grows: CPU time, time per block, memory and disk. Run: npm
  * run bench -- evm-accounts [accounts]; 10,000,000 need 10 GB in TMPDIR
  */
-import { mkdtempSync, rmSync, statfsSync, statSync } from "node:fs";
-import { loadavg, tmpdir } from "node:os";
+
+import { statfsSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
   type AccountChange,
@@ -17,10 +18,10 @@ import {
   signTransaction,
   toWord,
 } from "../packages/evm/dist/index.js";
-import { median, mib } from "./blockchain/measure.ts";
-import { publish, type Row, table } from "./parts/report.ts";
+import { defer, tempDir } from "./harness/cleanup.ts";
+import { median, ownCpuSeconds } from "./harness/measure.ts";
+import { benchmark, mib, type Row, spread, table } from "./harness/report.ts";
 
-const loadBefore = loadavg()[0] ?? 0;
 const max = Number(process.argv[2] ?? 1_000_000);
 const SIZES = [1_000, 100_000, 1_000_000, 10_000_000];
 const AT_ONCE = 20_000;
@@ -76,60 +77,49 @@ function payments(accounts: number): readonly Uint8Array[] {
   });
 }
 
-const cpuMicros = (): number => {
-  const { user, system } = process.cpuUsage();
-  return user + system;
-};
-
 async function measure(node: ChainNode, accounts: number, dir: string): Promise<Row> {
   const [cpu, mining]: [number[], number[]] = [[], []];
   for (let block = 0; block < BLOCKS; block++) {
     const raw = payments(accounts);
-    const before = cpuMicros();
+    const before = ownCpuSeconds();
     for (const one of raw) node.submit(one);
     const begun = performance.now();
     const { block: mined } = node.mine({});
     mining.push(performance.now() - begun);
-    cpu.push((cpuMicros() - before) / PAYMENTS);
+    cpu.push(((ownCpuSeconds() - before) * 1e6) / PAYMENTS);
     if (mined.transactions.length !== PAYMENTS) throw new RangeError("A block lacks payments");
   }
   await node.chain.flush();
   const disk = statSync(join(dir, "state", "data.mdb")).blocks * 512;
   const count = accounts.toLocaleString("en");
   process.stderr.write(`${count}: ${median(cpu).toFixed(0)} us, block ${median(mining).toFixed(0)} ms\n`);
-  return [count, median(cpu).toFixed(0), median(mining).toFixed(0), mib(process.memoryUsage().rss), mib(disk)];
+  return [count, spread(cpu), spread(mining), mib(process.memoryUsage().rss), mib(disk)];
 }
 
-async function main(): Promise<void> {
+await benchmark(async () => {
   const { bavail, bsize } = statfsSync(tmpdir());
   if (bavail * bsize < max * 1_000) throw new RangeError(`${tmpdir()} is too small for ${max} accounts`);
-  const dir = mkdtempSync(join(tmpdir(), "evm-accounts-"));
+  const dir = tempDir();
   const chainId = 1337n;
   const funds = { accounts: senders, balance: 10n ** 24n };
   const genesis = developmentGenesis({ ...funds, chainId, gasLimit: 60_000_000n, timestamp: 0n, fork: "prague" });
   const chain = await openChain({ dir, genesis, isTemporary: true, history: 16 });
-  try {
-    const node = new ChainNode(chain);
-    const rows: Row[] = [];
-    let from = 0;
-    for (const accounts of SIZES.filter((size) => size <= max)) {
-      const before = cpuMicros();
-      addAccounts(chain, from, accounts);
-      const each = (cpuMicros() - before) / (accounts - from);
-      from = accounts;
-      rows.push([...(await measure(node, accounts, dir)), each.toFixed(0)]);
-    }
-    publish("evm-accounts", `npm run bench -- evm-accounts ${max}`, loadBefore, [
-      `Blocks of ${PAYMENTS} payments to accounts at random, from raw transactions on, in one process without JSON-RPC.`,
-      table(
-        ["accounts", "CPU µs a payment", "ms to make a block", "memory", "state on disk", "CPU µs to add an account"],
-        rows,
-      ),
-    ]);
-  } finally {
-    await chain.close();
-    rmSync(dir, { recursive: true, force: true });
+  defer(() => chain.close());
+  const node = new ChainNode(chain);
+  const rows: Row[] = [];
+  let from = 0;
+  for (const accounts of SIZES.filter((size) => size <= max)) {
+    const before = ownCpuSeconds();
+    addAccounts(chain, from, accounts);
+    const each = ((ownCpuSeconds() - before) * 1e6) / (accounts - from);
+    from = accounts;
+    rows.push([...(await measure(node, accounts, dir)), each.toFixed(0)]);
   }
-}
-
-await main();
+  return [
+    `Blocks of ${PAYMENTS} payments to accounts at random, from raw transactions on, in one process without JSON-RPC.`,
+    table(
+      ["accounts", "CPU µs a payment", "ms to make a block", "memory", "state on disk", "CPU µs to add an account"],
+      rows,
+    ),
+  ];
+});

@@ -2,23 +2,21 @@
  * Measures what a gRPC call costs a server before it does any work. Compares whitewater's own HTTP/2 server, Node's,
  * and @grpc/grpc-js, which all answer puts of 1 KiB with fixed bytes. Run: npm run bench -- http2 [rounds]
  */
-import { fork } from "node:child_process";
+
 import { createServer as createHttp2Server, type ServerHttp2Stream } from "node:http2";
 import { type AddressInfo, createServer } from "node:net";
-import { loadavg } from "node:os";
-import { fileURLToPath } from "node:url";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { MemoryBudget } from "../systems/whitewater/dist/etcd/http2/budget.js";
 import { Connection } from "../systems/whitewater/dist/etcd/http2/connection.js";
 import { defaultLimits } from "../systems/whitewater/dist/etcd/http2/limits.js";
-import { publish, type Row, table } from "./parts/report.js";
-import { load, PUT, putOf } from "./whitewater/load.js";
-import { cpuMs } from "./whitewater/servers.js";
+import { alternate } from "./harness/measure.ts";
+import { cpuSeconds, forkProcess, nextMessage } from "./harness/processes.ts";
+import { benchmark, spread, table } from "./harness/report.ts";
+import { load, PUT, putOf, VALUE } from "./whitewater/load.js";
 
 const CLIENTS = 50;
 const SECONDS = 2;
 const ANSWER = Buffer.alloc(24, 1);
-const VALUE = Buffer.alloc(1024, "v");
 const HOST = "127.0.0.1";
 
 function serveOurs(listening: (port: number) => void): void {
@@ -71,47 +69,25 @@ function serveGrpcJs(listening: (port: number) => void): void {
 
 const KINDS = { "@grpc/grpc-js": serveGrpcJs, "node:http2 alone": serveNode, ours: serveOurs } as const;
 
-interface Running {
-  readonly name: string;
-  readonly port: number;
-  readonly pid: number;
-  stop(): void;
+async function start(name: string) {
+  const child = forkProcess(new URL(import.meta.url), ["serve", name]);
+  return { name, port: await nextMessage<number>(child), pid: child.pid ?? 0 };
 }
 
-function start(name: string): Promise<Running> {
-  const child = fork(fileURLToPath(import.meta.url), ["serve", name]);
-  return new Promise((resolve) => {
-    child.once("message", (port: number) =>
-      resolve({ name, port, pid: child.pid ?? 0, stop: () => void child.kill("SIGKILL") }),
-    );
-  });
-}
-
-async function compare(rounds: number): Promise<void> {
-  const loadBefore = loadavg()[0] ?? 0;
+async function compare(rounds: number): Promise<string[]> {
   const servers = await Promise.all(Object.keys(KINDS).map(start));
-  const costs = servers.map((): number[] => []);
-  try {
-    for (let round = 0; round <= rounds; round++)
-      for (const [i, { port, pid }] of servers.entries()) {
-        const before = cpuMs([pid]);
-        const { done } = await load([port], CLIENTS, SECONDS, PUT, (n) => putOf(`bench/${n}`, VALUE));
-        // Do not count the first round, in which V8 is still compiling the code.
-        if (round > 0) costs[i]?.push(((cpuMs([pid]) - before) * 1000) / done);
-      }
-  } finally {
-    for (const server of servers) server.stop();
-  }
-  const rows = servers.map(({ name }, i): Row => {
-    const sorted = (costs[i] ?? []).sort((a, b) => a - b);
-    return [name, (sorted[sorted.length >> 1] ?? Number.NaN).toFixed(0)];
+  const costs = await alternate(servers, { rounds }, async ({ port, pid }) => {
+    const before = cpuSeconds([pid]);
+    const { count } = await load([port], CLIENTS, SECONDS, PUT, (n) => putOf(`bench/${n}`, VALUE));
+    return ((cpuSeconds([pid]) - before) * 1e6) / count;
   });
-  publish("http2", `npm run bench -- http2 ${rounds}`, loadBefore, [
+  const rows = servers.map(({ name }, i) => [name, spread(costs[i] ?? [])]);
+  return [
     `Processor time of the server for one put of 1 KiB that is answered with fixed bytes, ${CLIENTS} connections, the three in turn, median of ${rounds} rounds of ${SECONDS} s.`,
     table(["server", "µs a call"], rows),
-  ]);
+  ];
 }
 
 const [, , first = "5", kind = ""] = process.argv;
 if (first === "serve") KINDS[kind as keyof typeof KINDS]((port) => process.send?.(port));
-else await compare(Number(first));
+else await benchmark(() => compare(Number(first)));

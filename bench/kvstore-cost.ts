@@ -9,33 +9,26 @@
  * one member takes. `--members ''` leaves this table out. `--profile` writes a CPU profile of each kvstore process to
  * the folder.
  */
-import { execFile, execFileSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+
+import { execFileSync } from "node:child_process";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs, promisify } from "node:util";
 import { type MemberProcess, ProcessGroup } from "../systems/kvstore/dist/testing/process-group.js";
+import { tempDir, withCleanup } from "./harness/cleanup.ts";
+import { alternate, pluck } from "./harness/measure.ts";
+import { parseOptions } from "./harness/options.ts";
+import { cpuMicros, threadCpuMicros } from "./harness/processes.ts";
+import { benchmark, fixed, type Row, table } from "./harness/report.ts";
+import { redisBenchmark } from "./parts/redis.ts";
 
-const { values: options } = parseArgs({
-  allowPositionals: true,
-  options: {
-    only: { type: "string", default: "" },
-    rounds: { type: "string", default: "3" },
-    operations: { type: "string", default: "40000" },
-    members: { type: "string", default: "10,1000000" },
-    profile: { type: "string" },
-  },
-});
+const options = parseOptions({ only: "", rounds: 3, operations: 40_000, members: [10, 1_000_000], profile: "" });
+const { operations, rounds } = options;
 const HOST = "127.0.0.1";
-const operations = Number(options.operations);
-const rounds = Number(options.rounds);
-const sizes = options.members.split(",").filter(Boolean).map(Number);
 /** How long kvstore needs to write its changes from memory to the data file. */
 const SETTLE_MS = 900;
 
-interface Row {
+interface Workload {
   readonly name: string;
   /** Options for redis-benchmark, then the command. */
   readonly words: readonly string[];
@@ -47,7 +40,7 @@ const ONE = ["-P", "1"];
 const FOUR = ["-P", "4", "-r", "50000"];
 const MANY = ["-P", "16", "-r", "500000"];
 
-const ROWS: readonly Row[] = [
+const WORKLOADS: readonly Workload[] = [
   { name: "SET", words: [...ONE, "set", "key", "xxx"] },
   { name: "GET", words: [...ONE, "get", "key"], first: ["set", "key", "xxx"] },
   { name: "SET of 500,000 keys, 16 at once", words: [...MANY, "set", "key:__rand_int__", "xxx"] },
@@ -100,66 +93,34 @@ const SIZED: readonly {
 /** Formats a number like redis-benchmark's random numbers. */
 const padded = (i: number): string => String(i).padStart(12, "0");
 
-const execute = promisify(execFile);
+const send = (port: number, words: readonly string[]) =>
+  redisBenchmark(HOST, port, ["-c", "50", "-n", String(operations), ...words]);
 
-const ask = async (port: number, words: readonly string[], count = operations): Promise<void> =>
-  void (await execute("redis-benchmark", [
-    "-h",
-    HOST,
-    "-p",
-    String(port),
-    "-q",
-    "-c",
-    "50",
-    "-n",
-    String(count),
-    ...words,
-  ]));
-
-type Cost = readonly [serving: number, others: number];
-
-/** The CPU time so far in nanoseconds: of the thread that serves clients, and of all others. */
-function cpuOf(pid: number): Cost {
-  let [serving, others] = [0, 0];
-  for (const thread of readdirSync(`/proc/${pid}/task`)) {
-    const spent = Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8").split(" ")[0]);
-    if (thread === String(pid)) serving += spent;
-    else others += spent;
-  }
-  return [serving, others];
-}
-
-async function withMember<T>(task: (member: MemberProcess, dir: string) => Promise<T>): Promise<T> {
-  const dir = mkdtempSync(join(tmpdir(), "kvstore-cost-"));
-  const nodeFlags = options.profile === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${options.profile}`];
-  const group = new ProcessGroup({ dir, leaseMs: 15_000, flags: ["--replication-mode", "async"], nodeFlags });
-  try {
+function withMember<T>(task: (member: MemberProcess, dir: string) => Promise<T>): Promise<T> {
+  return withCleanup(async () => {
+    const dir = tempDir();
+    const nodeFlags = options.profile === "" ? [] : ["--cpu-prof", `--cpu-prof-dir=${options.profile}`];
+    await using group = new ProcessGroup({ dir, leaseMs: 15_000, flags: ["--replication-mode", "async"], nodeFlags });
     const member = await group.start("kvstore-0");
     while ((await group.status())?.role !== "primary") await sleep(50);
     const result = await task(member, dir);
     // Stop the member cleanly, because Node writes the profile when the process exits.
     await member.kill("SIGTERM");
     return result;
-  } finally {
-    await group[Symbol.asyncDispose]();
-    rmSync(dir, { recursive: true, force: true });
-  }
+  });
 }
 
-/** Microseconds per operation. The first round is a warm-up. */
-async function costOf({ pid, port }: MemberProcess, { words, first }: Pick<Row, "words" | "first">): Promise<Cost> {
-  const found: Cost[] = [];
-  for (let round = -1; round < rounds; round++) {
-    if (first) await ask(port, first);
-    if (first) await sleep(SETTLE_MS);
-    const before = cpuOf(pid);
-    await ask(port, words);
+/** Microseconds per operation in the best round: of the thread that serves clients, and of all others. */
+async function costOf(member: MemberProcess, { words, first }: Pick<Workload, "words" | "first">): Promise<string[]> {
+  const [costs] = await alternate([member], { rounds }, async ({ pid, port }) => {
+    if (first) await send(port, first).then(() => sleep(SETTLE_MS));
+    const before = { serving: threadCpuMicros(pid, pid), all: cpuMicros(pid) };
+    await send(port, words);
     await sleep(SETTLE_MS);
-    const after = cpuOf(pid);
-    if (round >= 0) found.push([after[0] - before[0], after[1] - before[1]]);
-  }
-  const min = (pick: 0 | 1): number => Math.min(...found.map((cost) => cost[pick])) / operations / 1000;
-  return [min(0), min(1)];
+    const serving = threadCpuMicros(pid, pid) - before.serving;
+    return { serving, others: cpuMicros(pid) - before.all - serving };
+  });
+  return [pluck(costs, "serving"), pluck(costs, "others")].map((micros) => fixed(Math.min(...micros) / operations, 1));
 }
 
 const BATCH = 1000;
@@ -180,27 +141,23 @@ async function fill(
   socket.destroy();
 }
 
-const wanted = (name: string): boolean => new RegExp(options.only).test(name);
-const shown = (costs: readonly number[]): string => costs.map((cost) => cost.toFixed(1)).join(" | ");
+const isWanted = ({ name }: { readonly name: string }): boolean => new RegExp(options.only).test(name);
 
-console.log("| µs of processor for one operation | serving thread | other threads |\n|---|---|---|");
-for (const row of ROWS.filter(({ name }) => wanted(name)))
-  console.log(`| ${row.name} | ${shown(await withMember((member) => costOf(member, row)))} |`);
-
-if (sizes.length > 0)
-  console.log(
-    "\n| changes of a collection | members | serving thread | other threads | bytes a member on disk |\n|---|---|---|---|---|",
-  );
-for (const { name, fill: items, words } of SIZED.filter(({ name }) => wanted(name)))
-  for (const size of sizes)
-    await withMember(async (member, dir) => {
-      await fill(member.port, words[0] as string, size, items);
-      await sleep(SETTLE_MS);
-      const disk = Number(
-        execFileSync("du", ["-sb", join(dir, "kvstore-0", "state")], { encoding: "utf8" }).split("\t")[0],
-      );
-      const cost = await costOf(member, { words: ["-P", "4", "-r", String(size), ...words] });
-      console.log(
-        `| ${name} | ${size.toLocaleString("en")} | ${shown(cost)} | ${size < BATCH ? "" : Math.round(disk / size)} |`,
-      );
-    });
+await benchmark(async () => {
+  const rows: Row[] = [];
+  for (const workload of WORKLOADS.filter(isWanted))
+    rows.push([workload.name, ...(await withMember((member) => costOf(member, workload)))]);
+  const sizedRows: Row[] = [];
+  for (const { name, fill: items, words } of SIZED.filter(isWanted))
+    for (const size of options.members)
+      await withMember(async (member, dir) => {
+        await fill(member.port, words[0] as string, size, items);
+        await sleep(SETTLE_MS);
+        const disk = Number.parseInt(String(execFileSync("du", ["-sb", join(dir, "kvstore-0", "state")])), 10);
+        const cost = await costOf(member, { words: ["-P", "4", "-r", String(size), ...words] });
+        sizedRows.push([name, fixed(size), ...cost, size < BATCH ? "" : Math.round(disk / size)]);
+      });
+  const threads = ["serving thread", "other threads"];
+  const sized = table(["changes of a collection", "members", ...threads, "bytes a member on disk"], sizedRows);
+  return [table(["µs of processor for one operation", ...threads], rows), ...(sizedRows.length > 0 ? [sized] : [])];
+});

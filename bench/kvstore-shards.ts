@@ -3,51 +3,35 @@
  * the CPU time of a write without shards, with one and with four. Each shard is one process here, without replicas, and
  * so is each node of Valkey, with `appendfsync always`.
  *
- *     npm run bench -- kvstore-shards [--keys 2000000] [--writes 200000] [--handovers 8]
+ *     npm run bench -- kvstore-shards [--keys 2000000] [--writes 200000] [--handovers 8] [--rounds 3]
  *
  * `VALKEY=` names Valkey's server, if it is not on the PATH.
  */
-import { type ChildProcess, fork, spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+
+import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs } from "node:util";
-import { eventually, freePort, poll, until } from "@coracle/testing";
+import { freePort, poll, until } from "@coracle/testing";
 import { Client } from "../systems/kvstore/dist/index.js";
 import { slotOf } from "../systems/kvstore/dist/shards/slot.js";
+import { defer, tempDir, withCleanup } from "./harness/cleanup.ts";
+import { alternate, pluck, type Timing, timed } from "./harness/measure.ts";
+import { parseOptions } from "./harness/options.ts";
+import { askProcess, cpuSeconds, findProgram, forkProcess, nextMessage, stopProcess } from "./harness/processes.ts";
+import { benchmark, fixed, type Row, spread, table } from "./harness/report.ts";
 import type { Report, Setup } from "./parts/kvstore-shard.js";
+import { DURABLE, startRedis } from "./parts/redis.ts";
 
-const { values: options } = parseArgs({
-  allowPositionals: true,
-  options: {
-    keys: { type: "string", default: "2000000" },
-    writes: { type: "string", default: "200000" },
-    handovers: { type: "string", default: "8" },
-  },
-});
+const options = parseOptions({ keys: 2_000_000, writes: 200_000, handovers: 8, rounds: 3 });
 const HOST = "127.0.0.1";
-const VALKEY = process.env.VALKEY ?? "valkey-server";
+const VALKEY = findProgram("valkey-server", "VALKEY");
+/** Each round starts new processes, so a warm-up would be of no use. */
+const ROUNDS = { rounds: options.rounds, warmUp: 0 };
 const VALUE = "v".repeat(100);
 const PIPELINE = 1000;
 const TIMEOUT_MS = 200_000;
-const dir = mkdtempSync(join(tmpdir(), "kvstore-shards-"));
-const running = new Set<ChildProcess>();
 const connect = (port: number): Promise<Client> => Client.open({ host: HOST, port, timeoutMs: TIMEOUT_MS });
 const keysOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `key:${i}`);
-const median = (numbers: readonly number[]): number => numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? 0;
-
-/** Of all threads. Linux counts hundredths of a second. */
-function cpuSeconds(): number {
-  const fields = [...running].map(({ pid }) => readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]?.split(" "));
-  return fields.reduce((sum, of) => sum + Number(of?.[11]) + Number(of?.[12]), 0) / 100;
-}
-
-async function stopAll(): Promise<void> {
-  await Promise.all([...running].map((child) => child.kill("SIGKILL") && once(child, "exit")));
-  running.clear();
-}
 
 async function write(port: number, keys: readonly string[]): Promise<void> {
   await using client = await connect(port);
@@ -65,26 +49,23 @@ async function fill(port: number, keys: readonly string[]): Promise<void> {
 async function startShards(count: number) {
   const ports: [number, number][] = [];
   for (let shard = 0; shard < count; shard++) ports.push([await freePort(), await freePort()]);
-  const folder = mkdtempSync(join(dir, "store-"));
+  const folder = tempDir();
   const members = ports.map((_, shard) => {
     const setup: Setup = { shard, ports, dir: join(folder, String(shard)) };
-    return fork(new URL("./parts/kvstore-shard.js", import.meta.url), [JSON.stringify(setup)]);
+    return forkProcess(new URL("./parts/kvstore-shard.js", import.meta.url), [JSON.stringify(setup)]);
   });
-  for (const member of members) running.add(member);
-  await Promise.all(members.map((member) => once(member, "message")));
-  const tell = async (wanted: number): Promise<Report> => {
-    const answers = members.map((member) => member.send(wanted) && once(member, "message"));
-    return ((await Promise.all(answers))[0] as [Report])[0];
-  };
+  // A clean stop would first write all changes to the data file.
+  defer(() => Promise.all(members.map((member) => stopProcess(member, "SIGKILL"))));
+  await Promise.all(members.map(nextMessage));
+  const tell = async (wanted: number): Promise<Report> =>
+    (await Promise.all(members.map((member) => askProcess<Report>(member, wanted))))[0] as Report;
   const reach = (wanted: number, isThere = ({ progress }: Report) => progress.isBalanced): Promise<Report> =>
     poll(() => sleep(50).then(() => tell(wanted)), isThere, TIMEOUT_MS);
-  return { portOf: (shard: number): number => ports[shard]?.[0] ?? 0, reach };
-}
-
-async function timed(name: string, work: () => Promise<unknown>): Promise<void> {
-  const [began, cpu] = [performance.now(), cpuSeconds()];
-  await work();
-  console.log(`| ${name} | ${((performance.now() - began) / 1000).toFixed(2)} | ${(cpuSeconds() - cpu).toFixed(2)} |`);
+  return {
+    portOf: (shard: number): number => ports[shard]?.[0] ?? 0,
+    reach,
+    readCpu: () => cpuSeconds(members.map(({ pid = 0 }) => pid)),
+  };
 }
 
 function checkMoved(arrived: unknown, keys: readonly string[]): void {
@@ -92,36 +73,42 @@ function checkMoved(arrived: unknown, keys: readonly string[]): void {
   if (arrived !== expected) throw new RangeError(`The target has ${arrived} keys instead of ${expected}.`);
 }
 
-async function moveInKvstore(keys: readonly string[]): Promise<void> {
-  const { portOf, reach } = await startShards(2);
+/** The time of each step of a move, by its name. */
+type Steps = Record<string, Timing>;
+
+async function moveInKvstore(keys: readonly string[]): Promise<Steps> {
+  const { portOf, reach, readCpu } = await startShards(2);
   await fill(portOf(0), keys);
   await reach(1);
   // A long read waits until all changes are in the data file.
   await using client = await connect(portOf(0));
   await client.call("KEYS", "none*");
-  await timed("kvstore, until the target serves", () => reach(2, ({ progress }) => progress.shards[1]?.slots === 8192));
-  await timed("kvstore, then until the source has removed them", () => reach(2));
-  const { pausesMs } = (await reach(2)).progress;
-  console.log(`| kvstore, of the first: from freeze to accept | ${(Math.max(...pausesMs) / 1000).toFixed(2)} | |`);
+  const moved = await timed(() => reach(2, ({ progress }) => progress.shards[1]?.slots === 8192), readCpu);
+  const removed = await timed(() => reach(2), readCpu);
+  const frozen = { seconds: Math.max(...removed.result.progress.pausesMs) / 1000, cpuSeconds: Number.NaN };
   await using target = await connect(portOf(1));
   checkMoved(await target.call("DBSIZE"), keys);
+  return {
+    "kvstore, until the target serves": moved,
+    "kvstore, then until the source has removed them": removed,
+    "kvstore, of the first: from freeze to accept": frozen,
+  };
 }
 
-async function moveInValkey(keys: readonly string[]): Promise<void> {
-  const start = async (name: string) => {
-    const [port, busPort] = [await freePort(), await freePort()];
-    mkdirSync(join(dir, name));
-    const settings = { bind: HOST, port, "cluster-port": busPort, "cluster-enabled": "yes", dir: join(dir, name) };
-    const durable = { appendonly: "yes", appendfsync: "always", "auto-aof-rewrite-percentage": 0, save: "" };
-    const flags = Object.entries({ ...settings, ...durable }).flatMap(([flag, value]) => [`--${flag}`, `${value}`]);
-    const server = spawn(VALKEY, flags, { stdio: "ignore" });
-    running.add(server);
-    const client = await eventually(() => connect(port));
-    if (!String(await client.call("INFO", "server")).includes(`process_id:${server.pid}\r`))
-      throw new RangeError(`Another program listens on port ${port}.`);
-    return { port, busPort, client, id: String(await client.call("CLUSTER", "MYID")) };
+async function moveInValkey(keys: readonly string[]): Promise<Steps> {
+  const start = async () => {
+    const busPort = await freePort();
+    const settings = {
+      ...DURABLE,
+      "auto-aof-rewrite-percentage": 0,
+      "cluster-enabled": "yes",
+      "cluster-port": busPort,
+    };
+    const { port, pid } = await startRedis(settings, VALKEY);
+    const client = await connect(port);
+    return { port, busPort, pid, client, id: String(await client.call("CLUSTER", "MYID")) };
   };
-  const [source, target] = [await start("source"), await start("target")];
+  const [source, target] = [await start(), await start()];
   await source.client.call("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
   await source.client.call("CLUSTER", "MEET", HOST, `${target.port}`, `${target.busPort}`);
   for (const { client } of [source, target])
@@ -133,15 +120,32 @@ async function moveInValkey(keys: readonly string[]): Promise<void> {
     await sleep(50);
     return /myself.* 8192-16383/.test(String(await target.client.call("CLUSTER", "NODES")));
   };
-  await timed("Valkey, until the target serves", async () => {
+  const move = async (): Promise<void> => {
     await source.client.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "8192", "16383", "NODE", target.id);
     await until(hasMoved, "Valkey's move", TIMEOUT_MS);
-  });
+  };
+  const moved = await timed(move, () => cpuSeconds([source.pid, target.pid]));
   checkMoved(await target.client.call("DBSIZE"), keys);
+  return { "Valkey, until the target serves": moved };
+}
+
+async function moves(keys: readonly string[]): Promise<string> {
+  const hasValkey = VALKEY && /v=(9|\d\d)\./.test(String(spawnSync(VALKEY, ["--version"]).stdout));
+  const contenders = hasValkey ? [moveInKvstore, moveInValkey] : [moveInKvstore];
+  const results = await alternate(contenders, ROUNDS, (move) => withCleanup(() => move(keys)));
+  const rows = results.flatMap((rounds) =>
+    Object.entries(rounds[0] ?? {}).map(([step, first]): Row => {
+      const timings = pluck(rounds, step);
+      const cpu = Number.isNaN(first.cpuSeconds) ? "" : spread(pluck(timings, "cpuSeconds"), 2);
+      return [step, spread(pluck(timings, "seconds"), 2), cpu];
+    }),
+  );
+  if (!hasValkey) rows.push(["Valkey 9 was not found", "", ""]);
+  return table([`half of ${fixed(keys.length)} keys of 100 bytes move`, "seconds", "CPU seconds"], rows);
 }
 
 /** Moves the slots there and back, while a client writes to one of them. */
-async function pauses(handovers: number): Promise<void> {
+async function pauses(handovers: number): Promise<string> {
   const { portOf, reach } = await startShards(2);
   await reach(1);
   await write(portOf(0), keysOf(20_000));
@@ -164,43 +168,37 @@ async function pauses(handovers: number): Promise<void> {
   isOver = true;
   await writing;
   const { pausesMs } = (await reach(1)).progress;
-  console.log(`\nFrom freeze to accept: median ${median(pausesMs)} ms (${pausesMs.join(", ")}).`);
-  console.log(
-    `The longest gap between a client's writes in each move: median ${median(gaps)} ms (${gaps.join(", ")}).`,
-  );
+  const rows = [
+    ["from freeze to accept", spread(pausesMs)],
+    ["the longest gap between a client's writes", spread(gaps)],
+  ];
+  return table([`in ${handovers} handovers`, "ms"], rows);
 }
 
 /** Each shard gets as many writes, so that all are equally warm and full. */
-async function costOfWrites(shards: number, writes: number): Promise<void> {
-  const { portOf, reach } = await startShards(Math.max(1, shards));
+async function costOfWrites(shards: number, writes: number): Promise<number> {
+  const { portOf, reach, readCpu } = await startShards(Math.max(1, shards));
   const whole = [{ first: 0, last: 16_383, shard: 0 }];
   const claims = shards === 0 ? whole : (await reach(shards)).claims;
   const keys = keysOf(writes * Math.max(1, shards));
   const slots = keys.map((key) => slotOf(Buffer.from(key)));
-  const cpu = cpuSeconds();
+  const cpu = readCpu();
   for (const { first, last, shard } of claims) {
     const own = keys.filter((_, i) => first <= (slots[i] as number) && (slots[i] as number) <= last);
     await write(portOf(shard), own);
   }
-  console.log(`| ${shards || "not set"} | ${((1e6 * (cpuSeconds() - cpu)) / keys.length).toFixed(1)} |`);
+  return (1e6 * (readCpu() - cpu)) / keys.length;
 }
 
-try {
-  const keys = keysOf(Number(options.keys));
-  const hasValkey = /v=(9|\d\d)\./.test(String(spawnSync(VALKEY, ["--version"]).stdout));
-  if (keys.length > 0) {
-    console.log(`| half of ${keys.length} keys of 100 bytes move | seconds | CPU seconds |\n|---|---|---|`);
-    await moveInKvstore(keys).finally(stopAll);
-    if (hasValkey) await moveInValkey(keys).finally(stopAll);
-    else console.log("| Valkey 9 was not found | | |");
-  }
-  if (Number(options.handovers) > 0) await pauses(Number(options.handovers)).finally(stopAll);
-  if (Number(options.writes) > 0) {
-    console.log("\n| SHARDS | µs of CPU time for a SET |\n|---|---|");
-    for (const shards of [0, 1, 4]) await costOfWrites(shards, Number(options.writes)).finally(stopAll);
-  }
-} finally {
-  await stopAll();
-  rmSync(dir, { recursive: true, force: true });
-}
-process.exit(0);
+await benchmark(async () => {
+  const page = [
+    "Each shard is one process without replicas, and so is each node of Valkey, with `appendfsync always`.",
+  ];
+  if (options.keys > 0) page.push(await moves(keysOf(options.keys)));
+  if (options.handovers > 0) page.push(await withCleanup(() => pauses(options.handovers)));
+  if (options.writes === 0) return page;
+  const counts = [0, 1, 4];
+  const costs = await alternate(counts, ROUNDS, (shards) => withCleanup(() => costOfWrites(shards, options.writes)));
+  const rows = counts.map((shards, i) => [shards || "not set", spread(costs[i] ?? [], 1)]);
+  return [...page, table(["SHARDS", "µs of CPU time for a SET"], rows)];
+});

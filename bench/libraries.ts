@@ -5,10 +5,10 @@
  *
  * Rounds alternate between the contenders. A figure is the median of their CPU time for one call.
  */
+
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { loadavg } from "node:os";
 import { join, resolve } from "node:path";
 import { Transaction } from "@scure/btc-signer";
 import protobufjs from "protobufjs";
@@ -18,13 +18,13 @@ import { globalsFor } from "../systems/kvstore/dist/lua/globals.js";
 import { Machine } from "../systems/kvstore/dist/lua/machine.js";
 import { MAX_MESSAGES } from "../systems/whitewater/dist/etcd/grpc.js";
 import { putRequest, rangeResponse, txnRequest } from "../systems/whitewater/dist/proto/kv.js";
-import { publish, type Row, table } from "./parts/report.js";
+import { alternate, median } from "./harness/measure.ts";
+import { benchmark, type Row, spread, table } from "./harness/report.ts";
 
 const folder = process.env.LIBRARIES;
 assert(folder, "Set LIBRARIES to a folder in which wasmoon, fengari and @bufbuild/protobuf are installed.");
 const library = createRequire(join(resolve(folder), "index.js"));
 const rounds = Number(process.argv[2] ?? 7);
-const loadBefore = loadavg()[0] ?? 0;
 
 type Work = () => unknown;
 
@@ -41,11 +41,10 @@ function microsPerCall(work: Work): number {
 }
 
 /** `comparable` makes the results alike, which must then be equal. The first round only warms up. */
-function race(name: string, contenders: readonly Work[], comparable = (result: unknown): unknown => result): Row {
+async function race(name: string, contenders: readonly Work[], comparable = (result: unknown) => result): Promise<Row> {
   for (const work of contenders) assert.deepEqual(comparable(work()), comparable(contenders[0]?.()), name);
-  const all = Array.from({ length: rounds + 1 }, () => contenders.map(microsPerCall)).slice(1);
-  const medians = contenders.map((_, i) => all.map((round) => round[i] ?? 0).sort((a, b) => a - b)[rounds >> 1] ?? 0);
-  return [name, ...medians.map((micros) => Number(micros.toPrecision(3)))];
+  const results = await alternate(contenders, { rounds }, microsPerCall);
+  return [name, ...results.map((micros) => spread(micros, median(micros) < 100 ? 2 : 0))];
 }
 
 const hex = (bytes: unknown): string => Buffer.from(bytes as Uint8Array).toString("hex");
@@ -104,7 +103,10 @@ async function luaTables(): Promise<string[]> {
   const calls = "local key = 'job:' .. 17 call('GET', key) call('INCR', key) return call('TTL', key)";
   const loop =
     "local t, n = {}, 0 for i = 1, 10000 do t[i] = i % 7 end for i = 1, #t do n = n + t[i] end return n .. ''";
-  const speeds = [race("three calls", await contenders(calls)), race("a loop over 10,000", await contenders(loop))];
+  const speeds = [
+    await race("three calls", await contenders(calls)),
+    await race("a loop over 10,000", await contenders(loop)),
+  ];
   const answers: Row[] = [];
   for (const expression of ["'job:' .. 10 / 2", "type(unpack)"])
     answers.push([`\`${expression}\``, ...(await contenders(`return ${expression}`)).map((work) => String(work()))]);
@@ -132,14 +134,14 @@ function bufRegistry(types: readonly protobufjs.Type[]): { getMessage(name: stri
   );
 }
 
-function protobufTable(): string {
+async function protobufTable(): Promise<string> {
   const root = new protobufjs.Root();
   for (const name of ["kv", "auth", "rpc"])
     protobufjs.parse(readFileSync(new URL(`../systems/whitewater/proto/${name}.proto`, import.meta.url), "utf8"), root);
   const { fromBinary, toBinary } = library("@bufbuild/protobuf");
   const names = ["PutRequest", "RangeResponse", "ResponseHeader", "KeyValue"];
   const registry = bufRegistry(names.map((name) => root.resolveAll().lookupType(name)));
-  const both = <T>(name: string, ours: typeof putRequest | typeof rangeResponse, draft: T): Row => {
+  const both = <T>(name: string, ours: typeof putRequest | typeof rangeResponse, draft: T): Promise<Row> => {
     const bytes = ours.encode(draft as never);
     const type = root.lookupType(ours.name);
     const schema = registry.getMessage(type.name);
@@ -157,19 +159,20 @@ function protobufTable(): string {
     () => assert.throws(() => txnRequest.decode(flood, MAX_MESSAGES)),
     () => void root.lookupType("TxnRequest").decode(flood),
   ];
-  const bounded = [...race("750,000 empty operations, until they can be refused", refusing), ""];
+  const bounded = [...(await race("750,000 empty operations, until they can be refused", refusing)), ""];
   return table(
     ["Protocol Buffers, decoded and encoded, µs", "ours", "protobufjs", "@bufbuild/protobuf"],
     [
-      both("a put of 256 bytes", putRequest, row),
-      both("a range of 100 keys", rangeResponse, { kvs, count: 100 }),
+      await both("a put of 256 bytes", putRequest, row),
+      await both("a range of 100 keys", rangeResponse, { kvs, count: 100 }),
       bounded,
     ],
   );
 }
 
-function psbtTable(): string {
-  const rows = [2, 1000].map((count) => {
+async function psbtTable(): Promise<string> {
+  const rows: Row[] = [];
+  for (const count of [2, 1000]) {
     const inputs = Array.from({ length: count }, (_, index) => ({
       prevout: { hash: Buffer.alloc(32, 1), index },
       script: Buffer.alloc(0),
@@ -179,9 +182,14 @@ function psbtTable(): string {
     const outputs = [{ value: 1000, script: Buffer.from([0, 20, ...Buffer.alloc(20, 3)]) }];
     const bytes = encodePsbt(createPsbt({ version: 2, inputs, outputs, lockTime: 0 }));
     const contenders = [() => encodePsbt(decodePsbt(bytes)), () => Transaction.fromPSBT(bytes).toPSBT(0)];
-    return race(`${count} inputs`, contenders, hex);
-  });
+    rows.push(await race(`${count} inputs`, contenders, hex));
+  }
   return table(["PSBT, decoded and encoded, µs", "ours", "@scure/btc-signer"], rows);
 }
 
-publish("libraries", "npm run bench -- libraries", loadBefore, [...(await luaTables()), protobufTable(), psbtTable()]);
+await benchmark(async () => [
+  `CPU time for one call, ${rounds} rounds.`,
+  ...(await luaTables()),
+  await protobufTable(),
+  await psbtTable(),
+]);

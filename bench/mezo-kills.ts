@@ -5,13 +5,11 @@
  *
  *     npm run bench -- mezo-kills [--kills 100] [--seed 1]      # Ctrl-C ends it earlier and prints the result
  */
-import { type ChildProcess, fork } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+
+import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { parseArgs } from "node:util";
-import { freePort } from "@coracle/testing";
+import { setTimeout as sleep } from "node:timers/promises";
+import { freePorts } from "@coracle/testing";
 import { nodeIdOf, watchValidators } from "../packages/bft/dist/index.js";
 import { addressOfKey, fromHex, signTransaction, toHex } from "../packages/evm/dist/index.js";
 import { Random } from "../packages/sim/dist/index.js";
@@ -21,6 +19,9 @@ import type { Genesis } from "../systems/mezo/dist/genesis/types.js";
 import { consensusKeyBech32, operatorBech32 } from "../systems/mezo/dist/keys/bech32.js";
 import { keyFromSeed } from "../systems/mezo/dist/keys/node-keys.js";
 import { openNode } from "../systems/mezo/dist/node/open.js";
+import { defer, tempDir, withCleanup } from "./harness/cleanup.ts";
+import { parseOptions } from "./harness/options.ts";
+import { forkProcess, stopProcess } from "./harness/processes.ts";
 
 const SIZE = 5;
 const CHAIN = "mezo_31611-1";
@@ -91,10 +92,8 @@ async function serve(index: number, dir: string, ports: readonly number[]): Prom
   tell();
 }
 
-const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
-
 class Soak {
-  readonly #dir = mkdtempSync(join(tmpdir(), "mezo-kills-"));
+  readonly #dir = tempDir();
   readonly #ports: readonly number[];
   readonly #children: ChildProcess[] = [];
   readonly #heights: number[] = Array.from({ length: SIZE }, () => 0);
@@ -111,21 +110,18 @@ class Soak {
 
   start(index: number): void {
     const args = ["--serve", String(index), join(this.#dir, String(index)), ...this.#ports.map(String)];
-    const child = fork(fileURLToPath(import.meta.url), args);
-    child.on("message", (told: Chain | { height: number; transactions: readonly string[] }) => {
-      if ("hashes" in told) this.#answers[index] = told;
-      else this.#note(index, told.height, told.transactions);
+    const child = forkProcess(new URL(import.meta.url), args);
+    child.on("message", (message: Chain | { height: number; transactions: readonly string[] }) => {
+      if ("hashes" in message) this.#answers[index] = message;
+      else this.#note(index, message.height, message.transactions);
     });
     this.#children[index] = child;
   }
 
   /** Kills the validator with SIGKILL and restarts it with the same data. */
   async kill(index: number): Promise<void> {
-    const child = this.#children[index] as ChildProcess;
-    const ended = new Promise((resolve) => child.once("exit", resolve));
     this.#heights[index] = 0;
-    child.kill("SIGKILL");
-    await ended;
+    await stopProcess(this.#children[index] as ChildProcess, "SIGKILL");
     this.start(index);
   }
 
@@ -162,7 +158,7 @@ class Soak {
   }
 
   /** Whether at least this many validators have reached the newest block. */
-  isWell(count: number): boolean {
+  areCaughtUp(count: number): boolean {
     return this.#heights.filter((height) => height >= this.#best - 1).length >= count;
   }
 
@@ -173,13 +169,8 @@ class Soak {
   async chains(): Promise<readonly Chain[]> {
     this.#answers.length = 0;
     for (const child of this.#children) child.send({ ask: "chain" });
-    while (this.#answers.filter(Boolean).length < SIZE) await pause(50);
+    while (this.#answers.filter(Boolean).length < SIZE) await sleep(50);
     return this.#answers as readonly Chain[];
-  }
-
-  stop(): void {
-    for (const child of this.#children) child.kill("SIGKILL");
-    rmSync(this.#dir, { recursive: true, force: true });
   }
 }
 
@@ -198,12 +189,11 @@ function problemsOf(chains: readonly Chain[], payments: number, twice: number): 
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({ options: { kills: { type: "string" }, seed: { type: "string" } } });
-  const kills = Number(values.kills ?? 100);
-  const random = new Random(Number(values.seed ?? 1));
-  const ports = await Promise.all(Array.from({ length: SIZE }, freePort));
+  const { kills, seed } = parseOptions({ kills: 100, seed: 1 });
+  const random = new Random(seed);
+  const ports = await freePorts(SIZE);
   const soak = new Soak(ports);
-  const witness = watchValidators({
+  const monitor = watchValidators({
     chainId: CHAIN,
     validators: validators.map(({ validatorKey }) => hexOf(validatorKey.publicKey)),
     peers: ports.map((_, index) => idOf(index)),
@@ -214,48 +204,44 @@ async function main(): Promise<void> {
   });
   let isPaying = true;
   const payments = setInterval(() => soak.pay(isPaying), 500);
-  const until = async (isSo: () => boolean): Promise<void> => {
-    while (!isSo()) await pause(50);
+  const until = async (condition: () => boolean): Promise<void> => {
+    while (!condition()) await sleep(50);
   };
-  try {
-    await until(() => soak.height > 1 && soak.isWell(SIZE));
-    const begun = performance.now();
-    let done = 0;
-    // After Ctrl-C, stop killing and print the result.
-    let isEnough = false;
-    process.once("SIGINT", () => {
-      isEnough = true;
-    });
-    while (done < kills && !isEnough) {
-      // Usually kill one validator while the others continue. Sometimes kill so many that no block can be decided, or
-      // all.
-      const count = Math.min(kills - done, random.pick([1, 1, 1, 1, 2, 3, SIZE]));
-      const order = validators.map((_, index) => ({ index, at: random.next() })).sort((a, b) => a.at - b.at);
-      await Promise.all(order.slice(0, count).map(({ index }) => soak.kill(index)));
-      done += count;
-      const { height } = soak;
-      await until(() => soak.height > height + 1 && soak.isWell(SIZE - 1));
-      await pause(random.int(1000));
-      process.stderr.write(`${done} of ${kills} killed, block ${soak.height}\n`);
-    }
-    isPaying = false;
-    await until(() => soak.waiting === 0 && soak.isWell(SIZE));
-    await pause(2000);
-    const chains = await soak.chains();
-    const heard = [...witness.heard.values()].reduce((sum, own) => sum + own, 0);
-    const problems = problemsOf(chains, soak.nonce, witness.contradictions.length);
-    process.stdout.write(
-      `${done} kills in ${Math.round((performance.now() - begun) / 1000)} s: ${soak.height} blocks, ${soak.nonce} payments, ${heard} signatures heard, ` +
-        `longest pause ${(soak.longestPauseMs / 1000).toFixed(1)} s\n${problems.join("\n") || "no fork, no double signature, each payment there once"}\n`,
-    );
-    process.exitCode = problems.length > 0 ? 1 : 0;
-  } finally {
-    clearInterval(payments);
-    await witness.stop();
-    soak.stop();
+  defer(() => monitor.stop());
+  defer(() => clearInterval(payments));
+  await until(() => soak.height > 1 && soak.areCaughtUp(SIZE));
+  const begun = performance.now();
+  let done = 0;
+  // After Ctrl-C, stop killing and print the result.
+  let isInterrupted = false;
+  process.once("SIGINT", () => {
+    isInterrupted = true;
+  });
+  while (done < kills && !isInterrupted) {
+    // Usually kill one validator while the others continue. Sometimes kill so many that no block can be decided, or
+    // all.
+    const count = Math.min(kills - done, random.pick([1, 1, 1, 1, 2, 3, SIZE]));
+    const order = validators.map((_, index) => ({ index, at: random.next() })).sort((a, b) => a.at - b.at);
+    await Promise.all(order.slice(0, count).map(({ index }) => soak.kill(index)));
+    done += count;
+    const { height } = soak;
+    await until(() => soak.height > height + 1 && soak.areCaughtUp(SIZE - 1));
+    await sleep(random.int(1000));
+    process.stderr.write(`${done} of ${kills} killed, block ${soak.height}\n`);
   }
+  isPaying = false;
+  await until(() => soak.waiting === 0 && soak.areCaughtUp(SIZE));
+  await sleep(2000);
+  const chains = await soak.chains();
+  const heard = [...monitor.heard.values()].reduce((sum, own) => sum + own, 0);
+  const problems = problemsOf(chains, soak.nonce, monitor.contradictions.length);
+  process.stdout.write(
+    `${done} kills in ${Math.round((performance.now() - begun) / 1000)} s: ${soak.height} blocks, ${soak.nonce} payments, ${heard} signatures heard, ` +
+      `longest pause ${(soak.longestPauseMs / 1000).toFixed(1)} s\n${problems.join("\n") || "no fork, no double signature, each payment there once"}\n`,
+  );
+  process.exitCode = problems.length > 0 ? 1 : 0;
 }
 
 const [flag, index, dir, ...ports] = process.argv.slice(2);
 if (flag === "--serve") await serve(Number(index), dir as string, ports.map(Number));
-else await main();
+else await withCleanup(main);

@@ -2,90 +2,59 @@
  * Runs mezo's validators on this machine, each as a process. Measures what the idle chain costs, how long it takes
  * until a transfer is final, and how many transfers are possible per second. Run: npm run bench -- mezo
  *
- *     npm run bench -- mezo [--validators 5] [--transfers 20000] [--samples 10] [--idle 20]
+ *     npm run bench -- mezo [--validators 5] [--transfers 20000] [--samples 10] [--idle 20] [--rounds 3]
  *
  * The first chain has the same settings as `coracle up mezo`. There, the pause between blocks and the gas limit of a
  * block determine the rate. The second chain has neither limit, and shows what the processors can do.
  */
-import { mkdtempSync, rmSync } from "node:fs";
-import { loadavg, tmpdir } from "node:os";
-import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
-import { parseArgs } from "node:util";
-import { randomAccounts } from "../packages/evm/dist/index.js";
-import { startValidators, type Validators } from "./mezo/validators.js";
-import { cpuMicros, residentMb } from "./parts/cluster.js";
-import { publish, type Row, table } from "./parts/report.js";
-import { sendAll, signTransfer, timeToFinal } from "./parts/transfers.js";
 
-const { values } = parseArgs({
-  allowPositionals: true,
-  options: {
-    validators: { type: "string", default: "5" },
-    transfers: { type: "string", default: "20000" },
-    samples: { type: "string", default: "10" },
-    idle: { type: "string", default: "20" },
-  },
-});
-const [validators, transfers, samples, idle] = [
-  Number(values.validators),
-  Number(values.transfers),
-  Number(values.samples),
-  Number(values.idle),
-];
+import { setTimeout as sleep } from "node:timers/promises";
+import { randomAccounts } from "../packages/evm/dist/index.js";
+import { withCleanup } from "./harness/cleanup.ts";
+import { alternate, pluck } from "./harness/measure.ts";
+import { parseOptions } from "./harness/options.ts";
+import { residentMb } from "./harness/processes.ts";
+import { benchmark, spread, table } from "./harness/report.ts";
+import { startValidators } from "./mezo/validators.js";
+import { idlePercent, sendAll, signTransfer, signTransfers, timeToFinal } from "./parts/transfers.js";
+
+const options = parseOptions({ validators: 5, transfers: 20_000, samples: 10, idle: 20, rounds: 3 });
+const { validators, transfers, samples, idle, rounds } = options;
 const PAYERS = 20;
 const SETTLE_MS = 30_000;
 const CHAIN_ID = 31_611n;
-const loadBefore = loadavg()[0] ?? 0;
 
-const cpuSeconds = ({ pids }: Validators): number => pids.reduce((sum, pid) => sum + cpuMicros(pid), 0) / 1e6;
+const CHAINS = [{ name: "as it comes" }, { name: "without bounds", blockGas: 500_000_000, pause: 0 }];
 
-async function measure(what: string, limits: { readonly blockGas?: number; readonly pause?: number }): Promise<Row> {
-  const dir = mkdtempSync(join(tmpdir(), "mezo-bench-"));
+async function measure(limits: (typeof CHAINS)[number]) {
   const [single, ...payers] = randomAccounts(PAYERS + 1);
   if (!single) throw new RangeError("no account");
-  const each = Math.ceil(transfers / PAYERS);
-  const signed = payers.map((payer) =>
-    Array.from({ length: each }, (_, nonce) => signTransfer(payer, nonce, CHAIN_ID)),
-  );
-  let chain: Validators | undefined;
-  try {
-    chain = await startValidators({ dir: join(dir, "chain"), validators, payers: [single, ...payers], ...limits });
-    // For the first half minute, the processes compile what they run. An idle chain does not.
-    await delay(SETTLE_MS);
-    const before = cpuSeconds(chain);
-    await delay(idle * 1000);
-    const idleShare = (cpuSeconds(chain) - before) / idle;
-    const times: number[] = [];
-    for (let nonce = 0; nonce < samples; nonce++) {
-      // Send at a random moment between two blocks, as people do.
-      await delay(Math.random() * 1000);
-      times.push(await timeToFinal(chain.urls[nonce % validators] as string, signTransfer(single, nonce, CHAIN_ID)));
-    }
-    times.sort((a, b) => a - b);
-    const spent = cpuSeconds(chain);
-    const seconds = await sendAll(chain.urls, signed);
-    const cpu = ((cpuSeconds(chain) - spent) * 1e6) / (each * PAYERS);
-    return [
-      what,
-      `${(idleShare * 100).toFixed(1)} %`,
-      `${Math.round(times[times.length >> 1] ?? 0)} ms`,
-      `${Math.round(times.at(-1) ?? 0)} ms`,
-      Math.round((each * PAYERS) / seconds),
-      `${Math.round(cpu)} µs`,
-      `${Math.max(...chain.pids.map(residentMb))} MB`,
-    ];
-  } finally {
-    await chain?.stop();
-    rmSync(dir, { recursive: true, force: true });
+  const signed = signTransfers(payers, transfers, CHAIN_ID);
+  const { urls, pids } = await startValidators({ validators, payers: [single, ...payers], ...limits });
+  // For the first half minute, the processes compile what they run. An idle chain does not.
+  await sleep(SETTLE_MS);
+  const idleCpu = await idlePercent(pids, idle);
+  const finalMs: number[] = [];
+  for (let nonce = 0; nonce < samples; nonce++) {
+    // Send at a random moment between two blocks, as people do.
+    await sleep(Math.random() * 1000);
+    finalMs.push(await timeToFinal(urls[nonce % validators] as string, signTransfer(single, nonce, CHAIN_ID)));
   }
+  return { idleCpu, finalMs, ...(await sendAll(urls, pids, signed)), maxMb: Math.max(...pids.map(residentMb)) };
 }
 
-const rows = [await measure("as it comes", {}), await measure("without bounds", { blockGas: 500_000_000, pause: 0 })];
-publish("mezo", `npm run bench -- mezo ${process.argv.slice(2).join(" ")}`.trim(), loadBefore, [
-  `${validators} validators, one process each, and the client that sends ${transfers} transfers, all on this machine. Processor time is that of all validators together; 100 % is one core.`,
-  table(
-    ["", "idle", "sent to final, median", "longest", "transfers/s", "processor time of each", "largest process"],
-    rows,
-  ),
-]);
+await benchmark(async () => {
+  const results = await alternate(CHAINS, { rounds, warmUp: 0 }, (chain) => withCleanup(() => measure(chain)));
+  const rows = results.map((runs, i) => [
+    CHAINS[i]!.name,
+    spread(pluck(runs, "idleCpu"), 1),
+    spread(pluck(runs, "finalMs").flat()),
+    spread(pluck(runs, "perSecond")),
+    spread(pluck(runs, "micros")),
+    spread(pluck(runs, "maxMb")),
+  ]);
+  return [
+    `${validators} validators, one process each, and the client that sends ${transfers} transfers, all on this machine. Each of ${rounds} rounds has a new chain. CPU time is that of all validators together; 100 % is one core.`,
+    table(["", "idle, %", "sent to final, ms", "transfers/s", "CPU µs each", "largest process, MB"], rows),
+  ];
+});

@@ -4,152 +4,101 @@
  * a block each second and receives the same transfers; it must be on the PATH, or its command in the variable ANVIL.
  * Run: npm run bench -- mojave
  *
- *     npm run bench -- mojave [--transfers 20000] [--idle 20]
+ *     npm run bench -- mojave [--transfers 20000] [--idle 20] [--rounds 3]
  */
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { loadavg, tmpdir } from "node:os";
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { parseArgs } from "node:util";
-import { freePort } from "@coracle/testing";
-import { type DevelopmentAccount, randomAccounts, toHex } from "../packages/evm/dist/index.js";
-import { cpuMicros, ended, residentMb } from "./parts/cluster.js";
-import { ask } from "./parts/ethereum.js";
-import { publish, type Row, table } from "./parts/report.js";
-import { sendAll, signTransfer } from "./parts/transfers.js";
 
-const { values } = parseArgs({
-  allowPositionals: true,
-  options: { transfers: { type: "string", default: "20000" }, idle: { type: "string", default: "20" } },
-});
-const [transfers, idle] = [Number(values.transfers), Number(values.idle)];
+import { once } from "node:events";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { eventually, freePort, root } from "@coracle/testing";
+import { type DevelopmentAccount, randomAccounts, toHex } from "../packages/evm/dist/index.js";
+import { withCleanup } from "./harness/cleanup.ts";
+import { alternate, pluck } from "./harness/measure.ts";
+import { parseOptions } from "./harness/options.ts";
+import { processTree, residentMb, startProcess } from "./harness/processes.ts";
+import { benchmark, spread, table } from "./harness/report.ts";
+import { type BenchCluster, podProcesses, startBenchCluster } from "./parts/cluster.ts";
+import { ask } from "./parts/ethereum.js";
+import { idlePercent, sendAll, signTransfers } from "./parts/transfers.js";
+
+const { transfers, idle, rounds } = parseOptions({ transfers: 20_000, idle: 20, rounds: 3 });
 const PAYERS = 10;
 const CHAIN_ID = 1729n;
-const loadBefore = loadavg()[0] ?? 0;
-
-const root = fileURLToPath(new URL("..", import.meta.url));
-const home = mkdtempSync(join(tmpdir(), "mojave-bench-"));
-const env = { ...process.env, CORACLE_HOME: home, KUBECONFIG: join(home, "kubeconfig") };
-const kubectl = (...args: string[]): string =>
-  execFileSync("kubectl", ["-n", "1sixtech", ...args], { env, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] });
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** A server to measure, its processes, and accounts with coins on it. */
-interface Site {
+interface Target {
   readonly url: string;
   readonly pids: readonly number[];
   readonly payers: readonly DevelopmentAccount[];
 }
 
-async function measure(what: string, { url, pids, payers }: Site): Promise<Row> {
-  const cpuSeconds = () => pids.reduce((sum, pid) => sum + cpuMicros(pid), 0) / 1e6;
-  const idleFrom = cpuSeconds();
-  await sleep(idle * 1000);
-  const idleShare = (cpuSeconds() - idleFrom) / idle;
-  const idleMb = pids.map(residentMb).join(" + ");
-  const each = Math.ceil(transfers / payers.length);
-  const signed = payers.map((payer) =>
-    Array.from({ length: each }, (_, nonce) => signTransfer(payer, nonce, CHAIN_ID)),
-  );
-  const before = cpuSeconds();
-  const seconds = await sendAll([url], signed);
-  const micros = ((cpuSeconds() - before) * 1e6) / (each * payers.length);
-  return [
-    what,
-    `${(idleShare * 100).toFixed(1)} %`,
-    `${idleMb} MB`,
-    Math.round((each * payers.length) / seconds),
-    `${Math.round(micros)} µs`,
-  ];
+async function measure({ url, pids, payers }: Target) {
+  const idleCpu = await idlePercent(pids, idle);
+  const idleMb = pids.reduce((sum, pid) => sum + residentMb(pid), 0);
+  return { idleCpu, idleMb, ...(await sendAll([url], pids, signTransfers(payers, transfers, CHAIN_ID))) };
 }
 
-function processesBelow(ancestor: number): readonly number[] {
-  const parents = new Map<number, number>();
-  for (const name of readdirSync("/proc").filter((each) => /^\d+$/.test(each))) {
-    try {
-      // The format is PID (NAME) STATE PARENT ..., and the name may contain any characters.
-      const stat = readFileSync(`/proc/${name}/stat`, "utf8");
-      parents.set(Number(name), Number(stat.slice(stat.lastIndexOf(")")).split(" ")[2]));
-    } catch {
-      // The process has ended.
-    }
-  }
-  const isBelow = (pid = 0): boolean => pid > 1 && (parents.get(pid) === ancestor || isBelow(parents.get(pid)));
-  return [...parents.keys()].filter((pid) => isBelow(pid));
-}
-
-const runsSequencer = (pid: number): boolean => {
-  const [file = "", program = ""] = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
-  return /node$/.test(file) && program.endsWith("mojave-sequencer.js");
-};
-
-async function settled(count: number): Promise<string> {
+/** Resolves with the leader's name once there are `count` sequencers, all in sync. */
+async function waitForLeader(kubectl: BenchCluster["kubectl"], count: number): Promise<string> {
+  const holder = ["--ignore-not-found", "-o", "jsonpath={.spec.holderIdentity}"];
   for (;;) {
-    const pods = kubectl("get", "pods", "-l", "app=mojave-sequencer", "-o", "name").split("\n").filter(Boolean);
-    const leader = kubectl(
-      "get",
-      "lease",
-      "sequencer-leader",
-      "--ignore-not-found",
-      "-o",
-      "jsonpath={.spec.holderIdentity}",
-    );
+    const pods = (await kubectl("get", "pods", "-l", "app=mojave-sequencer", "-o", "name")).split("\n").filter(Boolean);
+    const leader = await kubectl("get", "lease", "sequencer-leader", ...holder);
     if (leader && pods.length === count) {
-      const members = JSON.parse(kubectl("exec", leader, "--", "mojave-sequencer", "members", "--json"));
+      const members = JSON.parse(await kubectl("exec", leader, "--", "mojave-sequencer", "members", "--json"));
       if (members.filter(({ isInSync }: { isInSync: boolean }) => isInSync).length === count) return leader;
     }
     await sleep(500);
   }
 }
 
-/** The running sequencers, and new accounts to which the leader has sent coins. */
-async function rollup(cluster: number, count: number): Promise<Site> {
-  const leader = await settled(count);
+async function startRollup(count: number): Promise<Target> {
+  const cluster = await startBenchCluster({});
+  const kubectl = (...args: string[]) => cluster.kubectl("-n", "1sixtech", ...args);
+  for (const file of ["namespace", "secret.sequencer", "rbac.sequencer", "service.sequencer", "deploy.sequencer"])
+    await kubectl("apply", "-f", join(root, `systems/mojave/k8s/${file}.yaml`));
+  await kubectl("scale", "statefulset/mojave-sequencer-deployment", `--replicas=${count}`);
+  const leader = await waitForLeader(kubectl, count);
   const payers = randomAccounts(PAYERS);
-  for (const { address } of payers) kubectl("exec", leader, "--", "mojave-sequencer", "pay", toHex(address), "100");
-  const ip = kubectl("get", "pod", leader, "-o", "jsonpath={.status.podIP}");
-  return { url: `http://${ip}:18545`, pids: processesBelow(cluster).filter(runsSequencer), payers };
+  for (const { address } of payers)
+    await kubectl("exec", leader, "--", "mojave-sequencer", "pay", toHex(address), "100");
+  const ip = await kubectl("get", "pod", leader, "-o", "jsonpath={.status.podIP}");
+  const pids = podProcesses(cluster, ([program = ""]) => program.endsWith("mojave-sequencer.js"));
+  return { url: `http://${ip}:18545`, pids, payers };
 }
 
-async function startAnvil(): Promise<{ readonly process: ChildProcess; readonly site: Site }> {
+async function startAnvil(): Promise<Target> {
   const port = await freePort();
   const options = ["--port", String(port), "--chain-id", String(CHAIN_ID), "--block-time", "1", "--silent"];
-  const server = spawn(process.env.ANVIL ?? "anvil", [...options, "--gas-limit", "150000000"], { stdio: "ignore" });
+  const server = startProcess(process.env.ANVIL ?? "anvil", [...options, "--gas-limit", "150000000"]);
   await once(server, "spawn");
   const url = `http://127.0.0.1:${port}`;
-  while (!(await ask(url, "eth_chainId").catch(() => undefined))) await sleep(100);
+  await eventually(() => ask(url, "eth_chainId"));
   const payers = randomAccounts(PAYERS);
   for (const { address } of payers) await ask(url, "anvil_setBalance", toHex(address), "0x56bc75e2d63100000");
   // The command that npm installs is a script, which starts the program as a child.
-  const pids = [server.pid as number, ...processesBelow(server.pid as number)];
-  return { process: server, site: { url, pids, payers } };
+  return { url, pids: processTree(server.pid as number), payers };
 }
 
-const daemon = spawn(process.execPath, [join(root, "packages/cli/dist/daemon.js"), "{}"], {
-  env,
-  stdio: ["ignore", "ignore", "ignore", "ipc"],
+const CONTENDERS = [
+  { name: "two in sync", start: () => startRollup(2) },
+  { name: "one alone", start: () => startRollup(1) },
+  { name: "anvil", start: startAnvil },
+];
+
+await benchmark(async () => {
+  const results = await alternate(CONTENDERS, { rounds, warmUp: 0 }, ({ start }) =>
+    withCleanup(() => start().then(measure)),
+  );
+  const rows = results.map((runs, i) => [
+    CONTENDERS[i]!.name,
+    spread(pluck(runs, "idleCpu"), 1),
+    spread(pluck(runs, "idleMb")),
+    spread(pluck(runs, "perSecond")),
+    spread(pluck(runs, "micros")),
+  ]);
+  return [
+    `A block each second. ${transfers} transfers in requests of 50, sent by a client on the same machine. Each of ${rounds} rounds has new processes. CPU time and memory are those of all processes together; 100 % is one core.`,
+    table(["", "idle, %", "memory, MB", "transfers/s", "CPU µs each"], rows),
+  ];
 });
-const rows: Row[] = [];
-try {
-  await new Promise((resolve, reject) => {
-    daemon.once("message", resolve);
-    daemon.once("exit", reject);
-  });
-  for (const file of ["namespace", "secret.sequencer", "rbac.sequencer", "service.sequencer", "deploy.sequencer"])
-    kubectl("apply", "-f", join(root, `systems/mojave/k8s/${file}.yaml`));
-  const cluster = daemon.pid as number;
-  rows.push(await measure("two in sync", await rollup(cluster, 2)));
-  kubectl("scale", "statefulset/mojave-sequencer-deployment", "--replicas=1");
-  rows.push(await measure("one alone", await rollup(cluster, 1)));
-  const anvil = await startAnvil();
-  rows.push(await measure("anvil", anvil.site).finally(() => ended(anvil.process)));
-} finally {
-  await ended(daemon);
-  rmSync(home, { recursive: true, force: true });
-}
-publish("mojave", `npm run bench -- mojave ${process.argv.slice(2).join(" ")}`.trim(), loadBefore, [
-  `A block each second. ${transfers} transfers in requests of 50, sent by a client on the same machine; processor time is that of all processes together, 100 % is one core.`,
-  table(["", "idle", "memory", "transfers/s", "processor time of each"], rows),
-]);

@@ -5,15 +5,16 @@
  * The pods do nothing (`sleep`), so the result shows the cluster's own cost: admission, scheduling, and the kubelet's
  * starts and status updates. There are as many nodes as the pods need, since a node takes 110 pods, as in Kubernetes.
  */
-import { loadavg } from "node:os";
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { cpuMicros, residentMb } from "./harness/processes.ts";
+import { benchmark, type Row, table } from "./harness/report.ts";
 import { connectTo, type Send } from "./parts/client.ts";
-import { cpuMicros, residentMb, startBenchCluster } from "./parts/cluster.ts";
-import { publish, type Row, table } from "./parts/report.ts";
+import { startBenchCluster } from "./parts/cluster.ts";
 
 const counts = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [50, 100, 200];
 const podsPerNode = 100;
 const pollMs = 50;
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 const pod = (index: number) => ({
   metadata: { name: `pod-${index}` },
@@ -62,17 +63,11 @@ async function measure(pid: number, api: Send, count: number): Promise<Row> {
 }
 
 const nodes = Math.ceil(Math.max(...counts) / podsPerNode);
-const loadBefore = loadavg()[0] ?? 0;
-const cluster = await startBenchCluster(nodes);
-try {
+await benchmark(async () => {
+  const cluster = await startBenchCluster({ nodes });
   const api = connectTo(cluster.url, cluster.token, 16);
   const rows: Row[] = [];
   for (const count of counts) rows.push(await measure(cluster.pid, api, count));
   const columns = ["pods", "created ms", "bound ms", "running ms", "cluster's CPU ms a pod", "resident MB"];
-  publish("pods", `npm run bench -- pods ${counts.join(" ")}`, loadBefore, [
-    `Pods created at once, on ${nodes} nodes:\n\n${table(columns, rows)}`,
-  ]);
-} finally {
-  await cluster.stop();
-}
-process.exit(0);
+  return [`Pods created at once, on ${nodes} nodes:`, table(columns, rows)];
+});

@@ -7,15 +7,16 @@
  * a busy machine the proxy's own CPU time says more than the rates, since a connection through the proxy needs three
  * processes to be scheduled instead of two.
  */
-import { type ChildProcess, fork } from "node:child_process";
+
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
-import { loadavg } from "node:os";
-import { fileURLToPath } from "node:url";
 import { addressPlan } from "../packages/cluster/dist/network/addresses.js";
 import { claimNetwork } from "../packages/cluster/dist/network/claim.js";
 import { startServiceProxy } from "../packages/cluster/dist/network/proxy/service-proxy.js";
-import { publish, type Row, table } from "./parts/report.ts";
+import { defer } from "./harness/cleanup.ts";
+import { alternate, inParallel, median, pluck, ratios, timed } from "./harness/measure.ts";
+import { cpuMicros, forkProcess, nextMessage } from "./harness/processes.ts";
+import { benchmark, fixed, type Row, spread, table } from "./harness/report.ts";
 
 interface Target {
   readonly host: string;
@@ -32,12 +33,11 @@ function serve(host: string): void {
   );
 }
 
-/** Runs the proxy of a cluster with one Service. Reports its CPU time when asked. */
+/** Runs the proxy of a cluster with one Service. */
 async function proxy(net: number): Promise<void> {
   const plan = addressPlan(net);
   const registry = oneService(plan.pods.at(0), plan.services.at(0));
   await startServiceProxy({ registry, plan, loopbackLoadBalancer: false });
-  process.on("message", () => process.send?.(process.cpuUsage()));
   process.send?.("ready");
 }
 
@@ -66,14 +66,8 @@ async function roundTrip(socket: Socket, bytes: Buffer): Promise<void> {
   await answer;
 }
 
-async function perSecond(count: number, work: () => Promise<void>): Promise<number> {
-  const startedAt = performance.now();
-  await work();
-  return (count * 1000) / (performance.now() - startedAt);
-}
-
-const inParallel = (width: number, work: () => Promise<void>): Promise<unknown> =>
-  Promise.all(Array.from({ length: width }, work));
+const perSecond = async (count: number, work: () => Promise<unknown>): Promise<number> =>
+  count / (await timed(work)).seconds;
 
 const small = Buffer.alloc(64, "x");
 
@@ -139,29 +133,14 @@ const measures: readonly Measure[] = [
   { name: "bulk there and back, 1 connection", unit: "MB", units: 128, run: bulk },
 ];
 
-const median = (values: readonly number[]): number => [...values].sort((a, b) => a - b)[values.length >> 1] ?? 0;
-
-async function compare(
-  { name, unit, units, run }: Measure,
-  direct: Target,
-  proxied: Target,
-  cpuUs: () => Promise<number>,
-): Promise<Row> {
-  const pairs: [direct: number, proxied: number, cpuUs: number][] = [];
-  await run(proxied);
-  for (let round = 0; round < rounds; round++) {
-    const straight = await run(direct);
-    const before = await cpuUs();
-    pairs.push([straight, await run(proxied), (await cpuUs()) - before]);
-  }
-  const ratios = pairs.map(([a, b]) => b / a);
-  return [
-    name,
-    `${Math.round(median(pairs.map(([rate]) => rate)))}/s`,
-    `${Math.round(median(pairs.map(([, rate]) => rate)))}/s`,
-    `${median(ratios).toFixed(2)} (${Math.min(...ratios).toFixed(2)}-${Math.max(...ratios).toFixed(2)})`,
-    `${Math.round(median(pairs.map(([, , us]) => us)) / units)} µs per ${unit}`,
-  ];
+async function compare({ name, unit, units, run }: Measure, targets: [Target, Target], proxyPid: number): Promise<Row> {
+  const [direct, proxied] = await alternate(targets, { rounds }, async (target) => {
+    const before = cpuMicros(proxyPid);
+    return { rate: await run(target), micros: (cpuMicros(proxyPid) - before) / units };
+  });
+  const [directRates, rates] = [pluck(direct, "rate"), pluck(proxied, "rate")];
+  const cpu = `${fixed(median(pluck(proxied, "micros")))} µs per ${unit}`;
+  return [name, spread(directRates), spread(rates), spread(ratios(rates, directRates), 2), cpu];
 }
 
 /** The objects of one Service with one endpoint. */
@@ -185,38 +164,31 @@ function oneService(address: string, clusterIP: string) {
   return store as unknown as Parameters<typeof startServiceProxy>[0]["registry"];
 }
 
-async function child(role: Record<string, string>): Promise<ChildProcess> {
-  const started = fork(fileURLToPath(import.meta.url), { env: { ...process.env, ...role } });
-  await once(started, "message");
-  return started;
+async function startChild(role: Record<string, string>): Promise<number> {
+  const child = forkProcess(new URL(import.meta.url), [], { env: { ...process.env, ...role } });
+  await nextMessage(child);
+  return child.pid as number;
 }
 
-async function main(): Promise<void> {
-  const loadBefore = loadavg()[0] ?? 0;
+async function main(): Promise<string[]> {
   const claim = await claimNetwork({ preferred: 200 });
+  defer(() => claim.release());
   const plan = addressPlan(claim.net);
-  const children = [await child({ ECHO_AT: plan.pods.at(0) }), await child({ PROXY_NET: String(claim.net) })];
-  const cpuUs = async (): Promise<number> => {
-    children[1]?.send("cpu");
-    const [{ user, system }] = await once(children[1] as ChildProcess, "message");
-    return user + system;
-  };
-  try {
-    const rows: Row[] = [];
-    const [direct, proxied] = [plan.pods.at(0), plan.services.at(0)].map((host) => ({ host, port })) as [
-      Target,
-      Target,
-    ];
-    for (const measure of measures) rows.push(await compare(measure, direct, proxied, cpuUs));
-    const head = ["measure", "direct", "through the Service", "ratio (range)", "CPU of the proxy"];
-    publish("proxy", `npm run bench -- proxy ${rounds}`, loadBefore, [table(head, rows)]);
-  } finally {
-    for (const process of children) process.kill();
-    await claim.release();
-  }
+  const [direct, proxied] = [
+    { host: plan.pods.at(0), port },
+    { host: plan.services.at(0), port },
+  ];
+  await startChild({ ECHO_AT: direct.host });
+  const proxyPid = await startChild({ PROXY_NET: String(claim.net) });
+  const rows: Row[] = [];
+  for (const measure of measures) rows.push(await compare(measure, [direct, proxied], proxyPid));
+  return [
+    `Client, proxy and echo server are separate processes. Direct and proxied connections take turns, for ${rounds} rounds.`,
+    table(["measure", "direct, a second", "through the Service", "ratio", "CPU of the proxy"], rows),
+  ];
 }
 
 process.once("disconnect", () => process.exit());
 if (process.env.ECHO_AT) serve(process.env.ECHO_AT);
 else if (process.env.PROXY_NET) await proxy(Number(process.env.PROXY_NET));
-else await main();
+else await benchmark(main);

@@ -6,24 +6,19 @@
  *
  *     npm run bench -- raft [--clients 64,512] [--bytes 256] [--seconds 5]
  */
-import { type ChildProcess, fork } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { parseArgs } from "node:util";
-import { freePort } from "@coracle/testing";
-import { type Entry, openRaft, type StateMachine } from "../packages/raft/dist/index.js";
 
-interface Report {
-  readonly done: number;
-  readonly p50: number;
-  readonly p99: number;
-  readonly longest: number;
-}
+import type { ChildProcess } from "node:child_process";
+import { freePorts } from "@coracle/testing";
+import { type Entry, openRaft, type StateMachine } from "../packages/raft/dist/index.js";
+import { tempDir } from "./harness/cleanup.ts";
+import { inParallel, ownCpuSeconds, type Throughput, throughput } from "./harness/measure.ts";
+import { parseOptions } from "./harness/options.ts";
+import { askProcess, forkProcess, nextMessage } from "./harness/processes.ts";
+import { benchmark, fixed, type Row, table } from "./harness/report.ts";
+
 interface Usage {
   readonly isLeader: boolean;
-  readonly cpuMs: number;
+  readonly cpuSeconds: number;
   readonly writes: number;
   readonly entries: number;
 }
@@ -65,11 +60,8 @@ async function member(number: number, dir: string, ports: readonly number[]): Pr
     },
   });
   await raft.start();
-  const usage = (): Usage => {
-    const { user, system } = process.cpuUsage();
-    return { isLeader: raft.status().role === "leader", cpuMs: (user + system) / 1000, ...counts };
-  };
-  const load = async (clients: number, bytes: number, ms: number): Promise<Report> => {
+  const usage = (): Usage => ({ isLeader: raft.status().role === "leader", cpuSeconds: ownCpuSeconds(), ...counts });
+  const load = async (clients: number, bytes: number, ms: number): Promise<Throughput> => {
     const end = performance.now() + ms;
     const latencies: number[] = [];
     const client = async () => {
@@ -79,10 +71,8 @@ async function member(number: number, dir: string, ports: readonly number[]): Pr
         latencies.push(performance.now() - begun);
       }
     };
-    await Promise.all(Array.from({ length: clients }, client));
-    latencies.sort((a, b) => a - b);
-    const at = (part: number) => latencies[Math.floor(latencies.length * part)] ?? 0;
-    return { done: latencies.length, p50: at(0.5), p99: at(0.99), longest: latencies.at(-1) ?? 0 };
+    await inParallel(clients, client);
+    return throughput(latencies, ms / 1000);
   };
   process.on("message", async (order: { readonly kind: string; readonly args: [number, number, number] }) => {
     process.send?.(order.kind === "usage" ? usage() : await load(...order.args));
@@ -90,75 +80,49 @@ async function member(number: number, dir: string, ports: readonly number[]): Pr
   process.send?.("ready");
 }
 
-const ask = <R>(child: ChildProcess, kind: string, ...args: number[]): Promise<R> =>
-  new Promise((resolve) => {
-    child.once("message", (answer) => resolve(answer as R));
-    child.send({ kind, args });
-  });
-
-async function main(): Promise<void> {
-  const { values } = parseArgs({
-    allowPositionals: true,
-    options: {
-      clients: { type: "string", default: "64,512" },
-      bytes: { type: "string", default: "256" },
-      seconds: { type: "string", default: "5" },
-    },
-  });
-  const dir = mkdtempSync(join(tmpdir(), "raft-bench-"));
-  const ports = [await freePort(), await freePort(), await freePort()];
+async function main(): Promise<string[]> {
+  const { clients: clientCounts, bytes, seconds } = parseOptions({ clients: [64, 512], bytes: 256, seconds: 5 });
+  const ports = await freePorts(3);
   const children = ports.map((_, i) =>
-    fork(fileURLToPath(import.meta.url), ["member", String(i + 1), join(dir, String(i + 1)), ports.join()]),
+    forkProcess(new URL(import.meta.url), ["member", String(i + 1), tempDir(), ports.join()]),
   );
-  try {
-    await Promise.all(children.map((child) => new Promise((resolve) => child.once("message", resolve))));
-    const usages = () => Promise.all(children.map((child) => ask<Usage>(child, "usage")));
-    let leader = -1;
-    while (leader < 0) leader = (await usages()).findIndex((usage) => usage.isLeader);
-    const follower = (leader + 1) % 3;
-    console.log("| at | clients | proposals/s | p50 ms | p99 ms | leader µs/op | follower µs/op | entries per write |");
-    console.log("| --- | --- | --- | --- | --- | --- | --- | --- |");
-    const ms = Number(values.seconds) * 1000;
-    await ask(children[leader] as ChildProcess, "load", 64, Number(values.bytes), 2000);
-    for (const clients of values.clients.split(",").map(Number))
-      for (const at of [leader, follower]) {
-        const before = await usages();
-        const { done, p50, p99 } = await ask<Report>(
-          children[at] as ChildProcess,
-          "load",
-          clients,
-          Number(values.bytes),
-          ms,
-        );
-        const after = await usages();
-        const cpu = (i: number) => (((after[i] as Usage).cpuMs - (before[i] as Usage).cpuMs) * 1000) / done;
-        const grown = (key: "entries" | "writes") => (after[leader] as Usage)[key] - (before[leader] as Usage)[key];
-        const figures = [
-          at === leader ? "leader" : "follower",
-          clients,
-          (done / ms) * 1000,
-          p50,
-          p99,
-          cpu(leader),
-          cpu(follower),
-        ];
-        const shown = [...figures, grown("entries") / grown("writes")].map((it) =>
-          typeof it === "number" ? it.toFixed(1) : it,
-        );
-        console.log(`| ${shown.join(" | ")} |`);
-      }
-    const loaded = ask<Report>(children[follower] as ChildProcess, "load", 8, Number(values.bytes), 4000);
-    setTimeout(() => children[leader]?.kill("SIGKILL"), 1000);
-    const { longest } = await loaded;
-    console.log(
-      `\nLeader killed under 8 clients at a follower: the longest that one proposal took was ${longest.toFixed(0)} ms; none failed.`,
-    );
-  } finally {
-    for (const child of children) child.kill("SIGKILL");
-    rmSync(dir, { recursive: true, force: true });
-  }
+  await Promise.all(children.map(nextMessage));
+  const usages = () => Promise.all(children.map((child) => askProcess<Usage>(child, { kind: "usage" })));
+  const load = (at: number, clients: number, ms: number) =>
+    askProcess<Throughput>(children[at] as ChildProcess, { kind: "load", args: [clients, bytes, ms] });
+  let leader = -1;
+  while (leader < 0) leader = (await usages()).findIndex((usage) => usage.isLeader);
+  const follower = (leader + 1) % 3;
+  await load(leader, 64, 2000);
+  const rows: Row[] = [];
+  for (const clients of clientCounts)
+    for (const at of [leader, follower]) {
+      const before = await usages();
+      const { count, perSecond, p50Ms, p99Ms } = await load(at, clients, seconds * 1000);
+      const after = await usages();
+      const growth = (i: number, key: "cpuSeconds" | "entries" | "writes") => after[i]![key] - before[i]![key];
+      const micros = [leader, follower].map((i) => (growth(i, "cpuSeconds") * 1e6) / count);
+      const figures = [perSecond, p50Ms, p99Ms, ...micros, growth(leader, "entries") / growth(leader, "writes")];
+      rows.push([at === leader ? "leader" : "follower", clients, ...figures.map((figure) => fixed(figure, 1))]);
+    }
+  setTimeout(() => children[leader]?.kill("SIGKILL"), 1000);
+  const { maxMs } = await load(follower, 8, 4000);
+  const head = [
+    "at",
+    "clients",
+    "proposals/s",
+    "p50 ms",
+    "p99 ms",
+    "leader µs/op",
+    "follower µs/op",
+    "entries per write",
+  ];
+  return [
+    table(head, rows),
+    `Leader killed under 8 clients at a follower: the longest that one proposal took was ${fixed(maxMs)} ms; none failed.`,
+  ];
 }
 
 const [role, number, dir, ports = ""] = process.argv.slice(2);
 if (role === "member") await member(Number(number), dir as string, ports.split(",").map(Number));
-else await main();
+else await benchmark(main);

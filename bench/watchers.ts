@@ -6,11 +6,12 @@
  * created as soon as the last watcher has seen the previous one. The watchers run in the same process as the writer, so
  * on two cores they cost as much as the server.
  */
+
 import { Agent, request } from "node:https";
-import { loadavg } from "node:os";
+import { cpuMicros, residentMb } from "./harness/processes.ts";
+import { benchmark, fixed, type Row, spread, table } from "./harness/report.ts";
 import { connectTo } from "./parts/client.ts";
-import { type BenchCluster, cpuMicros, residentMb, startBenchCluster } from "./parts/cluster.ts";
-import { publish, type Row, table } from "./parts/report.ts";
+import { type BenchCluster, startBenchCluster } from "./parts/cluster.ts";
 
 const [watchers = 1000, events = 20] = process.argv.slice(2).map(Number);
 
@@ -75,29 +76,15 @@ async function measure(cluster: BenchCluster, count: number): Promise<Row> {
     took.push(performance.now() - sentAt);
   }
   const micros = (cpuMicros(cluster.pid) - cpu) / events;
-  took.sort((a, b) => a - b);
-  const row = [
-    count,
-    (took[events >> 1] ?? 0).toFixed(1),
-    (took.at(-1) ?? 0).toFixed(1),
-    (micros / 1000).toFixed(1),
-    (micros / count).toFixed(1),
-    residentMb(cluster.pid),
-  ];
+  const row = [count, spread(took, 1), fixed(micros / 1000, 1), fixed(micros / count, 1), residentMb(cluster.pid)];
   group.close();
   return row;
 }
 
-const loadBefore = loadavg()[0] ?? 0;
-const cluster = await startBenchCluster();
-try {
+await benchmark(async () => {
+  const cluster = await startBenchCluster();
   const rows: Row[] = [];
   for (const count of [watchers / 10, watchers / 2, watchers, watchers * 2]) rows.push(await measure(cluster, count));
-  const columns = ["watchers", "median ms", "slowest ms", "server's CPU ms an event", "µs a watcher", "resident MB"];
-  publish("watchers", `npm run bench -- watchers ${watchers} ${events}`, loadBefore, [
-    `From the write until the last watcher has it, over ${events} writes:\n\n${table(columns, rows)}`,
-  ]);
-} finally {
-  await cluster.stop();
-}
-process.exit(0);
+  const columns = ["watchers", "ms", "server's CPU ms an event", "µs a watcher", "resident MB"];
+  return [`From the write until the last watcher has it, over ${events} writes:`, table(columns, rows)];
+});

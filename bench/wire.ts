@@ -4,12 +4,17 @@
  *
  * Rounds alternate between the two, so that other load on the machine affects both. The result is the median.
  */
-import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 
-const rounds = Number(process.argv.slice(2).find((word) => /^\d+$/.test(word)) ?? 9);
+import { createEndpoint, type WireEndpoint } from "@coracle/wire";
+import { defer } from "./harness/cleanup.ts";
+import { alternate, timed } from "./harness/measure.ts";
+import { benchmark, type Row, spread, table } from "./harness/report.ts";
+
+const rounds = Number(process.argv[2] ?? 9);
 const HOST = "127.0.0.1";
 
 interface Pair {
+  readonly tls: false | undefined;
   readonly a: WireEndpoint;
   readonly b: WireEndpoint;
   /** Resolves once `b` has received this many more messages. */
@@ -36,34 +41,27 @@ async function connected(tls: false | undefined): Promise<Pair> {
     new Promise((resolve) => {
       [missing, done] = [count, resolve];
     });
-  return { a, b, received };
+  return { tls, a, b, received };
 }
 
 const stop = async ({ a, b }: Pair): Promise<unknown> => Promise.all([a.stop(), b.stop()]);
 
 /** The CPU time in microseconds for each of `count` repetitions. */
 async function cost(count: number, work: () => Promise<unknown>): Promise<number> {
-  const before = process.cpuUsage();
-  await work();
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / count;
+  return ((await timed(work)).cpuSeconds * 1e6) / count;
 }
 
 const HANDSHAKES = 50;
 
-async function handshakes(tls: false | undefined): Promise<number> {
+async function handshakes({ tls }: Pair): Promise<number> {
   return cost(HANDSHAKES, async () => {
     for (let n = 0; n < HANDSHAKES; n++) await stop(await connected(tls));
   });
 }
 
-function messages(
-  bytes: number,
-  together: number,
-  count: number,
-): (tls: false | undefined, pair: Pair) => Promise<number> {
+function messages(bytes: number, together: number, count: number): (pair: Pair) => Promise<number> {
   const message = Buffer.alloc(bytes, 7);
-  return (_, { a, received }) =>
+  return ({ a, received }) =>
     cost(count, async () => {
       for (let sent = 0; sent < count; sent += together) {
         const all = received(together);
@@ -81,17 +79,16 @@ const ROWS = {
   "64 KiB, 10 at once": messages(65_536, 10, 1000),
 };
 
-const median = (numbers: readonly number[]): number => [...numbers].sort((a, b) => a - b)[numbers.length >> 1] ?? 0;
-
-const pairs = { plain: await connected(false), tls: await connected(undefined) };
-console.log("| µs of CPU time, both ends | plain | TLS |\n|---|---|---|");
-for (const [name, measure] of Object.entries(ROWS)) {
-  const [plain, tls]: [number[], number[]] = [[], []];
-  // The first round is a warm-up.
-  for (let round = 0; round <= rounds; round++) {
-    const [p, t] = [await measure(false, pairs.plain), await measure(undefined, pairs.tls)];
-    if (round > 0) [plain.push(p), tls.push(t)];
+await benchmark(async () => {
+  const [plain, encrypted] = [await connected(false), await connected(undefined)];
+  defer(() => Promise.all([plain, encrypted].map(stop)));
+  const rows: Row[] = [];
+  for (const [name, measure] of Object.entries(ROWS)) {
+    const costs = await alternate([plain, encrypted], { rounds }, (pair) => measure(pair));
+    rows.push([name, ...costs.map((micros) => spread(micros, 1))]);
   }
-  console.log(`| ${name} | ${median(plain).toFixed(1)} | ${median(tls).toFixed(1)} |`);
-}
-await Promise.all(Object.values(pairs).map(stop));
+  return [
+    `Both ends are in one process. Plain and TLS take turns, for ${rounds} rounds.`,
+    table(["µs of CPU time, both ends", "plain", "TLS"], rows),
+  ];
+});

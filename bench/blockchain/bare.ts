@@ -1,8 +1,10 @@
 /** The bare signature library: threads that only verify signatures. No block validation can be faster. */
+
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { isMainThread, parentPort, Worker } from "node:worker_threads";
 import { verifyEcdsa, verifySchnorr } from "../../systems/blockchain/dist/script/curve.js";
+import { defer } from "../harness/cleanup.ts";
 import type { Signed } from "./fixture.ts";
 
 export const verifyBare = ({ isSchnorr, hash, key, signature }: Signed): boolean =>
@@ -32,6 +34,7 @@ export class BareThreads {
 
   constructor(threads: number) {
     this.#workers = Array.from({ length: threads }, () => new Worker(fileURLToPath(import.meta.url)));
+    defer(() => Promise.all(this.#workers.map((worker) => worker.terminate())));
   }
 
   /** Distributes the signatures so that each thread gets the same share of each kind. */
@@ -43,10 +46,6 @@ export class BareThreads {
   async verify(): Promise<void> {
     const valid = await this.#tell(() => "go");
     if (!valid.every(Boolean)) throw new TypeError("a valid signature was refused");
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all(this.#workers.map((worker) => worker.terminate()));
   }
 
   #tell(message: (thread: number) => readonly Signed[] | "go"): Promise<boolean[]> {

@@ -3,8 +3,7 @@
  * with bare LevelDB and bcoin in the same run. bcoin keeps its coins in memory in any case; its "cold" row runs without
  * the cache of decoded coins.
  */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+
 import { join } from "node:path";
 import { openChain } from "../../systems/blockchain/dist/chain/open-chain.js";
 import { type Database, openDatabase } from "../../systems/blockchain/dist/chain/store/database.js";
@@ -13,9 +12,10 @@ import type { Chain } from "../../systems/blockchain/dist/chain/types.js";
 import { regtest } from "../../systems/blockchain/dist/consensus/params.js";
 import { type Block, blockHash, decodeBlock } from "../../systems/blockchain/dist/primitives/block.js";
 import { type OutPoint, outPointKey, txid } from "../../systems/blockchain/dist/primitives/transaction.js";
-import { type Row, table } from "../parts/report.ts";
+import { defer, tempDir, withCleanup } from "../harness/cleanup.ts";
+import { alternate, median, perOperation, ratios, type Timing, timed } from "../harness/measure.ts";
+import { fixed, spread, table, times } from "../harness/report.ts";
 import { KINDS, makeChain } from "./fixture.ts";
-import { type Measured, measure, Rounds, times } from "./measure.ts";
 import { findPeer, MISSING_PEER, Peer } from "./peer.ts";
 
 const PAYMENTS = 200;
@@ -52,40 +52,40 @@ function unspent(blocks: readonly Block[]): OutPoint[] {
 
 interface Reader {
   readonly name: string;
-  readonly rounds: Rounds;
-  look(points: readonly OutPoint[]): Promise<Measured>;
-  stop(): Promise<void>;
+  look(points: readonly OutPoint[]): Promise<Timing>;
 }
 
 function chainReader(name: string, chain: Chain): Reader {
-  const look = (points: readonly OutPoint[]): Promise<Measured> =>
-    measure(() => {
+  const look = (points: readonly OutPoint[]): Promise<Timing> =>
+    timed(() => {
       for (const point of points) if (!chain.coin(point)) throw new TypeError("a coin is missing");
     });
-  return { name, rounds: new Rounds(), look, stop: () => chain.close() };
+  defer(() => chain.close());
+  return { name, look };
 }
 
 function levelReader(database: Database): Reader {
-  const look = async (points: readonly OutPoint[]): Promise<Measured> => {
+  const look = async (points: readonly OutPoint[]): Promise<Timing> => {
     const keys = points.map((point) => coinKey(outPointKey(point)));
-    return measure(() => {
+    return timed(() => {
       for (const key of keys) if (!database.getSync(key)) throw new TypeError("a coin is missing");
     });
   };
-  return { name: "bare LevelDB, getSync", rounds: new Rounds(), look, stop: () => database.close() };
+  defer(() => database.close());
+  return { name: "bare LevelDB, getSync", look };
 }
 
 async function peerReader(folder: string, coinCacheBytes: number, blocks: readonly Buffer[]): Promise<Reader> {
   const peer = new Peer(folder);
   await peer.ask({ kind: "open", threads: 2, coinCacheBytes });
   await peer.ask({ kind: "add", blocks });
-  const look = async (points: readonly OutPoint[]): Promise<Measured> => {
+  const look = async (points: readonly OutPoint[]): Promise<Timing> => {
     const before = peer.cpuSeconds();
     const { seconds } = await peer.ask({ kind: "coins", keys: points });
     return { seconds, cpuSeconds: peer.cpuSeconds() - before };
   };
   const name = `bcoin ${peer.version}, ${coinCacheBytes > 0 ? "warm" : "cold"}, in memory`;
-  return { name, rounds: new Rounds(), look, stop: () => peer.stop() };
+  return { name, look };
 }
 
 function coinChain(): Buffer[] {
@@ -102,8 +102,8 @@ async function fill(dir: string, blocks: readonly Buffer[]): Promise<void> {
   await chain.close();
 }
 
-async function lookUp(parent: string): Promise<string[]> {
-  const dir = join(parent, "lookups");
+async function lookUp(): Promise<string[]> {
+  const dir = tempDir();
   const folder = findPeer();
   const readers: Reader[] = [];
   const blocks = coinChain();
@@ -114,22 +114,13 @@ async function lookUp(parent: string): Promise<string[]> {
   readers.push(chainReader("ours, cold, from disk", await open(join(dir, "cold"), 0, false)));
   readers.push(levelReader(await openDatabase({ dir: join(dir, "bare") })));
   if (folder !== undefined) for (const size of [CACHE_BYTES, 0]) readers.push(await peerReader(folder, size, blocks));
-  try {
-    for (let round = -1; round < ROUNDS; round++) {
-      for (const reader of readers) {
-        const measured = await reader.look(points);
-        if (round >= 0) reader.rounds.add(measured, LOOKUPS);
-      }
-    }
-  } finally {
-    for (const reader of readers) await reader.stop();
-  }
-  const rate = (name: string): number | undefined => readers.find((one) => one.name.includes(name))?.rounds.rate;
-  const against = (name: string, own: number): string => {
-    const peer = rate(name.includes("warm") ? ", warm, in memory" : ", cold, in memory");
-    return peer === undefined ? "–" : times(own / peer);
-  };
-  const rows = readers.map(({ name, rounds }) => [name, Math.round(rounds.rate), against(name, rounds.rate)]);
+  const timings = await alternate(readers, { rounds: ROUNDS }, (reader) => reader.look(points));
+  const rates = timings.map((each) => perOperation(each, LOOKUPS).rates);
+  const [peerWarm, peerCold] = rates.slice(3);
+  const rows = readers.map(({ name }, i) => {
+    const peer = name.includes("warm") ? peerWarm : peerCold;
+    return [name, spread(rates[i]!), peer ? times(median(ratios(rates[i]!, peer))) : "–"];
+  });
   return [
     `Coins looked up one by one at random; median of ${ROUNDS} rounds of ${LOOKUPS}.`,
     table(["where", "lookups/s", "of bcoin's"], rows),
@@ -138,29 +129,22 @@ async function lookUp(parent: string): Promise<string[]> {
   ];
 }
 
-async function connect(name: string, dir: string, blocks: readonly Block[], indexes: boolean): Promise<Row> {
-  const chain = await open(dir, CACHE_BYTES, indexes);
+async function connect(blocks: readonly Block[], indexes: boolean): Promise<Timing> {
+  const chain = await open(tempDir(), CACHE_BYTES, indexes);
   // Add the headers first, as a node does when it catches up. Otherwise every block would be flushed on its own.
   await chain.addHeaders(blocks.map(({ header }) => header));
   const first = blocks.length - BLOCKS;
   for (const block of blocks.slice(0, first)) await chain.addBlock(block);
-  const measured = await measure(async () => {
+  const measured = await timed(async () => {
     for (const block of blocks.slice(first)) await chain.addBlock(block);
   });
   if (chain.tip.height !== blocks.length) throw new TypeError("not all blocks were connected");
   await chain.close();
-  return rowOf(name, measured);
+  return measured;
 }
 
-const rowOf = (name: string, { seconds, cpuSeconds }: Measured): Row => [
-  name,
-  Math.round(BLOCKS / seconds),
-  Math.round((BLOCKS * PAYMENTS) / seconds),
-  ((cpuSeconds * 1e6) / BLOCKS / PAYMENTS).toFixed(1),
-];
-
-async function bareLevel(dir: string, blocks: readonly Block[], raw: readonly Buffer[]): Promise<Row> {
-  const database = await openDatabase({ dir });
+async function bareLevel(blocks: readonly Block[], raw: readonly Buffer[]): Promise<Timing> {
+  const database = await openDatabase({ dir: tempDir() });
   const write = async (block: Block, bytes: Buffer): Promise<void> => {
     const operations = [{ type: "put" as const, key: blockHash(block.header), value: bytes }];
     for (const tx of block.transactions) {
@@ -173,33 +157,30 @@ async function bareLevel(dir: string, blocks: readonly Block[], raw: readonly Bu
   };
   const first = blocks.length - BLOCKS;
   for (const [i, block] of blocks.slice(0, first).entries()) await write(block, raw[i]!);
-  const measured = await measure(async () => {
+  const measured = await timed(async () => {
     for (const [i, block] of blocks.slice(first).entries()) await write(block, raw[first + i]!);
   });
   await database.close();
-  return rowOf("bare LevelDB, the same coins and blocks", measured);
+  return measured;
 }
 
 export async function run(): Promise<string[]> {
   const line = makeChain({ blocks: BLOCKS, payments: PAYMENTS, kinds: KINDS });
-  const dir = mkdtempSync(join(tmpdir(), "bench-coins-"));
-  try {
-    const decoded = (): Block[] => line.blocks.map((bytes) => decodeBlock(bytes));
-    // Run everything twice and count the second run, because V8 compiles the code during the first.
-    await connect("", join(dir, "cold"), decoded(), false);
-    await bareLevel(join(dir, "first"), decoded(), line.blocks);
-    const rows = [
-      await connect("coins and undo data", join(dir, "warm"), decoded(), false),
-      await connect("with indexes of transactions and addresses", join(dir, "indexed"), decoded(), true),
-      await bareLevel(join(dir, "bare"), decoded(), line.blocks),
-    ];
-    return [
-      ...(await lookUp(dir)),
-      `Blocks connected without checking anything, ${PAYMENTS} payments each.`,
-      table(["what", "blocks/s", "payments/s", "µs of CPU per payment"], rows),
-      "Bound: the main thread, which computes ids and makes the rows of each block; the CPU time of bare LevelDB is the part that is the database's.",
-    ];
-  } finally {
-    rmSync(dir, { recursive: true });
-  }
+  const decoded = (): Block[] => line.blocks.map((bytes) => decodeBlock(bytes));
+  const writers = [
+    { name: "coins and undo data", write: () => connect(decoded(), false) },
+    { name: "with indexes of transactions and addresses", write: () => connect(decoded(), true) },
+    { name: "bare LevelDB, the same coins and blocks", write: () => bareLevel(decoded(), line.blocks) },
+  ];
+  const timings = await alternate(writers, { rounds: ROUNDS }, ({ write }) => withCleanup(write));
+  const rows = timings.map((each, i) => {
+    const { rates, micros } = perOperation(each, BLOCKS * PAYMENTS);
+    return [writers[i]!.name, fixed(median(rates) / PAYMENTS), spread(rates), spread(micros, 1)];
+  });
+  return [
+    ...(await lookUp()),
+    `Blocks connected without checking anything, ${PAYMENTS} payments each.`,
+    table(["what", "blocks/s", "payments/s", "µs of CPU per payment"], rows),
+    "Bound: the main thread, which computes ids and makes the rows of each block; the CPU time of bare LevelDB is the part that is the database's.",
+  ];
 }

@@ -6,14 +6,15 @@
  * OpenSSL, which uses the processor's SHA instructions if it has them; but called once per hash from JavaScript, the
  * calls cost more than the hashes. Rates are per second of CPU time, and the rounds alternate.
  */
+
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createScanner } from "../../systems/blockchain/dist/miner/hash/scanner.js";
 import { ROUND_CONSTANTS } from "../../systems/blockchain/dist/primitives/lanes/sha256.js";
-import { type Row, table } from "../parts/report.ts";
-import { median, percent } from "./measure.ts";
+import { tempDir } from "../harness/cleanup.ts";
+import { alternate, median, ownCpuSeconds, ratios } from "../harness/measure.ts";
+import { percent, spread, table } from "../harness/report.ts";
 
 const ROUNDS = 5;
 
@@ -90,10 +91,9 @@ function ours(kind: "simd" | "native", count: number): number {
   const scanner = createScanner(kind);
   if (scanner.kind !== kind) throw new TypeError(`this machine has no ${kind} scanner`);
   scanner.load(HEADER, Buffer.alloc(32));
-  const before = process.cpuUsage();
+  const before = ownCpuSeconds();
   scanner.scan(0, count);
-  const { user, system } = process.cpuUsage(before);
-  return (count * 1e6) / (user + system);
+  return count / (ownCpuSeconds() - before);
 }
 
 type PlainLoop = (count: number) => { readonly rate: number; readonly hits: number };
@@ -111,41 +111,23 @@ function compile(dir: string): PlainLoop | undefined {
 }
 
 export async function run(): Promise<string[]> {
-  const dir = mkdtempSync(join(tmpdir(), "bench-hash-"));
-  const results = { kernel: [] as number[], crypto: [] as number[], plain: [] as number[] };
-  try {
-    const plain = compile(dir);
-    if (plain && plain(COUNTED).hits !== hitsOf("simd", COUNTED)) throw new TypeError("the two loops disagree");
-    ours("simd", COUNTED);
-    for (let round = 0; round < ROUNDS; round++) {
-      results.kernel.push(ours("simd", 20_000_000));
-      results.crypto.push(ours("native", 500_000));
-      if (plain) results.plain.push(plain(5_000_000).rate);
-    }
-  } finally {
-    rmSync(dir, { recursive: true });
-  }
-  return report(results);
-}
-
-function report(results: Readonly<Record<"kernel" | "crypto" | "plain", readonly number[]>>): string[] {
-  const hasPlain = results.plain.length > 0;
-  const reference = median(hasPlain ? results.plain : results.crypto);
-  const row = (name: string, rates: readonly number[]): Row => [
-    name,
-    (median(rates) / 1e6).toFixed(2),
-    percent(median(rates) / reference),
+  const plain = compile(tempDir());
+  if (plain && plain(COUNTED).hits !== hitsOf("simd", COUNTED)) throw new TypeError("the two loops disagree");
+  ours("simd", COUNTED);
+  const all = [
+    { name: "the miner's kernel (WebAssembly, 4 lanes, midstate)", rate: () => ours("simd", 20_000_000) },
+    { name: "node:crypto, hash by hash", rate: () => ours("native", 500_000) },
+    ...(plain ? [{ name: "plain loop in C, cc -O3", rate: () => plain(5_000_000).rate }] : []),
   ];
+  const results = await alternate(all, { rounds: ROUNDS, warmUp: 0 }, ({ rate }) => rate() / 1e6);
+  const rows = results.map((rates, i) => [
+    all[i]!.name,
+    spread(rates, 2),
+    percent(median(ratios(rates, results.at(-1)!))),
+  ]);
   return [
     `SHA-256d of block headers on one core, millions in a second of CPU time; median of ${ROUNDS} rounds.`,
-    table(
-      ["how", "MH/s", hasPlain ? "of the plain native loop" : "of node:crypto"],
-      [
-        row("the miner's kernel (WebAssembly, 4 lanes, midstate)", results.kernel),
-        row("node:crypto, hash by hash", results.crypto),
-        ...(hasPlain ? [row("plain loop in C, cc -O3", results.plain)] : []),
-      ],
-    ),
+    table(["how", "MH/s", plain ? "of the plain native loop" : "of node:crypto"], rows),
     "Bound: the vector units; the kernel does nothing but rounds of SHA-256. Only the machine's SHA instructions, which WebAssembly cannot reach, would be faster.",
   ];
 }

@@ -1,16 +1,16 @@
 /** Starts our node on loopback as a separate process, as a user would, and prepares folders with a chain for it. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
-import { readFileSync } from "node:fs";
+
+import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { freePort, until as waitUntil } from "@coracle/testing";
+import { freePorts, until as waitUntil } from "@coracle/testing";
 import { openChain } from "../../systems/blockchain/dist/chain/open-chain.js";
 import { callRpc, readCookie } from "../../systems/blockchain/dist/cli/rpc-client.js";
 import { regtest } from "../../systems/blockchain/dist/consensus/params.js";
 import { consensusRules } from "../../systems/blockchain/dist/consensus/rules.js";
 import { createVerifier } from "../../systems/blockchain/dist/consensus/verifier.js";
 import { decodeBlock } from "../../systems/blockchain/dist/primitives/block.js";
+import { startProcess } from "../harness/processes.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../systems/blockchain/bin/blockchain.js", import.meta.url));
 
@@ -30,71 +30,38 @@ export async function fillFolder(dir: string, blocks: readonly Buffer[]): Promis
   await verifier.close();
 }
 
-export class OurNode {
-  readonly port: number;
-  readonly webPort: number;
-  readonly #dir: string;
-  readonly #rpcPort: number;
-  readonly #process: ChildProcess;
+export type BitcoinNode = Awaited<ReturnType<typeof connectNode>>;
 
-  private constructor(dir: string, ports: readonly [number, number, number, number], env: NodeJS.ProcessEnv) {
-    this.#dir = dir;
-    [this.port, this.webPort, this.#rpcPort] = ports;
-    this.#process = spawn(process.execPath, [PROGRAM, "node"], {
-      stdio: ["ignore", "ignore", "inherit"],
-      env: {
-        ...process.env,
-        BENCH_PART: undefined,
-        BLOCKCHAIN_NETWORK: "regtest",
-        TREE_DIR: dir,
-        WALLET_FILE: join(dir, "wallets.dat"),
-        NODE_ADDR: `127.0.0.1:${this.port}`,
-        WEB_HOST: "127.0.0.1",
-        WEB_PORT: `${this.webPort}`,
-        RPC_PORT: `${this.#rpcPort}`,
-        HEALTH_PORT: `${ports[3]}`,
-        LOG_LEVEL: "error",
-        ...env,
-      },
-    });
-  }
+/** Resolves once the node, ours or Bitcoin Core, answers. `port` is that for its peers. */
+export async function connectNode(child: ChildProcess, port: number, rpcPort: number, cookieDir: string) {
+  const rpc = async (method: string, ...params: readonly unknown[]): Promise<unknown> =>
+    callRpc({ host: "127.0.0.1", port: rpcPort, credentials: await readCookie(cookieDir) }, method, params);
+  const height = async () => (await rpc("getblockcount")) as number;
+  await until(async () => {
+    if (child.exitCode !== null) throw new TypeError(`${child.spawnargs.join(" ")} ended`);
+    return (await height().catch(() => -1)) >= 0;
+  }, "an answer of the node");
+  return { child, pid: child.pid as number, port, rpc, height };
+}
 
-  /** Resolves once the node answers. */
-  static async start(dir: string, env: NodeJS.ProcessEnv = {}): Promise<OurNode> {
-    const ports = [await freePort(), await freePort(), await freePort(), await freePort()] as const;
-    const node = new OurNode(dir, [...ports], env);
-    await until(() => {
-      if (node.#process.exitCode !== null) throw new TypeError("the node ended");
-      return node.height().then(
-        () => true,
-        () => false,
-      );
-    }, "an answer of the node");
-    return node;
-  }
-
-  async rpc(method: string, ...params: readonly unknown[]): Promise<unknown> {
-    const credentials = await readCookie(join(this.#dir, "blocks"));
-    return callRpc({ host: "127.0.0.1", port: this.#rpcPort, credentials }, method, params);
-  }
-
-  async height(): Promise<number> {
-    return (await this.rpc("getblockcount")) as number;
-  }
-
-  get pid(): number {
-    return this.#process.pid as number;
-  }
-
-  get rssBytes(): number {
-    const [, kib = "0"] = /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${this.pid}/status`, "utf8")) ?? [];
-    return Number(kib) * 1024;
-  }
-
-  async stop(signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
-    if (this.#process.exitCode !== null || this.#process.signalCode !== null) return;
-    const ended = once(this.#process, "exit");
-    this.#process.kill(signal);
-    await ended;
-  }
+export async function startOurNode(dir: string, env: NodeJS.ProcessEnv = {}) {
+  const [port = 0, webPort = 0, rpcPort = 0, healthPort] = await freePorts(4);
+  const child = startProcess(process.execPath, [PROGRAM, "node"], {
+    stdio: ["ignore", "ignore", "inherit"],
+    env: {
+      ...process.env,
+      BENCH_PART: undefined,
+      BLOCKCHAIN_NETWORK: "regtest",
+      TREE_DIR: dir,
+      WALLET_FILE: join(dir, "wallets.dat"),
+      NODE_ADDR: `127.0.0.1:${port}`,
+      WEB_HOST: "127.0.0.1",
+      WEB_PORT: `${webPort}`,
+      RPC_PORT: `${rpcPort}`,
+      HEALTH_PORT: `${healthPort}`,
+      LOG_LEVEL: "error",
+      ...env,
+    },
+  });
+  return { ...(await connectNode(child, port, rpcPort, join(dir, "blocks"))), webPort };
 }

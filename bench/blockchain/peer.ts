@@ -2,18 +2,18 @@
  * bcoin (JavaScript, MIT), with which the figures are compared. It is installed outside this tree and runs in a process
  * of its own.
  */
-import { type ChildProcess, fork } from "node:child_process";
-import { once } from "node:events";
-import { existsSync, readdirSync, readFileSync, realpathSync } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+
+import type { ChildProcess } from "node:child_process";
+import { readFileSync, realpathSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { defer } from "../harness/cleanup.ts";
+import { askProcess, cpuSeconds, findProgram, forkProcess, processTree, stopProcess } from "../harness/processes.ts";
 
 /**
  * The folder of bcoin, found by the variable BCOIN or by the command `bcoin` on the PATH. Undefined if there is none.
  */
 export function findPeer(): string | undefined {
-  const places = (process.env.PATH ?? "").split(delimiter).map((dir) => join(dir, "bcoin"));
-  const found = [process.env.BCOIN, ...places].find((path) => path !== undefined && existsSync(path));
+  const found = findProgram("bcoin", "BCOIN");
   return found === undefined ? undefined : dirname(dirname(realpathSync(found)));
 }
 
@@ -35,62 +35,26 @@ export interface Answer {
   readonly error?: string;
 }
 
-/** The ticks per second in /proc. */
-const USER_HZ = 100;
-
 export class Peer {
   readonly version: string;
   readonly #child: ChildProcess;
 
   constructor(folder: string) {
     this.version = JSON.parse(readFileSync(join(folder, "package.json"), "utf8")).version;
-    this.#child = fork(fileURLToPath(new URL("peer-process.js", import.meta.url)), [folder], {
+    this.#child = forkProcess(new URL("peer-process.js", import.meta.url), [folder], {
       serialization: "advanced",
       // An installation without scripts does not build bcoin's native parts.
       env: { ...process.env, NODE_BACKEND: "js", BCOIN_NETWORK: "regtest" },
     });
+    defer(() => stopProcess(this.#child, "SIGKILL"));
   }
 
   async ask(question: Question): Promise<Answer> {
-    const waiting = new AbortController();
-    const { signal } = waiting;
-    this.#child.send(question);
-    const [answer] = (await Promise.race([
-      once(this.#child, "message", { signal }),
-      once(this.#child, "exit", { signal }).then(([code]) => [{ error: `bcoin ended with code ${code}` }]),
-    ]).finally(() => waiting.abort())) as [Answer];
+    const answer = await askProcess<Answer>(this.#child, question);
     if (answer.error !== undefined) throw new TypeError(answer.error);
     return answer;
   }
 
   /** The CPU time of bcoin's process and its children in seconds, exact to a hundredth. */
-  cpuSeconds(): number {
-    return cpuOfTree(this.#child.pid as number);
-  }
-
-  async stop(): Promise<void> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
-    const ended = once(this.#child, "exit");
-    this.#child.kill("SIGKILL");
-    await ended;
-  }
-}
-
-const statOf = (pid: number): string[] => {
-  const text = readFileSync(`/proc/${pid}/stat`, "utf8");
-  return text.slice(text.lastIndexOf(")") + 2).split(" ");
-};
-
-export function cpuOfTree(pid: number): number {
-  try {
-    const fields = statOf(pid);
-    const children = readdirSync(`/proc/${pid}/task`).flatMap((task) =>
-      readFileSync(`/proc/${pid}/task/${task}/children`, "utf8").split(" ").filter(Boolean).map(Number),
-    );
-    const own = (Number(fields[11]) + Number(fields[12])) / USER_HZ;
-    return children.reduce((sum, child) => sum + cpuOfTree(child), own);
-  } catch {
-    // The process has just ended.
-    return 0;
-  }
+  readonly cpuSeconds = (): number => cpuSeconds(processTree(this.#child.pid as number));
 }

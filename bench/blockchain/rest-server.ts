@@ -1,12 +1,14 @@
 /**
- * The limit for the REST benchmark: Node's own HTTP server, which only returns an answer of the same size. argv: port,
- * bytes.
+ * The limit for the REST benchmark: Node's own HTTP server, which only returns an answer of the same size. argv: bytes.
+ * It sends its port to the parent.
  */
-import { createServer } from "node:http";
 
-const [port = "0", bytes = "0"] = process.argv.slice(2);
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+
+const bytes = process.argv[2];
 const body = Buffer.alloc(Number(bytes), "x");
-createServer((_, response) => {
+const server = createServer((_, response) => {
   response.setHeader("content-type", "application/json; charset=utf-8");
   response.end(body);
-}).listen(Number(port), "127.0.0.1");
+}).listen(0, "127.0.0.1", () => process.send?.((server.address() as AddressInfo).port));

@@ -3,18 +3,17 @@
  * limit is Node's bare HTTP server with an answer of the same size. The client uses a few raw sockets with one request
  * at a time each, so that it needs little CPU itself.
  */
-import { type ChildProcess, spawn } from "node:child_process";
+
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { freePort } from "@coracle/testing";
-import { type Row, table } from "../parts/report.ts";
-import { measure, percent, Rounds } from "./measure.ts";
-import { OurNode, until } from "./ours.ts";
-import { cpuOfTree } from "./peer.ts";
+import { tempDir } from "../harness/cleanup.ts";
+import { alternate, inParallel, median, perOperation, ratios, timed } from "../harness/measure.ts";
+import { cpuSeconds, findProgram, forkProcess, nextMessage } from "../harness/processes.ts";
+import { percent, spread, table } from "../harness/report.ts";
+import { startRedis } from "../parts/redis.ts";
+import { startOurNode } from "./ours.ts";
 
 const PATH = "/api/v1/blockchain";
 const REQUESTS = 4000;
@@ -26,8 +25,6 @@ interface Contender {
   readonly name: string;
   readonly port: number;
   readonly pid: number;
-  readonly rounds: Rounds;
-  stop(): Promise<void>;
 }
 
 /** Sends `count` requests one after another on one connection. Resolves with the size of the last body. */
@@ -58,10 +55,6 @@ async function drive(port: number, count: number): Promise<number> {
   return size;
 }
 
-async function load(port: number): Promise<void> {
-  await Promise.all(Array.from({ length: CONNECTIONS }, () => drive(port, REQUESTS / CONNECTIONS)));
-}
-
 function limitsFile(dir: string, redisPort: number | undefined): string {
   const path = join(dir, "Settings.toml");
   // More tokens than the benchmark uses up, because only the cost of taking tokens is of interest.
@@ -78,91 +71,37 @@ global_bucket = { tokens_count = 1000000, add_tokens_every = 1 }
   return path;
 }
 
-async function nodeWith(name: string, parent: string, limits: boolean, redisPort?: number): Promise<Contender> {
-  const dir = join(parent, name.replace(/\W+/g, "-"));
-  mkdirSync(dir);
+async function nodeWith(name: string, limits: boolean, redisPort?: number): Promise<Contender> {
+  const dir = tempDir();
   const settings = limits ? { RL_SETTINGS_PATH: limitsFile(dir, redisPort) } : {};
-  const node = await OurNode.start(dir, { NODE_IS_WEB_SERVER: "true", ...settings });
-  return { name, port: node.webPort, pid: node.pid, rounds: new Rounds(), stop: () => node.stop() };
-}
-
-async function child(command: string, args: readonly string[], port: number): Promise<ChildProcess> {
-  const started = spawn(command, args, { stdio: "ignore" });
-  await once(started, "spawn");
-  await until(
-    () =>
-      new Promise<boolean>((resolve) => {
-        const socket = connect(port, "127.0.0.1");
-        socket.once("connect", () => resolve(true)).once("error", () => resolve(false));
-        socket.once("connect", () => socket.destroy());
-      }),
-    `${command} on port ${port}`,
-  );
-  return started;
-}
-
-async function ended(process_: ChildProcess): Promise<void> {
-  const exit = once(process_, "exit");
-  process_.kill("SIGKILL");
-  await exit;
-}
-
-async function startRedis(dir: string): Promise<{ readonly port: number; readonly process: ChildProcess } | undefined> {
-  const port = await freePort();
-  const args = ["--port", `${port}`, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--dir", dir];
-  const started = await child("redis-server", args, port).catch(() => undefined);
-  return started && { port, process: started };
+  const node = await startOurNode(dir, { NODE_IS_WEB_SERVER: "true", ...settings });
+  return { name, port: node.webPort, pid: node.pid };
 }
 
 async function bareServer(bytes: number): Promise<Contender> {
-  const port = await freePort();
-  const program = fileURLToPath(new URL("rest-server.js", import.meta.url));
-  const server = await child(process.execPath, [program, `${port}`, `${bytes}`], port);
-  const name = "bare node:http, the bound";
-  return { name, port, pid: server.pid as number, rounds: new Rounds(), stop: () => ended(server) };
+  const server = forkProcess(new URL("rest-server.js", import.meta.url), [`${bytes}`]);
+  return { name: "bare node:http, the bound", port: await nextMessage(server), pid: server.pid as number };
 }
 
 export async function run(): Promise<string[]> {
-  const dir = mkdtempSync(join(tmpdir(), "bench-rest-"));
-  const redis = await startRedis(dir);
-  const all: Contender[] = [];
-  try {
-    all.push(await nodeWith("without limits", dir, false));
-    all.push(await nodeWith("limits in local buckets", dir, true));
-    if (redis) all.push(await nodeWith("limits in Redis", dir, true, redis.port));
-    all.unshift(await bareServer(await drive(all[0]!.port, 1)));
-    for (let round = -WARM_UP; round < ROUNDS; round++) {
-      for (const { port, pid, rounds } of all) {
-        const measured = await measure(
-          () => load(port),
-          () => cpuOfTree(pid),
-        );
-        if (round >= 0) rounds.add(measured, REQUESTS);
-      }
-    }
-  } finally {
-    for (const one of all) await one.stop();
-    if (redis) await ended(redis.process);
-    rmSync(dir, { recursive: true });
-  }
-  return report(all, redis !== undefined);
-}
-
-function report(all: readonly Contender[], hasRedis: boolean): string[] {
-  const bound = all[0]!.rounds;
-  const plain = all[1]!.rounds;
-  const rows = all.map(
-    ({ name, rounds }): Row => [
-      name,
-      Math.round(rounds.rate),
-      percent(rounds.rate / bound.rate),
-      percent(rounds.rate / plain.rate),
-      Math.round(rounds.cpuMicros),
-    ],
-  );
+  const redis = findProgram("redis-server") && (await startRedis({}));
+  const all = [await nodeWith("without limits", false), await nodeWith("limits in local buckets", true)];
+  if (redis) all.push(await nodeWith("limits in Redis", true, redis.port));
+  all.unshift(await bareServer(await drive(all[0]!.port, 1)));
+  const timings = await alternate(all, { rounds: ROUNDS, warmUp: WARM_UP }, ({ port, pid }) => {
+    const load = () => inParallel(CONNECTIONS, () => drive(port, REQUESTS / CONNECTIONS));
+    return timed(load, () => cpuSeconds([pid]));
+  });
+  const results = timings.map((each) => perOperation(each, REQUESTS));
+  const rows = results.map(({ rates, micros }, i) => [
+    all[i]!.name,
+    spread(rates),
+    ...results.slice(0, 2).map((reference) => percent(median(ratios(rates, reference.rates)))),
+    spread(micros),
+  ]);
   return [
     `GET ${PATH}, ${CONNECTIONS} connections; median of ${ROUNDS} rounds of ${REQUESTS}.`,
     table(["server", "requests/s", "of the bound", "of no limits", "µs of its CPU per request"], rows),
-    ...(hasRedis ? [] : ["**redis-server is missing here, so shared limits are not measured.**"]),
+    ...(redis ? [] : ["**redis-server is missing here, so shared limits are not measured.**"]),
   ];
 }

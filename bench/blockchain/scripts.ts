@@ -3,15 +3,17 @@
  * the same signatures on as many threads. The measurement includes everything from transaction objects to the result:
  * encoding, messages to threads, signature hashes and the interpreter.
  */
+
 import { availableParallelism } from "node:os";
 import { schnorr, secp256k1 } from "@noble/curves/secp256k1.js";
 import * as wasm from "tiny-secp256k1";
 import { createVerifier } from "../../systems/blockchain/dist/consensus/verifier.js";
 import { curveLibrary } from "../../systems/blockchain/dist/script/curve.js";
-import { type Row, table } from "../parts/report.ts";
+import { defer, withCleanup } from "../harness/cleanup.ts";
+import { alternate, median, ownCpuSeconds, perOperation, ratios, timed } from "../harness/measure.ts";
+import { percent, type Row, spread, table } from "../harness/report.ts";
 import { BareThreads, verifyBare } from "./bare.ts";
 import { KINDS, type Kind, makeSpends, type Signed } from "./fixture.ts";
-import { measure, percent, Rounds } from "./measure.ts";
 
 const PER_ROUND = 3000;
 const ROUNDS = 7;
@@ -23,37 +25,32 @@ async function compare(kind: Kind, threads: number): Promise<Row> {
   const bare = new BareThreads(threads);
   await bare.load(spends.map(({ signed }) => signed));
   const verifier = createVerifier({ threads, cacheEntries: 0 });
-  const limit = new Rounds();
-  const ours = new Rounds();
-  for (let round = -WARM_UP; round < ROUNDS; round++) {
-    const bareTime = await measure(() => bare.verify());
-    const ourTime = await measure(async () => {
-      if ((await verifier.verify(spends)) !== undefined) throw new TypeError("a valid script was refused");
-    });
-    if (round < 0) continue;
-    limit.add(bareTime, PER_ROUND);
-    ours.add(ourTime, PER_ROUND);
-  }
-  await Promise.all([verifier.close(), bare.stop()]);
+  defer(() => verifier.close());
+  const check = async (): Promise<void> => {
+    if ((await verifier.verify(spends)) !== undefined) throw new TypeError("a valid script was refused");
+  };
+  const timings = await alternate([() => bare.verify(), check], { rounds: ROUNDS, warmUp: WARM_UP }, (work) =>
+    timed(work),
+  );
+  const [limit, ours] = [perOperation(timings[0], PER_ROUND), perOperation(timings[1], PER_ROUND)];
   return [
     kind,
-    Math.round(limit.rate),
-    Math.round(ours.rate),
-    percent(ours.rate / limit.rate),
-    limit.cpuMicros.toFixed(1),
-    ours.cpuMicros.toFixed(1),
-    percent(limit.cpuMicros / ours.cpuMicros),
+    spread(limit.rates),
+    spread(ours.rates),
+    percent(median(ratios(ours.rates, limit.rates))),
+    spread(limit.micros, 1),
+    spread(ours.micros, 1),
+    percent(median(ratios(limit.micros, ours.micros))),
   ];
 }
 
 /** Verifications per second of CPU time on one thread. */
 function perCpuSecond(verify: (row: Signed) => boolean, rows: readonly Signed[]): number {
   for (const row of rows.slice(0, 50)) if (!verify(row)) throw new TypeError("a valid signature was refused");
-  const before = process.cpuUsage();
+  const before = ownCpuSeconds();
   let count = 0;
   for (const until = performance.now() + 1000; performance.now() < until; count += rows.length) rows.forEach(verify);
-  const { user, system } = process.cpuUsage(before);
-  return Math.round((count * 1e6) / (user + system));
+  return Math.round(count / (ownCpuSeconds() - before));
 }
 
 type Verify = (row: Signed) => boolean;
@@ -75,7 +72,7 @@ const LIBRARIES: readonly (readonly [name: string, ecdsa: Verify, bip340: Verify
 export async function run(): Promise<string[]> {
   const threads = availableParallelism();
   const rows: Row[] = [];
-  for (const kind of KINDS) rows.push(await compare(kind, threads));
+  for (const kind of KINDS) rows.push(await withCleanup(() => compare(kind, threads)));
   const head = ["output", "bare/s", "checked/s", "ratio", "bare, µs of CPU", "checked, µs of CPU", "ratio of CPU"];
   const ecdsa = makeSpends("p2wpkh", 100).map(({ signed }) => signed);
   const bip340 = makeSpends("p2tr", 100).map(({ signed }) => signed);

@@ -3,14 +3,16 @@
  * encryption on one side, the socket, and the way back on the other side. Both ends are in this process, so the CPU
  * time is that of both nodes together. The rounds alternate.
  */
+
 import { regtest } from "../../systems/blockchain/dist/consensus/params.js";
 import { tcpTransports } from "../../systems/blockchain/dist/p2p/net/tcp.js";
 import type { Transport } from "../../systems/blockchain/dist/p2p/net/transport.js";
 import { EncryptedChannel } from "../../systems/blockchain/dist/p2p/v2/encrypted-channel.js";
 import { InboundChannel } from "../../systems/blockchain/dist/p2p/v2/inbound-channel.js";
 import { type Channel, PlainChannel, type Protocol } from "../../systems/blockchain/dist/p2p/wire/channel.js";
-import { table } from "../parts/report.ts";
-import { type Measured, measure, percent, Rounds } from "./measure.ts";
+import { defer, withCleanup } from "../harness/cleanup.ts";
+import { alternate, median, perOperation, ratios, type Timing, timed } from "../harness/measure.ts";
+import { fixed, percent, spread, table } from "../harness/report.ts";
 
 const ROUNDS = 7;
 const MESSAGES = [
@@ -43,7 +45,7 @@ function read(channel: Channel, { chunks }: Transport): (total: number) => Promi
     });
 }
 
-async function connection(): Promise<{ readonly near: Transport; readonly far: Transport; close(): Promise<void> }> {
+async function connection(): Promise<{ readonly near: Transport; readonly far: Transport }> {
   let accept: (transport: Transport) => void = () => undefined;
   const accepted = new Promise<Transport>((resolve) => {
     accept = resolve;
@@ -51,19 +53,16 @@ async function connection(): Promise<{ readonly near: Transport; readonly far: T
   const listener = await tcpTransports.listen("127.0.0.1", 0, (transport) => accept(transport));
   const near = await tcpTransports.dial("127.0.0.1", listener.port, new AbortController().signal);
   const far = await accepted;
-  return {
-    near,
-    far,
-    close: async () => {
-      near.close();
-      far.close();
-      await listener.close();
-    },
-  };
+  defer(() => {
+    near.close();
+    far.close();
+    return listener.close();
+  });
+  return { near, far };
 }
 
-async function transfer(protocol: Protocol, { command, bytes, count }: Messages): Promise<Measured> {
-  const { near, far, close } = await connection();
+async function transfer(protocol: Protocol, { command, bytes, count }: Messages): Promise<Timing> {
+  const { near, far } = await connection();
   const optionsOf = (transport: Transport) => ({
     magic: regtest.magic,
     write: (written: Buffer) => transport.write(written),
@@ -79,33 +78,24 @@ async function transfer(protocol: Protocol, { command, bytes, count }: Messages)
   const arrived = read(receiver, far);
   await arrived(1);
   const payload = Buffer.alloc(bytes, 7);
-  const measured = await measure(async () => {
+  return timed(async () => {
     for (let sent = 0; sent < count; sent++) {
       sender.send(command, payload);
       await near.drained();
     }
     await arrived(1 + count);
   });
-  await close();
-  return measured;
 }
 
 export async function run(): Promise<string[]> {
   const rows: (string | number)[][] = [];
   for (const messages of MESSAGES) {
-    const rounds = { v1: new Rounds(), v2: new Rounds() };
-    for (const protocol of ["v1", "v2"] as const) await transfer(protocol, messages);
-    for (let round = 0; round < ROUNDS; round++)
-      for (const protocol of ["v1", "v2"] as const)
-        rounds[protocol].add(await transfer(protocol, messages), messages.count);
-    const rate = ({ cpuMicros }: Rounds): string => (messages.bytes / cpuMicros).toFixed(messages.bytes < 1000 ? 1 : 0);
-    rows.push([
-      messages.name,
-      ...[rounds.v1, rounds.v2].map(({ cpuMicros }) => cpuMicros.toFixed(cpuMicros < 100 ? 1 : 0)),
-      rate(rounds.v1),
-      rate(rounds.v2),
-      percent(rounds.v1.cpuMicros / rounds.v2.cpuMicros),
-    ]);
+    const send = (protocol: Protocol) => withCleanup(() => transfer(protocol, messages));
+    const timings = await alternate(["v1", "v2"], { rounds: ROUNDS }, send);
+    const [v1 = [], v2 = []] = timings.map((each) => perOperation(each, messages.count).micros);
+    const digits = messages.bytes < 1000 ? 1 : 0;
+    const rates = [v1, v2].map((micros) => fixed(messages.bytes / median(micros), digits));
+    rows.push([messages.name, spread(v1, digits), spread(v2, digits), ...rates, percent(median(ratios(v1, v2)))]);
   }
   const head = ["what", "v1, µs of CPU", "v2, µs of CPU", "v1, MB per CPU second", "v2, MB per CPU second", "v2 of v1"];
   return [

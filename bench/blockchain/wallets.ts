@@ -2,6 +2,7 @@
  * Measures how much memory a wallet's transactions take, since the wallet keeps all of them, and how long it takes to
  * read them.
  */
+
 import { randomBytes } from "node:crypto";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -11,8 +12,8 @@ import type { OwnedScript } from "../../systems/blockchain/dist/wallet/keys/key-
 import { balancesOf } from "../../systems/blockchain/dist/wallet/ledger/balance.js";
 import { entriesBetween, entriesOf } from "../../systems/blockchain/dist/wallet/ledger/history.js";
 import { Ledger } from "../../systems/blockchain/dist/wallet/ledger/ledger.js";
-import { type Row, table } from "../parts/report.ts";
-import { measure } from "./measure.ts";
+import { timed } from "../harness/measure.ts";
+import { type Row, table } from "../harness/report.ts";
 
 const COUNT = 100_000;
 /**
@@ -99,11 +100,11 @@ async function measured(kind: string, make: (typeof KINDS)[string]): Promise<Row
   last = undefined;
   const bytes = heldBytes() - before;
   const chainInfo = { height: COUNT, coinbaseMaturity: 100 };
-  const balances = await measure(() => balancesOf(ledger, chainInfo));
+  const balances = await timed(() => balancesOf(ledger, chainInfo));
   const statement = { ledger, chainInfo, addressOf: () => undefined, labelOf: () => undefined };
-  const history = await measure(() => [...ledger.wtxs()].flatMap((row) => entriesOf(statement, row)));
-  const afterChange = await measure(() => entriesBetween(statement, COUNT / 2, PAGE));
-  const page = await measure(() => entriesBetween(statement, COUNT / 4, PAGE));
+  const history = await timed(() => [...ledger.wtxs()].flatMap((row) => entriesOf(statement, row)));
+  const afterChange = await timed(() => entriesBetween(statement, COUNT / 2, PAGE));
+  const page = await timed(() => entriesBetween(statement, COUNT / 4, PAGE));
   return [
     kind,
     Math.round(bytes / 2 ** 20),

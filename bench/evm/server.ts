@@ -1,17 +1,15 @@
 /** A node under test. It runs in a process of its own, speaks JSON-RPC, and its CPU time is read from /proc. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
-import { existsSync } from "node:fs";
-import { delimiter, join } from "node:path";
+
+import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { cpuOfTree } from "../blockchain/peer.ts";
+import { cpuSeconds, processTree, startProcess } from "../harness/processes.ts";
 
 /** A publicly known mnemonic. Both nodes fund its accounts, so that they accept the same transactions. */
 export const MNEMONIC = "test test test test test test test test test test test junk";
 export const ACCOUNTS = 20;
 /** Twice the gas that a block of a round uses, so that the base fee does not change. */
-export const GAS_LIMIT = 60_000_000;
+const GAS_LIMIT = 60_000_000;
 
 export interface Request {
   readonly method: string;
@@ -32,20 +30,18 @@ export class Server {
   /** `address` matches the URL in a line of the process's output. */
   static async start(name: string, command: readonly string[], address: RegExp): Promise<Server> {
     const [program = "", ...args] = command;
-    const child = spawn(program, args, { stdio: ["ignore", "pipe", "inherit"] });
-    for await (const line of createInterface({ input: child.stdout })) {
+    const child = startProcess(program, args, { stdio: ["ignore", "pipe", "inherit"] });
+    for await (const line of createInterface({ input: child.stdout! })) {
       const found = address.exec(line)?.[1];
       if (!found) continue;
-      child.stdout.resume();
+      child.stdout?.resume();
       return new Server(name, child, found.startsWith("http") ? found : `http://${found}`);
     }
     throw new TypeError(`${name} ended before it listened`);
   }
 
-  /** The CPU time of all threads in seconds, exact to a hundredth. */
-  cpuSeconds(): number {
-    return cpuOfTree(this.#child.pid as number);
-  }
+  /** With that of its children: the command that npm installs for anvil is a script, which starts the program. */
+  readonly cpuSeconds = (): number => cpuSeconds(processTree(this.#child.pid as number));
 
   async call<T>(method: string, ...params: readonly unknown[]): Promise<T> {
     const [result] = await this.batch([{ method, params }]);
@@ -65,13 +61,6 @@ export class Server {
     if (refused) throw new TypeError(`${this.name}: ${refused.message}`);
     return answers.toSorted((a, b) => a.id - b.id).map(({ result }) => result);
   }
-
-  async stop(): Promise<void> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
-    const ended = once(this.#child, "exit");
-    this.#child.kill("SIGTERM");
-    await ended;
-  }
 }
 
 interface Answer {
@@ -89,12 +78,6 @@ export function startOurs(): Promise<Server> {
 
 export const MISSING_ANVIL =
   "**anvil is missing here, so nothing is compared with it.** Install it outside the tree (`npm install @foundry-rs/anvil@1.7.1`) and name its command in `ANVIL` or on the PATH.";
-
-/** The command in the variable ANVIL, or `anvil` on the PATH. */
-export function findAnvil(): string | undefined {
-  const places = (process.env.PATH ?? "").split(delimiter).map((dir) => join(dir, "anvil"));
-  return [process.env.ANVIL, ...places].find((path) => path !== undefined && existsSync(path));
-}
 
 export function startAnvil(command: string): Promise<Server> {
   const chain = ["--accounts", `${ACCOUNTS}`, "--mnemonic", MNEMONIC, "--hardfork", "prague", "--no-mining"];

@@ -2,8 +2,10 @@
  * Jobs of BullMQ, whose Lua scripts change a hash, lists, sorted sets and a stream for each job. BullMQ is not a
  * dependency of this repository: `BULLMQ` names a folder in which it was installed (`npm install bullmq`).
  */
+
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { inParallel } from "../harness/measure.ts";
 
 interface Job {
   readonly timestamp: number;
@@ -50,7 +52,7 @@ export async function runJobs(port: number, jobs: number): Promise<number[]> {
     const add = async (): Promise<void> => {
       while (left-- > 0) await queue.add("job", { to: "someone", text: "hello" }, { removeOnComplete: 1000 });
     };
-    await Promise.all([done, ...Array.from({ length: AT_ONCE }, add)]);
+    await Promise.all([done, inParallel(AT_ONCE, add)]);
   } finally {
     await worker.close();
     await queue.obliterate({ force: true });

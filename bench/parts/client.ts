@@ -2,8 +2,10 @@
  * The HTTPS client of the benchmarks. It uses Node's own client with persistent connections, and keeps a fixed number
  * of requests under way.
  */
+
 import { Agent, request } from "node:https";
-import { cpuMicros } from "./cluster.ts";
+import { inParallel, type Throughput, throughput, timed } from "../harness/measure.ts";
+import { cpuMicros } from "../harness/processes.ts";
 
 export interface Answer {
   readonly status: number;
@@ -31,10 +33,7 @@ export function connectTo(url: string, token: string, connections: number): Send
     });
 }
 
-export interface Figures {
-  readonly perSecond: number;
-  readonly p50Ms: number;
-  readonly p99Ms: number;
+export interface Figures extends Throughput {
   /** The CPU time per request of the server, and of this client. */
   readonly serverMicros: number;
   readonly clientMicros: number;
@@ -61,17 +60,12 @@ export async function measure(
       answerBytes = body.length;
     }
   };
-  const [server, client, startedAt] = [cpuMicros(pid), process.cpuUsage(), performance.now()];
-  await Promise.all(Array.from({ length: concurrency }, worker));
-  const seconds = (performance.now() - startedAt) / 1000;
-  const used = process.cpuUsage(client);
-  latencies.sort((a, b) => a - b);
+  const serverBefore = cpuMicros(pid);
+  const client = await timed(() => inParallel(concurrency, worker));
   return {
-    perSecond: count / seconds,
-    p50Ms: latencies[Math.floor(count / 2)] ?? 0,
-    p99Ms: latencies[Math.floor(count * 0.99)] ?? 0,
-    serverMicros: (cpuMicros(pid) - server) / count,
-    clientMicros: (used.user + used.system) / count,
+    ...throughput(latencies, client.seconds),
+    serverMicros: (cpuMicros(pid) - serverBefore) / count,
+    clientMicros: (client.cpuSeconds * 1e6) / count,
     answerBytes,
   };
 }

@@ -1,74 +1,50 @@
-/**
- * Starts a separate cluster for a benchmark, with a new home folder and the same daemon as `coracle cluster start`.
- * Measures what the process costs.
- */
-import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+/** Starts a separate cluster for a benchmark, with a new home folder and the same daemon as `coracle cluster start`. */
+
+import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { root } from "@coracle/testing";
+import { tempDir } from "../harness/cleanup.ts";
+import { nextMessage, processTree, startProcess } from "../harness/processes.ts";
 
-const daemonFile = fileURLToPath(new URL("../../packages/cli/dist/daemon.js", import.meta.url));
+export type BenchCluster = Awaited<ReturnType<typeof startBenchCluster>>;
 
-export interface BenchCluster {
-  readonly pid: number;
-  readonly url: string;
-  readonly token: string;
-  /** The API server's own certificate and key, so that a control can use the same TLS settings. */
-  readonly pkiDir: string;
-  /** From the start of the process until it reported that it was ready. */
-  readonly startMs: number;
-  stop(): Promise<void>;
-}
-
-export async function startBenchCluster(nodes = 1): Promise<BenchCluster> {
-  const home = mkdtempSync(join(tmpdir(), "coracle-bench-"));
+export async function startBenchCluster(options: { readonly nodes?: number } = { nodes: 1 }) {
+  const home = tempDir();
+  const env = { ...process.env, CORACLE_HOME: home, KUBECONFIG: join(home, "kubeconfig") };
   const startedAt = performance.now();
-  const daemon = spawn(process.execPath, [daemonFile, JSON.stringify({ nodes })], {
-    env: { ...process.env, CORACLE_HOME: home },
-    stdio: ["ignore", "inherit", "inherit", "ipc"],
+  const daemon = startProcess(process.execPath, [join(root, "packages/cli/dist/daemon.js"), JSON.stringify(options)], {
+    env,
+    stdio: ["ignore", "ignore", "inherit", "ipc"],
   });
-  await said(daemon, "ready");
+  await nextMessage(daemon);
   const startMs = performance.now() - startedAt;
-  const kubeconfig = readFileSync(join(home, "kubeconfig"), "utf8");
+  const kubeconfig = readFileSync(env.KUBECONFIG, "utf8");
   const field = (name: string): string => new RegExp(`${name}: "?([^"\\s]+)`).exec(kubeconfig)?.[1] ?? "";
+  const run = async (file: string, ...args: string[]) => (await promisify(execFile)(file, args, { env })).stdout;
   return {
     pid: daemon.pid ?? 0,
     url: field("server"),
     token: field("token"),
+    /** The API server's own certificate and key, so that a control can use the same TLS settings. */
     pkiDir: join(home, "cluster", "pki"),
+    /** From the start of the process until it reported that it was ready. */
     startMs,
-    stop: async () => {
-      await ended(daemon);
-      rmSync(home, { recursive: true, force: true });
-    },
+    coracle: (...args: string[]) => run(process.execPath, join(root, "packages/cli/dist/main.js"), ...args),
+    kubectl: (...args: string[]) => run("kubectl", ...args),
   };
 }
 
-/** Resolves with the child's first message. Rejects if the child ends before. */
-export function said(child: ChildProcess, what: string): Promise<unknown> {
-  return new Promise((resolve, reject) => {
-    child.once("message", resolve);
-    child.once("exit", (code) => reject(new Error(`the process ended (${code}) before it said ${what}`)));
+/** The ids of the Node.js processes in the cluster's pods whose arguments are the wanted ones. */
+export function podProcesses({ pid }: BenchCluster, isWanted: (args: readonly string[]) => boolean): number[] {
+  return processTree(pid).filter((each) => {
+    try {
+      const [file = "", ...args] = readFileSync(`/proc/${each}/cmdline`, "utf8").split("\0");
+      return file.endsWith("node") && isWanted(args);
+    } catch {
+      // The process has ended.
+      return false;
+    }
   });
-}
-
-export function ended(child: ChildProcess): Promise<void> {
-  return new Promise((resolve) => {
-    child.once("exit", () => resolve());
-    child.kill("SIGTERM");
-  });
-}
-
-/** The CPU time so far of a process and all its threads, in microseconds (Linux). */
-export function cpuMicros(pid: number): number {
-  const threads = readdirSync(`/proc/${pid}/task`);
-  const nanos = threads.map((id) => Number(readFileSync(`/proc/${pid}/task/${id}/schedstat`, "utf8").split(" ")[0]));
-  return nanos.reduce((sum, each) => sum + each, 0) / 1000;
-}
-
-/** Resident memory in MB (Linux). */
-export function residentMb(pid: number): number {
-  const kilobytes = /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
-  return Math.round(Number(kilobytes) / 1024);
 }

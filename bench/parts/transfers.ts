@@ -1,5 +1,9 @@
 /** Signs transfers before the measurement, and measures how long the chain needs for them. */
+
+import { setTimeout as sleep } from "node:timers/promises";
 import { type DevelopmentAccount, signTransaction, toHex } from "../../packages/evm/dist/index.js";
+import { timed } from "../harness/measure.ts";
+import { cpuSeconds } from "../harness/processes.ts";
 import { ask, askAll } from "./ethereum.js";
 
 const BATCH = 50;
@@ -23,17 +27,28 @@ export function signTransfer(
   return { raw: toHex(encoded), hash: toHex(hash) };
 }
 
+/** Transfers of each payer, at least `count` in all. */
+export const signTransfers = (payers: readonly DevelopmentAccount[], count: number, chainId: bigint) =>
+  payers.map((payer) =>
+    Array.from({ length: Math.ceil(count / payers.length) }, (_, nonce) => signTransfer(payer, nonce, chainId)),
+  );
+
 /**
  * Sends each account's transfers in order, and those of all accounts at the same time. The accounts are distributed
- * over the nodes. Resolves with the seconds until all transfers are in blocks.
+ * over the nodes. Resolves when all transfers are in blocks, with their rate and the processes' CPU time for each.
  */
-export async function sendAll(
-  urls: readonly string[],
-  transfers: readonly (readonly SignedTransfer[])[],
-): Promise<number> {
-  const begun = performance.now();
-  await Promise.all(transfers.map((own, index) => sendOwn(urls[index % urls.length] as string, own)));
-  return (performance.now() - begun) / 1000;
+export async function sendAll(urls: readonly string[], pids: readonly number[], transfers: SignedTransfer[][]) {
+  const send = () => Promise.all(transfers.map((own, index) => sendOwn(urls[index % urls.length] as string, own)));
+  const timing = await timed(send, () => cpuSeconds(pids));
+  const count = transfers.flat().length;
+  return { perSecond: count / timing.seconds, micros: (timing.cpuSeconds * 1e6) / count };
+}
+
+/** How much of one core the processes use within the next seconds, in per cent. */
+export async function idlePercent(pids: readonly number[], seconds: number): Promise<number> {
+  const before = cpuSeconds(pids);
+  await sleep(seconds * 1000);
+  return (100 * (cpuSeconds(pids) - before)) / seconds;
 }
 
 async function sendOwn(url: string, transfers: readonly SignedTransfer[]): Promise<void> {
@@ -55,6 +70,5 @@ export async function timeToFinal(url: string, transfer: SignedTransfer): Promis
 }
 
 async function isMined(url: string, { hash }: SignedTransfer, everyMs: number): Promise<void> {
-  while ((await ask(url, "eth_getTransactionReceipt", hash)) === null)
-    await new Promise((resolve) => setTimeout(resolve, everyMs));
+  while ((await ask(url, "eth_getTransactionReceipt", hash)) === null) await sleep(everyMs);
 }

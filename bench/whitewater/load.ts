@@ -3,25 +3,23 @@
  * than the servers that are measured. Frames are those of HTTP/2 (RFC 9113). Header fields are sent uncompressed, and
  * answers are recognised only by the types of their frames.
  */
-import { connect, type Socket } from "node:net";
 
-const DATA = 0;
-const HEADERS = 1;
+import { connect, type Socket } from "node:net";
+import { inParallel, type Throughput, throughput } from "../harness/measure.ts";
+
+export const DATA = 0;
+export const HEADERS = 1;
 const RESET = 3;
 const PING = 6;
 const GOAWAY = 7;
 const END_STREAM = 1;
-const END_HEADERS = 4;
+export const END_HEADERS = 4;
 const ACK = 1;
 const HEAD_BYTES = 9;
+export const VALUE = Buffer.alloc(1024, "v");
 
-export interface LoadResult {
-  readonly done: number;
+export interface LoadResult extends Throughput {
   readonly failed: number;
-  readonly seconds: number;
-  readonly p50Ms: number;
-  readonly p99Ms: number;
-  readonly slowestMs: number;
 }
 
 /** Opens `clients` connections, distributed over the ports. Each sends one request after another for `seconds`. */
@@ -32,9 +30,7 @@ export async function load(
   method: string,
   messageOf: (n: number) => Buffer,
 ): Promise<LoadResult> {
-  const callers = await Promise.all(
-    Array.from({ length: clients }, (_, i) => Caller.open(ports[i % ports.length] as number, method)),
-  );
+  const callers = await inParallel(clients, (i) => Caller.open(ports[i % ports.length] as number, method));
   const latencies: number[] = [];
   let failed = 0;
   let next = 0;
@@ -49,11 +45,47 @@ export async function load(
     caller.close();
   };
   await Promise.all(callers.map(run));
-  const took = (performance.now() - startedAt) / 1000;
-  latencies.sort((a, b) => a - b);
-  const quantile = (share: number): number => latencies[Math.floor((latencies.length - 1) * share)] ?? Number.NaN;
-  const [p50Ms, p99Ms, slowestMs] = [quantile(0.5), quantile(0.99), quantile(1)];
-  return { done: latencies.length, failed, seconds: took, p50Ms, p99Ms, slowestMs };
+  return { ...throughput(latencies, (performance.now() - startedAt) / 1000), failed };
+}
+
+/** Puts `count` keys, from `clients` connections at once. */
+export async function fill(ports: readonly number[], clients: number, count: number, keyOf: (n: number) => string) {
+  let next = 0;
+  await inParallel(clients, async (i) => {
+    const caller = await Caller.open(ports[i % ports.length] as number, PUT);
+    while (next < count) await caller.ask(putOf(keyOf(next++), VALUE));
+    caller.close();
+  });
+}
+
+/** Sends one put on a new connection, and gives up after the timeout. Returns whether it was acknowledged. */
+export async function putOnce(port: number, message: Buffer, timeoutMs: number): Promise<boolean> {
+  const caller = await Caller.open(port, PUT);
+  const timer = setTimeout(() => caller.close(), timeoutMs);
+  const isWritten = await caller.ask(message);
+  clearTimeout(timer);
+  caller.close();
+  return isWritten;
+}
+
+/** Calls `onFrame` for each frame that arrives, except for pings, which it answers. */
+export function readFrames(socket: Socket, onFrame: (type: number, flags: number, length: number) => void): void {
+  let rest: Buffer = Buffer.alloc(0);
+  socket.on("data", (chunk: Buffer) => {
+    const bytes = rest.length > 0 ? Buffer.concat([rest, chunk]) : chunk;
+    let at = 0;
+    while (bytes.length - at >= HEAD_BYTES) {
+      const length = bytes.readUIntBE(at, 3);
+      const end = at + HEAD_BYTES + length;
+      if (end > bytes.length) break;
+      const type = bytes[at + 3] ?? 0;
+      const flags = bytes[at + 4] ?? 0;
+      if (type !== PING) onFrame(type, flags, length);
+      else if ((flags & ACK) === 0) socket.write(frame(PING, ACK, 0, bytes.subarray(at + HEAD_BYTES, end)));
+      at = end;
+    }
+    rest = bytes.subarray(at);
+  });
 }
 
 /** A connection with at most one request under way. */
@@ -61,7 +93,6 @@ export class Caller {
   readonly #socket: Socket;
   readonly #headers: Buffer;
   #stream = -1;
-  #rest: Buffer = Buffer.alloc(0);
   #hasMessage = false;
   /** Bytes of answers that the window does not cover again yet. */
   #taken = 0;
@@ -71,7 +102,7 @@ export class Caller {
     this.#socket = socket;
     this.#headers = callHeaders(method);
     socket.write(GREETING);
-    socket.on("data", (chunk: Buffer) => this.#read(chunk));
+    readFrames(socket, (type, flags, length) => this.#take(type, flags, length));
     socket.on("error", () => {});
     socket.on("close", () => this.#settled(false));
   }
@@ -103,23 +134,10 @@ export class Caller {
     this.#socket.destroy();
   }
 
-  #read(chunk: Buffer): void {
-    const bytes = this.#rest.length > 0 ? Buffer.concat([this.#rest, chunk]) : chunk;
-    let at = 0;
-    while (bytes.length - at >= HEAD_BYTES) {
-      const stop = at + HEAD_BYTES + bytes.readUIntBE(at, 3);
-      if (stop > bytes.length) break;
-      this.#take(bytes[at + 3] ?? 0, bytes[at + 4] ?? 0, bytes.subarray(at + HEAD_BYTES, stop));
-      at = stop;
-    }
-    this.#rest = bytes.subarray(at);
-  }
-
-  #take(type: number, flags: number, payload: Buffer): void {
-    if (type === PING && (flags & ACK) === 0) this.#socket.write(frame(PING, ACK, 0, payload));
-    else if (type === DATA) {
+  #take(type: number, flags: number, length: number): void {
+    if (type === DATA) {
       this.#hasMessage = true;
-      this.#giveBack(payload.length);
+      this.#giveBack(length);
     } else if (type === RESET || type === GOAWAY) this.#settled(false);
     else if (type === HEADERS && (flags & END_STREAM) !== 0) this.#settled(this.#hasMessage);
   }

@@ -1,10 +1,12 @@
 /** Starts three members of whitewater or etcd on loopback, each with its own data folder. */
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { readFileSync } from "node:fs";
+
+import { type ChildProcess, execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { eventually, freePort } from "@coracle/testing";
 import { ProcessGroup } from "../../systems/whitewater/dist/testing/process-group.js";
-import { Caller, PUT, putOf } from "./load.js";
+import { defer, tempDir } from "../harness/cleanup.ts";
+import { startProcess, stopProcess } from "../harness/processes.ts";
+import { putOf, putOnce } from "./load.js";
 
 export interface System {
   readonly name: string;
@@ -14,38 +16,25 @@ export interface System {
   killLeader(): Promise<number>;
   /** Restarts the killed members. Resolves when all members serve requests. */
   heal(): Promise<void>;
-  stop(): Promise<void>;
 }
 
 const HOST = "127.0.0.1";
-export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
-async function serves(port: number): Promise<boolean> {
-  const caller = await Caller.open(port, PUT);
-  const timer = setTimeout(() => caller.close(), 1000);
-  const isServing = await caller.ask(putOf("bench/serves", Buffer.from("x")));
-  clearTimeout(timer);
-  caller.close();
-  return isServing;
-}
 
 async function allServe(ports: readonly number[]): Promise<void> {
-  for (const port of ports) await eventually(() => serves(port), Boolean);
+  for (const port of ports)
+    await eventually(() => putOnce(port, putOf("bench/serves", Buffer.from("x")), 1000), Boolean);
 }
 
-export async function startWhitewater(
-  dir: string,
-  name = "whitewater",
-  flags: readonly string[] = [],
-): Promise<System> {
-  const group = new ProcessGroup({ dir: join(dir, name), flags: ["--quota-mib", "0", ...flags] });
+export async function startWhitewater(): Promise<System> {
+  const group = new ProcessGroup({ dir: tempDir(), flags: ["--quota-mib", "0"] });
+  defer(() => group[Symbol.asyncDispose]());
   await group.startAll();
   const portOf = (address: string): number => Number(address.split(":").at(-1));
   const names = group.members.map((member) => member.name);
   const ports = group.members.map(({ etcdAddress }) => portOf(etcdAddress));
   await allServe(ports);
   return {
-    name,
+    name: "whitewater",
     ports,
     pids: () => group.members.map(({ pid }) => pid),
     async killLeader() {
@@ -59,32 +48,28 @@ export async function startWhitewater(
       for (const each of names) await group.start(each);
       await allServe(ports);
     },
-    stop: () => group[Symbol.asyncDispose](),
   };
 }
 
 /** Debian's etcd with its default settings, except for a higher quota. */
-export async function startEtcd(dir: string): Promise<System> {
-  const places: { readonly name: string; readonly port: number; readonly peerPort: number }[] = [];
-  for (let i = 0; i < 3; i++) places.push({ name: `e${i}`, port: await freePort(), peerPort: await freePort() });
-  const cluster = places.map(({ name, peerPort }) => `${name}=http://${HOST}:${peerPort}`).join(",");
+export async function startEtcd(): Promise<System> {
+  const dir = tempDir();
+  const members: { readonly name: string; readonly port: number; readonly peerPort: number }[] = [];
+  for (let i = 0; i < 3; i++) members.push({ name: `e${i}`, port: await freePort(), peerPort: await freePort() });
+  const cluster = members.map(({ name, peerPort }) => `${name}=http://${HOST}:${peerPort}`).join(",");
   const running: (ChildProcess | undefined)[] = [];
   const start = (i: number): void => {
-    const { name, port, peerPort } = places[i] as (typeof places)[number];
+    const { name, port, peerPort } = members[i] as (typeof members)[number];
     const urls = ["client", "peer"].flatMap((kind) => {
       const url = `http://${HOST}:${kind === "peer" ? peerPort : port}`;
-      const told = kind === "peer" ? "initial-advertise-peer" : "advertise-client";
-      return [`--listen-${kind}-urls=${url}`, `--${told}-urls=${url}`];
+      const advertise = kind === "peer" ? "initial-advertise-peer" : "advertise-client";
+      return [`--listen-${kind}-urls=${url}`, `--${advertise}-urls=${url}`];
     });
     const rest = [`--initial-cluster=${cluster}`, `--quota-backend-bytes=${8 * 2 ** 30}`];
-    running[i] = spawn("etcd", [`--name=${name}`, `--data-dir=${join(dir, name)}`, ...urls, ...rest], {
-      stdio: "ignore",
-    });
+    running[i] = startProcess("etcd", [`--name=${name}`, `--data-dir=${join(dir, name)}`, ...urls, ...rest]);
   };
-  places.forEach((_, i) => {
-    start(i);
-  });
-  const ports = places.map(({ port }) => port);
+  for (const i of members.keys()) start(i);
+  const ports = members.map(({ port }) => port);
   await allServe(ports);
   return {
     name: "etcd",
@@ -92,7 +77,7 @@ export async function startEtcd(dir: string): Promise<System> {
     pids: () => running.flatMap((child) => child?.pid ?? []),
     async killLeader() {
       const i = ports.indexOf(leaderPort(ports));
-      await ended(running[i], "SIGKILL");
+      await stopProcess(running[i] as ChildProcess, "SIGKILL");
       running[i] = undefined;
       return ports[i] as number;
     },
@@ -100,7 +85,6 @@ export async function startEtcd(dir: string): Promise<System> {
       for (const [i, child] of running.entries()) if (!child) start(i);
       await allServe(ports);
     },
-    stop: async () => void (await Promise.all(running.map((child) => ended(child, "SIGTERM")))),
   };
 }
 
@@ -118,23 +102,3 @@ function leaderPort(ports: readonly number[]): number {
 
 export const V3 = { ...process.env, ETCDCTL_API: "3" };
 export const endpointsOf = (ports: readonly number[]): string => ports.map((port) => `${HOST}:${port}`).join(",");
-
-function ended(child: ChildProcess | undefined, signal: NodeJS.Signals): Promise<unknown> {
-  if (!child) return Promise.resolve();
-  const gone = new Promise((resolve) => child.once("exit", resolve));
-  child.kill(signal);
-  return gone;
-}
-
-/** The CPU time of all processes together (user and system), in milliseconds. */
-export function cpuMs(pids: readonly number[]): number {
-  let ticks = 0;
-  for (const pid of pids) {
-    const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]?.split(" ") ?? [];
-    ticks += Number(fields[11]) + Number(fields[12]);
-  }
-  return ticks * 10;
-}
-
-export const rssMb = (pid: number): number =>
-  Math.round(Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) / 1000);

@@ -1,22 +1,32 @@
 /** Many watchers of one key: how long a change takes until the last of them has it. */
-import { connect, type Socket } from "node:net";
-import { bytesField, Caller, callHeaders, frame, GREETING, type LoadResult, PUT, prefixed, putOf } from "./load.js";
 
-const HEAD_BYTES = 9;
-const [DATA, HEADERS, PING] = [0, 1, 6];
-const END_HEADERS = 4;
-const ACK = 1;
+import { connect, type Socket } from "node:net";
+import { inParallel, throughput } from "../harness/measure.ts";
+import {
+  bytesField,
+  Caller,
+  callHeaders,
+  DATA,
+  END_HEADERS,
+  frame,
+  GREETING,
+  HEADERS,
+  type LoadResult,
+  PUT,
+  prefixed,
+  putOf,
+  readFrames,
+} from "./load.js";
+
 const STREAMS_PER_CONNECTION = 20;
-const GIVE_UP_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
 /** Opens `watchers` streams, distributed over the ports, and changes the key again as soon as all have seen it. */
 export async function watched(ports: readonly number[], watchers: number, seconds: number): Promise<LoadResult> {
   const key = "watched";
   const counter = new Counter();
   const connections = Math.ceil(watchers / STREAMS_PER_CONNECTION);
-  const sockets = await Promise.all(
-    Array.from({ length: connections }, (_, i) => openWatches(ports[i % ports.length] as number, key, counter)),
-  );
+  const sockets = await inParallel(connections, (i) => openWatches(ports[i % ports.length] as number, key, counter));
   const all = connections * STREAMS_PER_CONNECTION;
   // The first message of each says that the watch exists.
   await counter.reaches(all);
@@ -33,10 +43,7 @@ export async function watched(ports: readonly number[], watchers: number, second
   const took = (performance.now() - startedAt) / 1000;
   for (const socket of sockets) socket.destroy();
   writer.close();
-  latencies.sort((a, b) => a - b);
-  const quantile = (share: number): number => latencies[Math.floor((latencies.length - 1) * share)] ?? Number.NaN;
-  const [p50Ms, p99Ms, slowestMs] = [quantile(0.5), quantile(0.99), quantile(1)];
-  return { done: latencies.length, failed: 0, seconds: took, p50Ms, p99Ms, slowestMs };
+  return { ...throughput(latencies, took), failed: 0 };
 }
 
 /** Counts messages of all connections. */
@@ -48,7 +55,7 @@ class Counter {
   reaches(count: number): Promise<void> {
     this.#left += count;
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(new RangeError(`${this.#left} watchers saw no change`)), GIVE_UP_MS);
+      const timer = setTimeout(() => reject(new RangeError(`${this.#left} watchers saw no change`)), TIMEOUT_MS);
       this.#done = () => {
         clearTimeout(timer);
         resolve();
@@ -73,21 +80,7 @@ function openWatches(port: number, key: string, counter: Counter): Promise<Socke
       resolve(socket);
     });
     socket.once("error", reject);
-    let rest: Buffer = Buffer.alloc(0);
-    socket.on("data", (chunk: Buffer) => {
-      const bytes = rest.length > 0 ? Buffer.concat([rest, chunk]) : chunk;
-      let at = 0;
-      while (bytes.length - at >= HEAD_BYTES) {
-        const stop = at + HEAD_BYTES + bytes.readUIntBE(at, 3);
-        if (stop > bytes.length) break;
-        const type = bytes[at + 3];
-        // Both servers send such a short message in one frame.
-        if (type === DATA) counter.add();
-        else if (type === PING && ((bytes[at + 4] ?? 0) & ACK) === 0)
-          socket.write(frame(PING, ACK, 0, bytes.subarray(at + HEAD_BYTES, stop)));
-        at = stop;
-      }
-      rest = bytes.subarray(at);
-    });
+    // Both servers send such a short message in one frame.
+    readFrames(socket, (type) => type === DATA && counter.add());
   });
 }

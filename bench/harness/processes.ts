@@ -1,0 +1,89 @@
+/** Starts and stops processes, and reads their CPU time and memory from Linux's /proc. */
+import { type ChildProcess, type ForkOptions, fork, type SpawnOptions, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { defer } from "./cleanup.ts";
+
+const TICKS_PER_SECOND = 100;
+
+/** The program that the environment variable names, or else `name` on the PATH. */
+export function findProgram(name: string, variable = ""): string | undefined {
+  const onPath = (process.env.PATH ?? "").split(delimiter).map((dir) => join(dir, name));
+  return [process.env[variable], ...onPath].find((path) => path !== undefined && existsSync(path));
+}
+
+/** The process is stopped at the end of the scope. Unless the options say otherwise, its output is dropped. */
+export function startProcess(command: string, args: readonly string[], options: SpawnOptions = {}): ChildProcess {
+  const child = spawn(command, args, { stdio: "ignore", ...options });
+  defer(() => stopProcess(child));
+  return child;
+}
+
+/** Like `startProcess`, for a module that exchanges messages with this process. */
+export function forkProcess(module: URL, args: readonly string[] = [], options: ForkOptions = {}): ChildProcess {
+  const child = fork(module, args, options);
+  defer(() => stopProcess(child));
+  return child;
+}
+
+export async function stopProcess(child: ChildProcess, signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
+  if (child.kill(signal)) await once(child, "exit");
+}
+
+/** Rejects if the child ends before it sends one. */
+export function nextMessage<T>(child: ChildProcess): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const onExit = (code: number | null) => reject(new TypeError(`${child.spawnargs.join(" ")} ended with ${code}.`));
+    child.once("exit", onExit).once("message", (message) => {
+      child.off("exit", onExit);
+      resolve(message as T);
+    });
+  });
+}
+
+/** Sends a message, and resolves with the child's next one. */
+export function askProcess<T>(child: ChildProcess, message: object | string | number): Promise<T> {
+  child.send(message);
+  return nextMessage(child);
+}
+
+/** The fields of /proc/PID/stat after the name, which may contain any characters. None if the process has ended. */
+function statOf(pid: number): number[] {
+  try {
+    const text = readFileSync(`/proc/${pid}/stat`, "utf8");
+    const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
+    return fields.map(Number);
+  } catch {
+    return [];
+  }
+}
+
+/** The process and its descendants. It looks at all processes, since not every kernel lists a process's children. */
+export function processTree(root: number): number[] {
+  const pids = readdirSync("/proc").map(Number).filter(Boolean);
+  const parents = new Map(pids.map((pid) => [pid, statOf(pid)[1]]));
+  const isInTree = (pid = 0): boolean => pid === root || (pid > 1 && isInTree(parents.get(pid)));
+  return pids.filter((pid) => isInTree(pid));
+}
+
+/** The user and system time of the processes so far, exact to a hundredth of a second. */
+export function cpuSeconds(pids: readonly number[]): number {
+  const ticks = pids.map(statOf).map((fields) => (fields[11] ?? 0) + (fields[12] ?? 0));
+  return ticks.reduce((sum, each) => sum + each, 0) / TICKS_PER_SECOND;
+}
+
+export const threadCpuMicros = (pid: number, thread: number | string): number =>
+  Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8").split(" ")[0]) / 1000;
+
+/** More exact than `cpuSeconds`, but without the time of threads that have ended. */
+export const cpuMicros = (pid: number): number =>
+  readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + threadCpuMicros(pid, thread), 0);
+
+/** A field of /proc/PID/status, such as `RssAnon`. */
+export function memoryBytes(pid: number, field = "VmRSS"): number {
+  const status = readFileSync(`/proc/${pid}/status`, "utf8");
+  return Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(status)?.[1]) * 1024;
+}
+
+export const residentMb = (pid: number): number => Math.round(memoryBytes(pid) / 2 ** 20);
