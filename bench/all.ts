@@ -1,0 +1,79 @@
+/**
+ * Renews the files of bench/results, and the README's figures from them. Nothing else writes those files. Run: npm run
+ * bench -- all [name …]
+ */
+import { spawnSync } from "node:child_process";
+import { copyFileSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "@coracle/testing";
+import { findProgram } from "./harness/processes.ts";
+import { recordAll, sampleBusyCores } from "./harness/record.ts";
+import { OUT } from "./harness/report.ts";
+
+/** The peers and clients, each with the variable that may name it. Without one, a page would lose its comparison. */
+const PROGRAMS = {
+  kubectl: "",
+  "redis-server": "",
+  "redis-benchmark": "",
+  etcd: "",
+  etcdctl: "",
+  "valkey-server": "VALKEY",
+  anvil: "ANVIL",
+  bcoin: "BCOIN",
+  "wasmoon and the other libraries": "LIBRARIES",
+};
+
+interface Benchmark {
+  readonly args?: readonly string[];
+  readonly needs?: readonly (keyof typeof PROGRAMS)[];
+}
+
+const RECORDED: Readonly<Record<string, Benchmark>> = {
+  api: {},
+  watchers: {},
+  pods: {},
+  proxy: {},
+  wire: {},
+  http2: {},
+  up: { needs: ["kubectl", "redis-benchmark"] },
+  kvstore: { needs: ["redis-server", "redis-benchmark"] },
+  "kvstore-shards": { needs: ["valkey-server"] },
+  whitewater: { args: ["--wide", "--large", "200000"], needs: ["etcd", "etcdctl"] },
+  discovery: { args: ["3"], needs: ["kubectl"] },
+  libraries: { needs: ["wasmoon and the other libraries"] },
+  blockchain: { needs: ["bcoin", "redis-server"] },
+  evm: { needs: ["anvil"] },
+  "evm-accounts": { args: ["10000000"] },
+  mezo: {},
+  mojave: { needs: ["kubectl", "anvil"] },
+};
+
+function refuse(reason: string): never {
+  console.error(`${reason}\nNothing was run.`);
+  process.exit(2);
+}
+
+const runNode = (file: string, args: readonly string[] = []): boolean =>
+  spawnSync(process.execPath, [join(root, file), ...args], { stdio: "inherit" }).status === 0;
+
+const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(RECORDED);
+const unknown = names.find((name) => !Object.hasOwn(RECORDED, name));
+if (unknown !== undefined) refuse(`No result is kept for ${unknown}. There are: ${Object.keys(RECORDED).join(", ")}.`);
+const missing = names.flatMap((name) =>
+  (RECORDED[name]?.needs ?? [])
+    .filter((program) => !findProgram(program, PROGRAMS[program]))
+    .map((program) => `${name} needs ${program}${PROGRAMS[program] && ` (${PROGRAMS[program]}=)`}.`),
+);
+if (missing.length > 0) refuse(`${missing.join("\n")}\nInstall what is missing, or name only the other benchmarks.`);
+
+const problems = await recordAll(names, {
+  busyCores: sampleBusyCores,
+  run: (name) => runNode(`bench/${name}.js`, RECORDED[name]?.args),
+  save: (name) => copyFileSync(join(OUT, `${name}.md`), join(root, "bench/results", `${name}.md`)),
+});
+if (problems.size < names.length && !runNode("scripts/reference.mjs")) process.exitCode = 1;
+for (const [name, problem] of problems) console.error(`${name} was not recorded: ${problem}.`);
+if (problems.size > 0) {
+  console.error(`To go on: npm run bench -- all ${[...problems.keys()].join(" ")}`);
+  process.exitCode = 1;
+}

@@ -1,0 +1,50 @@
+/** Decides whether a run may be recorded: only if the machine was idle before it and after it. */
+import { cpus } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+
+/** An idle Linux uses a few hundredths of a core. */
+const MAX_BUSY_CORES = 0.2;
+const SAMPLE_MS = 3000;
+/** The kernel may still be writing what the last benchmark left, so the first samples may be too high. */
+const MAX_SAMPLES = 3;
+
+const busyMs = (): number =>
+  cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
+
+/** How many cores are in use now. The load average would not do: it remembers the last benchmark for minutes. */
+export async function sampleBusyCores(): Promise<number> {
+  const before = busyMs();
+  await sleep(SAMPLE_MS);
+  return (busyMs() - before) / SAMPLE_MS;
+}
+
+export interface Recorder {
+  busyCores(): Promise<number>;
+  /** Returns whether the benchmark succeeded. */
+  run(name: string): boolean;
+  /** Replaces the recorded result by that of the last run. */
+  save(name: string): void;
+}
+
+/** Runs the benchmarks in turn, and stops once the machine is busy. Returns why, for each one that was not recorded. */
+export async function recordAll(names: readonly string[], recorder: Recorder): Promise<Map<string, string>> {
+  const problems = new Map<string, string>();
+  let busy = await whyBusy(recorder);
+  for (const name of names) {
+    const hasFailed = !busy && !recorder.run(name);
+    busy ??= await whyBusy(recorder);
+    const problem = hasFailed ? "it failed" : busy;
+    if (problem) problems.set(name, problem);
+    else recorder.save(name);
+  }
+  return problems;
+}
+
+async function whyBusy({ busyCores }: Recorder): Promise<string | undefined> {
+  for (let sample = 1; ; sample++) {
+    const cores = await busyCores();
+    if (cores <= MAX_BUSY_CORES) return undefined;
+    if (sample === MAX_SAMPLES)
+      return `other programs use ${cores.toFixed(1)} cores, and at most ${MAX_BUSY_CORES} may be in use`;
+  }
+}

@@ -1,0 +1,68 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "@coracle/testing";
+import { describe, expect, it } from "vitest";
+import { alternate } from "../../bench/harness/measure.ts";
+import { recordAll } from "../../bench/harness/record.ts";
+import { spread } from "../../bench/harness/report.ts";
+import { withFigures } from "../reference/figures.mjs";
+
+it("contenders take turns, and the warm-up round does not count", async () => {
+  let turn = 0;
+  const results = await alternate(["ours", "peer"], { rounds: 2 }, (name) => `${name} ${turn++}`);
+  expect(results).toEqual([
+    ["ours 2", "ours 4"],
+    ["peer 3", "peer 5"],
+  ]);
+});
+
+it("a figure is the median with its range, or alone if there was one round", () => {
+  expect(spread([900, 2000, 1000, 1200])).toBe("1,100 (900–2,000)");
+  expect(spread([0.456], 2)).toBe("0.46");
+});
+
+describe("recording results", () => {
+  it.each([
+    { what: "an idle machine records all", cores: [0, 0, 0], run: "ab", saved: "ab" },
+    { what: "a busy machine runs none", cores: [1, 1, 1], run: "", saved: "" },
+    { what: "a short burst is waited for", cores: [1, 0, 1, 1, 0, 0], run: "ab", saved: "ab" },
+    {
+      what: "a run after which the machine is busy is dropped, and is the last",
+      cores: [0, 1, 1, 1],
+      run: "a",
+      saved: "",
+    },
+    { what: "a failed run is dropped, and the next goes on", cores: [0, 0, 0], fails: "a", run: "ab", saved: "b" },
+  ])("$what", async ({ cores, fails, ...expected }) => {
+    const seen = { run: "", saved: "" };
+    const problems = await recordAll(["a", "b"], {
+      busyCores: async () => cores.shift(),
+      run(name) {
+        seen.run += name;
+        return name !== fails;
+      },
+      save(name) {
+        seen.saved += name;
+      },
+    });
+    expect(seen).toEqual({ run: expected.run, saved: expected.saved });
+    expect([...problems.keys()]).toEqual(["a", "b"].filter((name) => !expected.saved.includes(name)));
+  });
+});
+
+describe("the README's figures", () => {
+  const readme = readFileSync(join(root, "README.md"), "utf8");
+  const withMojave = (page: string) =>
+    withFigures(readme, (name) =>
+      name === "mojave" ? page : readFileSync(join(root, `bench/results/${name}.md`), "utf8"),
+    );
+
+  it("follow the medians of a new result", () => {
+    const page = "| | transfers/s |\n|---|---|\n| two in sync | 3,000 (2,900–3,500) |\n| anvil | 2,000 (10–9,000) |\n";
+    expect(withMojave(page)).toContain("; 3,000, which is 1.50 of anvil");
+  });
+
+  it("are refused if a result lacks a row", () => {
+    expect(() => withMojave("# mojave\n")).toThrow('"# mojave" has no row /^two in sync/');
+  });
+});
