@@ -1,14 +1,22 @@
 /** Connects to the cluster that a command is about: the embedded one, or a context of the user's own kubeconfig. */
+
 import { existsSync } from "node:fs";
+import type { RequestOptions } from "node:https";
 import { joinNetwork } from "@coracle/cluster/ports";
 import { createClient, fromKubeconfig, type KubeClient, type KubeConnection } from "@coracle/kube";
 import type { KubeConfig } from "@kubernetes/client-node";
 import { runningDaemon } from "./daemon-record.ts";
 import { CliError } from "./errors.ts";
-import { isPrepared, userKubeconfig } from "./hints.ts";
+import { type ClusterRef, isPrepared, userKubeconfig } from "./hints.ts";
 import { coracleHome, type Home } from "./home.ts";
 
-const USER_AGENT = "coracle";
+/** `using` closes it. */
+export type ClusterClient = KubeClient & Disposable;
+
+function clientOf(connection: KubeConnection): ClusterClient {
+  const kube = createClient(connection, { userAgent: "coracle" });
+  return Object.assign(kube, { [Symbol.dispose]: () => kube.close() });
+}
 
 let leaveNetwork: (() => void) | undefined;
 
@@ -16,23 +24,20 @@ let leaveNetwork: (() => void) | undefined;
  * Connects to the embedded cluster. From then on, this process reaches its pods and Services at their addresses on any
  * machine. Rejects with CliError if it is not running.
  */
-export async function connectEmbedded(home: Home): Promise<KubeClient> {
+export async function connectEmbedded(home: Home): Promise<ClusterClient> {
   if (!(await runningDaemon(home)))
     throw new CliError("No cluster runs here. Start one: coracle cluster start (or: coracle up kvstore).");
   leaveNetwork?.();
   leaveNetwork = joinNetwork(home.clusterDir);
-  return createClient(await fromKubeconfig([home.kubeconfig]), { userAgent: USER_AGENT });
+  return clientOf(await fromKubeconfig([home.kubeconfig]));
 }
 
 /** Connects to the cluster that `--context` names, otherwise to the embedded one. */
-export const connect = (home: Home, context: string | undefined): Promise<KubeClient> =>
-  context === undefined ? connectEmbedded(home) : connectContext(context);
-
-const connectContext = async (context: string): Promise<KubeClient> =>
-  createClient(await connectionOf(await userConfig(context)), { userAgent: USER_AGENT });
+export const connect = async ({ home, context }: ClusterRef): Promise<ClusterClient> =>
+  context === undefined ? connectEmbedded(home) : clientOf(await connectionOf(await userConfig(context)));
 
 /** Chooses the same cluster for the official client, which is needed for exec and port-forward. */
-export async function officialConfig(home: Home, context: string | undefined): Promise<OfficialConfig> {
+export async function officialConfig({ home, context }: ClusterRef): Promise<OfficialConfig> {
   if (context !== undefined) return userConfig(context);
   const { server, tls, credentials } = await fromKubeconfig([home.kubeconfig]);
   const { ca, cert, key, serverName: servername } = tls;
@@ -96,8 +101,8 @@ async function connectionOf(config: KubeConfig): Promise<KubeConnection> {
   };
 }
 
-async function requestOptions(config: OfficialConfig): Promise<import("node:https").RequestOptions> {
-  const options: import("node:https").RequestOptions = {};
+async function requestOptions(config: OfficialConfig): Promise<RequestOptions> {
+  const options: RequestOptions = {};
   await config.applyToHTTPSOptions(options);
   return options;
 }

@@ -1,12 +1,11 @@
 /** Starts and stops the daemon, the background process that runs the embedded Kubernetes cluster. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, fstatSync } from "node:fs";
-import { readFile } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { type DaemonRecord, runningDaemon } from "./daemon-record.ts";
-import { CliError } from "./errors.ts";
-import { FOLDER_IN_USE } from "./exit-codes.ts";
+import { CliError, FOLDER_IN_USE } from "./errors.ts";
 import type { Home } from "./home.ts";
 import { openHome } from "./home-folder.ts";
 
@@ -17,7 +16,7 @@ const POLL_MS = 25;
 /** The time between attempts to start a cluster in a folder that another process is using. */
 const RETRY_MS = 3_000;
 /** How much time a cluster that did not start in time gets to end its pods. */
-const TIMEOUT_MS = 15_000;
+const GRACE_MS = 15_000;
 
 export interface StartOptions {
   readonly nodes?: number;
@@ -59,7 +58,7 @@ async function startDaemon(home: Home, options: StartOptions): Promise<"started"
   );
   closeSync(log);
   try {
-    return await readiness(child, home, logStart);
+    return await waitUntilStarted(child, home, logStart);
   } finally {
     if (child.connected) child.disconnect();
     child.unref();
@@ -70,11 +69,11 @@ async function startDaemon(home: Home, options: StartOptions): Promise<"started"
  * Waits for whatever comes first: the message that the cluster is ready, the end of the process, or the time limit. The
  * process writes to the log from `logStart` on.
  */
-function readiness(child: ChildProcess, home: Home, logStart: number): Promise<"started" | "in-use"> {
+function waitUntilStarted(child: ChildProcess, home: Home, logStart: number): Promise<"started" | "in-use"> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(async () => {
       child.removeAllListeners("exit");
-      await end(child, home);
+      await terminate(child, home);
       reject(
         new CliError(`The cluster did not answer within ${START_TIMEOUT_MS / 1000} s; its log is ${home.daemonLog}.`),
       );
@@ -97,10 +96,10 @@ function readiness(child: ChildProcess, home: Home, logStart: number): Promise<"
 }
 
 /** Asks a hanging cluster to end its pods. If it does not, kills the process and ends the pods here. */
-async function end(child: ChildProcess, home: Home): Promise<void> {
+async function terminate(child: ChildProcess, home: Home): Promise<void> {
   const ended = new Promise((resolve) => child.once("exit", resolve));
   child.kill("SIGTERM");
-  await Promise.race([ended, delay(TIMEOUT_MS)]);
+  await Promise.race([ended, delay(GRACE_MS)]);
   if (child.exitCode !== null || child.signalCode !== null) return;
   child.kill("SIGKILL");
   await ended;
@@ -126,21 +125,28 @@ async function lastLines(file: string, start: number, count: number): Promise<st
  */
 export async function stopDaemon(home: Home): Promise<boolean> {
   const deadline = performance.now() + STOP_TIMEOUT_MS;
-  let asked: number | undefined;
+  let signalledPid: number | undefined;
   for (;;) {
     const running = await runningDaemon(home);
-    if (running && running.pid !== asked) {
+    if (running && running.pid !== signalledPid) {
       process.kill(running.pid, "SIGTERM");
-      asked = running.pid;
+      signalledPid = running.pid;
     }
     const left = running ? "in-use" : await endLeftoverPods(home);
-    if (left !== "in-use") return asked !== undefined || left > 0;
+    if (left !== "in-use") return signalledPid !== undefined || left > 0;
     if (performance.now() > deadline)
       throw new CliError(
         `The cluster${running ? ` (process ${running.pid})` : ""} did not end within ${STOP_TIMEOUT_MS / 1000} s; look at ${home.daemonLog}.`,
       );
     await delay(POLL_MS);
   }
+}
+
+/** Stops the cluster, and deletes its objects and volumes. The user's settings stay. */
+export async function deleteCluster(home: Home): Promise<void> {
+  await stopDaemon(home);
+  for (const path of [home.clusterDir, home.kubeconfig, home.contextsFile, home.daemonLog, home.daemonFile])
+    await rm(path, { recursive: true, force: true });
 }
 
 /** Only loaded when needed, since most commands don't use it. */

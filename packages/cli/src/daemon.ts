@@ -1,4 +1,5 @@
 /** The daemon that runs the embedded Kubernetes cluster. `coracle cluster start` starts it, and SIGTERM ends it. */
+
 import { rm } from "node:fs/promises";
 import { replaceFile } from "@coracle/base/files";
 import { type Cluster, type ClusterOptions, startCluster } from "@coracle/cluster";
@@ -7,7 +8,7 @@ import { readClusterConfig } from "./cluster-config.ts";
 import type { StartOptions } from "./daemon-control.ts";
 import type { SavedDaemon } from "./daemon-record.ts";
 import { LazyListener } from "./dashboard/lazy-listener.ts";
-import { FOLDER_IN_USE } from "./exit-codes.ts";
+import { FOLDER_IN_USE } from "./errors.ts";
 import { coracleHome, type Home, programsRoot } from "./home.ts";
 import { watchSettings } from "./settings-watch.ts";
 

@@ -8,6 +8,7 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { definedResource } from "./definitions.ts";
 import { type Manifest, readManifests } from "./manifests.ts";
+import { selectorText } from "./objects.ts";
 import { inApplyOrder } from "./order.ts";
 import { resourceFinder } from "./resources.ts";
 import type { System } from "./systems.ts";
@@ -56,25 +57,27 @@ export const itemName = ({ object }: DeployedObject): string => `${object.kind.t
 export const ofKind = (deployment: SystemDeployment, ...kindNames: readonly string[]): DeployedObject[] =>
   deployment.items.filter(({ object }) => kindNames.includes(object.kind));
 
+/** The object as the cluster has it now. */
+export const getCurrent = <T>(
+  { kube }: SystemDeployment,
+  { object, resource, namespace }: DeployedObject,
+): Promise<T> => kube.get(resource, object.metadata.name, { namespace }) as Promise<T>;
+
 /** The pods that the deployment names or that its workloads select, sorted by name. */
 export async function podsOf(deployment: SystemDeployment): Promise<Pod[]> {
   const workloads = ofKind(deployment, "StatefulSet", "Deployment", "DaemonSet");
-  const lists = await Promise.all(
-    workloads.map(({ object, namespace }) =>
-      deployment.kube.list(resources.pods, {
-        namespace,
-        labelSelector: Object.entries((object as StatefulSet).spec?.selector.matchLabels ?? {})
-          .map(([key, value]) => `${key}=${value}`)
-          .join(","),
-      }),
-    ),
-  );
-  const named = await Promise.all(
-    ofKind(deployment, "Pod").map(({ object, namespace }) =>
-      deployment.kube.list(resources.pods, { namespace, fieldSelector: `metadata.name=${object.metadata.name}` }),
-    ),
-  );
-  return [...lists, ...named].flatMap(({ items }) => [...items]).sort(byName);
+  const selections = [
+    ...workloads.map(({ object, namespace }) => ({
+      namespace,
+      labelSelector: selectorText((object as StatefulSet).spec?.selector.matchLabels),
+    })),
+    ...ofKind(deployment, "Pod").map(({ object, namespace }) => ({
+      namespace,
+      fieldSelector: `metadata.name=${object.metadata.name}`,
+    })),
+  ];
+  const lists = await Promise.all(selections.map((selection) => deployment.kube.list(resources.pods, selection)));
+  return lists.flatMap(({ items }) => [...items]).sort(byName);
 }
 
 export const byName = (a: Pod, b: Pod): number =>

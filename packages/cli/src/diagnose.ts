@@ -4,6 +4,7 @@ import { resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { podsOf, type SystemDeployment } from "./deployment.ts";
 import { podsOfJobs } from "./jobs.ts";
+import { readLog } from "./objects.ts";
 import { podPending } from "./readiness.ts";
 import { ADDRESS_ADVICE } from "./shared-socket.ts";
 
@@ -42,9 +43,7 @@ function startedContainers(pod: Pod): string[] {
 
 async function tail({ kube }: SystemDeployment, pod: string, namespace: string, container: string): Promise<string[]> {
   try {
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of await kube.logs(pod, { namespace, container, tailLines: LOG_LINES })) chunks.push(chunk);
-    const lines = Buffer.concat(chunks).toString().trimEnd().split("\n");
+    const lines = (await readLog(kube, pod, { namespace, container, tailLines: LOG_LINES })).trimEnd().split("\n");
     return lines.filter(Boolean).map((line) => `  ${container}  ${line}`);
   } catch (error) {
     return [`  ${container}  (no log: ${(error as Error).message})`];

@@ -1,14 +1,15 @@
 /**
  * Gives a drill (a fault-injection run) access to a running system: the Kubernetes API, exec in pods, and their ports.
  */
+
 import { type DrillContext, findLeader, isScenarioPlugin } from "@coracle/drill";
-import { isKubeError } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { officialConfig } from "./connect.ts";
-import { type DeployedObject, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
+import { type DeployedObject, getCurrent, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
 import { drillPluginOf, serverOf, workloadOf } from "./drill-plugin.ts";
 import { CliError } from "./errors.ts";
 import { type ClusterRef, quoted, sameCluster } from "./hints.ts";
+import { ignoring } from "./objects.ts";
 import { execInPod, forwardPorts } from "./pod-streams.ts";
 import type { Roles } from "./roles.ts";
 
@@ -27,8 +28,12 @@ export async function openDrillContext(
   ports: readonly number[],
 ): Promise<OpenDrillContext> {
   const { kube } = deployment;
-  const { metadata: { name = "", namespace = "" } = {}, spec } = await membersOf(deployment, clusterRef, ports[0]);
-  const config = await officialConfig(clusterRef.home, clusterRef.context);
+  const { metadata: { name = "", namespace = "" } = {}, spec } = await membersWorkload(
+    deployment,
+    clusterRef,
+    ports[0],
+  );
+  const config = await officialConfig(clusterRef);
   const forwarded = clusterRef.context === undefined ? [] : ports;
   const pods = forwarded.length === 0 ? [] : (await podsOf(deployment)).map(({ metadata }) => metadata?.name ?? "");
   const forwards = await Promise.all(forwarded.map((port) => forwardPorts(config, namespace, pods, port)));
@@ -52,24 +57,18 @@ export async function openDrillContext(
 }
 
 /** The members' workload as it runs. */
-async function membersOf(
+async function membersWorkload(
   deployment: SystemDeployment,
   { context }: ClusterRef,
   port: number | undefined,
 ): Promise<StatefulSet> {
-  const { kube, system, items } = deployment;
+  const { system, items } = deployment;
   const objects = items.map(({ object }) => object);
   const [first] = system.folder === undefined ? ofKind(deployment, "StatefulSet") : [];
-  const { object, resource, namespace } =
-    first ?? (items[objects.indexOf(workloadOf(system, objects, port))] as DeployedObject);
-  try {
-    return (await kube.get(resource, object.metadata.name, { namespace })) as StatefulSet;
-  } catch (error) {
-    if (!isKubeError(error, "not-found")) throw error;
-    throw new CliError(
-      `${system.name} is not up. Bring it up: coracle up ${quoted(system.name)}${sameCluster(context)}`,
-    );
-  }
+  const item = first ?? (items[objects.indexOf(workloadOf(system, objects, port))] as DeployedObject);
+  const found = await getCurrent<StatefulSet>(deployment, item).catch(ignoring("not-found"));
+  if (found) return found;
+  throw new CliError(`${system.name} is not up. Bring it up: coracle up ${quoted(system.name)}${sameCluster(context)}`);
 }
 
 const roleOf = (leads: boolean | undefined): string =>

@@ -16,7 +16,7 @@ import {
 } from "@coracle/drill";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Container } from "kubernetes-types/core/v1.js";
-import { CliError } from "./errors.ts";
+import { usageError } from "./errors.ts";
 import { isProtocol } from "./folder-settings.ts";
 import { type Manifest, readManifests } from "./manifests.ts";
 import type { System } from "./systems.ts";
@@ -24,18 +24,17 @@ import type { System } from "./systems.ts";
 export type Plugin = DrillPlugin | ScenarioPlugin<unknown>;
 
 const settingsFile = ({ name }: System): string => join(name, "package.json");
-const wrong = (message: string): CliError => new CliError(message, { exitCode: 2 });
 
 export async function drillPluginOf(system: System): Promise<Plugin> {
   const { name, drill } = system;
   if (drill === undefined)
-    throw wrong(
+    throw usageError(
       `${name} does not say how to drill it. Write into ${settingsFile(system)}: { "coracle": { "drill": "redis" } }\n` +
         'In place of "redis": "etcd", "http", or the file of a module that exports read and write. See docs/guides/testing-failover.md.',
     );
   if (isProtocol(drill)) {
     if (Object.hasOwn(protocols, drill)) return serviceOf(system, drill as keyof typeof protocols);
-    throw wrong(
+    throw usageError(
       `There is no protocol ${drill}. Use ${Object.keys(protocols).join(", ")}, or a module such as "drill.mjs".`,
     );
   }
@@ -55,9 +54,9 @@ export function startupAdvice(system: System): string {
 
 /** The module is loaded by its path, because the command must not import systems. */
 async function moduleAt(file: string): Promise<ServiceClient & { readonly drill?: Plugin }> {
-  if (!existsSync(file)) throw wrong(`${file} does not exist. coracle.drill in package.json names it.`);
+  if (!existsSync(file)) throw usageError(`${file} does not exist. coracle.drill in package.json names it.`);
   return import(pathToFileURL(file).href).catch((error: unknown) => {
-    throw wrong(`${file} could not be loaded: ${String(error)}`);
+    throw usageError(`${file} could not be loaded: ${String(error)}`);
   });
 }
 
@@ -65,11 +64,11 @@ async function serviceOf(system: System, client: ServiceOptions["client"]): Prom
   const usual = typeof client === "string" ? protocols[client].port : undefined;
   const { port, container } = await serverOf(system, usual);
   if (port === undefined)
-    throw wrong(`The pods declare no port. Add the clients' port to ${settingsFile(system)}: "port": NUMBER`);
+    throw usageError(`The pods declare no port. Add the clients' port to ${settingsFile(system)}: "port": NUMBER`);
   try {
     return serviceDrill({ ...system.service, client, port, container });
   } catch (error) {
-    throw isDrillError(error, "bad-plan") ? wrong(error.message) : error;
+    throw isDrillError(error, "bad-plan") ? usageError(error.message) : error;
   }
 }
 
@@ -92,12 +91,14 @@ const portsOf = ({ ports = [] }: Container): number[] => ports.map(({ containerP
 /** The StatefulSet or Deployment whose pods are the members. Throws CliError unless exactly one can be meant. */
 export function workloadOf(system: System, objects: readonly Manifest[], port: number | undefined): Manifest {
   const all = objects.filter(({ kind }) => kind === "StatefulSet" || kind === "Deployment");
-  if (all.length === 0) throw wrong(`${system.name} has no StatefulSet or Deployment to drill.`);
+  if (all.length === 0) throw usageError(`${system.name} has no StatefulSet or Deployment to drill.`);
   const named = system.service?.workload;
   const serving = all.filter((each) => port !== undefined && containersOf(each).flatMap(portsOf).includes(port));
   const candidates = named === undefined ? [serving, all] : [all.filter(({ metadata }) => metadata.name === named)];
   const [found] = candidates.find(({ length }) => length === 1) ?? [];
   if (found) return found;
   const names = all.map(({ metadata }) => metadata.name).join(", ");
-  throw wrong(`Say whose pods are the members, in ${settingsFile(system)}: "workload": NAME. There are: ${names}.`);
+  throw usageError(
+    `Say whose pods are the members, in ${settingsFile(system)}: "workload": NAME. There are: ${names}.`,
+  );
 }

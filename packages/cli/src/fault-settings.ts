@@ -1,12 +1,11 @@
 /** Parses the settings of `coracle fault add`, according to the table of faults. */
 import { commonParameters, faultKinds, findFaultRow, type Parameters } from "@coracle/cluster/faults";
-import { CliError } from "./errors.ts";
+import { usageError } from "./errors.ts";
 
 /** Throws CliError with the list of known kinds if this one is unknown. */
 export function parametersOf(kind: string): Parameters {
   const row = findFaultRow(kind);
-  if (row === undefined)
-    throw new CliError(`There is no fault ${kind}. Kinds: ${faultKinds.join(", ")}.`, { exitCode: 2 });
+  if (row === undefined) throw usageError(`There is no fault ${kind}. Kinds: ${faultKinds.join(", ")}.`);
   return { ...row.parameters, ...commonParameters };
 }
 
@@ -21,14 +20,12 @@ export function readSettings(kind: string, words: readonly string[]): Record<str
     const name = mark < 0 ? word : word.slice(0, mark);
     const parameter = Object.hasOwn(parameters, name) ? parameters[name] : undefined;
     if (mark < 0 || parameter === undefined)
-      throw new CliError(
+      throw usageError(
         `${word} is not a setting of ${kind}, which takes ${Object.keys(parameters).join(", ")}, each as name=value. See: coracle fault kinds ${kind}`,
-        { exitCode: 2 },
       );
     const given = word.slice(mark + 1);
     const value = parameter.parse(given);
-    if (!parameter.accepts(value))
-      throw new CliError(`${name} takes ${parameter.takes}, not ${given}.`, { exitCode: 2 });
+    if (!parameter.accepts(value)) throw usageError(`${name} takes ${parameter.takes}, not ${given}.`);
     return [name, value];
   });
   return Object.fromEntries(pairs);

@@ -1,7 +1,9 @@
 /** Manages faults from the command line. They are objects of the embedded cluster. */
+
 import { FAULT_API_VERSION, type Fault, type FaultSpec, type FaultStatus } from "@coracle/cluster/faults";
-import { isKubeError, type KubeClient, resource } from "@coracle/kube";
+import { type KubeClient, resource } from "@coracle/kube";
 import { CliError } from "./errors.ts";
+import { ignoring } from "./objects.ts";
 
 type FaultObject = Readonly<Fault>;
 
@@ -59,11 +61,5 @@ async function settled(kube: KubeClient, id: string): Promise<FaultReport> {
 
 /** Returns whether the fault existed. */
 export async function removeFault(kube: KubeClient, id: string): Promise<boolean> {
-  try {
-    await kube.delete(faults, id);
-    return true;
-  } catch (error) {
-    if (isKubeError(error, "not-found")) return false;
-    throw error;
-  }
+  return (await kube.delete(faults, id).then(() => true, ignoring("not-found"))) ?? false;
 }

@@ -2,11 +2,13 @@
  * A system as it runs, which is not always as its manifests say: Helm may have installed it in another namespace, and
  * numbered members such as mezo's validators come and go.
  */
-import { isKubeError, type KubeClient, resources } from "@coracle/kube";
+
+import { type KubeClient, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { type DeployedObject, ofKind, planDeployment, type SystemDeployment } from "./deployment.ts";
 import { CliError } from "./errors.ts";
 import type { Manifest } from "./manifests.ts";
+import { ignoring } from "./objects.ts";
 import type { System } from "./systems.ts";
 
 /** For commands that act on a running system. If it does not run, returns the plan of its manifests. */
@@ -17,18 +19,13 @@ export async function findDeployment(kube: KubeClient, system: System): Promise<
   if (!first || system.bin === undefined) return planned;
   const search = async (namespace: string) =>
     (await statefulSetsIn(kube, namespace)).filter((set) => planned.items.some((item) => isInstanceOf(item, set)));
-  const atHome = await search(first.namespace);
-  return withFoundStatefulSets(planned, atHome.length > 0 ? atHome : await search("*"));
+  const inOwnNamespace = await search(first.namespace);
+  return withFoundStatefulSets(planned, inOwnNamespace.length > 0 ? inOwnNamespace : await search("*"));
 }
 
 /** None if the user may not list them. */
 async function statefulSetsIn(kube: KubeClient, namespace: string): Promise<readonly StatefulSet[]> {
-  try {
-    return (await kube.list(resources.statefulSets, { namespace })).items;
-  } catch (error) {
-    if (isKubeError(error, "forbidden")) return [];
-    throw error;
-  }
+  return (await kube.list(resources.statefulSets, { namespace }).catch(ignoring("forbidden")))?.items ?? [];
 }
 
 const NUMBER = /-\d+$/;

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseJson, readText } from "@coracle/base/text";
 import type { LeaderRule } from "@coracle/drill";
-import { CliError } from "./errors.ts";
+import { type CliError, usageError } from "./errors.ts";
 import type { System } from "./systems.ts";
 
 /** How to find the members of a user's own service, and talk to them. */
@@ -64,7 +64,7 @@ export async function folderSettings(folder: string): Promise<Partial<System> | 
 }
 
 async function settingsIn(file: string): Promise<object | undefined> {
-  const wrong = (what: string): CliError => new CliError(`${file}: ${what}`, { exitCode: 2 });
+  const wrong = (what: string): CliError => usageError(`${file}: ${what}`);
   const { coracle } = await readText(file)
     .then((text) => (parseJson(text) ?? {}) as { readonly coracle?: unknown })
     .catch((error: Error) => Promise.reject(wrong(error.message)));

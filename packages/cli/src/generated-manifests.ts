@@ -2,12 +2,14 @@
  * Objects that can't be in a manifest because they differ for each installation, such as keys and everything derived
  * from them.
  */
+
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { isKubeError, type KubeClient } from "@coracle/kube";
-import type { Home } from "./home.ts";
+import type { KubeClient } from "@coracle/kube";
+import type { ClusterRef } from "./hints.ts";
 import type { Manifest } from "./manifests.ts";
+import { ignoring } from "./objects.ts";
 import { resourceFinder } from "./resources.ts";
 import type { System } from "./systems.ts";
 
@@ -21,15 +23,11 @@ interface ManifestGenerator {
   createDependent?(kube: KubeClient): Promise<void>;
 }
 
-/** Identifies a cluster. Each has its own objects, since two chains with the same keys could contradict each other. */
-export interface ClusterIdentity {
-  readonly home: Home;
-  /** The context in the user's kubeconfig. Undefined for the embedded cluster. */
-  readonly context: string | undefined;
-}
-
-/** The folder for the objects of a system. The names of contexts can contain any characters, including slashes. */
-export const folderOf = (system: System, { home, context }: ClusterIdentity): string =>
+/**
+ * The folder for the objects of a system. Each cluster has its own, since two chains with the same keys could contradict
+ * each other. The names of contexts can contain any characters, including slashes.
+ */
+export const folderOf = (system: System, { home, context }: ClusterRef): string =>
   context === undefined
     ? join(home.dir, system.name)
     : join(home.dir, "contexts", encodeURIComponent(context), system.name);
@@ -38,27 +36,23 @@ export const folderOf = (system: System, { home, context }: ClusterIdentity): st
 export async function createMissing(
   kube: KubeClient,
   system: System,
-  identity: ClusterIdentity,
+  clusterRef: ClusterRef,
   report: (name: string) => void,
 ): Promise<void> {
   const find = resourceFinder(kube);
-  for (const object of await generate(system, identity)) {
+  for (const object of await generate(system, clusterRef)) {
     report(`${object.kind.toLowerCase()}/${object.metadata.name}`);
-    await kube.create(await find(object), object).catch((error) => {
-      if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
-    });
+    await kube.create(await find(object), object).catch(ignoring("already-exists", "conflict"));
   }
   await (await generatorOf(system))?.createDependent?.(kube);
 }
 
 /** The objects that were already created on this machine. Does not create new ones. */
-export const existingGeneratedObjects = async (
-  system: System,
-  identity: ClusterIdentity,
-): Promise<readonly Manifest[]> => (existsSync(folderOf(system, identity)) ? generate(system, identity) : []);
+export const existingGeneratedObjects = async (system: System, clusterRef: ClusterRef): Promise<readonly Manifest[]> =>
+  existsSync(folderOf(system, clusterRef)) ? generate(system, clusterRef) : [];
 
 const generatorOf = async ({ makes }: System): Promise<ManifestGenerator | undefined> =>
   makes === undefined ? undefined : ((await import(pathToFileURL(makes).href)) as ManifestGenerator);
 
-const generate = async (system: System, identity: ClusterIdentity): Promise<readonly Manifest[]> =>
-  (await generatorOf(system))?.makeObjects(folderOf(system, identity)) ?? [];
+const generate = async (system: System, clusterRef: ClusterRef): Promise<readonly Manifest[]> =>
+  (await generatorOf(system))?.makeObjects(folderOf(system, clusterRef)) ?? [];

@@ -1,8 +1,10 @@
 /** Follows the Jobs of a deployment, which must have succeeded before it is up. */
-import { isKubeError, resources } from "@coracle/kube";
+
+import { resources } from "@coracle/kube";
 import type { Job } from "kubernetes-types/batch/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { type DeployedObject, itemName, ofKind, type SystemDeployment } from "./deployment.ts";
+import { getCurrent, itemName, ofKind, type SystemDeployment } from "./deployment.ts";
+import { ignoring, trueCondition } from "./objects.ts";
 
 export interface JobsState {
   /** A Job that is still running. */
@@ -16,31 +18,19 @@ export interface JobsState {
  * delete them. If one is gone before its result was seen, `report` is told.
  */
 export function followJobs(deployment: SystemDeployment, report: (text: string) => void): () => Promise<JobsState> {
-  const open = new Set(ofKind(deployment, "Job"));
+  const unfinished = new Set(ofKind(deployment, "Job"));
   return async () => {
-    for (const item of open) {
-      const job = await read(deployment, item);
-      const failed = job && conditionOf(job, "Failed");
+    for (const item of unfinished) {
+      const job = await getCurrent<Job>(deployment, item).catch(ignoring("not-found"));
+      const failed = job && trueCondition(job, "Failed");
       if (failed) return { failure: `${itemName(item)} has failed: ${failed.message ?? failed.reason}` };
       if (!job) report(`${itemName(item)} was deleted before its result could be read`);
-      if (!job || job.spec?.suspend || conditionOf(job, "Complete")) open.delete(item);
+      if (!job || job.spec?.suspend || trueCondition(job, "Complete")) unfinished.delete(item);
     }
-    const [running] = open;
+    const [running] = unfinished;
     return running ? { pending: `${itemName(running)} to complete` } : {};
   };
 }
-
-const conditionOf = ({ status }: Job, type: string) =>
-  status?.conditions?.find((each) => each.type === type && each.status === "True");
-
-const read = ({ kube }: SystemDeployment, { object, resource, namespace }: DeployedObject): Promise<Job | undefined> =>
-  kube.get(resource, object.metadata.name, { namespace }).then(
-    (job) => job as Job,
-    (error: unknown) => {
-      if (isKubeError(error, "not-found")) return undefined;
-      throw error;
-    },
-  );
 
 export async function podsOfJobs(deployment: SystemDeployment): Promise<Pod[]> {
   const lists = ofKind(deployment, "Job").map(({ object, namespace }) =>

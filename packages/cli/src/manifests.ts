@@ -39,7 +39,7 @@ export async function readManifests(path: string): Promise<Manifest[]> {
 }
 
 /** Files that lie beside manifests when the folder has settings or a drill. */
-const OF_NODE_JS = /^(package(-lock)?\.json|tsconfig.*\.json|pnpm-lock\.yaml)$/;
+const NODE_PROJECT_FILES = /^(package(-lock)?\.json|tsconfig.*\.json|pnpm-lock\.yaml)$/;
 
 async function objectsAt(path: string): Promise<Manifest[]> {
   const info = await stat(path).catch(() => undefined);
@@ -47,13 +47,13 @@ async function objectsAt(path: string): Promise<Manifest[]> {
   if (!info.isDirectory()) return readObjects(path);
   const names = await readdir(path);
   const kustomization = names.find((name) => /^(kustomization\.ya?ml|Kustomization)$/.test(name));
-  if (kustomization) return kustomized(path, join(path, kustomization));
-  const files = names.filter((name) => /\.(ya?ml|json)$/.test(name) && !OF_NODE_JS.test(name)).sort();
+  if (kustomization) return readKustomization(path, join(path, kustomization));
+  const files = names.filter((name) => /\.(ya?ml|json)$/.test(name) && !NODE_PROJECT_FILES.test(name)).sort();
   return (await Promise.all(files.map((name) => readObjects(join(path, name))))).flat();
 }
 
 /** Only supports resources and images. For patches and generators, users can run `kubectl apply -k`. */
-async function kustomized(dir: string, file: string): Promise<Manifest[]> {
+async function readKustomization(dir: string, file: string): Promise<Manifest[]> {
   const [document] = parseAllDocuments(await readText(file));
   const { resources, images = [], apiVersion: _, kind: __, ...others } = (document?.toJS() ?? {}) as Kustomization;
   const unknown = Object.keys(others);
@@ -87,7 +87,7 @@ async function readObjects(file: string): Promise<Manifest[]> {
     (document) => {
       const [error] = document.errors;
       if (error) throw new CliError(`${file}: ${error.message}\nNothing was applied.`);
-      return flatten(document.toJS()).map((object) => checked(file, object));
+      return flatten(document.toJS()).map((object) => toManifest(file, object));
     },
   );
 }
@@ -98,7 +98,7 @@ function flatten(object: unknown): unknown[] {
   return kind === "List" && Array.isArray(items) ? items : [object];
 }
 
-function checked(file: string, object: unknown): Manifest {
+function toManifest(file: string, object: unknown): Manifest {
   const { apiVersion, kind, metadata } = object as Partial<Manifest>;
   const missing = [!apiVersion && "apiVersion", !kind && "kind", !metadata?.name && "metadata.name"].filter(Boolean);
   if (missing.length > 0)

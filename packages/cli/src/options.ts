@@ -1,4 +1,4 @@
-import { CliError } from "./errors.ts";
+import { usageError } from "./errors.ts";
 
 /** Parses the integer value of an option. If it is invalid, the error names the option and its range. */
 export function numberOption(
@@ -9,6 +9,10 @@ export function numberOption(
   if (value === undefined) return otherwise;
   const parsed = Number(value);
   if (!Number.isInteger(parsed) || parsed < min || parsed > max)
-    throw new CliError(`${flag} takes a whole number from ${min} to ${max}, not ${value}.`, { exitCode: 2 });
+    throw usageError(`${flag} takes a whole number from ${min} to ${max}, not ${value}.`);
   return parsed;
 }
+
+/** `--timeout`, which is given in seconds, in milliseconds. */
+export const timeoutOption = (value: string | boolean | undefined, defaultSeconds: number): number =>
+  numberOption("--timeout", value, { min: 1, max: 86_400, otherwise: defaultSeconds }) * 1000;

@@ -2,12 +2,10 @@
  * Prints results as text, or as JSON with `--json`. Progress goes to stderr, so that stdout only contains the result.
  */
 export interface Output {
-  readonly json: boolean;
   /** Prints `value` as JSON, or the result of `text`. */
   result(value: unknown, text: () => string): void;
 }
 
 export const createOutput = (json: boolean): Output => ({
-  json,
   result: (value, text) => void process.stdout.write(`${json ? JSON.stringify(value, undefined, 2) : text()}\n`),
 });

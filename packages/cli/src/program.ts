@@ -54,6 +54,7 @@ function addCommand(parent: Command, row: CommandRow): void {
       .slice(0, -2)
       .flat()
       .filter((arg): arg is string => typeof arg === "string");
-    await row.run({ home: coracleHome(), output: createOutput(options.json === true) }, args, options);
+    const context = options.context as string | undefined;
+    await row.run({ home: coracleHome(), context, options, output: createOutput(options.json === true) }, args);
   });
 }

@@ -13,6 +13,13 @@ export async function runSteps(steps: readonly Step[]): Promise<void> {
   else await runPlain(steps);
 }
 
+/** Runs a single step, and resolves with its result. */
+export async function runStep<T>(title: string, run: (report: (detail: string) => void) => Promise<T>): Promise<T> {
+  const results: T[] = [];
+  await runSteps([{ title, run: async (report) => void results.push(await run(report)) }]);
+  return results[0] as T;
+}
+
 async function runLive(steps: readonly Step[]): Promise<void> {
   const tasks = steps.map(({ title, run }) => ({
     title,

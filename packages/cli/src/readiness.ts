@@ -1,8 +1,10 @@
 /** Determines what a deployment still waits for, from the objects that the API returns. Pure. */
+
 import { isPodReady } from "@coracle/kube";
 import type { DaemonSet, Deployment as Deploy, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { ContainerStatus, Pod, Service } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
+import { selectorText } from "./objects.ts";
 
 /** What the workload is still waiting for. Undefined if it is ready. */
 export function workloadPending(object: StatefulSet | Deploy | DaemonSet): string | undefined {
@@ -49,11 +51,6 @@ const OPTIONAL_ANNOTATION = "coracle.dev/optional";
 export const optionalNote = (object: {
   readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> };
 }): string | undefined => object.metadata?.annotations?.[OPTIONAL_ANNOTATION];
-
-const selectorText = (selector: Readonly<Record<string, string>>): string =>
-  Object.entries(selector)
-    .map(([key, value]) => `${key}=${value}`)
-    .join(",");
 
 const fatalWaitingReasons = new Set([
   "ErrImagePull",

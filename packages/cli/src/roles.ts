@@ -4,7 +4,7 @@
  */
 import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { type OfficialConfig, officialConfig } from "./connect.ts";
+import { officialConfig } from "./connect.ts";
 import type { SystemDeployment } from "./deployment.ts";
 import type { ClusterRef } from "./hints.ts";
 import { execInPod } from "./pod-streams.ts";
@@ -51,8 +51,7 @@ async function reportedRoles(
   clusterRef: ClusterRef,
 ): Promise<Roles> {
   if ("label" in rule) return labels(rule.label, pods);
-  if ("command" in rule)
-    return rolesByCommand(rule.command, pods, () => officialConfig(clusterRef.home, clusterRef.context));
+  if ("command" in rule) return rolesByCommand(rule.command, pods, clusterRef);
   return (await import("./drill-context.ts")).serviceRoles(deployment, clusterRef);
 }
 
@@ -70,12 +69,12 @@ const labels = (label: string, pods: readonly Pod[]): Roles =>
 async function rolesByCommand(
   command: readonly string[],
   pods: readonly Pod[],
-  config: () => Promise<OfficialConfig>,
+  clusterRef: ClusterRef,
 ): Promise<Roles> {
   for (const pod of pods.filter(isPodReady).slice(0, MAX_ASKED)) {
     const { name = "", namespace = "" } = pod.metadata ?? {};
     const container = pod.spec?.containers[0]?.name ?? "";
-    const roles = await execInPod(await config(), { namespace, pod: name, container, command }).then(
+    const roles = await execInPod(await officialConfig(clusterRef), { namespace, pod: name, container, command }).then(
       ({ code, output }) => (code === 0 ? parsed(output) : undefined),
       () => undefined,
     );

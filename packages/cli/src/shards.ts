@@ -1,11 +1,13 @@
 /** The shards of a system in `status` and `up`. */
+
 import { readShards, type ShardsReport, shardOfPod } from "@coracle/drill/shards";
-import { isKubeError, resources } from "@coracle/kube";
+import { resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
 import { ofKind, type SystemDeployment } from "./deployment.ts";
 import { table } from "./format-table.ts";
 import type { Manifest } from "./manifests.ts";
+import { ignoring } from "./objects.ts";
 
 /** Undefined if there are no shards, and nothing is wrong with the settings for them. */
 export async function shardsOf(
@@ -61,7 +63,7 @@ export async function withShards(deployment: SystemDeployment): Promise<SystemDe
   if (!system.shards || !set) return deployment;
   const { lease, configMap, defaultMembersPerShard } = system.shards;
   const options = { namespace: set.namespace };
-  const ifFound = (error: unknown) => (isKubeError(error, "not-found") ? undefined : Promise.reject(error));
+  const ifFound = ignoring("not-found");
   const recorded = (await kube.get(resources.leases, lease, options).catch(ifFound))?.metadata?.annotations ?? {};
   const planned = ofKind(deployment, "ConfigMap").find(({ object }) => object.metadata.name === configMap)?.object;
   const running = await kube.get(resources.configMaps, configMap, options).catch(ifFound);

@@ -2,18 +2,20 @@
  * The summary of a system, shown after `up` and by `status`: its pods with their roles, addresses to connect to, and
  * commands to try next.
  */
+
 import { type BridgeHealth, healthLines } from "@coracle/bridge";
 import { isTranslated, reach } from "@coracle/cluster/ports";
 import { type ShardsReport, shardOfPod } from "@coracle/drill/shards";
-import { isKubeError, isPodReady } from "@coracle/kube";
+import { isPodReady } from "@coracle/kube";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
-import type { OfficialConfig } from "./connect.ts";
-import { type DeployedObject, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
+import { officialConfig } from "./connect.ts";
+import { type DeployedObject, getCurrent, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
 import { type Details, type DetailsRule, detailCellsOf, detailsOf } from "./details.ts";
 import { table } from "./format-table.ts";
 import { aligned, type ClusterRef, coracleCommand, kubectlCommand } from "./hints.ts";
 import { openAddress } from "./listeners.ts";
+import { ignoring } from "./objects.ts";
 import { isLeader, type Roles, rolesOf } from "./roles.ts";
 import { shardLines, shardsOf } from "./shards.ts";
 import { missingParts } from "./wait.ts";
@@ -62,16 +64,11 @@ export interface Summary {
   readonly shards?: ShardsReport;
 }
 
-/** `config` is only called for systems whose pods must be asked. */
-export async function summarize(
-  deployment: SystemDeployment,
-  clusterRef: ClusterRef,
-  config: () => Promise<OfficialConfig>,
-): Promise<Summary> {
+export async function summarize(deployment: SystemDeployment, clusterRef: ClusterRef): Promise<Summary> {
   const found = await podsOf(deployment);
   const roles = await rolesOf(deployment, found, clusterRef);
   const rule = deployment.system.details;
-  const details = await detailsOf(rule, found, { kube: deployment.kube, config });
+  const details = await detailsOf(rule, found, { kube: deployment.kube, config: () => officialConfig(clusterRef) });
   const shards = await shardsOf(deployment, found);
   const pods = found.map((pod) => ({
     ...summarizePod(roles, details, pod),
@@ -176,14 +173,9 @@ async function ingressAddresses(deployment: SystemDeployment): Promise<ServiceAd
 }
 
 /** Operators delete objects of the manifests, such as the Service of a validator that has left. */
-async function getExisting<T>({ kube }: SystemDeployment, items: readonly DeployedObject[]): Promise<T[]> {
-  const found = items.map(({ object, resource, namespace }) =>
-    kube.get(resource, object.metadata.name, { namespace }).then(
-      (current) => [current as T],
-      (error: unknown) => (isKubeError(error, "not-found") ? [] : Promise.reject(error)),
-    ),
-  );
-  return (await Promise.all(found)).flat();
+async function getExisting<T>(deployment: SystemDeployment, items: readonly DeployedObject[]): Promise<T[]> {
+  const found = await Promise.all(items.map((item) => getCurrent<T>(deployment, item).catch(ignoring("not-found"))));
+  return found.filter((object) => object !== undefined);
 }
 
 function addressesOf(service: Service): ServiceAddress[] {

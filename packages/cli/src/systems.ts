@@ -7,7 +7,7 @@ import { readdir, readFile, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { ShardsRule } from "@coracle/drill/shards";
 import type { DetailsRule } from "./details.ts";
-import { CliError } from "./errors.ts";
+import { CliError, usageError } from "./errors.ts";
 import { folderSettings, type ServiceSettings } from "./folder-settings.ts";
 import { programsRoot, workspaceRoot } from "./home.ts";
 import type { RoleRule } from "./roles.ts";
@@ -84,23 +84,17 @@ export async function findSystem(nameOrPath: string, variant?: string): Promise<
   // Most commands have the name of their system, but that of mezo is mezod.
   const program = bin[nameOrPath] ?? Object.values(bin)[0];
   const fileOf = (path: string): string => join(programsRoot, "systems", nameOrPath, path);
+  const { variant: defaultVariant, makes, backup, drill, ...settings } = coracle;
   return {
+    tryNext: [],
+    tryElsewhere: [],
+    ...settings,
     name: nameOrPath,
-    manifests: await manifestsOf(nameOrPath, variant ?? coracle.variant),
-    tryNext: coracle.tryNext ?? [],
-    tryElsewhere: coracle.tryElsewhere ?? [],
-    ...(coracle.shell && { shell: coracle.shell }),
+    manifests: await manifestsOf(nameOrPath, variant ?? defaultVariant),
     ...(program && { bin: fileOf(program) }),
-    ...(coracle.role && { role: coracle.role }),
-    ...(coracle.details && { details: coracle.details }),
-    ...(coracle.switchover && { switchover: coracle.switchover }),
-    ...(coracle.irreplaceable && { irreplaceable: coracle.irreplaceable }),
-    ...(coracle.bridge && { bridge: coracle.bridge }),
-    ...(coracle.shards && { shards: coracle.shards }),
-    ...(coracle.restore && { restore: coracle.restore }),
-    ...(coracle.makes && { makes: fileOf(coracle.makes) }),
-    ...(coracle.backup && { backup: fileOf(coracle.backup) }),
-    ...(coracle.drill && { drill: fileOf(coracle.drill) }),
+    ...(makes && { makes: fileOf(makes) }),
+    ...(backup && { backup: fileOf(backup) }),
+    ...(drill && { drill: fileOf(drill) }),
   };
 }
 
@@ -117,9 +111,7 @@ async function manifestsOf(system: string, variant: string | undefined): Promise
   const entries = await readdir(root, { withFileTypes: true }).catch(() => []);
   const variants = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
   if (variants.includes(variant)) return join(root, variant);
-  throw new CliError(`${system} has no variant ${variant}. It has: ${variants.sort().join(", ") || "none"}.`, {
-    exitCode: 2,
-  });
+  throw usageError(`${system} has no variant ${variant}. It has: ${variants.sort().join(", ") || "none"}.`);
 }
 
 async function manifestsOnly(path: string): Promise<System> {

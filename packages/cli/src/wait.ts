@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
-import { type DeployedObject, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
+import { type DeployedObject, getCurrent, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
 import { diagnose } from "./diagnose.ts";
 import { CliError } from "./errors.ts";
 import { followJobs, podsOfJobs } from "./jobs.ts";
@@ -20,7 +20,7 @@ import {
 import { sharedSocket, socketTable } from "./shared-socket.ts";
 
 /** The pauses between checks. They get longer, since each check asks for every workload. */
-const pollBackoff = { firstMs: 100, growth: 1.15, longestMs: 500 };
+const pollBackoff = { firstMs: 100, growth: 1.15, maxMs: 500 };
 /**
  * How long a container without a readiness probe must run until it counts as ready. Kubernetes considers it ready as
  * soon as it starts, even if it ends immediately afterwards. In a user's own manifests this holds for all containers: on
@@ -74,7 +74,7 @@ async function waitFor(
   const jobsNow = followJobs(deployment, report);
   const isUsersOwn = deployment.system.bin === undefined;
   const mustSettle = isUsersOwn ? containerStates : statesWithoutProbe;
-  for (let pauseMs = pollBackoff.firstMs; ; pauseMs = Math.min(pauseMs * pollBackoff.growth, pollBackoff.longestMs)) {
+  for (let pauseMs = pollBackoff.firstMs; ; pauseMs = Math.min(pauseMs * pollBackoff.growth, pollBackoff.maxMs)) {
     const jobs = await jobsNow();
     if (jobs.failure) return giveUp(jobs.failure);
     const unready = (await firstPending(deployment)) ?? jobs.pending;
@@ -132,14 +132,5 @@ async function servicePendingNow(deployment: SystemDeployment, item: DeployedObj
   return servicePending(item.object as Service, items);
 }
 
-const getCurrent = <T>({ kube }: SystemDeployment, { object, resource, namespace }: DeployedObject): Promise<T> =>
-  kube.get(resource, object.metadata.name, { namespace }) as Promise<T>;
-
 /** The reason why one of the pods can't start, if there is one. */
-function firstFatalReason(pods: readonly Pod[]): string | undefined {
-  for (const pod of pods) {
-    const reason = podFatalReason(pod);
-    if (reason) return reason;
-  }
-  return undefined;
-}
+const firstFatalReason = (pods: readonly Pod[]): string | undefined => pods.map(podFatalReason).find(Boolean);

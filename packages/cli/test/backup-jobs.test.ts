@@ -29,7 +29,7 @@ it("shows a job's progress while it runs, and leaves that out of its result", as
     logs: async () => [Buffer.from(`progress: checking\nprogress: sending\n${isOver() ? "7 keys\n" : ""}`)],
   };
   const { find } = jobBackups({ name: "kvstore", restore: { cronJob: "c", args: [] } } as unknown as System, {});
-  const site = { kube, log: (line: string) => shown.push(line) } as unknown as BackupSite;
-  expect(await (await find("latest")).restore(site)).toMatchObject({ text: "7 keys" });
+  const context = { kube, log: (line: string) => shown.push(line) } as unknown as BackupContext;
+  expect(await (await find("latest")).restore(context)).toMatchObject({ text: "7 keys" });
   expect(shown).toEqual(["job/j", "sending"]);
 });

@@ -1,14 +1,13 @@
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it } from "vitest";
 import { readClusterConfig } from "../src/cluster-config.ts";
+import { tempDir } from "./temp-dir.ts";
 
 let path: string;
-beforeEach(async () => {
-  path = join(await mkdtemp(join(tmpdir(), "coracle-config-")), "config.yaml");
+beforeEach(() => {
+  path = join(tempDir(), "config.yaml");
 });
-afterEach(() => rm(join(path, ".."), { recursive: true }));
 
 it("the cluster's settings come from config.yaml, and are empty if it is missing or empty", async () => {
   expect(await readClusterConfig(path)).toEqual({});

@@ -9,7 +9,7 @@ import type { DeployedObject } from "../src/deployment.ts";
 import { clusterRules } from "../src/doctor/cluster-rules.ts";
 import { machineRules } from "../src/doctor/machine-rules.ts";
 import type { ClusterFacts, MachineFacts, SystemFacts } from "../src/doctor/types.ts";
-import { fitsResources } from "../src/doctor/workload-rules.ts";
+import { totalRequests } from "../src/doctor/workload-rules.ts";
 import { readManifests } from "../src/manifests.ts";
 import { findSystem, systemNames } from "../src/systems.ts";
 
@@ -40,7 +40,7 @@ const system: SystemFacts = {
 const node = {
   name: "n",
   isReady: true,
-  isOpen: true,
+  isSchedulable: true,
   architecture: "amd64",
   images: ["docker.io/library/whitewater:1", "docker.io/coracle/kvstore:0.1.0"],
   free: { cpu: 4000, memoryBytes: 8 * 2 ** 30 },
@@ -122,7 +122,7 @@ it.each<[string, Partial<ClusterFacts>, RegExp, RegExp]>([
   ["warning", { hasMetrics: false }, /metrics API/, /metrics-server/],
   ["fault", { dnsEndpoints: 0 }, /DNS has no ready pod/, /k8s-app=kube-dns/],
   ["warning", { nodes: [{ ...node, architecture: "riscv64" }] }, /riscv64/, /images/],
-  ["fault", { nodes: [{ ...node, isOpen: false }] }, /no node takes pods/, /describe nodes/],
+  ["fault", { nodes: [{ ...node, isSchedulable: false }] }, /no node takes pods/, /describe nodes/],
   [
     "fault",
     { nodes: [{ ...node, free: { cpu: 1000, memoryBytes: 2 ** 33 } }] },
@@ -189,7 +189,7 @@ it.each([
 
 it.each(await systemNames())("the guide gives the CPU and memory that %s requests", async (name) => {
   const objects = await readManifests((await findSystem(name)).manifests);
-  const { cpu, memoryBytes } = fitsResources({ items: objects.map((object) => ({ object }) as DeployedObject) });
+  const { cpu, memoryBytes } = totalRequests({ items: objects.map((object) => ({ object }) as DeployedObject) });
   const guide = readFileSync(join(root, "docs/guides/real-cluster.md"), "utf8");
   const [, cores, gib] = new RegExp(`^\\| ${name} \\| \\d+ \\| (\\S+) \\| (\\S+) GiB`, "m").exec(guide) ?? [];
   expect(Number(cores)).toBeCloseTo(cpu / 1000, 1);

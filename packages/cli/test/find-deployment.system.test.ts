@@ -56,5 +56,5 @@ it("finds mezo's validators after some have left and another has joined", async 
   expect(names.filter((name) => name.startsWith("mezo-node"))).toEqual(["mezo-node-1", "mezo-node-2", "mezo-node-7"]);
   // None of their Services exists.
   const items = found.items.filter(({ object }) => object.kind === "Service");
-  expect(await summarize({ ...found, items }, { home: { dir } }, undefined)).toMatchObject({ addresses: [] });
+  expect(await summarize({ ...found, items }, { home: { dir } })).toMatchObject({ addresses: [] });
 });

@@ -1,10 +1,11 @@
 /** What users say about their own folders, and what they are told if it is wrong. */
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import { drillPluginOf, startupAdvice } from "../src/drill-plugin.ts";
 import { findSystem, type System } from "../src/systems.ts";
+import { tempDir } from "./temp-dir.ts";
 
 const workload = (kind: string, name: string, ...ports: number[]) => {
   const containers = [{ name: "sidecar" }, { name, ports: ports.map((containerPort) => ({ containerPort })) }];
@@ -17,8 +18,7 @@ const asSaved = (json: object): string =>
   `\uFEFF{\r\n"private": true,\r\n${JSON.stringify({ ...json, name: "a" }).slice(1, -1)},\r\n}`;
 
 async function pluginOf(coracle: unknown, items = [web, store], module = "") {
-  const folder = await mkdtemp(join(tmpdir(), "coracle-folder-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = tempDir();
   await writeFile(join(folder, "package.json"), asSaved({ coracle }));
   await writeFile(join(folder, "all.json"), JSON.stringify({ kind: "List", items }));
   await writeFile(join(folder, "drill.mjs"), module);

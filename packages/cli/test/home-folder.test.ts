@@ -1,15 +1,14 @@
 import { closeSync } from "node:fs";
-import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { openHome } from "../src/home-folder.ts";
+import { tempDir } from "./temp-dir.ts";
 
 let base = "";
-beforeAll(async () => {
-  base = await mkdtemp(join(tmpdir(), "coracle-home-"));
+beforeEach(() => {
+  base = tempDir();
 });
-afterAll(() => rm(base, { recursive: true }));
 
 const homeIn = (dir: string) => ({ dir, daemonLog: join(dir, "cluster.log") });
 

@@ -52,7 +52,7 @@ describe("optionalNote", () => {
   });
 });
 
-describe("podHopeless", () => {
+describe("podFatalReason", () => {
   const pod = (reason: string, restartCount = 0): Pod =>
     ({
       metadata: { name: "p" },
@@ -67,7 +67,7 @@ describe("podHopeless", () => {
   });
 });
 
-describe("unprobed", () => {
+describe("statesWithoutProbe", () => {
   const pod = (state: string, restartCount = 0): Pod =>
     ({
       metadata: { uid: "u" },

@@ -1,23 +1,23 @@
 /** The stand-ins that `coracle env --as minikube` puts on the PATH, where no cluster runs. */
+
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { stringify } from "yaml";
 import { coracleHome } from "../src/home.ts";
 import { addContextName } from "../src/stand-in/context.ts";
 import { standInFolder } from "../src/stand-in/folders.ts";
 import { runStandIn } from "../src/stand-in/run.ts";
 import { standIns } from "../src/stand-in/stand-ins.ts";
+import { tempDir } from "./temp-dir.ts";
 
 let dir: string;
 let notes: string[];
 beforeEach(() => {
   notes = [];
-  dir = mkdtempSync(join(tmpdir(), "coracle-stand-in-"));
+  dir = tempDir();
 });
-afterEach(() => rmSync(dir, { recursive: true }));
 
 function run(line: string) {
   const [program = "", ...args] = line.split(" ");

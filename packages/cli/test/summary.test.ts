@@ -2,19 +2,20 @@ import { expect, it } from "vitest";
 import { summaryText, usableHints, worstBridgeHealth } from "../src/summary.ts";
 
 const EMPTY = { system: "mojave", namespaces: ["x"], ready: 0, pods: [], addresses: [], tryNext: [], missing: [] };
+const POD = {
+  name: "a-0",
+  ready: false,
+  namespace: "n",
+  phase: "Running",
+  role: "",
+  restarts: 0,
+  address: "",
+  node: "",
+};
 
 it("the status summary warns if no pod leads, and only then", () => {
   expect(summaryText({ ...EMPTY, hasLeader: false })).toContain("No pod leads");
-  const silent = {
-    name: "a-0",
-    ready: true,
-    namespace: "n",
-    phase: "Running",
-    role: "unknown",
-    restarts: 0,
-    address: "",
-    node: "",
-  };
+  const silent = { ...POD, ready: true, role: "unknown" };
   expect(summaryText({ ...EMPTY, hasLeader: false, pods: [silent] })).toContain("not all could be asked");
   expect(summaryText({ ...EMPTY, hasLeader: true })).not.toContain("No pod leads");
   expect(summaryText(EMPTY)).not.toContain("No pod leads");
@@ -34,17 +35,7 @@ it("the status summary shows the worst bridge health that any pod reports", () =
 });
 
 it("while no pod leads, the status summary shows the pods' problems, and no hint for the leader", () => {
-  const pod = {
-    name: "a-0",
-    ready: false,
-    namespace: "n",
-    phase: "Running",
-    role: "",
-    restarts: 0,
-    address: "",
-    node: "",
-  };
-  const pods = [1, 2].map(() => ({ ...pod, details: { problems: ["the disk is empty"] } }));
+  const pods = [1, 2].map(() => ({ ...POD, details: { problems: ["the disk is empty"] } }));
   const text = summaryText({ ...EMPTY, hasLeader: false, pods, bridge: { waiting: 0, problems: [] } });
   expect(text).toContain("coracle logs mojave\n  the disk is empty\n\nBridge (may be out of date");
   const hints = ["coracle env", "kubectl delete pod {leader}"];

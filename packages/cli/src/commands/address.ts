@@ -1,6 +1,6 @@
 import { isIPv4 } from "node:net";
 import { connectEmbedded } from "../connect.ts";
-import { CliError } from "../errors.ts";
+import { CliError, usageError } from "../errors.ts";
 import { openAddress } from "../listeners.ts";
 import type { CommandContext } from "./types.ts";
 
@@ -12,12 +12,7 @@ export async function address({ home, output }: CommandContext, [given = ""]: re
   const [, host = "", digits] = /^(.*):(\d{1,5})$/.exec(given) ?? [];
   const port = Number(digits);
   if (!isIPv4(host) || !host.startsWith("127.") || port < 1 || port > 65_535)
-    throw new CliError(
-      `${given} is not an address of the cluster with a port. See: kubectl get services,pods -o wide`,
-      {
-        exitCode: 2,
-      },
-    );
+    throw usageError(`${given} is not an address of the cluster with a port. See: kubectl get services,pods -o wide`);
   (await connectEmbedded(home)).close();
   const actual = await openAddress(host, port);
   if (!actual) throw new CliError(`Nothing listens at ${given}. A Service only listens while it has a ready pod.`);

@@ -2,12 +2,14 @@
  * Creates and restores backups with jobs that are made from the system's own CronJob, because its pods have access to
  * the volume.
  */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { BackupContext } from "@coracle/drill";
-import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";
+import { isKubeError, type KubeClient, nameOf, resource, resources } from "@coracle/kube";
 import type { CronJob, Job } from "kubernetes-types/batch/v1.js";
-import { CliError } from "../errors.ts";
-import { numberOption } from "../options.ts";
+import { CliError, usageError } from "../errors.ts";
+import { readLog, trueCondition } from "../objects.ts";
+import { timeoutOption } from "../options.ts";
 import type { System } from "../systems.ts";
 import type { Backups } from "./backup.ts";
 import type { OptionValues } from "./types.ts";
@@ -28,18 +30,17 @@ interface BackupTask {
 }
 
 export function jobBackups({ name, restore: rules }: System, options: OptionValues): Backups {
-  const timeoutMs = numberOption("--timeout", options.timeout, { min: 1, max: 86_400, otherwise: 600 }) * 1000;
+  const timeoutMs = timeoutOption(options.timeout, 600);
   if (!rules) throw new CliError(`${name} has no backups (coracle.backup or coracle.restore in its package.json).`);
-  if (options.only !== undefined)
-    throw new CliError(`${name} can only be restored as a whole. Nothing was changed.`, { exitCode: 2 });
+  if (options.only !== undefined) throw usageError(`${name} can only be restored as a whole. Nothing was changed.`);
   const backupArgs = options.allowMissingSlots === true ? ["--allow-missing-slots"] : [];
-  const run = async ({ kube, namespace, log: logLine }: BackupContext, task: BackupTask) => {
+  const run = async (context: BackupContext, task: BackupTask) => {
+    const { kube, namespace } = context;
     const cronJob = await kube.get(cronJobs, rules.cronJob, { namespace });
-    const created = await kube.create(jobs, jobFrom(cronJob, task, { backup: backupArgs, restore: rules.args }), {
-      namespace,
-    });
-    logLine(`job/${created.metadata?.name}`);
-    const log = await outcomeOf({ kube, namespace, log: logLine }, created.metadata?.name ?? "", timeoutMs);
+    const job = jobFrom(cronJob, task, { backup: backupArgs, restore: rules.args });
+    const jobName = nameOf(await kube.create(jobs, job, { namespace }));
+    context.log(`job/${jobName}`);
+    const log = await outcomeOf(context, jobName, timeoutMs);
     return { system: name, ...task, log, text: log };
   };
   return {
@@ -86,21 +87,15 @@ function jobFrom(
 }
 
 /** Resolves with the job's output. Rejects with the output if the job failed. */
-async function outcomeOf(
-  { kube, namespace, log }: Pick<BackupContext, "kube" | "namespace" | "log">,
-  name: string,
-  timeoutMs: number,
-): Promise<string> {
+async function outcomeOf({ kube, namespace, log }: BackupContext, name: string, timeoutMs: number): Promise<string> {
   const deadline = performance.now() + timeoutMs;
   const output = async (): Promise<string> => (await logOf(kube, namespace, name)).replace(PROGRESS, "").trim();
   let shown: string | undefined;
   for (let polls = 0; ; polls++) {
-    const { status } = await kube.get(jobs, name, { namespace });
-    const ended = status?.conditions?.find(
-      ({ type, status: is }) => is === "True" && (type === "Complete" || type === "Failed"),
-    );
-    if (ended?.type === "Complete") return output();
-    if (ended) throw new CliError(`job/${name} failed: ${ended.message ?? ended.reason}\n${await output()}`);
+    const job = await kube.get(jobs, name, { namespace });
+    if (trueCondition(job, "Complete")) return output();
+    const failed = trueCondition(job, "Failed");
+    if (failed) throw new CliError(`job/${name} failed: ${failed.message ?? failed.reason}\n${await output()}`);
     if (performance.now() > deadline)
       throw new CliError(
         `job/${name} did not end within ${timeoutMs / 1000} s. It goes on: kubectl logs -n ${namespace} job/${name}`,
@@ -116,17 +111,11 @@ async function outcomeOf(
 
 async function logOf(kube: KubeClient, namespace: string, job: string): Promise<string> {
   const { items } = await kube.list(resources.pods, { namespace, labelSelector: `job-name=${job}` });
-  const parts = await Promise.all(items.map(({ metadata }) => readLog(kube, namespace, metadata?.name ?? "")));
-  return parts.join("\n").trim();
-}
-
-async function readLog(kube: KubeClient, namespace: string, pod: string): Promise<string> {
-  try {
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of await kube.logs(pod, { namespace })) chunks.push(chunk);
-    return Buffer.concat(chunks).toString();
-  } catch (error) {
-    if (!isKubeError(error)) throw error;
-    return `(no log of ${pod}: ${error.message})`;
-  }
+  const logs = items.map(nameOf).map((pod) =>
+    readLog(kube, pod, { namespace }).catch((error: unknown) => {
+      if (!isKubeError(error)) throw error;
+      return `(no log of ${pod}: ${error.message})`;
+    }),
+  );
+  return (await Promise.all(logs)).join("\n").trim();
 }

@@ -4,15 +4,15 @@ import type { BackupContext, BackupResult } from "@coracle/drill";
 import { isConfirmed } from "../confirm.ts";
 import { connect, officialConfig } from "../connect.ts";
 import { ofKind } from "../deployment.ts";
-import { CliError } from "../errors.ts";
+import { usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { quoted, sameCluster } from "../hints.ts";
 import { pipeInPod } from "../pod-streams.ts";
-import { runSteps } from "../progress.ts";
+import { runStep } from "../progress.ts";
 import { findSystem } from "../systems.ts";
 import { folderBackups } from "./backup-folders.ts";
 import { jobBackups } from "./backup-jobs.ts";
-import type { CommandContext, OptionValues } from "./types.ts";
+import type { CommandContext } from "./types.ts";
 
 /** A system's backups, with the user's options applied. */
 export interface Backups {
@@ -26,17 +26,16 @@ interface BackupTask {
   readonly run: (context: BackupContext) => Promise<BackupResult>;
 }
 
-export const backup = (call: CommandContext, [name = ""]: readonly string[], options: OptionValues): Promise<void> =>
-  perform(call, name, options, async ({ save }, where) => ({ title: `Back up ${name} ${where}`, run: save }));
+export const backup = (call: CommandContext, [name = ""]: readonly string[]): Promise<void> =>
+  perform(call, name, async ({ save }, where) => ({ title: `Back up ${name} ${where}`, run: save }));
 
 /** Replaces all data. Asks for confirmation, unless `--yes` is given. */
-export async function restore(call: CommandContext, [name = ""]: readonly string[], options: OptionValues) {
-  const command = `coracle restore ${quoted(name)}${sameCluster(options.context as string | undefined)} --yes`;
-  const refusal = new CliError(`Nothing was changed. To replace all data of ${name} without a question: ${command}`, {
-    exitCode: 2,
-  });
+export async function restore(call: CommandContext, [name = ""]: readonly string[]) {
+  const { context, options } = call;
+  const command = `coracle restore ${quoted(name)}${sameCluster(context)} --yes`;
+  const refusal = usageError(`Nothing was changed. To replace all data of ${name} without a question: ${command}`);
   if (options.yes !== true && !process.stdin.isTTY) throw refusal;
-  await perform(call, name, options, async (backups, where) => {
+  await perform(call, name, async (backups, where) => {
     const found = await backups.find((options.from as string | undefined) ?? "latest");
     const what = `${options.only ?? name} ${where}`;
     if (options.yes !== true && !(await isConfirmed(`Replace all data of ${what} by the backup ${found.name}?`)))
@@ -47,32 +46,23 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
 
 /** `where` names the namespace, since the system may have been found in another one than that of its manifests. */
 async function perform(
-  { home, output }: CommandContext,
+  call: CommandContext,
   name: string,
-  options: OptionValues,
   plan: (backups: Backups, where: string) => Promise<BackupTask>,
 ): Promise<void> {
-  const context = options.context as string | undefined;
+  const { home, options, output } = call;
   const system = await findSystem(name);
   if (options.allowMissingSlots === true && !system.shards)
-    throw new CliError(`${name} has no shards, so --allow-missing-slots does not apply.`, { exitCode: 2 });
+    throw usageError(`${name} has no shards, so --allow-missing-slots does not apply.`);
   const backups = system.backup ? await folderBackups(system, home, options) : jobBackups(system, options);
-  const kube = await connect(home, context);
-  try {
-    const config = await officialConfig(home, context);
-    const namespace = ofKind(await findDeployment(kube, system), "StatefulSet")[0]?.namespace ?? kube.namespace;
-    const pipe: BackupContext["pipe"] = async ({ name: pod, container }, command, streams) => {
-      const ended = await pipeInPod(config, { namespace, pod, container, command, ...streams });
-      return { code: ended.code, stderr: ended.output, said: ended.output }; // Former name
-    };
-    const { title, run } = await plan(backups, `in namespace ${namespace}`);
-    let result: BackupResult = { text: "" };
-    const step = async (log: (line: string) => void): Promise<void> => {
-      result = await run({ kube, namespace, pipe, log, say: log }); // Former name
-    };
-    await runSteps([{ title, run: step }]);
-    output.result(result, () => result.text);
-  } finally {
-    kube.close();
-  }
+  using kube = await connect(call);
+  const config = await officialConfig(call);
+  const namespace = ofKind(await findDeployment(kube, system), "StatefulSet")[0]?.namespace ?? kube.namespace;
+  const pipe: BackupContext["pipe"] = async ({ name: pod, container }, command, streams) => {
+    const ended = await pipeInPod(config, { namespace, pod, container, command, ...streams });
+    return { code: ended.code, stderr: ended.output, said: ended.output }; // Former name
+  };
+  const { title, run } = await plan(backups, `in namespace ${namespace}`);
+  const result = await runStep(title, (log) => run({ kube, namespace, pipe, log, say: log })); // Former name
+  output.result(result, () => result.text);
 }

@@ -1,23 +1,17 @@
 /** `coracle cluster`: starts, stops, shows and deletes the embedded cluster, Coracle's Kubernetes in one process. */
 
 import { readFile } from "node:fs/promises";
-import type { KubeClient } from "@coracle/kube";
 import { resources } from "@coracle/kube";
 import { isConfirmed } from "../confirm.ts";
 import { connectEmbedded } from "../connect.ts";
-import { ensureDaemon, stopDaemon } from "../daemon-control.ts";
+import { deleteCluster, ensureDaemon, stopDaemon } from "../daemon-control.ts";
 import { type DaemonRecord, runningDaemon } from "../daemon-record.ts";
-import { deleteCluster } from "../delete-cluster.ts";
-import { CliError } from "../errors.ts";
+import { CliError, usageError } from "../errors.ts";
 import { coracleCommand } from "../hints.ts";
 import { numberOption } from "../options.ts";
-import type { CommandContext, OptionValues } from "./types.ts";
+import type { CommandContext } from "./types.ts";
 
-export async function start(
-  { home, output }: CommandContext,
-  _: readonly string[],
-  options: OptionValues,
-): Promise<void> {
+export async function start({ home, output, options }: CommandContext): Promise<void> {
   const nodes =
     options.nodes === undefined
       ? undefined
@@ -58,19 +52,15 @@ export async function status({ home, output }: CommandContext): Promise<void> {
     process.exitCode = 3;
     return;
   }
-  const kube = await connectEmbedded(home);
-  try {
-    const report = {
-      running: true,
-      ...record,
-      memoryBytes: await memoryOf(record.pid),
-      pods: await podCount(kube),
-      home: home.dir,
-    };
-    output.result(report, () => statusText(report));
-  } finally {
-    kube.close();
-  }
+  using kube = await connectEmbedded(home);
+  const report = {
+    running: true,
+    ...record,
+    memoryBytes: await memoryOf(record.pid),
+    pods: (await kube.list(resources.pods, { namespace: "*" })).items.length,
+    home: home.dir,
+  };
+  output.result(report, () => statusText(report));
 }
 
 type ClusterReport = DaemonRecord & {
@@ -95,27 +85,16 @@ function statusText(report: ClusterReport): string {
   ].join("\n");
 }
 
-async function podCount(kube: KubeClient): Promise<number> {
-  return (await kube.list(resources.pods, { namespace: "*" })).items.length;
-}
-
 async function memoryOf(pid: number): Promise<number | undefined> {
   const text = await readFile(`/proc/${pid}/status`, "utf8").catch(() => "");
   const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(text)?.[1];
   return kilobytes === undefined ? undefined : Number(kilobytes) * 1024;
 }
 
-export async function remove(
-  { home, output }: CommandContext,
-  _: readonly string[],
-  options: OptionValues,
-): Promise<void> {
+export async function remove({ home, output, options }: CommandContext): Promise<void> {
   if (options.yes !== true && !(await isConfirmed(`Delete the cluster in ${home.dir} with all objects and volumes?`)))
-    throw new CliError(
+    throw usageError(
       "Nothing was deleted. To delete the cluster with all its volumes without a question: coracle cluster delete --yes",
-      {
-        exitCode: 2,
-      },
     );
   await deleteCluster(home);
   output.result({ deleted: true }, () => "The cluster, its objects and its volumes are gone.");

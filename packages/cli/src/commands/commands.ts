@@ -37,7 +37,7 @@ export const commands: readonly CommandRow[] = [
     options: [context],
     examples: ["coracle dashboard", "coracle dashboard --context staging"],
     json: true,
-    run: async (...call) => (await import("./dashboard.ts")).dashboard(...call),
+    run: async (call) => (await import("./dashboard.ts")).dashboard(call),
   },
   {
     usage: "down <system>",
@@ -212,7 +212,7 @@ export const commands: readonly CommandRow[] = [
     ],
     examples: ["coracle cluster start", "coracle cluster start --nodes 3"],
     json: true,
-    run: async (...call) => (await import("./cluster.ts")).start(...call),
+    run: async (call) => (await import("./cluster.ts")).start(call),
   },
   {
     usage: "cluster stop",
@@ -234,7 +234,7 @@ export const commands: readonly CommandRow[] = [
     options: [{ flags: "--yes", description: "do not ask" }],
     examples: ["coracle cluster delete --yes"],
     json: true,
-    run: async (...call) => (await import("./cluster.ts")).remove(...call),
+    run: async (call) => (await import("./cluster.ts")).remove(call),
   },
   {
     usage: "fault add <kind> [settings...]",
@@ -265,14 +265,14 @@ export const commands: readonly CommandRow[] = [
     summary: "end one fault or all of them",
     examples: ["coracle fault clear", "coracle fault clear pause-1"],
     json: true,
-    run: async (call, args) => (await import("./fault.ts")).clear(call, args),
+    run: async (...call) => (await import("./fault.ts")).clear(...call),
   },
   {
     usage: "fault kinds [kind]",
     summary: "show all kinds of faults, or the settings of one kind",
     examples: ["coracle fault kinds", "coracle fault kinds clock-skew"],
     json: true,
-    run: async (call, args) => (await import("./fault.ts")).kinds(call, args),
+    run: async (...call) => (await import("./fault.ts")).kinds(...call),
   },
   {
     usage: "node list",
@@ -299,7 +299,7 @@ export const commands: readonly CommandRow[] = [
     summary: "start a stopped node again",
     examples: ["coracle node start node-2"],
     json: true,
-    run: async (call, args) => (await import("./node.ts")).start(call, args),
+    run: async (...call) => (await import("./node.ts")).start(...call),
   },
   {
     usage: "kubeconfig",
@@ -313,7 +313,7 @@ export const commands: readonly CommandRow[] = [
     summary: "print where programs of this machine reach a port of a pod or a Service",
     examples: ["curl http://$(coracle address 127.10.128.2:80)"],
     json: true,
-    run: async (call, args) => (await import("./address.ts")).address(call, args),
+    run: async (...call) => (await import("./address.ts")).address(...call),
   },
   {
     usage: "env",
@@ -327,6 +327,6 @@ export const commands: readonly CommandRow[] = [
     ],
     examples: ['eval "$(coracle env)"', 'eval "$(coracle env --as minikube)"'],
     json: true,
-    run: async (...call) => (await import("./shell.ts")).env(...call),
+    run: async (call) => (await import("./shell.ts")).env(call),
   },
 ];

@@ -3,24 +3,20 @@ import { runningDaemon } from "../daemon-record.ts";
 import { Dashboard } from "../dashboard/dashboard.ts";
 import { createToken } from "../dashboard/guard.ts";
 import { DashboardServer } from "../dashboard/server.ts";
-import type { CommandContext, OptionValues } from "./types.ts";
+import type { CommandContext } from "./types.ts";
 
 /**
  * Prints the address of the dashboard. The embedded cluster serves it itself. For any other cluster, this command does
  * so until it is interrupted.
  */
-export async function dashboard(
-  { home, output }: CommandContext,
-  _: readonly string[],
-  options: OptionValues,
-): Promise<void> {
-  const context = options.context as string | undefined;
+export async function dashboard(call: CommandContext): Promise<void> {
+  const { home, context, output } = call;
   const served = context === undefined ? (await runningDaemon(home))?.dashboard : undefined;
   if (served !== undefined) return output.result({ url: served }, () => served);
-  const ends = Promise.race(["SIGINT", "SIGTERM"].map((signal) => once(process, signal)));
-  const server = new DashboardServer(await Dashboard.open({ home, context }), createToken());
+  const interrupted = Promise.race(["SIGINT", "SIGTERM"].map((signal) => once(process, signal)));
+  const server = new DashboardServer(await Dashboard.open(call), createToken());
   const url = await server.listen();
   output.result({ url }, () => `${url}\nPress Ctrl-C to end it.`);
-  await ends;
+  await interrupted;
   await server.stop();
 }

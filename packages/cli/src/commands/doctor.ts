@@ -13,15 +13,11 @@ import type { Finding, Rule } from "../doctor/types.ts";
 import { kubectlCommand } from "../hints.ts";
 import { type Manifest, readManifests } from "../manifests.ts";
 import { findSystem, systemNames } from "../systems.ts";
-import type { CommandContext, OptionValues } from "./types.ts";
+import type { CommandContext } from "./types.ts";
 
 /** Sets the exit code to 1 if something will not work. */
-export async function doctor(
-  { home, output }: CommandContext,
-  [name]: readonly string[],
-  options: OptionValues,
-): Promise<void> {
-  const context = options.context as string | undefined;
+export async function doctor(call: CommandContext, [name]: readonly string[]): Promise<void> {
+  const { home, context, output } = call;
   const systems = await Promise.all(
     (name === undefined ? await systemNames() : [name]).map((each) => findSystem(each)),
   );
@@ -29,40 +25,28 @@ export async function doctor(
   const objects = (await Promise.all(systems.map(({ manifests }) => readManifests(manifests)))).flat();
   const findings: Finding[] = [];
   if (context === undefined) {
-    const machine = await inspectMachine(home, running ? [] : shownPorts(objects), running);
+    const machine = await inspectMachine(home, running ? [] : balancerPorts(objects), running);
     const lowestPort = machine.hasLoopbackRange ? await lowestPortOf(running ?? { pid: process.pid }) : 0;
     findings.push(...applyRules(machineRules, machine), ...lowPorts(objects, lowestPort));
   }
   if (context !== undefined || running) {
-    const kube = await connect(home, context);
-    try {
-      findings.push(
-        ...applyRules(clusterRules, await inspectCluster(kube, systems, kubectlCommand({ home, context }))),
-      );
-    } finally {
-      kube.close();
-    }
+    using kube = await connect(call);
+    findings.push(...applyRules(clusterRules, await inspectCluster(kube, systems, kubectlCommand(call))));
   }
   const subject = context === undefined ? "this machine" : `the cluster of context ${context}`;
   output.result({ place: subject, systems: systems.map((system) => system.name), findings }, () =>
-    formatFindings(subject, findings),
+    findings.length === 0 ? `Nothing on ${subject} keeps the systems from working.` : findingsText(findings),
   );
   if (findings.some(({ level }) => level === "fault")) process.exitCode = 1;
 }
 
 export const applyRules = <Facts>(rules: Readonly<Record<string, Rule<Facts>>>, facts: Facts): readonly Finding[] =>
   Object.values(rules)
-    .flatMap((rule) => rule(facts))
+    .flatMap((rule) => rule(facts) || [])
     .sort((a, b) => Number(b.level === "fault") - Number(a.level === "fault"));
 
-/** The ports of the systems' load balancers. */
-function shownPorts(objects: readonly Manifest[]): readonly number[] {
+function balancerPorts(objects: readonly Manifest[]): readonly number[] {
   const services = objects.filter(({ kind }) => kind === "Service") as Service[];
   const balancers = services.filter(({ spec }) => spec?.type === "LoadBalancer");
   return [...new Set(balancers.flatMap(({ spec }) => (spec?.ports ?? []).map(({ port }) => port)))];
-}
-
-function formatFindings(subject: string, findings: readonly Finding[]): string {
-  if (findings.length === 0) return `Nothing on ${subject} keeps the systems from working.`;
-  return findingsText(findings);
 }

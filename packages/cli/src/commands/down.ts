@@ -1,15 +1,15 @@
 /** `coracle down`: removes a system from its cluster, and keeps its data unless told otherwise. */
 
 import { setTimeout as delay } from "node:timers/promises";
-import { isKubeError, type KubeClient, resource } from "@coracle/kube";
+import { type KubeClient, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { isConfirmed } from "../confirm.ts";
 import { connect } from "../connect.ts";
 import { type DeployedObject, itemName, ofKind, planDeployment, podsOf, type SystemDeployment } from "../deployment.ts";
-import { CliError } from "../errors.ts";
+import { CliError, usageError } from "../errors.ts";
 import { existingGeneratedObjects } from "../generated-manifests.ts";
-import { numberOption } from "../options.ts";
+import { ignoring } from "../objects.ts";
+import { timeoutOption } from "../options.ts";
 import { runSteps } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
@@ -18,47 +18,36 @@ import type { CommandContext, OptionValues } from "./types.ts";
  * Kinds that hold data. They are kept unless the user asks to delete the data too. Namespaces are kept because they
  * contain the claims, and Secrets because they may have the only key to the data.
  */
-const holdsData = new Set(["Namespace", "PersistentVolume", "PersistentVolumeClaim", "Secret"]);
+const DATA_KINDS = new Set(["Namespace", "PersistentVolume", "PersistentVolumeClaim", "Secret"]);
 
 const claimType = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
-const claims = resource<PersistentVolumeClaim>("v1", "persistentvolumeclaims");
+const claims = resources.persistentVolumeClaims;
 
 /** Deletes a system's objects, beginning with its workloads, and waits until its pods have ended. */
-export async function down(
-  { home, output }: CommandContext,
-  [name = ""]: readonly string[],
-  options: OptionValues,
-): Promise<void> {
-  const timeoutMs = numberOption("--timeout", options.timeout, { min: 1, max: 86_400, otherwise: 120 }) * 1000;
+export async function down(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
+  const { options, output } = call;
+  const timeoutMs = timeoutOption(options.timeout, 120);
   const deletesData = options.deleteData === true;
-  const context = options.context as string | undefined;
-  const kube = await connect(home, context);
-  try {
-    const system = await findSystem(name, options.variant as string | undefined);
-    // Keys count as data: if a chain is kept, its keys are needed.
-    const deployment = await planDeployment(
-      kube,
-      system,
-      deletesData ? await existingGeneratedObjects(system, { home, context }) : [],
-    );
-    const listed = deployment.items.filter(({ object }) => deletesData || !holdsData.has(object.kind)).reverse();
-    const toDelete = deletesData ? [...listed, ...(await claimsOf(deployment))] : listed;
-    await warnOfLoss(system, toDelete, options);
-    await runSteps([
-      { title: `Delete ${deployment.system.name}`, run: (report) => deleteAll(kube, toDelete, report) },
-      {
-        title: "Wait until its pods have ended",
-        run: (report) => waitUntilGone(deployment, toDelete, timeoutMs, report),
-      },
-    ]);
-    output.result({ system: deployment.system.name, deleted: toDelete.map(itemName), dataDeleted: deletesData }, () =>
-      deletesData
-        ? `${name} and its data are gone.`
-        : `${name} is down; its Secrets, its claims and their data are kept (--delete-data removes them).`,
-    );
-  } finally {
-    kube.close();
-  }
+  using kube = await connect(call);
+  const system = await findSystem(name, options.variant as string | undefined);
+  // Keys count as data: if a chain is kept, its keys are needed.
+  const generated = deletesData ? await existingGeneratedObjects(system, call) : [];
+  const deployment = await planDeployment(kube, system, generated);
+  const listed = deployment.items.filter(({ object }) => deletesData || !DATA_KINDS.has(object.kind)).reverse();
+  const toDelete = deletesData ? [...listed, ...(await claimsOf(deployment))] : listed;
+  await warnOfLoss(system, toDelete, options);
+  await runSteps([
+    { title: `Delete ${deployment.system.name}`, run: (report) => deleteAll(kube, toDelete, report) },
+    {
+      title: "Wait until its pods have ended",
+      run: (report) => waitUntilGone(deployment, toDelete, timeoutMs, report),
+    },
+  ]);
+  output.result({ system: deployment.system.name, deleted: toDelete.map(itemName), dataDeleted: deletesData }, () =>
+    deletesData
+      ? `${name} and its data are gone.`
+      : `${name} is down; its Secrets, its claims and their data are kept (--delete-data removes them).`,
+  );
 }
 
 /** Asks only on a terminal: a script has said what it wants with `--delete-data`. */
@@ -66,7 +55,7 @@ async function warnOfLoss({ name, irreplaceable }: System, toDelete: readonly De
   if (!irreplaceable || !toDelete.some(({ object }) => object.metadata.name.startsWith(irreplaceable.claims))) return;
   process.stderr.write(`${irreplaceable.warning}\n`);
   if (yes === true || !process.stdin.isTTY || (await isConfirmed(`Delete ${name} with all its data?`))) return;
-  throw new CliError("Nothing was deleted. Without --delete-data, the keys and the data stay.", { exitCode: 2 });
+  throw usageError("Nothing was deleted. Without --delete-data, the keys and the data stay.");
 }
 
 /**
@@ -95,9 +84,7 @@ async function deleteAll(
     report(itemName(item));
     await kube
       .delete(item.resource, item.object.metadata.name, { namespace: item.namespace, propagation: "Background" })
-      .catch((error) => {
-        if (!isKubeError(error, "not-found")) throw error;
-      });
+      .catch(ignoring("not-found"));
   }
 }
 

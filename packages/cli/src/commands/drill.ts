@@ -25,15 +25,14 @@ import { type OpenDrillContext, openDrillContext } from "../drill-context.ts";
 import { drillPluginOf, startupAdvice } from "../drill-plugin.ts";
 import { createProgressFormatter } from "../drill-progress.ts";
 import { DrillRecord } from "../drill-record.ts";
-import { CliError } from "../errors.ts";
-import { NO_VERDICT } from "../exit-codes.ts";
+import { CliError, NO_VERDICT, usageError } from "../errors.ts";
 import { drillName } from "../fault-names.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { folderOf } from "../generated-manifests.ts";
 import type { ClusterRef } from "../hints.ts";
 import { rememberFolder } from "../known-folders.ts";
 import { numberOption } from "../options.ts";
-import { runSteps } from "../progress.ts";
+import { runStep } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
@@ -48,35 +47,31 @@ const STOP_SIGNALS = ["SIGINT", "SIGTERM"] as const;
  * Injects faults under load, or runs the system's own scenarios. Writes a report, and sets the exit code to 1 if a
  * promise was broken, or to 3 if there is no verdict.
  */
-export async function drill(
-  { home, output }: CommandContext,
-  [name = ""]: readonly string[],
-  options: OptionValues,
-): Promise<void> {
-  const context = options.context as string | undefined;
+export async function drill(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
+  const { home, context, options, output } = call;
   const system = await findSystem(name);
   const plugin = await drillPluginOf(system);
   // Wrong options are refused before anything else happens, so that the record of the last drill stays.
   const run = isScenarioPlugin(plugin) ? scenarioDrill(plugin, options) : loadDrill(plugin, options);
-  const kube = await connect(home, context);
-  const breakOff = new AbortController();
-  const interrupt = (): void => breakOff.abort();
+  using kube = await connect(call);
+  const abort = new AbortController();
+  const interrupt = (): void => abort.abort();
   for (const signal of STOP_SIGNALS) process.once(signal, interrupt);
   const usual = isScenarioPlugin(plugin) ? plugin.usual.join(",") : "kill";
-  const record = new DrillRecord(recordFile({ home, context }, system), String(options.fault ?? usual));
+  const record = new DrillRecord(recordFile(call, system), String(options.fault ?? usual));
   let site: OpenDrillContext | undefined;
   try {
     const ports = isScenarioPlugin(plugin) ? (plugin.ports ?? []) : [plugin.port];
-    site = await openDrillContext(await findDeployment(kube, system), { home, context }, ports);
+    site = await openDrillContext(await findDeployment(kube, system), call, ports);
     await rememberFolder(home, system);
     const cluster = context === undefined ? "embedded cluster" : `context ${context}`;
-    const done = await run({ site, system, home, context, cluster, signal: breakOff.signal, record });
+    const done = await run({ site, system, home, context, cluster, signal: abort.signal, record });
     const { broken } = done.report;
-    const isOpen = broken.length === 0 && done.report.noVerdict !== undefined;
-    record.end(isOpen ? undefined : broken, broken.join(" ") || done.verdict);
+    const hasNoVerdict = broken.length === 0 && done.report.noVerdict !== undefined;
+    record.end(hasNoVerdict ? undefined : broken, broken.join(" ") || done.verdict);
     const files = await writeReport(done, (options.out as string | undefined) ?? join(home.dir, "drills"));
     output.result(done.report, () => `${done.summary}\n\nReport  ${files.join("\n        ")}`);
-    if (broken.length > 0 || isOpen) process.exitCode = isOpen ? NO_VERDICT : 1;
+    if (broken.length > 0 || hasNoVerdict) process.exitCode = hasNoVerdict ? NO_VERDICT : 1;
   } catch (error) {
     record.end(undefined, (error as Error).message);
     if (isDrillError(error, "unreachable")) throw new CliError(error.message, { exitCode: NO_VERDICT });
@@ -87,7 +82,6 @@ export async function drill(
   } finally {
     for (const signal of STOP_SIGNALS) process.off(signal, interrupt);
     site?.close();
-    kube.close();
   }
 }
 
@@ -118,52 +112,37 @@ type DrillRunner = (drillRun: DrillRun) => Promise<DrillResult>;
 
 function loadDrill(plugin: DrillPlugin, options: OptionValues): DrillRunner {
   const settings = drillSettings(options);
-  return (drillRun) => runLoad(drillRun, plugin, settings);
-}
-
-async function runLoad(
-  drillRun: DrillRun,
-  plugin: DrillPlugin,
-  settings: ReturnType<typeof drillSettings>,
-): Promise<DrillResult> {
-  const { site, system, cluster, signal, record } = drillRun;
-  const start = system.folder !== undefined && { startTimeoutMs: Math.min(START_TIMEOUT_MS, settings.timeoutMs) };
-  const options = { system: shortName(system), cluster, plugin, site, ...settings, ...start, signal };
-  const lineOf = createProgressFormatter();
-  const report = await runInterruptibly(drillRun, titleOf(drillRun, settings.faults, settings.seed), (log, show) => {
-    const progress = (now: DrillProgress): void => {
-      record.progress(now);
-      show(lineOf(now));
-    };
-    return runDrill({ ...options, report: log, progress });
-  });
-  return { report, summary: summaryOf(report), verdict: verdictOf(report), page: pageOf(report) };
+  return async (drillRun) => {
+    const { site, system, cluster, signal, record } = drillRun;
+    const start = system.folder !== undefined && { startTimeoutMs: Math.min(START_TIMEOUT_MS, settings.timeoutMs) };
+    const drillOptions = { system: shortName(system), cluster, plugin, site, ...settings, ...start, signal };
+    const lineOf = createProgressFormatter();
+    const report = await runInterruptibly(drillRun, titleOf(drillRun, settings.faults, settings.seed), (log, show) => {
+      const progress = (now: DrillProgress): void => {
+        record.progress(now);
+        show(lineOf(now));
+      };
+      return runDrill({ ...drillOptions, report: log, progress });
+    });
+    return { report, summary: summaryOf(report), verdict: verdictOf(report), page: pageOf(report) };
+  };
 }
 
 function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): DrillRunner {
-  const { repeat, ...times } = timesOf(options);
+  const { repeat, ...common } = commonSettings(options);
   const named = options.fault === undefined ? plugin.usual : listOf(options.fault);
   const unknown = named.find((each) => !Object.hasOwn(plugin.scenarios, each));
   if (unknown !== undefined)
-    throw new CliError(`There is no fault ${unknown}. Faults: ${Object.keys(plugin.scenarios).join(", ")}.`, {
-      exitCode: 2,
-    });
+    throw usageError(`There is no fault ${unknown}. Faults: ${Object.keys(plugin.scenarios).join(", ")}.`);
   const scenarios = Array.from({ length: repeat }, () => named).flat();
-  return (drillRun) => runNamed(drillRun, plugin, scenarios, times);
-}
-
-async function runNamed(
-  drillRun: DrillRun,
-  plugin: ScenarioPlugin<unknown>,
-  scenarios: readonly string[],
-  times: Omit<ReturnType<typeof timesOf>, "repeat">,
-): Promise<DrillResult> {
-  const { system, cluster, signal } = drillRun;
-  const site = { ...drillRun.site, ownFolder: folderOf(system, drillRun) };
-  const report = await runInterruptibly(drillRun, titleOf(drillRun, scenarios, times.seed), (log) =>
-    runScenarios({ system: shortName(system), cluster, plugin, site, scenarios, ...times, signal, report: log }),
-  );
-  return { report, summary: scenarioSummary(report), verdict: scenarioVerdict(report) };
+  return async (drillRun) => {
+    const { system, cluster, signal } = drillRun;
+    const site = { ...drillRun.site, ownFolder: folderOf(system, drillRun) };
+    const report = await runInterruptibly(drillRun, titleOf(drillRun, scenarios, common.seed), (log) =>
+      runScenarios({ system: shortName(system), cluster, plugin, site, scenarios, ...common, signal, report: log }),
+    );
+    return { report, summary: scenarioSummary(report), verdict: scenarioVerdict(report) };
+  };
 }
 
 /**
@@ -175,33 +154,26 @@ async function runInterruptibly<T>(
   title: string,
   run: (log: (line: string) => void, show: (details: string) => void) => Promise<T>,
 ): Promise<T> {
-  let result: { readonly value: T } | undefined;
   try {
-    await runSteps([
-      {
-        title,
-        run: async (log) => {
-          let last = title;
-          const logAll = (line: string): void => {
-            last = line;
-            log(line);
-            record.log(line);
-          };
-          const show = (details: string): void => {
-            if (process.stderr.isTTY) log(`${last} (${details})`);
-          };
-          result = { value: await run(logAll, show) };
-        },
-      },
-    ]);
+    return await runStep(title, (log) => {
+      let last = title;
+      const logAll = (line: string): void => {
+        last = line;
+        log(line);
+        record.log(line);
+      };
+      const show = (details: string): void => {
+        if (process.stderr.isTTY) log(`${last} (${details})`);
+      };
+      return run(logAll, show);
+    });
   } catch (error) {
     if (!signal.aborted) throw error;
     throw new CliError("Broken off; the fault under way was undone.", { exitCode: INTERRUPTED });
   }
-  return (result as { readonly value: T }).value;
 }
 
-function timesOf(options: OptionValues) {
+function commonSettings(options: OptionValues) {
   const number = (flag: "repeat" | "timeout" | "hold" | "seed", otherwise: number, max: number): number =>
     numberOption(`--${flag}`, options[flag], { min: flag === "seed" ? 0 : 1, max, otherwise });
   return {
@@ -213,10 +185,10 @@ function timesOf(options: OptionValues) {
 }
 
 function drillSettings(options: OptionValues) {
-  const { repeat, ...times } = timesOf(options);
+  const { repeat, ...common } = commonSettings(options);
   const names = listOf(options.fault ?? "kill").map(faultNamed);
   return {
-    ...times,
+    ...common,
     faults: Array.from({ length: repeat }, () => names).flat(),
     clients: numberOption("--clients", options.clients, { min: 1, max: 1000, otherwise: 16 }),
     shardCounts: options.shards === undefined ? undefined : listOf(options.shards).map(shardCount),
@@ -231,13 +203,13 @@ const listOf = (text: string | boolean): string[] => String(text).split(",").fil
 function faultNamed(name: string): FaultName {
   const found = drillName(name);
   if (found) return found;
-  throw new CliError(`There is no fault ${name}. Faults: ${faultNames.join(", ")}.`, { exitCode: 2 });
+  throw usageError(`There is no fault ${name}. Faults: ${faultNames.join(", ")}.`);
 }
 
 function mixOf(shares: readonly string[]): Record<string, number> {
   const entries = shares.map((share) => {
     const match = /^([\w-]+)=(\d+)$/.exec(share);
-    if (!match) throw new CliError(`--ops takes shares such as read=4,write=3, not ${share}.`, { exitCode: 2 });
+    if (!match) throw usageError(`--ops takes shares such as read=4,write=3, not ${share}.`);
     return [match[1] as string, Number(match[2])] as const;
   });
   return Object.fromEntries(entries);

@@ -1,39 +1,34 @@
 /** `coracle fault`: adds, lists and clears injected faults in the embedded cluster. */
 import { faultKinds, findFaultRow } from "@coracle/cluster/faults";
 import { connectEmbedded } from "../connect.ts";
-import { CliError } from "../errors.ts";
+import { CliError, usageError } from "../errors.ts";
 import { kindOf } from "../fault-names.ts";
 import { parametersOf, readSettings } from "../fault-settings.ts";
 import { type FaultReport, faults, inject, removeFault, reportOf, unusedFaultName } from "../faults.ts";
 import { table } from "../format-table.ts";
 import { sameCluster } from "../hints.ts";
-import type { CommandContext, OptionValues } from "./types.ts";
+import type { CommandContext } from "./types.ts";
 
 export async function add(
-  { home, output }: CommandContext,
+  { home, context, output, options }: CommandContext,
   [name = "", ...words]: readonly string[],
-  options: OptionValues,
 ): Promise<void> {
-  if (options.context !== undefined)
+  if (context !== undefined)
     throw new CliError(
-      `Only the embedded cluster can inject faults, so nothing was done. On another cluster, a drill kills, deletes and isolates pods: coracle drill NAME${sameCluster(String(options.context))}`,
+      `Only the embedded cluster can inject faults, so nothing was done. On another cluster, a drill kills, deletes and isolates pods: coracle drill NAME${sameCluster(context)}`,
     );
   const { kind, settings } = kindOf(name);
   const spec = { kind, ...settings, ...readSettings(kind, words), ...durationOf(options.for) };
-  const kube = await connectEmbedded(home);
-  try {
-    const id = (options.name as string | undefined) ?? (await unusedFaultName(kube, kind));
-    const report = await inject(kube, id, spec);
-    output.result(report, () => addedText(report));
-  } finally {
-    kube.close();
-  }
+  using kube = await connectEmbedded(home);
+  const id = (options.name as string | undefined) ?? (await unusedFaultName(kube, kind));
+  const report = await inject(kube, id, spec);
+  output.result(report, () => addedText(report));
 }
 
 function durationOf(seconds: string | boolean | undefined): { readonly durationMs?: number } {
   if (seconds === undefined) return {};
   const durationMs = Math.round(Number(seconds) * 1000);
-  if (!(durationMs > 0)) throw new CliError(`--for takes a number of seconds, not ${seconds}.`, { exitCode: 2 });
+  if (!(durationMs > 0)) throw usageError(`--for takes a number of seconds, not ${seconds}.`);
   return { durationMs };
 }
 
@@ -46,13 +41,9 @@ function addedText({ id, spec, status }: FaultReport): string {
 }
 
 export async function list({ home, output }: CommandContext): Promise<void> {
-  const kube = await connectEmbedded(home);
-  try {
-    const reports = (await kube.list(faults)).items.map(reportOf);
-    output.result(reports, () => listText(reports));
-  } finally {
-    kube.close();
-  }
+  using kube = await connectEmbedded(home);
+  const reports = (await kube.list(faults)).items.map(reportOf);
+  output.result(reports, () => listText(reports));
 }
 
 const listText = (reports: readonly FaultReport[]): string =>
@@ -75,34 +66,16 @@ const settingsText = ({ kind: _, ...settings }: FaultReport["spec"]): string =>
     .join(" ");
 
 export async function clear({ home, output }: CommandContext, [id]: readonly string[]): Promise<void> {
-  const kube = await connectEmbedded(home);
-  try {
-    const ids = id === undefined ? (await kube.list(faults)).items.map((fault) => reportOf(fault).id) : [id];
-    const removed = await Promise.all(ids.map((each) => removeFault(kube, each)));
-    const cleared = ids.filter((_, index) => removed[index]);
-    if (id !== undefined && cleared.length === 0)
-      throw new CliError(`There is no fault ${id}. See: coracle fault list`);
-    output.result({ cleared }, () => (cleared.length > 0 ? `Cleared: ${cleared.join(", ")}.` : "There was no fault."));
-  } finally {
-    kube.close();
-  }
+  using kube = await connectEmbedded(home);
+  const ids = id === undefined ? (await kube.list(faults)).items.map((fault) => reportOf(fault).id) : [id];
+  const removed = await Promise.all(ids.map((each) => removeFault(kube, each)));
+  const cleared = ids.filter((_, index) => removed[index]);
+  if (id !== undefined && cleared.length === 0) throw new CliError(`There is no fault ${id}. See: coracle fault list`);
+  output.result({ cleared }, () => (cleared.length > 0 ? `Cleared: ${cleared.join(", ")}.` : "There was no fault."));
 }
 
 export async function kinds({ output }: CommandContext, [kind]: readonly string[]): Promise<void> {
-  const wanted = kind === undefined ? faultKinds : [kind];
-  const rows = wanted.map((name) => ({ kind: name, parameters: parametersOf(name), row: findFaultRow(name) }));
-  const described = rows.map(({ kind: name, row, parameters }) => ({
-    kind: name,
-    summary: row?.summary,
-    means: row?.means,
-    undone: row?.undone,
-    parameters: Object.entries(parameters).map(([parameter, { help, takes, isRequired }]) => ({
-      name: parameter,
-      help,
-      takes,
-      isRequired,
-    })),
-  }));
+  const described = (kind === undefined ? faultKinds : [kind]).map(describeKind);
   output.result(described, () =>
     kind === undefined
       ? table([["KIND", "WHAT IT DOES"], ...described.map((each) => [each.kind, each.summary ?? ""])])
@@ -110,15 +83,18 @@ export async function kinds({ output }: CommandContext, [kind]: readonly string[
   );
 }
 
-interface KindDescription {
-  readonly kind: string;
-  readonly summary: string | undefined;
-  readonly means: string | undefined;
-  readonly undone: string | undefined;
-  readonly parameters: readonly { name: string; help: string; takes: string; isRequired: boolean }[];
+function describeKind(kind: string) {
+  const parameters = Object.entries(parametersOf(kind)).map(([name, { help, takes, isRequired }]) => ({
+    name,
+    help,
+    takes,
+    isRequired,
+  }));
+  const { summary, means, undone } = findFaultRow(kind) ?? {};
+  return { kind, summary, means, undone, parameters };
 }
 
-const kindText = ({ kind, summary, means, undone, parameters }: KindDescription): string =>
+const kindText = ({ kind, summary, means, undone, parameters }: ReturnType<typeof describeKind>): string =>
   [
     `${kind}: ${summary}`,
     `  how     ${means}`,

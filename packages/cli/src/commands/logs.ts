@@ -1,48 +1,35 @@
-import type { KubeClient } from "@coracle/kube";
+import type { KubeClient, LogOptions } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { connect } from "../connect.ts";
 import { podsOf } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
-import { mainContainer } from "../main-container.ts";
+import { mainContainer } from "../objects.ts";
 import { numberOption } from "../options.ts";
 import { findSystem } from "../systems.ts";
-import type { CommandContext, OptionValues } from "./types.ts";
+import type { CommandContext } from "./types.ts";
 
 /**
  * Prints the logs of all pods of a system. Each line begins with the name of its pod. With `--follow`, continues until
  * interrupted.
  */
-export async function logs(
-  { home }: CommandContext,
-  [name = ""]: readonly string[],
-  options: OptionValues,
-): Promise<void> {
+export async function logs(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
+  const { options } = call;
   const tailLines = numberOption("--tail", options.tail, { min: 0, max: 1_000_000, otherwise: 50 });
-  const kube = await connect(home, options.context as string | undefined);
-  try {
-    const pods = await podsOf(
-      await findDeployment(kube, await findSystem(name, options.variant as string | undefined)),
-    );
-    if (pods.length === 0) throw new CliError(`${name} has no pods. Bring it up: coracle up ${name}`);
-    const width = Math.max(...pods.map(({ metadata }) => metadata?.name?.length ?? 0));
-    await Promise.all(pods.map((pod) => printLog(kube, pod, width, { follow: options.follow === true, tailLines })));
-  } finally {
-    kube.close();
-  }
+  using kube = await connect(call);
+  const system = await findSystem(name, options.variant as string | undefined);
+  const pods = await podsOf(await findDeployment(kube, system));
+  if (pods.length === 0) throw new CliError(`${name} has no pods. Bring it up: coracle up ${name}`);
+  const width = Math.max(...pods.map(({ metadata }) => metadata?.name?.length ?? 0));
+  await Promise.all(pods.map((pod) => printLog(kube, pod, width, { follow: options.follow === true, tailLines })));
 }
 
-interface LogPart {
-  readonly follow: boolean;
-  readonly tailLines: number;
-}
-
-async function printLog(kube: KubeClient, pod: Pod, width: number, part: LogPart): Promise<void> {
+async function printLog(kube: KubeClient, pod: Pod, width: number, options: LogOptions): Promise<void> {
   const { name = "", namespace = "" } = pod.metadata ?? {};
   const prefix = `${name.padEnd(width)}  `;
   let rest = "";
   try {
-    for await (const chunk of await kube.logs(name, { namespace, container: mainContainer(pod), ...part })) {
+    for await (const chunk of await kube.logs(name, { namespace, container: mainContainer(pod), ...options })) {
       const lines = (rest + Buffer.from(chunk).toString()).split("\n");
       rest = lines.pop() ?? "";
       for (const line of lines) process.stdout.write(`${prefix}${line}\n`);

@@ -1,29 +1,21 @@
 /** `coracle node`: stops, starts and lists the nodes of the embedded cluster. */
+
 import { nodeFaultName } from "@coracle/cluster/faults";
-import { type KubeClient, resource, resources } from "@coracle/kube";
+import { type KubeClient, nameOf, resources } from "@coracle/kube";
 import type { Node, Pod } from "kubernetes-types/core/v1.js";
 import { connectEmbedded } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { faults, inject, removeFault } from "../faults.ts";
 import { table } from "../format-table.ts";
-import type { CommandContext, OptionValues } from "./types.ts";
+import { nodes, trueCondition } from "../objects.ts";
+import type { CommandContext } from "./types.ts";
 
-const nodes = resource<Node>("v1", "nodes", { namespaced: false });
-
-export async function stop(
-  { home, output }: CommandContext,
-  [node = ""]: readonly string[],
-  options: OptionValues,
-): Promise<void> {
-  const kube = await connectEmbedded(home);
-  try {
-    const outOfService = options.outOfService === true;
-    if (await isStopped(kube, node)) throw new CliError(`${node} is stopped already. See: coracle node list`);
-    await inject(kube, nodeFaultName(node), { kind: "node-stop", node, outOfService });
-    output.result({ stopped: node, outOfService }, () => stoppedText(node, outOfService));
-  } finally {
-    kube.close();
-  }
+export async function stop({ home, output, options }: CommandContext, [node = ""]: readonly string[]): Promise<void> {
+  using kube = await connectEmbedded(home);
+  const outOfService = options.outOfService === true;
+  if (await isStopped(kube, node)) throw new CliError(`${node} is stopped already. See: coracle node list`);
+  await inject(kube, nodeFaultName(node), { kind: "node-stop", node, outOfService });
+  output.result({ stopped: node, outOfService }, () => stoppedText(node, outOfService));
 }
 
 const stoppedText = (node: string, outOfService: boolean): string =>
@@ -36,27 +28,19 @@ const stoppedText = (node: string, outOfService: boolean): string =>
   ].join("\n");
 
 export async function start({ home, output }: CommandContext, [node = ""]: readonly string[]): Promise<void> {
-  const kube = await connectEmbedded(home);
-  try {
-    const wasStopped = await removeFault(kube, nodeFaultName(node));
-    if (!wasStopped) throw new CliError(`${node} is not stopped. See: coracle node list`);
-    output.result({ started: node }, () => `${node} is back; its pods start again.`);
-  } finally {
-    kube.close();
-  }
+  using kube = await connectEmbedded(home);
+  const wasStopped = await removeFault(kube, nodeFaultName(node));
+  if (!wasStopped) throw new CliError(`${node} is not stopped. See: coracle node list`);
+  output.result({ started: node }, () => `${node} is back; its pods start again.`);
 }
 
 const isStopped = async (kube: KubeClient, node: string): Promise<boolean> =>
   (await kube.list(faults)).items.some(({ metadata }) => metadata?.name === nodeFaultName(node));
 
 export async function list({ home, output }: CommandContext): Promise<void> {
-  const kube = await connectEmbedded(home);
-  try {
-    const reports = await nodeReports(kube);
-    output.result(reports, () => listText(reports));
-  } finally {
-    kube.close();
-  }
+  using kube = await connectEmbedded(home);
+  const reports = await nodeReports(kube);
+  output.result(reports, () => listText(reports));
 }
 
 interface NodeReport {
@@ -75,16 +59,16 @@ async function nodeReports(kube: KubeClient): Promise<NodeReport[]> {
     kube.list(faults),
   ]);
   const stopped = new Set(present.items.map(({ metadata }) => metadata?.name));
-  return all.items.map((node) => reportOf(node, stopped.has(nodeFaultName(node.metadata?.name ?? "")), pods.items));
+  return all.items.map((node) => reportOf(node, stopped.has(nodeFaultName(nameOf(node))), pods.items));
 }
 
-function reportOf({ metadata, spec, status }: Node, isNodeStopped: boolean, pods: readonly Pod[]): NodeReport {
-  const name = metadata?.name ?? "";
+function reportOf(node: Node, isNodeStopped: boolean, pods: readonly Pod[]): NodeReport {
+  const name = nameOf(node);
   return {
     name,
     isStopped: isNodeStopped,
-    isReady: status?.conditions?.some((each) => each.type === "Ready" && each.status === "True") ?? false,
-    isSchedulable: spec?.unschedulable !== true,
+    isReady: trueCondition(node, "Ready") !== undefined,
+    isSchedulable: node.spec?.unschedulable !== true,
     pods: pods.filter((pod) => pod.spec?.nodeName === name).length,
   };
 }

@@ -7,14 +7,14 @@ import { quoted } from "../hints.ts";
 import { programsRoot, workspaceRoot } from "../home.ts";
 import { standInFolders } from "../stand-in/folders.ts";
 import { kubectlAdvice, programFolder } from "./env-kubectl.ts";
-import type { CommandContext, OptionValues } from "./types.ts";
+import type { CommandContext } from "./types.ts";
 
 export async function kubeconfig({ home, output }: CommandContext): Promise<void> {
   if (!(await runningDaemon(home))) throw new CliError("No cluster runs here. Start one: coracle cluster start");
   output.result({ kubeconfig: home.kubeconfig }, () => home.kubeconfig);
 }
 
-export async function env({ home, output }: CommandContext, _: readonly string[], { as }: OptionValues): Promise<void> {
+export async function env({ home, output, options: { as } }: CommandContext): Promise<void> {
   const standIns = as === undefined ? [] : standInFolders(String(as));
   // The systems' own commands. The first folder has the variants that find the running system.
   const commands = ["packages/cli/shell", "bin"].map((path) => join(programsRoot, path));

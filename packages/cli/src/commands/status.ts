@@ -2,7 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { KubeClient } from "@coracle/kube";
 import { isKubeError } from "@coracle/kube";
-import { connect, officialConfig } from "../connect.ts";
+import { connect } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { faults, reportOf } from "../faults.ts";
 import { findDeployment } from "../find-deployment.ts";
@@ -10,37 +10,27 @@ import { type ClusterRef, sameCluster } from "../hints.ts";
 import { knownFolders, rememberFolder } from "../known-folders.ts";
 import { type Summary, summarize, summaryText } from "../summary.ts";
 import { findSystem, systemNames } from "../systems.ts";
-import type { CommandContext, OptionValues } from "./types.ts";
+import type { CommandContext } from "./types.ts";
 
 const PAUSE_MS = 2_000;
 /** Moves to the top of the terminal and clears it. */
 const CLEAR = "\u001b[H\u001b[J";
 
 /** Shows one system, or every system and known folder that has pods on the cluster. With `--watch`, again and again until Ctrl-C. */
-export async function status(
-  { home, output }: CommandContext,
-  [name]: readonly string[],
-  options: OptionValues,
-): Promise<void> {
-  const context = options.context as string | undefined;
+export async function status(call: CommandContext, [name]: readonly string[]): Promise<void> {
+  const { context, options, output } = call;
   const isWatching = options.watch === true;
-  const kube = await connect(home, context);
-  try {
-    do {
-      const clusterRef = { home, context };
-      const summaries =
-        name === undefined ? await allSummaries(kube, clusterRef) : await summariesOf(kube, name, clusterRef);
-      const activeFaults = isWatching && context === undefined ? await activeFaultsText(kube) : "";
-      const start = isWatching && process.stdout.isTTY ? CLEAR : "";
-      output.result(
-        name === undefined ? summaries : summaries[0],
-        () => `${start}${statusText(summaries, name, sameCluster(context))}${activeFaults}`,
-      );
-      if (isWatching) await delay(PAUSE_MS);
-    } while (isWatching);
-  } finally {
-    kube.close();
-  }
+  using kube = await connect(call);
+  do {
+    const summaries = name === undefined ? await allSummaries(kube, call) : await summariesOf(kube, name, call);
+    const activeFaults = isWatching && context === undefined ? await activeFaultsText(kube) : "";
+    const start = isWatching && process.stdout.isTTY ? CLEAR : "";
+    output.result(
+      name === undefined ? summaries : summaries[0],
+      () => `${start}${statusText(summaries, name, sameCluster(context))}${activeFaults}`,
+    );
+    if (isWatching) await delay(PAUSE_MS);
+  } while (isWatching);
 }
 
 async function activeFaultsText(kube: KubeClient): Promise<string> {
@@ -72,7 +62,7 @@ async function summariesOf(kube: KubeClient, name: string, clusterRef: ClusterRe
   try {
     const system = await findSystem(name);
     const deployment = await findDeployment(kube, system);
-    const summary = await summarize(deployment, clusterRef, () => officialConfig(clusterRef.home, clusterRef.context));
+    const summary = await summarize(deployment, clusterRef);
     if (summary.pods.length > 0) await rememberFolder(clusterRef.home, system);
     return [summary];
   } catch (error) {

@@ -1,37 +1,29 @@
 import { connect, officialConfig } from "../connect.ts";
-import { CliError } from "../errors.ts";
+import { CliError, usageError } from "../errors.ts";
 import { leaderPod } from "../leader-pod.ts";
 import { execInPod } from "../pod-streams.ts";
 import { findSystem } from "../systems.ts";
-import type { CommandContext, OptionValues } from "./types.ts";
+import type { CommandContext } from "./types.ts";
 
 /**
  * `coracle switchover`: changes the leader by running the system's own command in the leader's pod. This works on every
  * cluster, and the password is available there.
  */
-export async function switchover(
-  { home, output }: CommandContext,
-  [name = ""]: readonly string[],
-  options: OptionValues,
-): Promise<void> {
-  const context = options.context as string | undefined;
+export async function switchover(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
+  const { options, output } = call;
   const system = await findSystem(name);
   const { role, switchover: command } = system;
   if (!role || !command) throw new CliError(`${name} has no switchover (coracle.switchover in its package.json).`);
-  if (options.shard !== undefined && !system.shards) throw new CliError(`${name} has no shards.`, { exitCode: 2 });
-  const kube = await connect(home, context);
-  try {
-    const leader = await leaderPod(kube, system, { home, context });
-    const to = typeof options.to === "string" ? ["--to", options.to] : [];
-    const shard = typeof options.shard === "string" ? ["--shard", options.shard] : [];
-    const config = await officialConfig(home, context);
-    const result = await execInPod(config, { ...leader, command: [...command, "--json", ...to, ...shard] });
-    if (result.code !== 0) throw new CliError(result.output.trim());
-    const outcome = JSON.parse(result.output) as Outcome;
-    output.result(outcome, () => sentence(outcome));
-  } finally {
-    kube.close();
-  }
+  if (options.shard !== undefined && !system.shards) throw usageError(`${name} has no shards.`);
+  using kube = await connect(call);
+  const leader = await leaderPod(kube, system, call);
+  const to = typeof options.to === "string" ? ["--to", options.to] : [];
+  const shard = typeof options.shard === "string" ? ["--shard", options.shard] : [];
+  const config = await officialConfig(call);
+  const result = await execInPod(config, { ...leader, command: [...command, "--json", ...to, ...shard] });
+  if (result.code !== 0) throw new CliError(result.output.trim());
+  const outcome = JSON.parse(result.output) as Outcome;
+  output.result(outcome, () => sentence(outcome));
 }
 
 /** The output of every system's switchover command. */

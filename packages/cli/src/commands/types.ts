@@ -1,9 +1,9 @@
 /** A row of the command table: how the command is called, its help, and the function that it runs. */
-import type { Home } from "../home.ts";
+import type { ClusterRef } from "../hints.ts";
 import type { Output } from "../output.ts";
 
-export interface CommandContext {
-  readonly home: Home;
+export interface CommandContext extends ClusterRef {
+  readonly options: OptionValues;
   readonly output: Output;
 }
 
@@ -26,5 +26,5 @@ export interface CommandRow {
   readonly examples: readonly string[];
   /** Whether the command supports `--json`. */
   readonly json?: boolean;
-  readonly run: (context: CommandContext, args: readonly string[], options: OptionValues) => Promise<void>;
+  readonly run: (context: CommandContext, args: readonly string[]) => Promise<void>;
 }

@@ -25,22 +25,22 @@ export class ClusterState {
   readonly #faults: Informer<Readonly<Fault>> | undefined;
   readonly #changed: () => void;
   /** Resolves when the pods are known, or when it is known why they can't be. */
-  readonly known: Promise<void>;
-  #begun = (): void => {};
+  readonly synced: Promise<void>;
+  #resolveSynced = (): void => {};
   #problem: string | undefined;
   #timer: NodeJS.Timeout | undefined;
-  #isAsking = false;
+  #isChecking = false;
   #isStopped = false;
 
   /** `isEmbedded`: whether the cluster can inject faults. */
   constructor(kube: KubeClient, isEmbedded: boolean, { changed, event }: Listener) {
     this.#kube = kube;
     this.#changed = changed;
-    this.known = new Promise((resolve) => {
-      this.#begun = resolve;
+    this.synced = new Promise((resolve) => {
+      this.#resolveSynced = resolve;
     });
     const pods = (): void => {
-      this.#begun();
+      this.#resolveSynced();
       changed();
     };
     this.#pods = new Informer(kube, resources.pods, { changed: pods, interrupted: () => void this.#checkConnection() });
@@ -84,16 +84,16 @@ export class ClusterState {
 
   /** A watch may have been interrupted for a moment only. So ask for a pod, until the server answers. */
   async #checkConnection(): Promise<void> {
-    if (this.#isAsking || this.#isStopped) return;
-    this.#isAsking = true;
+    if (this.#isChecking || this.#isStopped) return;
+    this.#isChecking = true;
     clearTimeout(this.#timer);
-    const question = { method: "GET", path: "/api/v1/pods?limit=1", timeoutMs: 3_000 } as const;
-    const problem = await this.#kube.raw(question).then(() => undefined, problemOf);
-    this.#isAsking = false;
+    const request = { method: "GET", path: "/api/v1/pods?limit=1", timeoutMs: 3_000 } as const;
+    const problem = await this.#kube.raw(request).then(() => undefined, problemOf);
+    this.#isChecking = false;
     if (this.#isStopped) return;
     if (problem !== this.#problem) {
       this.#problem = problem;
-      this.#begun();
+      this.#resolveSynced();
       this.#changed();
     }
     if (problem !== undefined) this.#timer = setTimeout(() => void this.#checkConnection(), RETRY_MS);

@@ -12,7 +12,7 @@ import { folderGroups, type Group, type GroupPods, membersOf, systemGroups, want
 import type { GroupRow } from "./protocol.ts";
 import { View } from "./view.ts";
 
-const COLLECT_MS = 50;
+const DEBOUNCE_MS = 50;
 const MAX_SECONDS = 86_400;
 
 export class Dashboard {
@@ -29,10 +29,10 @@ export class Dashboard {
 
   /** Rejects with CliError or KubeError if the cluster can't be reached. */
   static async open(clusterRef: ClusterRef): Promise<Dashboard> {
-    const [kube, logKube] = await Promise.all([1, 2].map(() => connect(clusterRef.home, clusterRef.context)));
-    const systems = await systemGroups(kube as KubeClient);
-    const dashboard = new Dashboard(clusterRef, kube as KubeClient, logKube as KubeClient, systems);
-    await dashboard.#state.known;
+    const [kube, logKube] = await Promise.all([connect(clusterRef), connect(clusterRef)]);
+    const systems = await systemGroups(kube);
+    const dashboard = new Dashboard(clusterRef, kube, logKube, systems);
+    await dashboard.#state.synced;
     return dashboard;
   }
 
@@ -45,7 +45,7 @@ export class Dashboard {
     this.#drill = new DrillLauncher(clusterRef);
     this.#state = new ClusterState(kube, clusterRef.context === undefined, {
       changed: () => {
-        this.#timer ??= setTimeout(() => this.#update(), COLLECT_MS);
+        this.#timer ??= setTimeout(() => this.#update(), DEBOUNCE_MS);
       },
       event: (event) => {
         for (const view of this.#views.values()) view.publish(event);
@@ -66,7 +66,7 @@ export class Dashboard {
     if (page.destroyed) return;
     const all = membersOf(this.#state.pods, this.#systems);
     const { group, pods } = all.get(id) ?? [...all.values()][0] ?? { group: emptyGroup, pods: [] };
-    const access = { kube: this.#kube, config: () => officialConfig(this.#clusterRef.home, this.#clusterRef.context) };
+    const access = { kube: this.#kube, config: () => officialConfig(this.#clusterRef) };
     const view =
       this.#views.get(group.id) ??
       new View({ group, state: this.#state, clusterRef: this.#clusterRef, logKube: this.#logKube, ...access });

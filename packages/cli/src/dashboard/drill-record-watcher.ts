@@ -48,17 +48,17 @@ export class DrillRecordWatcher {
   /** Passes on what is new in the file. */
   async read(): Promise<void> {
     const { ino, size } = await stat(this.#file).catch(() => ({ ino: 0, size: 0 }));
-    const changes: Record<string, unknown> = ino === this.#inode ? {} : this.#forget(ino);
+    const changes: Record<string, unknown> = ino === this.#inode ? {} : this.#reset(ino);
     while (this.#offset < size) {
-      const text = await this.#next();
+      const text = await this.#readLines();
       if (text === "") break;
       for (const line of text.split("\n").filter(Boolean)) Object.assign(changes, JSON.parse(line));
     }
-    this.#take(changes);
+    this.#publish(changes);
   }
 
   /** Another drill has begun. Its rows replace all others. */
-  #forget(inode: number): Record<string, unknown> {
+  #reset(inode: number): Record<string, unknown> {
     const gone = Object.fromEntries([...this.#keys].map((key) => [key, null]));
     this.#keys.clear();
     this.#inode = inode;
@@ -68,7 +68,7 @@ export class DrillRecordWatcher {
   }
 
   /** The next complete lines. */
-  async #next(): Promise<string> {
+  async #readLines(): Promise<string> {
     const file = await open(this.#file);
     try {
       const { bytesRead, buffer } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, this.#offset);
@@ -80,7 +80,7 @@ export class DrillRecordWatcher {
     }
   }
 
-  #take({ process, ...rows }: Record<string, unknown>): void {
+  #publish({ process, ...rows }: Record<string, unknown>): void {
     if (process) this.#process = process as ProcessIdentity;
     if (rows.drill) this.#drill = rows.drill as DrillRow;
     // A drill that was killed can't say so itself.

@@ -2,7 +2,9 @@
  * The dashboard's address while the embedded cluster runs. It costs nothing until somebody opens it. Only then a process
  * starts that serves the page, and it ends some time after the last page was closed.
  */
+
 import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { pipeline } from "node:stream";
 import { fileURLToPath } from "node:url";
@@ -11,7 +13,7 @@ import { createToken } from "./guard.ts";
 
 const MAX_CONNECTIONS = 64;
 /** How much time the process gets to end, and with it a drill. */
-const TIMEOUT_MS = 15_000;
+const GRACE_MS = 15_000;
 
 export class LazyListener {
   readonly #token = createToken();
@@ -21,16 +23,13 @@ export class LazyListener {
   #port: Promise<number> | undefined;
 
   constructor() {
-    this.#server = createServer((socket) => void this.#admit(socket));
+    this.#server = createServer((socket) => void this.#forward(socket));
     this.#server.maxConnections = MAX_CONNECTIONS;
   }
 
   /** Resolves with the address to open. */
   async open(): Promise<string> {
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once("error", reject);
-      this.#server.listen(0, "127.0.0.1", resolve);
-    });
+    await once(this.#server.listen(0, "127.0.0.1"), "listening");
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/#${this.#token}`;
   }
 
@@ -40,12 +39,12 @@ export class LazyListener {
     if (!child) return;
     const ended = new Promise((resolve) => child.once("exit", resolve));
     child.kill("SIGTERM");
-    const timer = setTimeout(() => child.kill("SIGKILL"), TIMEOUT_MS);
+    const timer = setTimeout(() => child.kill("SIGKILL"), GRACE_MS);
     await ended;
     clearTimeout(timer);
   }
 
-  async #admit(socket: Socket): Promise<void> {
+  async #forward(socket: Socket): Promise<void> {
     socket.on("error", () => socket.destroy());
     try {
       this.#port ??= this.#start();

@@ -1,8 +1,9 @@
 /** Follows the logs of all pods of a group. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { mainContainer } from "../main-container.ts";
+import { mainContainer } from "../objects.ts";
 import { formatLogLine } from "./log-line.ts";
 import type { FeedLine } from "./protocol.ts";
 

@@ -6,7 +6,7 @@ import { DashboardServer } from "./server.ts";
 
 const CHECK_MS = 5_000;
 /** How long to stay after the last page was closed. */
-const TIMEOUT_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 
 const ends = Promise.race(["SIGTERM", "SIGINT", "disconnect"].map((event) => once(process, event)));
 const [token] = await once(process, "message");
@@ -22,7 +22,7 @@ function untilUnused(): Promise<void> {
   return new Promise((resolve) => {
     setInterval(() => {
       if (dashboard.isUsed) usedAt = performance.now();
-      if (performance.now() - usedAt > TIMEOUT_MS) resolve();
+      if (performance.now() - usedAt > IDLE_TIMEOUT_MS) resolve();
     }, CHECK_MS);
   });
 }

@@ -1,4 +1,5 @@
 /** Serves the dashboard on this machine only. */
+import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { CliError } from "../errors.ts";
@@ -52,10 +53,7 @@ export class DashboardServer {
 
   /** Resolves with the address to open. It contains the key, after the `#` that browsers don't send. */
   async listen(): Promise<string> {
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once("error", reject);
-      this.#server.listen(0, "127.0.0.1", resolve);
-    });
+    await once(this.#server.listen(0, "127.0.0.1"), "listening");
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/#${this.#token}`;
   }
 

@@ -34,7 +34,7 @@ export class View {
   readonly group: Group;
   readonly #state: ClusterState;
   readonly #clusterRef: ClusterRef;
-  readonly #channel = new PageFeed();
+  readonly #feed = new PageFeed();
   readonly #logs: Logs;
   readonly #poller: PodPoller | undefined;
   readonly #drills: DrillRecordWatcher | undefined;
@@ -51,7 +51,7 @@ export class View {
     this.#clusterRef = clusterRef;
     const { deployment } = group;
     const system = deployment?.system;
-    this.#logs = new Logs(logKube, (each) => this.#channel.publish(each));
+    this.#logs = new Logs(logKube, (each) => this.#feed.publish(each));
     if (deployment) {
       this.#poller = new PodPoller(
         deployment,
@@ -62,14 +62,12 @@ export class View {
           void this.#show();
         },
       );
-      this.#drills = new DrillRecordWatcher(recordFile(clusterRef, deployment.system), (rows) =>
-        this.#channel.put(rows),
-      );
+      this.#drills = new DrillRecordWatcher(recordFile(clusterRef, deployment.system), (rows) => this.#feed.put(rows));
     }
-    this.#channel.put({ actions: actionsFor(clusterRef) });
+    this.#feed.put({ actions: actionsFor(clusterRef) });
     if (system?.drill)
       void drillChoice(system, clusterRef).then(
-        (drills) => this.#channel.put({ drills }),
+        (drills) => this.#feed.put({ drills }),
         () => undefined, // Without a choice, pages offer no drill.
       );
   }
@@ -86,9 +84,9 @@ export class View {
       this.#poller?.start();
       this.#drills?.start();
     }
-    this.#channel.join(page);
+    this.#feed.join(page);
     page.once("close", () => {
-      if (--this.#pages === 0) this.#rest();
+      if (--this.#pages === 0) this.#pause();
     });
   }
 
@@ -96,22 +94,22 @@ export class View {
   update(pods: readonly Pod[], groups: readonly GroupRow[]): void {
     this.#pods = pods;
     this.#wanted = groups.find(({ id }) => id === this.group.id)?.pods ?? 0;
-    this.#channel.put({ view: this.group.id, groups });
+    this.#feed.put({ view: this.group.id, groups });
     this.#logs.follow(pods);
     this.#poller?.pollSoon();
     void this.#show();
   }
 
   publish(event: Event): void {
-    if (this.#isOurs(event)) this.#channel.publish(eventLine(event));
+    if (this.#isOurs(event)) this.#feed.publish(eventLine(event));
   }
 
   stop(): void {
-    this.#rest();
-    this.#channel.stop();
+    this.#pause();
+    this.#feed.stop();
   }
 
-  #rest(): void {
+  #pause(): void {
     this.#logs.stop();
     this.#poller?.stop();
     this.#drills?.stop();
@@ -121,7 +119,7 @@ export class View {
     this.#hasPublishedEarlier = true;
     const earlier = this.#state.events.filter((event) => this.#isOurs(event));
     const sorted = earlier.sort((a, b) => timeOf(a).localeCompare(timeOf(b)));
-    for (const event of sorted.slice(-EARLIER_EVENTS)) this.#channel.publish(eventLine(event));
+    for (const event of sorted.slice(-EARLIER_EVENTS)) this.#feed.publish(eventLine(event));
   }
 
   #isOurs(event: Event): boolean {
@@ -145,6 +143,6 @@ export class View {
     for (const fault of faults) rows[`fault/${fault.name}`] = fault;
     const gone = this.#keys.filter((key) => !(key in rows)).map((key) => [key, null] as const);
     this.#keys = Object.keys(rows);
-    this.#channel.put({ ...rows, ...Object.fromEntries(gone) });
+    this.#feed.put({ ...rows, ...Object.fromEntries(gone) });
   }
 }

@@ -1,9 +1,10 @@
 /** Collects facts about a cluster without changing it. Reviews of permissions and dry runs leave no objects behind. */
 
-import { isKubeError, type KubeClient, type KubeObject, quantity, resource, resources } from "@coracle/kube";
+import { type KubeClient, type KubeObject, quantity, resource, resources } from "@coracle/kube";
 import type { Node, Pod, Service } from "kubernetes-types/core/v1.js";
 import { planDeployment, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
+import { ignoring, nodes as nodeResource, trueCondition } from "../objects.ts";
 import type { System } from "../systems.ts";
 import { publicImages } from "./public-images.ts";
 import { missingRights } from "./rights.ts";
@@ -15,11 +16,9 @@ const EVERYWHERE = { namespace: "*" };
 /** Only the embedded cluster serves this. */
 const EMBEDDED_API = "/apis/faults.coracle.dev/v1";
 const kinds = {
-  nodes: resource<Node>("v1", "nodes", { namespaced: false }),
   storageClasses: resource("storage.k8s.io/v1", "storageclasses", { namespaced: false }),
   ingressClasses: resource("networking.k8s.io/v1", "ingressclasses", { namespaced: false }),
   daemonSets: resource("apps/v1", "daemonsets"),
-  deployments: resource("apps/v1", "deployments"),
 };
 /** Matches nodes of cloud providers, which also offer load balancers. */
 const CLOUD = /^(aws|gce|azure|digitalocean|hcloud|linode|openstack|oci|ibm|vultr|scaleway|ovh)/;
@@ -38,11 +37,11 @@ export async function inspectCluster(
       isServed(kube, "/apis/metrics.k8s.io/v1beta1"),
       list(kinds.storageClasses),
       list(kinds.ingressClasses),
-      list(kinds.nodes),
+      list(nodeResource),
       list(resources.pods),
       list(resources.services),
       list(kinds.daemonSets),
-      list(kinds.deployments),
+      list(resources.deployments),
     ]);
   const plans = await Promise.all(systems.map((system) => plan(kube, system)));
   const deployments = plans.flatMap((each) => ("kube" in each ? [each] : []));
@@ -67,7 +66,7 @@ export async function inspectCluster(
 /** The warnings about images alone, for `coracle up`. The embedded cluster pulls no images. */
 export async function inspectImages({ kube, items }: SystemDeployment): Promise<readonly Finding[]> {
   if (await isServed(kube, EMBEDDED_API)) return [];
-  const nodes = (await ifAllowed(kube.list(kinds.nodes)))?.items.map((node) => nodeFacts(node, []));
+  const nodes = (await ifAllowed(kube.list(nodeResource)))?.items.map((node) => nodeFacts(node, []));
   return publicImages(items, nodes);
 }
 
@@ -78,11 +77,7 @@ const isServed = (kube: KubeClient, path: string): Promise<boolean> =>
   );
 
 /** Undefined if the user may not read this. */
-const ifAllowed = <T>(answer: Promise<T>): Promise<T | undefined> =>
-  answer.catch((error: unknown) => {
-    if (isKubeError(error, "forbidden") || isKubeError(error, "not-found")) return undefined;
-    throw error;
-  });
+const ifAllowed = <T>(answer: Promise<T>): Promise<T | undefined> => answer.catch(ignoring("forbidden", "not-found"));
 
 async function plan(kube: KubeClient, system: System) {
   try {
@@ -93,7 +88,8 @@ async function plan(kube: KubeClient, system: System) {
   }
 }
 
-function nodeFacts({ metadata, spec, status }: Node, pods: readonly Pod[]): NodeFacts {
+function nodeFacts(node: Node, pods: readonly Pod[]): NodeFacts {
+  const { metadata, spec, status } = node;
   const own = pods.filter(
     (pod) => pod.spec?.nodeName === metadata?.name && !/Succeeded|Failed/.test(pod.status?.phase ?? ""),
   );
@@ -101,8 +97,8 @@ function nodeFacts({ metadata, spec, status }: Node, pods: readonly Pod[]): Node
   return {
     name: metadata?.name ?? "",
     images: (status?.images ?? []).flatMap(({ names = [] }) => names),
-    isReady: status?.conditions?.some(({ type, status: is }) => type === "Ready" && is === "True") ?? false,
-    isOpen: !spec?.unschedulable && !spec?.taints?.some(({ effect }) => effect !== "PreferNoSchedule"),
+    isReady: trueCondition(node, "Ready") !== undefined,
+    isSchedulable: !spec?.unschedulable && !spec?.taints?.some(({ effect }) => effect !== "PreferNoSchedule"),
     architecture: status?.nodeInfo?.architecture ?? "",
     free: {
       cpu: quantity(status?.allocatable?.cpu) * 1000 - taken.cpu,

@@ -9,11 +9,11 @@ import type { Service } from "kubernetes-types/core/v1.js";
 import type { Ingress, NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import type { DeployedObject } from "../deployment.ts";
 import { publicImages } from "./public-images.ts";
-import type { ClusterFacts, Finding, Rule, SystemFacts } from "./types.ts";
+import type { ClusterFacts, Rule, SystemFacts } from "./types.ts";
 import { workloadRules } from "./workload-rules.ts";
 
 /** The first version that has everything the manifests use, such as `unhealthyPodEvictionPolicy`. */
-const OLDEST_MINOR = 26;
+const MIN_MINOR_VERSION = 26;
 const ARCHITECTURES = ["amd64", "arm64"];
 /**
  * Match the names of network plug-ins that enforce policies, and of programs that assign addresses to load balancers.
@@ -35,8 +35,6 @@ const systemsWith = (
     .map(({ name }) => name)
     .join(", ");
 
-const one = (finding: Finding): readonly Finding[] => [finding];
-
 const isDefault = ({ metadata }: KubeObject): boolean =>
   metadata?.annotations?.["storageclass.kubernetes.io/is-default-class"] === "true";
 
@@ -45,14 +43,13 @@ const needsDefaultClass = ({ object }: DeployedObject): boolean =>
 
 export const clusterRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
   version: ({ version: { major, minor } }) =>
-    major > 1 || minor >= OLDEST_MINOR
-      ? []
-      : one({
-          level: "fault",
-          what: `Kubernetes is ${major}.${minor}`,
-          means: `the manifests need 1.${OLDEST_MINOR} or later`,
-          fix: "upgrade the cluster",
-        }),
+    major <= 1 &&
+    minor < MIN_MINOR_VERSION && {
+      level: "fault",
+      what: `Kubernetes is ${major}.${minor}`,
+      means: `the manifests need 1.${MIN_MINOR_VERSION} or later`,
+      fix: "upgrade the cluster",
+    },
   kinds: ({ unknownKinds }) =>
     unknownKinds.map(({ system, message }) => ({
       level: "fault",
@@ -61,65 +58,60 @@ export const clusterRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
       fix: "upgrade the cluster, or install what serves this kind",
     })),
   rights: ({ missingRights, kubectl }) =>
-    missingRights.length === 0
-      ? []
-      : one({
-          level: "fault",
-          what: `you may not ${missingRights.slice(0, 5).join(", ")}${missingRights.length > 5 ? `, and ${missingRights.length - 5} more` : ""}`,
-          means: "coracle up is refused in the middle",
-          fix: `ask an administrator: ${kubectl} create clusterrolebinding NAME --clusterrole=admin --user=YOU`,
-        }),
+    missingRights.length > 0 && {
+      level: "fault",
+      what: `you may not ${missingRights.slice(0, 5).join(", ")}${missingRights.length > 5 ? `, and ${missingRights.length - 5} more` : ""}`,
+      means: "coracle up is refused in the middle",
+      fix: `ask an administrator: ${kubectl} create clusterrolebinding NAME --clusterrole=admin --user=YOU`,
+    },
   storage(facts) {
     const { storageClasses, kubectl } = facts;
     const systems = systemsWith(facts, "StatefulSet", needsDefaultClass);
     if (storageClasses === undefined || systems === "" || storageClasses.some(isDefault)) return [];
     const name = storageClasses[0]?.metadata?.name;
     const patch = `'{"metadata":{"annotations":{"storageclass.kubernetes.io/is-default-class":"true"}}}'`;
-    return one({
+    return {
       level: "fault",
       what: name ? "no storage class is the default" : "there is no storage class",
       means: `the claims of ${systems} wait for ever`,
       fix: name
         ? `${kubectl} patch storageclass ${name} -p ${patch}`
         : "install a provisioner, such as https://github.com/rancher/local-path-provisioner",
-    });
+    };
   },
   policies: ({ controllers, isEmbedded }) =>
-    isEmbedded || controllers === undefined || controllers.some((name) => ENFORCERS.test(name))
-      ? []
-      : one({
-          level: "warning",
-          what: "no network plug-in is known here that enforces NetworkPolicies",
-          means:
-            "whoever reaches a pod reaches all its ports, and the drills partition, minority and one-way cut nothing",
-          fix: "install one that does, such as Calico or Cilium",
-        }),
+    !isEmbedded &&
+    controllers !== undefined &&
+    !controllers.some((name) => ENFORCERS.test(name)) && {
+      level: "warning",
+      what: "no network plug-in is known here that enforces NetworkPolicies",
+      means: "whoever reaches a pod reaches all its ports, and the drills partition, minority and one-way cut nothing",
+      fix: "install one that does, such as Calico or Cilium",
+    },
   apiPort(facts) {
-    const isShut = ({ object }: DeployedObject): boolean =>
+    const blocksApi = ({ object }: DeployedObject): boolean =>
       facts.apiPorts.some((port) => !reachesApi(object as NetworkPolicy, port)) &&
       reachesApi(object as NetworkPolicy, 6443);
-    const systems = systemsWith(facts, "NetworkPolicy", isShut);
-    return systems === ""
-      ? []
-      : one({
-          level: "fault",
-          what: `the API server listens on port ${facts.apiPorts.join(", ")}`,
-          means: `the NetworkPolicies of ${systems} keep the pods from it, so nobody is ever elected`,
-          fix: "add the port beside 6443 in the files networkpolicy.yaml",
-        });
+    const systems = systemsWith(facts, "NetworkPolicy", blocksApi);
+    if (systems === "") return [];
+    return {
+      level: "fault",
+      what: `the API server listens on port ${facts.apiPorts.join(", ")}`,
+      means: `the NetworkPolicies of ${systems} keep the pods from it, so nobody is ever elected`,
+      fix: "add the port beside 6443 in the files networkpolicy.yaml",
+    };
   },
   balancers(facts) {
     const { hasLoadBalancer, controllers, isEmbedded, kubectl } = facts;
     const systems = systemsWith(facts, "Service", ({ object }) => (object as Service).spec?.type === "LoadBalancer");
     const isKnown = isEmbedded || hasLoadBalancer !== false || controllers?.some((name) => BALANCERS.test(name));
-    return isKnown || systems === ""
-      ? []
-      : one({
-          level: "warning",
-          what: "nothing here is known to give load balancers an address",
-          means: `clients outside the cluster don't reach ${systems}`,
-          fix: `forward a port: ${kubectl} port-forward -n NAMESPACE service/NAME :PORT`,
-        });
+    if (isKnown || systems === "") return [];
+    return {
+      level: "warning",
+      what: "nothing here is known to give load balancers an address",
+      means: `clients outside the cluster don't reach ${systems}`,
+      fix: `forward a port: ${kubectl} port-forward -n NAMESPACE service/NAME :PORT`,
+    };
   },
   ingress(facts) {
     const classes = facts.ingressClasses?.map(({ metadata }) => metadata?.name);
@@ -128,36 +120,31 @@ export const clusterRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
       return wanted === undefined ? (classes ?? []).length > 0 : (classes ?? []).includes(wanted);
     };
     const systems = systemsWith(facts, "Ingress", (item) => !isServed(item));
-    return classes === undefined || systems === ""
-      ? []
-      : one({
-          level: "warning",
-          what:
-            classes.length === 0 ? "there is no ingress controller" : `its ingress classes are ${classes.join(", ")}`,
-          means: `the Ingresses of ${systems} get no address`,
-          fix: "install a controller, or name one of its classes as ingressClassName",
-        });
+    if (classes === undefined || systems === "") return [];
+    return {
+      level: "warning",
+      what: classes.length === 0 ? "there is no ingress controller" : `its ingress classes are ${classes.join(", ")}`,
+      means: `the Ingresses of ${systems} get no address`,
+      fix: "install a controller, or name one of its classes as ingressClassName",
+    };
   },
   metrics(facts) {
     const systems = systemsWith(facts, "HorizontalPodAutoscaler");
-    return facts.hasMetrics || systems === ""
-      ? []
-      : one({
-          level: "warning",
-          what: "the metrics API is not there",
-          means: `the autoscalers of ${systems} do nothing`,
-          fix: `${facts.kubectl} apply -f https://github.com/kubernetes-sigs/metrics-server/releases/latest/download/components.yaml`,
-        });
+    if (facts.hasMetrics || systems === "") return [];
+    return {
+      level: "warning",
+      what: "the metrics API is not there",
+      means: `the autoscalers of ${systems} do nothing`,
+      fix: `${facts.kubectl} apply -f https://github.com/kubernetes-sigs/metrics-server/releases/latest/download/components.yaml`,
+    };
   },
   dns: ({ dnsEndpoints, kubectl }) =>
-    dnsEndpoints !== 0
-      ? []
-      : one({
-          level: "fault",
-          what: "the cluster's DNS has no ready pod",
-          means: "pods don't find each other by name",
-          fix: `look at it: ${kubectl} describe pods -n kube-system -l k8s-app=kube-dns`,
-        }),
+    dnsEndpoints === 0 && {
+      level: "fault",
+      what: "the cluster's DNS has no ready pod",
+      means: "pods don't find each other by name",
+      fix: `look at it: ${kubectl} describe pods -n kube-system -l k8s-app=kube-dns`,
+    },
   architecture: ({ nodes = [] }) =>
     nodes
       .filter(({ architecture }) => !ARCHITECTURES.includes(architecture))
@@ -168,12 +155,11 @@ export const clusterRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
         fix: "build the images for it, or keep the pods away by a nodeSelector",
       })),
   images: ({ isEmbedded, systems, nodes }) =>
-    isEmbedded
-      ? []
-      : publicImages(
-          systems.flatMap(({ items }) => items),
-          nodes,
-        ),
+    !isEmbedded &&
+    publicImages(
+      systems.flatMap(({ items }) => items),
+      nodes,
+    ),
   ...workloadRules,
 };
 

@@ -11,15 +11,15 @@ import type { Home } from "../home.ts";
 import type { MachineFacts } from "./types.ts";
 
 const run = promisify(execFile);
-const PROGRAM_MS = 10_000;
+const PROGRAM_TIMEOUT_MS = 10_000;
 
 /**
- * `shownPorts` are the ports on 127.0.0.1 on which the systems' load balancers also listen. `running` is the record of
+ * `balancerPorts` are the ports on 127.0.0.1 on which the systems' load balancers also listen. `running` is the record of
  * the cluster, if one runs: it has decided about its addresses already.
  */
 export async function inspectMachine(
   { dir }: Home,
-  shownPorts: readonly number[],
+  balancerPorts: readonly number[],
   running?: DaemonRecord,
 ): Promise<MachineFacts> {
   const [kubectl, freeBytes, isSingle, hasLoopback, hasNamespaces, taken] = await Promise.all([
@@ -28,7 +28,7 @@ export async function inspectMachine(
     running ? running.isSingleAddress : isSingleAddress().catch(refuse),
     canListen("127.0.0.1", 0),
     outputOf("unshare", "--user", "--map-root-user", "--mount", "true").then((text) => text !== undefined),
-    Promise.all(shownPorts.map(async (port) => ((await canListen("127.0.0.1", port)) ? [] : [port]))),
+    Promise.all(balancerPorts.map(async (port) => ((await canListen("127.0.0.1", port)) ? [] : [port]))),
   ]);
   return {
     nodeVersion: process.version,
@@ -50,7 +50,7 @@ function refuse(cause: Error): never {
 }
 
 const outputOf = (program: string, ...args: readonly string[]): Promise<string | undefined> =>
-  run(program, args, { timeout: PROGRAM_MS }).then(
+  run(program, args, { timeout: PROGRAM_TIMEOUT_MS }).then(
     ({ stdout }) => stdout.trim(),
     () => undefined,
   );

@@ -25,12 +25,12 @@ export function publicImages(items: readonly DeployedObject[], nodes: readonly N
   const images = new Set(
     containers.filter((each) => !each.isPulled || SHIPPED.test(each.image)).map(({ image }) => image),
   );
-  const open = nodes?.filter(({ isOpen }) => isOpen);
+  const schedulable = nodes?.filter(({ isSchedulable }) => isSchedulable);
   return [...images].flatMap((image): Finding[] => {
-    const lacking = open?.filter((node) => !node.images.some((name) => isNamed(name, image)));
+    const lacking = schedulable?.filter((node) => !node.images.some((name) => isNamed(name, image)));
     if (lacking?.length === 0) return [];
     const isNowhere =
-      lacking?.length === open?.length && lacking?.every((node) => node.images.length < MAX_LISTED_IMAGES);
+      lacking?.length === schedulable?.length && lacking?.every((node) => node.images.length < MAX_LISTED_IMAGES);
     return [
       {
         level: isNowhere ? "fault" : "warning",

@@ -1,17 +1,16 @@
 /** Finds out why the pods of a system are not ready or, if it has none, whether the server would accept them. */
+
 import { isKubeError, isPodReady, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { type DeployedObject, itemName, ofKind, podsOf, type SystemDeployment } from "../deployment.ts";
+import { ignoring } from "../objects.ts";
 import { podFatalReason } from "../readiness.ts";
 import type { SystemFacts } from "./types.ts";
 
 export async function inspectSystem(deployment: SystemDeployment): Promise<SystemFacts> {
   const { system, items } = deployment;
-  const pods = await podsOf(deployment).catch((error: unknown) => {
-    if (isKubeError(error, "forbidden")) return [];
-    throw error;
-  });
+  const pods = (await podsOf(deployment).catch(ignoring("forbidden"))) ?? [];
   const isUp = pods.length > 0;
   // Skip the dry run if pods are running: they already use the quota, so there may be no room for others like them.
   const tried = isUp

@@ -11,13 +11,13 @@ export interface Finding {
   readonly fix: string;
 }
 
-/** Derives findings from facts. Returns none if everything is fine or nothing is known. */
-export type Rule<Facts> = (facts: Facts) => readonly Finding[];
+/** Derives findings from facts. Returns none, or false, if everything is fine or nothing is known. */
+export type Rule<Facts> = (facts: Facts) => Finding | readonly Finding[] | false;
 
 export interface NodeFacts {
   readonly name: string;
   readonly isReady: boolean;
-  readonly isOpen: boolean;
+  readonly isSchedulable: boolean;
   readonly architecture: string;
   /** A kubelet lists only its 50 largest images. */
   readonly images: readonly string[];

@@ -24,17 +24,15 @@ export const workloadRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
       }),
     ),
   room({ systems, nodes, kubectl }) {
-    const usable = nodes?.filter(({ isReady, isOpen }) => isReady && isOpen);
+    const usable = nodes?.filter(({ isReady, isSchedulable }) => isReady && isSchedulable);
     if (usable === undefined) return [];
     if (usable.length === 0)
-      return [
-        { level: "fault", what: "no node takes pods", means: "nothing starts", fix: `${kubectl} describe nodes` },
-      ];
+      return { level: "fault", what: "no node takes pods", means: "nothing starts", fix: `${kubectl} describe nodes` };
     const free = usable.map((node) => node.free).reduce(add);
     return systems
       .filter(({ isUp }) => !isUp)
       .flatMap((system): Finding[] => {
-        const wanted = fitsResources(system);
+        const wanted = totalRequests(system);
         if (wanted.cpu <= free.cpu && wanted.memoryBytes <= free.memoryBytes) return [];
         return [
           {
@@ -65,7 +63,7 @@ const format = ({ cpu, memoryBytes }: ResourceAmounts): string =>
   `${(cpu / 1000).toFixed(1)} cores and ${Math.round(memoryBytes / 2 ** 20)} MiB`;
 
 /** The sum of what all its pods request. */
-export function fitsResources({ items }: Pick<SystemFacts, "items">): ResourceAmounts {
+export function totalRequests({ items }: Pick<SystemFacts, "items">): ResourceAmounts {
   return items
     .filter(({ object }) => ["StatefulSet", "Deployment"].includes(object.kind))
     .map(({ object }) => {

@@ -2,11 +2,8 @@
  * Starts and deletes the embedded cluster for the stand-ins, Coracle's imitations of `minikube`, `kind` and `gcloud`.
  */
 import { existsSync } from "node:fs";
-import { connectEmbedded } from "../connect.ts";
-import { ensureDaemon } from "../daemon-control.ts";
+import { deleteCluster, ensureDaemon } from "../daemon-control.ts";
 import type { DaemonRecord } from "../daemon-record.ts";
-import { deleteCluster } from "../delete-cluster.ts";
-import type { Home } from "../home.ts";
 import { numberOption } from "../options.ts";
 import { addContextName, keepContextNames, namesOf } from "./context.ts";
 import type { Invocation, Values } from "./types.ts";
@@ -49,17 +46,4 @@ export async function deleteWithContext(
   }
   await deleteCluster(home);
   return `Deleted the cluster ${context} with all its objects and volumes.`;
-}
-
-/** Connects to the cluster for one question. */
-export async function withKubeClient<T>(
-  home: Home,
-  question: (kube: Awaited<ReturnType<typeof connectEmbedded>>) => Promise<T>,
-): Promise<T> {
-  const kube = await connectEmbedded(home);
-  try {
-    return await question(kube);
-  } finally {
-    kube.close();
-  }
 }

@@ -1,6 +1,6 @@
 /** Imitates `gcloud` on the embedded cluster, as far as guides for GKE need it to reach a cluster. */
 import { runningDaemon } from "../daemon-record.ts";
-import { CliError } from "../errors.ts";
+import { CliError, usageError } from "../errors.ts";
 import { deleteWithContext, nodeCount, startWithContext } from "./cluster.ts";
 import { addContextName } from "./context.ts";
 import type { Invocation, StandIn } from "./types.ts";
@@ -11,7 +11,7 @@ const locationOptions = ["project", "zone", "region", "location"];
 /** As gcloud names it. */
 function contextOf({ words, options }: Invocation): string {
   const [name] = words;
-  if (!name) throw new CliError("argument NAME: Must be specified.", { exitCode: 2 });
+  if (!name) throw usageError("argument NAME: Must be specified.");
   const location = options.location ?? options.zone ?? options.region ?? "local";
   return `gke_${options.project ?? "coracle"}_${location}_${name}`;
 }

@@ -1,11 +1,13 @@
 /** Imitates `minikube` on the embedded cluster, for guides such as https://minikube.sigs.k8s.io/docs/start/. */
+
 import { existsSync } from "node:fs";
+import { connectEmbedded } from "../connect.ts";
 import { stopDaemon } from "../daemon-control.ts";
 import { runningDaemon } from "../daemon-record.ts";
 import { CliError } from "../errors.ts";
 import { quoted } from "../hints.ts";
 import { disableAddon, enableAddon, listAddons } from "./addons.ts";
-import { deleteWithContext, nodeCount, startWithContext, withKubeClient } from "./cluster.ts";
+import { deleteWithContext, nodeCount, startWithContext } from "./cluster.ts";
 import { addContextName } from "./context.ts";
 import { standInFolder } from "./folders.ts";
 import { describeImages } from "./images.ts";
@@ -80,8 +82,14 @@ async function service({ home, words, options }: Invocation): Promise<string> {
   const scheme = options.https === true ? "https" : "http";
   // `-n` is the namespace here, but the number of nodes for `start`.
   const namespace = String(options.namespace ?? options.nodes ?? "default");
-  const urls = await withKubeClient(home, (kube) => urlsOf(kube, namespace, name, scheme));
-  return urls.join("\n");
+  using kube = await connectEmbedded(home);
+  return (await urlsOf(kube, namespace, name, scheme)).join("\n");
+}
+
+async function ip({ home, options }: Invocation): Promise<string> {
+  const name = options.node ?? options.nodes;
+  using kube = await connectEmbedded(home);
+  return await nodeAddress(kube, typeof name === "string" ? name : undefined);
 }
 
 async function dashboard({ home }: Invocation): Promise<string> {
@@ -120,12 +128,7 @@ export const minikube: StandIn = {
         (await stopDaemon(home)) ? "The cluster is stopped; objects and volumes are kept." : "No cluster runs here.",
     },
     { words: "delete", uses: ["profile", "all"], run: remove },
-    {
-      words: "ip",
-      uses: ["node", "nodes"],
-      run: ({ home, options }) =>
-        withKubeClient(home, (kube) => nodeAddress(kube, named(options.node ?? options.nodes))),
-    },
+    { words: "ip", uses: ["node", "nodes"], run: ip },
     { words: "addons list", uses: ["output"], run: async ({ options }) => listAddons(options.output) },
     { words: "addons enable", run: async ({ words }) => enableAddon(words[0]) },
     { words: "addons disable", run: async ({ words }) => disableAddon(words[0]) },
@@ -149,5 +152,3 @@ export const minikube: StandIn = {
     },
   ],
 };
-
-const named = (value: unknown): string | undefined => (typeof value === "string" ? value : undefined);

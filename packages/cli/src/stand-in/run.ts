@@ -1,11 +1,8 @@
 /** Parses the command line of an imitated tool, such as `minikube`, and runs the matching command. */
 import { parseArgs } from "node:util";
-import { CliError } from "../errors.ts";
+import { usageError } from "../errors.ts";
 import type { Home } from "../home.ts";
 import type { StandIn, StandInCommand, Values } from "./types.ts";
-
-/** The exit code for a wrong call, as of most programs. */
-const WRONG_USAGE = 2;
 
 /** Resolves with what to print. Rejects with CliError. */
 export async function runStandIn(
@@ -23,13 +20,11 @@ export async function runStandIn(
   if (isAboutHelp) return help(program, commands);
   if (command === undefined) {
     const call = `${program} ${positionals.slice(0, 2).join(" ")}`;
-    throw new CliError(`${call}: this is Coracle's stand-in, which does not know it.\n${help(program, commands)}`, {
-      exitCode: WRONG_USAGE,
-    });
+    throw usageError(`${call}: this is Coracle's stand-in, which does not know it.\n${help(program, commands)}`);
   }
-  const idle = Object.keys(values).filter((name) => !command.uses?.includes(name));
-  if (idle.length > 0)
-    note(`no effect here: ${idle.map((name) => (name.length > 1 ? `--${name}` : `-${name}`)).join(", ")}`);
+  const ignored = Object.keys(values).filter((name) => !command.uses?.includes(name));
+  if (ignored.length > 0)
+    note(`no effect here: ${ignored.map((name) => (name.length > 1 ? `--${name}` : `-${name}`)).join(", ")}`);
   const words = positionals.slice(command.words.split(" ").length);
   return await command.run({ home, words, options: values as Values, note });
 }

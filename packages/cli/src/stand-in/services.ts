@@ -1,13 +1,12 @@
 /** The addresses at which this machine reaches a Service, for `minikube service`. */
+
 import { isTranslated, reach } from "@coracle/cluster/ports";
-import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";
-import type { Node } from "kubernetes-types/core/v1.js";
+import { isKubeError, type KubeClient, resources } from "@coracle/kube";
 import { CliError } from "../errors.ts";
+import { nodes } from "../objects.ts";
 
 /** The exit code of minikube if there is no such Service. */
 const NOT_FOUND = 115;
-
-const nodes = resource<Node>("v1", "nodes", { namespaced: false });
 
 export async function nodeAddress(kube: KubeClient, name?: string): Promise<string> {
   const { items } = await kube.list(nodes);

@@ -19,7 +19,7 @@ export async function runInPod(
   const pod = items.find(isPodReady)?.metadata?.name;
   if (pod === undefined) return undefined;
   const { Exec } = await import("@kubernetes/client-node/dist/exec.js");
-  const exec = new Exec((await officialConfig(home, undefined)) as KubeConfig);
+  const exec = new Exec((await officialConfig({ home, context: undefined })) as KubeConfig);
   return await new Promise((resolve, reject) => {
     const fail = ({ message }: Partial<Error>): void =>
       reject(new CliError(`${command.join(" ")} could not be run in ${namespace}/${pod}: ${message ?? "refused"}.`));

@@ -1,10 +1,9 @@
 /** The variables that pass the addresses and passwords of a running system to its command. */
-import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube";
-import type { Secret } from "kubernetes-types/core/v1.js";
-import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
-import type { ByAddress } from "../shell-rule.ts";
 
-const secrets = resource<Secret>("v1", "secrets");
+import { type KubeClient, resources } from "@coracle/kube";
+import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
+import { ignoring } from "../objects.ts";
+import type { ByAddress } from "../shell-rule.ts";
 
 interface Address {
   readonly host: string;
@@ -25,8 +24,9 @@ export async function variablesOf(
   const addresses = items.flatMap(readyAddresses);
   if (addresses.length === 0) return undefined;
   const found = Object.entries(rule.secrets ?? {}).map(async ([variable, { name, key }]) => {
-    const value = await secretValue(kube, namespace, name, key);
-    return value === undefined ? [] : [[variable, value] as const];
+    const secret = await kube.get(resources.secrets, name, { namespace }).catch(ignoring("not-found"));
+    const value = secret?.data?.[key];
+    return value === undefined ? [] : [[variable, Buffer.from(value, "base64").toString("utf8")] as const];
   });
   return { ...fillAddresses(rule.variables, addresses), ...Object.fromEntries((await Promise.all(found)).flat()) };
 }
@@ -53,19 +53,4 @@ export function fillAddresses(
       text.replace(/\{(host|port|addresses)\}/g, (_, key: string) => values[key] as string),
     ]),
   );
-}
-
-async function secretValue(
-  kube: KubeClient,
-  namespace: string,
-  name: string,
-  key: string,
-): Promise<string | undefined> {
-  try {
-    const value = (await kube.get(secrets, name, { namespace })).data?.[key];
-    return value === undefined ? undefined : Buffer.from(value, "base64").toString("utf8");
-  } catch (error) {
-    if (isKubeError(error, "not-found")) return undefined;
-    throw error;
-  }
 }

@@ -1,6 +1,6 @@
 /** What the dashboard follows while a page is open: logs, drills and the cluster's API. */
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { KubeError } from "@coracle/kube";
@@ -9,6 +9,7 @@ import { ClusterState } from "../../src/dashboard/cluster-state.ts";
 import { DrillRecordWatcher } from "../../src/dashboard/drill-record-watcher.ts";
 import { Logs } from "../../src/dashboard/logs.ts";
 import { PageFeed } from "../../src/dashboard/page-feed.ts";
+import { tempDir } from "../temp-dir.ts";
 
 function stopClock() {
   vi.useFakeTimers();
@@ -31,14 +32,11 @@ it("the dashboard reports every log line once, even if several have the same tim
 });
 
 it("the dashboard reads a later drill's record from its start, even if the file has the same inode", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "coracle-drills-"));
+  const folder = tempDir();
   const file = join(folder, "store.jsonl");
   const rows = {};
   const watch = new DrillRecordWatcher(file, (changes) => Object.assign(rows, changes));
-  onTestFinished(async () => {
-    watch.stop();
-    await rm(folder, { recursive: true });
-  });
+  onTestFinished(() => watch.stop());
   await writeFile(file, '{"drill":{"title":"pause"},"mark/0":{"fault":"pause"}}\n');
   watch.start();
   await expect.poll(() => rows).toMatchObject({ drill: { title: "pause" } });

@@ -1,11 +1,12 @@
 /** The processes that the dashboard starts: its own when somebody opens it, and drills. */
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+
+import { readFile, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { DrillLauncher } from "../../src/dashboard/drill-launcher.ts";
 import { LazyListener } from "../../src/dashboard/lazy-listener.ts";
+import { tempDir } from "../temp-dir.ts";
 
 /** Until the test ends, new processes run this program instead of Node.js. */
 function replaceNode(program: string): void {
@@ -18,19 +19,18 @@ function replaceNode(program: string): void {
 
 it("if the dashboard's process can't start, the connection is closed and the cluster's process survives", async () => {
   replaceNode("/nowhere/node");
-  const door = new LazyListener();
-  const port = Number(new URL(await door.open()).port);
+  const listener = new LazyListener();
+  const port = Number(new URL(await listener.open()).port);
   for (const _ of [1, 2])
     await new Promise((resolve) => {
       const socket = connect(port, "127.0.0.1").resume();
       socket.on("error", () => undefined).on("close", resolve);
     });
-  await door.close();
+  await listener.close();
 });
 
 it("a drill started from the dashboard gets exactly one SIGINT, so that it can undo its fault", async () => {
-  const dir = await mkdtemp(join(tmpdir(), "coracle-drill-"));
-  onTestFinished(() => rm(dir, { recursive: true }));
+  const dir = tempDir();
   const file = join(dir, "notes");
   const drill = `#!${process.execPath}
     const note = (text) => require("node:fs").appendFileSync(${JSON.stringify(file)}, text + "\\n");
