@@ -8,12 +8,13 @@
  * open. The leader then keeps its followers, and nothing fails over. The drill notices that because writes continue,
  * and says so. A cut that need not end a term shows nothing of the kind, so a probe checks it.
  */
-import { isKubeError, resource } from "@coracle/kube";
+import { resource } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import type { NetworkPolicy, NetworkPolicySpec } from "kubernetes-types/networking/v1.js";
 import type { FaultContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
+import { ifFound } from "../workloads.ts";
 import { canInject, injectFault } from "./injected.ts";
 import { findPartitionProbe, type ProbeContext } from "./partition-probe.ts";
 import type { Fault, FaultInput } from "./types.ts";
@@ -23,13 +24,16 @@ const ISOLATION = "coracle-drill-isolation";
 /** The StatefulSet controller puts this label on every pod. */
 const POD_NAME = "statefulset.kubernetes.io/pod-name";
 
+type PolicyContext = Pick<FaultContext, "kube" | "namespace">;
+type PolicyRules = Omit<NetworkPolicySpec, "podSelector">;
+
 /** Which pods are cut off, and what they may still do. */
 interface PartitionPlan {
   readonly summary: string;
   /** Whether the fault lasts until another member leads. Otherwise it lasts for the hold time. */
   readonly endsTerm: boolean;
   readonly pods: (input: FaultInput) => readonly string[];
-  readonly left: (pods: readonly string[]) => Omit<NetworkPolicySpec, "podSelector">;
+  readonly allowed: (pods: readonly string[]) => PolicyRules;
 }
 
 /**
@@ -44,7 +48,7 @@ function minority({ context, leader }: FaultInput): readonly string[] {
   return [leader.name, ...others.slice(0, Math.max(0, Math.floor(others.length / 2) - 1))];
 }
 
-const named = (pods: readonly string[]): LabelSelector => ({
+const selectorOf = (pods: readonly string[]): LabelSelector => ({
   matchExpressions: [{ key: POD_NAME, operator: "In", values: [...pods] }],
 });
 
@@ -53,13 +57,13 @@ const CUTS = {
     endsTerm: true,
     summary: "the leader cut off from members and API by NetworkPolicy until another leads, then healed",
     pods: ({ leader }) => [leader.name],
-    left: () => ({ policyTypes: ["Ingress", "Egress"] }),
+    allowed: () => ({ policyTypes: ["Ingress", "Egress"] }),
   },
   minority: {
     endsTerm: true,
     summary: "the leader and others, less than half, cut off together from the rest, until another leads",
     pods: minority,
-    left: (pods) => onlyEachOtherPolicy(pods),
+    allowed: (pods) => onlyEachOtherPolicy(pods),
   },
   // Policies only control who may open a connection. Answers still come back over those that the leader opens, so it
   // may well stay the leader.
@@ -67,35 +71,35 @@ const CUTS = {
     endsTerm: false,
     summary: "nobody can connect to the leader, while it connects to the others",
     pods: ({ leader }) => [leader.name],
-    left: () => ({ policyTypes: ["Ingress"] }),
+    allowed: () => ({ policyTypes: ["Ingress"] }),
   },
 } satisfies Readonly<Record<string, PartitionPlan>>;
 
-const faultOf = ({ summary, endsTerm, pods, left }: PartitionPlan): Fault => ({
+const faultOf = ({ summary, endsTerm, pods, allowed }: PartitionPlan): Fault => ({
   endsTerm,
   summary,
   async inject(input) {
     const cut = pods(input);
     // A failover is proof enough, and the probe would add to the times that are measured.
-    const heal = await (endsTerm ? restrict : cutOff)(input.context, cut, [input.pod], left(cut));
+    const heal = await (endsTerm ? restrict : cutOff)(input.context, cut, [input.pod], allowed(cut));
     const kind = endsTerm ? { isCut: true as const } : { lasts: true as const };
     return { how: `${cut.join(", ")} isolated by NetworkPolicy`, heal, ...kind };
   },
 });
 
 /**
- * Restricts the named pods to what `left` permits. `like` are pods selected by the same policies. Returns the function
+ * Restricts the named pods to what is `allowed`. `similarPods` are selected by the same policies. Returns the function
  * that undoes this. Rejects with `impossible` if policies can't cut these pods off. With `exec`, it also checks that
  * another pod can no longer connect, unless this is the embedded cluster, which says itself what it enforces.
  */
 export async function cutOff(
-  context: Pick<FaultContext, "kube" | "namespace"> | ProbeContext,
+  context: PolicyContext | ProbeContext,
   names: readonly string[],
-  like: readonly Pod[],
-  left: Omit<NetworkPolicySpec, "podSelector">,
+  similarPods: readonly Pod[],
+  allowed: PolicyRules,
 ): Promise<() => Promise<void>> {
   const probe = "exec" in context && !(await canInject(context)) ? await findPartitionProbe(context, names) : undefined;
-  const heal = await restrict(context, names, like, left);
+  const heal = await restrict(context, names, similarPods, allowed);
   try {
     await probe?.confirmCut();
   } catch (error) {
@@ -106,19 +110,19 @@ export async function cutOff(
 }
 
 async function restrict(
-  context: Pick<FaultContext, "kube" | "namespace">,
+  context: PolicyContext,
   names: readonly string[],
-  like: readonly Pod[],
-  left: Omit<NetworkPolicySpec, "podSelector">,
+  similarPods: readonly Pod[],
+  allowed: PolicyRules,
 ): Promise<() => Promise<void>> {
   const { kube, namespace } = context;
-  await checkCuttable(context, names, like);
+  await checkCuttable(context, names, similarPods);
   const all = (await kube.list(policies, { namespace })).items;
-  const affected = all.filter(({ spec }) => like.some((pod) => selects(spec?.podSelector ?? {}, pod)));
+  const affected = all.filter(({ spec }) => similarPods.some((pod) => selects(spec?.podSelector ?? {}, pod)));
   const heal = () => restore(context, affected);
   try {
     for (const policy of affected) await setSelector(context, policy, without(policy.spec?.podSelector ?? {}, names));
-    await kube.create(policies, isolationOf({ podSelector: named(names), ...left }), { namespace });
+    await kube.create(policies, isolationOf({ podSelector: selectorOf(names), ...allowed }), { namespace });
   } catch (error) {
     await heal();
     throw error;
@@ -130,12 +134,8 @@ async function restrict(
  * The embedded cluster enforces policies inside Node.js programs, where it also delays data. It accepts a policy for any
  * pod, but refuses a delay that would have no effect, and says why. So ask it for the shortest delay.
  */
-async function checkCuttable(
-  context: Pick<FaultContext, "kube" | "namespace">,
-  pods: readonly string[],
-  like: readonly Pod[],
-) {
-  if (like.some(({ metadata }) => metadata?.labels?.[POD_NAME] === undefined))
+async function checkCuttable(context: PolicyContext, pods: readonly string[], similarPods: readonly Pod[]) {
+  if (similarPods.some(({ metadata }) => metadata?.labels?.[POD_NAME] === undefined))
     throw new DrillError("impossible", "a NetworkPolicy can select a single pod only in a StatefulSet");
   if (!(await canInject(context))) return;
   const delay = { kind: "network-delay", delayMs: 1, namespace: context.namespace, pods };
@@ -147,10 +147,10 @@ async function checkCuttable(
 }
 
 /** What members that are cut off together may still do: connect to each other, and look up names. */
-export const onlyEachOtherPolicy = (names: readonly string[]): Omit<NetworkPolicySpec, "podSelector"> => ({
+export const onlyEachOtherPolicy = (names: readonly string[]): PolicyRules => ({
   policyTypes: ["Ingress", "Egress"],
-  ingress: [{ from: [{ podSelector: named(names) }] }],
-  egress: [{ to: [{ podSelector: named(names) }] }, { ports: [{ port: 53, protocol: "UDP" }] }],
+  ingress: [{ from: [{ podSelector: selectorOf(names) }] }],
+  egress: [{ to: [{ podSelector: selectorOf(names) }] }, { ports: [{ port: 53, protocol: "UDP" }] }],
 });
 
 export const partitionFaults = {
@@ -166,21 +166,12 @@ const isolationOf = (spec: NetworkPolicySpec): NetworkPolicy => ({
   spec,
 });
 
-async function restore(
-  context: Pick<FaultContext, "kube" | "namespace">,
-  affected: readonly NetworkPolicy[],
-): Promise<void> {
+async function restore(context: PolicyContext, affected: readonly NetworkPolicy[]): Promise<void> {
   for (const policy of affected) await setSelector(context, policy, policy.spec?.podSelector ?? {});
-  await context.kube.delete(policies, ISOLATION, { namespace: context.namespace }).catch((error: unknown) => {
-    if (!isKubeError(error, "not-found")) throw error;
-  });
+  await context.kube.delete(policies, ISOLATION, { namespace: context.namespace }).catch(ifFound);
 }
 
-function setSelector(
-  { kube, namespace }: Pick<FaultContext, "kube" | "namespace">,
-  policy: NetworkPolicy,
-  selector: LabelSelector,
-): Promise<unknown> {
+function setSelector({ kube, namespace }: PolicyContext, policy: NetworkPolicy, selector: LabelSelector) {
   // A merge patch leaves fields alone that it does not name, so null is needed to remove the expressions again.
   const podSelector = { matchExpressions: null, ...selector };
   return kube.patch(policies, policy.metadata?.name ?? "", { spec: { podSelector } }, { namespace });
@@ -195,12 +186,12 @@ const without = (selector: LabelSelector, pods: readonly string[]): LabelSelecto
 export function selects({ matchLabels = {}, matchExpressions = [] }: LabelSelector, { metadata }: Pod): boolean {
   const labels = metadata?.labels ?? {};
   const isEqual = Object.entries(matchLabels).every(([key, value]) => labels[key] === value);
-  return isEqual && matchExpressions.every((expression) => holds(expression, labels));
+  return isEqual && matchExpressions.every((expression) => matches(expression, labels));
 }
 
 type Expression = NonNullable<LabelSelector["matchExpressions"]>[number];
 
-function holds({ key, operator, values = [] }: Expression, labels: Readonly<Record<string, string>>): boolean {
+function matches({ key, operator, values = [] }: Expression, labels: Readonly<Record<string, string>>): boolean {
   const value = labels[key];
   if (operator === "In") return value !== undefined && values.includes(value);
   if (operator === "NotIn") return value === undefined || !values.includes(value);
