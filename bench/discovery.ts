@@ -19,8 +19,8 @@ const VARIANTS = ["dns-srv", "kubernetes-api", "init-container"] as const;
 const REPLICAS = 3;
 const IDLE_MS = 15_000;
 const OUTAGE_S = 8;
-/** A pod that is not seen within this time will never be: DNS is asked again within its TTL of 5 s. */
-const SEEN_MS = 12_000;
+/** A pod that is not seen within this time will never be: DNS caches answers for 30 s, as on a real cluster. */
+const SEEN_MS = 45_000;
 /** The limit for everything else, which will happen sooner or later. It is long because the machine may be busy. */
 const TIMEOUT_MS = 120_000;
 const NEW_POD = `whitewater-${REPLICAS}`;
