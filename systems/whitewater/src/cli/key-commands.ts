@@ -2,10 +2,10 @@
 
 import { buffer } from "node:stream/consumers";
 import type { Command } from "commander";
-import { open, readResponse, requestJson, sendRequest } from "./client.ts";
-import { responseError } from "./http-response.ts";
+import { requestJson, sendRequest } from "./client.ts";
 import { type Arguments, type GlobalOptions, print } from "./shared.ts";
 import type { KeyLine } from "./text.ts";
+import { type WatchLine, watchEvents } from "./watch.ts";
 
 interface KeyOptions {
   readonly prefix?: boolean;
@@ -55,52 +55,17 @@ async function del(globals: GlobalOptions, [key = ""]: Arguments, { prefix, ifRe
   return answer.deleted > 0 ? 0 : 1;
 }
 
-interface WatchLine extends KeyLine {
-  readonly type: string;
-  readonly modRevision?: number;
-  /** Only in `compacted` events. */
-  readonly revision?: number;
-}
-
 const textOf = ({ type, key, value }: WatchLine): string =>
   [type.toUpperCase(), key, type === "put" ? value : ""].join("\n").trimEnd();
 
-/**
- * Prints changes until it is stopped. If the connection breaks, it continues at another endpoint, from the revision
- * after the last one printed.
- */
+/** Prints changes until it is stopped. */
 async function watch(
   { target, json }: GlobalOptions,
   [key = ""]: Arguments,
   { prefix, revision }: KeyOptions,
 ): Promise<number> {
-  let next = revision;
-  let failures = 0;
-  for (let turn = 0; failures <= target.endpoints.length; turn++) {
-    const endpoint = target.endpoints[turn % target.endpoints.length] as string;
-    const path = pathOf("watch", key, { prefix, revision: next });
-    try {
-      const response = await open({ ...target, timeoutMs: 0 }, endpoint, { path });
-      if (response.statusCode !== 200) throw responseError(await readResponse(endpoint, response));
-      failures = 0;
-      let rest = "";
-      for await (const chunk of response.setEncoding("utf8")) {
-        const lines = (rest + (chunk as string)).split("\n");
-        rest = lines.pop() ?? "";
-        for (const line of lines) {
-          const event = JSON.parse(line) as WatchLine;
-          if (event.modRevision !== undefined) next = String(event.modRevision + 1);
-          // A compaction or a restore has removed these revisions. The reader of this output must read the keys again,
-          // and gets the changes that follow.
-          if (event.revision !== undefined) next = String(event.revision);
-          print(json ? line : textOf(event));
-        }
-      }
-    } catch (error) {
-      failures++;
-      if (failures > target.endpoints.length) throw error;
-    }
-  }
+  const pathFrom = (from: string | undefined): string => pathOf("watch", key, { prefix, revision: from });
+  for await (const { line, event } of watchEvents(target, pathFrom, revision)) print(json ? line : textOf(event));
   return 0;
 }
 

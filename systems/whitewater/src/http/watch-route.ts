@@ -23,13 +23,14 @@ export function watchKey(kv: Kv, call: RouteRequest): RouteResponse {
   if (key === "" && !isPrefix)
     return failure(400, "bad-request", "The path names no key. All of them: /v1/watch/?prefix");
   const encoding = call.query.get("encoding") === "base64" ? "base64" : "text";
-  const startRevision = wholeNumber(call.query, "revision") ?? 0;
+  const { revision } = kv.status();
+  const startRevision = wholeNumber(call.query, "revision") || revision + 1;
   const range = { key: key === "" ? keyOf("\0") : key, ...(isPrefix && { rangeEnd: prefixEnd(key) }) };
   kv.checkWatch(range);
   const line = ({ type, kv: each }: WatchEvent): object => ({ type, ...keyValueJson(each, encoding) });
   return {
     status: 200,
-    headers: { "content-type": "application/x-ndjson" },
+    headers: { "content-type": "application/x-ndjson", "x-whitewater-revision": String(revision) },
     stream: lines(kv, { ...range, startRevision }, line, call.signal),
   };
 }

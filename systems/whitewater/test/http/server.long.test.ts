@@ -88,6 +88,7 @@ describe("keys", () => {
   it("are watched from a revision on", async () => {
     const { body } = await call("PUT", "/v1/kv/seen", "1");
     const response = await fetch(`${base}/v1/watch/seen?revision=${body.revision}`);
+    expect(response.headers.get("x-whitewater-revision")).toBe(String(body.revision));
     const reader = (response.body as ReadableStream<Uint8Array>).pipeThrough(new TextDecoderStream()).getReader();
     await call("DELETE", "/v1/kv/seen");
     let text = "";
