@@ -7,8 +7,8 @@ import { InputBudget } from "../src/server/input-budget.ts";
 import { resp, talk } from "./support/raw.ts";
 import { startSolo } from "./support/solo-server.ts";
 
-const password = "secret";
-const LOGIN = resp("AUTH", password);
+const passwords = () => ["secret"];
+const LOGIN = resp("AUTH", "secret");
 const QUIT = resp("QUIT");
 
 describe("before authentication", () => {
@@ -27,25 +27,25 @@ describe("before authentication", () => {
     ],
     ["a line of more than 16 KiB", "x".repeat(16_385), "-ERR Protocol error: too big inline request\r\n"],
   ])("%s end the connection", async (_, sent, answer) => {
-    await using solo = await startSolo({ password });
+    await using solo = await startSolo({ passwords });
     expect(await talk(solo.server.port, sent)).toBe(answer);
   });
 
   it("the longest login is accepted, and what follows it in the same packet has the limits of logged-in clients", async () => {
     const long = "p".repeat(16_000);
-    await using solo = await startSolo({ password: long });
+    await using solo = await startSolo({ passwords: () => [long] });
     const hello = resp("HELLO", "2", "AUTH", "default", long, "SETNAME", "me");
     const exists = resp("EXISTS", ...Array(100_000).fill("k"));
     expect(await talk(solo.server.port, Buffer.concat([hello, exists, QUIT]))).toMatch(/role\r\n.*:0\r\n\+OK\r\n$/s);
   });
 
   it("an unauthenticated connection times out", async () => {
-    await using solo = await startSolo({ password, loginTimeoutMs: 1 });
+    await using solo = await startSolo({ passwords, loginTimeoutMs: 1 });
     expect(await talk(solo.server.port)).toBe("");
   });
 
   it("unauthenticated clients are evicted when the connection limit is reached, logged-in ones are not", async () => {
-    await using solo = await startSolo({ password, maxClients: 1 });
+    await using solo = await startSolo({ passwords, maxClients: 1 });
     const { port } = solo.server;
     const stranger = talk(port);
     await expect.poll(() => solo.server.clients).toBe(1);
@@ -64,7 +64,7 @@ describe("after authentication", () => {
     const keys = Array(300_000).fill("$1\r\nk\r\n").join("");
     const answer = await talk(solo.server.port, resp("SET", "k", "v"), `*300001\r\n$3\r\nDEL\r\n${keys}`, QUIT);
     expect(answer).toBe("+OK\r\n:1\r\n+OK\r\n");
-  }, 60_000);
+  });
 
   it("every argument counts toward a client's memory, even an empty one", () => {
     const parser = new RequestParser(DEFAULT_REQUEST_LIMITS);

@@ -2,7 +2,7 @@
 
 import { JobThread, ThreadError } from "@coracle/base/threads";
 import { until } from "@coracle/testing";
-import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { afterEach, expect, it, vi } from "vitest";
 import { EncodedReply } from "../src/reply.ts";
 import { LongReads } from "../src/server/reads/long-reads.ts";
 import { LongScript } from "../src/server/scripts/long-script.ts";
@@ -10,23 +10,19 @@ import { workLimitsOf } from "../src/server/work-limits.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
 import { isLongEntry } from "../src/store/prepared.ts";
 import { send, type Words } from "./support/conversation.ts";
+import { sharedSolo } from "./support/fixtures.ts";
 import { Group } from "./support/group.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
 import { TestConnection } from "./support/test-connection.ts";
 
-let solo: SoloServer;
+const solo = sharedSolo({ workLimits: { ...workLimitsOf(), maxSteps: 10_000, longSteps: 100 } });
 const run = (...commands: Words[]) => send(solo.server.port, ...commands);
 const keys = (count: number): string[] => Array.from({ length: count }, (_, n) => `k${n}`);
 const pairs = (value: string, count = 50): string[] => keys(count).flatMap((key) => [key, value]);
 
-beforeAll(async () => {
-  solo = await startSolo({ workLimits: { ...workLimitsOf(), maxSteps: 10_000, longSteps: 100 } });
-});
 afterEach(async () => {
   vi.restoreAllMocks();
   await run(["flushall"]);
 });
-afterAll(() => solo[Symbol.asyncDispose]());
 
 /** Holds the next long write once it is prepared. Resolves then, with a function that lets it go on. */
 function holdNext(): Promise<() => void> {
@@ -45,7 +41,7 @@ it("reads are answered during a long write, from the state before it", async () 
   const written = run(["mset", ...pairs("new")]);
   const goOn = await held;
   expect(await run(["mget", "k0", "k49"], ["dbsize"])).toEqual(["*2 [$3 old, $3 old]", ":2"]);
-  expect(solo.server.isHolding).toBe(true);
+  expect(solo.server.isDataFrozen).toBe(true);
   goOn();
   expect(await written).toEqual(["+OK"]);
   expect(await run(["mget", "k0", "k49"], ["dbsize"])).toEqual(["*2 [$3 new, $3 new]", ":50"]);

@@ -3,15 +3,11 @@ import { text } from "node:stream/consumers";
 import { LeaseLogError } from "@coracle/lease-log";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Client } from "../src/client/client.ts";
+import { soloPerTest } from "./support/fixtures.ts";
 import { resp, talk } from "./support/raw.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { startSolo } from "./support/solo-server.ts";
 
-let solo: SoloServer;
-
-beforeEach(async () => {
-  solo = await startSolo();
-});
-afterEach(() => solo[Symbol.asyncDispose]());
+const solo = soloPerTest();
 
 const send = (...pieces: (string | Uint8Array)[]) => talk(solo.server.port, ...pieces, resp("QUIT"));
 
@@ -273,7 +269,7 @@ describe("connections", () => {
   });
 
   it("need the password when there is one", async () => {
-    await using locked = await startSolo({ password: "secret" });
+    await using locked = await startSolo({ passwords: () => ["secret"] });
     const answer = await talk(
       locked.server.port,
       resp("GET", "a"),

@@ -105,16 +105,19 @@ export async function checkBackup(file: string): Promise<CheckedBackup> {
     throw refused(file, messageOf(error), error);
   }
   const sha256 = hash.digest("hex");
-  const noted = await notedSum(file);
-  if (noted !== undefined && noted !== sha256)
-    throw refused(file, `its SHA-256 is ${sha256}, but was ${noted} when it was written: the file has changed since`);
+  const recorded = await recordedSha256(file);
+  if (recorded !== undefined && recorded !== sha256)
+    throw refused(
+      file,
+      `its SHA-256 is ${sha256}, but was ${recorded} when it was written: the file has changed since`,
+    );
   return { file, keys, keysElsewhere, sizeBytes, sha256, timeMs, hasCollections, hasDatabases, hasShardsFormat };
 }
 
 const refused = (file: string, why: string, cause?: unknown): KvStoreError =>
   new KvStoreError("bad-snapshot", `${basename(file)} is refused, and nothing was changed. ${why}`, { cause });
 
-async function notedSum(file: string): Promise<string | undefined> {
+async function recordedSha256(file: string): Promise<string | undefined> {
   const text = await readFile(`${file}.sha256`, "utf8").catch((error: unknown) => {
     if (systemCode(error) === "ENOENT") return undefined;
     throw error;

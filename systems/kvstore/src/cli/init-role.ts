@@ -9,10 +9,11 @@ import { readOrdinal } from "../node/ordinal.ts";
 
 export type InitialRole = "MASTER" | "REPLICA";
 
-type Env = Readonly<Record<string, string | undefined>>;
-
 /** Writes `<dir>/role`. Returns the role and the reason. */
-export async function initRole(dir: string, env: Env = process.env): Promise<{ role: InitialRole; reason: string }> {
+export async function initRole(
+  dir: string,
+  env: NodeJS.ProcessEnv = process.env,
+): Promise<{ role: InitialRole; reason: string }> {
   const { ordinal, name } = podIdentity(env);
   const wanted = await readOrdinal(env, (path) => readFile(path, "utf8"));
   const role: InitialRole = ordinal !== undefined && ordinal === wanted ? "MASTER" : "REPLICA";

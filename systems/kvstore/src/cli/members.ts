@@ -22,7 +22,7 @@ export const findReplica = async (target: Target): Promise<Target> =>
 
 /** The same among these members. `where` describes them in the error. */
 export async function replicaAmong(targets: readonly Target[], where: string): Promise<Target> {
-  const found = await answering(targets);
+  const found = await reachableAmong(targets);
   const replicas = found
     .filter(({ status }) => status.role === "replica" && status.inSync.includes(status.id))
     .sort((a, b) => staleness(a) - staleness(b));
@@ -45,7 +45,7 @@ async function targetsBehind(target: Target): Promise<Target[]> {
   return addresses.slice(0, MAX_MEMBERS).map(({ address }) => ({ ...target, host: address, tls }));
 }
 
-async function answering(targets: readonly Target[]): Promise<FoundMember[]> {
+async function reachableAmong(targets: readonly Target[]): Promise<FoundMember[]> {
   const answers = await Promise.allSettled(
     targets.map(async (each) => ({ target: each, status: await readStatus(each) })),
   );

@@ -179,8 +179,12 @@ function fill(
 
 const refuseIfNotEmpty = async (client: Client): Promise<void> => refuseIfAny(await countKeys(client));
 
-function refuseIfAny(present: number): void {
-  if (present > 0) throw notEmpty(present);
+function refuseIfAny(keys: number): void {
+  if (keys > 0)
+    throw new KvStoreError(
+      "refused",
+      `The kvstore has ${keys} keys. Nothing was changed. To replace them all, add --replace.`,
+    );
 }
 
 /**
@@ -265,9 +269,6 @@ async function digest(
   }
   return { sum: hash.digest("hex"), count };
 }
-
-const notEmpty = (keys: number): KvStoreError =>
-  new KvStoreError("refused", `The kvstore has ${keys} keys. Nothing was changed. To replace them all, add --replace.`);
 
 function notEqual(cause: unknown, replace: boolean, kept: string | undefined): KvStoreError {
   const done = replace ? "The backup took the place of all keys in one step" : "All keys of the backup were written";

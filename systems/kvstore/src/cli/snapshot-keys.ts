@@ -24,13 +24,13 @@ export async function* keysIn(snapshot: AsyncIterable<Uint8Array>): AsyncGenerat
       yield part;
     } else if ("rows" in part) yield* keysOf(MAIN_DB, part.rows);
     else if ("parts" in part) {
-      for (const [physicalDb, rows] of byArea(part.parts)) yield* keysOf(physicalDb, rows);
+      for (const [physicalDb, rows] of byPhysicalDb(part.parts)) yield* keysOf(physicalDb, rows);
       yield { parts: part.parts.filter(({ key }) => owners.has(collectionIdOf(key)) || isMetadataKey(key)) };
     }
   }
 }
 
-function byArea(parts: readonly Row[]): ReadonlyMap<number, readonly Row[]> {
+function byPhysicalDb(parts: readonly Row[]): ReadonlyMap<number, readonly Row[]> {
   const found = new Map<number, Row[]>();
   for (const { key, stored } of parts) {
     const physicalDb = physicalDbOf(key);

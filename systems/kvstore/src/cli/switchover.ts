@@ -63,14 +63,14 @@ function probe(target: Target, key: string) {
   const waiting: (() => void)[] = [];
   let isStopping = false;
   let last: number | undefined;
-  let maxLength = 0;
+  let longestGapMs = 0;
   const once = async (): Promise<void> => {
     // Only a write that was sent after `succeeded` was called proves that writes work now.
     const waiters = waiting.splice(0);
     try {
       await callOnce(target, "DEL", key);
       const now = performance.now();
-      maxLength = Math.max(maxLength, now - (last ?? now));
+      longestGapMs = Math.max(longestGapMs, now - (last ?? now));
       last = now;
       for (const resolve of waiters) resolve();
     } catch {
@@ -85,7 +85,7 @@ function probe(target: Target, key: string) {
   })();
   return {
     succeeded: () => within(MAX_WAIT_MS, new Promise<void>((resolve) => void waiting.push(resolve))),
-    longestGapMs: () => maxLength,
+    longestGapMs: () => longestGapMs,
     stop: async () => {
       isStopping = true;
       await loop;

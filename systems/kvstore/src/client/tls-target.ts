@@ -30,10 +30,8 @@ export interface TlsFlags {
   readonly sni?: string;
 }
 
-type Env = Readonly<Record<string, string | undefined>>;
-
 /** Undefined for a plain connection. Throws `bad-config`. */
-export function tlsTargetOf({ tls, cacert, cert, key, sni }: TlsFlags, env: Env): TlsTarget | undefined {
+export function tlsTargetOf({ tls, cacert, cert, key, sni }: TlsFlags, env: NodeJS.ProcessEnv): TlsTarget | undefined {
   if (tls === false) return undefined;
   if ((cert === undefined) !== (key === undefined))
     throw new KvStoreError("bad-config", "--cert and --key belong together.");
@@ -64,7 +62,7 @@ export function sourceTlsOf({ from, fromCacert, fromCert, fromKey, fromSni }: So
 }
 
 /** Pods have the Secret as a folder, which is empty without one. A shell that `coracle env` prepared has its values. */
-function membersFiles({ KVSTORE_TLS_DIR: dir, ...env }: Env): Pem | undefined {
+function membersFiles({ KVSTORE_TLS_DIR: dir, ...env }: NodeJS.ProcessEnv): Pem | undefined {
   if (env.KVSTORE_TLS_CERT) return { cert: env.KVSTORE_TLS_CERT, key: env.KVSTORE_TLS_KEY, ca: env.KVSTORE_TLS_CA };
   if (!dir) return undefined;
   if (!existsSync(dir)) throw new KvStoreError("bad-config", `KVSTORE_TLS_DIR names ${dir}, which does not exist.`);

@@ -6,13 +6,13 @@ import luaparse from "luaparse";
 import { type ParsedNode, parenthesesMarker } from "./parentheses.ts";
 import { LuaError } from "./values.ts";
 
-interface Located {
+interface SourceLocation {
   readonly loc: { readonly start: { readonly line: number } };
   /** Parentheses reduce several values to the first one. */
   readonly inParens?: boolean;
 }
 
-type Node<Type extends string, Fields = object> = Located & { readonly type: Type } & Fields;
+type Node<Type extends string, Fields = object> = SourceLocation & { readonly type: Type } & Fields;
 
 export type Identifier = Node<"Identifier", { readonly name: string }>;
 export type FunctionNode = Node<
@@ -84,12 +84,12 @@ export type ForGeneric = Node<
   "ForGenericStatement",
   Body & { readonly variables: readonly Identifier[]; readonly iterators: readonly Expression[] }
 >;
-type Assigning<Type extends string, Target> = Node<
+type AssignmentNode<Type extends string, Target> = Node<
   Type,
   { readonly variables: readonly Target[]; readonly init: readonly Expression[] }
 >;
-export type Local = Assigning<"LocalStatement", Identifier>;
-export type Assignment = Assigning<"AssignmentStatement", Identifier | Member | Index>;
+export type Local = AssignmentNode<"LocalStatement", Identifier>;
+export type Assignment = AssignmentNode<"AssignmentStatement", Identifier | Member | Index>;
 
 export type Statement =
   | Local
@@ -132,11 +132,11 @@ export const nodeCountUpTo = (max = Number.POSITIVE_INFINITY): NodeCount => ({ c
 /** `source` has one character per byte. Throws a LuaError with the location and reason in Lua's format. */
 export function parse(source: string, name: string, nodes: NodeCount): readonly Statement[] {
   const markParentheses = parenthesesMarker(source);
-  let shared: Located["loc"] = { start: { line: 0 } };
+  let shared: SourceLocation["loc"] = { start: { line: 0 } };
   const onCreateNode = (created: object) => {
     markParentheses(created as ParsedNode);
     // Positions take more memory than their nodes, and only the line is needed later.
-    const node = created as { loc: Located["loc"]; range: unknown };
+    const node = created as { loc: SourceLocation["loc"]; range: unknown };
     if (node.loc.start.line !== shared.start.line) shared = { start: { line: node.loc.start.line } };
     node.loc = shared;
     node.range = undefined;

@@ -1,5 +1,4 @@
-/** The Lua interpreter's state during one script run: the current line, and the remaining time and memory. */
-import { getHeapStatistics } from "node:v8";
+import { usedBytes } from "../memory.ts";
 import { JSON_DEFAULTS, type JsonSettings } from "./json-defaults.ts";
 import { LuaError, type Value } from "./values.ts";
 
@@ -23,11 +22,6 @@ let maxRunBytes = MAIN_THREAD_BYTES;
 /** For a thread that does nothing but run a program. */
 export function allowMemory(bytes: number): void {
   maxRunBytes = bytes;
-}
-
-function usedBytes(): number {
-  const { used_heap_size, external_memory } = getHeapStatistics();
-  return used_heap_size + external_memory;
 }
 
 /** The script needs more time or memory than its thread gives it. The script itself cannot catch this error. */

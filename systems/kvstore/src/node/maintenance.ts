@@ -55,13 +55,14 @@ export async function keepDiskChecked(disk: DiskGuard, logger: Logger): Promise<
 
 /**
  * Frees the room of expired keys, which are invisible as soon as they expire. The removals go through the log, so that
- * all replicas agree. One entry follows the other at once until none is left. While `isHolding` returns true, nothing is removed.
+ * all replicas agree. One entry follows the other at once until none is left. While `isDataFrozen` returns
+ * true, nothing is removed.
  */
 export function reapExpired(
   store: Pick<Store, "nextReap" | "fill" | "maxOperations">,
   log: Pick<ReplicatedLog, "propose" | "status">,
   logger: Logger,
-  isHolding: () => boolean,
+  isDataFrozen: () => boolean,
 ): () => void {
   let isStopped = false;
   let timer: NodeJS.Timeout | undefined;
@@ -84,7 +85,7 @@ export function reapExpired(
   const reap = async (): Promise<boolean> => {
     const due = store.nextReap();
     startedAt = Date.now();
-    if (isHolding() || due === undefined || due > startedAt || log.status().role !== "primary") return false;
+    if (isDataFrozen() || due === undefined || due > startedAt || log.status().role !== "primary") return false;
     // A disk that is nearly full takes only small entries.
     const isLate = due < startedAt - LATE_MS && store.maxOperations >= LATE_REAP_LIMIT;
     try {

@@ -3,13 +3,14 @@
  */
 import { KvStoreError } from "../errors.ts";
 
-type Env = Readonly<Record<string, string | undefined>>;
-
 /**
  * Reads the file named by MASTER_ORDINAL_FILE (the mounted ConfigMap, which follows edits) or, without it,
  * MASTER_ORDINAL. Undefined if neither is set. Rejects with `bad-config` if the value is not an ordinal.
  */
-export async function readOrdinal(env: Env, read: (path: string) => Promise<string>): Promise<number | undefined> {
+export async function readOrdinal(
+  env: NodeJS.ProcessEnv,
+  read: (path: string) => Promise<string>,
+): Promise<number | undefined> {
   const path = env.MASTER_ORDINAL_FILE;
   const fromFile = path ? await read(path).catch(() => undefined) : undefined;
   const text = (fromFile ?? env.MASTER_ORDINAL ?? "").trim();

@@ -157,7 +157,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
         isServingAsPrimary = isPrimary;
       }),
       () => log.stop(),
-      reapExpired(store, log, logger, () => server.isHolding),
+      reapExpired(store, log, logger, () => server.isDataFrozen),
       () => shards?.stop(),
     );
     await shards?.start(server);

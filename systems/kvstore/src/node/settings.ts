@@ -6,18 +6,15 @@ import { MAX_SAMPLES, NO_EVICTION, POLICY_NAMES, parseBytes } from "../server/ev
 
 const MIB = 1024 * 1024;
 
+const portSetting = (help: string, port: number) => setting.integer({ help, default: port, min: 0, max: 65_535 });
+
 export const SETTINGS = {
   dataDir: setting.string({ help: "folder for the data and the log", default: "./data" }),
   host: setting.string({ help: "address to listen on (default: every address in Kubernetes, else 127.0.0.1)" }),
-  port: setting.integer({ help: "port for clients", default: 5555, min: 0, max: 65_535 }),
-  replicationPort: setting.integer({ help: "port for replicas", default: 5556, min: 0, max: 65_535 }),
-  busPort: setting.integer({
-    help: "port for members of other shards; closed without shards",
-    default: 5557,
-    min: 0,
-    max: 65_535,
-  }),
-  healthPort: setting.integer({ help: "port for probes and metrics", default: 8080, min: 0, max: 65_535 }),
+  port: portSetting("port for clients", 5555),
+  replicationPort: portSetting("port for replicas", 5556),
+  busPort: portSetting("port for members of other shards; closed without shards", 5557),
+  healthPort: portSetting("port for probes and metrics", 8080),
   replicationMode: setting.oneOf({
     help: "when a write is acknowledged: once all in-sync replicas have it on disk (sync), or once the primary has (async)",
     values: ["async", "sync"],

@@ -71,7 +71,7 @@ function* keyParts({ key, expiresAt, value }: RdbKey, version: number): Generato
   yield* parts;
 }
 
-interface Encoded {
+interface EncodedValue {
   /** The number of the encoding. */
   readonly code: number;
   /** The first version of dumps that has it. */
@@ -80,7 +80,7 @@ interface Encoded {
 }
 
 /** Chooses the encoding for a dump of this version. */
-export function encoded(value: RdbValue, version: number): Encoded {
+export function encoded(value: RdbValue, version: number): EncodedValue {
   switch (value.type) {
     case "string":
       return { code: 0, version: OLDEST, parts: text(value.value) };
@@ -116,7 +116,7 @@ function scoredParts({ name, score }: { readonly name: Buffer; readonly score: n
 }
 
 /** values.ts describes the two encodings for fields that expire. */
-function encodedHash(fields: Iterable<HashField>, version: number): Encoded {
+function encodedHash(fields: Iterable<HashField>, version: number): EncodedValue {
   let [count, earliest] = [0, Number.POSITIVE_INFINITY];
   for (const { expiresAt = earliest } of fields) [count, earliest] = [count + 1, Math.min(earliest, expiresAt)];
   const pair = ({ field, value }: HashField): readonly Buffer[] => [...text(field), ...text(value)];

@@ -68,8 +68,8 @@ function hello(session: SentinelSession, args: Args): Reply {
   }
   if (!session.isAuthorized) return NO_AUTH;
   session.respVersion = version;
-  const facts = { server: "redis", version: VERSION.redis, proto: version, id: session.id, mode: "sentinel" };
-  return new ReplyMap([...Object.entries(facts), ["modules", []]]);
+  const fields = { server: "redis", version: VERSION.redis, proto: version, id: session.id, mode: "sentinel" };
+  return new ReplyMap([...Object.entries(fields), ["modules", []]]);
 }
 
 function client(session: SentinelSession, args: Args): Reply {

@@ -13,7 +13,7 @@ const NO_SUCH_MASTER = new ReplyError("ERR No such master with that name");
 const UNKNOWN = new ReplyError("IDONTKNOW this member knows of no primary now; ask another, or try again");
 
 /** For subcommands whose first argument is the master's name. */
-const named = (run: Answer, otherwise: Reply = NO_SUCH_MASTER) => ({
+const forMaster = (run: Answer, otherwise: Reply = NO_SUCH_MASTER) => ({
   arity: 3,
   run: (session: SentinelSession, args: Args) =>
     String(args[1]) === session.sentinel.group.masterName ? run(session, args) : otherwise,
@@ -67,15 +67,15 @@ async function failover(session: SentinelSession): Promise<Reply> {
 }
 
 const ROWS: Subcommands<Answer> = {
-  "GET-MASTER-ADDR-BY-NAME": named(masterAddress, NO_LIST),
-  MASTER: named(master),
+  "GET-MASTER-ADDR-BY-NAME": forMaster(masterAddress, NO_LIST),
+  MASTER: forMaster(master),
   MASTERS: { arity: 2, run: masters },
-  REPLICAS: named(replicas),
-  SLAVES: named(replicas),
-  SENTINELS: named(({ clientView }) => sentinelReports(clientView)),
+  REPLICAS: forMaster(replicas),
+  SLAVES: forMaster(replicas),
+  SENTINELS: forMaster(({ clientView }) => sentinelReports(clientView)),
   MYID: { arity: 2, run: ({ sentinel }) => sentinelIdOf(sentinel.view.self) },
-  CKQUORUM: named(checkQuorum),
-  FAILOVER: named(failover),
+  CKQUORUM: forMaster(checkQuorum),
+  FAILOVER: forMaster(failover),
 };
 
 /** What configures Sentinels, and what they ask each other. */

@@ -3,7 +3,7 @@ import { ReplyError, wrongArity } from "../reply.ts";
 import { parseInline } from "../resp/inline.ts";
 import type { Request } from "../resp/parser.ts";
 import { MAX_KEY_BYTES } from "../store/keyspace.ts";
-import { type Args, fullNameOf, hasArity, hasFlag, keyword } from "./command.ts";
+import { type Args, fullNameOf, hasArity, hasFlag, KEY_TOO_LONG, keyword } from "./command.ts";
 import { findCommand } from "./commands/commands.ts";
 import { HTTP_REQUEST } from "./commands/connection.ts";
 import { refusedExec } from "./commands/transactions.ts";
@@ -89,8 +89,7 @@ function checkKeys({ keys }: Command, args: Args): ReplyError | undefined {
   const [first, last, step] = keys ?? [0, 0, 0];
   if (first === 0) return undefined;
   const end = last < 0 ? args.length + last : last - 1;
-  for (let at = first - 1; at <= end; at += step)
-    if ((args[at]?.length ?? 0) > MAX_KEY_BYTES) return new ReplyError(`ERR key is longer than ${MAX_KEY_BYTES} bytes`);
+  for (let at = first - 1; at <= end; at += step) if ((args[at]?.length ?? 0) > MAX_KEY_BYTES) return KEY_TOO_LONG;
   return undefined;
 }
 

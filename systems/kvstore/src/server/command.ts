@@ -3,6 +3,7 @@ import { type Reply, ReplyError } from "../reply.ts";
 import { type Args, at, keyword } from "../store/collections/arguments.ts";
 import type { Operation } from "../store/entry.ts";
 import type { Keyspace, ReadableKeyspace } from "../store/keyspace.ts";
+import { MAX_KEY_BYTES } from "../store/keyspace.ts";
 import { isTooLarge, metered, stepsSoFar, type WorkLimits, WorkMeter } from "../store/meter.ts";
 import { refusalOf } from "../store/operations.ts";
 import type { CommandTraits, Flag, Group } from "./command-flags.ts";
@@ -11,6 +12,8 @@ import type { MetadataWriter } from "./metadata.ts";
 import type { Offload } from "./proposal.ts";
 
 export { type Args, at, keyword };
+
+export const KEY_TOO_LONG = new ReplyError(`ERR key is longer than ${MAX_KEY_BYTES} bytes`);
 
 export interface Subcommand extends CommandTraits {
   readonly arity: number;
@@ -61,6 +64,20 @@ export interface WriteCommand extends CommandBase {
   /** Whether the command frees room, so that a nearly full disk still accepts it. Absent: it does not. */
   readonly frees?: FreesSpace | ((args: Args, now: number) => FreesSpace);
 }
+
+/** A row whose only key is its first argument, unless it says otherwise. */
+export const readCommand = (row: Omit<ReadCommand, "kind">): ReadCommand => ({ keys: [1, 1, 1], ...row, kind: "read" });
+
+/** The same for a write. */
+export const writeCommand = (row: Omit<WriteCommand, "kind">): WriteCommand => ({
+  keys: [1, 1, 1],
+  ...row,
+  kind: "write",
+});
+
+/** The reply to a write, from the answer of its operation. */
+export const replyToWrite = ({ answer }: WriteCommand, reply: Reply): Reply =>
+  answer && !(reply instanceof ReplyError) ? answer(reply) : reply;
 
 /**
  * `later`: sets an expiry, which needs a little room first. `now`: removes keys. `all`: removes everything, which works

@@ -75,21 +75,21 @@ export class Connection {
    * Calls that were parsed but did not fit into the previous group, either because they are of another kind or because
    * its replies grew too large. The next one comes last.
    */
-  #left: Call[] = [];
+  #deferredCalls: Call[] = [];
   /** Chunks that arrived while a group was being executed, and the memory that they take. */
   readonly #ahead: Buffer[] = [];
   #aheadBytes = 0;
   /** How many clients share the memory of the last message. */
-  #sharers = 1;
+  #recipients = 1;
   #turn: Turn | undefined;
   #isRunning = false;
   #isRetiring = false;
   #isSending = false;
-  #farewell: NodeJS.Timeout | undefined;
+  #retireTimer: NodeJS.Timeout | undefined;
   /** How many of the next replies are left out (CLIENT REPLY). */
-  #silence = 0;
+  #skippedReplies = 0;
   /** A protocol error of the client. It is answered after all requests before it. */
-  #broken: KvStoreError | undefined;
+  #protocolError: KvStoreError | undefined;
 
   constructor(socket: Socket, session: Session, limits: RequestLimits) {
     this.session = session;
@@ -98,7 +98,7 @@ export class Connection {
     this.#parser = new RequestParser(limits);
     socket.on("data", (chunk) => this.#receive(chunk));
     socket.on("drain", () => session.server.outputBudget.update(this));
-    socket.on("end", () => (this.#isHeld ? this.destroy() : this.retire()));
+    socket.on("end", () => (this.#isBlocked ? this.destroy() : this.retire()));
   }
 
   get hasLeft(): boolean {
@@ -110,7 +110,7 @@ export class Connection {
   }
 
   /** Whether the client waits for others, which may take any time. */
-  get #isHeld(): boolean {
+  get #isBlocked(): boolean {
     const { waiters, pause } = this.session.server;
     return waiters.isWaiting(this.session) || pause.isWaiting(this.session);
   }
@@ -131,15 +131,15 @@ export class Connection {
    * so reach the primary. In cluster mode, all clients understand it.
    */
   #retireSoon(): void {
-    this.#farewell ??= setTimeout(() => this.retire(), CLOSE_TIMEOUT_MS).unref();
+    this.#retireTimer ??= setTimeout(() => this.retire(), CLOSE_TIMEOUT_MS).unref();
   }
 
-  push(reply: Reply, sharers = 1): void {
+  push(reply: Reply, recipients = 1): void {
     if (this.#socket.destroyed) return;
     const before = this.#output.sizeBytes;
     writeReply(this.#output, reply, this.session.respVersion);
     // TLS encrypts a copy for each client.
-    this.#sharers = this.#output.sizeBytes - before > LARGE_BYTES && !this.session.isEncrypted ? sharers : 1;
+    this.#recipients = this.#output.sizeBytes - before > LARGE_BYTES && !this.session.isEncrypted ? recipients : 1;
     if (this.unsentBytes > MAX_PUSHED_BYTES) {
       this.session.server.stats.slowReaders++;
       this.destroy();
@@ -150,7 +150,7 @@ export class Connection {
   /** A large message is in memory once for all subscribers. The unsent messages are taken to be like the last one. */
   get outputBytes(): number {
     const bytes = this.unsentBytes;
-    return bytes === 0 || this.#socket.destroyed ? 0 : Math.ceil(bytes / this.#sharers);
+    return bytes === 0 || this.#socket.destroyed ? 0 : Math.ceil(bytes / this.#recipients);
   }
 
   get pendingBytes(): number {
@@ -172,7 +172,7 @@ export class Connection {
 
   #receive(chunk: Buffer): void {
     this.session.server.stats.bytesIn += chunk.length;
-    if (this.#broken && this.#socket.writableEnded) return;
+    if (this.#protocolError && this.#socket.writableEnded) return;
     if (this.#isRunning) this.#readAhead(chunk);
     else {
       this.#parser.push(chunk);
@@ -187,7 +187,7 @@ export class Connection {
     this.#ahead.push(chunk);
     this.#aheadBytes += chunk.length + ARGUMENT_BYTES;
     if (this.pendingBytes < READ_AHEAD_BYTES) return;
-    if (!this.#isHeld) this.#socket.pause();
+    if (!this.#isBlocked) this.#socket.pause();
     else if (this.#aheadBytes <= this.#limits.maxRequestBytes) return;
     else if (this.session.server.waiters.isWaiting(this.session)) this.destroy();
     else this.#socket.pause();
@@ -210,7 +210,7 @@ export class Connection {
   }
 
   get #hasRequests(): boolean {
-    return this.#left.length > 0 || this.pendingBytes > 0;
+    return this.#deferredCalls.length > 0 || this.pendingBytes > 0;
   }
 
   /** Returns whether the turn is over. If so, execution continues by itself after others have had theirs. */
@@ -228,15 +228,15 @@ export class Connection {
    * the next chunk.
    */
   #pause(): void {
-    if (this.#broken) writeReply(this.#output, new ReplyError(`ERR ${this.#broken.message}`), 2);
+    if (this.#protocolError) writeReply(this.#output, new ReplyError(`ERR ${this.#protocolError.message}`), 2);
     this.#isRunning = false;
     // The rest of a request may be read at once, before anybody else is served.
     if (!this.#hasRequests) this.#turn = undefined;
-    const isLast = this.#broken !== undefined || this.#isRetiring;
+    const isLast = this.#protocolError !== undefined || this.#isRetiring;
     if (isLast) this.#send();
     else this.#sendSoon();
     if (this.#socket.destroyed) return;
-    if (this.#broken) this.#end(LINGER_MS);
+    if (this.#protocolError) this.#end(LINGER_MS);
     else if (isLast) return void this.#socket.end();
     if (this.#socket.isPaused()) this.#socket.resume();
   }
@@ -267,7 +267,7 @@ export class Connection {
       return false;
     }
     if (this.unsentBytes < MIN_COUNTED_BYTES) return true;
-    this.#sharers = 1;
+    this.#recipients = 1;
     this.#send();
     const room = this.session.isAuthenticated ? OUTPUT_BYTES : UNAUTHENTICATED_OUTPUT_BYTES;
     if (this.#socket.writableLength <= room) return true;
@@ -276,7 +276,7 @@ export class Connection {
   }
 
   #answer({ calls }: CallGroup, replies: readonly Reply[]): void {
-    for (let i = calls.length - 1; i >= replies.length; i--) this.#left.push(calls[i] as Call);
+    for (let i = calls.length - 1; i >= replies.length; i--) this.#deferredCalls.push(calls[i] as Call);
     for (let i = 0; i < replies.length; i++) {
       const reply = replies[i] ?? null;
       if (reply instanceof ReplyError) {
@@ -287,8 +287,8 @@ export class Connection {
         if (reply.message.startsWith("MOVED ") && !this.session.server.router?.isOn) this.#retireSoon();
       }
       // A CLIENT REPLY command is always the last one of its group.
-      if (i === calls.length - 1) this.#silence = this.session.client.takeSilence() ?? this.#silence;
-      if (this.#silence > 0 && this.#silence-- && !isMessage(reply)) continue;
+      if (i === calls.length - 1) this.#skippedReplies = this.session.client.takeSilence() ?? this.#skippedReplies;
+      if (this.#skippedReplies > 0 && this.#skippedReplies-- && !isMessage(reply)) continue;
       if (calls[i]?.isPlain) writePlain(this.#output, reply);
       else writeReply(this.#output, reply, this.session.respVersion);
     }
@@ -297,10 +297,10 @@ export class Connection {
   /** Streams a snapshot and then returns to requests, or ends the connection. */
   async #leaveRequests(): Promise<void> {
     this.#send();
-    const { replyStream: takeOver } = this.session;
+    const { replyStream } = this.session;
     this.session.replyStream = undefined;
     try {
-      if (takeOver) await streamSnapshot(this.#socket, takeOver());
+      if (replyStream) await streamSnapshot(this.#socket, replyStream());
     } catch (error) {
       this.session.server.logger.warn("a stream ended early", { client: this.session.address, error });
       this.#socket.destroy();
@@ -333,7 +333,7 @@ export class Connection {
       const isAlone =
         call.kind === "session" ? !isScript(call.command) : call.kind === "read" && !hasFlag(call.command, "fast");
       if (group && (isAlone || (call.kind !== group.kind && call.kind !== "reply" && group.kind !== "reply"))) {
-        this.#left.push(call);
+        this.#deferredCalls.push(call);
         break;
       }
       group ??= { kind: call.kind, calls: [] };
@@ -345,8 +345,8 @@ export class Connection {
   }
 
   #nextCall(): Call | undefined {
-    const call = this.#left.pop();
-    if (call || this.#broken || this.session.isEnding) return call;
+    const call = this.#deferredCalls.pop();
+    if (call || this.#protocolError || this.session.isEnding) return call;
     try {
       this.#parser.limits = this.session.isAuthenticated ? this.#limits : UNAUTHENTICATED_LIMITS;
       for (let request = this.#nextRequest(); request; request = this.#nextRequest()) {
@@ -355,7 +355,7 @@ export class Connection {
       }
     } catch (error) {
       if (!(error instanceof KvStoreError && error.code === "protocol")) throw error;
-      this.#broken = error;
+      this.#protocolError = error;
     }
     return undefined;
   }

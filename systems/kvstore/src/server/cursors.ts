@@ -63,12 +63,15 @@ export class ScanCursors {
   }
 }
 
-/** The position between two neighbouring keys. */
-export function positionBetween(last: Buffer, next: Buffer): string {
+function sharedLength(a: Buffer, b: Buffer): number {
   let same = 0;
-  while (same < last.length && last[same] === next[same]) same++;
-  return next.toString("latin1", 0, same + 1);
+  while (same < a.length && a[same] === b[same]) same++;
+  return same;
 }
+
+/** The position between two neighbouring keys. */
+export const positionBetween = (last: Buffer, next: Buffer): string =>
+  next.toString("latin1", 0, sharedLength(last, next) + 1);
 
 const stemLengthOf = (length: number): number => Math.max(0, length - TAIL_BYTES);
 const stemChecksum = (stem: Buffer): number => checksum(stem, EMPTY) % STEM_CHECKSUMS;
@@ -112,4 +115,14 @@ function* prefixes(space: ReadableKeyspace, stem: Buffer, length: number): Gener
       }
     }
   }
+}
+
+export const randomBelow = (count: number): number => Math.floor(Math.random() * count);
+
+/** A random position between two keys, the lower one first. */
+export function randomPositionBetween(first: Buffer, last: Buffer): Buffer {
+  const same = sharedLength(first, last);
+  const [low, high] = [first[same] ?? 0, last[same] ?? 0];
+  const tail = Buffer.of(low + randomBelow(high - low + 1), randomBelow(256), randomBelow(256));
+  return Buffer.concat([last.subarray(0, same), tail]);
 }

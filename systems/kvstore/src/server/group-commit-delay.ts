@@ -22,8 +22,8 @@ export class GroupCommitDelay {
   #wanted = 0;
   #deadline = 0;
   /** How many batches follow a vain attempt without waiting. */
-  #pauseRounds = 0;
-  #leftRounds = 0;
+  #pauseBatches = 0;
+  #leftBatches = 0;
 
   /**
    * Call this when a batch ends that began at `startedAt`, in milliseconds. `writes` are those that it answered, and
@@ -31,10 +31,10 @@ export class GroupCommitDelay {
    */
   ended(writes: number, startedAt: number, now: number): void {
     const limitMs = Math.min(MAX_DELAY_MS, (now - startedAt) * SHARE);
-    const mayWait = limitMs >= MIN_DELAY_MS && this.#leftRounds === 0;
+    const mayWait = limitMs >= MIN_DELAY_MS && this.#leftBatches === 0;
     this.#wanted = writes;
     this.#deadline = mayWait ? now + limitMs : 0;
-    if (this.#leftRounds > 0) this.#leftRounds--;
+    if (this.#leftBatches > 0) this.#leftBatches--;
   }
 
   /** For how many more milliseconds the next batch waits if there are no further writes than these. */
@@ -44,7 +44,7 @@ export class GroupCommitDelay {
 
   /** Call this when a batch begins that has waited. `isComplete` tells whether there were enough writes in time. */
   waited(isComplete: boolean): void {
-    this.#pauseRounds = isComplete ? 0 : Math.min(MAX_PAUSE_BATCHES, 2 * this.#pauseRounds + 1);
-    this.#leftRounds = this.#pauseRounds;
+    this.#pauseBatches = isComplete ? 0 : Math.min(MAX_PAUSE_BATCHES, 2 * this.#pauseBatches + 1);
+    this.#leftBatches = this.#pauseBatches;
   }
 }

@@ -3,7 +3,7 @@
  * things that kvstore does not have, such as Redis' allocator, are absent.
  */
 import { totalmem } from "node:os";
-import { usedBytes } from "./activity/counter-rates.ts";
+import { usedBytes } from "../memory.ts";
 import { commandStats, errorStats, latencyStats } from "./info/activity.ts";
 import { type Fields, humanBytes } from "./info/fields.ts";
 import { keyspace } from "./info/keyspace.ts";
@@ -176,7 +176,7 @@ function stats({ counterRates, lookups, channels, tracking, commandStats, users 
     tracking_total_prefixes: tracking.prefixes,
     total_error_replies: commandStats.errorCount,
     client_output_buffer_limit_disconnections: total.slowReaders,
-    ...users.denialCounts,
+    ...users.aclLog.counts,
   };
 }
 

@@ -55,7 +55,7 @@ function answerAll(space: ReadableDatabase, { reads, encoding, position }: ReadJ
     else writeReply(output, reply, encoding);
     return output.sizeBytes - sizeBytes;
   });
-  return { replies, bytes: joined(output), position: cursors.newest, heldBytes };
+  return { replies, bytes: transferableBytes(output), position: cursors.newest, heldBytes };
 }
 
 function answer(
@@ -75,7 +75,7 @@ function answer(
 }
 
 /** In a buffer of its own, which can be handed to the other thread. */
-function joined(output: OutputBuffer): Uint8Array<ArrayBuffer> {
+function transferableBytes(output: OutputBuffer): Uint8Array<ArrayBuffer> {
   const bytes = Buffer.allocUnsafeSlow(output.sizeBytes);
   let at = 0;
   for (const piece of output.take()) {

@@ -22,7 +22,7 @@ export class MetadataWriter {
   }
 
   /** Whether loaded scripts can become data now: writes are accepted, and all members know such data. */
-  get takeScripts(): boolean {
+  get acceptsScripts(): boolean {
     return (this.refusal() ?? refuseIfMembersOutdated(this.#backend, LOADED_SCRIPTS_VERSION)) === undefined;
   }
 

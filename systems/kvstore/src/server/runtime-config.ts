@@ -30,6 +30,16 @@ const IGNORED_SETTINGS: readonly (readonly [name: string, older: string | undefi
   ["hll-sparse-max-bytes", undefined, 3000],
 ];
 
+/** The name, the field that has its value and its default, and the lowest value. */
+const NUMBER_SETTINGS = [
+  ["slowlog-log-slower-than", "slowerThanMicros", -1n],
+  ["slowlog-max-len", "slowLogLength", 0n],
+  ["latency-monitor-threshold", "spikeMs", 0n],
+  ["tracking-table-max-keys", "maxTrackedKeys", 0n],
+  ["acllog-max-len", "denialsLength", 0n],
+  ["busy-reply-threshold", "busyMs", 0n],
+] as const;
+
 export class RuntimeConfig {
   /** Calls that take at least this long are in SLOWLOG. Negative: none are. */
   slowerThanMicros = 10_000;
@@ -46,24 +56,8 @@ export class RuntimeConfig {
   readonly #settings = new Map<string, Setting>();
 
   constructor() {
-    this.#number("slowlog-log-slower-than", -1n, 10_000, (value) => {
-      this.slowerThanMicros = value;
-    });
-    this.#number("slowlog-max-len", 0n, 128, (value) => {
-      this.slowLogLength = value;
-    });
-    this.#number("latency-monitor-threshold", 0n, 0, (value) => {
-      this.spikeMs = value;
-    });
-    this.#number("tracking-table-max-keys", 0n, 1_000_000, (value) => {
-      this.maxTrackedKeys = value;
-    });
-    this.#number("acllog-max-len", 0n, 128, (value) => {
-      this.denialsLength = value;
-    });
-    this.#number("busy-reply-threshold", 0n, 5000, (value) => {
-      this.busyMs = value;
-    });
+    for (const [name, field, min] of NUMBER_SETTINGS)
+      this.#number(name, min, this[field], (value) => (this[field] = value));
     this.#alias("lua-time-limit", "busy-reply-threshold");
     for (const [name, older, value] of IGNORED_SETTINGS) {
       this.#number(name, value < 0 ? -(2n ** 31n) : 0n, value, () => {});

@@ -20,7 +20,7 @@ import { ReplyFlusher } from "./flusher.ts";
 import { defaultInputBudgetBytes, InputBudget } from "./input-budget.ts";
 import { MetadataWriter } from "./metadata.ts";
 import { OutputBudget } from "./output-budget.ts";
-import { type Passwords, passwordsIn } from "./passwords.ts";
+import type { Passwords } from "./passwords.ts";
 import { Proposer } from "./proposer.ts";
 import { LongReads } from "./reads/long-reads.ts";
 import { RuntimeConfig } from "./runtime-config.ts";
@@ -67,8 +67,7 @@ export interface ServerOptions {
   readonly longWrites?: LongWrites;
   /** Default: no bound on the data. */
   readonly eviction?: EvictionSettings;
-  readonly password?: string | undefined;
-  /** Returns the passwords that are valid now. Replaces `password`. */
+  /** Returns the passwords that are valid now. Default: none. */
   readonly passwords?: Passwords | undefined;
   /**
    * The most memory that all clients together may take for incomplete requests and transactions. Default: a quarter of
@@ -92,7 +91,7 @@ export interface KvServer {
   /** For the member's own writes, which must not come between a batch's dry run and its log entry. */
   readonly proposer: Pick<Proposer, "propose">;
   /** Whether no data may change now, not even by the removal of expired keys: a script or write takes long, or writes are paused. */
-  readonly isHolding: boolean;
+  readonly isDataFrozen: boolean;
   /**
    * Ends every client's connection once its received requests are answered. Call this when the replica is no longer the
    * primary.
@@ -156,7 +155,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     get tlsClients() {
       return [...connections.keys()].filter((session) => session.isEncrypted).length;
     },
-    get isHolding() {
+    get isDataFrozen() {
       return context.longScript.isRunning || context.proposer.hasLongWrite || context.pause.isOn;
     },
     retireClients,
@@ -178,7 +177,7 @@ function contextOf(
 ): ServerContext {
   const { backend, logger, workLimits, longWrites } = options;
   const query = queriesWith(options.cursors, workLimits);
-  const passwords = options.passwords ?? (() => passwordsIn(options.password ?? ""));
+  const passwords = options.passwords ?? (() => []);
   const config = new RuntimeConfig();
   const tracking = new Tracking(config);
   const stats = { ...NO_STATS };

@@ -31,11 +31,11 @@ const WARN_EVERY_MS = 10_000;
 
 const ONLY_TLS = "ERR this server takes only TLS connections: use rediss://, or --tls";
 
-type Accept = (socket: Socket) => void;
+type SocketHandler = (socket: Socket) => void;
 
-interface Pending {
+interface PendingHandshake {
   readonly socket: Socket;
-  readonly accept: Accept;
+  readonly accept: SocketHandler;
   readonly deadline: NodeJS.Timeout;
   hasSpoken: boolean;
 }
@@ -56,7 +56,7 @@ export class TlsTerminator {
   readonly #logger: Pick<Logger, "warn">;
   readonly #limits: HandshakeLimits;
   /** By the addresses of both ends, which a TLS socket shares with the socket below it. The oldest comes first. */
-  readonly #pending = new Map<string, Pending>();
+  readonly #pending = new Map<string, PendingHandshake>();
   /** Sockets whose handshake has yet to begin. */
   readonly #queue = new Set<Socket>();
   /** Ending a handshake makes it fail, which must not count again. */
@@ -72,7 +72,7 @@ export class TlsTerminator {
   }
 
   /** Calls `accept` with the socket itself or with a TLS socket on top of it, unless the client is refused. */
-  admit(socket: Socket, accept: Accept): void {
+  admit(socket: Socket, accept: SocketHandler): void {
     if (!this.certificate.credentials) {
       accept(socket);
       return;
@@ -84,7 +84,7 @@ export class TlsTerminator {
     // The connection before this one may have had the same addresses, and its end may not have been reported yet.
     this.#take(id)?.socket.destroy();
     const deadline = setTimeout(() => this.#expire(id, "its handshake took too long"), this.#limits.timeoutMs).unref();
-    const pending: Pending = { socket, accept, deadline, hasSpoken: false };
+    const pending: PendingHandshake = { socket, accept, deadline, hasSpoken: false };
     this.#pending.set(id, pending);
     const isHere = (): boolean => this.#pending.get(id) === pending;
     socket.on("error", () => socket.destroy());
@@ -94,11 +94,11 @@ export class TlsTerminator {
   }
 
   /** Ends the connections that are still here on their way to `accept`. */
-  drop(accept: Accept): void {
+  drop(accept: SocketHandler): void {
     for (const [id, pending] of this.#pending) if (pending.accept === accept) this.#take(id)?.socket.destroy();
   }
 
-  #take(id: string): Pending | undefined {
+  #take(id: string): PendingHandshake | undefined {
     const pending = this.#pending.get(id);
     if (!pending) return undefined;
     this.#pending.delete(id);
@@ -109,12 +109,12 @@ export class TlsTerminator {
 
   /** Pools open connections long before they use them. So a silent client counts as a plain one, where those may come. */
   #expire(id: string, reason: string): void {
-    const { socket, accept, hasSpoken } = this.#take(id) as Pending;
+    const { socket, accept, hasSpoken } = this.#take(id) as PendingHandshake;
     if (!hasSpoken && !this.certificate.policy.isRequired) accept(socket);
     else this.#refuse(socket, reason);
   }
 
-  #sort(id: string, pending: Pending, first: Buffer): void {
+  #sort(id: string, pending: PendingHandshake, first: Buffer): void {
     const { socket, accept } = pending;
     pending.hasSpoken = true;
     if (first[0] === HANDSHAKE_RECORD) {

@@ -7,12 +7,12 @@ import type { MoveOrder, ShardStatus, StatusTable } from "./status.ts";
 export const quotaOf = (shard: number, wanted: number): number =>
   shard >= wanted ? 0 : Math.floor(SLOTS / wanted) + (shard < SLOTS % wanted ? 1 : 0);
 
-export type Joined = ShardStatus & { readonly record: ShardRecord };
+export type JoinedShardStatus = ShardStatus & { readonly record: ShardRecord };
 
-export const joinedTo = (storeId: string | undefined, statuses: StatusTable): readonly Joined[] =>
+export const joinedTo = (storeId: string | undefined, statuses: StatusTable): readonly JoinedShardStatus[] =>
   statuses
     .all()
-    .filter((status): status is Joined => status.record !== undefined && status.record.storeId === storeId)
+    .filter((status): status is JoinedShardStatus => status.record !== undefined && status.record.storeId === storeId)
     .sort((a, b) => a.shard - b.shard);
 
 /** How many slots each shard has once the moves under way are done. */

@@ -1,7 +1,7 @@
 /**
  * Reports the progress of resharding to operators: each shard's slots, the running migrations, and what blocks them.
  */
-import { type Joined, joinedTo, quotaOf, slotsAfterMoves } from "./plan.ts";
+import { type JoinedShardStatus, joinedTo, quotaOf, slotsAfterMoves } from "./plan.ts";
 import { isBusy, ownSlots } from "./record.ts";
 import { countSlots, SLOTS } from "./slot.ts";
 import type { StatusTable } from "./status.ts";
@@ -51,7 +51,7 @@ export function progressOf(
   };
 }
 
-function rowOf(shard: number, joined: readonly Joined[], statuses: StatusTable): ShardProgress {
+function rowOf(shard: number, joined: readonly JoinedShardStatus[], statuses: StatusTable): ShardProgress {
   const status = joined.find((other) => other.shard === shard);
   // A target that has stored all rows must wait for its source's decision.
   const isNeeded = joined.some(({ record }) => record.incoming?.move.from === shard);
@@ -64,7 +64,7 @@ function rowOf(shard: number, joined: readonly Joined[], statuses: StatusTable):
   };
 }
 
-function moveOf({ record: { outgoing }, keysCopied }: Joined): readonly MoveProgress[] {
+function moveOf({ record: { outgoing }, keysCopied }: JoinedShardStatus): readonly MoveProgress[] {
   if (!outgoing) return [];
   const { from, to, slots } = outgoing.move;
   return [{ from, to, slots: countSlots(slots), stage: outgoing.stage, keysCopied }];

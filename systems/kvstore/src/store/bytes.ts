@@ -146,3 +146,9 @@ export class ByteReader {
 }
 
 const ended = (): KvStoreError => new KvStoreError("corrupt", "The data ends in the middle of a record.");
+
+export function uint48Bytes(value: number): Buffer {
+  const bytes = Buffer.allocUnsafe(6);
+  setUint48(bytes, value, 0);
+  return bytes;
+}

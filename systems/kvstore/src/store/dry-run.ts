@@ -90,8 +90,8 @@ export class DryRun implements OperationRunner {
    */
   attemptUnlessLong(operation: Operation): boolean | "long" {
     // Most of a long string's steps are copies, and the other thread would add more of them.
-    const isForHere = isRestoreOperation(operation) || boundOf(operation as DecodedOperation) === "value";
-    if (isForHere) return this.attempt(operation);
+    const staysOnThisThread = isRestoreOperation(operation) || boundOf(operation as DecodedOperation) === "value";
+    if (staysOnThisThread) return this.attempt(operation);
     const outcome = hasManyArguments(operation, this.#limits)
       ? LONG
       : unlessLong(this.#limits, () => this.attempt(operation), MAX_ATTEMPT_MS);

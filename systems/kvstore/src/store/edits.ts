@@ -21,7 +21,6 @@ import { METADATA_EDITS } from "./metadata.ts";
 /** By the command's name in lower case. */
 export const EDITS: ReadonlyMap<string, Edit> = new Map(
   [
-    // One per line.
     HASH_EDITS,
     FIELD_EXPIRY_EDITS,
     SET_EDITS,

@@ -46,9 +46,7 @@ export function operationSize({ args, database }: Operation): number {
 }
 
 export function encodeEntry(timeMs: number, operations: readonly Operation[]): Buffer {
-  let size = HEADER_BYTES;
-  for (const operation of operations) size += operationSize(operation);
-  const entry = newEntry(timeMs, size);
+  const entry = newEntry(timeMs, operations);
   let at = HEADER_BYTES;
   for (const operation of operations) at = writeOperation(entry, operation, at);
   return entry;
@@ -56,9 +54,7 @@ export function encodeEntry(timeMs: number, operations: readonly Operation[]): B
 
 /** Like `encodeEntry`, for very many words. Yields wherever it can be interrupted. */
 export function* encodeEntryInSteps(timeMs: number, operations: readonly Operation[]): Generator<void, Buffer, void> {
-  let size = HEADER_BYTES;
-  for (const operation of operations) size += operationSize(operation);
-  const entry = newEntry(timeMs, size);
+  const entry = newEntry(timeMs, operations);
   let at = HEADER_BYTES;
   let words = 0;
   for (const operation of operations) {
@@ -71,7 +67,10 @@ export function* encodeEntryInSteps(timeMs: number, operations: readonly Operati
   return entry;
 }
 
-function newEntry(timeMs: number, size: number): Buffer {
+/** A buffer of the entry's size, in which only the header is written. */
+function newEntry(timeMs: number, operations: readonly Operation[]): Buffer {
+  let size = HEADER_BYTES;
+  for (const operation of operations) size += operationSize(operation);
   const entry = Buffer.allocUnsafe(size);
   entry[0] = VERSION;
   entry.writeUIntBE(timeMs, 1, 6);

@@ -92,7 +92,7 @@ export class CostEstimate {
   readonly #space: ReadableDatabase;
   #leftBytes: number;
   /** No string that the operations so far have made is longer, unless it was so before. */
-  #madeBytes = 0;
+  #longestStringBytes = 0;
   /** The most that edits of one member have added to any collection. */
   #addedToAny = 0;
   /** The most that the other edits have added, by the collection. */
@@ -137,7 +137,7 @@ export class CostEstimate {
     const { code, args } = operation;
     switch (boundOf(operation)) {
       case "request":
-        if (code === OPERATIONS.put.code) for (const arg of args) this.#made(arg.length);
+        if (code === OPERATIONS.put.code) for (const arg of args) this.#noteString(arg.length);
         return 0;
       case "members":
         return this.#ofMembers(space, args);
@@ -152,8 +152,8 @@ export class CostEstimate {
     }
   }
 
-  #made(length: number): void {
-    this.#madeBytes = Math.max(this.#madeBytes, length);
+  #noteString(length: number): void {
+    this.#longestStringBytes = Math.max(this.#longestStringBytes, length);
   }
 
   /** An edit of one member is the most common, and costs no lookup here. */
@@ -174,11 +174,11 @@ export class CostEstimate {
 
   #ofValue(space: ReadableDatabase, { code, args }: DecodedOperation): number {
     const isNamed = code === OPERATIONS.edit.code || code === OPERATIONS.query.code;
-    if (code === OPERATIONS.putIf.code) this.#made(args[1]?.length ?? 0);
-    if (code === OPERATIONS.append.code) this.#madeBytes += args[1]?.length ?? 0;
-    if (code === OPERATIONS.setBit.code) this.#made(Number(text(args[1])) / 8);
-    if (code === OPERATIONS.overwrite.code) this.#made(Number(text(args[1])) + (args[2]?.length ?? 0));
-    return this.#madeBytes + (space.get(args[isNamed ? 1 : 0] as Buffer)?.length ?? 0);
+    if (code === OPERATIONS.putIf.code) this.#noteString(args[1]?.length ?? 0);
+    if (code === OPERATIONS.append.code) this.#longestStringBytes += args[1]?.length ?? 0;
+    if (code === OPERATIONS.setBit.code) this.#noteString(Number(text(args[1])) / 8);
+    if (code === OPERATIONS.overwrite.code) this.#noteString(Number(text(args[1])) + (args[2]?.length ?? 0));
+    return this.#longestStringBytes + (space.get(args[isNamed ? 1 : 0] as Buffer)?.length ?? 0);
   }
 
   #ofItems(space: ReadableDatabase, isReverse: boolean, key: Buffer, count: number): number {

@@ -129,7 +129,7 @@ function addElement(registers: Uint8Array, element: Buffer): boolean {
   return true;
 }
 
-function merged(space: ReadableKeyspace, keys: readonly Buffer[]): Uint8Array {
+function mergeRegisters(space: ReadableKeyspace, keys: readonly Buffer[]): Uint8Array {
   const maxima = new Uint8Array(REGISTERS);
   for (const key of keys)
     for (const [i, value] of (registersAt(space, key) ?? []).entries())
@@ -171,7 +171,8 @@ function tau(start: number): number {
   return sum / 3;
 }
 
-export const countSeen = (space: ReadableKeyspace, keys: readonly Buffer[]): Reply => estimate(merged(space, keys));
+export const pfCount = (space: ReadableKeyspace, keys: readonly Buffer[]): Reply =>
+  estimate(mergeRegisters(space, keys));
 
 const add: Edit = (space, [key, ...elements]) => {
   const old = space.get(key as Buffer);
@@ -184,7 +185,7 @@ const add: Edit = (space, [key, ...elements]) => {
 
 const merge: Edit = (space, keys) => {
   const old = space.get(keys[0] as Buffer);
-  space.put(keys[0] as Buffer, storedValue(stringOf(merged(space, keys)), old && expiryIn(old)));
+  space.put(keys[0] as Buffer, storedValue(stringOf(mergeRegisters(space, keys)), old && expiryIn(old)));
   return OK;
 };
 

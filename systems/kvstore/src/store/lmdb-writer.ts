@@ -68,7 +68,7 @@ interface Thread {
   readonly isUrgent: boolean;
 }
 
-type Done = (failure: KvStoreError | undefined) => void;
+type WriteCallback = (failure: KvStoreError | undefined) => void;
 
 /** The writers that have a write under way. */
 const writing = new Set<LmdbWriter>();
@@ -84,7 +84,7 @@ function finishAll(): void {
 export class LmdbWriter {
   readonly #dir: string;
   #thread: Thread | undefined;
-  #done: Done | undefined;
+  #done: WriteCallback | undefined;
   #urgentUntil = 0;
   /** Settles when all threads that were told to end have ended. */
   #retired: Promise<unknown> = Promise.resolve();
@@ -106,7 +106,7 @@ export class LmdbWriter {
    * Writes the whole task in one transaction, then calls `done` once. Only one task may be under way. The buffers of
    * the changes are transferred to the thread.
    */
-  write(task: CommitTask | SweepTask, done: Done): void {
+  write(task: CommitTask | SweepTask, done: WriteCallback): void {
     const isUrgent = performance.now() < this.#urgentUntil;
     if (this.#thread?.isUrgent !== isUrgent) this.#retire();
     this.#thread ??= this.#start(isUrgent);

@@ -340,3 +340,14 @@ export function refusalOf(error: unknown): ReplyError | undefined {
     return new ReplyError(error.message);
   return error.code === "corrupt" ? new ReplyError(`ERR ${error.message}`) : undefined;
 }
+
+/** The result of `run`, or the client's error if it is refused. */
+export function orReplyError<T>(run: () => T): T | ReplyError {
+  try {
+    return run();
+  } catch (error) {
+    const refusal = refusalOf(error);
+    if (refusal) return refusal;
+    throw error;
+  }
+}

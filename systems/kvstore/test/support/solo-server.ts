@@ -3,6 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
+import type { Target } from "../../src/client/client.ts";
 import type { Backend } from "../../src/server/backend.ts";
 import { queriesWith } from "../../src/server/commands/commands.ts";
 import { ScanCursors } from "../../src/server/cursors.ts";
@@ -16,6 +17,8 @@ export interface SoloServer extends AsyncDisposable {
   readonly store: Store;
   readonly log: SoloLog;
   readonly dir: string;
+  /** For our own client and commands. */
+  readonly target: Target;
 }
 
 export async function startSolo(
@@ -49,5 +52,6 @@ export async function startSolo(
     await store.close();
     await rm(dir, { recursive: true });
   };
-  return { server, store, log, dir, [Symbol.asyncDispose]: stop };
+  const target = { host: "127.0.0.1", port: server.port, timeoutMs: 60_000 };
+  return { server, store, log, dir, target, [Symbol.asyncDispose]: stop };
 }

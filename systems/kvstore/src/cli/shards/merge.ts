@@ -8,8 +8,9 @@
 import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";
 import type { SnapshotRows } from "../../rdb/content.ts";
+import { uint48Bytes } from "../../store/bytes.ts";
 import { type CollectionType, collectionIdIn, decode, encode, typeOf } from "../../store/collections/head.ts";
-import { collectionIdOf, isSystemRow } from "../../store/collections/parts.ts";
+import { collectionIdOf, ID_BYTES, isSystemRow } from "../../store/collections/parts.ts";
 import { FORMAT_MARK_KEY } from "../../store/format-mark.ts";
 import type { Row } from "../../store/keyspace.ts";
 import { isVersionRow } from "../../store/metadata.ts";
@@ -18,7 +19,6 @@ import { expiryIn, storedValue } from "../../store/value.ts";
 import type { BackupRows } from "../backup-file.ts";
 import { keysIn } from "../snapshot-keys.ts";
 
-const ID_BYTES = 6;
 const MARK_BYTES = 8;
 
 interface SnapshotSummary {
@@ -66,10 +66,8 @@ async function* mergedContent(copies: readonly ShardCopy[], hasShardsFormat: boo
 
 /** The rows that the store keeps about its collections and its format, and that `keysIn` leaves out. */
 export function ownRows(lastId: number, hasShardsFormat: boolean): readonly Row[] {
-  const id = Buffer.alloc(ID_BYTES);
-  id.writeUIntBE(lastId, 0, ID_BYTES);
   return [
-    ...(lastId > 0 ? [{ key: Buffer.alloc(ID_BYTES + 1), stored: storedValue(id) }] : []),
+    ...(lastId > 0 ? [{ key: Buffer.alloc(ID_BYTES + 1), stored: storedValue(uint48Bytes(lastId)) }] : []),
     ...(hasShardsFormat ? [{ key: FORMAT_MARK_KEY, stored: storedValue(Buffer.alloc(0)) }] : []),
   ];
 }

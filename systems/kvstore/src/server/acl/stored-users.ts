@@ -18,15 +18,15 @@ export interface UserTotals {
   readonly sizeBytes: number;
 }
 
-interface MarkedTotals extends UserTotals {
-  readonly mark: Buffer;
+interface VersionedTotals extends UserTotals {
+  readonly version: Buffer;
 }
 
-interface Parsed {
+interface CachedUser {
   readonly user: User;
   readonly text: Buffer;
   /** The version of the users in which the text was last seen. */
-  mark: Buffer;
+  version: Buffer;
 }
 
 export const textOfRules = (rules: readonly string[]): Buffer => Buffer.from(JSON.stringify(rules));
@@ -39,11 +39,11 @@ export class StoredUsers {
   parsedBytes = 0;
   readonly #catalog: CommandCatalog;
   /** The oldest comes first. */
-  readonly #parsed = new Map<string, Parsed>();
-  #keptBytes = 0;
-  #totals: MarkedTotals | undefined;
+  readonly #parsed = new Map<string, CachedUser>();
+  #cachedBytes = 0;
+  #totals: VersionedTotals | undefined;
   /** Kept apart, since changes that are not committed yet replace the others. */
-  #committedTotals: MarkedTotals | undefined;
+  #committedTotals: VersionedTotals | undefined;
 
   constructor(catalog: CommandCatalog) {
     this.#catalog = catalog;
@@ -51,18 +51,19 @@ export class StoredUsers {
 
   /** Don't change the user. It is the same object for as long as its rules stay, unless very many others are in use. */
   find(parts: ReadablePartsTable, name: string): User | undefined {
-    const mark = versionOf(parts, "users");
-    if (!mark) return undefined;
+    const version = versionOf(parts, "users");
+    if (!version) return undefined;
     const known = this.#parsed.get(name);
-    if (known?.mark.equals(mark)) return known.user;
+    if (known?.version.equals(version)) return known.user;
     const text = storedUser(parts, name);
     if (text && known?.text.equals(text)) {
-      known.mark = Buffer.from(mark);
+      known.version = Buffer.from(version);
       return known.user;
     }
-    this.#drop(name);
+    this.#evict(name);
     return (
-      text && this.#keep({ user: atOnce(this.open(name, text)), text: Buffer.from(text), mark: Buffer.from(mark) })
+      text &&
+      this.#cache({ user: atOnce(this.open(name, text)), text: Buffer.from(text), version: Buffer.from(version) })
     );
   }
 
@@ -84,8 +85,8 @@ export class StoredUsers {
   }
 
   totals(parts: ReadablePartsTable): UserTotals {
-    const mark = versionOf(parts, "users");
-    const known = mark && [this.#totals, this.#committedTotals].find((totals) => totals?.mark.equals(mark));
+    const version = versionOf(parts, "users");
+    const known = version && [this.#totals, this.#committedTotals].find((totals) => totals?.version.equals(version));
     if (known) return known;
     const totals = { count: 0, sizeBytes: 0 };
     for (const [name, text] of walkMetadata(parts, "users")) {
@@ -98,30 +99,30 @@ export class StoredUsers {
 
   /** Like `totals`, for the store itself instead of an overlay. */
   committedTotals(parts: ReadablePartsTable): UserTotals {
-    const [totals, mark] = [this.totals(parts), versionOf(parts, "users")];
-    this.#committedTotals = mark && { ...totals, mark: Buffer.from(mark) };
+    const [totals, version] = [this.totals(parts), versionOf(parts, "users")];
+    this.#committedTotals = version && { ...totals, version: Buffer.from(version) };
     return totals;
   }
 
   /** Call this after a change, to spare the next one a walk over all users. */
   setTotals(parts: ReadablePartsTable, { count, sizeBytes }: UserTotals): void {
-    const mark = versionOf(parts, "users");
-    this.#totals = mark && { count, sizeBytes, mark: Buffer.from(mark) };
+    const version = versionOf(parts, "users");
+    this.#totals = version && { count, sizeBytes, version: Buffer.from(version) };
   }
 
-  #keep(parsed: Parsed): User {
+  #cache(parsed: CachedUser): User {
     this.parsedBytes += parsed.text.length;
-    this.#keptBytes += parsed.text.length;
+    this.#cachedBytes += parsed.text.length;
     for (const name of this.#parsed.keys()) {
-      if (this.#keptBytes <= MAX_PARSED_BYTES) break;
-      this.#drop(name);
+      if (this.#cachedBytes <= MAX_PARSED_BYTES) break;
+      this.#evict(name);
     }
     this.#parsed.set(parsed.user.name, parsed);
     return parsed.user;
   }
 
-  #drop(name: string): void {
-    this.#keptBytes -= this.#parsed.get(name)?.text.length ?? 0;
+  #evict(name: string): void {
+    this.#cachedBytes -= this.#parsed.get(name)?.text.length ?? 0;
     this.#parsed.delete(name);
   }
 }

@@ -1,14 +1,7 @@
-/** How much the server's counters have grown in the last second, and since they were reset. */
-import { getHeapStatistics } from "node:v8";
+import { usedBytes } from "../../memory.ts";
 import type { ServerStats } from "../stats.ts";
 
 const POLL_MS = 1000;
-
-/** Memory that this process uses for objects and buffers. */
-export function usedBytes(): number {
-  const { used_heap_size, external_memory } = getHeapStatistics();
-  return used_heap_size + external_memory;
-}
 
 const difference = (after: Readonly<ServerStats>, before: Readonly<ServerStats>, factor = 1): ServerStats => {
   const grown = { ...after };

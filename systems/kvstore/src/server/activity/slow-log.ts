@@ -30,7 +30,7 @@ export class SlowLog {
       id: ++this.#lastId,
       atSeconds: Math.floor(Date.now() / 1000),
       micros,
-      words: shortened(name, withoutSecrets(name, args)),
+      words: truncateWords(name, withoutSecrets(name, args)),
       address: client.address,
       clientName: client.name,
     });
@@ -51,7 +51,7 @@ export class SlowLog {
   }
 }
 
-function shortened(name: string, args: Args): readonly string[] {
+function truncateWords(name: string, args: Args): readonly string[] {
   const count = args.length < MAX_WORDS ? args.length : MAX_WORDS - 2;
   const words = [name];
   for (let i = 0; i < count; i++) {

@@ -26,7 +26,7 @@ export class HandoverWaiters {
   until(isOver: () => boolean): Promise<boolean> {
     if (this.#isOverdueOver || isOver()) return Promise.resolve(isOver());
     this.#timer ??= setTimeout(() => this.#giveUp(), MAX_WAIT_MS).unref();
-    return new Promise((goOn) => this.#waiters.push({ isOver, resume: goOn }));
+    return new Promise((resume) => this.#waiters.push({ isOver, resume }));
   }
 
   #review(): void {
@@ -44,6 +44,6 @@ export class HandoverWaiters {
   #giveUp(): void {
     this.#timer = undefined;
     this.#isOverdueOver = this.#waiters[0]?.isOver;
-    for (const { resume: goOn } of this.#waiters.splice(0)) goOn(false);
+    for (const { resume } of this.#waiters.splice(0)) resume(false);
   }
 }

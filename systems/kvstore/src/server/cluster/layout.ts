@@ -22,13 +22,13 @@ export interface Layout {
 }
 
 /** The session whose client is told the layout. */
-interface AskingSession {
+interface ClientSession {
   readonly address: string;
   readonly isEncrypted: boolean;
   readonly server: { readonly backend: Backend };
 }
 
-export function layoutOf(shards: Shards, session: AskingSession): Layout {
+export function layoutOf(shards: Shards, session: ClientSession): Layout {
   const { topology } = shards;
   const claims = new Map<number, SlotClaim[]>(topology.groups().map(({ shard }) => [shard, []]));
   for (const claim of shards.map()) {
@@ -39,7 +39,7 @@ export function layoutOf(shards: Shards, session: AskingSession): Layout {
     ([shard, own]): ShardLayout => ({
       shard,
       primary: primaryOf(shards, session, shard)?.id,
-      members: groupOf(shards, shard)?.members.map((member) => announced(member, session)) ?? [],
+      members: groupOf(shards, shard)?.members.map((member) => withAnnouncedAddress(member, session)) ?? [],
       slots: rangesOf(own),
       epoch: own.reduce((latest, { epoch }) => Math.max(latest, epoch), 0),
     }),
@@ -52,18 +52,18 @@ export const groupOf = ({ topology }: Shards, shard: number): ShardGroup | undef
   topology.groups().find((group) => group.shard === shard);
 
 /** Of its own shard, a member's log knows this earlier than Kubernetes tells it. */
-export function primaryOf(shards: Shards, session: AskingSession, shard: number): ShardMember | undefined {
+export function primaryOf(shards: Shards, session: ClientSession, shard: number): ShardMember | undefined {
   const group = groupOf(shards, shard);
   const id = shard === shards.topology.shard ? session.server.backend.log.status().primary : group?.primary;
   const member = group?.members.find((one) => one.id === id);
-  return member && announced(member, session);
+  return member && withAnnouncedAddress(member, session);
 }
 
 /**
  * A client with TLS is told the stable name, which a certificate can have. The exception is a program that runs beside
  * the embedded cluster, in no pod: it comes from 127.0.0.1, and can't resolve those names.
  */
-function announced(member: ShardMember, { isEncrypted, address }: AskingSession): ShardMember {
+function withAnnouncedAddress(member: ShardMember, { isEncrypted, address }: ClientSession): ShardMember {
   const { client, hostname } = member;
   if (!isEncrypted || hostname === undefined || address.startsWith("127.0.0.1:")) return member;
   return { ...member, client: { host: hostname, port: client.port } };

@@ -26,7 +26,7 @@ import { DEFAULT_USER } from "../session/client-state.ts";
 import type { SessionCommand } from "../session/command.ts";
 import { type FirstAttempt, runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
-import { checked, checkMeterFor } from "../session/users.ts";
+import { checkMeterFor, checkWithin } from "../session/users.ts";
 import { container, type Subcommands } from "./container.ts";
 
 const latin1 = (word: Buffer | undefined): string => word?.toString("latin1") ?? "";
@@ -111,20 +111,19 @@ function refuseGrowth(words: readonly string[], isNew: boolean, after: UserTotal
 }
 
 /** ACL SETUSER name rule ... */
-const planSet: Change = function* (session, args, context) {
-  const refused = (reply: ReplyError) => ({ reply, operations: [] });
+const planSetUser: Change = function* (session, args, context) {
   const { metadata, users } = session.server;
   const { parts } = context.space;
   const name = latin1(args[1]);
   const rules = refuseName(name) ?? (yield* rulesIn(args.slice(2)));
-  if (rules instanceof ReplyError) return refused(rules);
+  if (rules instanceof ReplyError) return asCommandResult(rules);
   const known = storedUser(parts, name);
   const knownBytes = known?.length ?? -name.length;
   const user = yield* users.stored.read(name, known);
   // Redis 7.4 gives new users this flag. Those that were stored without it stay as they are.
   if (!known) user.apply("sanitize-payload");
   const refusal = (yield* applyRules(user, rules)) ?? metadata.refusal();
-  if (refusal) return refused(refusal);
+  if (refusal) return asCommandResult(refusal);
   const words = yield* user.words();
   yield;
   const text = textOfRules(words);
@@ -134,39 +133,33 @@ const planSet: Change = function* (session, args, context) {
   // No limit may keep a user from losing rules, or from being switched off.
   const isSwitchedOff = known && rules.length === 1 && rules[0]?.toLowerCase() === "off";
   const tooLarge = growthBytes > 0 && !isSwitchedOff ? refuseGrowth(words, !known, after) : undefined;
-  if (tooLarge) return refused(tooLarge);
+  if (tooLarge) return asCommandResult(tooLarge);
   const operations = metadata.changeNow("users", [[name, text]], context);
   users.stored.setTotals(parts, after);
-  return { reply: OK, operations, afterCommit: [() => cutOffListeners(session, user)] };
+  return { reply: OK, operations, afterCommit: [() => disconnectSubscribers(session, user)] };
 };
 
 /**
  * Disconnects subscribers that the user's new rights no longer allow, and those that would take too long to check. All
  * other clients are checked at their next command.
  */
-function cutOffListeners(session: Session, user: User): void {
+function disconnectSubscribers(session: Session, user: User): void {
   const clients = session.server.sessions().filter(({ client }) => client.user === user.name);
   const meter = checkMeterFor(clients.reduce((sum, one) => sum + countOf(one) + one.subscriptions.shard.size, 0));
   for (const other of clients) {
     const { channel, pattern, shard } = other.subscriptions;
-    const mayGoOn = checked(
+    const mayGoOn = checkWithin(
       meter,
       () =>
         [...channel, ...shard].every((name) => user.mayListen(name, false)) &&
         [...pattern].every((name) => user.mayListen(name, true)),
     );
-    if (mayGoOn !== true) disconnect(session, other);
+    if (mayGoOn !== true) session.disconnect(other);
   }
 }
 
-/** The caller's own connection only ends after its reply was sent. */
-function disconnect(caller: Session, other: Session): void {
-  if (other === caller) other.isEnding = true;
-  else caller.server.connectionOf(other)?.destroy();
-}
-
 /** ACL DELUSER name ... */
-const planRemove: Change = function* (session, [, ...words], context) {
+const planDeleteUsers: Change = function* (session, [, ...words], context) {
   if (words.length > MAX_USERS) return { reply: TOO_MANY_NAMES, operations: [] };
   const names = new Set(words.map(latin1));
   if (names.has(DEFAULT_USER))
@@ -186,19 +179,19 @@ const planRemove: Change = function* (session, [, ...words], context) {
   });
   const operations = metadata.changeNow("users", changes, context);
   users.stored.setTotals(parts, { count, sizeBytes });
-  return { reply: changes.length, operations, afterCommit: [() => cutOff(session, names)] };
+  return { reply: changes.length, operations, afterCommit: [() => disconnectUsers(session, names)] };
 };
 
-function cutOff(session: Session, users: ReadonlySet<string>): void {
-  for (const other of session.server.sessions()) if (users.has(other.client.user)) disconnect(session, other);
+function disconnectUsers(session: Session, users: ReadonlySet<string>): void {
+  for (const other of session.server.sessions()) if (users.has(other.client.user)) session.disconnect(other);
 }
 
-const joined = (words: readonly string[]): Buffer => (words.length === 0 ? EMPTY : fromLatin1(words.join(" ")));
+const joinWords = (words: readonly string[]): Buffer => (words.length === 0 ? EMPTY : fromLatin1(words.join(" ")));
 
 const describeSelector = ({ commandWords, keyWords, channelWords }: Selector): (readonly [Reply, Reply])[] => [
   ["commands", commandWords.join(" ")],
-  ["keys", joined(keyWords)],
-  ["channels", joined(channelWords)],
+  ["keys", joinWords(keyWords)],
+  ["channels", joinWords(channelWords)],
 ];
 
 function* getUser({ server, transaction, respVersion }: Session, args: Args): Steps<Reply> {
@@ -250,12 +243,12 @@ const password: Handler = (_, args) => {
 const log: Handler = ({ server: { users } }, args) => {
   if (args.length > 2) return wrongNumber(args);
   if (keyword(args[1]) === "RESET") {
-    users.forgetDenials();
+    users.aclLog.clear();
     return OK;
   }
   const count = args[1] ? parseInteger(args[1]) : 10n;
   if (count === undefined) return NOT_AN_INTEGER;
-  const shown = users.denials.slice(0, Math.max(0, Number(count)));
+  const shown = users.aclLog.entries.slice(0, Math.max(0, Number(count)));
   return shown.map(
     ({ count, reason, context, object, user, id, firstAtMs, atMs, client }) =>
       new ReplyMap([
@@ -274,7 +267,7 @@ const log: Handler = ({ server: { users } }, args) => {
 };
 
 /** ACL DRYRUN user command argument ... */
-const tryOut: Handler = (session, [, name, word, ...args]) => {
+const dryRun: Handler = (session, [, name, word, ...args]) => {
   const { server } = session;
   const user = server.users.find(latin1(name));
   if (!user) return new ReplyError(`ERR User '${latin1(name)}' not found`);
@@ -311,13 +304,13 @@ function takesTurns({ server: { users } }: Session, args: Args): boolean {
   return (word === "GETUSER" || word in CHANGES) && bytesOfWords(args) + users.sizeOf(latin1(args[1])) > SHORT_BYTES;
 }
 
-const showing =
+const readHandler =
   (show: (session: Session, args: Args) => Steps<Reply>): Handler =>
   (session, args) =>
     (takesTurns(session, args) ? inTurns : atOnce)(show(session, args));
 
 /** A large change is a long plan, beside which no other write can change the user. */
-const changing =
+const changeHandler =
   (change: Change): Handler =>
   (session, args) => {
     const plan: FirstAttempt = (_, __, context) =>
@@ -332,24 +325,20 @@ const NO_FILE = new ReplyError(
 const HANDLERS: Subcommands<Handler> = {
   WHOAMI: { arity: 2, run: ({ client }) => fromLatin1(client.user) },
   USERS: { arity: 2, flags: ["admin"], run: ({ server }) => server.users.names.map(fromLatin1) },
-  LIST: { arity: 2, flags: ["admin"], run: showing(list) },
-  GETUSER: { arity: 3, flags: ["admin"], run: showing(getUser) },
-  SETUSER: { arity: -3, flags: ["admin", "may-replicate"], run: changing(planSet) },
-  DELUSER: {
-    arity: -3,
-    flags: ["admin", "may-replicate"],
-    run: changing(planRemove),
-  },
+  LIST: { arity: 2, flags: ["admin"], run: readHandler(list) },
+  GETUSER: { arity: 3, flags: ["admin"], run: readHandler(getUser) },
+  SETUSER: { arity: -3, flags: ["admin", "may-replicate"], run: changeHandler(planSetUser) },
+  DELUSER: { arity: -3, flags: ["admin", "may-replicate"], run: changeHandler(planDeleteUsers) },
   CAT: { arity: -2, run: categories },
   GENPASS: { arity: -2, run: password },
   LOG: { arity: -2, flags: ["admin"], run: log },
-  DRYRUN: { arity: -4, flags: ["admin"], run: tryOut },
+  DRYRUN: { arity: -4, flags: ["admin"], run: dryRun },
   LOAD: { arity: 2, flags: ["admin"], run: () => NO_FILE },
   SAVE: { arity: 2, flags: ["admin"], run: () => NO_FILE },
 };
 
 const { subcommands, run } = container("acl", HANDLERS);
-const CHANGES: Readonly<Record<string, Change>> = { SETUSER: planSet, DELUSER: planRemove };
+const CHANGES: Readonly<Record<string, Change>> = { SETUSER: planSetUser, DELUSER: planDeleteUsers };
 
 /**
  * Inside a transaction, SETUSER and DELUSER are planned with the other changes; the other subcommands answer as usual.

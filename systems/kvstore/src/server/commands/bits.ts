@@ -4,11 +4,11 @@ import { EMPTY } from "../../buffers.ts";
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { readFields } from "../../store/bit-edits.ts";
 import { integer, refusal } from "../../store/collections/arguments.ts";
-import { countSeen } from "../../store/hyperloglog.ts";
+import { pfCount } from "../../store/hyperloglog.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { MAX_VALUE_BYTES, operation } from "../../store/operations.ts";
-import { type Args, at, hasWord, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
+import { type Args, at, hasWord, keyword, readCommand, type WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit, readUnless } from "./edits.ts";
 import { valueAt } from "./strings.ts";
@@ -93,36 +93,19 @@ function countIn(value: Buffer, start: number, end: number): number {
 /** The number of ones in each byte value. */
 const ONES = Uint8Array.from({ length: 256 }, (_, byte) => byte.toString(2).replaceAll("0", "").length);
 
-const BITFIELD_RO: ReadCommand = {
-  kind: "read",
+const BITFIELD_RO = readCommand({
   name: "bitfield_ro",
   arity: -2,
   flags: ["fast"],
-  keys: [1, 1, 1],
   summary: "Reads numbers of any width.",
   run: readFields,
-};
+});
 
 export const BIT_COMMANDS: readonly Command[] = [
   { kind: "write", name: "setbit", arity: 4, keys: [1, 1, 1], summary: "Sets a bit of a value.", plan: planSetBit },
-  {
-    kind: "read",
-    name: "getbit",
-    arity: 3,
-    flags: ["fast"],
-    keys: [1, 1, 1],
-    summary: "Returns a bit of a value.",
-    run: getBit,
-  },
+  readCommand({ name: "getbit", arity: 3, flags: ["fast"], summary: "Returns a bit of a value.", run: getBit }),
   { kind: "read", name: "bitcount", arity: -2, keys: [1, 1, 1], summary: "Counts a value's ones.", run: countBits },
-  {
-    kind: "read",
-    name: "bitpos",
-    arity: -3,
-    keys: [1, 1, 1],
-    summary: "Finds the first bit that is 1 or 0.",
-    run: findBit,
-  },
+  readCommand({ name: "bitpos", arity: -3, summary: "Finds the first bit that is 1 or 0.", run: findBit }),
   edit({
     name: "bitop",
     arity: -4,
@@ -164,6 +147,6 @@ export const BIT_COMMANDS: readonly Command[] = [
     flags: ["may-replicate"],
     keys: [1, -1, 1],
     summary: "Counts the different things seen, about.",
-    run: countSeen,
+    run: pfCount,
   },
 ];

@@ -128,7 +128,7 @@ export function blockingCommands(find: FindCommand): readonly SessionCommand[] {
       ? writeNow(session, command, args, context)
       : { reply: new ReplyError(`ERR unknown command '${name}'`), operations: [] };
   };
-  return [...POPS.map((row) => popping(row, write)), ...TIMED.map((row) => timed(row, write))];
+  return [...POPS.map((row) => blockingPop(row, write)), ...TIMED.map((row) => withTimeout(row, write))];
 }
 
 /** Pops from the first key that is not empty, using the ordinary command `of`. */
@@ -156,7 +156,7 @@ const POPS: readonly PopRow[] = [
   },
 ];
 
-const popping = ({ name, of, kind, summary }: PopRow, write: Write): SessionCommand =>
+const blockingPop = ({ name, of, kind, summary }: PopRow, write: Write): SessionCommand =>
   blocking({
     name,
     arity: -3,
@@ -192,8 +192,8 @@ interface TimedRow extends Pick<BlockingRow, "name" | "arity" | "group" | "flags
   readonly only: (args: Args, key: Buffer) => Args;
 }
 
-const timed = (row: TimedRow, write: Write): SessionCommand => {
-  const { of, isFirst, timeoutReply: nothing, kind, keysIn, only, ...rest } = row;
+const withTimeout = (row: TimedRow, write: Write): SessionCommand => {
+  const { of, isFirst, timeoutReply, kind, keysIn, only, ...rest } = row;
   return blocking({
     ...rest,
     ...(isFirst && { keysIn: (args: Args) => keysIn(args.slice(1)) }),
@@ -208,7 +208,7 @@ const timed = (row: TimedRow, write: Write): SessionCommand => {
         const isNothing = outcome.reply === null || outcome.reply === NO_LIST;
         return isNothing ? undefined : outcome;
       };
-      return { keys: keysIn(args), timeoutMs, timeoutReply: nothing, waitGroup: kind, take };
+      return { keys: keysIn(args), timeoutMs, timeoutReply, waitGroup: kind, take };
     },
   });
 };
@@ -216,6 +216,9 @@ const timed = (row: TimedRow, write: Write): SessionCommand => {
 /** Moves wait for one list, the first argument. */
 const MOVE = {
   kind: "list",
+  flags: ["write", "deny-oom"],
+  access: ["rw", "w"],
+  keys: [1, 2, 1],
   isFirst: false,
   timeoutReply: null,
   keysIn: (args: Args): Args => args.slice(0, 1),
@@ -241,9 +244,6 @@ const TIMED: readonly TimedRow[] = [
     name: "blmove",
     of: "lmove",
     arity: 6,
-    flags: ["write", "deny-oom"],
-    access: ["rw", "w"],
-    keys: [1, 2, 1],
     summary: "Moves an item from one list to another, or waits for one.",
   },
   {
@@ -251,9 +251,6 @@ const TIMED: readonly TimedRow[] = [
     name: "brpoplpush",
     of: "rpoplpush",
     arity: 4,
-    flags: ["write", "deny-oom"],
-    access: ["rw", "w"],
-    keys: [1, 2, 1],
     summary: "Moves the last item of a list to the front of another, or waits for one.",
   },
   {

@@ -4,9 +4,8 @@ import { parseInteger } from "../../store/numbers.ts";
 import { type Args, at, keyword } from "../command.ts";
 import { isSubscribed } from "../session/channels.ts";
 import { clientLine } from "../session/client-line.ts";
-import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
-import { container, type Subcommands, withFewArguments } from "./container.ts";
+import { containerCommand, type Subcommands, withFewArguments } from "./container.ts";
 import { TRACKING } from "./tracking.ts";
 
 /** The longest name of a client or its library. It is limited because CLIENT LIST shows all of them. */
@@ -63,7 +62,7 @@ function listFilter(args: Args): Filter | ReplyError {
 }
 
 /** The filters of CLIENT KILL's newer form, by name. */
-const KILL_FILTERS: Readonly<Record<string, (value: Buffer, asker: Session) => Filter | ReplyError>> = {
+const KILL_FILTERS: Readonly<Record<string, (value: Buffer, caller: Session) => Filter | ReplyError>> = {
   ID: (value) => {
     const wanted = parseInteger(value);
     if (wanted === undefined || wanted < 1n) return new ReplyError("ERR client-id should be greater than 0");
@@ -120,32 +119,20 @@ function kill(session: Session, args: Args): Reply {
   return end(session, session.server.sessions().filter(isMeant));
 }
 
-/** The caller's own connection only ends after its reply was sent. */
-function end(asker: Session, sessions: readonly Session[]): number {
-  for (const session of sessions) {
-    if (session === asker) session.isEnding = true;
-    else asker.server.connectionOf(session)?.destroy();
-  }
+function end(caller: Session, sessions: readonly Session[]): number {
+  for (const session of sessions) caller.disconnect(session);
   return sessions.length;
 }
 
-const isOnOff = (word: Buffer | undefined): boolean => ["ON", "OFF"].includes(keyword(word));
-
-/**
- * CLIENT NO-EVICT only stores the setting, for CLIENT LIST. It has no other effect: when clients together take too much
- * memory, the one that takes the most is disconnected in any case.
- */
-function keep({ client }: Session, args: Args): Reply {
-  if (!isOnOff(args[1])) return SYNTAX_ERROR;
-  client.isNoEvict = keyword(args[1]) === "ON";
-  return OK;
-}
-
-function setNoTouch({ client }: Session, args: Args): Reply {
-  if (!isOnOff(args[1])) return SYNTAX_ERROR;
-  client.isNoTouch = keyword(args[1]) === "ON";
-  return OK;
-}
+/** A subcommand that takes ON or OFF. */
+const toggle =
+  (setting: "isNoEvict" | "isNoTouch") =>
+  ({ client }: Session, args: Args): Reply => {
+    const word = keyword(args[1]);
+    if (word !== "ON" && word !== "OFF") return SYNTAX_ERROR;
+    client[setting] = word === "ON";
+    return OK;
+  };
 
 /** CLIENT REPLY ON|OFF|SKIP: connection.ts leaves out the replies. */
 function setReplies({ client }: Session, args: Args): Reply {
@@ -197,15 +184,10 @@ const CLIENT: Subcommands<(session: Session, args: Args) => Reply> = {
   REPLY: { arity: 3, run: setReplies },
   PAUSE: { arity: -3, flags: ["admin"], run: pause },
   UNPAUSE: { arity: 2, flags: ["admin"], run: unpause },
-  "NO-EVICT": { arity: 3, flags: ["admin"], run: keep },
-  "NO-TOUCH": { arity: 3, run: setNoTouch },
+  // This only shows in CLIENT LIST. When clients take too much memory, the largest is disconnected in any case.
+  "NO-EVICT": { arity: 3, flags: ["admin"], run: toggle("isNoEvict") },
+  "NO-TOUCH": { arity: 3, run: toggle("isNoTouch") },
   ...TRACKING,
 };
 
-export const CLIENT_COMMAND: SessionCommand = {
-  kind: "session",
-  name: "client",
-  arity: -2,
-  summary: "Tells about connections, names them and ends them.",
-  ...container("client", CLIENT),
-};
+export const CLIENT_COMMAND = containerCommand("client", "Tells about connections, names them and ends them.", CLIENT);

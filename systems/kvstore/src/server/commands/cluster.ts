@@ -136,6 +136,9 @@ const command = (row: Omit<SessionCommand, "kind" | "run">, run: Handler): Sessi
   },
 });
 
+const connectionCommand = (name: string, summary: string, run: Handler): SessionCommand =>
+  command({ name, arity: 1, group: "connection", flags: ["fast"], summary }, run);
+
 const setReadonly =
   (isReadonly: boolean): Handler =>
   ({ client }) => {
@@ -148,28 +151,7 @@ export const CLUSTER_COMMANDS: readonly SessionCommand[] = [
     { name: "cluster", arity: -2, summary: "Tells about shards and slots.", subcommands, asRead: () => SLOT_WALK },
     (session, args, shards) => subcommands[keyword(args[0])]?.run(session, args, shards) ?? null,
   ),
-  command(
-    {
-      name: "asking",
-      arity: 1,
-      group: "connection",
-      flags: ["fast"],
-      summary: "Does nothing, since no reply is ever ASK.",
-    },
-    () => OK,
-  ),
-  command(
-    {
-      name: "readonly",
-      arity: 1,
-      group: "connection",
-      flags: ["fast"],
-      summary: "Lets a replica answer this connection's reads.",
-    },
-    setReadonly(true),
-  ),
-  command(
-    { name: "readwrite", arity: 1, group: "connection", flags: ["fast"], summary: "Ends READONLY." },
-    setReadonly(false),
-  ),
+  connectionCommand("asking", "Does nothing, since no reply is ever ASK.", () => OK),
+  connectionCommand("readonly", "Lets a replica answer this connection's reads.", setReadonly(true)),
+  connectionCommand("readwrite", "Ends READONLY.", setReadonly(false)),
 ];

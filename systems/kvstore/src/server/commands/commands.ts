@@ -23,11 +23,10 @@ import { KEY_COMMANDS } from "./keys.ts";
 import { LCS_COMMAND } from "./lcs.ts";
 import { LEGACY_COMMANDS } from "./legacy.ts";
 import { LIST_COMMANDS } from "./lists.ts";
-import { MODULE_COMMANDS } from "./modules.ts";
 import { OBJECT_COMMANDS } from "./objects.ts";
 import { PUBSUB_COMMANDS } from "./pubsub.ts";
 import { scriptCommands } from "./scripts.ts";
-import { SERVER_COMMANDS } from "./server.ts";
+import { MODULE_COMMAND, SERVER_COMMANDS } from "./server.ts";
 import { SET_COMMANDS } from "./sets.ts";
 import { LATENCY_COMMANDS } from "./slowlog.ts";
 import { SORTED_SET_COMMANDS } from "./sorted-sets.ts";
@@ -66,7 +65,7 @@ export const COMMANDS: readonly Command[] = [
     ...CONNECTION_COMMANDS,
     commandCommand(() => COMMANDS),
   ),
-  ...inGroup("server", ...SERVER_COMMANDS, CONFIG_COMMAND, ...LATENCY_COMMANDS, ACL_COMMAND, ...MODULE_COMMANDS),
+  ...inGroup("server", ...SERVER_COMMANDS, CONFIG_COMMAND, ...LATENCY_COMMANDS, ACL_COMMAND, MODULE_COMMAND),
   ...inGroup("server", STAGED_RESTORE_COMMAND),
   ...inGroup("cluster", ...CLUSTER_COMMANDS),
 ];

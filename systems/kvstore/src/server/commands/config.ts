@@ -7,12 +7,11 @@ import { DATABASES } from "../../store/databases/directory.ts";
 import type { Args } from "../command.ts";
 import { EVICTION_CONFIG } from "../eviction/settings.ts";
 import { compileGlob } from "../glob.ts";
-import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
-import { container, type Subcommands, withFewArguments } from "./container.ts";
+import { containerCommand, type Subcommands, withFewArguments } from "./container.ts";
 
 /** Settings that cannot change while the server runs, in Redis' notation. */
-const fixed = ({ server }: Session): Readonly<Record<string, string>> => ({
+const fixedSettings = ({ server }: Session): Readonly<Record<string, string>> => ({
   save: "",
   appendonly: "yes",
   appendfsync: "always",
@@ -26,7 +25,7 @@ const fixed = ({ server }: Session): Readonly<Record<string, string>> => ({
 const EVENTS = "notify-keyspace-events";
 
 const all = (session: Session): Readonly<Record<string, string>> => ({
-  ...fixed(session),
+  ...fixedSettings(session),
   [EVENTS]: session.server.events.flags,
   ...session.server.config.texts,
   ...Object.fromEntries(
@@ -49,7 +48,7 @@ const WRONG_EVENTS = "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.";
 const FIXED =
   "can't set immutable config: it comes from the environment and flags of `kvstore server`; restart it to change it";
 
-const failed = (name: string, why: string): ReplyError =>
+const setError = (name: string, why: string): ReplyError =>
   new ReplyError(`ERR CONFIG SET failed (possibly related to argument '${name}') - ${why}`);
 
 /** Changes a setting. Returns the reason if the value is invalid. */
@@ -62,7 +61,7 @@ function setOne(session: Session, name: string, text: string): string | undefine
   }
   if (EVICTION_CONFIG.has(name)) return session.server.eviction.set(name, text);
   if (config.has(name)) return config.set(name, text);
-  return fixed(session)[name] === text.toLowerCase() ? undefined : FIXED;
+  return fixedSettings(session)[name] === text.toLowerCase() ? undefined : FIXED;
 }
 
 /** CONFIG SET name value ...: changes all of the settings or none. */
@@ -74,14 +73,14 @@ function set(session: Session, [, ...words]: Args): Reply {
     const name = String(words[i]).toLowerCase();
     if (before[name] === undefined)
       return new ReplyError(`ERR Unknown option or number of arguments for CONFIG SET - '${words[i]}'`);
-    if (pairs.some(([other]) => other === name)) return failed(name, "duplicate parameter");
+    if (pairs.some(([other]) => other === name)) return setError(name, "duplicate parameter");
     pairs.push([name, String(words[i + 1])]);
   }
   for (const [i, [name, text]] of pairs.entries()) {
     const why = setOne(session, name, text);
     if (why === undefined) continue;
     for (const [done] of pairs.slice(0, i)) setOne(session, done, before[done] as string);
-    return failed(name, why);
+    return setError(name, why);
   }
   session.server.tracking.trim();
   return OK;
@@ -101,10 +100,4 @@ const CONFIG: Subcommands<(session: Session, args: Args) => Reply> = {
   REWRITE: { arity: 2, flags: ["admin"], run: () => new ReplyError("ERR The server is running without a config file") },
 };
 
-export const CONFIG_COMMAND: SessionCommand = {
-  kind: "session",
-  name: "config",
-  arity: -2,
-  summary: "Tells settings, and changes some.",
-  ...container("config", CONFIG),
-};
+export const CONFIG_COMMAND = containerCommand("config", "Tells settings, and changes some.", CONFIG);

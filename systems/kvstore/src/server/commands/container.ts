@@ -1,12 +1,13 @@
 /** Commands with subcommands, such as OBJECT, CLIENT and CONFIG. */
 import { type Reply, ReplyError, SimpleString } from "../../reply.ts";
 import { type Args, keyword, type Subcommand } from "../command.ts";
+import type { SessionCommand } from "../session/command.ts";
 
 /** Rows by subcommand, in upper case. `arity` counts the command and the subcommand too. */
 export type Subcommands<Run> = Readonly<Record<string, Subcommand & { readonly run: Run }>>;
 
 /** The context is either a session or the data. */
-type Running<Context, Rest extends readonly unknown[], R> = (context: Context, args: Args, ...rest: Rest) => R;
+type Handler<Context, Rest extends readonly unknown[], R> = (context: Context, args: Args, ...rest: Rest) => R;
 
 /**
  * Returns the command's `run` and its subcommands, to which HELP is added. The arguments of `run` begin with the
@@ -14,8 +15,8 @@ type Running<Context, Rest extends readonly unknown[], R> = (context: Context, a
  */
 export function container<Context, Rest extends readonly unknown[], R>(
   name: string,
-  rows: Subcommands<Running<Context, Rest, R | Reply>>,
-): { subcommands: typeof rows; run: Running<Context, Rest, R | Reply> } {
+  rows: Subcommands<Handler<Context, Rest, R | Reply>>,
+): { subcommands: typeof rows; run: Handler<Context, Rest, R | Reply> } {
   const lines = [`${name.toUpperCase()} <subcommand> [<arg> ...]. Subcommands are:`, ...Object.keys(rows), "HELP"];
   const help = lines.map((line) => new SimpleString(line));
   const subcommands: typeof rows = { ...rows, HELP: { arity: 2, run: () => help } };
@@ -24,6 +25,13 @@ export function container<Context, Rest extends readonly unknown[], R>(
     run: (context, args, ...rest) => subcommands[keyword(args[0])]?.run(context, args, ...rest) ?? null,
   };
 }
+
+/** The row of a session command that has nothing but its subcommands. */
+export const containerCommand = (
+  name: string,
+  summary: string,
+  rows: Subcommands<SessionCommand["run"]>,
+): SessionCommand => ({ kind: "session", name, arity: -2, summary, ...container(name, rows) });
 
 const MAX_NAMES = 1024;
 const MAX_NAMES_BYTES = 64 * 1024;

@@ -10,7 +10,8 @@ import { metered, WorkMeter } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
 import { MAX_TIME_MS } from "../../store/value.ts";
 import { SHARDS_VERSION } from "../../store/versions.ts";
-import type { Args, CommandResult, ExecutionContext, ReadCommand, WriteCommand } from "../command.ts";
+import type { Args, CommandResult, ExecutionContext, WriteCommand } from "../command.ts";
+import { readCommand } from "../command.ts";
 import type { Command, PlanCommand } from "../session/command.ts";
 import { runPlanned, writeNow } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
@@ -21,17 +22,15 @@ const BAD = new ReplyError("ERR Bad data format");
 const WRONG = new ReplyError("ERR DUMP payload version or checksum are wrong");
 const TOO_LARGE = new ReplyError("ERR the value is too large for one write (twice MAX_VALUE_MIB); use kvstore restore");
 
-const dump: ReadCommand = {
-  kind: "read",
+const dump = readCommand({
   name: "dump",
   arity: 2,
-  keys: [1, 1, 1],
   summary: "Returns a value in Redis' own form.",
   run: (space, [key]) => {
     const stored = space.get(key as Buffer);
     return stored ? payloadOf(valueFor(space, key as Buffer, stored)) : null;
   },
-};
+});
 
 /** The rows for store/collections/restore-edits.ts. They are not among the commands of clients. */
 const RESTORE_STEPS: ReadonlyMap<string, WriteCommand> = new Map(

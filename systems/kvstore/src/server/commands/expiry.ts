@@ -4,10 +4,18 @@ import { MAX_LONG } from "../../store/collections/arguments.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation } from "../../store/operations.ts";
 import { expiryIn, MAX_TIME_MS } from "../../store/value.ts";
-import { type Args, at, type FreesSpace, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
+import {
+  type Args,
+  at,
+  type FreesSpace,
+  keyword,
+  type ReadCommand,
+  type WriteCommand,
+  writeCommand,
+} from "../command.ts";
 import type { Command } from "../session/command.ts";
 
-interface TimeUnit {
+export interface TimeUnit {
   readonly scale: number;
   readonly isAbsolute: boolean;
 }
@@ -109,14 +117,12 @@ export const EXPIRY_COMMANDS: readonly Command[] = [
     Math.floor((at + 500) / 1000),
   ),
   timeCommand("pexpiretime", "Tells the millisecond since 1970 at which a key expires.", (at) => at),
-  {
-    kind: "write",
+  writeCommand({
     name: "persist",
     arity: 2,
     flags: ["fast", "allow-oom"],
     access: ["w"],
-    keys: [1, 1, 1],
     summary: "Removes the expiry of a key.",
     plan: (args) => operation("persist", at(args, 0)),
-  },
+  }),
 ];

@@ -9,7 +9,7 @@ import { OK, type Reply, ReplyError, ReplyMap, ReplySet, SimpleString } from "..
 import { refusal } from "../../store/collections/arguments.ts";
 import type { Operation } from "../../store/entry.ts";
 import type { MetadataChange } from "../../store/metadata.ts";
-import { refusalOf } from "../../store/operations.ts";
+import { orReplyError, refusalOf } from "../../store/operations.ts";
 import { callCheckOf } from "../cluster/scripts.ts";
 import { type Args, asCommandResult, at, type CommandResult, type ExecutionContext, keyword } from "../command.ts";
 import { compileGlob } from "../glob.ts";
@@ -62,7 +62,10 @@ function save(
  * The present libraries plus the new ones, which replace those with the same name. Throws if a new library has a
  * function that another one also has.
  */
-function joined(before: readonly FunctionLibrary[], added: readonly FunctionLibrary[]): readonly FunctionLibrary[] {
+function mergeLibraries(
+  before: readonly FunctionLibrary[],
+  added: readonly FunctionLibrary[],
+): readonly FunctionLibrary[] {
   const replaced = new Set(added.map(({ name }) => name));
   const kept = before.filter(({ name }) => !replaced.has(name));
   const known = new LibrarySet(kept);
@@ -86,20 +89,16 @@ const load: Handler = (session, [, ...words], context) => {
   const before = current(session, context);
   if (options.length === 0 && before.libraries.has(library.name))
     throw refusal(`Library '${library.name}' already exists`);
-  return save(session, context, joined([...before.libraries.values()], [library]), library.name);
+  return save(session, context, mergeLibraries([...before.libraries.values()], [library]), library.name);
 };
 
 /** FUNCTION LOAD as a part of a restore, where no other libraries can conflict. */
 export function libraryToRestore({ server }: Session, args: Args): Operation | ReplyError {
-  try {
+  return orReplyError(() => {
     // A backup must come back whole, also from a version without a limit.
     const { name, code } = server.libraries.compile(args.at(-1) as Buffer, Number.POSITIVE_INFINITY);
     return server.metadata.refusal() ?? server.metadata.change("libraries", [[name, code]]);
-  } catch (error) {
-    const reply = refusalOf(error);
-    if (reply) return reply;
-    throw error;
-  }
+  });
 }
 
 const remove: Handler = (session, args, context) => {
@@ -168,12 +167,12 @@ const stats: Handler = (session, _, context) => {
   );
 };
 
-const runningFunction = ({ current: present }: LongScript): Reply =>
-  present
+const runningFunction = ({ current: script }: LongScript): Reply =>
+  script
     ? new ReplyMap([
-        ["name", present.name],
-        ["command", present.words],
-        ["duration_ms", present.durationMs],
+        ["name", script.name],
+        ["command", script.words],
+        ["duration_ms", script.durationMs],
       ])
     : null;
 
@@ -195,12 +194,12 @@ const restore: Handler = (session, args, context) => {
     if (nodes > MAX_NODES) throw refusal(TOO_MANY_NODES);
     return library;
   });
-  const added = joined([], compiled);
+  const added = mergeLibraries([], compiled);
   const before = current(session, context);
   if (policy === "FLUSH") return save(session, context, added, OK);
   const known = policy === "APPEND" && added.find(({ name }) => before.libraries.has(name));
   if (known) throw refusal(`Library ${known.name} already exists`);
-  return save(session, context, joined([...before.libraries.values()], added), OK);
+  return save(session, context, mergeLibraries([...before.libraries.values()], added), OK);
 };
 
 const HANDLERS: Subcommands<Handler> = {

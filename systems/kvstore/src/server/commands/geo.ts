@@ -12,7 +12,7 @@ import {
 } from "../../store/collections/geo-search.ts";
 import { type ReadableMembers, readMembers } from "../../store/collections/members.ts";
 import { scoreIn } from "../../store/collections/scores.ts";
-import { at, type ReadCommand } from "../command.ts";
+import { at, type ReadCommand, readCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit, keysWith, readUnless } from "./edits.ts";
 import { readerOf } from "./members.ts";
@@ -84,11 +84,9 @@ export const GEO_COMMANDS: readonly Command[] = [
         return point ? geohashOf(point) : null;
       }),
   }),
-  {
-    kind: "read",
+  readCommand({
     name: "geodist",
     arity: -4,
-    keys: [1, 1, 1],
     summary: "Returns the distance between two members.",
     run: (space, args) => {
       if (args.length > 4) throw refusal(SYNTAX_ERROR);
@@ -97,5 +95,5 @@ export const GEO_COMMANDS: readonly Command[] = [
       const [from, to] = [pointOfMember(set, args[1]), pointOfMember(set, args[2])];
       return from && to ? distanceReply(distanceOf(from, to) / unit) : null;
     },
-  },
+  }),
 ];

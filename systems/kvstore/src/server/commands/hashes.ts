@@ -5,14 +5,22 @@ import { fieldsIn, NO_EXPIRY, NO_FIELD } from "../../store/collections/fields/ed
 import { readHash } from "../../store/collections/hash-reader.ts";
 import { withTemporaryMemory } from "../../store/meter.ts";
 import { SHARDS_VERSION } from "../../store/versions.ts";
-import { type Args, at, type ReadCommand } from "../command.ts";
+import { at, type ReadCommand, readCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
 import { randomOf, readerOf, scanOf } from "./members.ts";
 
 const read = readerOf("hash");
 
-const pairsFor = (name: string) => (args: Args) => (args.length % 2 === 1 ? args : wrongArity(name));
+const hsetCommand = (name: string): Command =>
+  edit({
+    name,
+    arity: -4,
+    flags: ["fast"],
+    access: ["w"],
+    summary: "Sets fields of a hash.",
+    prepare: (args) => (args.length % 2 === 1 ? args : wrongArity(name)),
+  });
 
 /** These free room later, but the expiry of a field takes some first. */
 const expireCommand = (name: string, summary: string): Command =>
@@ -37,22 +45,8 @@ const timeCommand = (name: string, unitMs: number, isRelative: boolean, summary:
 });
 
 export const HASH_COMMANDS: readonly Command[] = [
-  edit({
-    name: "hset",
-    arity: -4,
-    flags: ["fast"],
-    access: ["w"],
-    summary: "Sets fields of a hash.",
-    prepare: pairsFor("hset"),
-  }),
-  edit({
-    name: "hmset",
-    arity: -4,
-    flags: ["fast"],
-    access: ["w"],
-    summary: "Sets fields of a hash.",
-    prepare: pairsFor("hmset"),
-  }),
+  hsetCommand("hset"),
+  hsetCommand("hmset"),
   edit({ name: "hsetnx", arity: 4, flags: ["fast"], access: ["w"], summary: "Sets a field that does not exist." }),
   edit({ name: "hdel", arity: -3, flags: ["fast"], access: ["w"], frees: "now", summary: "Removes fields of a hash." }),
   edit({ name: "hincrby", arity: 4, flags: ["fast"], summary: "Adds to a number in a hash." }),
@@ -121,16 +115,14 @@ export const HASH_COMMANDS: readonly Command[] = [
     summary: "Returns the length of a field's value.",
     run: (hash, args) => hash.get(at(args, 0))?.length ?? 0,
   }),
-  {
-    kind: "read",
+  readCommand({
     name: "hlen",
     arity: 2,
     flags: ["fast"],
     access: ["none"],
-    keys: [1, 1, 1],
     summary: "Counts the fields of a hash.",
     run: (space, args) => readHash(space, at(args, 0)).length,
-  },
+  }),
   scanOf("hash", "hscan", (member) => member),
   randomOf("hash", "hrandfield", "WITHVALUES"),
 ];

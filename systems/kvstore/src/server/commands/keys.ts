@@ -7,14 +7,14 @@ import { MAX_PAGE_BYTES } from "../../store/collections/members.ts";
 import type { RangeQuery, ReadableKeyspace, Row } from "../../store/keyspace.ts";
 import { chargeMemory, OBJECT_BYTES, withoutRetaining, withTemporaryMemory } from "../../store/meter.ts";
 import { operation, operationOn } from "../../store/operations.ts";
-import { type Args, at, type WriteCommand } from "../command.ts";
+import { type Args, at, readCommand, writeCommand } from "../command.ts";
 import type { Flag } from "../command-flags.ts";
-import { positionBetween, type ScanCursors } from "../cursors.ts";
+import { positionBetween, randomBelow, randomPositionBetween, type ScanCursors } from "../cursors.ts";
 import { compileGlob, type Glob } from "../glob.ts";
 import type { Command } from "../session/command.ts";
 import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
 
-const existing = (space: ReadableKeyspace, keys: Args): number =>
+const countExisting = (space: ReadableKeyspace, keys: Args): number =>
   keys.filter((key) => withTemporaryMemory(() => space.get(key) !== undefined)).length;
 
 /** The rows whose keys begin with the pattern's literal prefix. */
@@ -52,17 +52,9 @@ function anyKey(space: ReadableKeyspace): Reply {
   const keysOf = (query: RangeQuery): Buffer[] => Array.from(withoutRetaining(space.range(query)), ({ key }) => key);
   const [[first], [last]] = [keysOf({ limit: 1 }), keysOf({ limit: 1, isReverse: true })];
   if (!first || !last) return null;
-  let same = 0;
-  while (same < first.length && first[same] === last[same]) same++;
-  const [low, high] = [first[same] ?? 0, last[same] ?? 0];
-  const random = (below: number): number => Math.floor(Math.random() * below);
-  const start = Buffer.concat([
-    last.subarray(0, same),
-    Buffer.of(low + random(high - low + 1), random(256), random(256)),
-  ]);
-  const behind = keysOf({ start, limit: NEIGHBOURS });
+  const behind = keysOf({ start: randomPositionBetween(first, last), limit: NEIGHBOURS });
   const found = [...behind, ...keysOf({ limit: NEIGHBOURS - behind.length })];
-  return found[random(found.length)] ?? first;
+  return found[randomBelow(found.length)] ?? first;
 }
 
 function scan(space: ReadableKeyspace, args: Args, cursors: ScanCursors): Reply {
@@ -84,9 +76,7 @@ function scan(space: ReadableKeyspace, args: Args, cursors: ScanCursors): Reply 
   return ["0", keys];
 }
 
-const write = (row: Omit<WriteCommand, "kind">): WriteCommand => ({ ...row, kind: "write" });
-
-const counting = (name: string, flags: readonly Flag[]): Command => ({
+const existsCommand = (name: string, flags: readonly Flag[]): Command => ({
   kind: "read",
   name,
   arity: -2,
@@ -94,11 +84,11 @@ const counting = (name: string, flags: readonly Flag[]): Command => ({
   access: ["none"],
   keys: [1, -1, 1],
   summary: "Counts which of the keys exist.",
-  run: existing,
+  run: countExisting,
 });
 
-const removing = (name: string, flags: readonly Flag[]): Command =>
-  write({
+const deleteCommand = (name: string, flags: readonly Flag[]): Command =>
+  writeCommand({
     name,
     arity: -2,
     flags,
@@ -109,24 +99,33 @@ const removing = (name: string, flags: readonly Flag[]): Command =>
     plan: (args) => operationOn("remove", args),
   });
 
+const renameCommand = (name: string, flags: readonly Flag[], condition: "" | "N", summary: string): Command =>
+  writeCommand({
+    name,
+    arity: 3,
+    flags,
+    access: ["rw", "w"],
+    keys: [1, 2, 1],
+    summary,
+    plan: (args) => operation("rename", at(args, 0), at(args, 1), condition),
+  });
+
 export const KEY_COMMANDS: readonly Command[] = [
-  counting("exists", ["fast", "no-touch"]),
-  counting("touch", ["fast"]),
-  removing("del", []),
-  removing("unlink", ["fast"]),
-  {
-    kind: "read",
+  existsCommand("exists", ["fast", "no-touch"]),
+  existsCommand("touch", ["fast"]),
+  deleteCommand("del", []),
+  deleteCommand("unlink", ["fast"]),
+  readCommand({
     name: "type",
     arity: 2,
     flags: ["fast", "no-touch"],
     access: ["none"],
-    keys: [1, 1, 1],
     summary: "Tells the type of a key's value.",
     run: (space, args) => {
       const stored = space.get(at(args, 0));
       return new SimpleString(stored ? typeOf(stored) : "none");
     },
-  },
+  }),
   { kind: "read", name: "dbsize", arity: 1, flags: ["fast"], summary: "Counts the keys.", run: (space) => space.size },
   { kind: "read", name: "randomkey", arity: 1, summary: "Returns some key.", run: anyKey },
   {
@@ -144,22 +143,6 @@ export const KEY_COMMANDS: readonly Command[] = [
     summary: "Walks over the keys in steps.",
     run: scan,
   },
-  write({
-    name: "rename",
-    arity: 3,
-    flags: ["allow-oom"],
-    access: ["rw", "w"],
-    keys: [1, 2, 1],
-    summary: "Renames a key.",
-    plan: (args) => operation("rename", at(args, 0), at(args, 1), ""),
-  }),
-  write({
-    name: "renamenx",
-    arity: 3,
-    flags: ["fast", "allow-oom"],
-    access: ["rw", "w"],
-    keys: [1, 2, 1],
-    summary: "Renames a key to a name that is free.",
-    plan: (args) => operation("rename", at(args, 0), at(args, 1), "N"),
-  }),
+  renameCommand("rename", ["allow-oom"], "", "Renames a key."),
+  renameCommand("renamenx", ["fast", "allow-oom"], "N", "Renames a key to a name that is free."),
 ];

@@ -2,6 +2,8 @@
  * PUT, READ, DELETE, BATCHPUT and READRANGE: the commands of an older kvstore, for people who are used to them. Over
  * RESP they take and return RESP values. Typed into telnet, they are answered with plain lines of text.
  */
+
+import { fromLatin1, latin1 } from "../../buffers.ts";
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR, wrongArity } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES, type RangeQuery, type ReadableKeyspace } from "../../store/keyspace.ts";
@@ -9,12 +11,11 @@ import { chargeMemory, OBJECT_BYTES, withoutRetaining } from "../../store/meter.
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn } from "../../store/operations.ts";
 import { isCollection, storedValue, valueIn } from "../../store/value.ts";
-import { type Args, at, keyword } from "../command.ts";
+import { type Args, at, KEY_TOO_LONG, keyword, readCommand, writeCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { storedPairs, valueAt } from "./strings.ts";
 
 const SEPARATOR = "||";
-const KEY_TOO_LONG = new ReplyError(`ERR key is longer than ${MAX_KEY_BYTES} bytes`);
 /** The largest reply of READRANGE. Longer ranges are read in pages with LIMIT and AFTER. */
 const MAX_RANGE_BYTES = 64 * 1024 * 1024;
 
@@ -25,13 +26,12 @@ function planBatch(args: Args): Operation | ReplyError {
   if (!keys || keys.length !== values?.length)
     return new ReplyError(`ERR ${keys?.length} keys and ${values?.length} values: as many values as keys are needed`);
   const pairs = keys.flatMap((key, index) => [key, values[index] ?? ""]);
-  return planPairs(pairs.map((text) => Buffer.from(text, "latin1")));
+  return planPairs(pairs.map(fromLatin1));
 }
 
 function batchKeys(args: Args): Args {
   if (args.length !== 2) return args.filter((_, index) => index % 2 === 0);
-  const keys = at(args, 0).toString("latin1").split(SEPARATOR);
-  return keys.map((key) => Buffer.from(key, "latin1"));
+  return latin1(at(args, 0)).split(SEPARATOR).map(fromLatin1);
 }
 
 /**
@@ -79,34 +79,28 @@ function readRange(space: ReadableKeyspace, args: Args): Reply {
 }
 
 export const LEGACY_COMMANDS: readonly Command[] = [
-  {
-    kind: "write",
+  writeCommand({
     name: "put",
     arity: 3,
     access: ["w"],
-    keys: [1, 1, 1],
     summary: "Sets a key.",
     plan: (args) => operation("put", at(args, 0), storedValue(at(args, 1))),
-  },
-  {
-    kind: "read",
+  }),
+  readCommand({
     name: "read",
     arity: 2,
-    keys: [1, 1, 1],
     summary: "Returns the value of a key.",
     run: (space, args) => valueAt(space, at(args, 0)),
-  },
-  {
-    kind: "write",
+  }),
+  writeCommand({
     name: "delete",
     arity: 2,
     group: "generic",
     access: ["w"],
-    keys: [1, 1, 1],
     frees: "now",
     summary: "Removes a key.",
     plan: (args) => operation("remove", at(args, 0)),
-  },
+  }),
   {
     kind: "write",
     name: "batchput",

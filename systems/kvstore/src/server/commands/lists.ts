@@ -8,18 +8,15 @@ import {
   readOptions,
   refusal,
 } from "../../store/collections/arguments.ts";
-import { collectBounded } from "../../store/collections/bounds.ts";
+import { collectBounded, upTo } from "../../store/collections/bounds.ts";
 import { readList } from "../../store/collections/list.ts";
-import { upTo } from "../../store/collections/lists.ts";
 import { readSortedBy } from "../../store/collections/sort.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { withoutRetaining } from "../../store/meter.ts";
-import { type Args, at, hasWord, keysCounted, type ReadCommand } from "../command.ts";
+import { type Args, at, hasWord, keysCounted, readCommand } from "../command.ts";
 import { keysOfSort } from "../keys-of.ts";
 import type { Command } from "../session/command.ts";
 import { edit, readUnless } from "./edits.ts";
-
-const read = (row: Omit<ReadCommand, "kind" | "keys">): ReadCommand => ({ ...row, kind: "read", keys: [1, 1, 1] });
 
 function range(space: ReadableKeyspace, args: Args): Reply {
   const [first, last] = [integer(args[1]), integer(args[2])];
@@ -66,6 +63,8 @@ function rankOf(space: ReadableKeyspace, [key, item, ...words]: Args): Reply {
   return max === undefined ? (indexes[0] ?? null) : indexes;
 }
 
+const push = (name: string, summary: string) => edit({ name, arity: -3, flags: ["fast"], access: ["w"], summary });
+
 const pop = (name: string, summary: string) =>
   edit({
     name,
@@ -78,35 +77,21 @@ const pop = (name: string, summary: string) =>
 
 const readsPatterns = (args: Args): boolean => hasWord(args.slice(1), "BY", "GET");
 
-const SORT_RO: ReadCommand = {
-  ...read({
-    name: "sort_ro",
-    arity: -2,
-    flags: ["@dangerous", "@set", "@sortedset"],
-    readsPatterns,
-    summary: "Sorts the members of a value.",
-    run: readSortedBy,
-  }),
+const SORT_RO = readCommand({
+  name: "sort_ro",
+  arity: -2,
+  flags: ["@dangerous", "@set", "@sortedset"],
+  readsPatterns,
   keysIn: (args) => args.slice(0, 1),
-};
+  summary: "Sorts the members of a value.",
+  run: readSortedBy,
+});
 
 export const LIST_COMMANDS: readonly Command[] = [
-  edit({ name: "lpush", arity: -3, flags: ["fast"], access: ["w"], summary: "Adds items before the first of a list." }),
-  edit({ name: "rpush", arity: -3, flags: ["fast"], access: ["w"], summary: "Adds items behind the last of a list." }),
-  edit({
-    name: "lpushx",
-    arity: -3,
-    flags: ["fast"],
-    access: ["w"],
-    summary: "Adds items before the first of a list that exists.",
-  }),
-  edit({
-    name: "rpushx",
-    arity: -3,
-    flags: ["fast"],
-    access: ["w"],
-    summary: "Adds items behind the last of a list that exists.",
-  }),
+  push("lpush", "Adds items before the first of a list."),
+  push("rpush", "Adds items behind the last of a list."),
+  push("lpushx", "Adds items before the first of a list that exists."),
+  push("rpushx", "Adds items behind the last of a list that exists."),
   pop("lpop", "Removes the first items of a list and returns them."),
   pop("rpop", "Removes the last items of a list and returns them."),
   edit({
@@ -140,7 +125,7 @@ export const LIST_COMMANDS: readonly Command[] = [
     asRead: readUnless(["STORE"], SORT_RO),
   }),
   SORT_RO,
-  read({
+  readCommand({
     name: "llen",
     arity: 2,
     flags: ["fast"],
@@ -148,7 +133,7 @@ export const LIST_COMMANDS: readonly Command[] = [
     summary: "Counts the items of a list.",
     run: (space, args) => readList(space, at(args, 0)).size,
   }),
-  read({ name: "lrange", arity: 4, summary: "Returns a range of items.", run: range }),
-  read({ name: "lindex", arity: 3, summary: "Returns the item at a place.", run: itemAt }),
-  read({ name: "lpos", arity: -3, summary: "Tells where an item stands.", run: rankOf }),
+  readCommand({ name: "lrange", arity: 4, summary: "Returns a range of items.", run: range }),
+  readCommand({ name: "lindex", arity: 3, summary: "Returns the item at a place.", run: itemAt }),
+  readCommand({ name: "lpos", arity: -3, summary: "Tells where an item stands.", run: rankOf }),
 ];

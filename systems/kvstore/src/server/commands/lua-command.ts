@@ -8,6 +8,7 @@ import { latin1 } from "../../buffers.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
 import { ReplyError } from "../../reply.ts";
 import type { Args, CommandResult, ExecutionContext } from "../command.ts";
+import { asCommandResult } from "../command.ts";
 import type { CommandTraits } from "../command-flags.ts";
 import { toReply } from "../scripts/convert.ts";
 import type { Result } from "../scripts/program.ts";
@@ -40,7 +41,7 @@ export function luaCommand(
 ): SessionCommand {
   const plan: PlanCommand = (session, args, context) => {
     const prepared = prepare(session, args, context);
-    if (prepared instanceof ReplyError) return refused(prepared);
+    if (prepared instanceof ReplyError) return asCommandResult(prepared);
     const startedAt = performance.now();
     try {
       return outcomeOf(prepared, prepared.run(context.deadline - startedAt));
@@ -53,7 +54,7 @@ export function luaCommand(
   };
   const planLong: LongPlanCommand = async (session, args, context) => {
     const prepared = prepare(session, args, context);
-    if (prepared instanceof ReplyError) return refused(prepared);
+    if (prepared instanceof ReplyError) return asCommandResult(prepared);
     const { longScript, workLimits } = session.server;
     return outcomeOf(prepared, await longScript.run(jobOf(prepared), prepared.calls, workLimits.maxBytes));
   };
@@ -74,8 +75,6 @@ function outcomeOf({ calls }: PreparedScript, result: Result): CommandResult {
   const reply = result instanceof ReplyError ? result : toReply(result);
   return { reply, operations: calls.operations, afterCommit: calls.afterCommit };
 }
-
-const refused = (reply: ReplyError): CommandResult => ({ reply, operations: [] });
 
 const jobOf = ({ name, isFunction, source, keys, args }: PreparedScript): Job => ({
   source: latin1(source),

@@ -9,9 +9,9 @@ import { type Args, at } from "../command.ts";
 import { encoded } from "../encoded-reply.ts";
 import { compileGlob } from "../glob.ts";
 import { type ChannelKind, countOf, FEW_CHANNELS, isSubscribed } from "../session/channels.ts";
-import { type SessionCommand, sessionCommand } from "../session/command.ts";
+import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
-import { container, type Subcommands } from "./container.ts";
+import { containerCommand, type Subcommands } from "./container.ts";
 
 const total = (session: Session, kind: ChannelKind): number =>
   kind === "shard" ? session.subscriptions.shard.size : countOf(session);
@@ -33,9 +33,20 @@ function confirm<T>(session: Session, names: readonly T[], each: (name: T) => Re
   });
 }
 
-type Row = Pick<SessionCommand, "run" | "takesTurns">;
+/** Shard channels belong to slots, as keys do. */
+const subscriptionTraits = (kind: ChannelKind) =>
+  ({
+    kind: "session",
+    flags: ["pubsub", "allow-subscribed"],
+    ...(kind === "shard" && { channels: [1, -1, 1] as const }),
+  }) as const;
 
-const subscribe = (word: string, kind: ChannelKind): Row => ({
+const subscribeCommand = (word: string, kind: ChannelKind, summary: string): SessionCommand => ({
+  ...subscriptionTraits(kind),
+  name: word,
+  arity: -2,
+  channelArgs: kind === "pattern" ? "patterns" : "all",
+  summary,
   takesTurns: (_, names) => names.length > FEW_CHANNELS,
   run: (session, names) =>
     refuseOnReplica(session) ??
@@ -49,7 +60,11 @@ const subscribe = (word: string, kind: ChannelKind): Row => ({
 });
 
 /** Without names, unsubscribes from all. */
-const unsubscribe = (word: string, kind: ChannelKind): Row => ({
+const unsubscribeCommand = (word: string, kind: ChannelKind, summary: string): SessionCommand => ({
+  ...subscriptionTraits(kind),
+  name: word,
+  arity: -1,
+  summary,
   takesTurns: (session, names) => (names.length || session.subscriptions[kind].size) > FEW_CHANNELS,
   run: (session, given) => {
     const ids = given.length > 0 ? given.map(latin1) : [...session.subscriptions[kind]];
@@ -61,9 +76,15 @@ const unsubscribe = (word: string, kind: ChannelKind): Row => ({
   },
 });
 
-const publish =
-  (kind: "channel" | "shard") =>
-  (session: Session, args: Args): Reply => {
+const publishCommand = (word: string, kind: "channel" | "shard", summary: string): SessionCommand => ({
+  kind: "session",
+  name: word,
+  arity: 3,
+  flags: ["pubsub", "fast", "may-replicate", "allow-script", "deny-busy"],
+  channelArgs: "first",
+  ...(kind === "shard" && { channels: [1, 1, 1] }),
+  summary,
+  run: (session, args) => {
     const { backend, channels } = session.server;
     const [name, message] = [at(args, 0), at(args, 1)];
     if (isSubscribed(session)) session.holdPushes();
@@ -71,7 +92,8 @@ const publish =
     const shards = activeShards(backend);
     if (shards && !(reply instanceof ReplyError)) forward(shards, backend, kind, name, message);
     return reply;
-  };
+  },
+});
 
 type Handler = (session: Session, args: Args) => Reply;
 
@@ -99,69 +121,13 @@ const PUBSUB: Subcommands<Handler> = {
 };
 
 export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
-  sessionCommand({
-    name: "subscribe",
-    arity: -2,
-    flags: ["pubsub", "allow-subscribed"],
-    channelArgs: "all",
-    summary: "Listens to channels.",
-    ...subscribe("subscribe", "channel"),
-  }),
-  sessionCommand({
-    name: "psubscribe",
-    arity: -2,
-    flags: ["pubsub", "allow-subscribed"],
-    channelArgs: "patterns",
-    summary: "Listens to all channels that match.",
-    ...subscribe("psubscribe", "pattern"),
-  }),
-  sessionCommand({
-    name: "ssubscribe",
-    arity: -2,
-    flags: ["pubsub", "allow-subscribed"],
-    channelArgs: "all",
-    channels: [1, -1, 1],
-    summary: "Listens to shard channels.",
-    ...subscribe("ssubscribe", "shard"),
-  }),
-  sessionCommand({
-    name: "unsubscribe",
-    arity: -1,
-    flags: ["pubsub", "allow-subscribed"],
-    summary: "Stops listening to channels.",
-    ...unsubscribe("unsubscribe", "channel"),
-  }),
-  sessionCommand({
-    name: "punsubscribe",
-    arity: -1,
-    flags: ["pubsub", "allow-subscribed"],
-    summary: "Stops listening to patterns.",
-    ...unsubscribe("punsubscribe", "pattern"),
-  }),
-  sessionCommand({
-    name: "sunsubscribe",
-    arity: -1,
-    flags: ["pubsub", "allow-subscribed"],
-    channels: [1, -1, 1],
-    summary: "Stops listening to shard channels.",
-    ...unsubscribe("sunsubscribe", "shard"),
-  }),
-  sessionCommand({
-    name: "publish",
-    arity: 3,
-    flags: ["pubsub", "fast", "may-replicate", "allow-script", "deny-busy"],
-    channelArgs: "first",
-    summary: "Sends a message to a channel.",
-    run: publish("channel"),
-  }),
-  sessionCommand({
-    name: "spublish",
-    arity: 3,
-    flags: ["pubsub", "fast", "may-replicate", "allow-script", "deny-busy"],
-    channelArgs: "first",
-    channels: [1, 1, 1],
-    summary: "Sends a message to a shard channel.",
-    run: publish("shard"),
-  }),
-  sessionCommand({ name: "pubsub", arity: -2, summary: "Tells about channels.", ...container("pubsub", PUBSUB) }),
+  subscribeCommand("subscribe", "channel", "Listens to channels."),
+  subscribeCommand("psubscribe", "pattern", "Listens to all channels that match."),
+  subscribeCommand("ssubscribe", "shard", "Listens to shard channels."),
+  unsubscribeCommand("unsubscribe", "channel", "Stops listening to channels."),
+  unsubscribeCommand("punsubscribe", "pattern", "Stops listening to patterns."),
+  unsubscribeCommand("sunsubscribe", "shard", "Stops listening to shard channels."),
+  publishCommand("publish", "channel", "Sends a message to a channel."),
+  publishCommand("spublish", "shard", "Sends a message to a shard channel."),
+  containerCommand("pubsub", "Tells about channels.", PUBSUB),
 ];

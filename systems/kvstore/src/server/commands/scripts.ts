@@ -115,7 +115,7 @@ type Handler = (session: Session, args: Args, context: ExecutionContext) => Repl
 const load: Handler = ({ server: { scripts, metadata } }, args, context) => {
   const script = scripts.add(at(args, 1));
   if (script instanceof ReplyError) return script;
-  const changes = metadata.takeScripts ? changesToLoad(context.space.parts, script, scripts.recent) : [];
+  const changes = metadata.acceptsScripts ? changesToLoad(context.space.parts, script, scripts.recent) : [];
   return { reply: script.sha, operations: metadata.changeNow("scripts", changes, context) };
 };
 

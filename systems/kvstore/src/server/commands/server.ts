@@ -1,5 +1,6 @@
 /** Commands about the server, for clients that connect and for operators. */
 import type { LogStatus } from "@coracle/lease-log";
+import { messageOf } from "../../errors.ts";
 import { OK, type Reply, ReplyError, SimpleString, VerbatimString } from "../../reply.ts";
 import { writesBlocked } from "../backend.ts";
 import { type Args, keyword } from "../command.ts";
@@ -7,6 +8,7 @@ import { split } from "../info/replication.ts";
 import { infoText, lastSaveSeconds } from "../info.ts";
 import { type SessionCommand, sessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
+import { containerCommand } from "./container.ts";
 import { WAIT_COMMANDS } from "./wait.ts";
 
 /** In Redis' format: `["master", offset, replicas]` or `["slave", host, port, state, offset]`. */
@@ -42,13 +44,13 @@ async function failover({ server }: Session, args: Args): Promise<Reply> {
     await server.backend.log.switchover(to);
     return OK;
   } catch (error) {
-    return new ReplyError(`ERR no failover: ${error instanceof Error ? error.message : error}`);
+    return new ReplyError(`ERR no failover: ${messageOf(error)}`);
   }
 }
 
 const firstInSync = ({ inSync, id }: LogStatus): string | undefined => inSync.find((member) => member !== id);
 
-const STATUS_FIELDS = ({ server }: Session): Reply =>
+const statusJson = ({ server }: Session): Reply =>
   JSON.stringify({
     ...server.backend.log.status(),
     blocked: writesBlocked(server.backend),
@@ -124,6 +126,11 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
     arity: 1,
     flags: ["admin"],
     summary: "Tells the replication status as JSON.",
-    run: STATUS_FIELDS,
+    run: statusJson,
   }),
 ];
+
+/** The answer of a Redis without modules. Clients ask to find out what a server has. */
+export const MODULE_COMMAND = containerCommand("module", "Lists modules; there are none.", {
+  LIST: { arity: 2, flags: ["admin"], run: () => [] },
+});

@@ -14,7 +14,7 @@ import { randomOf, readerOf, scanOf } from "./members.ts";
 
 const read = readerOf("set");
 
-const combined = (
+const combineCommand = (
   name: string,
   summary: string,
   combine: (sets: ReturnType<typeof setsAt>) => Iterable<Buffer>,
@@ -72,9 +72,9 @@ export const SET_COMMANDS: readonly Command[] = [
     summary: "Returns all members.",
     run: (set) => new ReplySet(collectBounded(set.all(), ([name]) => name)),
   }),
-  combined("sinter", "Returns the members that all sets have.", intersection),
-  combined("sunion", "Returns the members of all sets.", union),
-  combined("sdiff", "Returns the members that only the first set has.", difference),
+  combineCommand("sinter", "Returns the members that all sets have.", intersection),
+  combineCommand("sunion", "Returns the members of all sets.", union),
+  combineCommand("sdiff", "Returns the members that only the first set has.", difference),
   {
     kind: "read",
     name: "sintercard",

@@ -7,7 +7,7 @@ import type { Args } from "../command.ts";
 import type { CommandActivity } from "../session/activity.ts";
 import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
-import { container, type Subcommands, withFewArguments } from "./container.ts";
+import { containerCommand, type Subcommands, withFewArguments } from "./container.ts";
 
 type Handler = (session: Session, args: Args) => Reply;
 
@@ -108,18 +108,6 @@ const LATENCY: Subcommands<Handler> = {
 };
 
 export const LATENCY_COMMANDS: readonly SessionCommand[] = [
-  {
-    kind: "session",
-    name: "slowlog",
-    arity: -2,
-    summary: "Shows the commands that took longest.",
-    ...container("slowlog", SLOWLOG),
-  },
-  {
-    kind: "session",
-    name: "latency",
-    arity: -2,
-    summary: "Shows how long commands take.",
-    ...container("latency", LATENCY),
-  },
+  containerCommand("slowlog", "Shows the commands that took longest.", SLOWLOG),
+  containerCommand("latency", "Shows how long commands take.", LATENCY),
 ];

@@ -5,8 +5,8 @@ import { readMembers } from "../../store/collections/members.ts";
 import { type RangeForm, type RangeKind, rangeOf, selectionOf } from "../../store/collections/ranges.ts";
 import { formatScore, scoreIn } from "../../store/collections/scores.ts";
 import { nameIn, readSortedSet, type ScoredMember, scoredIn } from "../../store/collections/sorted.ts";
-import { type Combination, combined, inOrder } from "../../store/collections/sorted-algebra.ts";
-import { scoreReply } from "../../store/collections/sorted-edits.ts";
+import { type Combination, combineSortedSets, inOrder } from "../../store/collections/sorted-algebra.ts";
+import { pairOf, scoreReply } from "../../store/collections/sorted-edits.ts";
 import { withoutRetaining } from "../../store/meter.ts";
 import { type Args, at, keysCounted, keyword, type ReadCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
@@ -14,8 +14,6 @@ import { edit } from "./edits.ts";
 import { randomOf, readerOf, scanOf } from "./members.ts";
 
 const read = readerOf("zset");
-
-const pairOf = ({ name, score }: ScoredMember) => [name, scoreReply(score)] as const;
 
 const shown = (members: Iterable<ScoredMember>, withScores: boolean): Reply =>
   withScores ? new ReplyPairs(collectBounded(members, pairOf)) : collectBounded(members, ({ name }) => name);
@@ -76,16 +74,15 @@ const combineCommand = (name: string, summary: string, combination: Combination)
   keysIn: keysCounted(),
   summary,
   run: (space, args) => {
-    const { members, withScores } = combined(space, args, { name, combination });
+    const { members, withScores } = combineSortedSets(space, args, { name, combination });
     return shown(inOrder(members), withScores);
   },
 });
 
-const STORING: readonly (readonly [string, number, string])[] = [
-  ["zunionstore", -4, "Stores the members of all sorted sets."],
-  ["zinterstore", -4, "Stores the members that all sorted sets have."],
-  ["zdiffstore", -4, "Stores the members that only the first sorted set has."],
-];
+const storeCommand = (name: string, summary: string) =>
+  edit({ name, arity: -4, flags: ["touch"], access: ["w", "r"], summary, keysIn: keysCounted(1) });
+
+const removeRange = (name: string, summary: string) => edit({ name, arity: 4, access: ["w"], frees: "now", summary });
 
 const pop = (name: string, summary: string) =>
   edit({
@@ -107,15 +104,9 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
   }),
   edit({ name: "zincrby", arity: 4, flags: ["fast"], summary: "Adds to a member's score." }),
   edit({ name: "zrem", arity: -3, flags: ["fast"], access: ["w"], frees: "now", summary: "Removes members." }),
-  edit({ name: "zremrangebyrank", arity: 4, access: ["w"], frees: "now", summary: "Removes members by their places." }),
-  edit({
-    name: "zremrangebyscore",
-    arity: 4,
-    access: ["w"],
-    frees: "now",
-    summary: "Removes members by their scores.",
-  }),
-  edit({ name: "zremrangebylex", arity: 4, access: ["w"], frees: "now", summary: "Removes members by their names." }),
+  removeRange("zremrangebyrank", "Removes members by their places."),
+  removeRange("zremrangebyscore", "Removes members by their scores."),
+  removeRange("zremrangebylex", "Removes members by their names."),
   pop("zpopmin", "Removes the members with the lowest scores and returns them."),
   pop("zpopmax", "Removes the members with the highest scores and returns them."),
   edit({
@@ -126,9 +117,9 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
     frees: "now",
     summary: "Removes members from the first sorted set that has some.",
   }),
-  ...STORING.map(([name, arity, summary]) =>
-    edit({ name, arity, flags: ["touch"], access: ["w", "r"], summary, keysIn: keysCounted(1) }),
-  ),
+  storeCommand("zunionstore", "Stores the members of all sorted sets."),
+  storeCommand("zinterstore", "Stores the members that all sorted sets have."),
+  storeCommand("zdiffstore", "Stores the members that only the first sorted set has."),
   edit({
     name: "zrangestore",
     arity: -5,
@@ -159,7 +150,7 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
     summary: "Counts the members that all sorted sets have.",
     run: (space, args) => {
       const form = { name: "zintercard", combination: "inter", isCounted: true } as const;
-      const { members, limit } = combined(space, args, form);
+      const { members, limit } = combineSortedSets(space, args, form);
       let common = 0;
       for (const _ of withoutRetaining(members)) if (++common === limit) break;
       return common;

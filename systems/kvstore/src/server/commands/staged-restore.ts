@@ -26,7 +26,7 @@ import { STAGED_RESTORE_VERSION } from "../../store/versions.ts";
 import { refuseDatabases, refuseIfMembersOutdated, refuseWrite } from "../access.ts";
 import { activeShards, isPrimary } from "../backend.ts";
 import { servedRanges } from "../cluster/layout.ts";
-import { type Args, at, hasArity, keyword } from "../command.ts";
+import { type Args, at, hasArity, KEY_TOO_LONG, keyword } from "../command.ts";
 import { selectedBy } from "../databases.ts";
 import type { SessionCommand } from "../session/command.ts";
 import type { ServerContext } from "../session/context.ts";
@@ -37,7 +37,6 @@ import { libraryToRestore } from "./functions.ts";
 
 const RETRY_MS = 250;
 const IN_MULTI = new ReplyError("ERR REPLACEMENT inside MULTI is not allowed");
-const KEY_TOO_LONG = new ReplyError(`ERR key is longer than ${MAX_KEY_BYTES} bytes`);
 
 const NOT_HELD = new ReplyError(
   "ERR this kvstore has shards, which must be restored together: use `kvstore restore` of its version. Nothing was changed",

@@ -1,6 +1,7 @@
 /** XPENDING and XINFO: information about streams and their groups. */
 import { NO_LIST, type Reply, ReplyError, ReplyMap } from "../../reply.ts";
 import { type Args, integer, keyword, refusal } from "../../store/collections/arguments.ts";
+import { upTo } from "../../store/collections/bounds.ts";
 import { type Group, GroupsReader } from "../../store/collections/streams/groups.ts";
 import { type Id, LAST_ID, textOfId } from "../../store/collections/streams/ids.ts";
 import { boundIn, noGroup, noGroupOf, wrongSubcommand } from "../../store/collections/streams/options.ts";
@@ -10,6 +11,7 @@ import { BLOCK, readStream, type StreamReader } from "../../store/collections/st
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../../store/meter.ts";
 import type { ReadCommand } from "../command.ts";
+import { readCommand } from "../command.ts";
 import { container, type Subcommands } from "./container.ts";
 
 function groupOf(space: ReadableKeyspace, key: Buffer | undefined, name: Buffer | undefined) {
@@ -85,16 +87,16 @@ const infoStream: Info = (space, [word, key, ...words]) => {
   const stream = readStream(space, key as Buffer);
   if (!stream) return new ReplyError("ERR no such key");
   const limit = fullLimit(word, words);
-  const { meta: facts, size } = stream;
+  const { meta, size } = stream;
   const groups = new GroupsReader(stream.parts);
   const common: [Reply, Reply][] = [
     ["length", size],
     // Derived from the size, as if entries were stored in nodes of this many, like in Redis. Here each entry is a row.
     ["radix-tree-keys", Math.ceil(size / BLOCK)],
     ["radix-tree-nodes", Math.ceil(size / BLOCK) + 1],
-    ["last-generated-id", textOfId(facts.lastId)],
-    ["max-deleted-entry-id", textOfId(facts.maxDeletedId)],
-    ["entries-added", facts.added],
+    ["last-generated-id", textOfId(meta.lastId)],
+    ["max-deleted-entry-id", textOfId(meta.maxDeletedId)],
+    ["entries-added", meta.added],
     ["recorded-first-entry-id", textOfId(stream.oldest)],
   ];
   if (limit === undefined) {
@@ -116,11 +118,8 @@ const infoStream: Info = (space, [word, key, ...words]) => {
 const first = (stream: StreamReader, isReverse: boolean) => [...stream.range({ limit: 1, isReverse })][0];
 
 function firstOf<T>(items: Iterable<T>, count: number): readonly T[] {
-  const found: T[] = [];
-  if (count === 0) return found;
-  chargeSteps(WALK_STEPS);
-  for (const item of items) if (found.push(item) === count) break;
-  return found;
+  if (count > 0) chargeSteps(WALK_STEPS);
+  return [...upTo(count, items)];
 }
 
 /** The description of a group or consumer costs much more than its row, to make and to encode. */
@@ -213,14 +212,7 @@ const INFO: Subcommands<Info> = {
 };
 
 export const STREAM_INFO_COMMANDS: readonly ReadCommand[] = [
-  {
-    kind: "read",
-    name: "xpending",
-    arity: -3,
-    keys: [1, 1, 1],
-    summary: "Tells which entries are not acknowledged.",
-    run: pending,
-  },
+  readCommand({ name: "xpending", arity: -3, summary: "Tells which entries are not acknowledged.", run: pending }),
   {
     kind: "read",
     name: "xinfo",

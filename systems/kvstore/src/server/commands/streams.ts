@@ -8,21 +8,16 @@ import { entryReply } from "../../store/collections/streams/replies.ts";
 import { readStream, type StreamReader } from "../../store/collections/streams/stream.ts";
 import type { Operation } from "../../store/entry.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { refusalOf } from "../../store/operations.ts";
+import { orReplyError } from "../../store/operations.ts";
 import { andThen, type MaybePromise, mapInTurns } from "../../turns.ts";
 import type { CommandResult, ReadCommand, WriteCommand } from "../command.ts";
+import { readCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { writeNow, writeOrOffload } from "../session/planned.ts";
 import { type BlockingRequest, blocking, isOfKind } from "./blocking.ts";
 import { container, type Subcommands } from "./container.ts";
 import { edit } from "./edits.ts";
 import { STREAM_INFO_COMMANDS } from "./stream-info.ts";
-
-const read = (row: Omit<ReadCommand, "kind" | "keys"> & { keys?: ReadCommand["keys"] }): ReadCommand => ({
-  keys: [1, 1, 1],
-  ...row,
-  kind: "read",
-});
 
 /** XRANGE key start end [COUNT n], and XREVRANGE with `isReverse`. */
 const range =
@@ -32,14 +27,7 @@ const range =
       ? [boundIn(second, false), boundIn(first, true)]
       : [boundIn(first, false), boundIn(second, true)];
     let limit = Number.POSITIVE_INFINITY;
-    readOptions(words, {
-      COUNT: [
-        1,
-        (word) => {
-          limit = Math.max(0, integer(word));
-        },
-      ],
-    });
+    readOptions(words, { COUNT: [1, (word) => (limit = Math.max(0, integer(word)))] });
     const stream = readStream(space, key as Buffer);
     if (!stream) return [];
     return limit === 0 ? NO_LIST : [...stream.range({ start, end, limit, isReverse })].map(entryReply);
@@ -87,17 +75,6 @@ function readWords(isGroup: boolean, words: Args): ReadWords {
 
 const unbalanced = (name: string, symbol: string): string =>
   `Unbalanced '${name}' list of streams: for each stream key an ID or '${symbol}' must be specified.`;
-
-/** Returns the error if `take` finds an invalid argument. */
-const orReplyError = <T>(take: () => T): T | ReplyError => {
-  try {
-    return take();
-  } catch (error) {
-    const reason = refusalOf(error);
-    if (reason) return reason;
-    throw error;
-  }
-};
 
 /** BLOCK takes milliseconds, where 0 means for ever. Without BLOCK the result is -1: do not wait. */
 const timeoutOf = ({ blockMs }: ReadWords): number => (blockMs === undefined ? -1 : Math.min(blockMs, 2 ** 31 - 1));
@@ -206,7 +183,7 @@ function readForGroup(
 }
 
 /** Joins the outcomes of the streams. An error is about the consumer or this member, so all of them have it. */
-function joined(keys: Args, outcomes: readonly CommandResult[]): CommandResult {
+function joinOutcomes(keys: Args, outcomes: readonly CommandResult[]): CommandResult {
   const found: [Reply, Reply][] = [];
   const operations: Operation[] = [];
   for (const [i, { reply, operations: logged }] of outcomes.entries()) {
@@ -231,7 +208,7 @@ const xreadgroup = blocking({
         checkGroups(words, context.space);
         const write = (one: Args) => writeNow(session, groupCommand, one, context);
         const outcomes = words.keys.map((_, i) => readForGroup(words, i, context.space, isWaiting, write));
-        return joined(words.keys, outcomes as CommandResult[]);
+        return joinOutcomes(words.keys, outcomes as CommandResult[]);
       };
       const takeLong: BlockingRequest["takeLong"] = async (session, context) => {
         const { space } = context;
@@ -249,7 +226,7 @@ const xreadgroup = blocking({
           longScript.check();
           return readForGroup(words, i, space, false, write);
         });
-        return joined(words.keys, outcomes);
+        return joinOutcomes(words.keys, outcomes);
       };
       const isNew = words.ids.every((id) => String(id) === ">");
       const timeoutMs = isNew ? timeoutOf(words) : -1;
@@ -267,7 +244,7 @@ const GROUP_ROWS: Subcommands<() => Reply> = {
 
 const GROUP_CONTAINER = container("xgroup", GROUP_ROWS);
 
-const GROUP_HELP = read({
+const GROUP_HELP = readCommand({
   name: "xgroup",
   arity: 2,
   summary: "",
@@ -279,6 +256,9 @@ const xgroup: WriteCommand = {
   subcommands: GROUP_CONTAINER.subcommands,
   asRead: ([word]) => (keyword(word) === "HELP" ? GROUP_HELP : undefined),
 };
+
+const pendingCommand = (name: string, arity: number, summary: string): WriteCommand =>
+  edit({ name, arity, flags: ["fast", "allow-oom"], access: ["w"], summary });
 
 export const STREAM_COMMANDS: readonly Command[] = [
   edit({ name: "xadd", arity: -5, flags: ["fast"], access: ["w"], summary: "Adds an entry to a stream." }),
@@ -292,31 +272,13 @@ export const STREAM_COMMANDS: readonly Command[] = [
   }),
   edit({ name: "xtrim", arity: -4, access: ["w"], frees: "now", summary: "Removes the oldest entries of a stream." }),
   edit({ name: "xsetid", arity: -3, flags: ["fast"], access: ["w"], summary: "Sets the last id of a stream." }),
-  edit({
-    name: "xack",
-    arity: -4,
-    flags: ["fast", "allow-oom"],
-    access: ["w"],
-    summary: "Acknowledges entries that a consumer got.",
-  }),
-  edit({
-    name: "xclaim",
-    arity: -6,
-    flags: ["fast", "allow-oom"],
-    access: ["w"],
-    summary: "Gives pending entries to another consumer.",
-  }),
-  edit({
-    name: "xautoclaim",
-    arity: -6,
-    flags: ["fast", "allow-oom"],
-    access: ["w"],
-    summary: "Gives entries that were pending for long to another consumer.",
-  }),
+  pendingCommand("xack", -4, "Acknowledges entries that a consumer got."),
+  pendingCommand("xclaim", -6, "Gives pending entries to another consumer."),
+  pendingCommand("xautoclaim", -6, "Gives entries that were pending for long to another consumer."),
   xgroup,
   xread,
   xreadgroup,
-  read({
+  readCommand({
     name: "xlen",
     arity: 2,
     flags: ["fast"],
@@ -324,7 +286,17 @@ export const STREAM_COMMANDS: readonly Command[] = [
     summary: "Counts the entries of a stream.",
     run: (space, [key]) => readStream(space, key as Buffer)?.size ?? 0,
   }),
-  read({ name: "xrange", arity: -4, summary: "Returns entries of a stream between two ids.", run: range(false) }),
-  read({ name: "xrevrange", arity: -4, summary: "Returns entries of a stream, the newest first.", run: range(true) }),
+  readCommand({
+    name: "xrange",
+    arity: -4,
+    summary: "Returns entries of a stream between two ids.",
+    run: range(false),
+  }),
+  readCommand({
+    name: "xrevrange",
+    arity: -4,
+    summary: "Returns entries of a stream, the newest first.",
+    run: range(true),
+  }),
   ...STREAM_INFO_COMMANDS,
 ];

@@ -17,9 +17,9 @@ import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn, transactionOf } from "../../store/operations.ts";
 import { isCollection, storedValue, valueIn } from "../../store/value.ts";
-import { type Args, at, hasWord, type ReadCommand, type WriteCommand } from "../command.ts";
+import { type Args, at, hasWord, type ReadCommand, readCommand, type WriteCommand, writeCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
-import { futureTime, TIME_OPTIONS } from "./expiry.ts";
+import { futureTime, TIME_OPTIONS, type TimeUnit } from "./expiry.ts";
 import { setOptions } from "./set-options.ts";
 
 export const valueAt = (space: ReadableKeyspace, key: Buffer): Buffer | null => {
@@ -67,15 +67,13 @@ function planGetEx(args: Args, now: number): Operation | ReplyError {
   );
 }
 
-const GET: ReadCommand = {
-  kind: "read",
+const GET = readCommand({
   name: "get",
   arity: 2,
   flags: ["fast"],
-  keys: [1, 1, 1],
   summary: "Returns the value of a key.",
   run: (space, args) => valueAt(space, at(args, 0)),
-};
+});
 
 /**
  * GETEX without options is a plain read. An invalid expiry is only reported if the key exists, so that case is a read
@@ -92,11 +90,18 @@ function getExAsRead(args: Args): ReadCommand | undefined {
 export const storedPairs = (args: Args): readonly Buffer[] =>
   args.map((arg, index) => (index % 2 === 1 ? storedValue(arg) : arg));
 
-const planPairs = (
-  name: "mset" | "msetnx",
-  operationName: "put" | "putAllIfAbsent",
-  args: Args,
-): Operation | ReplyError => (args.length % 2 === 0 ? operationOn(operationName, storedPairs(args)) : wrongArity(name));
+const msetCommand = (name: string, operationName: "put" | "putAllIfAbsent", summary: string): WriteCommand =>
+  writeCommand({
+    name,
+    arity: -3,
+    access: ["w"],
+    keys: [1, -1, 2],
+    summary,
+    plan: (args) => (args.length % 2 === 0 ? operationOn(operationName, storedPairs(args)) : wrongArity(name)),
+  });
+
+const incrementCommand = (name: string, arity: number, sign: bigint, summary: string): WriteCommand =>
+  writeCommand({ name, arity, flags: ["fast"], summary, plan: (args) => planIncrement(args, sign) });
 
 function planIncrement(args: Args, sign: bigint): Operation | ReplyError {
   const by = args[1] ? parseInteger(args[1]) : 1n;
@@ -124,16 +129,18 @@ function slice(space: ReadableKeyspace, args: Args): Reply {
   return value.subarray(Math.max(0, offset(start)), Math.max(0, offset(end)) + 1);
 }
 
-const planTimedSet =
-  (name: string, option: string) =>
-  (args: Args, now: number): Operation | ReplyError => {
-    const unit = TIME_OPTIONS[option];
-    const time = unit ? futureTime(at(args, 1), unit, now, name) : SYNTAX_ERROR;
-    return time instanceof ReplyError ? time : operation("put", at(args, 0), storedValue(at(args, 2), time));
-  };
+const setexCommand = (name: string, unit: TimeUnit, summary: string): WriteCommand =>
+  writeCommand({
+    name,
+    arity: 4,
+    access: ["w"],
+    summary,
+    plan: (args, now) => {
+      const time = futureTime(at(args, 1), unit, now, name);
+      return time instanceof ReplyError ? time : operation("put", at(args, 0), storedValue(at(args, 2), time));
+    },
+  });
 
-type WriteRow = Omit<WriteCommand, "kind" | "keys"> & { keys?: WriteCommand["keys"] };
-const write = (row: WriteRow): WriteCommand => ({ keys: [1, 1, 1], ...row, kind: "write" });
 const asCount = (reply: Reply): Reply => (reply === null ? 0 : reply === OK ? 1 : reply);
 
 export const STRING_COMMANDS: readonly Command[] = [
@@ -147,34 +154,25 @@ export const STRING_COMMANDS: readonly Command[] = [
     summary: "Returns the values of several keys.",
     run: valuesAt,
   },
-  {
-    kind: "read",
+  readCommand({
     name: "strlen",
     arity: 2,
     flags: ["fast"],
     access: ["none"],
-    keys: [1, 1, 1],
     summary: "Returns the length of a value.",
     run: (space, args) => valueAt(space, at(args, 0))?.length ?? 0,
-  },
-  ...["getrange", "substr"].map(
-    (name): Command => ({
-      kind: "read",
-      name,
-      arity: 4,
-      keys: [1, 1, 1],
-      summary: "Returns a part of a value.",
-      run: slice,
-    }),
+  }),
+  ...["getrange", "substr"].map((name) =>
+    readCommand({ name, arity: 4, summary: "Returns a part of a value.", run: slice }),
   ),
-  write({
+  writeCommand({
     name: "set",
     arity: -3,
     access: (args) => [hasWord(args.slice(2), "GET") ? "rw" : "w"],
     summary: "Sets a key, with conditions and an expiry if wanted.",
     plan: planSet,
   }),
-  write({
+  writeCommand({
     name: "setnx",
     arity: 3,
     flags: ["fast"],
@@ -183,28 +181,16 @@ export const STRING_COMMANDS: readonly Command[] = [
     plan: (args) => operation("putIf", at(args, 0), storedValue(at(args, 1)), "N"),
     answer: asCount,
   }),
-  write({
-    name: "setex",
-    arity: 4,
-    access: ["w"],
-    summary: "Sets a key that expires after seconds.",
-    plan: planTimedSet("setex", "EX"),
-  }),
-  write({
-    name: "psetex",
-    arity: 4,
-    access: ["w"],
-    summary: "Sets a key that expires after milliseconds.",
-    plan: planTimedSet("psetex", "PX"),
-  }),
-  write({
+  setexCommand("setex", TIME_OPTIONS.EX as TimeUnit, "Sets a key that expires after seconds."),
+  setexCommand("psetex", TIME_OPTIONS.PX as TimeUnit, "Sets a key that expires after milliseconds."),
+  writeCommand({
     name: "getset",
     arity: 3,
     flags: ["fast"],
     summary: "Sets a key and returns its old value.",
     plan: (args) => operation("putIf", at(args, 0), storedValue(at(args, 1)), "G"),
   }),
-  write({
+  writeCommand({
     name: "getdel",
     arity: 2,
     flags: ["fast"],
@@ -212,7 +198,7 @@ export const STRING_COMMANDS: readonly Command[] = [
     summary: "Removes a key and returns its value.",
     plan: (args) => operation("take", at(args, 0)),
   }),
-  write({
+  writeCommand({
     name: "getex",
     arity: -2,
     flags: ["fast"],
@@ -222,58 +208,20 @@ export const STRING_COMMANDS: readonly Command[] = [
     asRead: getExAsRead,
     answer: (reply) => (Array.isArray(reply) ? reply[0] : reply),
   }),
-  write({
-    name: "mset",
-    arity: -3,
-    access: ["w"],
-    keys: [1, -1, 2],
-    summary: "Sets several keys at once.",
-    plan: (args) => planPairs("mset", "put", args),
-  }),
-  write({
-    name: "msetnx",
-    arity: -3,
-    access: ["w"],
-    keys: [1, -1, 2],
-    summary: "Sets several keys at once, if none of them exists.",
-    plan: (args) => planPairs("msetnx", "putAllIfAbsent", args),
-  }),
-  write({
-    name: "incr",
-    arity: 2,
-    flags: ["fast"],
-    summary: "Adds one to a number.",
-    plan: (args) => planIncrement(args, 1n),
-  }),
-  write({
-    name: "decr",
-    arity: 2,
-    flags: ["fast"],
-    summary: "Takes one from a number.",
-    plan: (args) => planIncrement(args, -1n),
-  }),
-  write({
-    name: "incrby",
-    arity: 3,
-    flags: ["fast"],
-    summary: "Adds to a number.",
-    plan: (args) => planIncrement(args, 1n),
-  }),
-  write({
-    name: "decrby",
-    arity: 3,
-    flags: ["fast"],
-    summary: "Subtracts from a number.",
-    plan: (args) => planIncrement(args, -1n),
-  }),
-  write({
+  msetCommand("mset", "put", "Sets several keys at once."),
+  msetCommand("msetnx", "putAllIfAbsent", "Sets several keys at once, if none of them exists."),
+  incrementCommand("incr", 2, 1n, "Adds one to a number."),
+  incrementCommand("decr", 2, -1n, "Takes one from a number."),
+  incrementCommand("incrby", 3, 1n, "Adds to a number."),
+  incrementCommand("decrby", 3, -1n, "Subtracts from a number."),
+  writeCommand({
     name: "incrbyfloat",
     arity: 3,
     flags: ["fast"],
     summary: "Adds to a decimal number.",
     plan: (args) => operation("incrementFloat", at(args, 0), at(args, 1)),
   }),
-  write({
+  writeCommand({
     name: "append",
     arity: 3,
     flags: ["fast"],
@@ -281,5 +229,11 @@ export const STRING_COMMANDS: readonly Command[] = [
     summary: "Adds bytes to the end of a value.",
     plan: (args) => operation("append", at(args, 0), at(args, 1)),
   }),
-  write({ name: "setrange", arity: 4, access: ["w"], summary: "Overwrites a part of a value.", plan: planOverwrite }),
+  writeCommand({
+    name: "setrange",
+    arity: 4,
+    access: ["w"],
+    summary: "Overwrites a part of a value.",
+    plan: planOverwrite,
+  }),
 ];

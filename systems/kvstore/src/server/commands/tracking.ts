@@ -127,13 +127,13 @@ const redirection = ({ client: { tracking } }: Session): number => (tracking ? (
 
 function info(session: Session): Reply {
   const { tracking } = session.client;
-  const { opt, prefixes, isMarked, isNoLoop: isOwnLeftOut, isBroken } = tracking ?? {};
+  const { opt, prefixes, isMarked, isNoLoop, isBroken } = tracking ?? {};
   const flags = [
     tracking ? "on" : "off",
     prefixes && "bcast",
     opt && `opt${opt}`,
     isMarked && (opt === "in" ? "caching-yes" : "caching-no"),
-    isOwnLeftOut && "noloop",
+    isNoLoop && "noloop",
     isBroken && "broken_redirect",
   ];
   return new ReplyMap([

@@ -4,21 +4,21 @@
  */
 import { NO_LIST, OK, type Reply, ReplyError } from "../../reply.ts";
 import { DIGESTED_PER_STEP, digestAt } from "../../store/digest.ts";
-import { encodeOperation, type Operation } from "../../store/entry.ts";
+import { encodeOperation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES, type ReadableKeyspace } from "../../store/keyspace.ts";
 import { LONG, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { transactionOfEncoded } from "../../store/operations.ts";
 import { andThen, type MaybePromise, mapInTurns, nextTurn, Turn } from "../../turns.ts";
 import { refuseDatabases } from "../access.ts";
 import type { User } from "../acl/user.ts";
-import { type Args, fullNameOf, hasFlag } from "../command.ts";
+import { type Args, fullNameOf, hasFlag, replyToWrite } from "../command.ts";
 import { selectedBy } from "../databases.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
 import type { Command, SessionCommand } from "../session/command.ts";
 import { queryOf } from "../session/planned.ts";
 import { admitRead } from "../session/read-access.ts";
 import { answerLongReads } from "../session/reads.ts";
-import { type Session, stopMessages } from "../session/session.ts";
+import { isOperation, type Session, stopMessages } from "../session/session.ts";
 import type { QueuedCommand } from "../session/transaction.ts";
 import { checkStepsFor } from "../session/users.ts";
 import { PlannedTransaction } from "./planned-transactions.ts";
@@ -98,11 +98,11 @@ type Attempt = Reply | typeof PAUSED;
 async function exec(session: Session): Promise<Reply> {
   const { transaction } = session;
   if (!transaction.isOpen) return new ReplyError("ERR EXEC without MULTI");
-  const { isAborted: isSpoilt, queued, watched, user } = transaction;
+  const { isAborted, queued, watched, user } = transaction;
   transaction.close();
   transaction.isExecuting = true;
   try {
-    if (isSpoilt) return EXEC_ABORT;
+    if (isAborted) return EXEC_ABORT;
     for (;;) {
       const reply = refuseByRules(session, queued, user) ?? (await runQueued(session, queued, watched));
       if (reply !== PAUSED) return reply;
@@ -118,7 +118,7 @@ async function exec(session: Session): Promise<Reply> {
 
 const EXEC_ABORT = new ReplyError("EXECABORT Transaction discarded because of previous errors.");
 
-async function runQueued(session: Session, commands: readonly QueuedCommand[], watched: Watched): Promise<Attempt> {
+async function runQueued(session: Session, commands: readonly QueuedCommand[], watched: WatchedKeys): Promise<Attempt> {
   let { database } = session;
   const queued = commands.map(({ command, args }): QueuedInDatabase => {
     database = selectedBy(command, args) ?? database;
@@ -147,7 +147,7 @@ export const refusedExec = ({ message }: ReplyError): SessionCommand =>
     },
   });
 
-type Watched = Session["transaction"]["watched"];
+type WatchedKeys = Session["transaction"]["watched"];
 
 const isPlanned = (command: Command): boolean => command.kind === "session" && command.plan !== undefined;
 
@@ -193,7 +193,7 @@ function readHere(session: Session, queued: readonly QueuedInDatabase[]): Promis
 
 /** Stands for the reply to a command of the session that has not run yet. */
 const LATER = Symbol("later");
-type Unfinished = MaybePromise<Reply> | typeof LATER;
+type PendingReply = MaybePromise<Reply> | typeof LATER;
 
 function runInSession(session: Session, { command, args }: QueuedCommand, budget: ReplyBudget): MaybePromise<Reply> {
   const reply = andThen((command as SessionCommand).run(session, args), (given) => budget.fitted(given));
@@ -211,7 +211,7 @@ const isPublishing = ({ command }: QueuedCommand): boolean => command.name === "
 async function finish(
   session: Session,
   queued: readonly QueuedCommand[],
-  replies: Unfinished[],
+  replies: PendingReply[],
   budget: ReplyBudget,
   turn?: Turn,
 ): Promise<Reply> {
@@ -250,7 +250,7 @@ async function finish(
  * A command that is refused here, because of its arguments or a full disk, returns its error. The others still run, as
  * in Redis.
  */
-async function commit(session: Session, queued: readonly QueuedInDatabase[], watched: Watched): Promise<Attempt> {
+async function commit(session: Session, queued: readonly QueuedInDatabase[], watched: WatchedKeys): Promise<Attempt> {
   const isElsewhere = queued.some(({ command, database }) => database !== 0 && command.kind !== "session");
   const refusal =
     isElsewhere || watched.some(([, , database]) => database !== 0)
@@ -276,7 +276,7 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
   if (!Array.isArray(outcome)) return outcome;
   const results = outcome.values();
   const replies = planned.map((item, index) =>
-    isOperation(item) ? answer(queued[index], results.next().value ?? null) : item,
+    isOperation(item) ? replyToQueued(queued[index], results.next().value ?? null) : item,
   );
   return finish(session, queued, replies, new ReplyBudget(session, queued));
 }
@@ -285,19 +285,13 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
  * Commands that are not about the data, such as PUBLISH, run after the commit: nobody may receive a message before the
  * transaction's writes are safe.
  */
-function plan(session: Session, { command, args, database }: QueuedInDatabase, now: number): Planned {
+function plan(session: Session, { command, args, database }: QueuedInDatabase, now: number) {
   if (command.kind === "session") return LATER;
   return command.kind === "write" ? session.planWrite(command, args, now, database) : queryOf(command, args, database);
 }
 
-type Planned = Operation | ReplyError | typeof LATER;
-
-const isOperation = (item: Planned): item is Operation => typeof item === "object" && "code" in item;
-
-function answer(queued: QueuedCommand | undefined, reply: Reply): Reply {
-  if (queued?.command.kind !== "write" || reply instanceof ReplyError) return reply;
-  return queued.command.answer ? queued.command.answer(reply) : reply;
-}
+const replyToQueued = (queued: QueuedCommand | undefined, reply: Reply): Reply =>
+  queued?.command.kind === "write" ? replyToWrite(queued.command, reply) : reply;
 
 export const TRANSACTION_COMMANDS: readonly SessionCommand[] = [
   command({ name: "multi", arity: 1, flags: ["fast"], summary: "Begins a transaction.", run: multi }),

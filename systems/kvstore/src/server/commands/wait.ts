@@ -5,7 +5,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type Reply, ReplyError } from "../../reply.ts";
 import { count, integer, refusal } from "../../store/collections/arguments.ts";
-import { refusalOf } from "../../store/operations.ts";
+import { orReplyError } from "../../store/operations.ts";
+import { isPrimary } from "../backend.ts";
 import type { Args } from "../command.ts";
 import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
@@ -54,16 +55,12 @@ async function waitFor(session: Session, { replicas, timeoutMs }: WaitRequest): 
 }
 
 /** In a transaction or a script the command does not wait, and the writes beside it are not made yet. */
-function waiting({ read, answer, onReplica, ...row }: WaitRow): SessionCommand {
+function waitCommand({ read, answer, onReplica, ...row }: WaitRow): SessionCommand {
   const requestOf = ({ server }: Session, args: Args): WaitRequest | ReplyError => {
-    try {
-      const request = read(args);
-      return server.backend.log.status().role === "primary" ? request : new ReplyError(onReplica);
-    } catch (error) {
-      const reason = refusalOf(error);
-      if (reason) return reason;
-      throw error;
-    }
+    const request = orReplyError(() => read(args));
+    return request instanceof ReplyError || isPrimary(server.backend.log.status())
+      ? request
+      : new ReplyError(onReplica);
   };
   return {
     ...row,
@@ -83,7 +80,7 @@ function waiting({ read, answer, onReplica, ...row }: WaitRow): SessionCommand {
 }
 
 export const WAIT_COMMANDS: readonly SessionCommand[] = [
-  waiting({
+  waitCommand({
     name: "wait",
     arity: 3,
     summary: "Waits until replicas hold all writes so far.",
@@ -92,7 +89,7 @@ export const WAIT_COMMANDS: readonly SessionCommand[] = [
     onReplica:
       "ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to be writable (which is not the default) writes to replicas are just local and are not propagated.",
   }),
-  waiting({
+  waitCommand({
     name: "waitaof",
     arity: 4,
     summary: "Waits until all writes so far are on the disks of the primary and of replicas.",

@@ -55,13 +55,13 @@ export class Evictor {
   readonly #options: EvictorOptions;
   readonly #store: Backend["store"];
   readonly #sampler: KeySampler;
-  readonly #tallies: readonly [keys: SizeCounter, parts: SizeCounter];
+  readonly #sizeCounters: readonly [keys: SizeCounter, parts: SizeCounter];
   #maxBytes = 0;
   #victims: VictimPool | undefined;
   #timer: NodeJS.Timeout | undefined;
   /** Above this, writers wait. It is the bound, unless the data is on its way down from far above. */
   #ceilingBytes = Number.POSITIVE_INFINITY;
-  #roundsAlone = 0;
+  #batchesAlone = 0;
   /** Whether the last batch found nothing to evict. */
   #isStuck = false;
   /** The store's version for which `isFull` was last decided, and the answer. */
@@ -77,8 +77,8 @@ export class Evictor {
     this.#store = store;
     this.accesses = new AccessTracker(options.maxAccessBytes);
     this.#sampler = new KeySampler(space);
-    this.#tallies = [new SizeCounter(keys), new SizeCounter(space.parts)];
-    [keys.sizeCounter, space.parts.sizeCounter] = this.#tallies;
+    this.#sizeCounters = [new SizeCounter(keys), new SizeCounter(space.parts)];
+    [keys.sizeCounter, space.parts.sizeCounter] = this.#sizeCounters;
     this.configure(settings);
     this.#check();
   }
@@ -107,7 +107,7 @@ export class Evictor {
 
   /** With the keys that come from another shard, or have gone to one. */
   get #storedBytes(): number {
-    return this.#tallies[0].bytes + this.#tallies[1].bytes;
+    return this.#sizeCounters[0].bytes + this.#sizeCounters[1].bytes;
   }
 
   /** Whether the data would be above the bound for good if the keys that are coming in were this shard's. */
@@ -116,7 +116,7 @@ export class Evictor {
   }
 
   get isCounting(): boolean {
-    return !this.#tallies.every(({ isComplete }) => isComplete);
+    return !this.#sizeCounters.every(({ isComplete }) => isComplete);
   }
 
   get isOverLimit(): boolean {
@@ -182,7 +182,7 @@ export class Evictor {
       this.#removals = 0;
       // The proposal that has led to this batch is answered after this one.
       if (isDone && freedBytes < excessBytes && (!this.#isStuck || this.#store.nextReap() === 0))
-        queueMicrotask(() => this.#requestRound());
+        queueMicrotask(() => this.#requestBatch());
     };
     const sizeBytes = operations.reduce((sum, one) => sum + operationSize(one), 0);
     return {
@@ -221,9 +221,9 @@ export class Evictor {
 
   /** `levelBytes` is what will be left after this batch's removals. */
   #holdsWriters(levelBytes: number): boolean {
-    if (!this.#isStuck && levelBytes > this.#ceilingBytes && this.#roundsAlone++ < MAX_BATCHES_ALONE) return true;
+    if (!this.#isStuck && levelBytes > this.#ceilingBytes && this.#batchesAlone++ < MAX_BATCHES_ALONE) return true;
     this.#ceilingBytes = Math.max(this.#maxBytes, levelBytes - PROGRESS_BYTES);
-    this.#roundsAlone = 0;
+    this.#batchesAlone = 0;
     return false;
   }
 
@@ -232,15 +232,15 @@ export class Evictor {
     if (!store.isRestoring) {
       this.#sampler.expect(Math.max(store.written.size, this.accesses.size));
       this.#sampler.survey(COUNT_ROWS);
-      for (const sizeCounter of this.#tallies) sizeCounter.advance(COUNT_ROWS);
-      this.#requestRound();
+      for (const sizeCounter of this.#sizeCounters) sizeCounter.advance(COUNT_ROWS);
+      this.#requestBatch();
     }
     const hasMore = !store.isRestoring && (this.isCounting || this.#sampler.isSurveying);
     this.#timer = setTimeout(() => this.#check(), hasMore ? 0 : CHECK_MS).unref();
   }
 
   /** If there is something to do: an empty proposal leads to a batch, which `takePriorityWrite` then fills. */
-  #requestRound(): void {
+  #requestBatch(): void {
     const { backend, proposer, isPaused } = this.#options;
     if (!this.isOverLimit || this.#hasRequestedBatch || isPaused() || refuseWrite(backend, "now")) return;
     if (this.isFull && !this.#hasGarbage) return;

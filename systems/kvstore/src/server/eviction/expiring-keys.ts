@@ -13,22 +13,22 @@ import type { Store } from "../../store/store.ts";
 import { expiryIn, firstExpiryIn, MAX_TIME_MS } from "../../store/value.ts";
 import type { FoundKey } from "./sampler.ts";
 
-type Found = FoundKey & ExpiringKey;
+type ExpiringCandidate = FoundKey & ExpiringKey;
 
 /** The most rows that one search passes in a table. */
 const MAX_PASSED = 2048;
 
 export class ExpiringKeys {
   readonly #ownership: Store["ownership"];
-  readonly #mayGo: (found: FoundKey) => boolean;
+  readonly #isEvictable: (found: FoundKey) => boolean;
   readonly #cursors = new Map<LayeredRows, ExpiringKey>();
   /** The slot ownership for which the cursors hold. */
   #record: Store["ownership"]["record"];
   #isEmpty = false;
 
-  constructor(ownership: Store["ownership"], mayGo: (found: FoundKey) => boolean) {
+  constructor(ownership: Store["ownership"], isEvictable: (found: FoundKey) => boolean) {
     this.#ownership = ownership;
-    this.#mayGo = mayGo;
+    this.#isEvictable = isEvictable;
   }
 
   /** Whether all rows were passed, and none may go. */
@@ -62,15 +62,18 @@ export class ExpiringKeys {
     return found.sort((a, b) => a.expiresAt - b.expiresAt);
   }
 
-  #slice(table: LayeredRows, limit: number): { readonly found: readonly Found[]; readonly isLast: boolean } {
+  #slice(
+    table: LayeredRows,
+    limit: number,
+  ): { readonly found: readonly ExpiringCandidate[]; readonly isLast: boolean } {
     const { areas: physicalDbs } = readDirectory(this.#ownership.space.parts) ?? FIRST_DIRECTORY;
     const isMain = table === this.#ownership.keys;
-    const found: Found[] = [];
+    const found: ExpiringCandidate[] = [];
     let read = 0;
     for (const { key, expiresAt } of table.byExpiry(MAX_TIME_MS, this.#cursors.get(table))) {
       const database = physicalDbs.indexOf(isMain ? MAIN_DB : (physicalDbOf(key) as number));
       const row = { database, key: isMain ? key : keyIn(key), expiresAt };
-      if (database >= 0 && this.#mayGo(row)) found.push(row);
+      if (database >= 0 && this.#isEvictable(row)) found.push(row);
       else if (found.length === 0) this.#cursors.set(table, { key: Buffer.from(key), expiresAt });
       if (found.length === limit || ++read - found.length === MAX_PASSED) return { found, isLast: false };
     }

@@ -11,6 +11,7 @@ import { firstIndex } from "../../store/collections/runs.ts";
 import { DATABASES } from "../../store/databases/directory.ts";
 import { REMOVED } from "../../store/layer.ts";
 import type { LayeredKeyspace } from "../../store/layered-keyspace.ts";
+import { randomBelow } from "../cursors.ts";
 
 /** The database as one character, then the key. These sort as the keys of one database after the other do. */
 export type Position = string;
@@ -46,8 +47,6 @@ const DRAW_ROWS = 32;
 const WANTED_SEGMENTS = 1024;
 const MAX_SEGMENTS = 4 * WANTED_SEGMENTS;
 const MIN_SEGMENT_ROWS = 2 * DRAW_ROWS;
-
-const randomBelow = (count: number): number => Math.floor(Math.random() * count);
 
 export class KeySampler {
   readonly #space: Pick<LayeredKeyspace, "rowsOf" | "hasDatabases">;

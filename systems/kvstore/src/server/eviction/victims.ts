@@ -56,8 +56,8 @@ export class VictimPool {
     this.#sampler = sampler;
     this.#policy = policy;
     this.#samples = samples;
-    const mayGo = (found: FoundKey): boolean => this.#rankOf(found) !== undefined;
-    this.expiring = policy.isVolatile ? new ExpiringKeys(store.ownership, mayGo) : undefined;
+    const isEvictable = (found: FoundKey): boolean => this.#rankOf(found) !== undefined;
+    this.expiring = policy.isVolatile ? new ExpiringKeys(store.ownership, isEvictable) : undefined;
     accesses.order = policy.order === "lfu" ? "lfu" : "lru";
   }
 
@@ -97,7 +97,7 @@ export class VictimPool {
     const { now } = this.#store.reader();
     for (let last = this.#pool.at(-1); last; last = this.#pool.at(-1)) {
       const { database, key } = keyAt(last[0]);
-      const stored = this.#outlineOf({ database, key });
+      const stored = this.#headerOf({ database, key });
       const rank = stored && !isExpired(stored, now) ? this.#rankOf({ database, key }, stored) : undefined;
       if (rank !== undefined && (rank <= last[1] || this.#policy.order === "random"))
         return { database, key, stored: stored as Buffer };
@@ -110,7 +110,7 @@ export class VictimPool {
   #rankOf({ database, key }: FoundKey, known?: Buffer): number | undefined {
     const { isVolatile, order } = this.#policy;
     if (!this.#store.ownership.isOpen(key)) return undefined;
-    const stored = isVolatile ? (known ?? this.#outlineOf({ database, key })) : undefined;
+    const stored = isVolatile ? (known ?? this.#headerOf({ database, key })) : undefined;
     const expiresAt = stored && expiryIn(stored);
     if (isVolatile && (!stored || expiresAt === undefined || isExpired(stored, this.#store.reader().now)))
       return undefined;
@@ -118,7 +118,7 @@ export class VictimPool {
     return order === "random" ? Math.random() : this.#accesses.rankOf(idOf(this.#store.ownership.space, database, key));
   }
 
-  #outlineOf({ database, key }: FoundKey): Buffer | undefined {
+  #headerOf({ database, key }: FoundKey): Buffer | undefined {
     return unlessDamaged(() => this.#store.ownership.space.rowsOf(database).getHeader(key));
   }
 

@@ -1,8 +1,9 @@
 /** INFO's section about keys. */
 import { DATABASES } from "../../store/databases/directory.ts";
-import type { ReadableDatabase, ReadableKeyspace, Row } from "../../store/keyspace.ts";
+import type { RangeQuery, ReadableDatabase, ReadableKeyspace, Row } from "../../store/keyspace.ts";
 import type { Store } from "../../store/store.ts";
 import { expiryIn } from "../../store/value.ts";
+import { randomPositionBetween } from "../cursors.ts";
 import type { ServerContext } from "../session/context.ts";
 import type { Fields } from "./fields.ts";
 
@@ -34,25 +35,16 @@ function averageTtl(store: Pick<Store, "expiries">, space: ReadableDatabase, exp
 
 /** The expiries of keys after random positions between the first and the last key. */
 function sampleOf(space: ReadableKeyspace): number[] {
-  const [first, last] = [one(space, {}), one(space, { isReverse: true })];
+  const [first, last] = [firstRow(space, {}), firstRow(space, { isReverse: true })];
   if (!first || !last) return [];
-  let same = 0;
-  while (same < first.key.length && first.key[same] === last.key[same]) same++;
-  const [low, high] = [first.key[same] ?? 0, last.key[same] ?? 0];
-  const random = (below: number): number => Math.floor(Math.random() * below);
-  const indexes = Array.from({ length: SAMPLES }, () =>
-    Buffer.concat([last.key.subarray(0, same), Buffer.of(low + random(high - low + 1), random(256), random(256))]),
-  );
-  return indexes.flatMap((start) => {
-    const row = one(space, { start });
+  const starts = Array.from({ length: SAMPLES }, () => randomPositionBetween(first.key, last.key));
+  return starts.flatMap((start) => {
+    const row = firstRow(space, { start });
     return (row && expiryIn(row.stored)) ?? [];
   });
 }
 
-function one(
-  space: ReadableKeyspace,
-  query: { readonly start?: Buffer; readonly isReverse?: boolean },
-): Row | undefined {
+function firstRow(space: ReadableKeyspace, query: RangeQuery): Row | undefined {
   for (const row of space.range({ ...query, limit: 1 })) return row;
   return undefined;
 }

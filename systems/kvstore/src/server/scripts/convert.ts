@@ -76,7 +76,7 @@ const MAX_ITEMS_BEHIND = 1000;
  */
 export function toReply(value: Value): Reply {
   const budget = { items: MAX_ITEMS };
-  const reply = converted(value, 0, budget);
+  const reply = convertValue(value, 0, budget);
   return budget.items < 0 ? TOO_LARGE_A_REPLY : reply;
 }
 
@@ -84,7 +84,7 @@ interface ItemBudget {
   items: number;
 }
 
-function converted(value: Value, depth: number, budget: ItemBudget): Reply {
+function convertValue(value: Value, depth: number, budget: ItemBudget): Reply {
   budget.items -= typeof value === "string" ? 1 + value.length / ITEM_BYTES : 1;
   if (budget.items < 0) return null;
   if (typeof value === "string") return fromLatin1(value);
@@ -98,7 +98,7 @@ function converted(value: Value, depth: number, budget: ItemBudget): Reply {
   }
   return (
     specialReply(value, depth, budget) ??
-    value.items.slice(0, firstNil(value.items)).map((item) => converted(item, depth + 1, budget))
+    value.items.slice(0, firstNil(value.items)).map((item) => convertValue(item, depth + 1, budget))
   );
 }
 
@@ -113,7 +113,7 @@ function specialReply(table: LuaTable, depth: number, budget: ItemBudget): Reply
   if (error !== undefined) return new ReplyError(fromLatin1(toText(error) ?? "").toString());
   if (status !== undefined) return new SimpleString((toText(status) ?? "").replace(/[\r\n]/g, " "));
   if (typeof double === "number") return new ReplyDouble(toText(double) ?? "");
-  const inner = (item: Value): Reply => converted(item, depth + 1, budget);
+  const inner = (item: Value): Reply => convertValue(item, depth + 1, budget);
   if (map instanceof LuaTable) return new ReplyMap(entriesOf(map).map(([key, item]) => [inner(key), inner(item)]));
   return set instanceof LuaTable ? new ReplySet(entriesOf(set).map(([key]) => inner(key))) : undefined;
 }

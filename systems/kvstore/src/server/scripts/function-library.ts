@@ -13,7 +13,7 @@ import { LuaError, type LuaFunction, type Value } from "../../lua/values.ts";
 import { redisWords } from "../../resp/inline.ts";
 import { refusal } from "../../store/collections/arguments.ts";
 import { MAX_METADATA_NAME_BYTES } from "../../store/metadata.ts";
-import { LOG_LEVELS, REDIS_VERSIONS, refused } from "./library.ts";
+import { LOG_LEVELS, REDIS_VERSIONS, redisError } from "./library.ts";
 import { Program, type Result, type RunContext, textsOf } from "./program.ts";
 import { FLAGS } from "./shebang.ts";
 
@@ -63,7 +63,7 @@ export class FunctionLibrary {
     const globals = globalsFor(machine, { redis, server: redis });
     // While the code is loading, it can only use the functions that register functions.
     const scope = new LuaTable();
-    scope.metatable = LuaTable.from({ __index: this.#loading(globals.metatable) });
+    scope.metatable = LuaTable.from({ __index: this.#globalsWhileLoading(globals.metatable) });
     scope.isReadonly = true;
     const main = this.#compile(source, scope);
     machine.start(LOAD_MS);
@@ -87,7 +87,7 @@ export class FunctionLibrary {
   }
 
   /** The globals while the code is loading. `metatable` refuses unknown names. */
-  #loading(metatable: LuaTable | undefined): LuaTable {
+  #globalsWhileLoading(metatable: LuaTable | undefined): LuaTable {
     const { machine } = this.#program;
     const library = { register_function: (args: Arguments) => this.#register(args), log: () => [] };
     const redis = tableOf(machine, library, { ...LOG_LEVELS, ...REDIS_VERSIONS });
@@ -101,10 +101,15 @@ export class FunctionLibrary {
 
   #register({ machine, values }: Arguments): readonly Value[] {
     // The code may have kept the table `redis` of the time when it was loaded.
-    if (this.#isLoaded) throw refused(machine, ONLY_LOADING);
-    const found = values.length === 1 ? named(values[0]) : values.length === 2 ? positional(values) : WRONG_COUNT;
+    if (this.#isLoaded) throw redisError(machine, ONLY_LOADING);
+    const found =
+      values.length === 1
+        ? fromNamedArguments(values[0])
+        : values.length === 2
+          ? fromPositionalArguments(values)
+          : WRONG_COUNT;
     const problem = typeof found === "string" ? found : this.#problemOf(found.name);
-    if (problem !== undefined) throw refused(machine, problem);
+    if (problem !== undefined) throw redisError(machine, problem);
     const registered = found as LibraryFunction;
     this.functions.set(registered.name, registered);
     return [];
@@ -148,14 +153,14 @@ function nameIn(text: string): string {
 const WRONG_COUNT = "wrong number of arguments to redis.register_function";
 const ONLY_LOADING = "redis.register_function can only be called on FUNCTION LOAD command";
 
-function positional([name, callback]: readonly Value[]): LibraryFunction | string {
+function fromPositionalArguments([name, callback]: readonly Value[]): LibraryFunction | string {
   if (typeof name !== "string") return "first argument to redis.register_function must be a string";
   if (typeof callback !== "function") return "second argument to redis.register_function must be a function";
   return { name, callback, description: undefined, flags: [] };
 }
 
 /** Reads `{function_name=, callback=, flags={}, description=}`. Returns a text if the table is invalid. */
-function named(table: Value): LibraryFunction | string {
+function fromNamedArguments(table: Value): LibraryFunction | string {
   if (!(table instanceof LuaTable))
     return "calling redis.register_function with a single argument is only applicable to Lua table (representing named arguments).";
   let [name, description]: (string | undefined)[] = [];

@@ -53,7 +53,7 @@ export class Libraries {
   #compiled = new Map<string, FunctionLibrary>();
   /** The nodes of the libraries that were compiled since only those in the data were kept. */
   #addedNodes = 0;
-  #mark: Buffer | undefined;
+  #version: Buffer | undefined;
   #current = NONE;
 
   constructor(logger: Pick<Logger, "warn">) {
@@ -74,11 +74,11 @@ export class Libraries {
   }
 
   at(parts: ReadablePartsTable): LibrarySet {
-    const mark = versionOf(parts, "libraries");
-    if (mark === undefined) return NONE;
-    if (this.#mark?.equals(mark)) return this.#current;
+    const version = versionOf(parts, "libraries");
+    if (version === undefined) return NONE;
+    if (this.#version?.equals(version)) return this.#current;
     const libraries = [...readAllMetadata(parts, "libraries")].flatMap(([name, code]) => this.#open(name, code));
-    this.#mark = Buffer.from(mark);
+    this.#version = Buffer.from(version);
     this.#current = new LibrarySet(libraries);
     this.#keepOnly(libraries);
     return this.#current;

@@ -62,25 +62,26 @@ export function redisLibrary(machine: Machine, host: () => ScriptHost): LuaTable
     ],
     status_reply: ({ values }) => [isText(values) ? LuaTable.from({ ok: values[0] }) : errorTable(WRONG_TEXT)],
     sha1hex: (args) => {
-      if (args.values.length !== 1) throw refused(machine, "wrong number of arguments");
+      if (args.values.length !== 1) throw redisError(machine, "wrong number of arguments");
       return [hash("sha1", Buffer.from(args.text(1), "latin1"))];
     },
     setresp: (args) => {
-      if (args.values.length !== 1) throw refused(machine, "redis.setresp() requires one argument.");
+      if (args.values.length !== 1) throw redisError(machine, "redis.setresp() requires one argument.");
       const wanted = args.integer(1);
-      if (wanted !== 2 && wanted !== 3) throw refused(machine, "RESP version must be 2 or 3.");
+      if (wanted !== 2 && wanted !== 3) throw redisError(machine, "RESP version must be 2 or 3.");
       host().respVersion = wanted;
       return [];
     },
     acl_check_cmd: (args) => {
       const isAllowed = host().mayCall(wordsIn(args));
-      if (isAllowed === undefined) throw refused(machine, "Invalid command passed to redis.acl_check_cmd()");
+      if (isAllowed === undefined) throw redisError(machine, "Invalid command passed to redis.acl_check_cmd()");
       return [isAllowed];
     },
     log: ({ values: [level, ...texts] }) => {
-      if (texts.length === 0) throw refused(machine, "redis.log() requires two arguments or more.");
-      if (typeof level !== "number") throw refused(machine, "First argument must be a number (log level).");
-      if (level < LOG_LEVELS.LOG_DEBUG || level > LOG_LEVELS.LOG_WARNING) throw refused(machine, "Invalid log level.");
+      if (texts.length === 0) throw redisError(machine, "redis.log() requires two arguments or more.");
+      if (typeof level !== "number") throw redisError(machine, "First argument must be a number (log level).");
+      if (level < LOG_LEVELS.LOG_DEBUG || level > LOG_LEVELS.LOG_WARNING)
+        throw redisError(machine, "Invalid log level.");
       host().log(level, texts.map((text) => toText(text) ?? "").join(" "));
       return [];
     },
@@ -95,18 +96,18 @@ export function redisLibrary(machine: Machine, host: () => ScriptHost): LuaTable
 }
 
 function wordsIn({ machine, values }: Arguments): readonly string[] {
-  if (values.length === 0) throw refused(machine, "Please specify at least one argument for this redis lib call");
+  if (values.length === 0) throw redisError(machine, "Please specify at least one argument for this redis lib call");
   return values.map((value) => {
     // Convert numbers with all digits; Lua's own conversion has only 14.
     const text = typeof value === "number" && !Number.isNaN(value) ? formatScore(value) : toText(value);
-    if (text === undefined) throw refused(machine, "Lua redis lib command arguments must be strings or integers");
+    if (text === undefined) throw redisError(machine, "Lua redis lib command arguments must be strings or integers");
     return text;
   });
 }
 
 const errorTable = (reason: string): LuaTable => LuaTable.from({ err: `ERR ${reason}` });
 
-export const refused = (machine: Machine, reason: string): LuaError =>
+export const redisError = (machine: Machine, reason: string): LuaError =>
   new LuaError(errorTable(reason), machine.location);
 
 const WRONG_TEXT = "wrong number or type of arguments";

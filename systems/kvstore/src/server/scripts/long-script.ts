@@ -47,13 +47,13 @@ const KILLED = new KvStoreError("ended", "ERR Script killed by user with SCRIPT 
 const IDLE = new ReplyError("NOTBUSY No scripts in execution right now.");
 
 export class LongScript {
-  readonly #tuning: Pick<RuntimeConfig, "busyMs">;
+  readonly #config: Pick<RuntimeConfig, "busyMs">;
   readonly #refuseWaiting: (reason: KvStoreError) => void;
   #running: RunningScript | undefined;
 
   /** `refuseWaiting` is called when the script has run for so long that others no longer wait for it. */
   constructor(config: Pick<RuntimeConfig, "busyMs">, refuseWaiting: (reason: KvStoreError) => void) {
-    this.#tuning = config;
+    this.#config = config;
     this.#refuseWaiting = refuseWaiting;
   }
 
@@ -63,9 +63,9 @@ export class LongScript {
 
   /** The answer to commands that would have to wait. Undefined if there is no script, or it has not run for long. */
   get refusal(): ReplyError | undefined {
-    const present = this.#running;
-    const isBusy = present && (present.isOverdue || performance.now() - present.startedAt >= this.#busyMs);
-    return isBusy ? busyWith(present) : undefined;
+    const running = this.#running;
+    const isBusy = running && (running.isOverdue || performance.now() - running.startedAt >= this.#busyMs);
+    return isBusy ? busyWith(running) : undefined;
   }
 
   /** How long a script may run on this thread. */
@@ -75,8 +75,8 @@ export class LongScript {
 
   /** The call, and how long it has run. */
   get current(): (ScriptCall & { readonly durationMs: number }) | undefined {
-    const present = this.#running;
-    return present && { ...present, durationMs: Math.round(performance.now() - present.startedAt) };
+    const running = this.#running;
+    return running && { ...running, durationMs: Math.round(performance.now() - running.startedAt) };
   }
 
   /** Call this when the script has used up its time on this thread. `run` and `end` must follow. */
@@ -90,11 +90,11 @@ export class LongScript {
   /** Runs the program to its end. Rejects if it was ended before. `commandBytes` is what a command may use. */
   async run(job: Job, calls: ThreadHost, commandBytes: number): Promise<Result> {
     this.check();
-    const present = this.#running as RunningScript;
-    present.thread = startThread(job, calls, commandBytes);
+    const running = this.#running as RunningScript;
+    running.thread = startThread(job, calls, commandBytes);
     const deadline = setTimeout(() => this.stop(killedError(`it took ${MAX_MINUTES} minutes`)), MAX_MINUTES * 60_000);
     try {
-      return await present.thread.result;
+      return await running.thread.result;
     } finally {
       clearTimeout(deadline);
     }
@@ -131,7 +131,7 @@ export class LongScript {
   }
 
   get #busyMs(): number {
-    return this.#tuning.busyMs || Number.POSITIVE_INFINITY;
+    return this.#config.busyMs || Number.POSITIVE_INFINITY;
   }
 
   #stopWaiting(): void {

@@ -34,7 +34,7 @@ const OTHERS = "OTHERS";
 export class CommandStats {
   readonly slowLog = new SlowLog();
   readonly latencyMonitor = new LatencyMonitor();
-  readonly #tuning: RuntimeConfig;
+  readonly #config: RuntimeConfig;
   readonly #ofCommand = new Map<Command, CommandActivity>();
   /** By full name, such as `config|get`. */
   #byName = new Map<string, CommandActivity>();
@@ -42,7 +42,7 @@ export class CommandStats {
   #errorCount = 0;
 
   constructor(config: RuntimeConfig) {
-    this.#tuning = config;
+    this.#config = config;
   }
 
   get commands(): ReadonlyMap<string, CommandActivity> {
@@ -89,8 +89,8 @@ export class CommandStats {
 
   #record(session: Session, kind: Call["kind"], calls: readonly Call[], replies: readonly Reply[], ms: number): void {
     const eachMs = kind === "read" ? ms / replies.length : ms;
-    const isSlow = this.#tuning.slowerThanMicros >= 0 && eachMs * 1000 >= this.#tuning.slowerThanMicros;
-    const isSpike = this.#tuning.spikeMs > 0 && eachMs >= this.#tuning.spikeMs;
+    const isSlow = this.#config.slowerThanMicros >= 0 && eachMs * 1000 >= this.#config.slowerThanMicros;
+    const isSpike = this.#config.spikeMs > 0 && eachMs >= this.#config.spikeMs;
     for (let i = 0; i < replies.length; ) {
       const call = calls[i] as Call;
       const first = i;
@@ -115,14 +115,14 @@ export class CommandStats {
     commandStats.calls += times;
     commandStats.failed += failed;
     commandStats.micros += times * eachMs * 1000;
-    if (!this.#tuning.measuresLatency) return;
+    if (!this.#config.measuresLatency) return;
     commandStats.latency ??= new Histogram();
     commandStats.latency.add(eachMs * 1_000_000, times);
   }
 
   #addSlow(session: Session, call: Call, ms: number): void {
     if (call.kind === "reply") return;
-    this.slowLog.add(call.name, call.args, Math.round(ms * 1000), session, this.#tuning.slowLogLength);
+    this.slowLog.add(call.name, call.args, Math.round(ms * 1000), session, this.#config.slowLogLength);
   }
 
   #noteError({ message }: ReplyError): void {

@@ -4,7 +4,7 @@ import type { Session } from "./session.ts";
 
 /** The flags of a client in Redis' letters; `N` for none. */
 function flagsOf(session: Session): string {
-  const { tracking, isNoEvict: isKept, isNoTouch } = session.client;
+  const { tracking, isNoEvict, isNoTouch } = session.client;
   const flags = [
     isSubscribed(session) && "P",
     session.transaction.isOpen && "x",
@@ -14,7 +14,7 @@ function flagsOf(session: Session): string {
     tracking?.isBroken && "R",
     tracking?.prefixes && "B",
     session.client.isReadonly && "r",
-    isKept && "e",
+    isNoEvict && "e",
     isNoTouch && "T",
   ];
   return flags.filter(Boolean).join("") || "N";

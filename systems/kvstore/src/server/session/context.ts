@@ -36,7 +36,7 @@ import type { Waiters } from "./waiters.ts";
 
 export interface ClientConnection {
   /** Sends a message that the client has not asked for. Disconnects a client that does not read its messages. */
-  push(reply: Reply, sharers?: number): void;
+  push(reply: Reply, recipients?: number): void;
   /** Bytes received of a request that is not complete yet. */
   readonly pendingBytes: number;
   /** Bytes of replies that the client has not accepted yet. */

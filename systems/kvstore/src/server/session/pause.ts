@@ -4,10 +4,10 @@ import { mayWrite } from "./may-write.ts";
 import type { Session } from "./session.ts";
 import type { QueuedCommand } from "./transaction.ts";
 
-export type Paused = "writes" | "all";
+export type PauseMode = "writes" | "all";
 
 export class ClientPause {
-  #paused: Paused | undefined;
+  #paused: PauseMode | undefined;
   #endsAt = 0;
   #timer: NodeJS.Timeout | undefined;
   #waiting = new Map<Session, () => void>();
@@ -22,7 +22,7 @@ export class ClientPause {
   }
 
   /** A shorter pause does not end a longer one, and a pause of writes does not end a pause of everything. */
-  begin(paused: Paused, ms: number): void {
+  begin(paused: PauseMode, ms: number): void {
     const endsAt = performance.now() + ms;
     if (this.#paused !== "all") this.#paused = paused;
     this.#endsAt = Math.max(this.#endsAt, endsAt);

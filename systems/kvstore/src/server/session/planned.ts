@@ -20,6 +20,7 @@ import {
   type CommandResult,
   type ExecutionContext,
   type ReadCommand,
+  replyToWrite,
   type WriteCommand,
 } from "../command.ts";
 import { selectedBy } from "../databases.ts";
@@ -144,8 +145,8 @@ function write(
   return outcomeOf(command, operation, runOperation(space, operation as DecodedOperation, session.server.query));
 }
 
-const outcomeOf = ({ answer }: WriteCommand, operation: Operation, reply: Reply): CommandResult => ({
-  reply: reply instanceof ReplyError || !answer ? reply : answer(reply),
+const outcomeOf = (command: WriteCommand, operation: Operation, reply: Reply): CommandResult => ({
+  reply: replyToWrite(command, reply),
   operations: [operation],
 });
 

@@ -25,8 +25,8 @@ export async function admitRead(session: Session): Promise<ReplyError | undefine
 }
 
 /** In cluster mode the client decides, by READONLY. The setting only says whether the data may be of any age. */
-function replicaReadsOf({ server: { backend }, client, isDemoted: isDeposed }: Session): ReplicaReads {
-  if (isDeposed) return "never";
+function replicaReadsOf({ server: { backend }, client, isDemoted }: Session): ReplicaReads {
+  if (isDemoted) return "never";
   if (!activeShards(backend)) return backend.reads;
   if (!client.isReadonly) return "never";
   return backend.reads === "stale" ? "stale" : "bounded";

@@ -5,7 +5,7 @@ import type { RespVersion } from "../../resp/encode.ts";
 import { inDatabase, type Operation } from "../../store/entry.ts";
 import { DATABASES_VERSION, SHARDS_VERSION } from "../../store/versions.ts";
 import { failureReply, refuseDatabases, refuseIfMembersOutdated, refuseShardsFormat, refuseWrite } from "../access.ts";
-import { answerInPlace, type ReadCommand, type WriteCommand } from "../command.ts";
+import { answerInPlace, type ReadCommand, replyToWrite, type WriteCommand } from "../command.ts";
 import type { Proposal, WriteBarrier } from "../proposal.ts";
 import type { Call, OnReplies } from "./call.ts";
 import { ClientState } from "./client-state.ts";
@@ -73,10 +73,10 @@ export class Session {
     this.isAuthenticated = server.passwords().length === 0;
   }
 
-  /** Sends a message that the client has not asked for. `sharers` is how many clients get the same one. */
-  push(reply: Reply, sharers?: number): void {
+  /** Sends a message that the client has not asked for. `recipients` is how many clients get the same one. */
+  push(reply: Reply, recipients?: number): void {
     if (this.#held) this.#hold(this.#held, reply);
-    else this.server.connectionOf(this)?.push(reply, sharers);
+    else this.server.connectionOf(this)?.push(reply, recipients);
   }
 
   #hold(held: Reply[], reply: Reply): void {
@@ -96,6 +96,12 @@ export class Session {
     this.#held = undefined;
     this.#heldBytes = 0;
     for (const reply of held) this.push(reply);
+  }
+
+  /** Ends a client's connection for a command of this one, whose own only ends after the reply. */
+  disconnect(other: Session): void {
+    if (other === this) this.isEnding = true;
+    else this.server.connectionOf(other)?.destroy();
   }
 
   get isClosed(): boolean {
@@ -254,13 +260,11 @@ export class Session {
 
 type CommitOptions = Pick<Proposal, "isCancelled" | "respVersion">;
 
-const isOperation = (planned: Operation | Reply): planned is Operation =>
+export const isOperation = (planned: Operation | Reply | symbol): planned is Operation =>
   typeof planned === "object" && planned !== null && "code" in planned;
 
-function answerOf(call: Call, reply: Reply): Reply {
-  if (call.kind !== "write" || reply instanceof ReplyError) return reply;
-  return call.command.answer ? call.command.answer(reply) : reply;
-}
+const answerOf = (call: Call, reply: Reply): Reply =>
+  call.kind === "write" ? replyToWrite(call.command, reply) : reply;
 
 /** Ends all that sends messages to a client. Call this when it has disconnected. */
 export function stopMessages(session: Session): void {

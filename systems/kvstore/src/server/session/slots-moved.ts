@@ -1,4 +1,6 @@
 /** Tells the clients that depend on a slot that it has moved to another shard. */
+
+import { fromLatin1 } from "../../buffers.ts";
 import { PushMessage } from "../../reply.ts";
 import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
 import { wrongSlotReply } from "../cluster/wrong-slot.ts";
@@ -21,7 +23,7 @@ export function notifySlotsMoved({ sessions, waiters, watchers, tracking }: Serv
 /** Clients take a SUNSUBSCRIBE that they have not asked for as the sign to subscribe at the new owner. */
 function unsubscribe(session: Session, hasLeft: (channel: Buffer) => boolean): void {
   const { shard } = session.subscriptions;
-  for (const name of [...shard].map((id) => Buffer.from(id, "latin1")).filter(hasLeft)) {
+  for (const name of [...shard].map(fromLatin1).filter(hasLeft)) {
     session.server.channels.unsubscribe(session, "shard", name.toString("latin1"));
     session.push(new PushMessage(["sunsubscribe", name, shard.size]));
   }

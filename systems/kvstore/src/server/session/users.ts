@@ -7,7 +7,7 @@ import { ReplyError } from "../../reply.ts";
 import { metadataNames } from "../../store/metadata.ts";
 import { isTooLarge, metered, WorkMeter } from "../../store/meter.ts";
 import type { Steps } from "../../turns.ts";
-import { AclLog, type DeniedCall, type LoggedDenial } from "../acl/acl-log.ts";
+import { AclLog, type DeniedCall } from "../acl/acl-log.ts";
 import { CommandCatalog } from "../acl/catalog.ts";
 import type { Denial } from "../acl/selector.ts";
 import { StoredUsers, storedUser, type UserTotals } from "../acl/stored-users.ts";
@@ -49,7 +49,7 @@ export const checkMeterFor = (words: number): WorkMeter =>
   new WorkMeter({ maxBytes: Number.POSITIVE_INFINITY, maxSteps: checkStepsFor(words) });
 
 /** The result of a check, or a refusal if the check exceeds the meter's limit. */
-export function checked<T>(meter: WorkMeter, check: () => T): T | ReplyError {
+export function checkWithin<T>(meter: WorkMeter, check: () => T): T | ReplyError {
   try {
     return metered(meter, check);
   } catch (error) {
@@ -60,19 +60,14 @@ export function checked<T>(meter: WorkMeter, check: () => T): T | ReplyError {
 
 export class Users {
   readonly stored: StoredUsers;
+  readonly catalog: CommandCatalog;
+  readonly aclLog = new AclLog();
   readonly #options: UsersOptions;
-  readonly #catalog: CommandCatalog;
-  readonly #denials = new AclLog();
 
   constructor(options: UsersOptions) {
     this.#options = options;
-    this.#catalog = new CommandCatalog(options.commands);
-    this.stored = new StoredUsers(this.#catalog);
-  }
-
-  /** Every command by its full name. */
-  get catalog(): CommandCatalog {
-    return this.#catalog;
+    this.catalog = new CommandCatalog(options.commands);
+    this.stored = new StoredUsers(this.catalog);
   }
 
   /** The names of all users in order, including `default`. */
@@ -100,19 +95,6 @@ export class Users {
     return name === DEFAULT_USER ? this.#defaultUser() : this.stored.find(this.#parts, name);
   }
 
-  /** The newest denial comes first. */
-  get denials(): readonly LoggedDenial[] {
-    return this.#denials.entries;
-  }
-
-  get denialCounts(): Readonly<Record<string, number>> {
-    return this.#denials.counts;
-  }
-
-  forgetDenials(): void {
-    this.#denials.clear();
-  }
-
   /** Returns whether the log-in succeeded. */
   logIn(session: Session, name: string, password: Buffer): boolean {
     if (!this.stored.find(this.#parts, name)?.mayLogIn(password)) return false;
@@ -133,7 +115,7 @@ export class Users {
   /** For a port with sessions of its own. `client` describes one, in the format of CLIENT INFO. */
   deniedLogInElsewhere(client: string, user: string): void {
     const entry = { reason: "auth", context: "toplevel", object: "AUTH", user, client } as const;
-    this.#denials.add(entry, this.#options.config.denialsLength);
+    this.aclLog.add(entry, this.#options.config.denialsLength);
   }
 
   /** The error for a command that the client's user may not run; undefined if it may. */
@@ -154,7 +136,7 @@ export class Users {
   /** Like `denial`, for a command in a script. `name` must be in lower case. */
   denialInScript(session: Session, name: string, args: Args): ReplyError | undefined {
     if (session.client.user === DEFAULT_USER) return undefined;
-    const command = this.#catalog.get(name);
+    const command = this.catalog.get(name);
     const denial = command && this.#check(session, command, args);
     if (!denial || denial instanceof ReplyError) return denial;
     this.#log(session, denial, "lua");
@@ -164,7 +146,7 @@ export class Users {
   /** Like `denial` for any user, but nothing is logged. */
   dryRun(session: Session, user: User, command: CommandSpec, args: Args): Denial | ReplyError | undefined {
     const meter = checkMeterFor(args.length);
-    const denial = checked(meter, () => user.denial(command, args));
+    const denial = checkWithin(meter, () => user.denial(command, args));
     session.client.checkSteps += meter.steps;
     return denial;
   }
@@ -187,7 +169,7 @@ export class Users {
   ): void {
     const client = clientLine(session).trimEnd();
     const entry = { ...denial, context, user: user ?? session.client.user, client };
-    this.#denials.add(entry, this.#options.config.denialsLength);
+    this.aclLog.add(entry, this.#options.config.denialsLength);
   }
 
   get #parts() {
@@ -196,7 +178,7 @@ export class Users {
 
   #defaultUser(): User {
     const passwords = this.#options.passwords().map((password) => `>${Buffer.from(password).toString("latin1")}`);
-    const user = new User(DEFAULT_USER, this.#catalog);
+    const user = new User(DEFAULT_USER, this.catalog);
     for (const rule of ["on", ...(passwords.length > 0 ? passwords : ["nopass"]), ...DEFAULT_RULES]) user.apply(rule);
     return user;
   }

@@ -158,7 +158,7 @@ export class LongWrites implements LongEntryPreparer {
     const store = this.#store;
     // On a full disk they are copied after all.
     if (!this.#isStopped && store.use.pendingBytes > MAX_COPIED_BYTES) await store.flush().catch(() => {});
-    if (this.#isStopped) throw ended("this server is shutting down");
+    if (this.#isStopped) throw abortedError("this server is shutting down");
     return store.baseState();
   }
 
@@ -166,7 +166,7 @@ export class LongWrites implements LongEntryPreparer {
     const buffers = job.base.generations.flatMap(({ rows, parts }) => buffersOf(rows, parts));
     const answer = await this.#thread.call(job, { transfer: buffers, watchdog: this.#watchdog });
     if (answer instanceof ThreadError && answer.code === "stalled") this.onHang?.();
-    if (answer instanceof Error) throw ended(answer.message);
+    if (answer instanceof Error) throw abortedError(answer.message);
     if (answer.heldBytes > LARGE_BYTES) await this.#thread.end();
     return answer;
   }
@@ -177,5 +177,5 @@ function resultOf(answer: WriteAnswer): WriteResult {
   return answer;
 }
 
-const ended = (why: string): KvStoreError =>
+const abortedError = (why: string): KvStoreError =>
   new KvStoreError("ended", `ERR the write was ended, and nothing was changed: ${why}`);

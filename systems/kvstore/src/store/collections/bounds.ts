@@ -30,3 +30,13 @@ export function collectBounded<T>(items: Iterable<T>, show: (item: T) => Reply =
   }
   return list;
 }
+
+/** The first `limit` items. No further one is read. */
+export function* upTo<T>(limit: number, items: Iterable<T>): Generator<T> {
+  let left = limit;
+  if (left <= 0) return;
+  for (const item of items) {
+    yield item;
+    if (--left <= 0) return;
+  }
+}

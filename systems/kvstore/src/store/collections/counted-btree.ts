@@ -15,7 +15,7 @@ import {
   type Root,
 } from "./counted-btree-reader.ts";
 import type { CollectionParts } from "./parts.ts";
-import { compareAt, endOf, fits, itemsIn, runOf, type Side, spliced, splitToFit, startOf, startsIn } from "./runs.ts";
+import { compareAt, endOf, fits, itemsIn, runOf, type Side, spliceRun, splitToFit, startOf, startsIn } from "./runs.ts";
 
 const EMPTY_SPAN = spanOf(EMPTY);
 
@@ -197,7 +197,7 @@ export class CountedBTree extends CountedBTreeReader {
       this.#parts.remove(NODES, id);
       return [];
     }
-    const next = spliced(run, starts[index] as number, starts[index + removed] as number, items);
+    const next = spliceRun(run, starts[index] as number, starts[index + removed] as number, items);
     if (!fits(size, next.length)) return this.#writeLeaves(id, itemsIn(next), sideOf(index, starts.length));
     this.#parts.put(NODES, id, next);
     return [{ id, count: size, bound: EMPTY }];

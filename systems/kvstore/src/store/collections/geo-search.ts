@@ -63,23 +63,16 @@ interface Form {
   readonly mayStore?: boolean;
 }
 
-function distance(word: Buffer | undefined, otherwise: string): number {
-  const value = decimal(word, `need numeric ${otherwise}`);
-  if (value < 0)
-    throw refusal(otherwise === "radius" ? "radius cannot be negative" : "height or width cannot be negative");
-  return value;
-}
-
 export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: Form): Result {
   const members = readMembers(space, key as Buffer, "zset");
   const search: Search = {
     ...{ centre: undefined, shape: undefined, unit: 1, order: undefined, count: 0, isAny: false, shown: new Set() },
     target: form.target && { key: form.target, byDistance: false },
   };
-  let isPlaced = false;
+  let hasCentre = false;
   const setCentre = (centre: Point | undefined): void => {
     search.centre = centre;
-    isPlaced = true;
+    hasCentre = true;
   };
   const around = (name: Buffer | undefined): void => {
     const score = members.get(name as Buffer);
@@ -87,7 +80,8 @@ export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: F
     setCentre(score && pointOf(scoreIn(score)));
   };
   const circle = (radius: Buffer | undefined, unit: Buffer | undefined): void => {
-    const value = distance(radius, "radius");
+    const value = decimal(radius, "need numeric radius");
+    if (value < 0) throw refusal("radius cannot be negative");
     search.unit = unitOf(unit);
     search.shape = { radius: value * search.unit, width: 2 * value * search.unit, height: 2 * value * search.unit };
   };
@@ -117,8 +111,8 @@ export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: F
       STOREDIST: [0, () => (search.target = { key: form.target as Buffer, byDistance: true })] as const,
     }),
     ...(form.form === "search" && {
-      FROMMEMBER: [1, (name: Buffer) => once(isPlaced, () => around(name))] as const,
-      FROMLONLAT: [2, (x: Buffer, y: Buffer) => once(isPlaced, () => setCentre(pointFrom(x, y)))] as const,
+      FROMMEMBER: [1, (name: Buffer) => once(hasCentre, () => around(name))] as const,
+      FROMLONLAT: [2, (x: Buffer, y: Buffer) => once(hasCentre, () => setCentre(pointFrom(x, y)))] as const,
       BYRADIUS: [2, (radius: Buffer, unit: Buffer) => once(search.shape, () => circle(radius, unit))] as const,
       BYBOX: [
         3,
@@ -132,7 +126,7 @@ export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: F
       ] as const,
     }),
   });
-  check(search, isPlaced, form);
+  check(search, hasCentre, form);
   return { search, found: search.centre && search.shape ? find(space, key as Buffer, search) : [] };
 }
 
@@ -147,12 +141,12 @@ function positive(word: Buffer | undefined): number {
   return count;
 }
 
-function check(search: Search, isPlaced: boolean, { form, name, target }: Form): void {
+function check(search: Search, hasCentre: boolean, { form, name, target }: Form): void {
   if (search.target && search.shown.size > 0)
     throw refusal(
       `${target ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS"} is not compatible with WITHDIST, WITHHASH and WITHCOORD options`,
     );
-  if (!isPlaced) throw refusal(`exactly one of FROMMEMBER or FROMLONLAT can be specified for ${name}`);
+  if (!hasCentre) throw refusal(`exactly one of FROMMEMBER or FROMLONLAT can be specified for ${name}`);
   if (form === "search" && !search.shape)
     throw refusal(`exactly one of BYRADIUS and BYBOX can be specified for ${name}`);
   if (search.isAny && search.count === 0) throw refusal("the ANY argument requires COUNT argument");

@@ -36,11 +36,6 @@ export class HashReader implements ReadableMembers {
     } else this.#fields = membersIn(space, head);
   }
 
-  /** Whether a field that is stored has an expiry. */
-  get hasExpiries(): boolean {
-    return this.#head?.fieldTimes !== undefined;
-  }
-
   /** This walks over all expired fields that are not removed yet. */
   get size(): number {
     this.#size ??= this.#fields.size - this.#countExpired(Number.POSITIVE_INFINITY);

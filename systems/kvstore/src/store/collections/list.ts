@@ -9,9 +9,9 @@ import { CountedBTree } from "./counted-btree.ts";
 import { CountedBTreeReader, rootBytes, rootIn } from "./counted-btree-reader.ts";
 import { headAt, headIn, isPacked, putHead, type UnpackedHead } from "./head.ts";
 import { CollectionParts, newCollection, PartsReader } from "./parts.ts";
-import { countIn, endOf, itemAt, itemsIn, spliced, startOf } from "./runs.ts";
+import { countIn, endOf, itemAt, itemsIn, spliceRun, startOf } from "./runs.ts";
 
-/** Clients cannot see where packing ends. At this size, rewriting the row costs as much as changing a sequence. */
+/** Clients cannot see where packing ends. At this size, rewriting the row costs as much as changing a tree. */
 const MAX_PACKED_BYTES = 2048;
 
 export interface ReadableItems {
@@ -120,7 +120,7 @@ export class List implements ReadableItems {
   #repack(index: number, removed: number, items: readonly Buffer[]): void {
     const from = startOf(this.#packed, index);
     const to = from + startOf(this.#packed.subarray(from), removed);
-    this.#packed = spliced(this.#packed, from, to, items);
+    this.#packed = spliceRun(this.#packed, from, to, items);
     if (this.#packed.length <= MAX_PACKED_BYTES || items.length === 0) return;
     const parts = newCollection(this.#space.parts);
     const tree = new CountedBTree(parts, undefined, 0, false);

@@ -14,7 +14,7 @@ import {
   keyword,
   refusal,
 } from "./arguments.ts";
-import { collectBounded } from "./bounds.ts";
+import { collectBounded, upTo } from "./bounds.ts";
 import { List } from "./list.ts";
 
 type Side = "LEFT" | "RIGHT";
@@ -47,15 +47,6 @@ function popItems(list: List, side: Side, number: number): Buffer[] {
       : collectBounded(upTo(many, list.from(side === "LEFT" ? 0 : list.size - 1, side === "RIGHT")));
   list.remove(index, many);
   return items;
-}
-
-export function* upTo<T>(many: number, items: Iterable<T>): Generator<T> {
-  let left = many;
-  if (left <= 0) return;
-  for (const item of items) {
-    yield item;
-    if (--left <= 0) return;
-  }
 }
 
 const pop =

@@ -16,7 +16,7 @@ import { checksum } from "../row-checksum.ts";
 import type { FieldTimes } from "../value.ts";
 import { type CollectionType, type Head, headAt, headIn, isPacked, putHead } from "./head.ts";
 import { CollectionParts, newCollection, type Part, PartsReader, PREFIX_BYTES } from "./parts.ts";
-import { countIn, endOf, isItemAt, itemAt, itemsIn, spliced, startOf } from "./runs.ts";
+import { countIn, endOf, isItemAt, itemAt, itemsIn, spliceRun, startOf } from "./runs.ts";
 
 /** The table of parts that holds the members. Each kind may define further tables. */
 export const MEMBERS = 0;
@@ -173,7 +173,7 @@ export class Members implements ReadableMembers {
     const run = this.#packed as Buffer;
     const others = without(run, name);
     const at = startOf(others, 2 * index);
-    this.#packed = spliced(others, at, at, [name, valueIn(run, name) as Buffer]);
+    this.#packed = spliceRun(others, at, at, [name, valueIn(run, name) as Buffer]);
   }
 
   /**
@@ -203,11 +203,11 @@ export class Members implements ReadableMembers {
     if (!isNew) {
       const at = endOf(run, pairOf(run, name));
       if (isItemAt(run, at, value)) return run;
-      if (!rankOf) return spliced(run, at, endOf(run, at), [value]);
+      if (!rankOf) return spliceRun(run, at, endOf(run, at), [value]);
     }
     const others = isNew ? run : without(run, name);
     const at = rankOf ? rankOf(others, name, value) : others.length;
-    return spliced(others, at, at, [name, value]);
+    return spliceRun(others, at, at, [name, value]);
   }
 
   #fits(name: Buffer, value: Buffer): boolean {
@@ -316,7 +316,7 @@ function valueIn(run: Buffer, name: Uint8Array): Buffer | undefined {
 
 function without(run: Buffer, name: Uint8Array): Buffer {
   const at = pairOf(run, name);
-  return spliced(run, at, endOf(run, endOf(run, at)), []);
+  return spliceRun(run, at, endOf(run, endOf(run, at)), []);
 }
 
 export function pairsIn(run: Buffer): Member[] {

@@ -10,7 +10,7 @@
 
 import { Buffer } from "node:buffer";
 import { EMPTY } from "../../buffers.ts";
-import { type Span, setUint48, uint48At } from "../bytes.ts";
+import { type Span, setUint48, uint48At, uint48Bytes } from "../bytes.ts";
 import type { PartsTable, RangeQuery, ReadablePartsTable, Row } from "../keyspace.ts";
 import { OBJECT_BYTES, withoutRetaining } from "../meter.ts";
 import { valueIn } from "../value.ts";
@@ -118,7 +118,7 @@ export class CollectionParts extends PartsReader {
 /** Assigns an id for a new collection. */
 export function newCollection(parts: PartsTable): CollectionParts {
   const id = nextId(parts);
-  new CollectionParts(parts, 0).put(LAST_ID, EMPTY, idBytes(id));
+  new CollectionParts(parts, 0).put(LAST_ID, EMPTY, uint48Bytes(id));
   return new CollectionParts(parts, id);
 }
 
@@ -131,7 +131,7 @@ const nextId = (parts: PartsTable): number => lastCollectionId(parts) + 1;
 
 /** The lowest id from this one on that has parts. */
 export function firstCollectionFrom(parts: ReadablePartsTable, id: number): number | undefined {
-  const [first] = parts.range({ start: idBytes(id), limit: 1, keysOnly: true });
+  const [first] = parts.range({ start: uint48Bytes(id), limit: 1, keysOnly: true });
   return first && collectionIdOf(first.key);
 }
 
@@ -143,7 +143,7 @@ const PIECE_BYTES = 1024 * 1024;
  * copies belong to nobody, and a second attempt writes the same rows.
  */
 export function copyParts(parts: PartsTable, id: number, checkpoint: () => void): number {
-  const prefix = idBytes(nextId(parts));
+  const prefix = uint48Bytes(nextId(parts));
   for (let piece = pieceOf(parts, id); piece.length > 0; piece = pieceOf(parts, id, piece.at(-1)?.key)) {
     for (const { key, stored } of piece) {
       const value = valueIn(stored);
@@ -155,7 +155,7 @@ export function copyParts(parts: PartsTable, id: number, checkpoint: () => void)
 }
 
 function pieceOf(parts: PartsTable, id: number, after?: Buffer): readonly Row[] {
-  const span = { start: after ?? idBytes(id), afterStart: true, end: idBytes(id + 1), includeEnd: false };
+  const span = { start: after ?? uint48Bytes(id), afterStart: true, end: uint48Bytes(id + 1), includeEnd: false };
   const piece: Row[] = [];
   let sizeBytes = 0;
   for (const row of withoutRetaining(parts.range(span))) {
@@ -183,15 +183,15 @@ export function reapDisposed(parts: PartsTable, limit: number, after?: Buffer): 
   for (const { key } of [...new PartsReader(parts, 0).range(DISPOSED, { limit, keysOnly: true })]) {
     const id = key.readUIntBE(0, ID_BYTES);
     const span = {
-      start: after && collectionIdOf(after) === id ? after : idBytes(id),
-      end: idBytes(id + 1),
+      start: after && collectionIdOf(after) === id ? after : uint48Bytes(id),
+      end: uint48Bytes(id + 1),
       includeEnd: false,
     };
     const rows = [...parts.range({ ...span, limit: left, keysOnly: true })];
     for (const row of rows) parts.remove(row.key);
     left -= rows.length;
     if (left <= 0) return rows.at(-1)?.key;
-    parts.remove(partKey(0, DISPOSED, idBytes(id)));
+    parts.remove(partKey(0, DISPOSED, uint48Bytes(id)));
   }
   return undefined;
 }
@@ -205,12 +205,6 @@ export const isSystemRow = (key: Buffer): boolean => collectionIdOf(key) === 0;
 /** The id of a removed collection, if the row marks one. */
 export const disposedIdIn = (key: Buffer): number | undefined =>
   isSystemRow(key) && key[ID_BYTES] === DISPOSED ? key.readUIntBE(PREFIX_BYTES, ID_BYTES) : undefined;
-
-export function idBytes(id: number): Buffer {
-  const bytes = Buffer.allocUnsafe(ID_BYTES);
-  setUint48(bytes, id, 0);
-  return bytes;
-}
 
 /** Nobody keeps a numeric key, so all of them can share this buffer. */
 const NUMERIC_KEY_BUFFER = Buffer.alloc(PREFIX_BYTES + ID_BYTES);

@@ -26,32 +26,33 @@ export function randomSourceFrom(seed: Buffer): RandomSource {
 const READ_ALL_RATIO = 16;
 
 /** Picks `count` different members, or all if there are fewer. Negative: that many members, with repetitions. */
-export function pickRandom(members: ReadableMembers, count: number, chance: RandomSource): readonly Member[] {
+export function pickRandom(members: ReadableMembers, count: number, random: RandomSource): readonly Member[] {
   if (members.size === 0 || count === 0) return [];
   if (count >= members.size) return [...members.all()];
   const isMany = Math.abs(count) * READ_ALL_RATIO > members.size;
-  if (count < 0) return repeated(-count, isMany ? picker([...members.all()], chance) : () => members.any(chance()));
-  return isMany ? shuffled([...members.all()], count, chance) : different(members, count, chance);
+  if (count < 0)
+    return pickWithRepeats(-count, isMany ? picker([...members.all()], random) : () => members.any(random()));
+  return isMany ? pickByShuffle([...members.all()], count, random) : pickDistinct(members, count, random);
 }
 
-const picker = (list: readonly Member[], chance: RandomSource) => (): Member | undefined =>
-  list[Math.floor(chance() * list.length)];
+const picker = (list: readonly Member[], random: RandomSource) => (): Member | undefined =>
+  list[Math.floor(random() * list.length)];
 
-const repeated = (count: number, pick: () => Member | undefined): Member[] =>
+const pickWithRepeats = (count: number, pick: () => Member | undefined): Member[] =>
   Array.from({ length: count }, () => pick() as Member);
 
-function shuffled(list: Member[], count: number, chance: RandomSource): Member[] {
+function pickByShuffle(list: Member[], count: number, random: RandomSource): Member[] {
   for (let i = 0; i < count; i++) {
-    const other = i + Math.floor(chance() * (list.length - i));
+    const other = i + Math.floor(random() * (list.length - i));
     [list[i], list[other]] = [list[other] as Member, list[i] as Member];
   }
   return list.slice(0, count);
 }
 
-function different(members: ReadableMembers, count: number, chance: RandomSource): Member[] {
+function pickDistinct(members: ReadableMembers, count: number, random: RandomSource): Member[] {
   const found = new Map<string, Member>();
   while (found.size < count) {
-    const member = members.any(chance()) as Member;
+    const member = members.any(random()) as Member;
     found.set(member[0].toString("latin1"), member);
   }
   return [...found.values()];

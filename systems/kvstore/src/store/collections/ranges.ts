@@ -27,20 +27,20 @@ export function rangeOf(kind: RangeKind, first: Buffer | undefined, last: Buffer
   };
 }
 
-type Bound = (sorted: ReadableSortedSet) => number;
+type RankLookup = (sorted: ReadableSortedSet) => number;
 
 /** Parses `1`, `(1` (exclusive) or `-inf`. */
-function scoreBound(word: Buffer | undefined, isLow: boolean): Bound {
+function scoreBound(word: Buffer | undefined, isLow: boolean): RankLookup {
   const text = word?.toString("latin1") ?? "";
   const isOpen = text.startsWith("(");
   const score = parseBound(isOpen ? text.slice(1) : text);
   if (score === undefined) throw refusal("min or max is not a float");
-  const item = isOpen === isLow ? behindScore(score) : scoreBytes(score);
+  const item = isOpen === isLow ? afterScore(score) : scoreBytes(score);
   return (sorted) => sorted.rankOf(item);
 }
 
 /** Sorts after all items with this score, and not after any with the next one. */
-function behindScore(score: number): Buffer {
+function afterScore(score: number): Buffer {
   const bytes = scoreBytes(score);
   bytes.writeBigUInt64BE(bytes.readBigUInt64BE() + 1n);
   return bytes;
@@ -50,7 +50,7 @@ function behindScore(score: number): Buffer {
  * Parses `[name`, `(name` (exclusive), and `-` and `+` for the ends. The result only makes sense if the names are in
  * order, as they are among members with equal scores.
  */
-function nameBound(word: Buffer | undefined, isLow: boolean): Bound {
+function nameBound(word: Buffer | undefined, isLow: boolean): RankLookup {
   const sign = String.fromCharCode(word?.[0] ?? 0);
   const isEnd = sign === "-" || sign === "+";
   if (!word || (isEnd && word.length > 1) || !"-+[(".includes(sign))
@@ -103,7 +103,7 @@ export function selectionOf([first, last, ...words]: Args, form: RangeForm): Sel
   if (withScores && kind === "name") throw refusal("syntax error, WITHSCORES not supported in combination with BYLEX");
   const isBackwards = isReverse && kind !== "rank";
   const range = rangeOf(kind, isBackwards ? last : first, isBackwards ? first : last);
-  return { withScores, select: (sorted) => selected(sorted, range(sorted), { kind, isReverse, offset, limit }) };
+  return { withScores, select: (sorted) => itemsInRange(sorted, range(sorted), { kind, isReverse, offset, limit }) };
 }
 
 function kindOnce(before: RangeKind | undefined, kind: RangeKind): RangeKind {
@@ -118,7 +118,7 @@ interface RangeOptions {
   readonly limit: number;
 }
 
-function* selected(
+function* itemsInRange(
   sorted: ReadableSortedSet,
   indexes: IndexRange,
   { kind, isReverse, offset, limit }: RangeOptions,

@@ -50,10 +50,10 @@ export function splitToFit<T>(entries: readonly T[], bytesOf: (entry: T) => numb
 /** Bytes that the items take in a run. */
 const runBytes = (items: readonly Uint8Array[]): number => items.reduce((size, item) => size + sizedLength(item), 0);
 
-export const runOf = (items: readonly Uint8Array[]): Buffer => spliced(EMPTY, 0, 0, items);
+export const runOf = (items: readonly Uint8Array[]): Buffer => spliceRun(EMPTY, 0, 0, items);
 
 /** The run with its bytes `from` (inclusive) to `to` (exclusive) replaced by the items. */
-export function spliced(run: Buffer, from: number, to: number, items: readonly Uint8Array[]): Buffer {
+export function spliceRun(run: Buffer, from: number, to: number, items: readonly Uint8Array[]): Buffer {
   const length = run.length - (to - from) + runBytes(items);
   chargeSteps(0, length);
   const next = Buffer.allocUnsafe(length);

@@ -92,7 +92,7 @@ type Combine = (sets: ReturnType<typeof setsAt>) => readonly Buffer[];
 
 export const setsAt = (space: ReadableKeyspace, keys: Args) => keys.map((key) => readMembers(space, key, "set"));
 
-const storing =
+const storeCombined =
   (combine: Combine): Edit =>
   (space, [target = EMPTY, ...keys]) =>
     storeSet(space, target, combine(setsAt(space, keys)));
@@ -102,7 +102,7 @@ export const SET_EDITS = {
   srem: remove,
   smove: move,
   spop: pop,
-  sinterstore: storing((sets) => [...intersection(sets)]),
-  sunionstore: storing(union),
-  sdiffstore: storing(difference),
+  sinterstore: storeCombined((sets) => [...intersection(sets)]),
+  sunionstore: storeCombined(union),
+  sdiffstore: storeCombined(difference),
 } as const satisfies Record<string, Edit>;

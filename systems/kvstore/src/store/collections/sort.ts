@@ -48,7 +48,7 @@ function optionsOf(words: Args, mayStore: boolean): Options {
 function itemsAt(space: ReadableKeyspace, key: Buffer): Buffer[] {
   const stored = space.get(key);
   const type = stored ? typeOf(stored) : "list";
-  if (type === "list") return boundedList(readList(space, key)).map((item) => item);
+  if (type === "list") return boundedList(readList(space, key));
   if (type === "zset") return boundedList(readSortedSet(space, key)).map((item) => scoredIn(item).name);
   if (type !== "set") throw WRONG_TYPE;
   const members = readMembers(space, key, "set");
@@ -84,7 +84,7 @@ interface SortItem {
   readonly number: number;
 }
 
-function ordered(
+function sortMembers(
   space: ReadableKeyspace,
   members: readonly Buffer[],
   { by, isAlphabetic, isReverse }: Options,
@@ -106,7 +106,7 @@ function ordered(
     .map(({ member }) => member);
 }
 
-function sorted(space: ReadableKeyspace, key: Buffer, options: Options): (Buffer | null)[] {
+function runSort(space: ReadableKeyspace, key: Buffer, options: Options): (Buffer | null)[] {
   const members = itemsAt(space, key);
   const stored = space.get(key);
   const isSet = stored !== undefined && typeOf(stored) === "set";
@@ -114,9 +114,9 @@ function sorted(space: ReadableKeyspace, key: Buffer, options: Options): (Buffer
   let list = members;
   // Sort the members of a set even with a constant BY: what is stored, or read by a script, must not depend on how the
   // set is stored.
-  if (isUnsorted && isSet) list = ordered(space, members, { ...options, by: undefined, isAlphabetic: true });
-  else if (!isUnsorted) list = ordered(space, members, options);
-  else if (options.isReverse && !isSet) list = members.reverse();
+  if (isUnsorted && isSet) list = sortMembers(space, members, { ...options, by: undefined, isAlphabetic: true });
+  else if (!isUnsorted) list = sortMembers(space, members, options);
+  else if (options.isReverse) list = members.reverse();
   const from = Math.max(0, options.offset);
   const cut = list.slice(from, options.limit < 0 ? undefined : from + options.limit);
   if (options.gets.length === 0) return collectBounded(cut);
@@ -127,18 +127,14 @@ function sorted(space: ReadableKeyspace, key: Buffer, options: Options): (Buffer
 }
 
 export const readSortedBy = (space: ReadableKeyspace, [key, ...words]: Args): Reply =>
-  sorted(space, key as Buffer, optionsOf(words, false));
+  runSort(space, key as Buffer, optionsOf(words, false));
 
 export const SORT_EDITS = {
   sort: (space, args) => {
     const options = optionsOf(args.slice(1), true);
-    const found = sorted(space, at(args, 0), options);
-    return options.target
-      ? storeList(
-          space,
-          options.target,
-          found.map((item) => item ?? EMPTY),
-        )
-      : found;
+    const found = runSort(space, at(args, 0), options);
+    if (!options.target) return found;
+    const items = found.map((item) => item ?? EMPTY);
+    return storeList(space, options.target, items);
   },
 } as const satisfies Record<string, Edit>;

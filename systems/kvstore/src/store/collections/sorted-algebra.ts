@@ -37,7 +37,7 @@ interface Form {
   readonly isCounted?: boolean;
 }
 
-export interface Combined {
+export interface CombinedMembers {
   readonly withScores: boolean;
   /** Stop counting at this number; 0 for no limit. */
   readonly limit: number;
@@ -48,7 +48,7 @@ export interface Combined {
  * Parses numkeys key [key ...] [WEIGHTS weight ...] [AGGREGATE SUM|MIN|MAX] [WITHSCORES], with the options that the
  * command supports.
  */
-export function combined(space: ReadableKeyspace, args: Args, form: Form): Combined {
+export function combineSortedSets(space: ReadableKeyspace, args: Args, form: Form): CombinedMembers {
   const number = integer(args[0]);
   if (number < 1) throw refusal(`at least 1 input key is needed for '${form.name}' command`);
   if (number > args.length - 1) throw refusal(SYNTAX_ERROR);

@@ -3,12 +3,11 @@ import { NO_LIST, type Reply, ReplyDouble, ReplyPairs, SYNTAX_ERROR } from "../.
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { type Args, at, count, countedKeys, countOption, decimal, keyword, refusal } from "./arguments.ts";
-import { checkWork, collectBounded } from "./bounds.ts";
-import { upTo } from "./lists.ts";
+import { checkWork, collectBounded, upTo } from "./bounds.ts";
 import { type RangeKind, rangeOf, selectionOf } from "./ranges.ts";
 import { formatScore } from "./scores.ts";
 import { readSortedSet, type ScoredMember, SortedSet, scoredIn } from "./sorted.ts";
-import { type Combination, combined } from "./sorted-algebra.ts";
+import { type Combination, combineSortedSets } from "./sorted-algebra.ts";
 
 const FLAGS = new Set(["NX", "XX", "CH", "INCR", "GT", "LT"]);
 const NO_FLAGS: ReadonlySet<string> = new Set();
@@ -85,7 +84,7 @@ const removeRange =
 type End = "MIN" | "MAX";
 
 /** Removes up to `many` members from one end, the outermost first. */
-function popped(set: SortedSet, end: End, many: number): readonly ScoredMember[] {
+function popMembers(set: SortedSet, end: End, many: number): readonly ScoredMember[] {
   const number = Math.min(many, set.size);
   checkWork(number);
   // Check that all of them fit into a reply before any is removed.
@@ -95,13 +94,13 @@ function popped(set: SortedSet, end: End, many: number): readonly ScoredMember[]
   return taken;
 }
 
-const pairOf = ({ name, score }: ScoredMember) => [name, scoreReply(score)] as const;
+export const pairOf = ({ name, score }: ScoredMember) => [name, scoreReply(score)] as const;
 
 const pop =
   (end: End): Edit =>
   (space, [key, number]) => {
     const many = number === undefined ? 1 : count(number);
-    const taken = popped(new SortedSet(space, key as Buffer), end, many).map(pairOf);
+    const taken = popMembers(new SortedSet(space, key as Buffer), end, many).map(pairOf);
     return number === undefined ? taken.flat() : new ReplyPairs(taken);
   };
 
@@ -113,7 +112,7 @@ const popFirst: Edit = (space, args) => {
   const many = countOption(options);
   for (const key of keys) {
     const set = new SortedSet(space, key);
-    if (set.size > 0) return [key, popped(set, end, many).map(pairOf)];
+    if (set.size > 0) return [key, popMembers(set, end, many).map(pairOf)];
   }
   return NO_LIST;
 };
@@ -130,7 +129,9 @@ export function storeSorted(space: Keyspace, key: Buffer, members: readonly Scor
 const storeCombined =
   (name: string, combination: Combination): Edit =>
   (space, [target, ...args]) =>
-    storeSorted(space, target as Buffer, [...combined(space, args, { name, combination, isStored: true }).members]);
+    storeSorted(space, target as Buffer, [
+      ...combineSortedSets(space, args, { name, combination, isStored: true }).members,
+    ]);
 
 /** Arguments: destination, source, and a range as for ZRANGE. */
 const storeRange: Edit = (space, [target, source, ...words]) => {

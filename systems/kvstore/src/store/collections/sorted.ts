@@ -29,7 +29,7 @@ export interface ReadableSortedSet extends ReadableItems {
   rankOf(item: Buffer): number;
 }
 
-const joined = ([name, score]: Member): Buffer => Buffer.concat([score, name]);
+const itemOfMember = ([name, score]: Member): Buffer => Buffer.concat([score, name]);
 
 function itemOf(name: Uint8Array, score: number): Buffer {
   const item = Buffer.allocUnsafe(SCORE_BYTES + name.length);
@@ -62,16 +62,16 @@ class PackedSortedSet implements ReadableSortedSet {
 
   at(index: number): Buffer {
     const at = startOf(this.#run, 2 * index);
-    return joined([itemAt(this.#run, at), itemAt(this.#run, endOf(this.#run, at))]);
+    return itemOfMember([itemAt(this.#run, at), itemAt(this.#run, endOf(this.#run, at))]);
   }
 
   *from(index: number, isReverse = false): Generator<Buffer> {
     const run = this.#run;
     if (isReverse)
-      for (const pair of pairsIn(run.subarray(0, startOf(run, 2 * index + 2))).reverse()) yield joined(pair);
+      for (const pair of pairsIn(run.subarray(0, startOf(run, 2 * index + 2))).reverse()) yield itemOfMember(pair);
     else
       for (let at = startOf(run, 2 * index); at < run.length; at = endOf(run, endOf(run, at)))
-        yield joined([itemAt(run, at), itemAt(run, endOf(run, at))]);
+        yield itemOfMember([itemAt(run, at), itemAt(run, endOf(run, at))]);
   }
 
   rankOf(item: Buffer): number {
@@ -118,7 +118,7 @@ export class SortedSet {
     if (this.#tree) {
       if (old !== undefined) this.#tree.delete(itemOf(name, old));
       this.#tree.add(item);
-    } else this.#arrange();
+    } else this.#buildTree();
   }
 
   /** Fills a set that has no members yet. No name may occur twice. */
@@ -131,13 +131,13 @@ export class SortedSet {
     // Comparing the scores first saves most calls into native code.
     items.sort(meteredCompare((a, b) => a.score - b.score || Buffer.compare(a.item, b.item)));
     chargeSteps(2 * items.length);
-    this.#arrange(items.map(({ item }) => item));
+    this.#buildTree(items.map(({ item }) => item));
   }
 
   delete(name: Buffer): boolean {
     const old = this.#members.get(name);
     if (!old) return false;
-    const item = joined([name, old]);
+    const item = itemOfMember([name, old]);
     this.#members.delete(name, true);
     this.#tree?.delete(item);
     return true;
@@ -161,11 +161,11 @@ export class SortedSet {
     this.#members.save(this.#tree && rootBytes(this.#tree.root));
   }
 
-  /** Builds the sequence when the set has just outgrown its row. */
-  #arrange(items?: readonly Buffer[]): void {
+  /** Builds the tree when the set has just outgrown its row. */
+  #buildTree(items?: readonly Buffer[]): void {
     const { parts } = this.#members;
     if (!parts) return;
     this.#tree = new CountedBTree(parts, undefined, 0, true);
-    this.#tree.insert(0, items ?? [...this.#members.all()].map(joined).sort(meteredCompare(Buffer.compare)));
+    this.#tree.insert(0, items ?? [...this.#members.all()].map(itemOfMember).sort(meteredCompare(Buffer.compare)));
   }
 }

@@ -7,8 +7,9 @@
 import { fromLatin1, latin1 } from "../../buffers.ts";
 import type { RowSource } from "../../shards/sender.ts";
 import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
+import { uint48Bytes } from "../bytes.ts";
 import { collectionIdIn } from "../collections/head.ts";
-import { collectionIdOf, ID_BYTES, idBytes } from "../collections/parts.ts";
+import { collectionIdOf, ID_BYTES } from "../collections/parts.ts";
 import { expectGarbage } from "../garbage.ts";
 import { type MetadataKind, versionOf, walkMetadata } from "../metadata.ts";
 import type { SlotOwnership } from "../slot-ownership.ts";
@@ -179,7 +180,7 @@ export class SlotCopy implements RowSource {
   }
 
   #follow(name: string, id: number): Collection {
-    const collection = { name, id, cursor: latin1(idBytes(id)), changed: undefined };
+    const collection = { name, id, cursor: latin1(uint48Bytes(id)), changed: undefined };
     this.#byName.set(name, collection);
     this.#byId.set(id, collection);
     return collection;
@@ -207,7 +208,7 @@ export class SlotCopy implements RowSource {
     if (collection.changed?.size === 0) collection.changed = undefined;
     else if (collection.changed) this.#changed.add(collection.name);
     if (collection.cursor === undefined) return true;
-    const span = { start: fromLatin1(collection.cursor), afterStart: true, end: idBytes(collection.id + 1) };
+    const span = { start: fromLatin1(collection.cursor), afterStart: true, end: uint48Bytes(collection.id + 1) };
     for (const { key, stored } of parts.rows({ ...span, includeEnd: false })) {
       add(key, stored);
       if (writer.fill < maxFill) continue;

@@ -3,8 +3,9 @@
  * owns their slots, and cause no notifications.
  */
 import { KvStoreError, newerVersion } from "../../errors.ts";
+import { uint48Bytes } from "../bytes.ts";
 import { collectionIdIn, decode, encode, typeOf } from "../collections/head.ts";
-import { CollectionParts, idBytes, newCollection } from "../collections/parts.ts";
+import { CollectionParts, newCollection } from "../collections/parts.ts";
 import {
   METADATA_EDITS,
   type MetadataChange,
@@ -46,7 +47,7 @@ export class SlotImport {
     if (kind === ITEMS.newKey) this.#replace(this.#foreign(key), value, undefined);
     else if (kind === ITEMS.key || kind === ITEMS.head) this.#replace(key, value, this.#old(key), kind === ITEMS.head);
     else if (kind === ITEMS.removeKey) this.#replace(key, undefined, this.#old(key));
-    else if (kind === ITEMS.owner) this.#prefix = idBytes(idIn(this.#old(key)));
+    else if (kind === ITEMS.owner) this.#prefix = uint48Bytes(idIn(this.#old(key)));
     else if (kind === ITEMS.part) this.#replacePart(key, value);
     else if (kind === ITEMS.removePart) this.#replacePart(key, undefined);
     else if (kind === ITEMS.piece) this.#addPiece(value);
@@ -59,7 +60,7 @@ export class SlotImport {
     const { space, keys } = this.#ownership;
     const isSpread = value !== undefined && collectionIdIn(value) !== undefined;
     const id = !isSpread ? undefined : hasParts ? idIn(old) : newCollection(space.parts).id;
-    this.#prefix = id === undefined ? undefined : idBytes(id);
+    this.#prefix = id === undefined ? undefined : uint48Bytes(id);
     const mayBeCut = old?.length === MAX_HEADER_BYTES;
     this.addedBytes += rowBytes(key, value?.length) - (mayBeCut ? keys.bytesOf(key) : rowBytes(key, old?.length));
     if (value || old) space.replaceHidden(key, value && id !== undefined ? withId(value, id) : value, old);

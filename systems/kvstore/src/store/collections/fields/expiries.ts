@@ -11,7 +11,7 @@
  * Its metadata is a run of the number of rows in table 2, its first key and its last key. A walk from the start of the
  * table would pass all rows that were just removed, and most changes would need one.
  */
-import { setUint48, uint48At } from "../../bytes.ts";
+import { setUint48, uint48At, uint48Bytes } from "../../bytes.ts";
 import type { ReadablePartsTable } from "../../keyspace.ts";
 import { type Head, isPacked } from "../head.ts";
 import { indexIn, type Members, memberIdOf, pairsIn } from "../members.ts";
@@ -56,14 +56,14 @@ export const unpackedExpiry = (parts: PartsReader, field: Uint8Array): number | 
 /** The keys in table 2 of the fields that expire by `now`. */
 export function* expiredKeys(parts: PartsReader, typeMeta: Buffer, now: number, limit: number): Generator<Buffer> {
   const start = itemsIn(typeMeta)[1] as Buffer;
-  const span = { start, end: numberBytes(now + 1), includeEnd: false, limit, keysOnly: true };
+  const span = { start, end: uint48Bytes(now + 1), includeEnd: false, limit, keysOnly: true };
   for (const { key } of parts.range(BY_TIME, span)) yield key;
 }
 
 /** The earliest expiry of a field that is still to come at `now`. */
 export function nextExpiry(parts: ReadablePartsTable, head: Head, now: number): number | undefined {
   if (isPacked(head)) return packedTimes(head.typeMeta as Buffer).find((time) => time > now);
-  const span = { start: numberBytes(now + 1), limit: 1, keysOnly: true };
+  const span = { start: uint48Bytes(now + 1), limit: 1, keysOnly: true };
   const [next] = new PartsReader(parts, head.id).range(BY_TIME, span);
   return next && uint48At(next.key, 0);
 }
@@ -141,9 +141,9 @@ class UnpackedExpiries implements Expiries {
   set(field: Buffer, expiresAt: number | undefined): void {
     const id = memberIdOf(this.#parts, field);
     const before = timeOf(this.#parts, id);
-    if (before !== undefined) this.#remove(Buffer.concat([numberBytes(before), id]));
+    if (before !== undefined) this.#remove(Buffer.concat([uint48Bytes(before), id]));
     if (expiresAt === undefined) return;
-    const key = Buffer.concat([numberBytes(expiresAt), id]);
+    const key = Buffer.concat([uint48Bytes(expiresAt), id]);
     this.#parts.put(BY_FIELD, id, key.subarray(0, TIME_BYTES));
     this.#parts.put(BY_TIME, key);
     this.#count++;
@@ -164,7 +164,7 @@ class UnpackedExpiries implements Expiries {
   summary(): ExpirySummary | undefined {
     if (this.#count === 0) return undefined;
     const [first, last] = [this.#keyAtEnd(false), this.#keyAtEnd(true)];
-    const typeMeta = runOf([numberBytes(this.#count), first, last]);
+    const typeMeta = runOf([uint48Bytes(this.#count), first, last]);
     return { count: this.#count, earliest: uint48At(first, 0), latest: uint48At(last, 0), typeMeta };
   }
 
@@ -186,10 +186,4 @@ class UnpackedExpiries implements Expiries {
 function timeOf(parts: PartsReader, id: Buffer): number | undefined {
   const span = parts.find(BY_FIELD, id);
   return span && uint48At(span.bytes, span.start);
-}
-
-function numberBytes(value: number): Buffer {
-  const bytes = Buffer.allocUnsafe(TIME_BYTES);
-  setUint48(bytes, value, 0);
-  return bytes;
 }

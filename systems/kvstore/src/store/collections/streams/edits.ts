@@ -23,11 +23,11 @@ function nextId({ id, isPartial }: WantedId, { lastId }: StreamMeta, now: number
 
 /** XADD key [NOMKSTREAM] [trimming] id field value ... */
 const add: Edit = (space, [key, ...words]) => {
-  const { trimming, createsStream: makes, wanted, rest: fields } = trimmingIn(words, true);
+  const { trimming, createsStream, wanted, rest: fields } = trimmingIn(words, true);
   if (fields.length === 0 || fields.length % 2 !== 0) return wrongArity("xadd");
   if (wanted.id === 0n && !wanted.isPartial) throw refusal("The ID specified in XADD must be greater than 0-0");
   const stream = Stream.at(space, key as Buffer);
-  if (!stream && !makes) return null;
+  if (!stream && !createsStream) return null;
   const id = nextId(wanted, stream?.meta ?? EMPTY_META, space.now);
   const changed = stream ?? Stream.make(space, key as Buffer);
   changed.append(id, fields);

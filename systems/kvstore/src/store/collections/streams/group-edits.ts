@@ -3,6 +3,7 @@ import { NO_LIST, OK, type Reply, ReplyError } from "../../../reply.ts";
 import type { Edit } from "../../edit.ts";
 import type { Keyspace } from "../../keyspace.ts";
 import { type Args, integer, integerFrom, keyword, quoted, readOptions, refusal } from "../arguments.ts";
+import { upTo } from "../bounds.ts";
 import { type Group, Groups, MAX_NAME_BYTES, type PendingEntry } from "./groups.ts";
 import { type Id, LAST_ID, parseId, textOfId } from "./ids.ts";
 import { boundIn, IN_XREADGROUP, idIn, noGroup, noGroupOf, wrongSubcommand } from "./options.ts";
@@ -64,9 +65,9 @@ function groupOptions(
 }
 
 /** `word` is the subcommand as the client has written it. */
-type Sub = (space: Keyspace, key: Buffer | undefined, words: Args, word: Buffer) => Reply;
+type SubcommandEdit = (space: Keyspace, key: Buffer | undefined, words: Args, word: Buffer) => Reply;
 
-const GROUP_SUBCOMMANDS: Readonly<Record<string, Sub>> = {
+const GROUP_SUBCOMMANDS: Readonly<Record<string, SubcommandEdit>> = {
   CREATE: (space, key, [name, start, ...words], word) => {
     const { createsStream, read } = groupOptions(word, words);
     const known = Stream.at(space, key as Buffer);
@@ -125,21 +126,18 @@ function touchConsumer(space: Keyspace, groups: Groups, group: Buffer, name: Buf
 
 /** XREADGROUP for one stream. Arguments: key, group, consumer, id, count (0: all), `NOACK` or nothing. */
 const readGroup: Edit = (space, [key, name, consumer, from, limit, noAck]) => {
-  const stream = Stream.at(space, key as Buffer);
-  const groups = stream && open(stream);
-  const group = groups?.get(nameIn(name));
-  if (!stream || !groups || !group) throw noGroup(key, name, IN_XREADGROUP);
-  const who = nameIn(consumer);
+  const { stream, groups, group } = openForConsumer(space, key, name, IN_XREADGROUP);
+  const consumerName = nameIn(consumer);
   const max = Number(String(limit)) || Number.POSITIVE_INFINITY;
   if (String(from) !== ">") {
-    touchConsumer(space, groups, group.name, who, false);
+    touchConsumer(space, groups, group.name, consumerName, false);
     const start = idIn(from);
-    const ids = start === LAST_ID ? [] : [...take(groups.owned(group.name, who, start + 1n), max)];
+    const ids = start === LAST_ID ? [] : [...upTo(max, groups.owned(group.name, consumerName, start + 1n))];
     const replies = ids.map((id): Reply => {
       const entry = stream.reader.get(id);
       if (!entry) return [textOfId(id), null];
       const deliveries = (groups.pendingAt(group.name, id)?.deliveries ?? 0) + 1;
-      groups.deliver(group.name, { id, consumer: who, deliveredAt: space.now, deliveries });
+      groups.deliver(group.name, { id, consumer: consumerName, deliveredAt: space.now, deliveries });
       return entryReply(entry);
     });
     stream.save();
@@ -149,23 +147,15 @@ const readGroup: Edit = (space, [key, name, consumer, from, limit, noAck]) => {
   const entries = [...reader.range({ start: group.lastId + 1n, limit: max })];
   const last = entries.at(-1);
   if (!last) return NO_LIST;
-  touchConsumer(space, groups, group.name, who, true);
+  touchConsumer(space, groups, group.name, consumerName, true);
   const ids = entries.map(({ id }) => id);
   groups.put({ ...group, lastId: last.id, read: readAfter(reader, group, ids) });
   if (String(noAck) !== "NOACK")
-    for (const id of ids) groups.deliver(group.name, { id, consumer: who, deliveredAt: space.now, deliveries: 1 });
+    for (const id of ids)
+      groups.deliver(group.name, { id, consumer: consumerName, deliveredAt: space.now, deliveries: 1 });
   stream.save();
   return entries.map(entryReply);
 };
-
-function* take<T>(items: Iterable<T>, limit: number): Generator<T> {
-  let left = limit;
-  if (left <= 0) return;
-  for (const item of items) {
-    yield item;
-    if (--left <= 0) return;
-  }
-}
 
 const acknowledge: Edit = (space, [key, name, ...words]) => {
   const stream = Stream.at(space, key as Buffer);
@@ -177,15 +167,20 @@ const acknowledge: Edit = (space, [key, name, ...words]) => {
   return done;
 };
 
-const claimable = (space: Keyspace, key: Buffer | undefined, name: Buffer | undefined): OpenGroup => {
+const openForConsumer = (
+  space: Keyspace,
+  key: Buffer | undefined,
+  name: Buffer | undefined,
+  where?: string,
+): OpenGroup => {
   const stream = Stream.at(space, key as Buffer);
   const groups = stream && open(stream);
   const group = groups?.get(nameIn(name));
-  if (!stream || !groups || !group) throw noGroup(key, name);
+  if (!stream || !groups || !group) throw noGroup(key, name, where);
   return { stream, groups, group };
 };
 
-interface Claim {
+interface ClaimOptions {
   readonly deliveredAt: number;
   readonly deliveries: number | undefined;
   readonly isForced: boolean;
@@ -196,7 +191,7 @@ interface Claim {
 /** Options of XCLAIM that take a number. */
 const CLAIM_NUMBERS: readonly string[] = ["IDLE", "TIME", "RETRYCOUNT"];
 
-function claimOptions(words: Args, now: number): Claim {
+function claimOptions(words: Args, now: number): ClaimOptions {
   const flags = new Set<string>();
   let [deliveredAt, deliveries, lastId]: [number, number, Id] = [now, -1, 0n];
   for (let i = 0; i < words.length; i++) {
@@ -229,14 +224,14 @@ function claimOptions(words: Args, now: number): Claim {
 
 /** XCLAIM key group consumer min-idle id ... [options]. The options begin with the first word that is not an id. */
 const claim: Edit = (space, [key, name, consumer, idle, ...words]) => {
-  const { stream, groups, group } = claimable(space, key, name);
+  const { stream, groups, group } = openForConsumer(space, key, name);
   const minIdle = Math.max(0, integer(idle, "Invalid min-idle-time argument for XCLAIM"));
   const known = words.map((word) => parseId(String(word), 0n));
   const end = known.includes(undefined) ? known.indexOf(undefined) : known.length;
   const ids = known.slice(0, end) as readonly Id[];
   const wanted = claimOptions(words.slice(end), space.now);
   if (wanted.lastId > group.lastId) groups.put({ ...group, lastId: wanted.lastId });
-  const who = nameIn(consumer);
+  const consumerName = nameIn(consumer);
   const claimed: Reply[] = [];
   for (const id of ids) {
     const entry = stream.reader.get(id);
@@ -244,15 +239,15 @@ const claim: Edit = (space, [key, name, consumer, idle, ...words]) => {
     // A deleted entry cannot be claimed, so it is no longer pending either.
     if (!entry && old) groups.acknowledge(group.name, id);
     if (!entry || !(old || wanted.isForced) || (old && minIdle > 0 && space.now - old.deliveredAt < minIdle)) continue;
-    if (claimed.length === 0) touchConsumer(space, groups, group.name, who, true);
-    groups.deliver(group.name, claimedEntry(id, who, old, wanted));
+    if (claimed.length === 0) touchConsumer(space, groups, group.name, consumerName, true);
+    groups.deliver(group.name, claimedEntry(id, consumerName, old, wanted));
     claimed.push(wanted.justIds ? textOfId(id) : entryReply(entry));
   }
   stream.save();
   return claimed;
 };
 
-const claimedEntry = (id: Id, consumer: Buffer, old: PendingEntry | undefined, wanted: Claim): PendingEntry => ({
+const claimedEntry = (id: Id, consumer: Buffer, old: PendingEntry | undefined, wanted: ClaimOptions): PendingEntry => ({
   id,
   consumer,
   deliveredAt: wanted.deliveredAt,
@@ -277,19 +272,14 @@ const autoClaim: Edit = (space, [key, name, consumer, idle, from, ...words]) => 
         if (max > MAX_CLAIMED) throw refusal("COUNT must be > 0");
       },
     ],
-    JUSTID: [
-      0,
-      () => {
-        justIds = true;
-      },
-    ],
+    JUSTID: [0, () => (justIds = true)],
   });
-  const { stream, groups, group } = claimable(space, key, name);
-  const who = nameIn(consumer);
-  const looked = [...take(groups.pending(group.name, start), max * ATTEMPTS_FACTOR + 1)];
+  const { stream, groups, group } = openForConsumer(space, key, name);
+  const consumerName = nameIn(consumer);
+  const candidates = [...upTo(max * ATTEMPTS_FACTOR + 1, groups.pending(group.name, start))];
   const [claimed, deleted]: [Reply[], Reply[]] = [[], []];
   let next: Id = 0n;
-  for (const [i, old] of looked.entries()) {
+  for (const [i, old] of candidates.entries()) {
     if (i >= max * ATTEMPTS_FACTOR || claimed.length + deleted.length >= max) {
       next = old.id;
       break;
@@ -299,9 +289,9 @@ const autoClaim: Edit = (space, [key, name, consumer, idle, from, ...words]) => 
       groups.acknowledge(group.name, old.id);
       deleted.push(textOfId(old.id));
     } else if (space.now - old.deliveredAt >= minIdle) {
-      if (claimed.length === 0) touchConsumer(space, groups, group.name, who, true);
+      if (claimed.length === 0) touchConsumer(space, groups, group.name, consumerName, true);
       const deliveries = old.deliveries + (justIds ? 0 : 1);
-      groups.deliver(group.name, { id: old.id, consumer: who, deliveredAt: space.now, deliveries });
+      groups.deliver(group.name, { id: old.id, consumer: consumerName, deliveredAt: space.now, deliveries });
       claimed.push(justIds ? textOfId(old.id) : entryReply(entry));
     }
   }

@@ -43,7 +43,7 @@ export interface Consumer {
   readonly pending: number;
 }
 
-function sized(...names: readonly Uint8Array[]): Buffer {
+function lengthPrefixed(...names: readonly Uint8Array[]): Buffer {
   const bytes = Buffer.allocUnsafe(names.reduce((size, name) => size + sizedLength(name), 0));
   names.reduce((at, name) => writeSized(bytes, name, at), 0);
   return bytes;
@@ -75,30 +75,30 @@ export class GroupsReader {
   }
 
   pendingAt(group: Uint8Array, id: Id): PendingEntry | undefined {
-    const value = this.#parts.get(PENDING, Buffer.concat([sized(group), idBytes(id)]));
+    const value = this.#parts.get(PENDING, Buffer.concat([lengthPrefixed(group), idBytes(id)]));
     return value && pendingOf(id, value);
   }
 
   /** The pending entries of all consumers, in order of id. */
   *pending(group: Uint8Array, from?: Id): Generator<PendingEntry> {
-    const prefix = sized(group);
+    const prefix = lengthPrefixed(group);
     for (const { key, value } of this.#parts.range(PENDING, prefixRange(prefix, from)))
       yield pendingOf(idIn(key, prefix.length), value);
   }
 
   /** The pending entries of one consumer, in order of id. */
   *owned(group: Uint8Array, consumer: Uint8Array, from?: Id): Generator<Id> {
-    const prefix = sized(group, consumer);
+    const prefix = lengthPrefixed(group, consumer);
     for (const { key } of this.#parts.range(OWNED, prefixRange(prefix, from))) yield idIn(key, prefix.length);
   }
 
   consumer(group: Uint8Array, name: Uint8Array): Consumer | undefined {
-    const value = this.#parts.get(CONSUMERS, Buffer.concat([sized(group), name]));
+    const value = this.#parts.get(CONSUMERS, Buffer.concat([lengthPrefixed(group), name]));
     return value && consumerOf(Buffer.from(name), value);
   }
 
   consumers(group: Uint8Array): readonly Consumer[] {
-    const prefix = sized(group);
+    const prefix = lengthPrefixed(group);
     const span = { start: prefix, end: Buffer.concat([prefix, BEHIND_NAMES]) };
     return [...this.#parts.range(CONSUMERS, span)].map(({ key, value }) =>
       consumerOf(key.subarray(prefix.length), value),
@@ -130,17 +130,17 @@ export class Groups extends GroupsReader {
     const value = Buffer.allocUnsafe(18);
     let at = 0;
     for (const part of [seenAt, activeAt, pending]) at = value.writeUIntBE(part, at, 6);
-    this.#parts.put(CONSUMERS, Buffer.concat([sized(group), name]), value);
+    this.#parts.put(CONSUMERS, Buffer.concat([lengthPrefixed(group), name]), value);
   }
 
   /** Returns how many entries were pending for the consumer. They are not pending any more. */
   removeConsumer(group: Uint8Array, name: Uint8Array): number {
     const ids = [...this.owned(group, name)];
     for (const id of ids) {
-      this.#parts.remove(PENDING, Buffer.concat([sized(group), idBytes(id)]));
-      this.#parts.remove(OWNED, Buffer.concat([sized(group, name), idBytes(id)]));
+      this.#parts.remove(PENDING, Buffer.concat([lengthPrefixed(group), idBytes(id)]));
+      this.#parts.remove(OWNED, Buffer.concat([lengthPrefixed(group, name), idBytes(id)]));
     }
-    this.#parts.remove(CONSUMERS, Buffer.concat([sized(group), name]));
+    this.#parts.remove(CONSUMERS, Buffer.concat([lengthPrefixed(group), name]));
     return ids.length;
   }
 
@@ -153,9 +153,9 @@ export class Groups extends GroupsReader {
     value.writeUIntBE(deliveredAt, 0, 6);
     value.writeUInt32BE(Math.min(deliveries, MAX_DELIVERIES), 6);
     value.set(consumer, 10);
-    this.#parts.put(PENDING, Buffer.concat([sized(group), idBytes(id)]), value);
+    this.#parts.put(PENDING, Buffer.concat([lengthPrefixed(group), idBytes(id)]), value);
     if (!isNew) return;
-    this.#parts.put(OWNED, Buffer.concat([sized(group, consumer), idBytes(id)]));
+    this.#parts.put(OWNED, Buffer.concat([lengthPrefixed(group, consumer), idBytes(id)]));
     this.#count(group, consumer, 1);
   }
 
@@ -163,8 +163,8 @@ export class Groups extends GroupsReader {
   acknowledge(group: Uint8Array, id: Id): boolean {
     const old = this.pendingAt(group, id);
     if (!old) return false;
-    this.#parts.remove(PENDING, Buffer.concat([sized(group), idBytes(id)]));
-    this.#parts.remove(OWNED, Buffer.concat([sized(group, old.consumer), idBytes(id)]));
+    this.#parts.remove(PENDING, Buffer.concat([lengthPrefixed(group), idBytes(id)]));
+    this.#parts.remove(OWNED, Buffer.concat([lengthPrefixed(group, old.consumer), idBytes(id)]));
     this.#count(group, old.consumer, -1);
     return true;
   }

@@ -3,7 +3,7 @@ import { wordOf } from "../../../buffers.ts";
 import { ReplyError } from "../../../reply.ts";
 import { type Args, integer, keyword, quoted, refusal } from "../arguments.ts";
 import { FIRST_ID, type Id, LAST_ID, parseId } from "./ids.ts";
-import type { Trimming } from "./stream.ts";
+import type { TrimOptions } from "./stream.ts";
 
 const INVALID_ID = "Invalid stream ID specified as stream command argument";
 
@@ -27,12 +27,12 @@ export function boundIn(word: Buffer | undefined, isEnd: boolean): Id {
 }
 
 /** With `~`, trimming stops after this many entries unless LIMIT says otherwise. */
-const MAX_LOOSE = 10_000;
+const DEFAULT_APPROXIMATE_LIMIT = 10_000;
 const ONE_KIND = "syntax error, MAXLEN and MINID options at the same time are not compatible";
 
 interface TrimmingWords {
   /** Undefined if nothing is to be trimmed. */
-  readonly trimming: Trimming | undefined;
+  readonly trimming: TrimOptions | undefined;
   readonly createsStream: boolean;
   /** For XADD. */
   readonly wanted: WantedId;
@@ -61,7 +61,7 @@ function wantedIdIn(word: Buffer): WantedId {
  * Parses `MAXLEN|MINID [=|~] threshold`, `LIMIT count` and, for XADD, `NOMKSTREAM`, in any order. XADD's id ends them.
  */
 export function trimmingIn(words: Args, isAdd: boolean): TrimmingWords {
-  let threshold: Pick<Trimming, "length" | "minId"> | undefined;
+  let threshold: Pick<TrimOptions, "length" | "minId"> | undefined;
   let isApproximate = false;
   let createsStream = true;
   let limit: number | undefined;
@@ -95,11 +95,11 @@ function lengthIn(word: Buffer | undefined): number {
 }
 
 function trimmingOf(
-  threshold: Pick<Trimming, "length" | "minId"> | undefined,
+  threshold: Pick<TrimOptions, "length" | "minId"> | undefined,
   isApproximate: boolean,
   limit: number | undefined,
   isAdd: boolean,
-): Trimming | undefined {
+): TrimOptions | undefined {
   if (limit && !threshold) throw refusal("syntax error, LIMIT cannot be used without specifying a trimming strategy");
   if (!isAdd && !threshold) throw refusal("syntax error, XTRIM must be called with a trimming strategy");
   if (limit !== undefined && !isApproximate)
@@ -110,7 +110,7 @@ function trimmingOf(
     length,
     minId,
     isApproximate,
-    limit: isApproximate ? (limit ?? MAX_LOOSE) || undefined : undefined,
+    limit: isApproximate ? (limit ?? DEFAULT_APPROXIMATE_LIMIT) || undefined : undefined,
   };
 }
 

@@ -159,7 +159,7 @@ export class Stream {
   /**
    * Removes the oldest entries until `length` are left, or all below `minId`, but at most `limit`. Returns how many.
    */
-  trim({ length, minId, limit = Number.POSITIVE_INFINITY, isApproximate: isLoose }: Trimming): number {
+  trim({ length, minId, limit = Number.POSITIVE_INFINITY, isApproximate: isLoose }: TrimOptions): number {
     const max = Math.min(limit, length === undefined ? this.size : this.size - length);
     const surplus = isLoose && length !== undefined ? this.#inBlocks(max) : max;
     if (surplus <= 0 || (minId !== undefined && minId <= this.meta.firstId)) return 0;
@@ -190,7 +190,7 @@ export class Stream {
 }
 
 /** Has either `length` or `minId`. */
-export interface Trimming {
+export interface TrimOptions {
   readonly length?: number | undefined;
   readonly minId?: Id | undefined;
   readonly limit?: number | undefined;
