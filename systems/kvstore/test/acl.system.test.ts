@@ -1,19 +1,16 @@
 /** Users' rights apply to every command, wherever it comes from. */
 import { until } from "@coracle/testing";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { expect, it, vi } from "vitest";
 import { decodeEntry, encodeEntry } from "../src/store/entry.ts";
 import { metadataArguments } from "../src/store/metadata.ts";
 import { OPERATIONS, operationOn } from "../src/store/operations.ts";
 import { METADATA_VERSION } from "../src/store/versions.ts";
 import { send } from "./support/conversation.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { sharedSolo } from "./support/fixtures.ts";
+import { startSolo } from "./support/solo-server.ts";
 import { TestConnection } from "./support/test-connection.ts";
 
-let solo: SoloServer;
-beforeAll(async () => {
-  solo = await startSolo();
-});
-afterAll(() => solo[Symbol.asyncDispose]());
+const solo = sharedSolo();
 
 const DENIED_KEY = "-NOPERM No permissions to access a key";
 const deniedCommand = (user: string, name: string) =>

@@ -2,16 +2,12 @@
  * Commands of operators and tools. The answers must equal those of a real Redis, except for what is specific to each
  * server.
  */
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { received, send, type Words, wordsOf } from "./support/conversation.ts";
-import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { sharedRedis74, sharedSolo } from "./support/fixtures.ts";
+import { redis74 } from "./support/redis-server.ts";
 
-let solo: SoloServer;
-beforeAll(async () => {
-  solo = await startSolo();
-});
-afterAll(() => solo[Symbol.asyncDispose]());
+const solo = sharedSolo();
 
 const here = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
 
@@ -176,12 +172,7 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
 };
 
 describe.skipIf(!redis74())("administration commands reply as a real Redis does", () => {
-  let redis: RedisServer;
-
-  beforeAll(async () => {
-    redis = await startRedis74();
-  });
-  afterAll(() => redis[Symbol.asyncDispose]());
+  const redis = sharedRedis74();
 
   it.each(Object.keys(CONVERSATIONS))("%s", async (name) => {
     // Keep slow commands out of both logs, because any command can be slow on a busy machine.

@@ -4,7 +4,7 @@ import { startSolo } from "./support/solo-server.ts";
 
 it("calls that are under way at once on one client each get their own replies", async () => {
   await using solo = await startSolo();
-  await using client = await Client.open({ host: "127.0.0.1", port: solo.server.port, timeoutMs: 60_000 });
+  await using client = await Client.open(solo.target);
   const incr = ["INCR", "n"];
   const refused = () => client.call("NONE").catch((error) => error.code);
   const calls = [client.call(...incr), client.callAll([incr, incr]), refused(), client.call(...incr)];

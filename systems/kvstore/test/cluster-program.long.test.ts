@@ -1,14 +1,14 @@
 /** The commands of the program `kvstore` on a store with shards. */
-import { mkdtemp, readdir, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
-import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
+import { readdir } from "node:fs/promises";
+import { basename } from "node:path";
+import { afterAll, beforeAll, beforeEach, expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { checkBackup, findBackup } from "../src/cli/backup-file.ts";
 import { runProgram } from "../src/cli/program.ts";
 import { restore } from "../src/cli/restore.ts";
 import { type OwnsKey, replaceInShards, withMovesPaused } from "../src/cli/restore-shards.ts";
 import { Client, callOnce, formatReply, type Target } from "../src/client/client.ts";
+import { tempDir } from "./support/fixtures.ts";
 import { ShardedStore, shardsOf } from "./support/shards.ts";
 import { startSolo } from "./support/solo-server.ts";
 
@@ -34,11 +34,10 @@ beforeAll(async () => {
   target = await primaryOf(0);
 });
 beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "kvstore-shards-"));
+  dir = tempDir();
   await resize(2);
   await flush();
 });
-afterEach(() => rm(dir, { recursive: true }));
 afterAll(() => sharded[Symbol.asyncDispose]());
 
 /** Resolves with what the program prints. */

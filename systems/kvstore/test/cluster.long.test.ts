@@ -1,13 +1,10 @@
-/** What clients see while slots move and primaries change. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { until } from "@coracle/testing";
 import { Cluster } from "ioredis";
 import { expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { switchover } from "../src/cli/switchover.ts";
 import { send, wordsOf } from "./support/conversation.ts";
+import { tempDir } from "./support/fixtures.ts";
 import type { Member } from "./support/group.ts";
 import { ShardedStore } from "./support/shards.ts";
 import { TestConnection } from "./support/test-connection.ts";
@@ -93,12 +90,9 @@ it("a replica redirects by slot, reads after READONLY, is backed up, and can be 
     ...[`-MOVED 3300 ${HOST}:${portOf(other)}`, "+OK", toPrimary(15495)],
   ]);
 
-  const dir = await mkdtemp(join(tmpdir(), "kvstore-shards-"));
   const target = { host: HOST, port: portOf(other), timeoutMs: 30_000 };
   const copied = vi.spyOn(replica.replica.store, "backup");
-  const { keys } = await backup({ target, dir, keep: 1, fromReplica: true }).finally(() =>
-    rm(dir, { recursive: true }),
-  );
+  const { keys } = await backup({ target, dir: tempDir(), keep: 1, fromReplica: true });
   expect([keys, copied.mock.calls.length > 0]).toEqual([1, true]);
 
   using listener = await TestConnection.open(portOf(replica));

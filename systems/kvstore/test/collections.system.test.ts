@@ -1,12 +1,6 @@
-/**
- * Collections can be packed into one value or stored in parts. Readers must see no difference, and no parts may be left
- * behind.
- */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Entry } from "@coracle/lease-log";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import type { Reply } from "../src/reply.ts";
 import { openHash } from "../src/store/collections/fields/hash.ts";
 import { MEMBERS, readMembers } from "../src/store/collections/members.ts";
@@ -16,27 +10,22 @@ import { openLmdb } from "../src/store/lmdb-file.ts";
 import { operation } from "../src/store/operations.ts";
 import { openStore, type Store } from "../src/store/store.ts";
 import { storedValue } from "../src/store/value.ts";
+import { tempDir } from "./support/fixtures.ts";
 
 const START = 1_700_000_000_000;
 let dir: string;
 let clock = START;
 let index = 0;
-const opened = new Set<Store>();
 
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "kvstore-collections-"));
+beforeEach(() => {
+  dir = tempDir();
   clock = START;
   index = 0;
-});
-afterEach(async () => {
-  for (const store of opened) await store.close();
-  opened.clear();
-  await rm(dir, { recursive: true });
 });
 
 async function open(name: string): Promise<Store> {
   const store = await openStore({ dir: join(dir, name), now: () => clock, writeDelayMs: 1e9 });
-  opened.add(store);
+  onTestFinished(() => store.close());
   return store;
 }
 
@@ -69,7 +58,6 @@ describe("a large hash", () => {
       expect(fields(store, "h")).toEqual([...wanted].sort());
       expect(store.reader().size).toBe(1);
     }
-    opened.delete(store);
     await store.close();
     expect(fields(await open("a"), "h")).toEqual([...wanted].sort());
   });

@@ -1,10 +1,6 @@
-/** The sixteen databases: beside a real Redis, in backups, and while members of an older version are there. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { LogStatus } from "@coracle/lease-log";
 import { until } from "@coracle/testing";
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
@@ -14,20 +10,17 @@ import { operation, operationOn } from "../src/store/operations.ts";
 import { storedValue } from "../src/store/value.ts";
 import { DATABASES_VERSION } from "../src/store/versions.ts";
 import { send, wordsOf } from "./support/conversation.ts";
-import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { sharedRedis74, sharedSolo, tempDir } from "./support/fixtures.ts";
+import { redis74 } from "./support/redis-server.ts";
+import { startSolo } from "./support/solo-server.ts";
 import { TestConnection } from "./support/test-connection.ts";
 
 const linesIn = (text: string): string[] => text.split(/\s*[|\n]\s*/).filter(Boolean);
 const run = (port: number, text: string) => send(port, ...linesIn(text).map(wordsOf));
 const items = (count: number): string => Array.from({ length: count }, (_, n) => `item${n}`).join(" ");
 
-let solo: SoloServer;
-beforeAll(async () => {
-  solo = await startSolo({ workLimits: { ...workLimitsOf(), longSteps: 1000 } });
-});
+const solo = sharedSolo({ workLimits: { ...workLimitsOf(), longSteps: 1000 } });
 afterEach(() => run(solo.server.port, "flushall"));
-afterAll(() => solo[Symbol.asyncDispose]());
 
 /** Each line goes to the client `a`, unless it begins with another's name. With `&`, the client then waits for a key. */
 const CONVERSATIONS: Readonly<Record<string, string>> = {
@@ -82,12 +75,8 @@ const comparable = (answer: string): string =>
     : answer.replace(/^\$\d+ # |avg_ttl=\S+|^\+[\d.]+ (?=\[)| 127[\d.:]+/g, "");
 
 describe.skipIf(!redis74())("commands on several databases reply as Redis does:", () => {
-  let redis: RedisServer;
-  beforeAll(async () => {
-    redis = await startRedis74();
-  });
+  const redis = sharedRedis74();
   afterEach(() => run(redis.port, "flushall"));
-  afterAll(() => redis[Symbol.asyncDispose]());
 
   async function transcript(port: number, text: string): Promise<string[]> {
     using a = await TestConnection.open(port);
@@ -130,8 +119,7 @@ it("expired keys are removed in every database, with keyspace notifications", as
 it.each(["kvstore", "rdb"] as const)(
   "a backup in the format %s contains all databases, also after SWAPDB",
   async (format) => {
-    const dir = await mkdtemp(join(tmpdir(), "kvstore-databases-"));
-    onTestFinished(() => rm(dir, { recursive: true }));
+    const dir = tempDir();
     const { port } = solo.server;
     const long = "k".repeat(1900);
     await run(

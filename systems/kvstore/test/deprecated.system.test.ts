@@ -4,7 +4,7 @@ import { startSolo } from "./support/solo-server.ts";
 
 it("the client's methods work by their deprecated names", async () => {
   await using solo = await startSolo();
-  const target = { host: "127.0.0.1", port: solo.server.port, timeoutMs: 30_000 };
+  const { target } = solo;
   await using client = await Client.open(target);
   const increment = ["INCR", "n"];
   expect(await askOnce(target, ...increment)).toBe(1);

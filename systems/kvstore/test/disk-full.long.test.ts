@@ -1,26 +1,24 @@
 /** Tests a disk that is really full: a small tmpfs, which only root may mount. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtemp, rm, statfs, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { rm, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { readStatus } from "../src/cli/status.ts";
 import { Client, formatReply } from "../src/client/client.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
+import { tempDir } from "./support/fixtures.ts";
 import { type ServerProcess, startProcess } from "./support/server-process.ts";
 
 const SOON = { timeout: 30_000, interval: 100 };
 const SIZE_MIB = 24;
-let dir: string;
 let disk: string;
 let isMounted = false;
 let server: ServerProcess | undefined;
 
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "kvstore-full-"));
-  disk = dir;
-  const { status, stderr } = spawnSync("mount", ["-t", "tmpfs", "-o", `size=${SIZE_MIB}m`, "tmpfs", dir]);
+beforeEach(() => {
+  disk = tempDir();
+  const { status, stderr } = spawnSync("mount", ["-t", "tmpfs", "-o", `size=${SIZE_MIB}m`, "tmpfs", disk]);
   isMounted = status === 0;
   if (!isMounted) console.warn(`SKIPPED: tests of a full disk need to mount a tmpfs: ${stderr}`);
 });
@@ -28,7 +26,6 @@ afterEach(async () => {
   await server?.kill("SIGKILL");
   server = undefined;
   if (isMounted) execFileSync("umount", ["-l", disk]);
-  await rm(dir, { recursive: true, force: true });
 });
 
 const target = (port: number) => ({ host: "127.0.0.1", port, timeoutMs: 20_000 });
@@ -51,9 +48,7 @@ async function writeUntilRefused(client: Client): Promise<{ readonly count: numb
   }
 }
 
-it("a disk that kvstore filled still accepts deletes, also after a crash, and then writes again", {
-  timeout: 60_000,
-}, async (context) => {
+it("a disk that kvstore filled still accepts deletes, also after a crash, and then writes again", async (context) => {
   if (!isMounted) return context.skip();
   server = await startProcess(join(disk, "data"));
   const { count, refusal } = await writeUntilRefused(await open(server.port));
@@ -77,9 +72,7 @@ it("a disk that kvstore filled still accepts deletes, also after a crash, and th
   await expect.poll(() => client.call("SET", "after", "1").then(formatReply, String), SOON).toBe("OK");
 });
 
-it("a disk that is nearly filled by a data file with free pages keeps accepting writes", {
-  timeout: 60_000,
-}, async (context) => {
+it("a disk that is nearly filled by a data file with free pages keeps accepting writes", async (context) => {
   if (!isMounted) return context.skip();
   server = await startProcess(join(disk, "data"));
   const client = await open(server.port);
@@ -97,9 +90,7 @@ it("a disk that is nearly filled by a data file with free pages keeps accepting 
   for (let i = 0; i < 40; i++) await accepted(`new:${i}`);
 });
 
-it("a disk without a single free block accepts writes again once the log has been cut", {
-  timeout: 60_000,
-}, async (context) => {
+it("a disk without a single free block accepts writes again once the log has been cut", async (context) => {
   if (!isMounted) return context.skip();
   // A member writes its data file when it stops. So all that follows fits into the free pages of that.
   for (const value of ["x".repeat(1_000_000), "small", "smaller", "last"]) {
@@ -122,9 +113,7 @@ it("a disk without a single free block accepts writes again once the log has bee
   expect(await (await open(server.port)).call("MGET", "key", "after").then(String)).toBe("last,1");
 });
 
-it("a disk that fills without warning makes writes wait or fail, never get lost, and they resume once there is room", {
-  timeout: 60_000,
-}, async (context) => {
+it("a disk that fills without warning makes writes wait or fail, never get lost, and they resume once there is room", async (context) => {
   if (!isMounted) return context.skip();
   server = await startProcess(join(disk, "data"), "--disk-reserve-mib", "0");
   const { port } = server;
@@ -155,9 +144,7 @@ it("a disk that fills without warning makes writes wait or fail, never get lost,
   expect(await again.call("GET", "refused")).toBeNull();
 });
 
-it("if the data file hits the full disk first, the status gives that as the reason for refused writes", {
-  timeout: 60_000,
-}, async (context) => {
+it("if the data file hits the full disk first, the status gives that as the reason for refused writes", async (context) => {
   if (!isMounted) return context.skip();
   server = await startProcess(join(disk, "data"), "--disk-reserve-mib", "0");
   const { port } = server;
@@ -176,73 +163,65 @@ it("a full disk under one of three members drops it from the in-sync set, writes
   timeout: 120_000,
 }, async (context) => {
   if (!isMounted) return context.skip();
-  const others = await mkdtemp(join(tmpdir(), "kvstore-roomy-"));
-  try {
-    // The first member's folder is on the small disk.
-    await using group = new ProcessGroup({
-      dir: others,
-      dirs: { "kvstore-0": join(disk, "kvstore-0") },
-      flags: ["--disk-reserve-mib", "0"],
-      // Outlasts a stall, so that the primary stays.
-      leaseMs: 6000,
-    });
-    for (const id of ["kvstore-0", "kvstore-1", "kvstore-2"]) await group.start(id);
-    await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(3);
-    fill();
-    const written = async (key: string) => {
-      const holder = await group.holder();
-      if (!holder) return "none";
-      await using client = await open(holder.port);
-      return await client.call("SET", key, "v".repeat(100_000)).then(formatReply, String);
-    };
-    await expect.poll(() => written("while-full"), SOON).toBe("OK");
-    expect((await group.status())?.primary).not.toBe("kvstore-0");
-    await expect.poll(async () => (await group.status())?.inSync, SOON).not.toContain("kvstore-0");
-    // The member tries to join again and again while its disk is full. Nobody may wait for it.
-    for (let i = 0; i < 10; i++) expect(await written(`meanwhile-${i}`)).toBe("OK");
-    await empty();
-    await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(3);
-  } finally {
-    await rm(others, { recursive: true });
-  }
+  const others = tempDir();
+  // The first member's folder is on the small disk.
+  await using group = new ProcessGroup({
+    dir: others,
+    dirs: { "kvstore-0": join(disk, "kvstore-0") },
+    flags: ["--disk-reserve-mib", "0"],
+    // Outlasts a stall, so that the primary stays.
+    leaseMs: 6000,
+  });
+  for (const id of ["kvstore-0", "kvstore-1", "kvstore-2"]) await group.start(id);
+  await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(3);
+  fill();
+  const written = async (key: string) => {
+    const holder = await group.holder();
+    if (!holder) return "none";
+    await using client = await open(holder.port);
+    return await client.call("SET", key, "v".repeat(100_000)).then(formatReply, String);
+  };
+  await expect.poll(() => written("while-full"), SOON).toBe("OK");
+  expect((await group.status())?.primary).not.toBe("kvstore-0");
+  await expect.poll(async () => (await group.status())?.inSync, SOON).not.toContain("kvstore-0");
+  // The member tries to join again and again while its disk is full. Nobody may wait for it.
+  for (let i = 0; i < 10; i++) expect(await written(`meanwhile-${i}`)).toBe("OK");
+  await empty();
+  await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(3);
 });
 
 it("a member with a much smaller disk rejoins by itself once the data fits again", {
   timeout: 120_000,
 }, async (context) => {
   if (!isMounted) return context.skip();
-  const others = await mkdtemp(join(tmpdir(), "kvstore-large-"));
+  const others = tempDir();
   const lines: string[] = [];
-  try {
-    await using group = new ProcessGroup({
-      dir: others,
-      dirs: { "kvstore-2": join(disk, "kvstore-2") },
-      // The client stays with the first primary.
-      leaseMs: 15_000,
-      onLine: (_, line) => lines.push(line),
-    });
-    for (const id of ["kvstore-0", "kvstore-1", "kvstore-2"]) await group.start(id);
-    await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(3);
-    const holder = await group.holder();
-    const client = await open(holder?.port ?? 0);
-    const keys = Array.from({ length: 400 }, (_, i) => `key:${i}`);
-    for (const key of keys)
-      expect(await client.call("SET", key, "v".repeat(100_000)).then(formatReply, String)).toBe("OK");
-    await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(2);
-    const tooSmall = () => lines.filter((line) => line.includes("too small for the primary's data")).length;
-    // As long as the primary's log has what the member lacks, the member waits for room to append that.
-    const busy = async () => {
-      expect(group.members, `a member has ended: ${lines.at(-1)}`).toHaveLength(3);
-      await client.call("SET", "key:0", "v".repeat(100_000));
-      return tooSmall();
-    };
-    await expect.poll(busy, SOON).toBeGreaterThan(0);
-    for (const key of keys) expect(await client.call("DEL", key)).toBe(1);
-    await client.call("SET", "after", "1");
-    await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(3);
-    // Each side logs this once, however often the member tried.
-    expect(tooSmall()).toBe(2);
-  } finally {
-    await rm(others, { recursive: true });
-  }
+  await using group = new ProcessGroup({
+    dir: others,
+    dirs: { "kvstore-2": join(disk, "kvstore-2") },
+    // The client stays with the first primary.
+    leaseMs: 15_000,
+    onLine: (_, line) => lines.push(line),
+  });
+  for (const id of ["kvstore-0", "kvstore-1", "kvstore-2"]) await group.start(id);
+  await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(3);
+  const holder = await group.holder();
+  const client = await open(holder?.port ?? 0);
+  const keys = Array.from({ length: 400 }, (_, i) => `key:${i}`);
+  for (const key of keys)
+    expect(await client.call("SET", key, "v".repeat(100_000)).then(formatReply, String)).toBe("OK");
+  await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(2);
+  const tooSmall = () => lines.filter((line) => line.includes("too small for the primary's data")).length;
+  // As long as the primary's log has what the member lacks, the member waits for room to append that.
+  const busy = async () => {
+    expect(group.members, `a member has ended: ${lines.at(-1)}`).toHaveLength(3);
+    await client.call("SET", "key:0", "v".repeat(100_000));
+    return tooSmall();
+  };
+  await expect.poll(busy, SOON).toBeGreaterThan(0);
+  for (const key of keys) expect(await client.call("DEL", key)).toBe(1);
+  await client.call("SET", "after", "1");
+  await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(3);
+  // Each side logs this once, however often the member tried.
+  expect(tooSmall()).toBe(2);
 });

@@ -1,18 +1,17 @@
 /** Dumps that newer servers, clusters and large data give, and files that are no dumps. */
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdtemp, readdir, readFile, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { freePorts, makeCertificate, program, programIn, until } from "@coracle/testing";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { runProgram } from "../src/cli/program.ts";
 import { type RestoreOptions, restore } from "../src/cli/restore.ts";
 import { DEFAULT_REQUEST_LIMITS } from "../src/resp/limits.ts";
 import { received, send, type Words, wordsOf } from "./support/conversation.ts";
 import { many, READ_COMMANDS, SETUP_COMMANDS } from "./support/every-type.ts";
+import { soloPerTest, tempDir } from "./support/fixtures.ts";
 import { type RedisServer, redis74, startRedisAt } from "./support/redis-server.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 const MIB = 1024 * 1024;
 const REDIS_8 = programIn("REDIS_8", "redis-server 8.8");
@@ -21,19 +20,13 @@ const VALKEY_9 = programIn("VALKEY_9", "valkey-server 9");
 const startRedis = (...flags: string[]) => startRedisAt("redis-server", ...flags);
 
 let dir: string;
-let solo: SoloServer;
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "kvstore-dumps-"));
-  solo = await startSolo({ limits: { ...DEFAULT_REQUEST_LIMITS, maxBulkBytes: MIB, maxRequestBytes: 2 * MIB } });
-});
-afterEach(async () => {
-  await solo[Symbol.asyncDispose]();
-  await rm(dir, { recursive: true });
+const solo = soloPerTest({ limits: { ...DEFAULT_REQUEST_LIMITS, maxBulkBytes: MIB, maxRequestBytes: 2 * MIB } });
+beforeEach(() => {
+  dir = tempDir();
 });
 
-const target = () => ({ host: "127.0.0.1", port: solo.server.port, timeoutMs: 60_000 });
 const load = (options: Partial<RestoreOptions>) =>
-  restore({ target: target(), path: dir, from: "latest", replace: true, ...options });
+  restore({ target: solo.target, path: dir, from: "latest", replace: true, ...options });
 const copy = ({ port }: RedisServer, options?: Partial<RestoreOptions>) =>
   load({ from: `redis://127.0.0.1:${port}`, ...options });
 const ours = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
@@ -119,7 +112,7 @@ describe.each(SERVERS)("the data of %s", (_, path, rdbFor) => {
     expect(await copy(redis)).toMatchObject({ keys: 20, verified: 20, skipped: [] });
     await expectAll(solo.server.port);
 
-    const { file } = await backup({ target: target(), dir, keep: 1, format: "rdb", rdbFor });
+    const { file } = await backup({ target: solo.target, dir, keep: 1, format: "rdb", rdbFor });
     await using back = await startRedisAt(path as string, "--dir", dir, "--dbfilename", basename(file));
     await expectAll(back.port);
     await expectSame(back.port, redis, [wordsOf("xinfo stream jobs full")]);
@@ -224,7 +217,7 @@ describe.skipIf(!program("redis-server"))("an RDB dump", () => {
     ];
     await copy(redis);
     await expectSame(solo.server.port, redis, commands);
-    const { file } = await backup({ target: target(), dir, keep: 1, format: "rdb" });
+    const { file } = await backup({ target: solo.target, dir, keep: 1, format: "rdb" });
     await using back = await startRedis("--dir", dir, "--dbfilename", basename(file));
     await expectSame(back.port, redis, commands);
     expect((await readdir(dir)).filter((name) => !/\.(rdb|sha256)$/.test(name))).toEqual([]);

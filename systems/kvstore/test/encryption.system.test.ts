@@ -1,25 +1,20 @@
 /** Nobody can read the traffic between members, unless a setting turns encryption off. */
 import { connect } from "node:net";
 import { startRelay } from "@coracle/testing";
-import { afterEach, expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { Group } from "./support/group.ts";
-
-const closers: (() => Promise<unknown>)[] = [];
-afterEach(async () => {
-  for (const close of closers.splice(0).reverse()) await close();
-});
 
 it.each([
   ["speak TLS", [], false],
   ["speak plainly with --members-tls=false", ["--members-tls=false"], true],
 ])("members %s", async (_, flags, isReadable) => {
   const group = await Group.create(...flags);
-  closers.push(() => group[Symbol.asyncDispose]());
+  onTestFinished(() => group[Symbol.asyncDispose]());
   group.proof = { secrets: () => ["what only members know"] };
   const relays = await Promise.all(
     ["kvstore-0", "kvstore-1"].map(async (id) => {
       const relay = await startRelay(() => group.members.find((one) => one.id === id)?.replica.replicationPort ?? 0);
-      closers.push(() => relay.stop());
+      onTestFinished(() => relay.stop());
       group.reachedAt.set(id, relay.port);
       await group.start(id);
       return relay;
@@ -27,7 +22,7 @@ it.each([
   );
   const { replica } = await group.settled();
   const client = connect({ port: replica.server.port, host: "127.0.0.1" });
-  closers.push(async () => client.destroy());
+  onTestFinished(async () => client.destroy());
   const answer = new Promise<string>((resolve) => client.once("data", (data) => resolve(data.toString())));
   client.write("SET plan fire-at-dawn\r\n");
   expect(await answer).toBe("+OK\r\n");

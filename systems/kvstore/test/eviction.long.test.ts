@@ -191,7 +191,7 @@ describe("eviction", () => {
 
   it("recounts the used bytes after a restore, which maxmemory does not block", async () => {
     await using solo = await startSolo({ eviction: { ...NO_EVICTION, maxmemory: 10 } });
-    await using client = await Client.open({ host: "127.0.0.1", port: solo.server.port, timeoutMs: 50_000 });
+    await using client = await Client.open(solo.target);
     await client.call("set", "before", "v".repeat(1000));
     const [id] = (await client.call("replacement", "begin")) as [Uint8Array];
     await client.call("replacement", "do", id, "0", "3", "set", "key", "value");

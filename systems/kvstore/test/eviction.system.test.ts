@@ -1,18 +1,14 @@
 /** `maxmemory`: what is counted, which keys go, and what is refused. */
 import { until } from "@coracle/testing";
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { send, type Words, wordsOf } from "./support/conversation.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { sharedSolo } from "./support/fixtures.ts";
 import { TestConnection } from "./support/test-connection.ts";
 
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.";
 const VALUE = "v".repeat(100);
 
-let solo: SoloServer;
-beforeAll(async () => {
-  solo = await startSolo();
-});
-afterAll(() => solo[Symbol.asyncDispose]());
+const solo = sharedSolo();
 beforeEach(() => run("config set maxmemory 0 maxmemory-policy noeviction", "flushall", "config resetstat"));
 
 const run = (...lines: string[]): Promise<string[]> => send(solo.server.port, ...lines.map(wordsOf));

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ExpiryHeap } from "../src/store/expiry-heap.ts";
+import { seededRandom } from "./support/seeded-random.ts";
 
 /** A heap over a plain map. The map decides which entries are current. */
 function dueOver(current: Map<string, number>) {
@@ -21,11 +22,7 @@ describe("the heap of expiring keys", () => {
   it("yields keys by expiry, then by name, and reflects updates and removals", () => {
     const current = new Map<string, number>();
     const { due, set } = dueOver(current);
-    let state = 7;
-    const pick = (below: number) => {
-      state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
-      return Math.floor((state / 2 ** 32) * below);
-    };
+    const pick = seededRandom(7);
     for (let i = 0; i < 3000; i++) {
       if (pick(4) === 0) current.delete(`k${pick(200)}`);
       else set(`k${pick(200)}`, pick(50));

@@ -1,10 +1,7 @@
-/** Failover between processes. The Lease outlasts the test, so a failover never comes from its expiry. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { Client, formatReply } from "../src/client/client.ts";
 import { type MemberProcess, ProcessGroup } from "../src/testing/process-group.ts";
+import { tempDir } from "./support/fixtures.ts";
 
 const IDS = ["kvstore-0", "kvstore-1", "kvstore-2"];
 const LEASE_MS = 120_000;
@@ -14,14 +11,11 @@ let dir: string;
 let group: ProcessGroup;
 
 beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "kvstore-failover-"));
+  dir = tempDir();
   group = new ProcessGroup({ dir, leaseMs: LEASE_MS, flags: ["--fast-failover"] });
   await Promise.all(IDS.map((id) => group.start(id)));
-}, 60_000);
-afterEach(async () => {
-  await group[Symbol.asyncDispose]();
-  await rm(dir, { recursive: true, force: true });
 });
+afterEach(() => group[Symbol.asyncDispose]());
 
 const open = ({ port }: MemberProcess) => Client.open({ host: "127.0.0.1", port, timeoutMs: 5000 });
 

@@ -1,13 +1,6 @@
-/**
- * Fields of hashes that expire. The log's time is far ahead of the clock here, so it stands still until a test moves it,
- * and nothing is removed until a test asks for it.
- */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
-import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { isSystemRow } from "../src/store/collections/parts.ts";
@@ -16,10 +9,11 @@ import { operation } from "../src/store/operations.ts";
 import { decodeSnapshot } from "../src/store/snapshot.ts";
 import { DATABASES_VERSION } from "../src/store/versions.ts";
 import { send, wordsOf } from "./support/conversation.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { sharedSolo, tempDir } from "./support/fixtures.ts";
+import { startSolo } from "./support/solo-server.ts";
 import { TestConnection } from "./support/test-connection.ts";
 
-let solo: SoloServer;
+const solo = sharedSolo();
 let now = 4_000_000_000_000;
 
 const linesIn = (text: string): string[] => text.split(/\s*[|\n]\s*/).filter(Boolean);
@@ -43,12 +37,8 @@ async function reapAll(): Promise<void> {
   while ((solo.store.nextReap() ?? Number.POSITIVE_INFINITY) <= now) await reap();
 }
 
-beforeAll(async () => {
-  solo = await startSolo();
-  await pass(0);
-});
+beforeAll(() => pass(0));
 beforeEach(() => run("flushall | config resetstat"));
-afterAll(() => solo[Symbol.asyncDispose]());
 
 describe.each(FORMS)("in a %s hash", (_, value) => {
   it("an expired field is invisible to commands at once, before it is deleted", async () => {
@@ -208,12 +198,11 @@ describe("snapshots and backups", () => {
   const shown = async (): Promise<string> => (await run(ASKED)).join().replace(/\$\d+|avg_ttl=\d+/g, "");
 
   it("a backup keeps field TTLs, and passes verification although fields are about to expire", async () => {
-    const dir = await mkdtemp(join(tmpdir(), "kvstore-fields-"));
-    onTestFinished(() => rm(dir, { recursive: true }));
+    const dir = tempDir();
     await run(WRITTEN);
     const before = await shown();
     expect(before).toMatch(/db0:keys=3,expires=1,,subexpiry=3\s+db2:keys=1,expires=0,,subexpiry=1/);
-    const target = { host: "127.0.0.1", port: solo.server.port, timeoutMs: 60_000 };
+    const { target } = solo;
     const { file } = await backup({ target, dir, keep: 1 });
     await run("flushall");
     const restored = await restore({ target, path: file, from: "latest", replace: false, now: () => now });

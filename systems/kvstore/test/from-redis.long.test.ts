@@ -1,20 +1,19 @@
 /** Moves the data of a Redis into kvstore: from a dump, and from a running server. */
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { readFile, writeFile } from "node:fs/promises";
+import { basename } from "node:path";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { received, send } from "./support/conversation.ts";
 import { READ_COMMANDS, SETUP_COMMANDS } from "./support/every-type.ts";
+import { tempDir } from "./support/fixtures.ts";
 import { type RedisServer, redis74, startRedisAt } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let dir: string;
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "kvstore-redis-data-"));
+beforeEach(() => {
+  dir = tempDir();
 });
-afterEach(() => rm(dir, { recursive: true, force: true }));
 
 describe.skipIf(!redis74())("Redis keys of all types", () => {
   let redis: RedisServer;
@@ -29,7 +28,7 @@ describe.skipIf(!redis74())("Redis keys of all types", () => {
   });
 
   it("are imported from a running Redis, and again from the saved dump", async () => {
-    const target = { host: "127.0.0.1", port: solo.server.port, timeoutMs: 10_000 };
+    const { target } = solo;
     await send(solo.server.port, ["set", "before", "1"]);
     const options = { target, path: dir, replace: true };
     const { file, keys, verified } = await restore({ ...options, from: `redis://127.0.0.1:${redis.port}` });
@@ -43,7 +42,7 @@ describe.skipIf(!redis74())("Redis keys of all types", () => {
   });
 
   it("are exported as an RDB file that Redis loads", async () => {
-    const target = { host: "127.0.0.1", port: solo.server.port, timeoutMs: 10_000 };
+    const { target } = solo;
     await restore({ target, path: dir, replace: true, from: `redis://127.0.0.1:${redis.port}` });
     const { file, keys } = await backup({ target, dir, keep: 2, format: "rdb" });
     expect(keys).toBe(15);
@@ -79,7 +78,7 @@ describe.skipIf(!redis74())("Redis keys of all types", () => {
   });
 
   it("are not imported from a corrupt or truncated dump, and nothing changes", async () => {
-    const target = { host: "127.0.0.1", port: solo.server.port, timeoutMs: 10_000 };
+    const { target } = solo;
     const { file } = await restore({ target, path: dir, replace: true, from: `redis://127.0.0.1:${redis.port}` });
     const bytes = await readFile(file);
     const damaged = Buffer.from(bytes);

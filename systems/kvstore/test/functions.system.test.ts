@@ -1,20 +1,13 @@
-/** Libraries of functions: they answer like a real Redis, and are stored and replicated like other data. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { payloadOfLibraries } from "../src/rdb/libraries.ts";
 import { received, send, type Words } from "./support/conversation.ts";
-import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { sharedRedis74, sharedSolo, tempDir } from "./support/fixtures.ts";
+import { redis74 } from "./support/redis-server.ts";
+import { startSolo } from "./support/solo-server.ts";
 
-let solo: SoloServer;
-beforeAll(async () => {
-  solo = await startSolo();
-});
-afterAll(() => solo[Symbol.asyncDispose]());
+const solo = sharedSolo();
 
 const here = (...commands: Words[]) => send(solo.server.port, ...commands);
 const library = (name: string, ...lines: string[]) => `#!lua name=${name}\n${lines.join("\n")}`;
@@ -121,12 +114,7 @@ const CONVERSATIONS: Readonly<Record<string, readonly Words[]>> = {
 };
 
 describe.skipIf(!redis74())("FUNCTION and FCALL, compared with a real Redis", () => {
-  let redis: RedisServer;
-
-  beforeAll(async () => {
-    redis = await startRedis74();
-  });
-  afterAll(() => redis[Symbol.asyncDispose]());
+  const redis = sharedRedis74();
 
   it.each(Object.keys(CONVERSATIONS))("%s", async (name) => {
     for (const version of ["2", "3"]) {
@@ -185,20 +173,18 @@ describe("function libraries", () => {
   });
 
   it("and ACL users are included in backups, also when all keys are strings", async () => {
-    const dir = await mkdtemp(join(tmpdir(), "kvstore-functions-"));
-    const targetOf = ({ server }: SoloServer) => ({ host: "127.0.0.1", port: server.port, timeoutMs: 10_000 });
+    const dir = tempDir();
     try {
       await here(["flushall"], load("lib", COUNT), ["acl", "setuser", "bob", "on", ">secret", "~*", "+@all"]);
       await here(["set", "a", "1"]);
-      await backup({ target: targetOf(solo), dir, keep: 1 });
+      await backup({ target: solo.target, dir, keep: 1 });
       await using other = await startSolo();
-      await restore({ target: targetOf(other), path: dir, from: "latest", replace: false });
+      await restore({ target: other.target, path: dir, from: "latest", replace: false });
       expect(
         await send(other.server.port, ["fcall", "count", "1", "a", "1"], ["auth", "bob", "secret"], ["acl", "whoami"]),
       ).toEqual([":2", "+OK", "$3 bob"]);
     } finally {
       await here(["acl", "deluser", "bob"]);
-      await rm(dir, { recursive: true, force: true });
     }
   });
 });

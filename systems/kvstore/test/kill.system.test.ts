@@ -1,14 +1,8 @@
-/**
- * The primary of three processes is killed again and again during writes. Everything that was acknowledged must be
- * there, whoever leads.
- */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { eventually } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { Client } from "../src/client/client.ts";
 import { type MemberProcess, ProcessGroup } from "../src/testing/process-group.ts";
+import { tempDir } from "./support/fixtures.ts";
 
 const SOON = { timeout: 30_000, interval: 50 };
 const IDS = ["kvstore-0", "kvstore-1", "kvstore-2"];
@@ -40,34 +34,30 @@ async function write(group: ProcessGroup, name: string, state: { isStopped: bool
 }
 
 it("no acknowledged write is lost when primaries are killed under write load", { timeout: 120_000 }, async () => {
-  const dir = await mkdtemp(join(tmpdir(), "kvstore-kill-"));
-  try {
-    await using group = new ProcessGroup({ dir });
-    await Promise.all(IDS.map((id) => group.start(id)));
-    const inSync = async () => (await group.status())?.inSync.length;
+  const dir = tempDir();
+  await using group = new ProcessGroup({ dir });
+  await Promise.all(IDS.map((id) => group.start(id)));
+  const inSync = async () => (await group.status())?.inSync.length;
+  await expect.poll(inSync, SOON).toBe(IDS.length);
+  const [acknowledged, state] = [new Set<string>(), { isStopped: false }];
+  const writers = Array.from({ length: WRITERS }, (_, i) => write(group, `w${i}`, state, acknowledged));
+  for (let round = 0; round < ROUNDS; round++) {
+    const before = acknowledged.size;
+    await expect.poll(() => acknowledged.size - before, SOON).toBeGreaterThan(200);
+    const victim = (await group.holder()) as MemberProcess;
+    await victim.kill("SIGKILL");
+    const atKill = acknowledged.size;
+    await expect.poll(() => acknowledged.size - atKill, SOON).toBeGreaterThan(100);
+    await group.start(victim.id);
     await expect.poll(inSync, SOON).toBe(IDS.length);
-    const [acknowledged, state] = [new Set<string>(), { isStopped: false }];
-    const writers = Array.from({ length: WRITERS }, (_, i) => write(group, `w${i}`, state, acknowledged));
-    for (let round = 0; round < ROUNDS; round++) {
-      const before = acknowledged.size;
-      await expect.poll(() => acknowledged.size - before, SOON).toBeGreaterThan(200);
-      const victim = (await group.holder()) as MemberProcess;
-      await victim.kill("SIGKILL");
-      const atKill = acknowledged.size;
-      await expect.poll(() => acknowledged.size - atKill, SOON).toBeGreaterThan(100);
-      await group.start(victim.id);
-      await expect.poll(inSync, SOON).toBe(IDS.length);
-    }
-    state.isStopped = true;
-    await Promise.all(writers);
-    const keys = [...acknowledged];
-    // A stall may have ended the short term. The first answer of a primary counts.
-    const values = await eventually(async () => {
-      await using client = await open((await group.holder()) as MemberProcess);
-      return (await client.call("MGET", ...keys)) as readonly (Uint8Array | null)[];
-    });
-    expect(keys.filter((key, i) => Buffer.from(values[i] ?? "").toString() !== key.split("-")[1])).toEqual([]);
-  } finally {
-    await rm(dir, { recursive: true, force: true });
   }
+  state.isStopped = true;
+  await Promise.all(writers);
+  const keys = [...acknowledged];
+  // A stall may have ended the short term. The first answer of a primary counts.
+  const values = await eventually(async () => {
+    await using client = await open((await group.holder()) as MemberProcess);
+    return (await client.call("MGET", ...keys)) as readonly (Uint8Array | null)[];
+  });
+  expect(keys.filter((key, i) => Buffer.from(values[i] ?? "").toString() !== key.split("-")[1])).toEqual([]);
 });

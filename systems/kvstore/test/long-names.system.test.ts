@@ -1,9 +1,5 @@
-/** Names and bounds that are as long as the key of a row can be, or longer. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { encodeEntry, encodeOperation, type Operation } from "../src/store/entry.ts";
@@ -12,7 +8,8 @@ import { operation, operationOn, transactionOf } from "../src/store/operations.t
 import { restoreOperation } from "../src/store/staged-restore.ts";
 import { storedValue } from "../src/store/value.ts";
 import { send, wordsOf } from "./support/conversation.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { tempDir } from "./support/fixtures.ts";
+import { startSolo } from "./support/solo-server.ts";
 
 const [LONGEST, TOO_LONG] = ["n".repeat(1970), "n".repeat(1971)];
 const codeOf = (name: string) => `#!lua name=${name}\nredis.register_function('f', function() return 7 end)`;
@@ -47,15 +44,13 @@ it("a logged user or library whose name is too long is left out with a warning, 
 });
 
 it("a user and a library with the longest names are restored from a backup", async () => {
-  const dir = await mkdtemp(join(tmpdir(), "kvstore-long-names-"));
-  onTestFinished(() => rm(dir, { recursive: true }));
-  const targetOf = ({ server }: SoloServer) => ({ host: "127.0.0.1", port: server.port, timeoutMs: 10_000 });
+  const dir = tempDir();
   await using solo = await startSolo();
   const { port } = solo.server;
   await send(port, wordsOf(`acl setuser ${LONGEST} on nopass +@all`), ["function", "load", codeOf(LONGEST)]);
-  await backup({ target: targetOf(solo), dir, keep: 1 });
+  await backup({ target: solo.target, dir, keep: 1 });
   await send(port, ["acl", "deluser", LONGEST], ["function", "flush"]);
-  await restore({ target: targetOf(solo), path: dir, from: "latest", replace: true });
+  await restore({ target: solo.target, path: dir, from: "latest", replace: true });
   await solo.store.flush();
   expect(await send(port, ["auth", LONGEST, "x"], ["fcall", "f", "0"])).toEqual(["+OK", ":7"]);
 });

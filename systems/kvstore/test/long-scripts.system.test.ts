@@ -1,30 +1,18 @@
 /** Scripts that take long: what others may do meanwhile, how they are ended, and what is left of them. */
-import { Redis } from "ioredis";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import type { Redis } from "ioredis";
+import { beforeEach, describe, expect, it } from "vitest";
 import { LongScript } from "../src/server/scripts/long-script.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { redisClient, sharedSolo } from "./support/fixtures.ts";
+import { startSolo } from "./support/solo-server.ts";
 
-let solo: SoloServer;
-const clients: Redis[] = [];
+const solo = sharedSolo();
 
-beforeAll(async () => {
-  solo = await startSolo();
-});
-afterAll(() => solo[Symbol.asyncDispose]());
 beforeEach(async () => {
   await client().flushall();
   await client().config("SET", "busy-reply-threshold", "1");
 });
-afterEach(() => {
-  for (const one of clients.splice(0)) one.disconnect();
-});
 
-function client(port = solo.server.port): Redis {
-  const made = new Redis({ port, retryStrategy: () => null, maxRetriesPerRequest: 0 });
-  made.on("error", () => {});
-  clients.push(made);
-  return made;
-}
+const client = (port = solo.server.port) => redisClient(port);
 
 const failure = (error: Error): string => error.message;
 const ENDLESS = "redis.call('set', 'half', 1) while true do end";

@@ -1,17 +1,13 @@
 /** MONITOR shows what a real Redis shows. */
 import { Redis } from "ioredis";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { withoutSecrets } from "../src/server/activity/secrets.ts";
 import { send, wordsOf } from "./support/conversation.ts";
+import { sharedSolo } from "./support/fixtures.ts";
 import { redis74, startRedis74 } from "./support/redis-server.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
 import { TestConnection } from "./support/test-connection.ts";
 
-let solo: SoloServer;
-beforeAll(async () => {
-  solo = await startSolo();
-});
-afterAll(() => solo[Symbol.asyncDispose]());
+const solo = sharedSolo();
 
 const ASKED = [
   "set a 1",

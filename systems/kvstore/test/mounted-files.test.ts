@@ -1,17 +1,16 @@
 /** Settings that are read from the files of a ConfigMap or Secret, at every step of a kubelet's update. */
-import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readTextSync } from "@coracle/base/text";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it } from "vitest";
 import { readShardSettings } from "../src/node/sharding/shard-settings.ts";
 import { passwordsFrom } from "../src/server/passwords.ts";
+import { tempDir } from "./support/fixtures.ts";
 
 let dir: string;
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), "kvstore-mount-"));
+  dir = tempDir();
 });
-afterEach(() => rmSync(dir, { recursive: true }));
 
 const files = () => ({ shardsFile: join(dir, "SHARDS"), membersPerShardFile: join(dir, "MEMBERS_PER_SHARD") });
 

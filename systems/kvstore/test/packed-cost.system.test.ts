@@ -1,23 +1,19 @@
 /** A packed collection is searched and copied for each member that a write names, however short the request is. */
-import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { afterEach, beforeAll, expect, it, vi } from "vitest";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
 import { CostEstimate } from "../src/store/estimate.ts";
 import { operation } from "../src/store/operations.ts";
 import { send, type Words } from "./support/conversation.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { sharedSolo } from "./support/fixtures.ts";
 
-let solo: SoloServer;
+const solo = sharedSolo({ workLimits: { ...workLimitsOf(32), longSteps: 10_000 } });
 const run = (...commands: Words[]) => send(solo.server.port, ...commands);
 const times = (count: number, ...words: string[]): string[] => Array.from({ length: count }, () => words).flat();
 const FULL = Array.from({ length: 511 }, (_, n) => [String(n).padEnd(64, "f"), "v".repeat(64)]).flat();
 
-beforeAll(async () => {
-  solo = await startSolo({ workLimits: { ...workLimitsOf(32), longSteps: 10_000 } });
-  await run(["hset", "h", ...FULL, "a", "1"]);
-});
+beforeAll(() => run(["hset", "h", ...FULL, "a", "1"]));
 afterEach(() => void vi.restoreAllMocks());
-afterAll(() => solo[Symbol.asyncDispose]());
 
 it.each([
   ["HEXPIRE", ["hexpire", "h", "1000", "fields", "200", ...times(200, "a")], /^\*200 \[:1, /],

@@ -1,14 +1,14 @@
 /** Replaces a password while the server runs. No client may be refused meanwhile. */
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { passwordsFrom } from "../src/server/passwords.ts";
 import { send } from "./support/conversation.ts";
+import { tempDir } from "./support/fixtures.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 it("a password is rotated by allowing both for a while, and the store stays protected if the file disappears", async () => {
-  const dir = await mkdtemp(join(tmpdir(), "kvstore-passwords-"));
+  const dir = tempDir();
   const file = join(dir, "password");
   await using solo = await startSolo({ passwords: passwordsFrom(file, []) });
   /** Returns which of the two passwords are accepted. `ping` tells whether one is needed at all. */

@@ -1,9 +1,3 @@
-/**
- * The store's databases against sixteen maps. Collections with parts are moved, swapped and flushed while the room of
- * earlier ones is still being freed, and none may lose its parts or leave any behind.
- */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
@@ -15,6 +9,7 @@ import { encodeEntry, inDatabase, type Operation } from "../src/store/entry.ts";
 import { operation } from "../src/store/operations.ts";
 import { openStore, type Store } from "../src/store/store.ts";
 import { isCollection, storedValue, valueIn } from "../src/store/value.ts";
+import { tempDir } from "./support/fixtures.ts";
 
 const USED = [0, 1, 15];
 const KEYS = ["", "a", "b", "c", "d", "\xff"];
@@ -81,14 +76,11 @@ function contentOf(store: Store, database: number): [string, string][] {
 it("the 16 databases match a model across restarts and snapshots, and leave no orphaned rows", {
   timeout: 120_000,
 }, async () => {
-  const root = await mkdtemp(join(tmpdir(), "kvstore-databases-"));
+  const root = tempDir();
   const open = (name: string) => openStore({ dir: join(root, name), now: () => 0 });
   let [name, now] = ["first", 0];
   let store = await open(name);
-  onTestFinished(async () => {
-    await store.close();
-    await rm(root, { recursive: true });
-  });
+  onTestFinished(() => store.close());
   const apply = (operations: Operation[]) =>
     store.apply([{ epoch: 1, index: now, command: encodeEntry(now, operations) }]);
   const random = new Random(testSeed);

@@ -1,7 +1,3 @@
-/** An entry that was prepared on another thread must have exactly the result that it has without that. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -13,6 +9,7 @@ import { decodeEntry, encodeEntry, type Operation } from "../src/store/entry.ts"
 import { OPERATIONS, operation } from "../src/store/operations.ts";
 import { openStore } from "../src/store/store.ts";
 import { send, type Words } from "./support/conversation.ts";
+import { tempDir } from "./support/fixtures.ts";
 import { conversation } from "./support/random-commands.ts";
 import { startSolo } from "./support/solo-server.ts";
 
@@ -20,13 +17,12 @@ const LIMITS = workLimitsOf();
 
 /** A store that notes its listener's calls, and how many operations it has run itself. */
 async function open() {
-  const dir = await mkdtemp(join(tmpdir(), "kvstore-prepared-"));
+  const dir = tempDir();
   const store = await openStore({ dir, query: queriesWith(new ScanCursors(), LIMITS), now: () => 0 });
   const longWrites = new LongWrites(store, LIMITS);
   onTestFinished(async () => {
     await longWrites.stop();
     await store.close();
-    await rm(dir, { recursive: true });
   });
   const received: unknown[] = [];
   store.tellsNew = true;

@@ -1,25 +1,24 @@
 /** The program as users run it: started, killed, started again, and used through its own client. */
 import { spawnSync } from "node:child_process";
-import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readdir, readFile, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathsOpenToOthers } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Client, callOnce } from "../src/client/client.ts";
+import { tempDir } from "./support/fixtures.ts";
 import { cleanEnv, PROGRAM, type ServerProcess, startProcess } from "./support/server-process.ts";
 
 let dir: string;
 let data: string;
 let running: ServerProcess | undefined;
 
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "kvstore-process-"));
+beforeEach(() => {
+  dir = tempDir();
   data = join(dir, "data");
 });
 afterEach(async () => {
   await running?.kill("SIGKILL");
   running = undefined;
-  await rm(dir, { recursive: true, force: true });
 });
 
 const start = async (...flags: string[]) => {
@@ -113,7 +112,7 @@ describe("a server", () => {
     const words: string[] = [];
     for (let i = 0; i < 3; i++) words.push(await startProcess(data).then(commands, String));
     expect(words.at(-1)).toMatch(/exited with 1.*is damaged: .*move this member's whole data folder away/s);
-  }, 60_000);
+  });
 
   it("refuses settings that are invalid, naming each", async () => {
     await expect(startProcess(data, "--replication-mode", "maybe", "--max-clients", "x")).rejects.toThrow(

@@ -1,22 +1,20 @@
 /** What only reads must neither write, nor be answered by a primary that may have been replaced. */
 import { LeaseLogError } from "@coracle/lease-log";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { beforeAll, expect, it, vi } from "vitest";
 import { send, wordsOf } from "./support/conversation.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { sharedSolo } from "./support/fixtures.ts";
 
 const CALL = "return redis.call(unpack(ARGV))";
 const LIBRARY = `#!lua name=calls
 local function call(_, words) return redis.call(unpack(words)) end
 redis.register_function{function_name='call', callback=call, flags={'no-writes'}}`;
 
-let solo: SoloServer;
+const solo = sharedSolo();
 let sha: string;
 beforeAll(async () => {
-  solo = await startSolo();
   const answers = await run(`script load "${CALL}"`, `function load "${LIBRARY}"`, "set a old");
   sha = /[0-9a-f]{40}/.exec(answers[0]!)![0];
 });
-afterAll(() => solo[Symbol.asyncDispose]());
 
 const run = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
 

@@ -1,5 +1,5 @@
 /** What it costs to remove expired fields, counted in rows. */
-import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { afterEach, expect, it, vi } from "vitest";
 import { isSystemRow } from "../src/store/collections/parts.ts";
 import { encodeEntry } from "../src/store/entry.ts";
 import { LmdbTable } from "../src/store/lmdb-table.ts";
@@ -7,9 +7,9 @@ import { operation } from "../src/store/operations.ts";
 import { Overlay } from "../src/store/overlay.ts";
 import { RowLog } from "../src/store/row-log.ts";
 import { send, type Words } from "./support/conversation.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { sharedSolo } from "./support/fixtures.ts";
 
-let solo: SoloServer;
+const solo = sharedSolo();
 let now = 4_000_000_000_000;
 
 const run = (...commands: Words[]) => send(solo.server.port, ...commands);
@@ -30,14 +30,10 @@ async function reapAll(limit: number): Promise<void> {
   while (solo.store.nextReap() !== undefined) await reap(limit);
 }
 
-beforeAll(async () => {
-  solo = await startSolo();
-});
 afterEach(async () => {
   vi.restoreAllMocks();
   await run(["flushall"]);
 });
-afterAll(() => solo[Symbol.asyncDispose]());
 
 it("the in-memory overlay does not sort its ordered keys again when more are added", () => {
   const overlay = new Overlay();

@@ -1,13 +1,13 @@
 /** Random conversations must get the same answers from kvstore and from a real Redis, error texts included. */
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { differences } from "./support/compare-replies.ts";
+import { sharedRedis74, sharedSolo } from "./support/fixtures.ts";
 import { framesIn } from "./support/frames.ts";
 import { conversation, type Words } from "./support/random-commands.ts";
 import { resp, talk } from "./support/raw.ts";
-import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { redis74 } from "./support/redis-server.ts";
 
 /**
  * For more conversations, other ones, or those about one type (random-types.ts), set the variables of this example:
@@ -18,18 +18,8 @@ const SEED = Number(process.env.REDIS_FUZZ_SEED ?? testSeed);
 const LENGTH = 60;
 
 describe.skipIf(!redis74())("compared with a real Redis", () => {
-  let redis: RedisServer;
-  let solo: SoloServer;
-
-  beforeAll(async () => {
-    redis = await startRedis74();
-    solo = await startSolo();
-  });
-
-  afterAll(async () => {
-    await redis[Symbol.asyncDispose]();
-    await solo[Symbol.asyncDispose]();
-  });
+  const redis = sharedRedis74();
+  const solo = sharedSolo();
 
   const replies = async (port: number, version: "2" | "3", commands: readonly Words[]) => {
     const prelude = [["hello", version], ["flushall"]];

@@ -1,10 +1,11 @@
 /** The same commands to kvstore and to a real Redis must get the same answers, byte for byte. */
 import { Redis } from "ioredis";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { encodeEntry } from "../src/store/entry.ts";
+import { sharedRedis74, sharedSolo } from "./support/fixtures.ts";
 import { resp, talk } from "./support/raw.ts";
-import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { redis74 } from "./support/redis-server.ts";
+import { startSolo } from "./support/solo-server.ts";
 
 const MANY = Array.from({ length: 300 }, (_, i) => i);
 
@@ -68,19 +69,12 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
 const hasRedis = redis74() !== undefined;
 
 describe.skipIf(!hasRedis)("compared with a real Redis", () => {
-  let redis: RedisServer;
-  let solo: SoloServer;
+  const redis = sharedRedis74();
+  const solo = sharedSolo();
 
   beforeAll(async () => {
-    redis = await startRedis74();
-    solo = await startSolo();
     // While the log's time is ahead of the clock, it stands still. So a stall shortens no TTL.
     await solo.log.propose(encodeEntry(Date.now() + 3_600_000, []));
-  });
-
-  afterAll(async () => {
-    await redis[Symbol.asyncDispose]();
-    await solo[Symbol.asyncDispose]();
   });
 
   it.each(Object.entries(CONVERSATIONS))("%s get the same replies", async (_, script) => {

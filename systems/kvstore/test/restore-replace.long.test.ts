@@ -3,11 +3,9 @@
  * between.
  */
 import { spawn } from "node:child_process";
-import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { replaceAll, sendBackup } from "../src/cli/replace.ts";
 import { restore } from "../src/cli/restore.ts";
@@ -15,6 +13,7 @@ import { readStatus } from "../src/cli/status.ts";
 import { Client, callOnce } from "../src/client/client.ts";
 import { DEFAULT_REQUEST_LIMITS } from "../src/resp/limits.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
+import { tempDir } from "./support/fixtures.ts";
 import { Group, type Member } from "./support/group.ts";
 import { cleanEnv, PROGRAM } from "./support/server-process.ts";
 import { startSolo } from "./support/solo-server.ts";
@@ -24,10 +23,9 @@ const KEYS = 20;
 /** So long that each value is sent as a part of its own. */
 const VALUE = "x".repeat(300_000);
 let dir: string;
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "kvstore-replace-"));
+beforeEach(() => {
+  dir = tempDir();
 });
-afterEach(() => rm(dir, { recursive: true, force: true }));
 
 const at = (port: number) => ({ host: "127.0.0.1", port, timeoutMs: 10_000 });
 const portOf = ({ replica }: Member) => replica.server.port;

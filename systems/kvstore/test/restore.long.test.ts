@@ -2,31 +2,24 @@
  * Restores backups, reads them back and compares them. A damaged file must be refused with the reason, and nothing may
  * change.
  */
-import { cp, mkdtemp, open, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp, open, readdir, readFile, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { checkBackup } from "../src/cli/backup-file.ts";
 import { restore } from "../src/cli/restore.ts";
 import { restoreOffline } from "../src/cli/restore-offline.ts";
 import { callOnce } from "../src/client/client.ts";
+import { soloPerTest, tempDir } from "./support/fixtures.ts";
 import { startProcess } from "./support/server-process.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
 let dir: string;
-let solo: SoloServer;
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "kvstore-restore-"));
-  solo = await startSolo();
-});
-afterEach(async () => {
-  await solo[Symbol.asyncDispose]();
-  await rm(dir, { recursive: true, force: true });
+const solo = soloPerTest();
+beforeEach(() => {
+  dir = tempDir();
 });
 
-const targetOf = ({ server }: SoloServer) => ({ host: "127.0.0.1", port: server.port, timeoutMs: 5000 });
-const send = (...words: (string | Uint8Array)[]) => callOnce(targetOf(solo), ...words);
+const send = (...words: (string | Uint8Array)[]) => callOnce(solo.target, ...words);
 const KEYS = 500;
 const BINARY = Buffer.from([0, 255, 13, 10, 36]);
 
@@ -35,10 +28,10 @@ async function backedUp(): Promise<string> {
   await send("MSET", ...Array.from({ length: KEYS }, (_, n) => [`key${n}`, `value${n}`.repeat(20)]).flat());
   await send("SET", BINARY, BINARY);
   await send("SET", "later", "v", "PX", "100000000");
-  return (await backup({ target: targetOf(solo), dir, keep: 3 })).file;
+  return (await backup({ target: solo.target, dir, keep: 3 })).file;
 }
 const again = (options: object = {}) =>
-  restore({ target: targetOf(solo), path: dir, from: "latest", replace: true, ...options });
+  restore({ target: solo.target, path: dir, from: "latest", replace: true, ...options });
 
 describe("a restore", () => {
   it("brings back every key with its TTL, and removes keys written since the backup", async () => {
@@ -137,7 +130,7 @@ describe("a damaged backup is refused, and nothing is changed", () => {
   it("valid, but not the one that its SHA-256 file describes", async () => {
     const file = await backedUp();
     await send("SET", "since", "x");
-    const other = (await backup({ target: targetOf(solo), dir: join(dir, "other"), keep: 1 })).file;
+    const other = (await backup({ target: solo.target, dir: join(dir, "other"), keep: 1 })).file;
     await cp(other, file);
     await expect(again()).rejects.toThrow(/SHA-256.*has changed since/);
   });
@@ -146,7 +139,7 @@ describe("a damaged backup is refused, and nothing is changed", () => {
 it("each backup gets a SHA-256 file, and retention deletes both together", async () => {
   const first = await backedUp();
   expect(await readFile(`${first}.sha256`, "utf8")).toContain((await checkBackup(first)).sha256);
-  await backup({ target: targetOf(solo), dir, keep: 1, now: new Date("2100-01-01") });
+  await backup({ target: solo.target, dir, keep: 1, now: new Date("2100-01-01") });
   expect(await readdir(dir)).toEqual([
     expect.stringMatching(/^kvstore-2100.*kvbackup$/),
     expect.stringMatching(/sha256$/),

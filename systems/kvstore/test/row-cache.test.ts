@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { Random } from "@coracle/sim";
 import { describe, expect, it } from "vitest";
 import { hashOf } from "../src/store/key-hash.ts";
@@ -10,6 +7,7 @@ import { RowCache } from "../src/store/row-cache.ts";
 import { newestRows } from "../src/store/row-format.ts";
 import { RowLog } from "../src/store/row-log.ts";
 import { storedValue } from "../src/store/value.ts";
+import { tempDir } from "./support/fixtures.ts";
 
 const bytes = Buffer.from;
 
@@ -127,7 +125,7 @@ describe("rows whose length changes in place", () => {
 
 describe("the LMDB table behind the row cache", () => {
   it("returns the current value after each kind of change, and after a failed transaction", async () => {
-    const dir = await mkdtemp(join(tmpdir(), "kvstore-rows-"));
+    const dir = tempDir();
     const lmdb = openLmdb(dir);
     try {
       const space = new LmdbTable(lmdb, 0);
@@ -156,7 +154,6 @@ describe("the LMDB table behind the row cache", () => {
       expect(value()).toBeUndefined();
     } finally {
       await lmdb.close();
-      await rm(dir, { recursive: true });
     }
   });
 });

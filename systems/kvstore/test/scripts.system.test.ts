@@ -1,23 +1,17 @@
 /** Scripts are compared with a real Redis: the language, the conversions and the errors. */
 import { createHash } from "node:crypto";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { changesToLoad } from "../src/server/scripts/loaded.ts";
 import { METADATA_EDITS, metadataArguments, readAllMetadata, readMetadata } from "../src/store/metadata.ts";
+import { sharedRedis74, sharedSolo } from "./support/fixtures.ts";
 import { flat, framesIn } from "./support/frames.ts";
 import { MemoryParts } from "./support/parts.ts";
 import { resp, talk } from "./support/raw.ts";
-import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { redis74 } from "./support/redis-server.ts";
+import { startSolo } from "./support/solo-server.ts";
 
 type Words = readonly string[];
-let solo: SoloServer;
-
-beforeAll(async () => {
-  solo = await startSolo();
-});
-afterAll(async () => {
-  await solo[Symbol.asyncDispose]();
-});
+const solo = sharedSolo();
 
 async function send(port: number, ...commands: Words[]): Promise<string[]> {
   const text = await talk(port, Buffer.concat([...commands, ["quit"]].map((words) => resp(...words))));
@@ -196,14 +190,7 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
 };
 
 describe.skipIf(!redis74())("Lua scripts reply as in a real Redis", () => {
-  let redis: RedisServer;
-
-  beforeAll(async () => {
-    redis = await startRedis74();
-  });
-  afterAll(async () => {
-    await redis[Symbol.asyncDispose]();
-  });
+  const redis = sharedRedis74();
 
   it.each(Object.keys(ALIKE))("%s", async (name) => {
     for (const version of ["2", "3"]) {

@@ -1,13 +1,13 @@
 /** Clients that are set up for Sentinel follow a real group, with passwords and mutual TLS. */
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { eventually, makeCertificate, program } from "@coracle/testing";
 import { Redis } from "ioredis";
 import { expect, it, onTestFinished } from "vitest";
+import { tempDir } from "./support/fixtures.ts";
 import { Group } from "./support/group.ts";
 import { talk } from "./support/raw.ts";
 
@@ -17,8 +17,7 @@ const redisCli = program("redis-cli") as string;
 it.runIf(redisCli && program("openssl"))(
   "ioredis finds the new primary after SENTINEL FAILOVER, and after the primary stops",
   async () => {
-    const dir = mkdtempSync(join(tmpdir(), "kvstore-sentinel-"));
-    onTestFinished(() => rmSync(dir, { recursive: true }));
+    const dir = tempDir();
     const { certFile: caFile } = makeCertificate(dir, "ca");
     makeCertificate(dir, "tls", { by: "ca", altNames: `IP:${HOST}` });
     const app = makeCertificate(dir, "app", { by: "ca" });
@@ -91,8 +90,7 @@ it.runIf(redisCli && program("openssl"))(
 );
 
 it("wrong passwords on Sentinel's port are in ACL LOG and INFO", async () => {
-  const dir = mkdtempSync(join(tmpdir(), "kvstore-sentinel-"));
-  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const dir = tempDir();
   writeFileSync(join(dir, "store"), "right");
   await using group = await Group.create("--sentinel-port", "0", "--passwords-file", join(dir, "store"));
   const { server, sentinel } = (await group.start("kvstore-0")).replica;

@@ -1,21 +1,15 @@
 /** The bounds of users, subscribed patterns, XINFO and the replies of a transaction, at their real sizes. */
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { User } from "../src/server/acl/user.ts";
 import { Glob } from "../src/server/glob.ts";
 import { GroupsReader } from "../src/store/collections/streams/groups.ts";
 import { send, type Words, wordsOf } from "./support/conversation.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { soloPerTest } from "./support/fixtures.ts";
 import { TestConnection } from "./support/test-connection.ts";
 
-let solo: SoloServer;
+const solo = soloPerTest();
 
-beforeEach(async () => {
-  solo = await startSolo();
-});
-afterEach(async () => {
-  vi.restoreAllMocks();
-  await solo[Symbol.asyncDispose]();
-});
+afterEach(() => void vi.restoreAllMocks());
 
 const call = (...commands: Words[]) => send(solo.server.port, ...commands);
 const times = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));

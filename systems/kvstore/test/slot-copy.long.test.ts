@@ -6,8 +6,9 @@ import { Client } from "../src/client/client.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import type { Move, RecordChange } from "../src/shards/record.ts";
 import { SLOTS, slotOf } from "../src/shards/slot.ts";
+import { uint48Bytes } from "../src/store/bytes.ts";
 import { collectionIdIn } from "../src/store/collections/head.ts";
-import { collectionIdOf, firstCollectionFrom, idBytes, isSystemRow } from "../src/store/collections/parts.ts";
+import { collectionIdOf, firstCollectionFrom, isSystemRow } from "../src/store/collections/parts.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
 import { LmdbTable } from "../src/store/lmdb-table.ts";
 import { operation } from "../src/store/operations.ts";
@@ -24,7 +25,7 @@ const count = (length: number, prefix: string): string[] => Array.from({ length 
 
 async function startShard(shard: number, longSteps = 100_000) {
   const solo = await startSolo({ workLimits: { ...workLimitsOf(), longSteps } });
-  const client = await Client.open({ host: "127.0.0.1", port: solo.server.port, timeoutMs: 60_000 });
+  const client = await Client.open(solo.target);
   const { ownership } = solo.store;
   const run = async (one: Operation, now = Date.now()) =>
     ((await solo.log.propose(encodeEntry(now, [one]))) as unknown[])[0];
@@ -88,11 +89,11 @@ function rowsOf({ ownership }: Shard): Map<string, string> {
     const hex = stored.toString("hex");
     if (id === undefined) found.set(String(key), hex);
     else {
-      const parts = ownership.space.parts.rows({ start: idBytes(id), end: idBytes(id + 1) });
+      const parts = ownership.space.parts.rows({ start: uint48Bytes(id), end: uint48Bytes(id + 1) });
       const texts = Array.from(parts, (part) => part.key.toString("hex", 6) + part.stored.toString("hex"));
       found.set(
         String(key),
-        `${expiryIn(stored)} ${hex.slice(hex.indexOf(idBytes(id).toString("hex")) + 12)} ${texts}`,
+        `${expiryIn(stored)} ${hex.slice(hex.indexOf(uint48Bytes(id).toString("hex")) + 12)} ${texts}`,
       );
     }
   }

@@ -1,7 +1,5 @@
 /** An entry that is too large for memory is written in parts. After a crash at any of them, it has the same result. */
 import { cpSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Entry } from "@coracle/lease-log";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
@@ -10,17 +8,15 @@ import { encodeEntry, type Operation } from "../src/store/entry.ts";
 import { operation, transactionOf } from "../src/store/operations.ts";
 import { openStore, type Store } from "../src/store/store.ts";
 import { WriteBehind } from "../src/store/write-behind.ts";
+import { tempDir } from "./support/fixtures.ts";
 
 const SPILL_BYTES = 500_000;
 let dir: string;
 
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "kvstore-spill-"));
+beforeEach(() => {
+  dir = tempDir();
 });
-afterEach(async () => {
-  vi.restoreAllMocks();
-  await rm(dir, { recursive: true });
-});
+afterEach(() => void vi.restoreAllMocks());
 
 const entry = (index: number, ...operations: Operation[]): Entry => ({
   epoch: 1,

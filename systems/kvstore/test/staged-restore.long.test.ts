@@ -2,16 +2,17 @@
  * Replaces the whole content of a store. The new content is gathered beside the current one. The result is compared
  * with a map in memory, with restarts, crashes and copies in between.
  */
-import { cp, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { OK } from "../src/reply.ts";
 import { encodeEntry } from "../src/store/entry.ts";
 import { operation } from "../src/store/operations.ts";
 import { restoreOperation } from "../src/store/staged-restore.ts";
 import { openStore } from "../src/store/store.ts";
 import { storedValue, valueIn } from "../src/store/value.ts";
+import { tempDir } from "./support/fixtures.ts";
+import { seededRandom } from "./support/seeded-random.ts";
 
 // Hundreds of stores are opened and flushed; a busy disk takes its time.
 vi.setConfig({ testTimeout: 120_000 });
@@ -21,26 +22,16 @@ const NEVER_MS = 1e9;
 const SOON = { timeout: 30_000, interval: 10 };
 let dir: string;
 let clock = START;
-const opened = new Set();
 
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "kvstore-replacement-"));
+beforeEach(() => {
+  dir = tempDir();
   clock = START;
-});
-afterEach(async () => {
-  for (const store of opened) await store.close();
-  opened.clear();
-  await rm(dir, { recursive: true });
 });
 
 async function open(name, writeDelayMs = NEVER_MS) {
   const store = await openStore({ dir: join(dir, name), now: () => clock, writeDelayMs });
-  opened.add(store);
+  onTestFinished(() => store.close());
   return store;
-}
-async function close(store) {
-  opened.delete(store);
-  await store.close();
 }
 const entry = (epoch, index, ...operations) => ({ epoch, index, command: encodeEntry(clock, operations) });
 const stored = (text, expiresAt) => storedValue(Buffer.from(text), expiresAt);
@@ -88,15 +79,6 @@ class Twin {
   }
 }
 
-/** A seeded generator of numbers. */
-function numbers(seed) {
-  let state = seed;
-  return (below) => {
-    state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
-    return Math.floor((state / 2 ** 32) * below);
-  };
-}
-
 /** Returns a random operation, and a function that does the same to the twin. */
 function anyStep(pick, epoch, ids, step) {
   const key = `k${pick(9)}`;
@@ -137,17 +119,17 @@ function toOperation(what, id, parts, step) {
 it.each([1, 3])(
   "a store with staged restores matches a model across restarts, crashes and snapshots (seed %i)",
   async (seed) => {
-    const pick = numbers(seed);
+    const pick = seededRandom(seed);
     const [twin, log, ids] = [new Twin(), [], ["none"]];
     let [store, name, epoch, swaps] = [await open("0"), "0", 1, 0];
     const ways = {
       restart: async () => {
-        await close(store);
+        await store.close();
         return open(name);
       },
       crash: async (next) => {
         await cp(join(dir, name), join(dir, next), { recursive: true });
-        await close(store);
+        await store.close();
         const found = await open(next);
         found.apply(log.slice(found.applied().index));
         return found;
@@ -156,7 +138,7 @@ it.each([1, 3])(
         const { at, chunks } = await store.snapshot();
         const copy = await open(next);
         await copy.restore(at, chunks);
-        await close(store);
+        await store.close();
         return copy;
       },
     };

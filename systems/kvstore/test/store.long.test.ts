@@ -1,5 +1,4 @@
-import { mkdtemp, readFile, rm, truncate, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { KvStoreError } from "../src/errors.ts";
@@ -9,6 +8,7 @@ import { MAX_KEY_BYTES } from "../src/store/keyspace.ts";
 import { operation, transactionOf } from "../src/store/operations.ts";
 import { openStore, type Store } from "../src/store/store.ts";
 import { storedValue, valueIn } from "../src/store/value.ts";
+import { tempDir } from "./support/fixtures.ts";
 
 let dir: string;
 let store: Store;
@@ -16,16 +16,13 @@ let now: number;
 let index: number;
 
 beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "kvstore-store-"));
+  dir = tempDir();
   now = 1_000_000;
   index = 0;
   store = await openStore({ dir, now: () => now });
 });
 
-afterEach(async () => {
-  await store.close();
-  await rm(dir, { recursive: true });
-});
+afterEach(() => store.close());
 
 const apply = (...operations: Operation[]) => {
   index = store.applied().index + 1;

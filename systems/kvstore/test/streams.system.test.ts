@@ -1,16 +1,10 @@
 /** Streams and their groups are compared with a real Redis. */
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { received, send, type Words, wordsOf } from "./support/conversation.ts";
-import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { sharedRedis74, sharedSolo } from "./support/fixtures.ts";
+import { redis74 } from "./support/redis-server.ts";
 
-let solo: SoloServer;
-beforeAll(async () => {
-  solo = await startSolo();
-});
-afterAll(async () => {
-  await solo[Symbol.asyncDispose]();
-});
+const solo = sharedSolo();
 
 const ALIKE: Readonly<Record<string, string>> = {
   entries: `
@@ -215,13 +209,7 @@ it("stream commands accept 2^63-1 as ENTRIESREAD, RETRYCOUNT and ENTRIESADDED", 
 });
 
 describe.skipIf(!redis74())("stream commands reply as in a real Redis", () => {
-  let redis: RedisServer;
-  beforeAll(async () => {
-    redis = await startRedis74();
-  });
-  afterAll(async () => {
-    await redis[Symbol.asyncDispose]();
-  });
+  const redis = sharedRedis74();
 
   it.each(Object.entries(ALIKE))("%s", async (_, lines) => {
     for (const version of ["2", "3"]) {

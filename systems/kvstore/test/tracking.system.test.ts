@@ -1,17 +1,14 @@
 /** Clients that cache what they read are told when it changes. Also pauses, and answers that are turned off. */
 import { once } from "node:events";
 import { connect } from "node:net";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
+import { sharedRedis74, sharedSolo } from "./support/fixtures.ts";
 import { resp, talk } from "./support/raw.ts";
-import { type RedisServer, redis74, startRedis74 } from "./support/redis-server.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { redis74 } from "./support/redis-server.ts";
+import { startSolo } from "./support/solo-server.ts";
 import { TestConnection } from "./support/test-connection.ts";
 
-let solo: SoloServer;
-beforeAll(async () => {
-  solo = await startSolo();
-});
-afterAll(() => solo[Symbol.asyncDispose]());
+const solo = sharedSolo();
 
 /**
  * Commands of two clients: `a` tracks keys, and `b` does other things. `a` without a command only reads what has
@@ -51,12 +48,7 @@ async function run(port: number, script: string): Promise<string[]> {
 }
 
 describe.skipIf(!redis74())("CLIENT commands, compared with a real Redis", () => {
-  let redis: RedisServer;
-
-  beforeAll(async () => {
-    redis = await startRedis74();
-  });
-  afterAll(() => redis[Symbol.asyncDispose]());
+  const redis = sharedRedis74();
 
   it.each(Object.keys(CONVERSATIONS))("%s", async (name) => {
     const script = CONVERSATIONS[name] ?? "";

@@ -1,5 +1,5 @@
 /** Work that lets other clients be served in between. Most tests end every turn at once, so that no time matters. */
-import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { afterEach, expect, it, vi } from "vitest";
 import { User } from "../src/server/acl/user.ts";
 import { LongReads } from "../src/server/reads/long-reads.ts";
 import { LongScript } from "../src/server/scripts/long-script.ts";
@@ -8,16 +8,12 @@ import { Session } from "../src/server/session/session.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
 import { mapInTurns, Turn } from "../src/turns.ts";
 import { send, wordsOf } from "./support/conversation.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { sharedSolo } from "./support/fixtures.ts";
 import { TestConnection } from "./support/test-connection.ts";
 
-let solo: SoloServer;
+const solo = sharedSolo();
 
-beforeAll(async () => {
-  solo = await startSolo();
-});
 afterEach(() => void vi.restoreAllMocks());
-afterAll(() => solo[Symbol.asyncDispose]());
 
 const endEveryTurn = () => vi.spyOn(Turn.prototype, "isOver").mockReturnValue(true);
 const sendLines = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));

@@ -1,16 +1,11 @@
 /** What hashes, sets, lists and sorted sets have in common. A large one must answer like a small one. */
 import { Random } from "@coracle/sim";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
+import { sharedSolo } from "./support/fixtures.ts";
 import { flat, framesIn } from "./support/frames.ts";
 import { resp, talk } from "./support/raw.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
-let solo: SoloServer;
-
-beforeAll(async () => {
-  solo = await startSolo();
-});
-afterAll(() => solo[Symbol.asyncDispose]());
+const solo = sharedSolo();
 
 type Words = readonly (string | number)[];
 

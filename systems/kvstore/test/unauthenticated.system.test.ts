@@ -2,19 +2,14 @@
  * Somebody who reaches the replication port without the members' secret can neither depose the primary, nor read its
  * data, nor send it any.
  */
-import { mkdtemp, readdir, readFile, readlink, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readdir, readFile, readlink } from "node:fs/promises";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
-import { afterEach, expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
+import { tempDir } from "./support/fixtures.ts";
 import { Group } from "./support/group.ts";
 import { startProcess } from "./support/server-process.ts";
 
 const proof = { secrets: () => ["what only members know"] };
-const closers: (() => Promise<unknown>)[] = [];
-afterEach(async () => {
-  for (const close of closers.splice(0).reverse()) await close();
-});
 
 /** Speaks the members' protocol to the primary under the name of an absent member. `heard` collects the answers. */
 async function stranger(port: number): Promise<{ readonly wire: WireEndpoint; readonly heard: string[] }> {
@@ -30,7 +25,7 @@ async function stranger(port: number): Promise<{ readonly wire: WireEndpoint; re
     },
     limits: { retryMinMs: 5, retryMaxMs: 20 },
   });
-  closers.push(() => wire.stop());
+  onTestFinished(() => wire.stop());
   wire.setPeers([{ id: "kvstore-0", host: "127.0.0.1", port }]);
   return { wire, heard };
 }
@@ -40,7 +35,7 @@ const DEPOSE = Buffer.from(`\0${JSON.stringify({ type: "refuse", reason: "epoch"
 
 async function members(secret?: typeof proof) {
   const group = await Group.create();
-  closers.push(() => group[Symbol.asyncDispose]());
+  onTestFinished(() => group[Symbol.asyncDispose]());
   group.proof = secret;
   await group.start("kvstore-0");
   await group.primary();
@@ -77,10 +72,9 @@ async function listening(pid: number): Promise<number[]> {
 }
 
 it.runIf(process.platform === "linux")("a standalone server listens only on its client and health ports", async () => {
-  const dir = await mkdtemp(join(tmpdir(), "kvstore-alone-"));
-  closers.push(() => rm(dir, { recursive: true, force: true }));
+  const dir = tempDir();
   const server = await startProcess(dir, "--replication-port", "5556");
-  closers.push(() => server.kill("SIGKILL"));
+  onTestFinished(() => server.kill("SIGKILL"));
   const ports = await listening(server.child.pid ?? 0);
   expect(ports).toContain(server.port);
   expect(ports).toHaveLength(2);

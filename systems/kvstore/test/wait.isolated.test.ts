@@ -1,14 +1,10 @@
 /** WAIT and WAITAOF count the replicas that have all acknowledged writes on their disks. */
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { expect, it, vi } from "vitest";
 import { send, wordsOf } from "./support/conversation.ts";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { sharedSolo } from "./support/fixtures.ts";
 import { TestConnection } from "./support/test-connection.ts";
 
-let solo: SoloServer;
-beforeAll(async () => {
-  solo = await startSolo();
-});
-afterAll(() => solo[Symbol.asyncDispose]());
+const solo = sharedSolo();
 
 const run = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
 

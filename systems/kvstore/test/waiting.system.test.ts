@@ -1,35 +1,15 @@
-/**
- * Clients that wait for items or listen to channels: what they get, and in which order. Nothing may be lost on a client
- * that has gone.
- */
-import { Redis } from "ioredis";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { beforeEach, describe, expect, it } from "vitest";
+import { redisClient, sharedSolo } from "./support/fixtures.ts";
 
 const NO_GROUP = "NOGROUP No such key 's' or consumer group 'g' in XREADGROUP with GROUP option";
 
-let solo: SoloServer;
-const clients: Redis[] = [];
+const solo = sharedSolo();
 
-beforeAll(async () => {
-  solo = await startSolo();
-});
-afterAll(async () => {
-  await solo[Symbol.asyncDispose]();
-});
 beforeEach(async () => {
   await client().flushall();
 });
-afterEach(() => {
-  for (const one of clients.splice(0)) one.disconnect();
-});
 
-function client(): Redis {
-  const made = new Redis({ port: solo.server.port, retryStrategy: () => null, maxRetriesPerRequest: 0 });
-  made.on("error", () => {});
-  clients.push(made);
-  return made;
-}
+const client = () => redisClient(solo.server.port);
 
 /** Waits until the server reports this many waiting clients. */
 const waiting = (count: number) =>

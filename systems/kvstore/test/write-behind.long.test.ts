@@ -3,17 +3,18 @@
  * rest in the log.
  */
 import { spawnSync } from "node:child_process";
-import { cp, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import type { Entry } from "@coracle/lease-log";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { diskFull } from "../src/store/disk-errors.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
 import { LmdbWriter } from "../src/store/lmdb-writer.ts";
 import { operation } from "../src/store/operations.ts";
 import { openStore, type Store } from "../src/store/store.ts";
 import { storedValue, valueIn } from "../src/store/value.ts";
+import { tempDir } from "./support/fixtures.ts";
+import { seededRandom } from "./support/seeded-random.ts";
 
 const START = 1_700_000_000_000;
 /** Longer than any test, so the store writes only when a test says so or when a bound is reached. */
@@ -21,43 +22,23 @@ const NEVER_MS = 1e9;
 const SOON = { timeout: 30_000, interval: 10 };
 let dir: string;
 let clock = START;
-const opened = new Set<Store>();
 
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "kvstore-behind-"));
+beforeEach(() => {
+  dir = tempDir();
   clock = START;
-});
-afterEach(async () => {
-  for (const store of opened) await store.close();
-  opened.clear();
-  await rm(dir, { recursive: true });
 });
 
 async function open(name: string): Promise<Store> {
   const store = await openStore({ dir: join(dir, name), now: () => clock, writeDelayMs: NEVER_MS });
-  opened.add(store);
+  onTestFinished(() => store.close());
   return store;
 }
-
-const close = async (store: Store) => {
-  opened.delete(store);
-  await store.close();
-};
 
 const entry = (index: number, ...operations: Operation[]): Entry => ({
   epoch: 1,
   index,
   command: encodeEntry(clock, operations),
 });
-
-/** A seeded generator of numbers. */
-function numbers(seed: number): (below: number) => number {
-  let state = seed;
-  return (below) => {
-    state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
-    return Math.floor((state / 2 ** 32) * below);
-  };
-}
 
 function anyOperation(pick: (below: number) => number): Operation {
   const key = () => `k${pick(12)}`;
@@ -95,7 +76,7 @@ function view(store: Store, pick: (below: number) => number) {
 describe("changes in the write-behind buffer", () => {
   it.each([1, 2, 3, 4])("read the same as changes flushed to disk (seed %i)", async (seed) => {
     const [lazy, eager] = [await open("lazy"), await open("eager")];
-    const pick = numbers(seed);
+    const pick = seededRandom(seed);
     for (let index = 1; index <= 200; index++) {
       clock += pick(5);
       const next = entry(index, anyOperation(pick), anyOperation(pick));
@@ -103,7 +84,7 @@ describe("changes in the write-behind buffer", () => {
       await eager.flush();
       if (pick(25) === 0) await lazy.flush();
       const where = pick(1000);
-      expect(view(lazy, numbers(where))).toEqual(view(eager, numbers(where)));
+      expect(view(lazy, seededRandom(where))).toEqual(view(eager, seededRandom(where)));
     }
   });
 
@@ -209,7 +190,7 @@ describe("changes in the write-behind buffer", () => {
   it("are flushed when the store closes", async () => {
     const store = await open("stopped");
     store.apply([entry(1, operation("put", "a", storedValue(Buffer.from("1"))))]);
-    await close(store);
+    await store.close();
     expect((await open("stopped")).applied()).toEqual({ epoch: 1, index: 1 });
   });
 });
