@@ -60,10 +60,18 @@ describe.skipIf(!executablePath)("the web pages", { timeout: 300_000 }, () => {
     const releaseFirst = await holdRequests(page, "**/addresses");
     await page.getByRole("link", { name: "Receive" }).first().click();
     expect(await button.isDisabled()).toBe(true);
+    const wasEnabled = await button.evaluateHandle((element) => {
+      const seen = { value: false };
+      new MutationObserver(() => {
+        seen.value ||= element.matches(":enabled");
+      }).observe(element, { attributes: true });
+      return seen;
+    });
     const first = page.waitForRequest("**/addresses");
     releaseList();
     await first;
     await expect.poll(() => button.isDisabled()).toBe(true);
+    expect(await wasEnabled.jsonValue()).toEqual({ value: false });
     releaseFirst();
     await page.getByTestId("fresh-address").waitFor();
     await expect.poll(() => button.isDisabled()).toBe(false);

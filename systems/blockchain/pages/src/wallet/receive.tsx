@@ -1,4 +1,4 @@
-import { useEffect, useState } from "react";
+import { useLayoutEffect, useState } from "react";
 import type { Page, WalletAddressView } from "../../../src/web/views.ts";
 import { request } from "../api/client.ts";
 import { useLive } from "../api/live.tsx";
@@ -31,8 +31,9 @@ export function Receive({ wallet, apiKey }: WalletContext) {
     list.reload();
   });
   const { run: createFirst } = first;
+  // With a passive effect, the button would be enabled for one frame, and a click at that moment would be lost.
   // biome-ignore lint/correctness/useExhaustiveDependencies: `createFirst` is new each time, and asks once
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (isDue) createFirst();
   }, [isDue]);
   return (
