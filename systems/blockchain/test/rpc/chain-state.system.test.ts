@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { MATURITY, scriptOf, spend } from "../chain/support/node.ts";
 import { openRpc } from "./support/node.ts";
 
@@ -85,4 +85,25 @@ describe("JSON-RPC methods for the chain", { timeout: 60_000 }, () => {
     expect(headers).toBe(2);
     expect(chainstates).toMatchObject([{ blocks: 2, bestblockhash: hash, validated: true, verificationprogress: 1 }]);
   });
+});
+
+it("a long poll of getblocktemplate ends with a new tip, or after a minute with the new transactions", async () => {
+  await using rpc = await openRpc(undefined, { network: { isSyncing: false } });
+  const { call, node } = rpc;
+  const [coin] = await node.matureCoins(1);
+  const template = (longpollid?: string) => call("getblocktemplate", { rules: ["segwit"], longpollid });
+  const first = await template();
+  const untilBlock = template(first.longpollid);
+  await node.mine(1);
+  const second = await untilBlock;
+  expect(second.height).toBe(first.height + 1);
+  expect(await template(first.longpollid)).toMatchObject({ height: second.height });
+
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const untilTimeout = template(second.longpollid);
+  await vi.advanceTimersByTimeAsync(59_999);
+  node.mempool.accept(spend([coin], [{ value: 49e8, owner: 2 }]));
+  await vi.advanceTimersByTimeAsync(1);
+  expect(await untilTimeout).toMatchObject({ height: second.height, transactions: [{ fee: 1e8 }] });
 });
