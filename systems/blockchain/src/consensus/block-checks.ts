@@ -21,32 +21,32 @@ import { checkTransaction } from "./transaction-checks.ts";
 /** What `precheckBlock` found. Blocks never change, so it stays true. */
 const prechecked = new WeakMap<
   Block,
-  { readonly wrong: Rejection | undefined; readonly witnessRoot: Buffer | undefined }
+  { readonly failure: Rejection | undefined; readonly witnessRoot: Buffer | undefined }
 >();
 
 /** Does most of the work of `checkBlock` and `checkBlockOn` in steps, before they are called. */
 export function* precheckBlock(block: Block): Steps<void> {
   yield* hashTransactions(block);
   yield* prepareMerkle(block.transactions.length);
-  const wrong = yield* checkBlockSteps(block);
+  const failure = yield* checkBlockSteps(block);
   yield;
-  const witnessRoot = !wrong && committedWitness(block) ? witnessMerkleRoot(block.transactions) : undefined;
-  prechecked.set(block, { wrong, witnessRoot });
+  const witnessRoot = !failure && committedWitness(block) ? witnessMerkleRoot(block.transactions) : undefined;
+  prechecked.set(block, { failure, witnessRoot });
   yield;
 }
 
 /** The checks that need only the block. Proof of work is checked separately. */
 export function checkBlock(block: Block): Rejection | undefined {
   const known = prechecked.get(block);
-  return known ? known.wrong : runToEnd(checkBlockSteps(block));
+  return known ? known.failure : runToEnd(checkBlockSteps(block));
 }
 
 function* checkBlockSteps(block: Block): Steps<Rejection | undefined> {
   const mutated = checkMerkleRoot(block);
   if (mutated) return mutated;
   yield;
-  const wrong = checkSize(block) ?? checkCoinbase(block) ?? (yield* checkTransactions(block));
-  return wrong && { ...wrong, blame: "content" };
+  const failure = checkSize(block) ?? checkCoinbase(block) ?? (yield* checkTransactions(block));
+  return failure && { ...failure, blame: "content" };
 }
 
 function checkMerkleRoot({ header, transactions }: Block): Rejection | undefined {
@@ -57,11 +57,11 @@ function checkMerkleRoot({ header, transactions }: Block): Rejection | undefined
 
 function checkSize(block: Block): Rejection | undefined {
   const count = block.transactions.length;
-  const isFine =
+  const isValid =
     count > 0 &&
     count * WITNESS_SCALE_FACTOR <= MAX_BLOCK_WEIGHT &&
     blockBaseSize(block) * WITNESS_SCALE_FACTOR <= MAX_BLOCK_WEIGHT;
-  return isFine ? undefined : rejection("bad-blk-length", "no transactions or too many bytes");
+  return isValid ? undefined : rejection("bad-blk-length", "no transactions or too many bytes");
 }
 
 function checkCoinbase({ transactions }: Block): Rejection | undefined {
@@ -75,8 +75,8 @@ function* checkTransactions({ transactions }: Block): Steps<Rejection | undefine
   let sigOps = 0;
   for (const [position, tx] of transactions.entries()) {
     if (position % ITEMS_PER_STEP === 0) yield;
-    const wrong = checkTransaction(tx);
-    if (wrong !== undefined) return wrong;
+    const failure = checkTransaction(tx);
+    if (failure !== undefined) return failure;
     sigOps += legacySigOps(tx);
   }
   return sigOps * WITNESS_SCALE_FACTOR > MAX_BLOCK_SIG_OP_COST

@@ -1,6 +1,6 @@
 /**
  * From which height on each soft fork applies. All networks have them from their first block, so that nobody needs to
- * think of older rules; only tests of the change itself begin one later.
+ * think of older rules; only tests of an activation set a later height.
  */
 import { consensusFlags, scriptFlag } from "../script/flags.ts";
 

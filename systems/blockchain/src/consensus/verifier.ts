@@ -71,7 +71,7 @@ const INPUTS_PER_BATCH = 64;
  * One transaction is split into at most this many parts. Each part contains the whole transaction, since the signature
  * hashes cover all of it.
  */
-const PARTS_OF_TRANSACTION = 8;
+const MAX_JOBS_PER_TRANSACTION = 8;
 
 export function createVerifier(options: VerifierOptions = {}): Verifier {
   const threads = options.threads ?? availableParallelism();
@@ -129,8 +129,8 @@ async function check(
 /** Waits for all, then throws if one failed. So none of them is still running when the caller continues. */
 async function allSettled(all: readonly Promise<void>[]): Promise<void> {
   const results = await Promise.allSettled(all);
-  const wrong = results.find((result) => result.status === "rejected");
-  if (wrong !== undefined) throw wrong.reason;
+  const rejected = results.find((result) => result.status === "rejected");
+  if (rejected !== undefined) throw rejected.reason;
 }
 
 const isBefore = (a: FailedInput, b: FailedInput): boolean =>
@@ -140,7 +140,7 @@ const batchBytes = (batch: readonly ScriptJob[]): number => batch.reduce((sum, {
 
 function* jobsOf(transactions: readonly SpendingTransaction[]): Generator<ScriptJob> {
   for (const [txIndex, { tx, spent }] of transactions.entries()) {
-    const size = Math.max(INPUTS_PER_BATCH, Math.ceil(tx.inputs.length / PARTS_OF_TRANSACTION));
+    const size = Math.max(INPUTS_PER_BATCH, Math.ceil(tx.inputs.length / MAX_JOBS_PER_TRANSACTION));
     for (let from = 0; from < tx.inputs.length; from += size) {
       yield { tx, spent, txIndex, fromInput: from, toInput: Math.min(from + size, tx.inputs.length) };
     }

@@ -11,7 +11,7 @@ type Multisig<Name extends string> = Name extends string
   ? { readonly name: Name; readonly required: number; readonly keys: readonly KeyExpression[] }
   : never;
 
-/** A script that no function of its own stands for. */
+/** A script that is written in Miniscript instead of a descriptor function. */
 export interface MiniscriptExpression {
   readonly name: "miniscript";
   readonly node: Miniscript;

@@ -10,8 +10,8 @@ import { type Destination, destinationOf } from "../address/scripts.ts";
 import { ripemd160 } from "../primitives/hash.ts";
 import { keysOf } from "../script/script-keys.ts";
 import { type KeyExpression, type KeyOrigin, originText } from "./key.ts";
-import { decodeMiniscript, shownKey } from "./miniscript/decode.ts";
-import { miniscriptText, sanityProblem } from "./miniscript/node.ts";
+import { decodeMiniscript, literalKey } from "./miniscript/decode.ts";
+import { miniscriptText, sanityError } from "./miniscript/node.ts";
 
 /** What is known besides a script: keys, their origins, and other scripts. All are found by their hashes. */
 export interface SolvingProvider {
@@ -21,13 +21,17 @@ export interface SolvingProvider {
   script(hash: Buffer): Buffer | undefined;
 }
 
-const nothing: SolvingProvider = { publicKey: () => undefined, origin: () => undefined, script: () => undefined };
+const emptyProvider: SolvingProvider = { publicKey: () => undefined, origin: () => undefined, script: () => undefined };
 
 /** Where a script stands, which decides what it may contain. */
 type ScriptContext = "top" | "sh" | "wsh";
 
 /** The descriptor with its checksum. */
-export function inferDescriptor(script: Buffer, prefixes: AddressPrefixes, known: SolvingProvider = nothing): string {
+export function inferDescriptor(
+  script: Buffer,
+  prefixes: AddressPrefixes,
+  known: SolvingProvider = emptyProvider,
+): string {
   return withChecksum(inferText(script, "top", known) ?? plainText(script, prefixes));
 }
 
@@ -48,16 +52,16 @@ function inferText(script: Buffer, context: ScriptContext, known: SolvingProvide
 }
 
 function inferMiniscript(script: Buffer, known: SolvingProvider): string | undefined {
-  const shown = (key: Buffer | undefined): KeyExpression | undefined => {
+  const keyOf = (key: Buffer | undefined): KeyExpression | undefined => {
     const text = keyText(key, "wsh", known);
-    return key && text ? shownKey(key, text) : undefined;
+    return key && text ? literalKey(key, text) : undefined;
   };
   const node = decodeMiniscript(script, {
     isTapscript: false,
-    key: shown,
-    keyWithHash: (hash) => shown(known.publicKey(hash)),
+    key: keyOf,
+    keyWithHash: (hash) => keyOf(known.publicKey(hash)),
   });
-  return node && sanityProblem(node) === undefined ? miniscriptText(node, "public") : undefined;
+  return node && sanityError(node) === undefined ? miniscriptText(node, "public") : undefined;
 }
 
 function inferDestination(to: Destination, context: ScriptContext, known: SolvingProvider): string | undefined {

@@ -4,7 +4,7 @@ import { scriptOf } from "../address/scripts.ts";
 import { DescriptorError } from "./errors.ts";
 import type { Expression, LeafExpression, MiniscriptExpression, TreeExpression } from "./expression.ts";
 import type { KeyExpression } from "./key.ts";
-import { sanityProblem } from "./miniscript/node.ts";
+import { sanityError } from "./miniscript/node.ts";
 import { parseMiniscript } from "./miniscript/parse.ts";
 import { type DescriptorPrefixes, type KeyForms, parseKey } from "./parse-key.ts";
 import { argumentsOf, splitExpression, splitList } from "./syntax.ts";
@@ -162,7 +162,7 @@ const WITHOUT_FUNCTION: Readonly<Partial<Record<ScriptContext, string>>> = {
   wsh: "A function is needed within P2WSH",
 };
 
-/** Reads what has no function of its own. */
+/** Parses Miniscript, or fails with `otherwise`. */
 function miniscriptOr(otherwise: string, { text, context, prefixes }: Reader): MiniscriptExpression {
   const forms = KEY_FORMS[context === "wsh" ? "wsh" : "tr"];
   const node = parseMiniscript(text, {
@@ -171,7 +171,7 @@ function miniscriptOr(otherwise: string, { text, context, prefixes }: Reader): M
   });
   if (!node) return fail(otherwise);
   if (context !== "wsh" && context !== "tr") return fail("Miniscript expressions can only be used in wsh or tr.");
-  const problem = sanityProblem(node);
+  const problem = sanityError(node);
   return problem === undefined ? { name: "miniscript", node } : fail(problem);
 }
 

@@ -6,7 +6,7 @@ import { pushNumber, pushOf } from "../script/parse.ts";
 import type { Expression, LeafExpression } from "./expression.ts";
 import { type DerivedKey, type KeyExpression, xOnly } from "./key.ts";
 import { miniscriptScript } from "./miniscript/script.ts";
-import { plainTaproot, type TaprootOutput, taprootOutput } from "./taproot-output.ts";
+import { keyPathOnlyOutput, type TaprootOutput, taprootOutput } from "./taproot-output.ts";
 
 /** What a descriptor stands for at one index. */
 export interface Expansion {
@@ -52,7 +52,9 @@ function scriptsOf(expression: Expression, derive: Derive): Scripts {
     case "tr": {
       const internal = xOnly(derive(expression.key));
       const { tree } = expression;
-      const taproot = tree ? taprootOutput(internal, tree, (leaf) => leafScript(leaf, derive)) : plainTaproot(internal);
+      const taproot = tree
+        ? taprootOutput(internal, tree, (leaf) => leafScript(leaf, derive))
+        : keyPathOnlyOutput(internal);
       return { scripts: [witnessScript(1, taproot.outputKey)], taproot };
     }
     case "sh": {

@@ -23,7 +23,7 @@ export interface TaprootOutput {
   readonly leaves: readonly TaprootLeaf[];
 }
 
-/** A leaf, and the hashes beside its way to the root. */
+/** A leaf with its Merkle path. */
 interface LeafWithPath {
   readonly script: Buffer;
   readonly hash: Buffer;
@@ -36,7 +36,7 @@ interface Subtree {
 }
 
 /** An output without scripts. */
-export function plainTaproot(internalKey: Buffer): TaprootOutput {
+export function keyPathOnlyOutput(internalKey: Buffer): TaprootOutput {
   return { internalKey, outputKey: tweak(internalKey).outputKey, merkleRoot: undefined, leaves: [] };
 }
 

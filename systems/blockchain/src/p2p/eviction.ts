@@ -32,8 +32,8 @@ export function selectInboundToEvict<P extends EvictionCandidate>(
   const few = Math.min(4, Math.floor(inbound.length / 5));
   const useful = new Set<P>([
     ...first(inbound, 2 * few, ({ minPingMs }) => minPingMs ?? Number.MAX_SAFE_INTEGER),
-    ...first(inbound.filter(hasBroughtTransaction), few, ({ lastTransactionMs }) => -lastTransactionMs),
-    ...first(inbound.filter(hasBroughtBlock), few, ({ lastBlockMs }) => -lastBlockMs),
+    ...first(inbound.filter(hasSentTransaction), few, ({ lastTransactionMs }) => -lastTransactionMs),
+    ...first(inbound.filter(hasSentBlock), few, ({ lastBlockMs }) => -lastBlockMs),
   ]);
   const others = inbound.filter((peer) => !useful.has(peer));
   const long = new Set(first(others, Math.floor(others.length / 2), ({ connectedMs }) => connectedMs));
@@ -45,11 +45,11 @@ export function selectInboundToEvict<P extends EvictionCandidate>(
   )[0];
 }
 
-const hasBroughtBlock = ({ lastBlockMs }: EvictionCandidate): boolean => lastBlockMs > 0;
-const hasBroughtTransaction = ({ lastTransactionMs }: EvictionCandidate): boolean => lastTransactionMs > 0;
+const hasSentBlock = ({ lastBlockMs }: EvictionCandidate): boolean => lastBlockMs > 0;
+const hasSentTransaction = ({ lastTransactionMs }: EvictionCandidate): boolean => lastTransactionMs > 0;
 
 /** How long a new peer has to prove useful. */
-const TRIAL_MS = 30_000;
+const MIN_CONNECT_TIME_MS = 30_000;
 
 /**
  * Which outbound peer to disconnect when there is one too many: the one whose last new block is longest ago, or the
@@ -60,7 +60,7 @@ export function selectOutboundToEvict<P extends Pick<EvictionCandidate, "connect
   nowMs: number,
 ): P | undefined {
   const [worst] = [...outbound].sort((a, b) => a.lastBlockMs - b.lastBlockMs || b.connectedMs - a.connectedMs);
-  return worst && nowMs - worst.connectedMs > TRIAL_MS ? worst : undefined;
+  return worst && nowMs - worst.connectedMs > MIN_CONNECT_TIME_MS ? worst : undefined;
 }
 
 const first = <P>(peers: readonly P[], count: number, by: (peer: P) => number): P[] =>

@@ -33,7 +33,7 @@ export const fixedState = (options: ResolvedNetworkOptions, timing: NetworkTimin
   requests: new TransactionRequests(),
   latestBlock: new LatestBlock(),
   refused: new BoundedSet(MAX_REFUSED),
-  inHand: new Set(),
+  processing: new Set(),
   senders: new BoundedMap(MAX_SENDERS),
   compactCache: { latest: undefined },
   nonce: randomBytes(8).readBigUInt64LE(),

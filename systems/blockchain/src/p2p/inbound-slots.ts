@@ -11,18 +11,18 @@ export interface SlotRules {
   readonly isDiscouraged: (host: string) => boolean;
 }
 
-/** `leaving` must be disconnected first. Undefined if the new connection must be refused. */
+/** `evicted` must be disconnected first. Undefined if the new connection must be refused. */
 export function findInboundSlot<P extends EvictionCandidate>(
   host: string,
   inbound: readonly P[],
   { maxInbound, isDiscouraged }: SlotRules,
-): { readonly leaving?: P } | undefined {
-  const fromThere = inbound.filter((peer) => peer.host === host).length;
+): { readonly evicted?: P } | undefined {
+  const fromHost = inbound.filter((peer) => peer.host === host).length;
   // All programs on this machine share one address.
-  const isCrowd = !isLoopback(host) && fromThere >= Math.max(MIN_PER_HOST, maxInbound / 2);
+  const hasTooMany = !isLoopback(host) && fromHost >= Math.max(MIN_PER_HOST, maxInbound / 2);
   const isLastSlot = inbound.length + 1 >= maxInbound;
-  if (isCrowd || (isLastSlot && isDiscouraged(host))) return undefined;
+  if (hasTooMany || (isLastSlot && isDiscouraged(host))) return undefined;
   if (inbound.length < maxInbound) return {};
-  const leaving = selectInboundToEvict(inbound, isDiscouraged);
-  return leaving && { leaving };
+  const evicted = selectInboundToEvict(inbound, isDiscouraged);
+  return evicted && { evicted };
 }

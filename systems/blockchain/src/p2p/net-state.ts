@@ -28,7 +28,7 @@ export interface NetState {
   /** Keys of transactions that were refused since the tip last changed, so that they aren't fetched again. */
   readonly refused: BoundedSet<string>;
   /** Keys of blocks that have arrived and are being checked. */
-  readonly inHand: Set<string>;
+  readonly processing: Set<string>;
   /** Which peer sent a block, by the block's key. The block may turn out invalid only when a better one follows. */
   readonly senders: BoundedMap<string, number>;
   readonly compactCache: CompactCache;
@@ -46,7 +46,7 @@ export interface NetState {
   readonly minimumWork: bigint;
   readonly maxWeakHeaders: number;
   readonly poolAfterMs: number;
-  /** Call this when the peer broke the rules: see `Conduct`. */
+  /** Call this when the peer broke the rules: see `Misbehaviour`. */
   punish(peer: Peer, reason: string): void;
   disconnect(peer: Peer, reason: string): void;
   /** Call this when the peer turned out to be this node. */

@@ -1,6 +1,6 @@
 /**
  * The node's connection to the peer network. One peer's messages are handled one after the other, and its connection is
- * not read meanwhile: TCP slows down whoever sends too fast, and memory stays limited. One tick checks all that waits.
+ * not read meanwhile: TCP slows down whoever sends too fast, and memory stays limited. One timer checks all timeouts.
  */
 import type { ChainEntry } from "../chain/types.ts";
 import { BanList } from "./bans.ts";
@@ -9,7 +9,7 @@ import { P2pError } from "./errors.ts";
 import { fixedState } from "./fixed-state.ts";
 import { onStoredBlockInvalid } from "./handlers/blocks.ts";
 import { handleMessage } from "./handlers/handlers.ts";
-import { announcePool, sendPing, sendVersion } from "./handlers/handshake.ts";
+import { announceMempool, sendPing, sendVersion } from "./handlers/handshake.ts";
 import { announceTip } from "./handlers/headers.ts";
 import { announceAdditions, queueTransaction } from "./handlers/inventory.ts";
 import { inactivityAction } from "./inactivity.ts";
@@ -60,20 +60,20 @@ export class PeerNetwork implements Network {
   #messagesRefused = 0;
 
   constructor(options: NetworkOptions) {
-    const settled = { ...NETWORK_DEFAULTS, ...options };
-    this.#isActive = settled.isActive;
-    const { clock, logger } = settled;
-    this.#options = settled;
+    const resolved = { ...NETWORK_DEFAULTS, ...options };
+    this.#isActive = resolved.isActive;
+    const { clock, logger } = resolved;
+    this.#options = resolved;
     this.#timing = { ...NETWORK_TIMING, ...options.timing };
-    this.#bestProtocol = settled.encrypts ? "v2" : "v1";
+    this.#bestProtocol = resolved.encrypts ? "v2" : "v1";
     this.#lastTickMs = clock.now();
     this.#progress = new SyncProgress(this.#lastTickMs);
     this.#connections = new Connections({
       magic: options.chain.network.magic,
       clock,
       logger,
-      maxQueueBytes: settled.maxQueueBytes,
-      permissions: settled.permissions,
+      maxQueueBytes: resolved.maxQueueBytes,
+      permissions: resolved.permissions,
       onMessage: (peer, message) => handleMessage(this.#state, peer, message),
       onError: (peer, error) => this.#onPeerError(peer, error),
       onGone: (peer) => this.#onGone(peer),
@@ -83,7 +83,7 @@ export class PeerNetwork implements Network {
       knownPeers: this.#knownPeers,
       clock,
       logger,
-      discouragedMs: settled.banMs,
+      discouragedMs: resolved.banMs,
       disconnect: (peer, reason) => this.#connections.disconnect(peer, reason),
     });
     this.#dialer = new Dialer({
@@ -91,12 +91,12 @@ export class PeerNetwork implements Network {
       knownPeers: this.#knownPeers,
       clock,
       logger,
-      maxOutbound: settled.maxOutbound,
-      dialsStrangers: settled.dialsStrangers,
+      maxOutbound: resolved.maxOutbound,
+      dialsStrangers: resolved.dialsStrangers,
       outbound: () => this.#outbound().length,
       protocol: this.#bestProtocol,
       isConnected: (host, port) => this.#connections.isConnected(host, port),
-      isUnwelcome: (host, source) =>
+      isBannedOrDiscouraged: (host, source) =>
         this.#bans.isBanned(host) || (source === "gossip" && this.#misbehaviour.isDiscouraged(host)),
       connected: (transport, ...how) => this.#open(transport, ...how),
     });
@@ -192,7 +192,7 @@ export class PeerNetwork implements Network {
   }
 
   disconnect(which: number | string): boolean {
-    const matches = this.#peers().filter((peer) => peer.isCalled(which));
+    const matches = this.#peers().filter((peer) => peer.matches(which));
     for (const peer of matches) this.#connections.disconnect(peer, "as told");
     return matches.length > 0;
   }
@@ -239,7 +239,7 @@ export class PeerNetwork implements Network {
     return this.#stopped;
   }
 
-  /** Checks everything that waits for something. */
+  /** Checks the timeouts, and dials and sends what is due. */
   tick(): void {
     const { clock } = this.#options;
     const now = clock.now();
@@ -293,7 +293,7 @@ export class PeerNetwork implements Network {
     const isDiscouraged = (other: string): boolean => this.isDiscouraged(other);
     const slot =
       isBanned || !this.#isActive ? undefined : findInboundSlot(host, inbound, { maxInbound, isDiscouraged });
-    if (slot?.leaving) this.#connections.disconnect(slot.leaving, "it makes room for another");
+    if (slot?.evicted) this.#connections.disconnect(slot.evicted, "it makes room for another");
     if (slot) this.#open(transport);
     else transport.close();
   }
@@ -328,7 +328,7 @@ export class PeerNetwork implements Network {
     this.#options.mempool.forgetOrphansOf(id);
     // If the handshake did not succeed, the failure was already counted when the address was dialled.
     if (target && hasVerack) knownPeers.failed(target.host, target.port, clock.now());
-    if (target && channel.seemsV1Only && this.#isActive) this.#dialer.dialPlainly(target, isManual);
+    if (target && channel.seemsV1Only && this.#isActive) this.#dialer.retryWithV1(target, isManual);
     this.#schedule();
   }
 
@@ -343,15 +343,15 @@ export class PeerNetwork implements Network {
 
   #checkPeer(peer: Peer, now: number): void {
     peer.forget((entry) => this.#options.chain.entry(entry.hash) !== entry);
-    announcePool(this.#state, peer);
+    announceMempool(this.#state, peer);
     const next = inactivityAction(peer, now, this.#timing);
     if (next === "ping") sendPing(this.#state, peer);
     else if (next) this.#connections.disconnect(peer, next.reason);
   }
 
   #resetTimeouts(now: number): void {
-    this.#state.headerSync.forgive(now);
-    this.#state.downloads.forgive(now);
+    this.#state.headerSync.resetTimeouts(now);
+    this.#state.downloads.resetTimeouts(now);
     for (const peer of this.#peers()) if (peer.ping) peer.ping = { ...peer.ping, sinceMs: now };
   }
 

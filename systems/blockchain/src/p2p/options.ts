@@ -61,7 +61,7 @@ export interface NetworkTiming {
   readonly handshakeMs: number;
   readonly pingEveryMs: number;
   readonly pingAnswerMs: number;
-  /** How long after its connection a peer hears of what has waited in the mempool since before. */
+  /** How long after a peer has connected the mempool's earlier transactions are announced to it. */
   readonly poolAfterMs: number;
   readonly headers: HeaderSyncTiming;
   readonly downloads: DownloadTiming;

@@ -74,15 +74,15 @@ export class Peer {
   hasSentAddresses = false;
   feeFilter = 0;
   misbehaviour = 0;
-  /** It was told of all that waited when it connected. */
-  knowsPool = false;
+  /** Whether the transactions that were in the mempool when it connected have been announced to it. */
+  isMempoolAnnounced = false;
   /** How many headers and blocks in a row connected to no known header. */
-  strayHeaders = 0;
+  unconnectingHeaders = 0;
   /** When it was asked for the headers before a compact block, if they have not come yet. */
   askedBeforeCompactAt = Number.NEGATIVE_INFINITY;
   /** How many new headers it has sent since the last one with as much work as our tip. */
   weakHeaders = 0;
-  /** How far a chain with less work than the tip has come whose headers this peer is sending. */
+  /** The height reached by the headers that this peer is sending, while they have less work than our tip. */
   weakHeight: number | undefined;
   /** When it last delivered a new block; 0 if never. */
   lastBlockMs = 0;
@@ -100,7 +100,7 @@ export class Peer {
    */
   continueAt: string | undefined;
   /** How many blocks from this peer have arrived and are being checked. */
-  blocksInHand = 0;
+  blocksProcessing = 0;
   /** Resolves when the last of them is checked. The chain checks them in their order. */
   checking: Promise<void> | undefined;
   ping: { readonly nonce: bigint; readonly sinceMs: number } | undefined;
@@ -109,7 +109,7 @@ export class Peer {
   minPingMs: number | undefined;
   bytesReceived = 0;
   /** The value of `bytesReceived` when the peer was last found to be sending. */
-  bytesLookedAt = 0;
+  bytesAtLastCheck = 0;
   lastReceivedAt = 0;
   #bytesSent = 0;
   #lastSentAt = 0;
@@ -201,7 +201,7 @@ export class Peer {
   }
 
   /** Whether an id, an address or a host names this peer. */
-  isCalled(which: number | string): boolean {
+  matches(which: number | string): boolean {
     const { host, port } = this.transport;
     return [this.id, this.address, host, addressKey(host, port)].includes(which);
   }

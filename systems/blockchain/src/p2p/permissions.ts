@@ -38,11 +38,11 @@ export interface PermissionOptions {
   readonly relays?: boolean | undefined;
   /** Whether they may force it: `whitelistforcerelay`. Default: false. */
   readonly forcesRelay?: boolean | undefined;
-  /** What everybody may who connects to this node: entries of `whitebind`, with the node's own address. */
+  /** The permissions of all inbound peers: entries of `whitebind`, with the node's own address. */
   readonly ofInbound?: readonly string[] | undefined;
 }
 
-/** What a peer may, by its address and by who dialled. */
+/** A peer's permissions, by its address and the connection's direction. */
 export type PermissionsOf = (host: string, isInbound: boolean) => Permissions;
 
 /** Throws P2pError `unsuitable` for a wrong entry. */

@@ -6,7 +6,7 @@ import type { Peer } from "./peer.ts";
 import { SERVICES } from "./wire/types.ts";
 
 /** Two nodes may differ by this many blocks when one asks the other. */
-const RACE = 2;
+const RACE_BUFFER_BLOCKS = 2;
 
 /** The services that say which blocks this node has. */
 const blockServices = ({ pruning, snapshot }: Pick<Chain, "pruning" | "snapshot">): bigint =>
@@ -23,11 +23,11 @@ const isLimited = (services: bigint): boolean =>
 
 /** Whether the block is too old to ask this peer for it. */
 export const isTooOldFor = ({ version, best }: Peer, { height }: ChainEntry): boolean =>
-  isLimited(version?.services ?? 0n) && (best?.height ?? 0) - height >= BLOCKS_TO_KEEP - RACE;
+  isLimited(version?.services ?? 0n) && (best?.height ?? 0) - height >= BLOCKS_TO_KEEP - RACE_BUFFER_BLOCKS;
 
 /**
  * Whether the block is older than this node promises. As in Bitcoin Core, such blocks are never sent, even those that
  * are still here, so that nobody learns how far this node has pruned.
  */
 export const isTooOldToServe = (services: bigint, chain: Pick<Chain, "tip">, { height }: ChainEntry): boolean =>
-  isLimited(services) && chain.tip.height - height > BLOCKS_TO_KEEP + RACE;
+  isLimited(services) && chain.tip.height - height > BLOCKS_TO_KEEP + RACE_BUFFER_BLOCKS;

@@ -3,7 +3,7 @@ import type { ChainEntry } from "../chain/types.ts";
 import { hashFromKey } from "../primitives/hash.ts";
 import { selectOutboundToEvict } from "./eviction.ts";
 import { inventoryTypeFor, isAhead } from "./handlers/announced.ts";
-import { askForHeaders } from "./handlers/headers.ts";
+import { requestHeaders } from "./handlers/headers.ts";
 import type { NetState } from "./net-state.ts";
 import type { Peer } from "./peer.ts";
 import { isTooOldFor } from "./pruned.ts";
@@ -34,19 +34,19 @@ export function fetchFrom(net: NetState, { key, hash }: ChainEntry, id: number):
 
 /** Takes blocks away from peers that are late, so that others are asked. Disconnects peers that are late too often. */
 export function handleStalledPeers(net: NetState): void {
-  for (const peer of net.peers.values()) if (isBusy(peer)) net.downloads.excuse(peer.id, net.clock.now());
-  for (const { peer: id, keys, isGivenUp } of net.downloads.late(net.clock.now())) {
+  for (const peer of net.peers.values()) if (isBusy(peer)) net.downloads.extendTimeout(peer.id, net.clock.now());
+  for (const { peer: id, keys, shouldDisconnect } of net.downloads.late(net.clock.now())) {
     const peer = net.peers.get(id);
     if (peer === undefined) continue;
     net.logger.info("blocks are late", { peer: peer.address, blocks: keys.length });
     // Keep the peer if it is the only one.
-    if (isGivenUp && hasOther(net, peer)) net.disconnect(peer, "it does not send the blocks that it announced");
+    if (shouldDisconnect && hasOther(net, peer)) net.disconnect(peer, "it does not send the blocks that it announced");
   }
 }
 
 /** Disconnects an outbound peer if there are more than there are slots, but never one that has blocks for us. */
-export function evictExtraOutbound(net: NetState, outbound: readonly Peer[], freeSlots: number): void {
-  if (outbound.length <= freeSlots) return;
+export function evictExtraOutbound(net: NetState, outbound: readonly Peer[], maxOutbound: number): void {
+  if (outbound.length <= maxOutbound) return;
   const idle = outbound.filter((peer) => !isAhead(net, peer));
   const worst = selectOutboundToEvict(idle, net.clock.now());
   if (worst) net.disconnect(worst, "another takes its place");
@@ -57,8 +57,8 @@ const BUSY_BYTES = 100_000;
 
 /** Whether the peer's blocks are arriving, or are here and waiting for this node. */
 function isBusy(peer: Peer): boolean {
-  if (peer.blocksInHand === 0 && peer.bytesReceived - peer.bytesLookedAt < BUSY_BYTES) return false;
-  peer.bytesLookedAt = peer.bytesReceived;
+  if (peer.blocksProcessing === 0 && peer.bytesReceived - peer.bytesAtLastCheck < BUSY_BYTES) return false;
+  peer.bytesAtLastCheck = peer.bytesReceived;
   return true;
 }
 
@@ -66,7 +66,7 @@ function fetchHeaders(net: NetState): void {
   for (let step = net.headerSync.step(net.clock.now()); step; step = net.headerSync.step(net.clock.now())) {
     const peer = net.peers.get(step.peer);
     if (peer === undefined) net.headerSync.remove(step.peer);
-    else if (step.kind === "ask") askForHeaders(net, peer);
+    else if (step.kind === "ask") requestHeaders(net, peer);
     // Never disconnect an inbound peer for this: it takes no outbound slot, and some implementations do not answer
     // while they fetch the chain, perhaps from us.
     else if (!peer.isInbound && hasOther(net, peer)) net.disconnect(peer, "it does not answer getheaders");
@@ -90,7 +90,7 @@ function fetchBlocks(net: NetState): void {
   for (const target of targets) {
     const entries = new Map<string, ChainEntry>();
     for (const entry of net.chain.missing(DOWNLOAD_WINDOW, target))
-      if (!net.inHand.has(entry.key) && !matching.has(entry)) entries.set(entry.key, entry);
+      if (!net.processing.has(entry.key) && !matching.has(entry)) entries.set(entry.key, entry);
     const wanted = [...entries.values()].map(({ key, height }): WantedBlock => ({ key, height }));
     const sources = ready.map(
       (peer): BlockSource => ({ peer: peer.id, has: ({ key }) => has(net, peer, entries.get(key)) }),
@@ -105,7 +105,12 @@ function requestFromIdlePeer(net: NetState, next: WantedBlock | undefined, sourc
   const isIdle = ({ peer, has }: BlockSource): boolean =>
     next !== undefined && net.downloads.inFlightOf(peer).length === 0 && has(next);
   // If blocks are still being checked here, this node is the slow one.
-  if (next && net.inHand.size === 0 && sources.some(isIdle) && net.downloads.takeBack(next.key, net.clock.now()))
+  if (
+    next &&
+    net.processing.size === 0 &&
+    sources.some(isIdle) &&
+    net.downloads.releaseStalled(next.key, net.clock.now())
+  )
     net.schedule();
 }
 

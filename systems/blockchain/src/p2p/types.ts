@@ -49,7 +49,7 @@ export interface PeerInfo {
   /** The height of the best header that the peer is known to have. Undefined if nothing is known. */
   readonly bestHeight: number | undefined;
   readonly bestHash: Buffer | undefined;
-  /** How far a chain with less work than the tip has come whose headers the peer is sending. Undefined if it sends none. */
+  /** The height reached by the headers that the peer is sending, while they have less work than our tip. */
   readonly weakHeight: number | undefined;
   /** The heights of the blocks that were requested from the peer and have not arrived. */
   readonly heightsInFlight: readonly number[];

@@ -38,7 +38,7 @@ export const SEQUENCE_IS_TIME = 0x00400000;
 export const SEQUENCE_MASK = 0x0000ffff;
 
 /** A signature hash, and the part of the script that it covers. */
-interface SignedCode {
+interface CachedSighash {
   readonly code: Buffer;
   readonly hash: Buffer;
 }
@@ -51,7 +51,7 @@ export class TransactionChecker implements Checker {
    * Without this cache, a pre-segwit transaction of a megabyte could make one input hash it again for every signature
    * and key.
    */
-  #hashes: Map<number, SignedCode> | undefined;
+  #hashes: Map<number, CachedSighash> | undefined;
 
   constructor(spending: SpendContext, index: number) {
     this.#spending = spending;
@@ -62,7 +62,7 @@ export class TransactionChecker implements Checker {
     const hashType = signature.at(-1);
     const compact = hashType === undefined ? undefined : parseDerLax(signature.subarray(0, -1));
     if (hashType === undefined || compact === undefined) return false;
-    return verifyEcdsa(this.#signedHash(scriptCode, hashType, isWitness), key, compact);
+    return verifyEcdsa(this.#sighash(scriptCode, hashType, isWitness), key, compact);
   }
 
   checkSchnorr(signature: Buffer, key: Buffer, context: TaprootContext): ScriptResult {
@@ -94,7 +94,7 @@ export class TransactionChecker implements Checker {
     return (sequence & SEQUENCE_MASK) <= (own & SEQUENCE_MASK);
   }
 
-  #signedHash(code: Buffer, hashType: number, isWitness: boolean): Buffer {
+  #sighash(code: Buffer, hashType: number, isWitness: boolean): Buffer {
     const cacheKey = isWitness ? hashType + 256 : hashType;
     const known = this.#hashes?.get(cacheKey);
     if (known?.code.equals(code)) return known.hash;

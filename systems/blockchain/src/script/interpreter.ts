@@ -28,8 +28,8 @@ export function verifyScript(input: ScriptInput, flags: number, checker: Checker
   const context = { flags, checker };
   if (flags & scriptFlag.SIGPUSHONLY && !isPushOnly(script)) return "SIG_PUSHONLY";
   const stack: Buffer[] = [];
-  const early = script.length === 0 ? undefined : runScript(script, stack, context, "base");
-  if (early !== undefined) return early;
+  const inputError = script.length === 0 ? undefined : runScript(script, stack, context, "base");
+  if (inputError !== undefined) return inputError;
   const pushed = flags & scriptFlag.P2SH && isPayToScriptHash(spent) ? [...stack] : undefined;
   const error = runScript(spent, stack, context, "base") ?? needTrue(stack);
   if (error !== undefined) return error;

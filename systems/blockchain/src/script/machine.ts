@@ -8,7 +8,7 @@ import type { ScriptError, ScriptResult } from "./script-error.ts";
 export type SigVersion = "base" | "witness" | "tapscript";
 
 /** What a running tapscript needs to know about its input. */
-export interface TapscriptRun {
+export interface TapscriptState {
   readonly annex: Buffer | undefined;
   readonly leafHash: Buffer;
   /** BIP 342's budget for signatures. Each check takes 50 of it. */
@@ -22,7 +22,7 @@ export interface ScriptContext {
 }
 
 /** The rules by which a script runs. */
-export type Mode = "base" | "witness" | TapscriptRun;
+export type Mode = "base" | "witness" | TapscriptState;
 
 const emptyItem = Buffer.alloc(0);
 const trueItem = Buffer.from([1]);
@@ -49,17 +49,17 @@ const badNumber = new ScriptFailure("SCRIPTNUM");
 
 /**
  * Invariants:
- * - After each opcode, `stack` and `alternative` together hold at most 1000 items. The interpreter checks this.
+ * - After each opcode, `stack` and `altStack` together hold at most 1000 items. The interpreter checks this.
  * - Items are never modified, so scripts, witnesses and duplicates can share their bytes.
  */
 export class Machine {
   readonly stack: Buffer[];
-  readonly alternative: Buffer[] = [];
+  readonly altStack: Buffer[] = [];
   readonly script: Buffer;
   readonly flags: number;
   readonly version: SigVersion;
   readonly checker: Checker;
-  readonly tapscript: TapscriptRun | undefined;
+  readonly tapscript: TapscriptState | undefined;
   /** The number of operations so far, skipped ones included. Before tapscript, 201 are allowed. */
   opCount = 0;
   /** Where the part of the script begins that signatures cover. */
@@ -161,7 +161,7 @@ export class Machine {
   }
 
   /** What a signature in this tapscript covers besides the transaction. */
-  taprootContext(run: TapscriptRun): TaprootContext {
+  taprootContext(run: TapscriptState): TaprootContext {
     return { annex: run.annex, tapscript: { leafHash: run.leafHash, separator: this.separator } };
   }
 }

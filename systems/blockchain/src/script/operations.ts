@@ -70,7 +70,7 @@ const conditional =
     return m.enter(isTrue(m.pop()) === expected);
   };
 
-const picked =
+const pickOrRoll =
   (move: boolean): Operation =>
   (m) => {
     m.need(2);
@@ -149,9 +149,9 @@ const flow: Partial<Record<OpName, Operation>> = {
 };
 
 const stacks: Partial<Record<OpName, Operation>> = {
-  OP_TOALTSTACK: (m) => void m.alternative.push(m.pop()),
+  OP_TOALTSTACK: (m) => void m.altStack.push(m.pop()),
   OP_FROMALTSTACK: (m) => {
-    const item = m.alternative.pop();
+    const item = m.altStack.pop();
     if (item === undefined) return "INVALID_ALTSTACK_OPERATION";
     m.push(item);
     return undefined;
@@ -177,8 +177,8 @@ const stacks: Partial<Record<OpName, Operation>> = {
     m.take(1);
   },
   OP_OVER: copying(2, 1),
-  OP_PICK: picked(false),
-  OP_ROLL: picked(true),
+  OP_PICK: pickOrRoll(false),
+  OP_ROLL: pickOrRoll(true),
   OP_ROT: moving(2),
   OP_SWAP: moving(1),
   OP_TUCK: tuck,

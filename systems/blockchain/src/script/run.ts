@@ -6,9 +6,9 @@ import { isMinimalPush, ScriptCursor } from "./parse.ts";
 import { MAX_SCRIPT_SIZE } from "./programs.ts";
 import type { ScriptResult } from "./script-error.ts";
 
-const MAX_OPERATIONS = 201;
-const MAX_ITEMS = 1000;
-const MAX_ITEM_SIZE = 520;
+const MAX_OPS_PER_SCRIPT = 201;
+const MAX_STACK_SIZE = 1000;
+const MAX_SCRIPT_ELEMENT_SIZE = 520;
 
 /** Runs one script on a stack, which it changes. */
 export function runScript(script: Buffer, stack: Buffer[], context: ScriptContext, mode: Mode): ScriptResult {
@@ -30,16 +30,16 @@ function runAll(machine: Machine): ScriptResult {
     machine.offset = cursor.offset;
     const error = checkLimits(machine, cursor) ?? step(machine, cursor);
     if (error !== undefined) return error;
-    if (machine.stack.length + machine.alternative.length > MAX_ITEMS) return "STACK_SIZE";
+    if (machine.stack.length + machine.altStack.length > MAX_STACK_SIZE) return "STACK_SIZE";
   }
   return undefined;
 }
 
 /** Checks the limits that also apply to skipped opcodes. */
 function checkLimits(machine: Machine, { code, data }: ScriptCursor): ScriptResult {
-  if (data !== undefined && data.length > MAX_ITEM_SIZE) return "PUSH_SIZE";
+  if (data !== undefined && data.length > MAX_SCRIPT_ELEMENT_SIZE) return "PUSH_SIZE";
   if (machine.version === "tapscript") return undefined;
-  if (code > op.OP_16 && ++machine.opCount > MAX_OPERATIONS) return "OP_COUNT";
+  if (code > op.OP_16 && ++machine.opCount > MAX_OPS_PER_SCRIPT) return "OP_COUNT";
   if (isDisabled(code)) return "DISABLED_OPCODE";
   if (code === op.OP_CODESEPARATOR && machine.version === "base" && machine.has("CONST_SCRIPTCODE")) {
     return "OP_CODESEPARATOR";

@@ -87,7 +87,7 @@ function writeOutputs(writer: ByteWriter, tx: Transaction, index: number, base: 
 }
 
 function outputsHash(spending: SpendContext, index: number, base: number): Buffer {
-  if (base !== sigHash.single && base !== sigHash.none) return spending.twice.outputs;
+  if (base !== sigHash.single && base !== sigHash.none) return spending.doubleHashes.outputs;
   const output = base === sigHash.single ? spending.tx.outputs[index] : undefined;
   if (output === undefined) return zeroHash;
   const writer = new ByteWriter();
@@ -109,8 +109,8 @@ export function segwitSignatureHash(
   const others = !anyoneCanPay && base !== sigHash.single && base !== sigHash.none;
   const writer = new ByteWriter(170 + scriptCode.length);
   writer.u32(tx.version);
-  writer.bytes(anyoneCanPay ? zeroHash : spending.twice.prevouts);
-  writer.bytes(others ? spending.twice.sequences : zeroHash);
+  writer.bytes(anyoneCanPay ? zeroHash : spending.doubleHashes.prevouts);
+  writer.bytes(others ? spending.doubleHashes.sequences : zeroHash);
   writer.bytes(input.prevout.hash).u32(input.prevout.index).varBytes(scriptCode);
   writer.i64((spent[index] as { value: number }).value).u32(input.sequence);
   writer

@@ -1,11 +1,11 @@
 /** The opcodes that check signatures. */
-import type { Machine, TapscriptRun } from "./machine.ts";
+import type { Machine, TapscriptState } from "./machine.ts";
 import { findAndDelete, pushOf } from "./parse.ts";
 import type { ScriptResult } from "./script-error.ts";
 import { checkKeyEncoding, checkSignatureEncoding } from "./signature-encoding.ts";
 
 const MAX_KEYS = 20;
-const MAX_OPERATIONS = 201;
+const MAX_OPS_PER_SCRIPT = 201;
 /** BIP 342: how much of the budget one signature takes. */
 const SIGNATURE_WEIGHT = 50;
 
@@ -35,7 +35,7 @@ function checkBeforeTapscript(m: Machine, signature: Buffer, key: Buffer): Signa
 }
 
 /** Checks a signature by BIP 342. An empty signature counts as invalid; any other invalid one makes the script fail. */
-function checkInTapscript(m: Machine, run: TapscriptRun, signature: Buffer, key: Buffer): SignatureResult {
+function checkInTapscript(m: Machine, run: TapscriptState, signature: Buffer, key: Buffer): SignatureResult {
   const present = signature.length > 0;
   if (present) {
     run.weightLeft -= SIGNATURE_WEIGHT;
@@ -87,7 +87,7 @@ function readMultisig(m: Machine): Multisig | NonNullable<ScriptResult> {
   const keyCount = m.numberAt(0);
   if (keyCount < 0 || keyCount > MAX_KEYS) return "PUBKEY_COUNT";
   m.opCount += keyCount;
-  if (m.opCount > MAX_OPERATIONS) return "OP_COUNT";
+  if (m.opCount > MAX_OPS_PER_SCRIPT) return "OP_COUNT";
   m.need(keyCount + 2);
   const signatureCount = m.numberAt(keyCount + 1);
   if (signatureCount < 0 || signatureCount > keyCount) return "SIG_COUNT";

@@ -16,7 +16,7 @@ export class SpendContext {
   #outputs: Buffer | undefined;
   #amounts: Buffer | undefined;
   #scripts: Buffer | undefined;
-  #twice: TwiceHashed | undefined;
+  #doubleHashes: DoubleHashes | undefined;
 
   constructor(tx: Transaction, spent: readonly TxOutput[]) {
     this.tx = tx;
@@ -52,17 +52,17 @@ export class SpendContext {
   }
 
   /** The three hashes for segwit v0. Computed together, since mostly all are needed. */
-  get twice(): TwiceHashed {
-    this.#twice ??= {
+  get doubleHashes(): DoubleHashes {
+    this.#doubleHashes ??= {
       prevouts: sha256(this.prevouts),
       sequences: sha256(this.sequences),
       outputs: sha256(this.outputs),
     };
-    return this.#twice;
+    return this.#doubleHashes;
   }
 }
 
-interface TwiceHashed {
+interface DoubleHashes {
   readonly prevouts: Buffer;
   readonly sequences: Buffer;
   readonly outputs: Buffer;

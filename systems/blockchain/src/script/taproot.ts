@@ -18,7 +18,7 @@ export interface TapscriptContext {
   readonly separator: number;
 }
 
-export interface TaprootSigned {
+export interface TaprootSighashInput {
   readonly index: number;
   readonly hashType: number;
   /** The annex, including its first byte. */
@@ -33,7 +33,7 @@ const isTaprootHashType = (type: number): boolean => type <= 3 || (type >= 0x81 
  * The hash that a taproot input signs. Undefined if the hash type does not exist, or if it needs an output at the
  * input's index and there is none.
  */
-export function taprootSignatureHash(spending: SpendContext, signed: TaprootSigned): Buffer | undefined {
+export function taprootSignatureHash(spending: SpendContext, signed: TaprootSighashInput): Buffer | undefined {
   const { tx } = spending;
   const { index, hashType, annex, tapscript } = signed;
   const outputs = hashType === sigHash.default ? sigHash.all : hashType & 3;

@@ -2,7 +2,7 @@
 import { compactSizeLength } from "../primitives/bytes.ts";
 import { sha256 } from "../primitives/hash.ts";
 import { scriptFlag } from "./flags.ts";
-import { isTrue, type Mode, type ScriptContext, type TapscriptRun } from "./machine.ts";
+import { isTrue, type Mode, type ScriptContext, type TapscriptState } from "./machine.ts";
 import { isOpSuccess, op } from "./opcodes.ts";
 import { ScriptCursor } from "./parse.ts";
 import { anchorProgram, type WitnessProgram } from "./programs.ts";
@@ -18,10 +18,10 @@ import {
   tapTweakHash,
 } from "./taproot.ts";
 
-const MAX_ITEMS = 1000;
-const MAX_ITEM_SIZE = 520;
+const MAX_STACK_SIZE = 1000;
+const MAX_SCRIPT_ELEMENT_SIZE = 520;
 /** BIP 342: the budget for signatures is the size of the witness plus this. */
-const FREE_WEIGHT = 50;
+const VALIDATION_WEIGHT_OFFSET = 50;
 
 /** Set `isNested` if the program is inside P2SH, where taproot does not apply. */
 export function verifyWitnessProgram(
@@ -66,7 +66,7 @@ export const keyHashScript = (hash: Buffer): Buffer => Buffer.concat([keyHashHea
  * Runs a script from a witness. The size of items is limited, and exactly one item must be left, which must be true.
  */
 function execute(script: Buffer, stack: Buffer[], context: ScriptContext, mode: Mode): ScriptResult {
-  for (const item of stack) if (item.length > MAX_ITEM_SIZE) return "PUSH_SIZE";
+  for (const item of stack) if (item.length > MAX_SCRIPT_ELEMENT_SIZE) return "PUSH_SIZE";
   const error = runScript(script, stack, context, mode);
   if (error !== undefined) return error;
   if (stack.length !== 1) return "CLEANSTACK";
@@ -92,7 +92,7 @@ function verifyTaproot(outputKey: Buffer, witness: readonly Buffer[], context: S
   const tweak = tapTweakHash(internalKey, tapRoot(control, leafHash));
   if (!context.checker.checkTweak(outputKey, parity, internalKey, tweak)) return "WITNESS_PROGRAM_MISMATCH";
   if (leafVersion === TAPSCRIPT_LEAF_VERSION) {
-    const tapscript: TapscriptRun = { annex, leafHash, weightLeft: witnessSize(witness) + FREE_WEIGHT };
+    const tapscript: TapscriptState = { annex, leafHash, weightLeft: witnessSize(witness) + VALIDATION_WEIGHT_OFFSET };
     return runTapscript(script, items.slice(0, -2), context, tapscript);
   }
   return discouraged(context, "DISCOURAGE_UPGRADABLE_TAPROOT_VERSION");
@@ -114,10 +114,10 @@ function scanForSuccess(script: Buffer): "succeeds" | "BAD_OPCODE" | undefined {
   return undefined;
 }
 
-function runTapscript(script: Buffer, stack: Buffer[], context: ScriptContext, run: TapscriptRun): ScriptResult {
+function runTapscript(script: Buffer, stack: Buffer[], context: ScriptContext, run: TapscriptState): ScriptResult {
   const scanned = scanForSuccess(script);
   if (scanned === "succeeds") return discouraged(context, "DISCOURAGE_OP_SUCCESS");
   if (scanned !== undefined) return scanned;
-  if (stack.length > MAX_ITEMS) return "STACK_SIZE";
+  if (stack.length > MAX_STACK_SIZE) return "STACK_SIZE";
   return execute(script, stack, context, run);
 }

@@ -5,14 +5,14 @@ import type { SignatureData } from "./signature-data.ts";
 
 /** Makes signatures of one input. Returns undefined for keys that it doesn't have. */
 export interface SignatureCreator {
-  /** Replaces the transaction's own times. */
+  /** Replaces the checks of the transaction's lock times. */
   readonly times?: LockTimeChecker;
   ecdsa(publicKey: Buffer, scriptCode: Buffer, isWitness: boolean): Buffer | undefined;
   /** For the key path, `key` is the internal key, and `root` that of its scripts. `leafHash` names the script path. */
   schnorr(key: Buffer, path: { readonly root?: Buffer | undefined; readonly leafHash?: Buffer }): Buffer | undefined;
 }
 
-/** Tells whether a transaction is late enough for scripts that ask for a time. */
+/** Checks a transaction's lock times for OP_CHECKLOCKTIMEVERIFY and OP_CHECKSEQUENCEVERIFY. */
 export interface LockTimeChecker {
   checkLockTime(lockTime: number): boolean;
   checkSequence(sequence: number): boolean;
@@ -20,9 +20,9 @@ export interface LockTimeChecker {
 
 export interface SigningContext {
   readonly store: KeyStore;
-  readonly make: SignatureCreator;
+  readonly creator: SignatureCreator;
   readonly found: SignatureData;
-  /** Without it, scripts that ask for a time are not solved. */
+  /** Without it, scripts with timelocks are not solved. */
   readonly times?: LockTimeChecker | undefined;
 }
 

@@ -21,7 +21,7 @@ export function signEcdsa(hash: Uint8Array, privateKey: Uint8Array, sighashType:
 }
 
 /** As `signEcdsa`, but strictly by RFC 6979. R may need one more byte. */
-export const signEcdsaPlainly: typeof signEcdsa = (hash, privateKey, sighashType) =>
+export const signEcdsaWithoutGrinding: typeof signEcdsa = (hash, privateKey, sighashType) =>
   encodedWith(sign(hash, privateKey), sighashType);
 
 const encodedWith = (signature: Uint8Array, sighashType: number): Buffer =>

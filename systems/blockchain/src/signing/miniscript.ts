@@ -4,25 +4,25 @@ import type { Miniscript } from "../descriptors/miniscript/node.ts";
 
 export interface Satisfier {
   sign(publicKey: Buffer): Buffer | undefined;
-  /** What has this hash. */
+  /** The preimage of this hash, if it is known. */
   preimage(kind: string, hash: Buffer): Buffer | undefined;
   isAfter(lockTime: number): boolean;
   isOlder(sequence: number): boolean;
 }
 
-/** Items for the stack: one, or those of two other ways, the second on top. */
+/** A witness stack: one item, or two stacks joined with the second on top. */
 interface Satisfaction {
   readonly item?: Buffer;
   readonly parts?: readonly [Satisfaction, Satisfaction];
   readonly size: number;
   readonly isSigned: boolean;
-  /** Whether others could change it. */
+  /** Whether a third party could change it. */
   readonly isMalleable: boolean;
 }
 
-/** Undefined where there is no way. */
+/** Undefined if impossible. */
 interface Satisfactions {
-  readonly refuse: Satisfaction | undefined;
+  readonly dissatisfy: Satisfaction | undefined;
   readonly satisfy: Satisfaction | undefined;
 }
 
@@ -41,12 +41,12 @@ function join(a: Satisfaction | undefined, b: Satisfaction | undefined): Satisfa
   };
 }
 
-const joinAll = (ways: readonly Satisfaction[]): Satisfaction =>
-  ways.reduce((all, way) => join(all, way) as Satisfaction, nothing);
+const joinAll = (candidates: readonly Satisfaction[]): Satisfaction =>
+  candidates.reduce((all, candidate) => join(all, candidate) as Satisfaction, nothing);
 
-function itemsOf(way: Satisfaction): readonly Buffer[] {
+function itemsOf(candidate: Satisfaction): readonly Buffer[] {
   const items: Buffer[] = [];
-  const left = [way];
+  const left = [candidate];
   for (let next = left.pop(); next; next = left.pop()) {
     if (next.item) items.push(next.item);
     if (next.parts) left.push(...next.parts);
@@ -54,11 +54,12 @@ function itemsOf(way: Satisfaction): readonly Buffer[] {
   return items.reverse();
 }
 
-const malleable = (way: Satisfaction | undefined): Satisfaction | undefined => way && { ...way, isMalleable: true };
+const malleable = (candidate: Satisfaction | undefined): Satisfaction | undefined =>
+  candidate && { ...candidate, isMalleable: true };
 
 function better(a: Satisfaction | undefined, b: Satisfaction | undefined): Satisfaction | undefined {
   if (!a || !b) return a ?? b;
-  // Others can always take the way without a signature, so a witness must not rely on the other one.
+  // A third party can always use the stack without a signature, so a witness must not rely on the other one.
   if (a.isSigned !== b.isSigned) return a.isSigned ? b : a;
   if (a.isSigned && a.isMalleable !== b.isMalleable) return a.isMalleable ? b : a;
   const smaller = a.size <= b.size ? a : b;
@@ -68,43 +69,46 @@ function better(a: Satisfaction | undefined, b: Satisfaction | undefined): Satis
 /** The best ways to satisfy 0, 1, 2... of several parts. Later parts stand higher on the stack. */
 const choices = (parts: readonly Satisfactions[], start: Satisfaction): readonly (Satisfaction | undefined)[] =>
   parts.reduce<readonly (Satisfaction | undefined)[]>(
-    (before, { refuse, satisfy }) =>
+    (before, { dissatisfy, satisfy }) =>
       Array.from({ length: before.length + 1 }, (_, count) =>
-        better(join(before[count], refuse), count > 0 ? join(before[count - 1], satisfy) : undefined),
+        better(join(before[count], dissatisfy), count > 0 ? join(before[count - 1], satisfy) : undefined),
       ),
     [start],
   );
 
 /** Undefined if something is missing, or if others could change the witness. */
 export function satisfy(node: Miniscript, satisfier: Satisfier): readonly Buffer[] | undefined {
-  const way = waysOf(node, satisfier).satisfy;
-  return way?.isSigned && !way.isMalleable ? itemsOf(way) : undefined;
+  const candidate = satisfactionsOf(node, satisfier).satisfy;
+  return candidate?.isSigned && !candidate.isMalleable ? itemsOf(candidate) : undefined;
 }
 
-function waysOf(node: Miniscript, satisfier: Satisfier): Satisfactions {
-  const subs = node.subs.map((sub) => waysOf(sub, satisfier));
+function satisfactionsOf(node: Miniscript, satisfier: Satisfier): Satisfactions {
+  const subs = node.subs.map((sub) => satisfactionsOf(sub, satisfier));
   return subs.length === 0
-    ? plainWays(node, satisfier)
-    : combinedWays(node, subs as [Satisfactions, Satisfactions, Satisfactions]);
+    ? leafSatisfactions(node, satisfier)
+    : combinedSatisfactions(node, subs as [Satisfactions, Satisfactions, Satisfactions]);
 }
 
 /** Undefined if there are too few. */
-function smallest(ways: readonly (Satisfaction | undefined)[], count: number): ReadonlySet<Satisfaction> | undefined {
-  const known = ways.filter((way) => way !== undefined);
+function smallest(
+  candidates: readonly (Satisfaction | undefined)[],
+  count: number,
+): ReadonlySet<Satisfaction> | undefined {
+  const known = candidates.filter((candidate) => candidate !== undefined);
   return known.length < count ? undefined : new Set(known.sort((a, b) => a.size - b.size).slice(0, count));
 }
 
 const bytesOf = (key: KeyExpression): Buffer => key.derive(0)?.publicKey as Buffer;
 
-function plainWays({ fragment, keys, number, hash }: Miniscript, satisfier: Satisfier): Satisfactions {
+function leafSatisfactions({ fragment, keys, number, hash }: Miniscript, satisfier: Satisfier): Satisfactions {
   const signed = keys.map((key): Satisfaction | undefined => {
     const signature = satisfier.sign(bytesOf(key));
     return signature && { ...item(signature), isSigned: true };
   });
-  const only = (way: Satisfaction | undefined): Satisfactions => ({ refuse: undefined, satisfy: way });
+  const only = (candidate: Satisfaction | undefined): Satisfactions => ({ dissatisfy: undefined, satisfy: candidate });
   switch (fragment) {
     case "0":
-      return { refuse: nothing, satisfy: undefined };
+      return { dissatisfy: nothing, satisfy: undefined };
     case "1":
       return only(nothing);
     case "older":
@@ -112,77 +116,87 @@ function plainWays({ fragment, keys, number, hash }: Miniscript, satisfier: Sati
     case "after":
       return only(satisfier.isAfter(number) ? nothing : undefined);
     case "pk_k":
-      return { refuse: zero, satisfy: signed[0] };
+      return { dissatisfy: zero, satisfy: signed[0] };
     case "pk_h": {
       const key = item(bytesOf(keys[0] as KeyExpression));
-      return { refuse: join(zero, key), satisfy: join(signed[0], key) };
+      return { dissatisfy: join(zero, key), satisfy: join(signed[0], key) };
     }
     case "multi": {
       const used = smallest(signed, number);
       return {
-        refuse: joinAll(Array<Satisfaction>(number + 1).fill(zero)),
-        satisfy: used && joinAll([zero, ...signed.filter((way) => way && used.has(way))] as Satisfaction[]),
+        dissatisfy: joinAll(Array<Satisfaction>(number + 1).fill(zero)),
+        satisfy:
+          used && joinAll([zero, ...signed.filter((candidate) => candidate && used.has(candidate))] as Satisfaction[]),
       };
     }
     case "multi_a": {
       // The script takes the signature for its first key from the top of the stack.
-      const ways = signed.reverse();
-      const used = smallest(ways, number);
+      const candidates = signed.reverse();
+      const used = smallest(candidates, number);
       return {
-        refuse: joinAll(ways.map(() => zero)),
-        satisfy: used && joinAll(ways.map((way) => (way && used.has(way) ? way : zero))),
+        dissatisfy: joinAll(candidates.map(() => zero)),
+        satisfy: used && joinAll(candidates.map((candidate) => (candidate && used.has(candidate) ? candidate : zero))),
       };
     }
     default: {
       const preimage = satisfier.preimage(fragment, hash as Buffer);
-      return { refuse: malleable(item(Buffer.alloc(32))), satisfy: preimage && item(preimage) };
+      return { dissatisfy: malleable(item(Buffer.alloc(32))), satisfy: preimage && item(preimage) };
     }
   }
 }
 
-function combinedWays(
+function combinedSatisfactions(
   { fragment, number }: Miniscript,
   subs: [Satisfactions, Satisfactions, Satisfactions],
 ): Satisfactions {
   const [x, y, z] = subs;
   switch (fragment) {
     case "v":
-      return { refuse: undefined, satisfy: x.satisfy };
+      return { dissatisfy: undefined, satisfy: x.satisfy };
     case "d":
-      return { refuse: zero, satisfy: join(x.satisfy, one) };
+      return { dissatisfy: zero, satisfy: join(x.satisfy, one) };
     case "j":
-      return { refuse: x.refuse && !x.refuse.isSigned ? malleable(zero) : zero, satisfy: x.satisfy };
+      return { dissatisfy: x.dissatisfy && !x.dissatisfy.isSigned ? malleable(zero) : zero, satisfy: x.satisfy };
     case "and_v":
-      return { refuse: join(y.refuse, x.satisfy), satisfy: join(y.satisfy, x.satisfy) };
+      return { dissatisfy: join(y.dissatisfy, x.satisfy), satisfy: join(y.satisfy, x.satisfy) };
     case "and_b": {
-      const refuse = better(join(y.refuse, x.refuse), malleable(join(y.satisfy, x.refuse)));
-      return { refuse: better(refuse, malleable(join(y.refuse, x.satisfy))), satisfy: join(y.satisfy, x.satisfy) };
+      const dissatisfy = better(join(y.dissatisfy, x.dissatisfy), malleable(join(y.satisfy, x.dissatisfy)));
+      return {
+        dissatisfy: better(dissatisfy, malleable(join(y.dissatisfy, x.satisfy))),
+        satisfy: join(y.satisfy, x.satisfy),
+      };
     }
     case "or_b": {
-      const either = better(join(y.refuse, x.satisfy), join(y.satisfy, x.refuse));
+      const either = better(join(y.dissatisfy, x.satisfy), join(y.satisfy, x.dissatisfy));
       return {
-        refuse: join(y.refuse, x.refuse),
+        dissatisfy: join(y.dissatisfy, x.dissatisfy),
         satisfy: better(either, malleable(join(y.satisfy, x.satisfy))),
       };
     }
     case "or_c":
-      return { refuse: undefined, satisfy: better(x.satisfy, join(y.satisfy, x.refuse)) };
+      return { dissatisfy: undefined, satisfy: better(x.satisfy, join(y.satisfy, x.dissatisfy)) };
     case "or_d":
-      return { refuse: join(y.refuse, x.refuse), satisfy: better(x.satisfy, join(y.satisfy, x.refuse)) };
+      return {
+        dissatisfy: join(y.dissatisfy, x.dissatisfy),
+        satisfy: better(x.satisfy, join(y.satisfy, x.dissatisfy)),
+      };
     case "or_i":
       return {
-        refuse: better(join(x.refuse, one), join(y.refuse, zero)),
+        dissatisfy: better(join(x.dissatisfy, one), join(y.dissatisfy, zero)),
         satisfy: better(join(x.satisfy, one), join(y.satisfy, zero)),
       };
     case "andor":
       return {
-        refuse: better(join(y.refuse, x.satisfy), join(z.refuse, x.refuse)),
-        satisfy: better(join(y.satisfy, x.satisfy), join(z.satisfy, x.refuse)),
+        dissatisfy: better(join(y.dissatisfy, x.satisfy), join(z.dissatisfy, x.dissatisfy)),
+        satisfy: better(join(y.satisfy, x.satisfy), join(z.satisfy, x.dissatisfy)),
       };
     case "thresh": {
-      const ways = choices([...subs].reverse(), nothing);
-      const others = ways.map((way, count) => (count === 0 ? way : malleable(way)));
-      return { refuse: others.filter((_, count) => count !== number).reduce(better, undefined), satisfy: ways[number] };
+      const candidates = choices([...subs].reverse(), nothing);
+      const others = candidates.map((candidate, count) => (count === 0 ? candidate : malleable(candidate)));
+      return {
+        dissatisfy: others.filter((_, count) => count !== number).reduce(better, undefined),
+        satisfy: candidates[number],
+      };
     }
     default:
       return x;

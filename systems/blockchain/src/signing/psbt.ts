@@ -28,16 +28,16 @@ import { type Solution, solve } from "./solver.ts";
 
 const unknown: TxOutput = { value: 0, script: Buffer.alloc(0) };
 
-interface WithSpent {
+interface PsbtSpendContext {
   readonly spending: SpendContext;
   readonly hasAllSpent: boolean;
 }
 
 /** Each input needs the outputs of all, and to read them for each would take quadratic time. */
-const spendings = new WeakMap<Psbt, WithSpent>();
+const spendings = new WeakMap<Psbt, PsbtSpendContext>();
 
 /** The transaction with the outputs that it spends, as far as the PSBT has them. */
-function spendingOf(psbt: Psbt): WithSpent {
+function spendingOf(psbt: Psbt): PsbtSpendContext {
   const before = spendings.get(psbt);
   if (before) return before;
   const spent = psbt.inputs.map((_, index) => spentOutput(psbt, index));
@@ -62,15 +62,15 @@ export function solveInput(
   psbt: Psbt,
   index: number,
   store: KeyStore,
-  makerOf: (spending: SpendContext, hasAllSpent: boolean) => SignatureCreator,
+  creatorOf: (spending: SpendContext, hasAllSpent: boolean) => SignatureCreator,
 ): SolvedInput | undefined {
   const output = spentOutput(psbt, index);
   if (!output) return undefined;
   const { spending, hasAllSpent } = spendingOf(psbt);
   const found = readInput(psbt.inputs[index]!);
-  const make = makerOf(spending, hasAllSpent);
-  const times = make.times ?? new TransactionChecker(spending, index);
-  const unlocking = solve({ store, make, found, times }, output.script);
+  const creator = creatorOf(spending, hasAllSpent);
+  const times = creator.times ?? new TransactionChecker(spending, index);
+  const unlocking = solve({ store, creator, found, times }, output.script);
   // Without the previous transaction, only a witness proves which amount is spent.
   const isProven = found.isWitness || psbt.inputs[index]!.get(inputField.nonWitnessUtxo) !== undefined;
   return { found, unlocking, isComplete: unlocking.isSolved && isProven && isInputValid(spending, index, unlocking) };
@@ -126,7 +126,7 @@ export function* signPsbt(psbt: Psbt, store: KeyStore, options: SigningOptions):
   const outputs = yield* mapSteps(psbt.outputs, (map, index) => {
     const found = readOutput(map);
     const { script } = psbt.transaction.outputs[index]!;
-    solve({ store, make: noSignatures, found }, script);
+    solve({ store, creator: noSignatures, found }, script);
     const to = destinationOf(script);
     return withOutputSignatureData(
       map,
@@ -134,7 +134,7 @@ export function* signPsbt(psbt: Psbt, store: KeyStore, options: SigningOptions):
       to?.kind === "witness_v1_taproot" ? store.taproot(to.program) : undefined,
     );
   });
-  return withoutNeedless({ ...psbt, inputs, outputs });
+  return withoutUnneededPrevious({ ...psbt, inputs, outputs });
 }
 
 /** Finalizes every input that can be, without any further keys or scripts. `complete` if all inputs are final. */
@@ -170,7 +170,7 @@ function outputBytes(output: TxOutput): Buffer {
 }
 
 /** The sighash type that the PSBT asks for. */
-export const askedType = (map: FieldMap): number | undefined => map.get(inputField.sighashType)?.readUInt32LE();
+export const sighashTypeOf = (map: FieldMap): number | undefined => map.get(inputField.sighashType)?.readUInt32LE();
 
 function processInput(
   psbt: Psbt,
@@ -181,7 +181,7 @@ function processInput(
 ): FieldMap {
   if (isFinal(map)) return map;
   // Taproot tells the two apart, and both sign everything.
-  const hashType = wanted === sigHash.default && askedType(map) === sigHash.all ? sigHash.all : wanted;
+  const hashType = wanted === sigHash.default && sighashTypeOf(map) === sigHash.all ? sigHash.all : wanted;
   const solved = solveInput(psbt, index, store, (spending, hasAllSpent) =>
     hashType === undefined ? noSignatures : signatureCreator(store, { spending, index, hashType, hasAllSpent, ecdsa }),
   );
@@ -193,7 +193,7 @@ function processInput(
 }
 
 /** Taproot signatures cover all spent outputs. If there are no others, the previous transactions are not needed. */
-function withoutNeedless(psbt: Psbt): Psbt {
+function withoutUnneededPrevious(psbt: Psbt): Psbt {
   const isTaproot = psbt.inputs.every((map, index) => {
     const output = map.get(inputField.witnessUtxo) && spentOutput(psbt, index);
     const kind = output && destinationOf(output.script)?.kind;

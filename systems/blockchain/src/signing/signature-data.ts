@@ -38,10 +38,10 @@ export class SignatureData {
   readonly signatures = new Map<string, KeySignature>();
   /** Keys with their origins, by public key in hexadecimal. */
   readonly keys = new Map<string, DerivedKey>();
-  /** What hashes were made from, by the kind of hash and the hash in hexadecimal. */
+  /** Hash preimages, by the kind of hash and the hash in hexadecimal. */
   readonly preimages = new Map<string, Buffer>();
   readonly taproot: TaprootSignatureData = { leaves: new Map(), signatures: new Map(), keys: new Map() };
-  /** Hashes of what would be needed. */
+  /** Hashes of the keys and scripts that are still needed. */
   readonly missing: {
     readonly publicKeys: Buffer[];
     readonly signatures: Buffer[];

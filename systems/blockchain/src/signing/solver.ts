@@ -5,7 +5,7 @@
  */
 import { isPoint } from "tiny-secp256k1";
 import { type Destination, destinationOf, pubKeyHashScript } from "../address/scripts.ts";
-import { decodeMiniscript, shownKey } from "../descriptors/miniscript/decode.ts";
+import { decodeMiniscript, literalKey } from "../descriptors/miniscript/decode.ts";
 import { hash160, ripemd160 } from "../primitives/hash.ts";
 import { pushOf } from "../script/parse.ts";
 import { keysOf } from "../script/script-keys.ts";
@@ -107,10 +107,10 @@ function solveScript(context: SigningContext, script: Buffer, isWitness: boolean
 function solveMiniscript(context: SigningContext, script: Buffer): Stack {
   const node = decodeMiniscript(script, {
     isTapscript: false,
-    key: (bytes) => (isPoint(bytes) ? shownKey(bytes) : undefined),
+    key: (bytes) => (isPoint(bytes) ? literalKey(bytes) : undefined),
     keyWithHash(hash) {
       const key = keyWith(context, hash);
-      return key?.length === 33 ? shownKey(key) : undefined;
+      return key?.length === 33 ? literalKey(key) : undefined;
     },
   });
   const items =
@@ -129,13 +129,13 @@ function keyWith({ store, found }: SigningContext, hash: Buffer): Buffer | undef
   return key;
 }
 
-function signatureOf({ store, make, found }: SigningContext, key: Buffer, script: Buffer, isWitness: boolean) {
+function signatureOf({ store, creator, found }: SigningContext, key: Buffer, script: Buffer, isWitness: boolean) {
   const name = key.toString("hex");
   const known = found.signatures.get(name);
   if (known) return known.signature;
   const origin = store.origin(key);
   if (origin && !found.keys.has(name)) found.keys.set(name, { ...origin, publicKey: key });
-  const signature = make.ecdsa(key, script, isWitness);
+  const signature = creator.ecdsa(key, script, isWitness);
   if (signature) found.signatures.set(name, { publicKey: key, signature });
   else found.missing.signatures.push(hash160(key));
   return signature;

@@ -1,7 +1,7 @@
 /** Builds the witness that spends a taproot output, by key path or by script path. */
 
 import { xOnly } from "../descriptors/key.ts";
-import { decodeMiniscript, shownKey } from "../descriptors/miniscript/decode.ts";
+import { decodeMiniscript, literalKey } from "../descriptors/miniscript/decode.ts";
 import type { TaprootOutput } from "../descriptors/taproot-output.ts";
 import { hash160 } from "../primitives/hash.ts";
 import { TAPSCRIPT_LEAF_VERSION, tapLeafHash } from "../script/taproot.ts";
@@ -11,14 +11,14 @@ import type { TapLeaf, TaprootSignatureData } from "./signature-data.ts";
 
 /** The witness, or undefined if signatures are missing. */
 export function solveTaproot(context: SigningContext, outputKey: Buffer): readonly Buffer[] | undefined {
-  const { store, make, found } = context;
+  const { store, creator, found } = context;
   const { taproot } = found;
   const known = store.taproot(outputKey);
   if (known) recordTaprootOutput(taproot, known);
-  if (taproot.internalKey) noteKey(context, taproot.internalKey);
+  if (taproot.internalKey) recordKeyOrigin(context, taproot.internalKey);
   taproot.keySignature ??=
-    (taproot.internalKey && make.schnorr(taproot.internalKey, { root: taproot.merkleRoot ?? Buffer.alloc(0) })) ??
-    make.schnorr(outputKey, {});
+    (taproot.internalKey && creator.schnorr(taproot.internalKey, { root: taproot.merkleRoot ?? Buffer.alloc(0) })) ??
+    creator.schnorr(outputKey, {});
   if (taproot.keySignature) return [taproot.keySignature];
   const leaves = [...taproot.leaves.values()].sort((a, b) => Buffer.compare(a.script, b.script));
   const witnesses = leaves.flatMap((leaf) => {
@@ -40,7 +40,7 @@ function recordTaprootOutput(taproot: TaprootSignatureData, { internalKey, merkl
 }
 
 /** Notes where a key comes from, and the leaf that contains it. */
-function noteKey({ store, found }: SigningContext, publicKey: Buffer, leafHash?: Buffer): void {
+function recordKeyOrigin({ store, found }: SigningContext, publicKey: Buffer, leafHash?: Buffer): void {
   const origin = store.origin(publicKey);
   if (!origin) return;
   const name = publicKey.toString("hex");
@@ -53,19 +53,19 @@ function noteKey({ store, found }: SigningContext, publicKey: Buffer, leafHash?:
 function solveLeaf(context: SigningContext, script: Buffer): readonly Buffer[] | undefined {
   const node = decodeMiniscript(script, {
     isTapscript: true,
-    key: (bytes) => shownKey(bytes),
+    key: (bytes) => literalKey(bytes),
     keyWithHash(hash) {
       const key = tapKeyWith(context, hash);
-      return key && shownKey(key);
+      return key && literalKey(key);
     },
   });
   if (!node) return undefined;
-  const { found, make } = context;
+  const { found, creator } = context;
   const leafHash = tapLeafHash(TAPSCRIPT_LEAF_VERSION, script);
   const sign = (key: Buffer): Buffer | undefined => {
-    noteKey(context, key, leafHash);
+    recordKeyOrigin(context, key, leafHash);
     const name = key.toString("hex") + leafHash.toString("hex");
-    const signature = found.taproot.signatures.get(name) ?? make.schnorr(key, { leafHash });
+    const signature = found.taproot.signatures.get(name) ?? creator.schnorr(key, { leafHash });
     if (signature) found.taproot.signatures.set(name, signature);
     return signature;
   };

@@ -47,9 +47,9 @@ export function* signTransaction(
     if (!output || isInputValid(spending, index)) return input;
     const found = new SignatureData();
     addExistingSignatures(spending, index, found);
-    const make = signatureCreator(store, { spending, index, hashType, hasAllSpent });
+    const creator = signatureCreator(store, { spending, index, hashType, hasAllSpent });
     const { script, witness } = solve(
-      { store, make, found, times: new TransactionChecker(spending, index) },
+      { store, creator, found, times: new TransactionChecker(spending, index) },
       output.script,
     );
     return { ...input, script, witness };
@@ -83,17 +83,17 @@ export function* combineTransactions(
   const inputs = yield* mapSteps(first.inputs, (input, index): TxInput => {
     const having = spendings.filter(({ tx }) => tx.inputs.length > index);
     const complete = having.find((spending) => isInputValid(spending, index));
-    if (complete) return unlockedLike(input, complete.tx.inputs[index] as TxInput);
+    if (complete) return withScripts(input, complete.tx.inputs[index] as TxInput);
     const found = new SignatureData();
     for (const spending of having) addExistingSignatures(spending, index, found);
     const times = new TransactionChecker(new SpendContext(first, spent), index);
-    const parts = { store: new KeyStore(), make: noSignatures, found, times };
-    return unlockedLike(input, solve(parts, (spent[index] as TxOutput).script));
+    const parts = { store: new KeyStore(), creator: noSignatures, found, times };
+    return withScripts(input, solve(parts, (spent[index] as TxOutput).script));
   });
   return { ...first, inputs };
 }
 
-const unlockedLike = (input: TxInput, { script, witness }: Pick<TxInput, "script" | "witness">): TxInput => ({
+const withScripts = (input: TxInput, { script, witness }: Pick<TxInput, "script" | "witness">): TxInput => ({
   ...input,
   script,
   witness,

@@ -38,7 +38,7 @@ describe("header sync", () => {
     sync.add(2);
     expect(asked(sync, 0)).toEqual([1, 2]);
     expect(sync.answered(2, true, 90)).toBe(true);
-    sync.forgive(5000);
+    sync.resetTimeouts(5000);
     expect(sync.step(5050)).toBeUndefined();
     expect(sync.answered(2, true, 5060)).toBe(true);
     expect(sync.step(5100)).toEqual({ kind: "too-slow", peer: 1 });
@@ -88,11 +88,11 @@ describe("block downloads", () => {
     downloads.plan(wanted.slice(0, 2), [all(1)], 0);
     downloads.received("b0", 1, 90);
     expect(downloads.late(150)).toEqual([]);
-    expect(downloads.late(190)).toEqual([{ peer: 1, keys: ["b1"], isGivenUp: false }]);
+    expect(downloads.late(190)).toEqual([{ peer: 1, keys: ["b1"], shouldDisconnect: false }]);
     expect([...downloads.plan(wanted.slice(1, 2), [all(1), all(2)], 200).keys()]).toEqual([2]);
     downloads.remove(2);
     downloads.plan(wanted.slice(1, 2), [all(1)], 300);
-    expect(downloads.late(400)).toEqual([{ peer: 1, keys: ["b1"], isGivenUp: true }]);
+    expect(downloads.late(400)).toEqual([{ peer: 1, keys: ["b1"], shouldDisconnect: true }]);
   });
 
   it("never count a peer as late that has no request pending", () => {

@@ -11,7 +11,7 @@ import { globalField, inputField, outputField } from "../../src/psbt/fields.ts";
 import { extractTransaction } from "../../src/psbt/finalize.ts";
 import { createPsbt, decodePsbt, encodePsbt, formatPsbt, type Psbt, parsePsbt } from "../../src/psbt/psbt.ts";
 import { sigHash } from "../../src/script/signature-encoding.ts";
-import { publicKeyOf, signEcdsaPlainly } from "../../src/signing/ecdsa.ts";
+import { publicKeyOf, signEcdsaWithoutGrinding } from "../../src/signing/ecdsa.ts";
 import { finalizePsbt, signPsbt } from "../../src/signing/psbt.ts";
 import { runToEnd } from "../../src/time-slices.ts";
 import { WalletError } from "../../src/wallet-error.ts";
@@ -128,7 +128,7 @@ describe("the example PSBT of BIP 174", () => {
       "cNBc3SWUip9PPm1GjRoLEJT6T41iNzCYtD7qro84FMnM5zEqeJsE",
     ],
   ] as const)("is signed (%s)", (name, ...wifs) => {
-    const signed = runToEnd(signPsbt(updated, keysOf(...wifs), { ...all, ecdsa: signEcdsaPlainly }));
+    const signed = runToEnd(signPsbt(updated, keysOf(...wifs), { ...all, ecdsa: signEcdsaWithoutGrinding }));
     expect(formatPsbt(signed)).toBe(sameAs(workflow[name]!));
   });
 

@@ -87,7 +87,7 @@ export class ChainStore {
     return bytes && decodeUndoAt(entry.hash, bytes, position);
   }
 
-  /** A transaction of a pruned block that was kept for somebody. */
+  /** A transaction of a pruned block that was kept for a wallet. */
   async kept(id: Buffer): Promise<KeptTransaction | undefined> {
     const bytes = await this.database.get(keptTransactionKey(id));
     return bytes && decodeKeptTransaction(id, bytes);
@@ -147,7 +147,7 @@ export const headerRow = (entry: Entry, header: BlockHeader, prunedBytes?: numbe
   }),
 });
 
-/** Removes a block and what undoes it. Its header's row then tells its size. */
+/** Removes a block and its undo data, and records its size in its header's row. */
 export function* prunedRows(entry: Entry, header: BlockHeader, prunedBytes: number): Generator<Operation> {
   const { isFailed, transactionCount } = entry;
   const record = { header, hasBlock: false, isFailed, transactionCount, prunedBytes };

@@ -79,12 +79,13 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
   const { dir } = options;
   let openings = 1;
   let isReopening = false;
-  const inWords = (error: unknown): BlockchainError => (isReopening ? reopenedError() : asDatabaseError(error, dir));
+  const translateError = (error: unknown): BlockchainError =>
+    isReopening ? reopenedError() : asDatabaseError(error, dir);
   const translated = async <T>(work: () => Promise<T>): Promise<T> => {
     try {
       return await work();
     } catch (error) {
-      throw inWords(error);
+      throw translateError(error);
     }
   };
   await translated(() => mkdir(dir, { recursive: true }));
@@ -97,7 +98,7 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
       try {
         return level.getSync(key);
       } catch (error) {
-        throw inWords(error);
+        throw translateError(error);
       }
     },
     getMany: (keys) =>
@@ -107,7 +108,7 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
     write: (operations, { durable }) => translated(() => writeBatch(level, operations, durable)),
     scan: (range) => {
       const opened = openings;
-      return scan(level, range, (error) => (opened === openings ? inWords(error) : reopenedError()));
+      return scan(level, range, (error) => (opened === openings ? translateError(error) : reopenedError()));
     },
     sizeOf: ({ gte, lt }) => translated(() => level.approximateSize(gte, lt)),
     compact: ({ gte, lt }) => translated(() => level.compactRange(gte, lt)),
@@ -147,7 +148,7 @@ async function writeBatch(
 function scan(
   level: ClassicLevel<Buffer, Buffer>,
   range: Range,
-  inWords: (error: unknown) => BlockchainError,
+  translateError: (error: unknown) => BlockchainError,
 ): ReturnType<Database["scan"]> {
   const iterator = level.iterator({ ...range, fillCache: range.limit !== undefined });
   return (async function* () {
@@ -158,7 +159,7 @@ function scan(
         yield entries;
       }
     } catch (error) {
-      throw inWords(error);
+      throw translateError(error);
     } finally {
       await iterator.close();
     }

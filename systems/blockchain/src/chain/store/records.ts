@@ -102,7 +102,7 @@ export interface KeptTransaction {
   readonly spent: readonly Coin[];
 }
 
-/** The length of what the transaction spent, that itself as in the record of a block, then the transaction. */
+/** The length of the undo data, the undo data in the same format as a block's, then the transaction. */
 export function encodeKeptTransaction(tx: Transaction, spent: readonly Coin[]): Buffer {
   const undo = runToEnd(encodeUndo(txid(tx), [spent]));
   const length = Buffer.allocUnsafe(4);

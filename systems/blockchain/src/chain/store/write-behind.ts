@@ -10,15 +10,16 @@
  * After a failed write, all others are refused until the database is opened again. LevelDB itself would take them and
  * lose them then, because the torn record of the failed write hides them in its log.
  */
+import { createSerialQueue } from "@coracle/base/async";
 import { type PodClock, systemClock } from "@coracle/pod";
 import { BlockchainError } from "../../errors.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import type { Database, Operation, Range, WriteOptions } from "./database.ts";
 import { mergedScan } from "./merged-scan.ts";
 
-/** Once this much waits, the next write takes it along. */
+/** Once this many bytes are buffered, the next write flushes them. */
 const MAX_BYTES = 4 * 2 ** 20;
-/** A write with more operations is a large batch by itself. Noting each of them here would hold the thread. */
+/** A write with more operations is a large batch by itself. Buffering it would block the event loop. */
 const MAX_WAITING_OPERATIONS = 20_000;
 const MAX_WAIT_MS = 1_000;
 
@@ -35,9 +36,9 @@ export class WriteBehind implements Database {
   /** The last operation on each key. */
   #waiting = new Map<string, Operation>();
   #waitingBytes = 0;
-  /** What the database is being given at the moment. */
-  #leaving = NOTHING;
-  #turn: Promise<void> = Promise.resolve();
+  /** The batch that is being written. */
+  #flushing = NOTHING;
+  readonly #enqueue = createSerialQueue();
   /** The error of the write that failed since the database was opened. */
   #failure: unknown;
   #cancelTimer: (() => void) | undefined;
@@ -53,12 +54,12 @@ export class WriteBehind implements Database {
 
   async get(key: Buffer): Promise<Buffer | undefined> {
     const found = this.#find(key);
-    return found ? contentOf(found) : this.#inner.get(key);
+    return found ? valueOfOperation(found) : this.#inner.get(key);
   }
 
   getSync(key: Buffer): Buffer | undefined {
     const found = this.#find(key);
-    return found ? contentOf(found) : this.#inner.getSync(key);
+    return found ? valueOfOperation(found) : this.#inner.getSync(key);
   }
 
   async getMany(keys: readonly Buffer[]): Promise<readonly (Buffer | undefined)[]> {
@@ -66,7 +67,7 @@ export class WriteBehind implements Database {
     const missing = keys.filter((_, i) => !found[i]);
     const stored = missing.length === 0 ? [] : await this.#inner.getMany(missing);
     let next = 0;
-    return found.map((operation) => (operation ? contentOf(operation) : stored[next++]));
+    return found.map((operation) => (operation ? valueOfOperation(operation) : stored[next++]));
   }
 
   async write(operations: readonly Operation[], { durable, canWait = false }: WriteOptions): Promise<void> {
@@ -92,7 +93,7 @@ export class WriteBehind implements Database {
     const isInRange = ({ key }: Operation): boolean =>
       Buffer.compare(key, range.gte) >= 0 && Buffer.compare(key, range.lt) < 0;
     const changes = new Map<string, Operation>();
-    for (const batch of [this.#leaving, this.#waiting])
+    for (const batch of [this.#flushing, this.#waiting])
       for (const [name, operation] of batch) if (isInRange(operation)) changes.set(name, operation);
     return changes.size === 0 ? this.#inner.scan(range) : mergedScan(this.#inner, range, [...changes.values()]);
   }
@@ -124,23 +125,21 @@ export class WriteBehind implements Database {
   }
 
   #find(key: Buffer): Operation | undefined {
-    if (this.#waiting.size + this.#leaving.size === 0) return undefined;
+    if (this.#waiting.size + this.#flushing.size === 0) return undefined;
     const name = hashKey(key);
-    return this.#waiting.get(name) ?? this.#leaving.get(name);
+    return this.#waiting.get(name) ?? this.#flushing.get(name);
   }
 
   #startWrite(operations: readonly Operation[] | undefined, durable: boolean): Promise<void> {
-    const given = this.#turn.then(() => this.#giveNow(operations, durable));
-    this.#turn = given.catch(ignore);
-    return given;
+    return this.#enqueue(() => this.#writeBatch(operations, durable));
   }
 
-  /** One batch of all that waits, and then `operations`. If it fails, the former goes on waiting. */
-  async #giveNow(operations: readonly Operation[] | undefined, durable: boolean): Promise<void> {
+  /** Writes the buffer and `operations` as one batch. If that fails, the buffer is kept. */
+  async #writeBatch(operations: readonly Operation[] | undefined, durable: boolean): Promise<void> {
     const batch = this.#waiting;
     if (batch.size === 0 && operations === undefined) return;
     if (this.#failure) throw this.#failure;
-    this.#leaving = batch;
+    this.#flushing = batch;
     this.#waiting = new Map();
     this.#waitingBytes = 0;
     try {
@@ -154,7 +153,7 @@ export class WriteBehind implements Database {
       this.#waitingBytes = MAX_BYTES;
       throw error;
     } finally {
-      this.#leaving = NOTHING;
+      this.#flushing = NOTHING;
     }
   }
 
@@ -173,5 +172,5 @@ export class WriteBehind implements Database {
   }
 }
 
-const contentOf = (operation: Operation): Buffer | undefined =>
+const valueOfOperation = (operation: Operation): Buffer | undefined =>
   operation.type === "put" ? operation.value : undefined;

@@ -21,10 +21,10 @@ interface Operation {
 
 const MAX_DEPTH = 400;
 
-class OpaqueKey extends Error {}
+class NotMiniscriptError extends Error {}
 
-/** A key as a script shows it. */
-export const shownKey = (publicKey: Buffer, text = publicKey.toString("hex")): KeyExpression => ({
+/** A public key that was read from a script. */
+export const literalKey = (publicKey: Buffer, text = publicKey.toString("hex")): KeyExpression => ({
   isRange: false,
   hasPrivateKey: false,
   publicKeyBytes: publicKey.length,
@@ -43,7 +43,7 @@ export function decodeMiniscript(script: Buffer, reader: ScriptReader): Miniscri
     const node = decoder.any();
     return decoder.isAtEnd && has(node.properties, "B") ? node : undefined;
   } catch (error) {
-    if (error instanceof OpaqueKey || error instanceof TooLargeError) return undefined;
+    if (error instanceof NotMiniscriptError || error instanceof TooLargeError) return undefined;
     throw error;
   }
 }
@@ -56,7 +56,7 @@ const VERIFYING = new Map<number, number>([
 ]);
 const VERIFIABLE = new Set<number>(VERIFYING.values());
 
-/** Operations that also verify become two. Undefined if something is written longer than necessary. */
+/** Splits each …VERIFY opcode into two. Undefined if the script is not minimally encoded. */
 function operationsOf(script: Buffer): Operation[] | undefined {
   const operations: Operation[] = [];
   const cursor = new ScriptCursor(script);
@@ -73,8 +73,8 @@ function operationsOf(script: Buffer): Operation[] | undefined {
   return operations;
 }
 
-/** Operations that end no expression. */
-const BOUNDS: ReadonlySet<number> = new Set([op.OP_IF, op.OP_ELSE, op.OP_NOTIF, op.OP_TOALTSTACK, op.OP_SWAP]);
+/** Opcodes that no expression ends with. */
+const DELIMITERS: ReadonlySet<number> = new Set([op.OP_IF, op.OP_ELSE, op.OP_NOTIF, op.OP_TOALTSTACK, op.OP_SWAP]);
 
 const HASHING = new Map<number, "sha256" | "hash256" | "ripemd160" | "hash160">([
   [op.OP_SHA256, "sha256"],
@@ -88,7 +88,7 @@ class Decoder {
   readonly #reader: ScriptReader;
   #at = 0;
   #depth = 0;
-  #made = 0;
+  #nodeCount = 0;
 
   constructor(operations: readonly Operation[], reader: ScriptReader) {
     this.#operations = operations;
@@ -101,13 +101,13 @@ class Decoder {
 
   any(): Miniscript {
     const all = [this.#single()];
-    while (!this.isAtEnd && !BOUNDS.has(this.#peek(0).code)) all.push(this.#single());
+    while (!this.isAtEnd && !DELIMITERS.has(this.#peek(0).code)) all.push(this.#single());
     return all.reduceRight((first, next) => this.#make({ fragment: "and_v", subs: [first, next] }));
   }
 
-  /** An expression that is no `and_v()`. */
+  /** Any expression but `and_v()`. */
   #single(): Miniscript {
-    if (++this.#depth > MAX_DEPTH) throw new OpaqueKey();
+    if (++this.#depth > MAX_DEPTH) throw new NotMiniscriptError();
     const node =
       this.#constant() ?? this.#key() ?? this.#time() ?? this.#hash() ?? this.#multisig() ?? this.#compound();
     this.#depth--;
@@ -156,15 +156,15 @@ class Decoder {
     for (let isLast = false; !isLast; ) {
       if (isTapscript) {
         isLast = this.#take(op.OP_CHECKSIG);
-        if (!isLast && !this.#take(op.OP_CHECKSIGADD)) throw new OpaqueKey();
+        if (!isLast && !this.#take(op.OP_CHECKSIGADD)) throw new NotMiniscriptError();
       } else isLast = keys.length + 1 >= first;
       const { data } = this.#peek(0);
-      if (data?.length !== (isTapscript ? 32 : 33)) throw new OpaqueKey();
+      if (data?.length !== (isTapscript ? 32 : 33)) throw new NotMiniscriptError();
       keys.push(requireKey(this.#reader.key(data)));
       this.#at++;
     }
     const number = isTapscript ? first : this.#takeNumber();
-    if (number < 1 || number > keys.length || keys.length > (isTapscript ? 999 : 20)) throw new OpaqueKey();
+    if (number < 1 || number > keys.length || keys.length > (isTapscript ? 999 : 20)) throw new NotMiniscriptError();
     return this.#make({ fragment: isTapscript ? "multi_a" : "multi", number, keys: keys.reverse() });
   }
 
@@ -175,8 +175,8 @@ class Decoder {
     if (this.#take(op.OP_EQUAL)) return this.#threshold();
     if (this.#take(op.OP_ENDIF)) return this.#condition();
     const fragment = this.#take(op.OP_BOOLAND) ? "and_b" : this.#take(op.OP_BOOLOR) ? "or_b" : undefined;
-    if (!fragment) throw new OpaqueKey();
-    const second = this.#below();
+    if (!fragment) throw new NotMiniscriptError();
+    const second = this.#wrapped();
     return this.#make({ fragment, subs: [this.#single(), second] });
   }
 
@@ -189,17 +189,17 @@ class Decoder {
   #threshold(): Miniscript {
     const number = this.#takeNumber();
     const subs: Miniscript[] = [];
-    while (this.#take(op.OP_ADD)) subs.push(this.#below());
+    while (this.#take(op.OP_ADD)) subs.push(this.#wrapped());
     subs.push(this.#single());
-    if (number < 1 || number > subs.length) throw new OpaqueKey();
+    if (number < 1 || number > subs.length) throw new NotMiniscriptError();
     return this.#make({ fragment: "thresh", number, subs: subs.reverse() });
   }
 
-  /** An expression that works below the top of the stack. */
-  #below(): Miniscript {
+  /** An expression of type W, which is wrapped in `a:` or `s:`. */
+  #wrapped(): Miniscript {
     const fragment = this.#take(op.OP_FROMALTSTACK) ? "a" : "s";
     const inner = this.any();
-    if (!this.#take(fragment === "a" ? op.OP_TOALTSTACK : op.OP_SWAP)) throw new OpaqueKey();
+    if (!this.#take(fragment === "a" ? op.OP_TOALTSTACK : op.OP_SWAP)) throw new NotMiniscriptError();
     return this.#make({ fragment, subs: [inner] });
   }
 
@@ -208,20 +208,20 @@ class Decoder {
     if (this.#take(op.OP_ELSE)) {
       const other = this.any();
       if (this.#take(op.OP_IF)) return this.#make({ fragment: "or_i", subs: [other, last] });
-      if (!this.#take(op.OP_NOTIF)) throw new OpaqueKey();
+      if (!this.#take(op.OP_NOTIF)) throw new NotMiniscriptError();
       return this.#make({ fragment: "andor", subs: [this.#single(), last, other] });
     }
     if (this.#take(op.OP_IF, op.OP_DUP)) return this.#make({ fragment: "d", subs: [last] });
     if (this.#take(op.OP_IF, op.OP_0NOTEQUAL, op.OP_SIZE)) return this.#make({ fragment: "j", subs: [last] });
-    if (!this.#take(op.OP_NOTIF)) throw new OpaqueKey();
+    if (!this.#take(op.OP_NOTIF)) throw new NotMiniscriptError();
     const fragment = this.#take(op.OP_IFDUP) ? "or_d" : "or_c";
     return this.#make({ fragment, subs: [this.#single(), last] });
   }
 
   #make(parts: Omit<MiniscriptFields, "isTapscript">): Miniscript {
-    if (++this.#made > MAX_EXPRESSIONS) throw new TooLargeError();
+    if (++this.#nodeCount > MAX_EXPRESSIONS) throw new TooLargeError();
     const node = miniscript({ ...parts, isTapscript: this.#reader.isTapscript });
-    if (node.properties === 0) throw new OpaqueKey();
+    if (node.properties === 0) throw new NotMiniscriptError();
     return node;
   }
 
@@ -229,7 +229,7 @@ class Decoder {
     return this.#operations[this.#at + ahead] ?? { code: -1, data: undefined };
   }
 
-  /** Goes on behind these operations if they are next. Undefined stands for any. */
+  /** Consumes these opcodes if they are next. Undefined matches any opcode. */
   #take(...codes: readonly (number | undefined)[]): boolean {
     const isNext = codes.every((code, ahead) => code === undefined || this.#peek(ahead).code === code);
     if (isNext) this.#at += codes.length;
@@ -243,13 +243,13 @@ class Decoder {
 
   #takeNumber(): number {
     const number = this.#number(0);
-    if (number === undefined) throw new OpaqueKey();
+    if (number === undefined) throw new NotMiniscriptError();
     this.#at++;
     return number;
   }
 }
 
 function requireKey(key: KeyExpression | undefined): KeyExpression {
-  if (!key) throw new OpaqueKey();
+  if (!key) throw new NotMiniscriptError();
   return key;
 }

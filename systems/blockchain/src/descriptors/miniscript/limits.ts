@@ -11,7 +11,7 @@ interface Stack {
 /** Undefined if there is no way to do it. */
 export interface SatisfactionCosts<T> {
   readonly satisfy: T | undefined;
-  readonly refuse: T | undefined;
+  readonly dissatisfy: T | undefined;
 }
 
 export interface Costs {
@@ -73,27 +73,30 @@ export function combinedCosts<T>(
   const or = (a: T | undefined, b: T | undefined) => either(algebra, a, b);
   switch (name) {
     case "and_v":
-      return { satisfy: sum(x?.satisfy, y?.satisfy), refuse: undefined };
+      return { satisfy: sum(x?.satisfy, y?.satisfy), dissatisfy: undefined };
     case "and_b":
-      return { satisfy: sum(x?.satisfy, y?.satisfy, end), refuse: sum(x?.refuse, y?.refuse, end) };
+      return { satisfy: sum(x?.satisfy, y?.satisfy, end), dissatisfy: sum(x?.dissatisfy, y?.dissatisfy, end) };
     case "or_b":
       return {
-        satisfy: sum(or(sum(x?.satisfy, y?.refuse), sum(x?.refuse, y?.satisfy)), end),
-        refuse: sum(x?.refuse, y?.refuse, end),
+        satisfy: sum(or(sum(x?.satisfy, y?.dissatisfy), sum(x?.dissatisfy, y?.satisfy)), end),
+        dissatisfy: sum(x?.dissatisfy, y?.dissatisfy, end),
       };
     case "or_c":
-      return { satisfy: or(sum(x?.satisfy, test), sum(x?.refuse, test, y?.satisfy)), refuse: undefined };
+      return { satisfy: or(sum(x?.satisfy, test), sum(x?.dissatisfy, test, y?.satisfy)), dissatisfy: undefined };
     case "or_d":
       return {
-        satisfy: or(sum(x?.satisfy, kept, test), sum(x?.refuse, dropped, test, y?.satisfy)),
-        refuse: sum(x?.refuse, dropped, test, y?.refuse),
+        satisfy: or(sum(x?.satisfy, kept, test), sum(x?.dissatisfy, dropped, test, y?.satisfy)),
+        dissatisfy: sum(x?.dissatisfy, dropped, test, y?.dissatisfy),
       };
     case "or_i":
-      return { satisfy: sum(test, or(x?.satisfy, y?.satisfy)), refuse: sum(test, or(x?.refuse, y?.refuse)) };
+      return {
+        satisfy: sum(test, or(x?.satisfy, y?.satisfy)),
+        dissatisfy: sum(test, or(x?.dissatisfy, y?.dissatisfy)),
+      };
     case "andor":
       return {
-        satisfy: or(sum(x?.satisfy, test, y?.satisfy), sum(x?.refuse, test, z?.satisfy)),
-        refuse: sum(x?.refuse, test, z?.refuse),
+        satisfy: or(sum(x?.satisfy, test, y?.satisfy), sum(x?.dissatisfy, test, z?.satisfy)),
+        dissatisfy: sum(x?.dissatisfy, test, z?.dissatisfy),
       };
     default:
       return undefined;
@@ -109,21 +112,21 @@ export function threshold<T>(
 ): SatisfactionCosts<T> {
   // The costs of satisfying 0, 1, 2... of the parts so far.
   let costs: readonly (T | undefined)[] = [algebra.none];
-  for (const [at, { satisfy, refuse }] of subs.entries()) {
+  for (const [at, { satisfy, dissatisfy }] of subs.entries()) {
     const own = at === 0 ? algebra.none : add;
     costs = Array.from({ length: costs.length + 1 }, (_, count) =>
       all(
         algebra,
         either(
           algebra,
-          count < costs.length ? all(algebra, costs[count], refuse) : undefined,
+          count < costs.length ? all(algebra, costs[count], dissatisfy) : undefined,
           count > 0 ? all(algebra, costs[count - 1], satisfy) : undefined,
         ),
         own,
       ),
     );
   }
-  return { satisfy: all(algebra, costs[needed], end), refuse: all(algebra, costs[0], end) };
+  return { satisfy: all(algebra, costs[needed], end), dissatisfy: all(algebra, costs[0], end) };
 }
 
 const FIXED: Readonly<Record<Fragment, number>> = {
@@ -154,25 +157,25 @@ function keyCosts(name: Fragment, { subs, number, keys }: CostInputs): Satisfact
   const found = combinedCosts(counts, name, inner, { test: 0, end: 0, kept: 0, dropped: 0 });
   if (found) return found;
   if (name === "thresh") return threshold(counts, inner, number, 0, 0);
-  if (name === "multi") return { satisfy: keys, refuse: keys };
-  if (name === "0") return { satisfy: undefined, refuse: 0 };
-  if (name === "d" || name === "j") return { satisfy: inner[0]?.satisfy, refuse: 0 };
-  if (name === "v") return { satisfy: inner[0]?.satisfy, refuse: undefined };
+  if (name === "multi") return { satisfy: keys, dissatisfy: keys };
+  if (name === "0") return { satisfy: undefined, dissatisfy: 0 };
+  if (name === "d" || name === "j") return { satisfy: inner[0]?.satisfy, dissatisfy: 0 };
+  if (name === "v") return { satisfy: inner[0]?.satisfy, dissatisfy: undefined };
   if (inner[0]) return inner[0];
-  return { satisfy: 0, refuse: name === "pk_k" || name === "pk_h" || name === "multi_a" ? 0 : undefined };
+  return { satisfy: 0, dissatisfy: name === "pk_k" || name === "pk_h" || name === "multi_a" ? 0 : undefined };
 }
 
 function stackCosts(name: Fragment, subs: readonly Costs[], number: number, keys: number): SatisfactionCosts<Stack> {
   const sum = (...parts: readonly (Stack | undefined)[]) => all(stacks, ...parts);
-  const both = (stack: Stack | undefined): SatisfactionCosts<Stack> => ({ satisfy: stack, refuse: stack });
-  const { satisfy, refuse } = subs[0]?.stack ?? both(undefined);
+  const both = (stack: Stack | undefined): SatisfactionCosts<Stack> => ({ satisfy: stack, dissatisfy: stack });
+  const { satisfy, dissatisfy } = subs[0]?.stack ?? both(undefined);
   switch (name) {
     case "0":
-      return { satisfy: undefined, refuse: push };
+      return { satisfy: undefined, dissatisfy: push };
     case "1":
     case "older":
     case "after":
-      return { satisfy: push, refuse: undefined };
+      return { satisfy: push, dissatisfy: undefined };
     case "pk_k":
       return both(push);
     case "pk_h":
@@ -182,12 +185,12 @@ function stackCosts(name: Fragment, subs: readonly Costs[], number: number, keys
     case "multi_a":
       return both({ items: keys - 1, peak: keys });
     case "c":
-      return { satisfy: sum(satisfy, take), refuse: sum(refuse, take) };
+      return { satisfy: sum(satisfy, take), dissatisfy: sum(dissatisfy, take) };
     case "v":
-      return { satisfy: sum(satisfy, take), refuse: undefined };
+      return { satisfy: sum(satisfy, take), dissatisfy: undefined };
     case "d":
     case "j":
-      return { satisfy: sum(push, take, satisfy), refuse: sum(push, take) };
+      return { satisfy: sum(push, take, satisfy), dissatisfy: sum(push, take) };
     case "thresh":
       return threshold(
         stacks,
@@ -199,8 +202,8 @@ function stackCosts(name: Fragment, subs: readonly Costs[], number: number, keys
     case "a":
     case "s":
     case "n":
-      return { satisfy, refuse };
+      return { satisfy, dissatisfy };
     default:
-      return { satisfy: sum(push, push, takeBoth, push, take), refuse: undefined };
+      return { satisfy: sum(push, push, takeBoth, push, take), dissatisfy: undefined };
   }
 }

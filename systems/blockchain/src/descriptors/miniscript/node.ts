@@ -32,7 +32,7 @@ export class TooLargeError extends Error {}
 
 const MAX_DEPTH = 400;
 export const MAX_EXPRESSIONS = 2000;
-const MAX_CHOICES = 200;
+const MAX_SUBS = 200;
 const MAX_OPERATIONS = 201;
 const MAX_WITNESS_ITEMS = 100;
 const MAX_STACK_ITEMS = 1000;
@@ -48,7 +48,7 @@ export function miniscript({
 }: MiniscriptFields): Miniscript {
   const depth = 1 + subs.reduce((max, sub) => Math.max(max, sub.depth), 0);
   const count = subs.reduce((sum, sub) => sum + sub.count, 1);
-  if (depth > MAX_DEPTH || count > MAX_EXPRESSIONS || subs.length > MAX_CHOICES) throw new TooLargeError();
+  if (depth > MAX_DEPTH || count > MAX_EXPRESSIONS || subs.length > MAX_SUBS) throw new TooLargeError();
   const properties = subs.map((sub) => sub.properties);
   const found = subs.every((sub) => sub.properties !== 0)
     ? propertiesOf(fragment, { subs: properties, number, isTapscript })
@@ -121,7 +121,7 @@ function plainText(node: Miniscript, form: TextForm): string | undefined {
 const call = (name: string, parts: readonly (string | undefined)[]): string | undefined =>
   parts.includes(undefined) ? undefined : `${name}(${parts.join()})`;
 
-function staysInLimits({ costs, isTapscript, properties }: Miniscript): boolean {
+function isWithinLimits({ costs, isTapscript, properties }: Miniscript): boolean {
   const { satisfy } = costs.stack;
   const left = has(properties, "V") ? 0 : 1;
   if (isTapscript) return satisfy === undefined || satisfy.peak + left <= MAX_STACK_ITEMS;
@@ -129,23 +129,23 @@ function staysInLimits({ costs, isTapscript, properties }: Miniscript): boolean 
   return operations <= MAX_OPERATIONS && (satisfy === undefined || satisfy.items + left <= MAX_WITNESS_ITEMS);
 }
 
-const isSaneInside = (node: Miniscript): boolean =>
-  has(node.properties, "mk") && !node.repeatsKeys && staysInLimits(node);
+const isSaneSubexpression = (node: Miniscript): boolean =>
+  has(node.properties, "mk") && !node.repeatsKeys && isWithinLimits(node);
 
 /** The innermost expression that is not sane. */
-function firstProblem(node: Miniscript): Miniscript | undefined {
+function findInsaneSub(node: Miniscript): Miniscript | undefined {
   for (const sub of node.subs) {
-    const found = firstProblem(sub);
+    const found = findInsaneSub(sub);
     if (found) return found;
   }
-  return isSaneInside(node) ? undefined : node;
+  return isSaneSubexpression(node) ? undefined : node;
 }
 
 /** Why an expression can't be a whole script, in Bitcoin Core's words. Undefined if it can. */
-export function sanityProblem(root: Miniscript): string | undefined {
-  const isSane = isSaneInside(root) && has(root.properties, "Bs");
+export function sanityError(root: Miniscript): string | undefined {
+  const isSane = isSaneSubexpression(root) && has(root.properties, "Bs");
   if (isSane && root.costs.stack.satisfy) return undefined;
-  const node = firstProblem(root) ?? root;
+  const node = findInsaneSub(root) ?? root;
   const text = miniscriptText(node, "public");
   if (node.properties === 0) return `${text} is invalid`;
   if (isSane) return `${text} is not satisfiable`;
@@ -157,5 +157,5 @@ function reasonOf(node: Miniscript, isRoot: boolean): string {
   if (isRoot && !has(node.properties, "s")) return ": witnesses without signature exist";
   if (!has(node.properties, "k")) return ": contains mixes of timelocks expressed in blocks and seconds";
   if (node.repeatsKeys) return ": contains duplicate public keys";
-  return staysInLimits(node) ? "" : ": needs witnesses that may exceed resource limits";
+  return isWithinLimits(node) ? "" : ": needs witnesses that may exceed resource limits";
 }

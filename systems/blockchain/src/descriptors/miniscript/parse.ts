@@ -22,7 +22,7 @@ export const MAX_SCRIPT_BYTES = { witness: 3600, tapscript: 329_482 } as const;
 const includes = <T extends string>(all: readonly T[], text: string): text is T =>
   (all as readonly string[]).includes(text);
 
-/** Undefined if the text is not Miniscript. Whether the expression makes sense is another question: see `problemOf`. */
+/** Undefined if the text is not Miniscript. `sanityError` checks whether the expression is sane. */
 export function parseMiniscript(text: string, reader: Reader): Miniscript | undefined {
   const node = readOrNothing(text, reader);
   if (!node) return undefined;

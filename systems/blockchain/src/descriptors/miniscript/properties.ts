@@ -31,13 +31,13 @@ const when = (condition: boolean, letters: Properties | string): Properties => {
 };
 
 /** Whether nothing needs a time in blocks and one in seconds at once. g and h are relative times, i and j absolute. */
-const mixesNoTimes = (x: Properties, y: Properties): boolean =>
+const hasNoTimelockMix = (x: Properties, y: Properties): boolean =>
   !["gh", "hg", "ij", "ji"].some(([one = "", other = ""]) => has(x, one) && has(y, other));
 
 const TIMES = "ghij";
 const TIMES_AND_MIX = "ghijk";
 const LOCK_TYPE_FLAG = 2 ** 22;
-const FIRST_TIME = 500_000_000;
+const LOCK_TIME_THRESHOLD = 500_000_000;
 
 interface PropertyInputs {
   readonly subs: readonly Properties[];
@@ -61,7 +61,7 @@ const PROPERTIES: Readonly<Record<Fragment, (given: SubProperties) => Properties
   pk_k: always("Konudemsxk"),
   pk_h: always("Knudemsxk"),
   older: ({ number }) => set("Bzfmxk") | set((number & LOCK_TYPE_FLAG) !== 0 ? "g" : "h"),
-  after: ({ number }) => set("Bzfmxk") | set(number >= FIRST_TIME ? "i" : "j"),
+  after: ({ number }) => set("Bzfmxk") | set(number >= LOCK_TIME_THRESHOLD ? "i" : "j"),
   sha256: hash,
   hash256: hash,
   ripemd160: hash,
@@ -126,7 +126,7 @@ const PROPERTIES: Readonly<Record<Fragment, (given: SubProperties) => Properties
     only(z & (x | y), "s") |
     set("x") |
     only(x | y | z, TIMES) |
-    when(has(x & y & z, "k") && mixesNoTimes(x, y), "k"),
+    when(has(x & y & z, "k") && hasNoTimelockMix(x, y), "k"),
   thresh: ({ subs, number }) => thresholdProperties(subs, number),
 };
 
@@ -140,7 +140,7 @@ const andOrder = (x: Properties, y: Properties): Properties =>
   only(x, "n") | when(has(x, "z"), only(y, "n")) | when(has(x | y, "z"), only(x | y, "o"));
 
 const andTimes = (x: Properties, y: Properties): Properties =>
-  only(x | y, TIMES) | when(has(x & y, "k") && mixesNoTimes(x, y), "k");
+  only(x | y, TIMES) | when(has(x & y, "k") && hasNoTimelockMix(x, y), "k");
 
 const orTimes = (x: Properties, y: Properties): Properties => only(x | y, TIMES) | only(x & y, "k");
 
@@ -157,7 +157,8 @@ function thresholdProperties(subs: readonly Properties[], needed: number): Prope
   const allE = subs.every((sub) => has(sub, "e"));
   const items = subs.reduce((sum, sub) => sum + (has(sub, "z") ? 0 : has(sub, "o") ? 1 : 2), 0);
   const times = subs.reduce(
-    (all, sub) => only(all | sub, TIMES) | when(has(all & sub, "k") && (needed <= 1 || mixesNoTimes(all, sub)), "k"),
+    (all, sub) =>
+      only(all | sub, TIMES) | when(has(all & sub, "k") && (needed <= 1 || hasNoTimelockMix(all, sub)), "k"),
     set("k"),
   );
   return (

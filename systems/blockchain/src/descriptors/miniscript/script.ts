@@ -82,7 +82,7 @@ const SCRIPTS: Readonly<Record<Fragment, (parts: ScriptInputs) => ScriptItems>> 
   ],
 };
 
-/** `verifies` makes the last operation one that verifies, where there is such a one. */
+/** With `verifies`, the last opcode takes its …VERIFY form if it has one. */
 export function miniscriptScript(node: Miniscript, keyBytes: KeyBytes, verifies = false): Buffer {
   const { fragment, subs, keys, number, hash = Buffer.alloc(0) } = node;
   const inherits = (at: number): boolean => verifies && (fragment === "s" || (fragment === "and_v" && at === 1));
@@ -92,7 +92,7 @@ export function miniscriptScript(node: Miniscript, keyBytes: KeyBytes, verifies 
     number,
     hash,
     needsVerify: has(subs[0]?.properties ?? 0, "x"),
-    // Its code follows that of the plain operation.
+    // The …VERIFY form of an opcode has the next number.
     last: (operation) => (verifies ? operation + 1 : operation),
   });
   return Buffer.concat(written.map((part) => (typeof part === "number" ? Buffer.of(part) : part)));

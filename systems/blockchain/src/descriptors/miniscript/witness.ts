@@ -9,34 +9,34 @@ export function witnessBytes({ fragment, subs, keys, number, isTapscript }: Mini
   const [x, y] = inner;
   switch (fragment) {
     case "0":
-      return { satisfy: undefined, refuse: 0 };
+      return { satisfy: undefined, dissatisfy: 0 };
     case "1":
     case "older":
     case "after":
-      return { satisfy: 0, refuse: undefined };
+      return { satisfy: 0, dissatisfy: undefined };
     case "pk_k":
-      return { satisfy: signature, refuse: 1 };
+      return { satisfy: signature, dissatisfy: 1 };
     case "pk_h":
-      return { satisfy: signature + key, refuse: 1 + key };
+      return { satisfy: signature + key, dissatisfy: 1 + key };
     case "multi":
-      return { satisfy: number * signature + 1, refuse: number + 1 };
+      return { satisfy: number * signature + 1, dissatisfy: number + 1 };
     case "multi_a":
-      return { satisfy: number * signature + keys.length - number, refuse: keys.length };
+      return { satisfy: number * signature + keys.length - number, dissatisfy: keys.length };
     case "sha256":
     case "ripemd160":
     case "hash256":
     case "hash160":
-      return { satisfy: 1 + 32, refuse: undefined };
+      return { satisfy: 1 + 32, dissatisfy: undefined };
     case "thresh":
       return threshold(counts, inner, number, 0, 0);
     case "or_i":
-      return { satisfy: larger(x?.satisfy, y?.satisfy), refuse: larger(x?.refuse, y?.refuse) };
+      return { satisfy: larger(x?.satisfy, y?.satisfy), dissatisfy: larger(x?.dissatisfy, y?.dissatisfy) };
     case "v":
-      return { satisfy: x?.satisfy, refuse: undefined };
+      return { satisfy: x?.satisfy, dissatisfy: undefined };
     case "d":
-      return { satisfy: x?.satisfy === undefined ? undefined : x.satisfy + 2, refuse: 1 };
+      return { satisfy: x?.satisfy === undefined ? undefined : x.satisfy + 2, dissatisfy: 1 };
     case "j":
-      return { satisfy: x?.satisfy, refuse: 1 };
+      return { satisfy: x?.satisfy, dissatisfy: 1 };
     default:
       return (
         combinedCosts(counts, fragment, inner, { test: 0, end: 0, kept: 0, dropped: 0 }) ??

@@ -41,7 +41,7 @@ export const onAddresses: Handler<AddressesBody> = (net, peer, { addresses }) =>
   endIfDone(net, peer, addresses.length);
 };
 
-/** An answer with more than the peer's own address is what the connection was for. */
+/** An addr-fetch connection ends once the peer has sent more than its own address. */
 const endIfDone = (net: NetState, peer: Peer, count: number): void => {
   if (peer.kind === "addresses" && count > 1) net.disconnect(peer, "addrfetch connection completed");
 };

@@ -13,14 +13,14 @@ const MAX_ANNOUNCED = 16;
  * may never come.
  */
 export function fetchAnnounced(net: NetState, peer: Peer, last: ChainEntry): void {
-  const { chain, downloads, clock, inHand } = net;
+  const { chain, downloads, clock, processing } = net;
   if (last === peer.best || last.work < chain.tip.work || !isAhead(net, peer)) return;
   const missing: ChainEntry[] = [];
   for (let entry: ChainEntry | undefined = last; entry && !entry.hasBlock; entry = entry.parent) {
     if (entry.isInvalid || missing.length === MAX_ANNOUNCED) return;
     missing.unshift(entry);
   }
-  const wanted = missing.filter(({ key }) => !inHand.has(key) && !downloads.isAsked(key));
+  const wanted = missing.filter(({ key }) => !processing.has(key) && !downloads.isRequested(key));
   for (const { key } of wanted) downloads.claim(key, peer.id, clock.now());
   const items = wanted.map((entry) => ({ type: inventoryTypeFor(net, peer, entry), hash: entry.hash }));
   if (items.length > 0) peer.send({ command: "getdata", items });

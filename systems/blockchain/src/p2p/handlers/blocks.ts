@@ -6,15 +6,15 @@ import { hashKey, hashText } from "../../primitives/hash.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
 import { preferCompact } from "./compact-serving.ts";
-import { askForHeaders, hasTooLittleWork, minWorkOf, onUnconnecting, shouldPunish } from "./headers.ts";
+import { hasTooLittleWork, minWorkOf, onUnconnecting, requestHeaders, shouldPunish } from "./headers.ts";
 
 /**
  * How many blocks of one peer may be checked while it sends more. At this number its connection is no longer read,
  * which limits memory.
  */
-const MAX_IN_HAND = 8;
-/** A block that connects to nothing counts as so many headers that do. */
-const STRAY_BLOCK = 5;
+const MAX_PROCESSING_PER_PEER = 8;
+/** A block with an unknown parent counts as this many unconnecting headers. */
+const UNCONNECTING_BLOCK_WEIGHT = 5;
 
 export const onBlock: Handler<{ readonly block: Block }> = (net, peer, { block }) => processBlock(net, peer, block);
 
@@ -22,33 +22,33 @@ export const onBlock: Handler<{ readonly block: Block }> = (net, peer, { block }
 export async function processBlock(net: NetState, peer: Peer, block: Block, { isRebuilt = false } = {}): Promise<void> {
   const hash = blockHash(block.header);
   const key = hashKey(hash);
-  const wasAsked = isRebuilt || net.downloads.isAsked(key);
+  const wasRequested = isRebuilt || net.downloads.isRequested(key);
   // A wrong copy from somebody else must not end the request to the peer that was asked.
-  if (net.downloads.isAskedOf(key, peer.id)) net.downloads.received(key, peer.id, net.clock.now());
+  if (net.downloads.isRequestedFrom(key, peer.id)) net.downloads.received(key, peer.id, net.clock.now());
   peer.known.add(key);
   if (peer.rebuilding?.entry.key === key) peer.rebuilding = undefined;
-  if (!wasAsked && hasTooLittleWork(net, [block.header], minWorkOf(net))) {
+  if (!wasRequested && hasTooLittleWork(net, [block.header], minWorkOf(net))) {
     net.logger.debug("block without enough work", { hash: hashText(hash), id: peer.id });
     return;
   }
-  if (net.inHand.has(key) || net.chain.entry(hash)?.hasBlock) return net.schedule();
-  net.inHand.add(key);
-  peer.blocksInHand++;
+  if (net.processing.has(key) || net.chain.entry(hash)?.hasBlock) return net.schedule();
+  net.processing.add(key);
+  peer.blocksProcessing++;
   const added = net.chain
-    .addBlock(block, { requested: wasAsked })
+    .addBlock(block, { requested: wasRequested })
     .finally(() => {
-      net.inHand.delete(key);
-      peer.blocksInHand--;
+      net.processing.delete(key);
+      peer.blocksProcessing--;
     })
-    .then((result) => onResult(net, peer, block, result, { wasAsked, isRebuilt }))
+    .then((result) => onResult(net, peer, block, result, { wasRequested, isRebuilt }))
     .catch((error: unknown) => net.logger.error("a block could not be taken", { error, reason: messageOf(error) }));
   peer.checking = added;
-  if (peer.blocksInHand >= MAX_IN_HAND) await added;
+  if (peer.blocksProcessing >= MAX_PROCESSING_PER_PEER) await added;
   else net.schedule();
 }
 
 interface BlockOrigin {
-  readonly wasAsked: boolean;
+  readonly wasRequested: boolean;
   readonly isRebuilt: boolean;
 }
 
@@ -57,7 +57,7 @@ function onResult(
   peer: Peer,
   block: Block,
   result: BlockResult,
-  { wasAsked, isRebuilt }: BlockOrigin,
+  { wasRequested, isRebuilt }: BlockOrigin,
 ): void {
   if (!result.ok) {
     const { reason, detail } = result;
@@ -66,7 +66,7 @@ function onResult(
   if (result.ok) {
     // A rebuilt block is never held against the peer: peers may forward compact blocks before checking them (BIP 152).
     if (result.isNew && !isRebuilt) net.senders.set(result.entry.key, peer.id);
-    if (net.downloads.isAsked(result.entry.key)) net.downloads.received(result.entry.key, peer.id, net.clock.now());
+    if (net.downloads.isRequested(result.entry.key)) net.downloads.received(result.entry.key, peer.id, net.clock.now());
     peer.learnBest(result.entry);
     if (result.isNew) onNewBlock(net, peer);
   } else if (!isRebuilt && shouldPunish(peer, result))
@@ -74,10 +74,10 @@ function onResult(
     net.punish(peer, `${result.fault === "mutated" ? "Block mutated" : "block"}: ${result.reason}, ${result.detail}`);
   else if (result.fault === "unknown" && !peer.isClosed) {
     // If we asked for the block, a flood of headers may have made us forget its header. The sender is not to blame.
-    if (wasAsked) askForHeaders(net, peer);
+    if (wasRequested) requestHeaders(net, peer);
     else {
       net.logger.debug("block without a parent", { peer: peer.address, id: peer.id });
-      onUnconnecting(net, peer, STRAY_BLOCK);
+      onUnconnecting(net, peer, UNCONNECTING_BLOCK_WEIGHT);
     }
   }
   // The peer's copy is wrong. If the operator trusts the peer, it stays connected, but must not be asked again at once.

@@ -29,10 +29,10 @@ export const onCompactBlock: Handler<CompactBlockBody> = async (net, peer, body)
   net.schedule();
 };
 
-const isWanted = ({ chain, inHand }: NetState, entry: ChainEntry): boolean =>
+const isWanted = ({ chain, processing }: NetState, entry: ChainEntry): boolean =>
   !entry.hasBlock &&
   !entry.isInvalid &&
-  !inHand.has(entry.key) &&
+  !processing.has(entry.key) &&
   entry.work > chain.tip.work &&
   entry.height <= chain.tip.height + MAX_ABOVE_TIP;
 
@@ -45,7 +45,7 @@ async function rebuild(net: NetState, peer: Peer, entry: ChainEntry, body: Compa
   if (found === "ambiguous" || !isWanted(net, entry)) return net.downloads.refused(entry.key, peer.id);
   const { missing } = found;
   if (missing.length === 0) return complete(net, peer, entry, found);
-  if (!net.downloads.claim(entry.key, peer.id, net.clock.now()) && !mayHelp(net, peer, entry)) return;
+  if (!net.downloads.claim(entry.key, peer.id, net.clock.now()) && !mayRequestInParallel(net, peer, entry)) return;
   peer.rebuilding = { entry, reconstruction: found };
   peer.send({ command: "getblocktxn", hash: entry.hash, indexes: missing });
 }
@@ -57,7 +57,7 @@ const MAX_COMPLETING = 3;
  * Whether to ask this peer too, although another was asked first: that one may be slow on purpose. Only peers that were
  * chosen to announce blocks are asked. The last slot is for one that this node dialled, unless it has one already.
  */
-function mayHelp({ peers }: NetState, peer: Peer, entry: ChainEntry): boolean {
+function mayRequestInParallel({ peers }: NetState, peer: Peer, entry: ChainEntry): boolean {
   if (peer.announcesCompactSinceMs === undefined) return false;
   const asked = [...peers.values()].filter(({ rebuilding }) => rebuilding?.entry === entry);
   const hasDialled = !peer.isInbound || asked.some(({ isInbound }) => !isInbound);

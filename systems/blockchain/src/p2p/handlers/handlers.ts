@@ -15,7 +15,7 @@ import { onTransaction } from "./transactions.ts";
 /** This node asks nobody for filters, so answers are ignored, as in Bitcoin Core. */
 const ignore = (): void => undefined;
 
-/** This node does not offer bloom filters. As in Bitcoin Core, a peer that sends one nevertheless must look elsewhere. */
+/** This node does not offer bloom filters. As in Bitcoin Core, a peer that sends one nevertheless is disconnected. */
 const onBloomFilter: Handler<object> = (net, peer) => net.disconnect(peer, "it sent a bloom filter, disconnecting");
 
 const HANDLERS: { readonly [C in Command]: Handler<Bodies[C]> } = {
@@ -62,12 +62,12 @@ const HANDLERS: { readonly [C in Command]: Handler<Bodies[C]> } = {
   cfcheckpt: ignore,
 };
 
-const OF_HANDSHAKE: ReadonlySet<Command> = new Set(["version", "verack", "wtxidrelay", "sendaddrv2"]);
+const HANDSHAKE_COMMANDS: ReadonlySet<Command> = new Set(["version", "verack", "wtxidrelay", "sendaddrv2"]);
 
 /** As in Bitcoin Core, other messages are ignored until the handshake is complete. */
 export async function handleMessage(net: NetState, peer: Peer, message: Message): Promise<void> {
   const { command } = message;
-  if (!peer.isReady && !OF_HANDSHAKE.has(command)) {
+  if (!peer.isReady && !HANDSHAKE_COMMANDS.has(command)) {
     const hasVersion = peer.version !== undefined;
     return net.logger.debug("message before the handshake", { command, id: peer.id, hasVersion });
   }

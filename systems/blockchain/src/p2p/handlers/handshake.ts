@@ -66,7 +66,7 @@ function isDuplicate(net: NetState, peer: Peer, { nonce }: VersionBody): boolean
   if (target === undefined) return false;
   const isKnown =
     [...net.peers.values()].some((other) => other.id !== id && !other.isInbound && other.version?.nonce === nonce) ||
-    isMutual(net, peer, nonce);
+    isSimultaneous(net, peer, nonce);
   if (isKnown) net.knownPeers.postpone(target.host, target.port, net.clock.now() + RECHECK_MS);
   return isKnown;
 }
@@ -78,7 +78,7 @@ function isDuplicate(net: NetState, peer: Peer, { nonce }: VersionBody): boolean
  * The addresses must match, since anybody can learn a node's nonce and could push it out by using it. Connections of
  * `addnode` stay.
  */
-const isMutual = (net: NetState, { isInbound, isManual, host }: Peer, nonce: bigint): boolean =>
+const isSimultaneous = (net: NetState, { isInbound, isManual, host }: Peer, nonce: bigint): boolean =>
   !isInbound &&
   !isManual &&
   net.nonce > nonce &&
@@ -87,9 +87,9 @@ const isMutual = (net: NetState, { isInbound, isManual, host }: Peer, nonce: big
   );
 
 /** Two nodes may dial each other at the same moment. Call this after each handshake with the peer's nonce. */
-function endMutual(net: NetState, nonce: bigint): void {
+function closeSimultaneous(net: NetState, nonce: bigint): void {
   for (const peer of net.peers.values())
-    if (peer.isReady && peer.version?.nonce === nonce && isMutual(net, peer, nonce))
+    if (peer.isReady && peer.version?.nonce === nonce && isSimultaneous(net, peer, nonce))
       net.disconnect(peer, "it dialled this node at the same moment");
 }
 
@@ -115,10 +115,10 @@ export const onVerack: Handler<object> = (net, peer) => {
   if (!peer.isInbound && peer.kind !== "blocks") peer.send({ command: "getaddr" });
   rememberListener(net, peer);
   sendPing(net, peer);
-  announcePool(net, peer);
+  announceMempool(net, peer);
   // Light clients have no headers to send, and some never answer.
   if ((version.services & SERVES_BLOCKS) !== 0n) net.headerSync.add(peer.id);
-  endMutual(net, version.nonce);
+  closeSimultaneous(net, version.nonce);
   net.schedule();
 };
 
@@ -126,9 +126,9 @@ export const onVerack: Handler<object> = (net, peer) => {
  * Announces the pool to a new peer, which may come from the other side of a partition. Each transaction is announced to
  * a peer only once, so the peer would otherwise never hear of the existing ones.
  */
-export function announcePool(net: NetState, peer: Peer): void {
-  if (peer.knowsPool || !peer.isReady || net.clock.now() - peer.connectedMs < net.poolAfterMs) return;
-  peer.knowsPool = true;
+export function announceMempool(net: NetState, peer: Peer): void {
+  if (peer.isMempoolAnnounced || !peer.isReady || net.clock.now() - peer.connectedMs < net.poolAfterMs) return;
+  peer.isMempoolAnnounced = true;
   let count = 0;
   for (const entry of net.mempool.byAncestorRate()) {
     if (++count > MAX_ANNOUNCED) return;
@@ -166,7 +166,7 @@ function pongProblem({ ping }: Peer, nonce: bigint | undefined): string | undefi
   return nonce === 0n ? "Nonce zero" : "Nonce mismatch";
 }
 
-/** An answer that names no ping, from a very simple peer, ends the waiting too. */
+/** As in Bitcoin Core, a pong without a nonce also completes the outstanding ping. */
 const ENDS_WAITING: ReadonlySet<string> = new Set(["Short payload", "Nonce zero"]);
 
 export const onPong: Handler<PongBody> = (net, peer, { nonce }) => {

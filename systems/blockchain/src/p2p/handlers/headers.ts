@@ -15,13 +15,13 @@ import { sendCompactBlock } from "./compact-serving.ts";
  * How many unconnected announcements in a row are accepted. An honest peer is asked for the headers in between, and its
  * answer connects.
  */
-const MAX_STRAY_HEADERS = 50;
+const MAX_UNCONNECTING_HEADERS = 50;
 
 /**
  * Asks for the headers that the peer has after `from`. The default is the header before our best one. A peer with the
  * same chain then answers with one header instead of none, which shows that it has the blocks up to there.
  */
-export function askForHeaders(net: NetState, peer: Peer, from = beforeOf(net.chain.bestHeader)): void {
+export function requestHeaders(net: NetState, peer: Peer, from = beforeOf(net.chain.bestHeader)): void {
   peer.send({
     command: "getheaders",
     version: PROTOCOL_VERSION,
@@ -52,7 +52,7 @@ const MONTH_SECONDS = 30 * 24 * 3600;
  * Whether peers may ask for the block or its header. Old blocks off the active chain would show which branches this
  * node has seen, and so which node it is, whatever its address.
  */
-export function mayAskFor({ chain }: NetState, entry: ChainEntry): boolean {
+export function isRequestAllowed({ chain }: NetState, entry: ChainEntry): boolean {
   if (entry.isInvalid) return false;
   return chain.isActive(entry) || (entry.hasBlock && chain.bestHeader.time - entry.time < MONTH_SECONDS);
 }
@@ -60,8 +60,8 @@ export function mayAskFor({ chain }: NetState, entry: ChainEntry): boolean {
 export const onGetHeaders: Handler<LocatorBody> = (net, peer, body) => {
   const { chain } = net;
   const single = body.locator.length === 0 ? chain.entry(body.stop) : undefined;
-  if (body.locator.length === 0 && (single === undefined || !mayAskFor(net, single))) return;
-  // Who follows this node now would only waste its time.
+  if (body.locator.length === 0 && (single === undefined || !isRequestAllowed(net, single))) return;
+  // A peer would only waste its time on a chain with less than the minimum work.
   if (chain.tip.work < net.minimumWork && !peer.permissions.has("download"))
     return peer.send({ command: "headers", headers: [] });
   const entries = single ? [single] : following(net, body, LIMITS.headers);
@@ -88,9 +88,9 @@ export const onHeaders: Handler<Bodies["headers"]> = async (net, peer, { headers
   if (isUnconnecting(net, headers)) return onUnconnecting(net, peer);
   const last = await processHeaders(net, peer, headers);
   if (peer.isClosed) return;
-  const goesOn = last !== undefined && headers.length === LIMITS.headers;
-  if (last && !goesOn) fetchAnnounced(net, peer, last);
-  if (net.headerSync.answered(peer.id, goesOn, net.clock.now())) askForHeaders(net, peer, last);
+  const hasMore = last !== undefined && headers.length === LIMITS.headers;
+  if (last && !hasMore) fetchAnnounced(net, peer, last);
+  if (net.headerSync.answered(peer.id, hasMore, net.clock.now())) requestHeaders(net, peer, last);
   net.schedule();
 };
 
@@ -102,14 +102,14 @@ function askFromTip(net: NetState, peer: Peer): void {
   const { chain } = net;
   if (peer.best !== undefined || peer.wasAskedFromTip || chain.tip === chain.bestHeader) return;
   peer.wasAskedFromTip = true;
-  askForHeaders(net, peer, beforeOf(chain.tip));
+  requestHeaders(net, peer, beforeOf(chain.tip));
 }
 
 /** Whether the headers connect to no known header. */
 export const isUnconnecting = ({ chain }: NetState, [first]: readonly BlockHeader[]): boolean =>
   first !== undefined && chain.entry(first.previous) === undefined;
 
-/** A block that nobody asked for, so many blocks below the tip, is of no use. */
+/** An unrequested block is ignored if it is more than this many blocks below the tip. */
 const NEAR_TIP_BLOCKS = 144n;
 
 /** The least total work of a block that is worth looking at although nobody asked for it. */
@@ -138,7 +138,7 @@ export async function processHeaders(
   headers: readonly BlockHeader[],
   { isCompact = false } = {},
 ): Promise<ChainEntry | undefined> {
-  peer.strayHeaders = 0;
+  peer.unconnectingHeaders = 0;
   peer.askedBeforeCompactAt = Number.NEGATIVE_INFINITY;
   const height = (net.chain.entry((headers[0] as BlockHeader).previous)?.height ?? 0) + headers.length;
   // A full message may have a continuation with enough work. An incomplete one is the end of the peer's chain.
@@ -168,8 +168,8 @@ export async function processHeaders(
  * sending such data.
  */
 export function onUnconnecting(net: NetState, peer: Peer, weight = 1): void {
-  peer.strayHeaders += weight;
-  if (peer.strayHeaders < MAX_STRAY_HEADERS) askForHeaders(net, peer);
+  peer.unconnectingHeaders += weight;
+  if (peer.unconnectingHeaders < MAX_UNCONNECTING_HEADERS) requestHeaders(net, peer);
   else net.disconnect(peer, "it sends headers or blocks that connect to nothing");
 }
 
@@ -184,7 +184,7 @@ export function onUnconnectingCompact(net: NetState, peer: Peer): void {
   const now = net.clock.now();
   if (now - peer.askedBeforeCompactAt < HEADERS_MS) return;
   peer.askedBeforeCompactAt = now;
-  askForHeaders(net, peer);
+  requestHeaders(net, peer);
 }
 
 /**

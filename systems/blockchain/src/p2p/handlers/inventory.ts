@@ -10,7 +10,7 @@ import type { Peer } from "../peer.ts";
 import { isTooOldToServe } from "../pruned.ts";
 import { INVENTORY, type InventoryBody, type InventoryItem, SERVICES } from "../wire/types.ts";
 import { sendCompactBlock } from "./compact-serving.ts";
-import { askForHeaders, mayAskFor } from "./headers.ts";
+import { isRequestAllowed, requestHeaders } from "./headers.ts";
 
 const BLOCK_TYPES: ReadonlySet<number> = new Set([INVENTORY.block, INVENTORY.witnessBlock, INVENTORY.compactBlock]);
 const isBlock = (type: number): boolean => BLOCK_TYPES.has(type);
@@ -26,7 +26,7 @@ export const onInv: Handler<InventoryBody> = (net, peer, { items }) => {
     } else if (!net.isSyncing) noteTransaction(net, peer, item);
   }
   // Ask for headers first, even if a block is announced by hash: only its header shows the work behind it.
-  if (newest !== undefined) askForHeaders(net, peer);
+  if (newest !== undefined) requestHeaders(net, peer);
   net.schedule();
 };
 
@@ -60,7 +60,7 @@ export const onGetData: Handler<InventoryBody> = async (net, peer, { items }) =>
   }
   for (const item of items) {
     if (peer.isClosed) return;
-    // As in Bitcoin Core, who wants to hear of no transactions gets none.
+    // As in Bitcoin Core, a peer that turned off transaction relay gets no transactions.
     if (!isBlock(item.type) && peer.version?.relay === false) continue;
     const isSent = isBlock(item.type) ? await sendBlock(net, peer, item) : sendTransaction(net, peer, item);
     if (!isSent) missing.push(item);
@@ -77,9 +77,9 @@ async function sendBlock(net: NetState, peer: Peer, { type, hash }: InventoryIte
     net.disconnect(peer, "it wants a block that a pruned node does not send");
     return true;
   }
-  if (!entry?.hasBlock || !mayAskFor(net, entry)) return false;
+  if (!entry?.hasBlock || !isRequestAllowed(net, entry)) return false;
   const isCompact = type === INVENTORY.compactBlock && (await sendCompactBlock(net, peer, entry));
-  if (!isCompact && !(await sendWhole(net, peer, entry, type !== INVENTORY.block))) return false;
+  if (!isCompact && !(await sendFullBlock(net, peer, entry, type !== INVENTORY.block))) return false;
   if (peer.continueAt === entry.key) {
     peer.continueAt = undefined;
     peer.send({ command: "inv", items: [{ type: INVENTORY.block, hash: net.chain.tip.hash }] });
@@ -87,7 +87,12 @@ async function sendBlock(net: NetState, peer: Peer, { type, hash }: InventoryIte
   return true;
 }
 
-async function sendWhole({ chain }: NetState, peer: Peer, entry: ChainEntry, withWitness: boolean): Promise<boolean> {
+async function sendFullBlock(
+  { chain }: NetState,
+  peer: Peer,
+  entry: ChainEntry,
+  withWitness: boolean,
+): Promise<boolean> {
   const raw = withWitness ? await chain.rawBlock(entry) : undefined;
   const block = raw === undefined ? await chain.block(entry) : undefined;
   const bytes = raw ?? (block && encodeBlock(block, { witness: false }));

@@ -17,7 +17,8 @@ export const onTransaction: Handler<{ readonly transaction: Transaction }> = asy
     net.requests.settled(key);
   }
   if (net.isSyncing) return;
-  if (net.mempool.has(txid(transaction)) || net.refused.has(keys[0] as string)) return passOn(net, peer, transaction);
+  if (net.mempool.has(txid(transaction)) || net.refused.has(keys[0] as string))
+    return forceRelay(net, peer, transaction);
   const sender: Sender = { id: peer.id, refused: (tx, result) => onRefused(net, peer, tx, result) };
   const result = await net.mempool.submit(transaction, { keepOrphan: false }).catch((error: unknown) => {
     // The transaction was neither accepted nor refused. So the peer is not to blame, and any peer may send it again.
@@ -29,8 +30,8 @@ export const onTransaction: Handler<{ readonly transaction: Transaction }> = asy
   else if (result) onRefused(net, peer, transaction, result);
 };
 
-/** So this node is a gateway for peers that have no other connection: it announces their payments as often as they do. */
-function passOn(net: NetState, peer: Peer, tx: Transaction): void {
+/** Announces a known transaction again for a peer with `forcerelay`, whose only gateway may be this node. */
+function forceRelay(net: NetState, peer: Peer, tx: Transaction): void {
   if (!peer.permissions.has("forcerelay")) return;
   const entry = net.mempool.get(txid(tx));
   net.logger.debug(entry ? "transaction passed on again" : "refused transaction not passed on", {

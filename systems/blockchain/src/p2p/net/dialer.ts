@@ -36,7 +36,7 @@ export interface DialerOptions {
   /** Whether the node that listens at this address is already connected. `host` must be numeric. */
   isConnected(host: string, port: number): boolean;
   /** `host` must be numeric. */
-  isUnwelcome(host: string, source: AddressSource): boolean;
+  isBannedOrDiscouraged(host: string, source: AddressSource): boolean;
   connected(transport: Transport, target: Target, isManual: boolean, protocol: Protocol, kind: ConnectionKind): void;
 }
 
@@ -97,7 +97,7 @@ export class Dialer {
   }
 
   /** Dials a peer that did not answer to v2 once more, with v1. */
-  dialPlainly({ host, port }: Target, isManual: boolean): void {
+  retryWithV1({ host, port }: Target, isManual: boolean): void {
     const { knownPeers, logger } = this.#options;
     logger.debug("no answer to v2, so v1 is tried", { peer: addressKey(host, port) });
     const source = knownPeers.isNamed(host, port) ? "named" : "gossip";
@@ -123,12 +123,12 @@ export class Dialer {
 
   /** Never rejects. */
   async #dial({ host, port, source, protocol = this.#options.protocol, kind = "full" }: DialTarget): Promise<void> {
-    const { transports, knownPeers, clock, logger, isConnected, isUnwelcome, connected } = this.#options;
+    const { transports, knownPeers, clock, logger, isConnected, isBannedOrDiscouraged, connected } = this.#options;
     const { signal } = this.#stopping;
     try {
       const address = await transports.resolve(host);
       if (this.#self.has(addressKey(address, port))) return this.foundSelf(host, port);
-      if (isConnected(address, port) || isUnwelcome(address, source))
+      if (isConnected(address, port) || isBannedOrDiscouraged(address, source))
         return knownPeers.postpone(host, port, clock.now() + RECHECK_MS);
       const transport = await transports.dial(address, port, signal);
       if (signal.aborted) return transport.close();

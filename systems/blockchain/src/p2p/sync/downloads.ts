@@ -52,7 +52,7 @@ export interface StalledPeer {
   readonly peer: number;
   readonly keys: readonly string[];
   /** Whether the peer has been late too often. */
-  readonly isGivenUp: boolean;
+  readonly shouldDisconnect: boolean;
 }
 
 export class BlockDownloads {
@@ -73,11 +73,11 @@ export class BlockDownloads {
     return this.#peerOf.size;
   }
 
-  isAsked(key: string): boolean {
+  isRequested(key: string): boolean {
     return this.#peerOf.has(key);
   }
 
-  isAskedOf(key: string, peer: number): boolean {
+  isRequestedFrom(key: string, peer: number): boolean {
     return this.#peerOf.get(key) === peer;
   }
 
@@ -159,7 +159,7 @@ export class BlockDownloads {
     for (const [peer, requested] of this.#inFlightByPeer) {
       if (requested.keys.size === 0 || nowMs - requested.sinceMs < this.#timing.stallMs) continue;
       requested.strikes++;
-      late.push({ peer, keys: [...requested.keys], isGivenUp: requested.strikes >= this.#timing.maxDelays });
+      late.push({ peer, keys: [...requested.keys], shouldDisconnect: requested.strikes >= this.#timing.maxDelays });
       this.#release(requested);
     }
     return late;
@@ -169,7 +169,7 @@ export class BlockDownloads {
    * Call this when idle peers could deliver a block that was requested from another. Returns whether to ask them now.
    * If so, all blocks requested from that other peer are free again.
    */
-  takeBack(key: string, nowMs: number): boolean {
+  releaseStalled(key: string, nowMs: number): boolean {
     const requested = this.#inFlightByPeer.get(this.#peerOf.get(key) ?? -1);
     if (requested === undefined || nowMs - Math.max(requested.askedMs, this.#receivedMs) < this.#contestedMs)
       return false;
@@ -180,13 +180,13 @@ export class BlockDownloads {
   }
 
   /** The peer is late through no fault of its own. */
-  excuse(peer: number, nowMs: number): void {
+  extendTimeout(peer: number, nowMs: number): void {
     const requested = this.#inFlightByPeer.get(peer);
     if (requested) requested.sinceMs = nowMs;
   }
 
   /** The clock jumped or this process was suspended, so nobody is late. */
-  forgive(nowMs: number): void {
+  resetTimeouts(nowMs: number): void {
     this.#receivedMs = nowMs;
     for (const requested of this.#inFlightByPeer.values()) requested.sinceMs = nowMs;
   }

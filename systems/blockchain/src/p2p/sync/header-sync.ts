@@ -52,10 +52,10 @@ export class HeaderSync {
     if (this.#followed === peer) this.#followed = undefined;
   }
 
-  /** The peer sent headers, and has more if `goesOn`. Returns whether to ask it for more now. */
-  answered(peer: number, goesOn: boolean, nowMs: number): boolean {
+  /** The peer sent headers, and has more if `hasMore`. Returns whether to ask it for more now. */
+  answered(peer: number, hasMore: boolean, nowMs: number): boolean {
     this.#forget(peer);
-    if (!goesOn) {
+    if (!hasMore) {
       this.#done.set(peer, nowMs);
       if (this.#followed === peer) this.#followed = undefined;
       return false;
@@ -83,7 +83,7 @@ export class HeaderSync {
   }
 
   /** The clock jumped or this process was suspended, so nobody is late. */
-  forgive(nowMs: number): void {
+  resetTimeouts(nowMs: number): void {
     for (const peer of this.#asked.keys()) this.#asked.set(peer, nowMs);
   }
 

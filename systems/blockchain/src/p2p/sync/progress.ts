@@ -20,8 +20,8 @@ const MINUTE_MS = 60_000;
  * whether it has peers.
  */
 const TIMEOUT_MS = {
-  inStepBefore: { withPeers: 0, alone: 5 * MINUTE_MS },
-  neverInStep: { withPeers: 5 * MINUTE_MS, alone: Number.POSITIVE_INFINITY },
+  syncedBefore: { withPeers: 0, alone: 5 * MINUTE_MS },
+  neverSynced: { withPeers: 5 * MINUTE_MS, alone: Number.POSITIVE_INFINITY },
 } as const;
 
 export interface SyncView {
@@ -29,11 +29,11 @@ export interface SyncView {
   readonly peers: Iterable<{ readonly isReady: boolean; readonly best: ChainEntry | undefined }>;
 }
 
-type PeerAvailability = "withPeers" | "alone" | "sources";
+type PeerAvailability = "withPeers" | "alone" | "peerAhead";
 
 export class SyncProgress {
-  #wasInStep = false;
-  #company: PeerAvailability = "alone";
+  #wasSynced = false;
+  #availability: PeerAvailability = "alone";
   #sinceMs: number;
 
   constructor(nowMs: number) {
@@ -44,19 +44,19 @@ export class SyncProgress {
   update(view: SyncView, nowMs: number): void {
     const { tip, bestHeader } = view.chain;
     // Genesis does not count: until the first header arrives, it is always the best one.
-    if (tip.height > 0 && tip.work >= bestHeader.work) this.#wasInStep = true;
-    const company = companyOf(view);
-    if (company === this.#company) return;
-    this.#company = company;
+    if (tip.height > 0 && tip.work >= bestHeader.work) this.#wasSynced = true;
+    const availability = availabilityOf(view);
+    if (availability === this.#availability) return;
+    this.#availability = availability;
     this.#sinceMs = nowMs;
   }
 
   isSyncing(view: SyncView, nowMs: number): boolean {
-    const company = companyOf(view);
-    if (company === "sources") return true;
+    const availability = availabilityOf(view);
+    if (availability === "peerAhead") return true;
     if (!isBehind(view.chain.tip, view.chain.bestHeader)) return false;
-    const timeoutMs = TIMEOUT_MS[this.#wasInStep ? "inStepBefore" : "neverInStep"][company];
-    const waitedMs = company === this.#company ? nowMs - this.#sinceMs : 0;
+    const timeoutMs = TIMEOUT_MS[this.#wasSynced ? "syncedBefore" : "neverSynced"][availability];
+    const waitedMs = availability === this.#availability ? nowMs - this.#sinceMs : 0;
     return waitedMs < timeoutMs;
   }
 }
@@ -64,12 +64,12 @@ export class SyncProgress {
 const isBehind = (tip: ChainEntry, { work, height }: ChainEntry): boolean =>
   work > tip.work && height > tip.height + SYNCING_BLOCKS;
 
-function companyOf({ chain, peers }: SyncView): PeerAvailability {
-  let company: PeerAvailability = "alone";
+function availabilityOf({ chain, peers }: SyncView): PeerAvailability {
+  let availability: PeerAvailability = "alone";
   for (const { isReady, best } of peers) {
     if (!isReady) continue;
-    if (best !== undefined && !best.isInvalid && isBehind(chain.tip, best)) return "sources";
-    company = "withPeers";
+    if (best !== undefined && !best.isInvalid && isBehind(chain.tip, best)) return "peerAhead";
+    availability = "withPeers";
   }
-  return company;
+  return availability;
 }

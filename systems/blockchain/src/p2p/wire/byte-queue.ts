@@ -48,7 +48,7 @@ export class ByteQueue {
    * Copies what was taken if it is much smaller than the buffer. Otherwise a transaction that is kept for long would
    * keep the whole buffer in memory.
    */
-  toKeep(taken: Buffer): Buffer {
+  detach(taken: Buffer): Buffer {
     return 2 * taken.length < this.#buffer.length ? Buffer.from(taken) : taken;
   }
 

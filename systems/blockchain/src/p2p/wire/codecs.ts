@@ -33,7 +33,7 @@ const V1_ADDRESS_BYTES = 30;
 const V2_MIN_ENTRY_BYTES = 9;
 const V2_MAX_ENTRY_BYTES = 4 + 9 + 1 + 3 + 512 + 2;
 /** The limit for short messages. It leaves room for fields that later versions append. */
-const GROWING_BYTES = 1024;
+const SHORT_MESSAGE_BYTES = 1024;
 
 function readList<T>(reader: ByteReader, max: number, elementBytes: number, read: () => T): T[] {
   const count = reader.count(elementBytes);
@@ -41,19 +41,19 @@ function readList<T>(reader: ByteReader, max: number, elementBytes: number, read
   return Array.from({ length: count }, read);
 }
 
-const signal: Codec<object> = { maxBytes: GROWING_BYTES, read: () => ({}), write: () => undefined };
+const empty: Codec<object> = { maxBytes: SHORT_MESSAGE_BYTES, read: () => ({}), write: () => undefined };
 
-const echo: Codec<NonceBody> = {
+const ping: Codec<NonceBody> = {
   maxBytes: 8,
   read: (reader) => ({ nonce: reader.u64() }),
   write: (writer, { nonce }) => void writer.u64(nonce),
 };
 
 /** This node has no bloom filters (BIP 37), so their contents don't matter. */
-const bloomFilter: Codec<object> = { ...signal, maxBytes: 36_100 };
+const bloomFilter: Codec<object> = { ...empty, maxBytes: 36_100 };
 
 const pong: Codec<PongBody> = {
-  maxBytes: GROWING_BYTES,
+  maxBytes: SHORT_MESSAGE_BYTES,
   read: (reader) => ({ nonce: reader.left < 8 ? undefined : reader.u64() }),
   write: (writer, { nonce }) => void (nonce !== undefined && writer.u64(nonce)),
 };
@@ -81,7 +81,7 @@ const locator: Codec<LocatorBody> = {
 };
 
 const version: Codec<VersionBody> = {
-  maxBytes: GROWING_BYTES,
+  maxBytes: SHORT_MESSAGE_BYTES,
   read: (reader) => ({
     version: reader.i32(),
     services: reader.u64(),
@@ -120,18 +120,18 @@ const headers: Codec<Bodies["headers"]> = {
   },
 };
 
-const ROWS: { readonly [C in Command]: Codec<Bodies[C]> } = {
+const CODECS: { readonly [C in Command]: Codec<Bodies[C]> } = {
   version,
-  verack: signal,
-  wtxidrelay: signal,
-  sendaddrv2: signal,
-  sendheaders: signal,
-  getaddr: signal,
-  mempool: signal,
+  verack: empty,
+  wtxidrelay: empty,
+  sendaddrv2: empty,
+  sendheaders: empty,
+  getaddr: empty,
+  mempool: empty,
   filterload: bloomFilter,
   filteradd: bloomFilter,
   filterclear: bloomFilter,
-  ping: echo,
+  ping,
   pong,
   inv: inventory,
   getdata: inventory,
@@ -170,12 +170,12 @@ const ROWS: { readonly [C in Command]: Codec<Bodies[C]> } = {
     write: (writer, { transaction }) => writeTransaction(writer, transaction),
   },
   feefilter: {
-    maxBytes: GROWING_BYTES,
+    maxBytes: SHORT_MESSAGE_BYTES,
     read: (reader) => ({ feeRate: reader.u64() }),
     write: (writer, { feeRate }) => void writer.u64(feeRate),
   },
   sendcmpct: {
-    maxBytes: GROWING_BYTES,
+    maxBytes: SHORT_MESSAGE_BYTES,
     read: (reader) => ({ announce: reader.u8() !== 0, version: reader.u64() }),
     write: (writer, message) => void writer.u8(message.announce ? 1 : 0).u64(message.version),
   },
@@ -192,7 +192,7 @@ const ROWS: { readonly [C in Command]: Codec<Bodies[C]> } = {
 
 /** Undefined for a command that this node does not know. The protocol requires that such messages are ignored. */
 export const codecOf = (command: string): Codec<object> | undefined =>
-  Object.hasOwn(ROWS, command) ? ROWS[command as Command] : undefined;
+  Object.hasOwn(CODECS, command) ? CODECS[command as Command] : undefined;
 
 /** Replaces unprintable characters, since a peer's name for itself appears in logs and pages. */
 const printable = (bytes: Buffer): string => bytes.toString("latin1").replace(/[^ -~]/g, "?");

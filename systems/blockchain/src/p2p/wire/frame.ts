@@ -86,7 +86,7 @@ export class FrameDecoder {
     this.#wanted = HEADER_BYTES;
     if (command === undefined) return { command: "", payload, fault: "Header error: Invalid message type" };
     const actual = sha256d(payload).subarray(0, 4);
-    if (actual.equals(checksum)) return { command, payload: this.#received.toKeep(payload) };
+    if (actual.equals(checksum)) return { command, payload: this.#received.detach(payload) };
     const found = `${command}, ${payload.length} bytes`;
     const hex = (bytes: Buffer): string => bytes.toString("hex");
     const fault = `Header error: Wrong checksum (${found}), expected ${hex(actual)} was ${hex(checksum)}`;

@@ -1,7 +1,7 @@
 /** What an input weighs that spends a wallet's output, which depends on the output's descriptor. */
 import { isPoint } from "tiny-secp256k1";
 import { destinationOf } from "../../address/scripts.ts";
-import { decodeMiniscript, shownKey } from "../../descriptors/miniscript/decode.ts";
+import { decodeMiniscript, literalKey } from "../../descriptors/miniscript/decode.ts";
 import { witnessBytes } from "../../descriptors/miniscript/witness.ts";
 import type { Expansion } from "../../descriptors/scripts.ts";
 import { compactSizeLength } from "../../primitives/bytes.ts";
@@ -79,10 +79,10 @@ function witnessWeight({ witnessScript: script, keys }: Solution): number | unde
 function miniscriptBytes(script: Buffer, keys: Solution["keys"]): number | undefined {
   const node = decodeMiniscript(script, {
     isTapscript: false,
-    key: (bytes) => (isPoint(bytes) ? shownKey(bytes) : undefined),
+    key: (bytes) => (isPoint(bytes) ? literalKey(bytes) : undefined),
     keyWithHash: (hash) => {
       const known = keys.find(({ publicKey }) => hash160(publicKey).equals(hash));
-      return known && shownKey(known.publicKey);
+      return known && literalKey(known.publicKey);
     },
   });
   return node && witnessBytes(node).satisfy;

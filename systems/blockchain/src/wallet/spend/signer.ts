@@ -8,7 +8,7 @@ import { extractTransaction } from "../../psbt/finalize.ts";
 import { createPsbt, formatPsbt, isFinal, type Psbt, parsePsbt, spentOutput } from "../../psbt/psbt.ts";
 import { sigHash } from "../../script/signature-encoding.ts";
 import { SpendContext } from "../../script/spend-context.ts";
-import { askedType, type Lookups, signPsbt, withSpentOutputs } from "../../signing/psbt.ts";
+import { type Lookups, sighashTypeOf, signPsbt, withSpentOutputs } from "../../signing/psbt.ts";
 import { type SignResult, type SpentOutput, signTransaction } from "../../signing/transaction.ts";
 import { inSlices, mapSteps, type Steps } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
@@ -119,7 +119,7 @@ export class WalletSigner {
     const hashType = sign && keychain.hasSecret ? sighashType : undefined;
     if (hashType !== undefined) {
       keychain.requireOpen();
-      for (const map of given.inputs) if (!isFinal(map)) requireType(hashType, askedType(map));
+      for (const map of given.inputs) if (!isFinal(map)) requireType(hashType, sighashTypeOf(map));
     }
     const lookups = this.#lookups();
     const { inputs, outputs } = given.transaction;
