@@ -37,9 +37,16 @@ export interface Faults {
 export interface InjectorProgress {
   /** Resolves when everything that was requested for the fault has been done. */
   settled(uid: string): Promise<void>;
+  /** What is missing from the fault's stored status because a write has failed. */
+  unwrittenStatus(uid: string): FaultStatus | undefined;
 }
 
 export function openFaults(registry: Registry, injector: InjectorProgress): Faults {
+  const listedFault = ({ metadata, spec, status }: Stored<Fault>): ListedFault => ({
+    id: metadata.name,
+    spec: spec as FaultSpec,
+    status: { phase: "Active", ...status, ...injector.unwrittenStatus(metadata.uid) },
+  });
   const clear = async (fault: Stored<Fault>): Promise<void> => {
     await registry.delete(FAULT_RESOURCE, "", fault.metadata.name).catch((error: unknown) => {
       if (!(error instanceof StatusError && error.reason === "NotFound")) throw error; // Already ended.
@@ -67,12 +74,6 @@ export function openFaults(registry: Registry, injector: InjectorProgress): Faul
     },
   };
 }
-
-const listedFault = ({ metadata, spec, status }: Stored<Fault>): ListedFault => ({
-  id: metadata.name,
-  spec: spec as FaultSpec,
-  status: status ?? { phase: "Active" },
-});
 
 /** The kind followed by the first free number. */
 function nextName(registry: Registry, kind: string): string {

@@ -62,6 +62,10 @@ export class FaultInjector {
     await this.#workByFault.get(uid);
   }
 
+  unwrittenStatus(uid: string): FaultStatus | undefined {
+    return this.#unwritten.get(uid);
+  }
+
   /** Undoes and removes all faults. */
   async stop(): Promise<void> {
     const { registry } = this.#environment;

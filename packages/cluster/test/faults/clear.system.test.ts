@@ -7,7 +7,7 @@ import type { Registry } from "../../src/machinery/types.ts";
 function faultsWith(deleted: () => Promise<void>) {
   const fault = { metadata: { name: "pause-1", uid: "u" }, spec: { kind: "pause" } };
   const registry = { list: () => [fault], delete: deleted } as unknown as Registry;
-  return openFaults(registry, { settled: async () => undefined });
+  return openFaults(registry, { settled: async () => undefined, unwrittenStatus: () => undefined });
 }
 
 it("clearing a fault that no longer exists succeeds", async () => {

@@ -88,6 +88,44 @@ test("a fault whose status can't be written stays active, and gets its status a 
   expect(done).toEqual(["freeze default/a", "thaw default/a"]);
 });
 
+test("a fault that can't be injected is refused, also if its status can't be written", async () => {
+  const faults = await injection.start(processes);
+  vi.spyOn(registry, "modify").mockRejectedValue(new Error("no space left"));
+  await expect(faults.add({ kind: "pause", pods: ["nobody"] })).rejects.toMatchObject({ code: "no-target" });
+  expect(faults.list()).toEqual([]);
+});
+
+test("a kill is reported as over, also if its status can't be written", async () => {
+  const faults = await injection.start(processes);
+  vi.spyOn(registry, "modify").mockRejectedValue(new Error("no space left"));
+  const over = { status: { phase: "Over", affected: ["default/a"] } };
+  expect(await faults.add({ kind: "kill", pods: ["a"] })).toMatchObject(over);
+  expect(faults.list()).toMatchObject([over]);
+});
+
+test.each([
+  ["added", false],
+  ["removed", true],
+])("a stopped node is started again if its taint can't be %s", async (_, isInjected) => {
+  await registry.create("nodes", { metadata: { name: "n" } });
+  const startNode = vi.fn(async () => {});
+  const faults = await injection.start({ ...processes, startNode });
+  const add = () => faults.add({ kind: "node-stop", node: "n", outOfService: true });
+  if (isInjected) await add();
+  vi.spyOn(registry, "modify").mockRejectedValueOnce(new Error("no space left"));
+  if (isInjected) await faults.clear();
+  else await expect(add()).rejects.toThrow("no space left");
+  expect(startNode.mock.calls).toEqual([["n"]]);
+});
+
+test("a partition whose NetworkPolicy can't be written leaves no label on its pods", async () => {
+  const faults = await injection.start(processes);
+  const create = registry.create.bind(registry);
+  vi.spyOn(registry, "create").mockImplementationOnce(create).mockRejectedValueOnce(new Error("no space left"));
+  await expect(faults.add({ kind: "partition", pods: ["a"] })).rejects.toThrow("no space left");
+  expect(registry.get("pods", "default", "a")?.metadata.labels ?? {}).toEqual({});
+});
+
 test("the end of a fault is written a second after a failed write, and the fault is then deleted", async () => {
   const faults = await injection.start(processes);
   await faults.add({ kind: "pause", pods: ["a"], durationMs: 5000 });

@@ -37,7 +37,10 @@ export async function partition(
   const name = `fault-${fault.name}`;
   const write = () =>
     writePolicy(registry, policyOf(name, target, marked.selector, allowedPeers(others, target, environment), fault));
-  await write();
+  await write().catch(async (error: unknown) => {
+    await marked.unmark();
+    throw error;
+  });
   const unfollow = follow(registry, others, write);
   return {
     affected: pods.map(qualifiedNameOf),

@@ -63,12 +63,17 @@ export async function stopNode(
       const others = (draft.spec?.taints ?? []).filter(({ key }) => key !== OUT_OF_SERVICE);
       draft.spec = { ...draft.spec, taints: [...others, ...taints] };
     });
-  if (target.outOfService) await setTaint([taint]);
-  return {
-    affected: [node],
-    async undo() {
+  const undo = async (): Promise<void> => {
+    try {
       if (target.outOfService) await setTaint([]);
+    } finally {
       await processes.startNode(node);
-    },
+    }
   };
+  if (target.outOfService)
+    await setTaint([taint]).catch(async (error: unknown) => {
+      await processes.startNode(node);
+      throw error;
+    });
+  return { affected: [node], undo };
 }
