@@ -84,7 +84,7 @@ const headerLines = ({ rawHeaders }: http.IncomingMessage): string[] =>
 
 function request(url: URL, values: Values): Promise<http.IncomingMessage> {
   const body = values["post-data"];
-  const given = (values.header ?? []).map((line) => line.split(/:\s*/, 2) as [string, string]);
+  const given = (values.header ?? []).map((line) => line.split(/:\s*(.*)/, 2) as [string, string]);
   const headers = {
     "User-Agent": values["user-agent"] ?? "Wget",
     Connection: "close",
