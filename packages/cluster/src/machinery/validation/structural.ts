@@ -16,7 +16,7 @@ interface FieldContext {
   readonly budget: ValidationBudget;
 }
 
-type Check = (value: never, rule: never, context: FieldContext) => FieldError | undefined;
+type Check = (value: never, rule: never, context: FieldContext, schema: JsonObject) => FieldError | undefined;
 
 /** All errors in `object`. The schema does not apply to apiVersion, kind and metadata. */
 export function violations(object: JsonObject, schema: unknown, old?: JsonObject): readonly FieldError[] {
@@ -54,7 +54,7 @@ function ownErrors(value: unknown, schema: JsonObject, context: FieldContext): F
   return Object.entries(rules).flatMap(([name, [kind, test]]) => {
     const rule = schema[name];
     if (rule === undefined || (kind !== "any" && kind !== kindOf(value))) return [];
-    return test(value as never, rule as never, context) ?? [];
+    return test(value as never, rule as never, context, schema) ?? [];
   });
 }
 
@@ -122,13 +122,17 @@ const rules: Readonly<Record<string, readonly [kind: string, test: Check]>> = {
   ],
   minimum: [
     "any",
-    (value: unknown, min: number, context) =>
-      numeric(value, (n) => n >= min, context, `be greater than or equal to ${min}`),
+    (value: unknown, min: number, context, { exclusiveMinimum }) =>
+      exclusiveMinimum
+        ? numeric(value, (n) => n > min, context, `be greater than ${min}`)
+        : numeric(value, (n) => n >= min, context, `be greater than or equal to ${min}`),
   ],
   maximum: [
     "any",
-    (value: unknown, max: number, context) =>
-      numeric(value, (n) => n <= max, context, `be less than or equal to ${max}`),
+    (value: unknown, max: number, context, { exclusiveMaximum }) =>
+      exclusiveMaximum
+        ? numeric(value, (n) => n < max, context, `be less than ${max}`)
+        : numeric(value, (n) => n <= max, context, `be less than or equal to ${max}`),
   ],
   multipleOf: [
     "any",
