@@ -1,3 +1,8 @@
+/**
+ * Enforces memory limits and the size limits of emptyDir volumes, since nothing else does. Memory is measured instead
+ * of limited by a cgroup, because cgroups need permissions that ordinary users lack, and they differ between machines.
+ * So a container can exceed its limit until the next measurement. It is then ended as the kernel would do it.
+ */
 import { lstat, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Pod, Volume } from "kubernetes-types/core/v1.js";

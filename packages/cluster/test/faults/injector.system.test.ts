@@ -1,3 +1,4 @@
+/** Tests the life of a fault with the real registry. A fake kubelet records what it is asked to do. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { patchStatus } from "../../src/controllers/harness/writes.ts";
 import { type FaultInjection, openFaultInjection } from "../../src/faults/injection.ts";

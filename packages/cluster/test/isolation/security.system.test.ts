@@ -1,3 +1,4 @@
+/** Tests securityContext: users, groups and the ownership of files. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { asUser, wantedUser } from "../../src/kubelet/pod/security.ts";
 import type { Fixture } from "../kubelet/cluster-fixture.ts";

@@ -1,3 +1,4 @@
+/** A checkout below /tmp must also work in a container that mounts a volume at /tmp, at both isolation levels. */
 import { beforeEach, expect, it } from "vitest";
 import { plainIsolation } from "../../src/kubelet/isolation/plain.ts";
 import { planRoot } from "../../src/kubelet/isolation/root.ts";

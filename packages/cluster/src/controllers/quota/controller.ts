@@ -1,3 +1,4 @@
+/** Maintains the status of ResourceQuotas: the limits, and how much is used. */
 import { jsonEqual } from "../../machinery/json.ts";
 import { type ListKind, usedOf, withoutOverdue } from "../../machinery/kinds/resource-quota/quota.ts";
 import { subscribeAll } from "../harness/all-resources.ts";

@@ -1,3 +1,4 @@
+/** The records of a pod on disk, with which the next run of the cluster finds its processes. */
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { tryReadDir, tryReadJson } from "../host-files.ts";

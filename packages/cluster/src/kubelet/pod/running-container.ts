@@ -1,3 +1,4 @@
+/** A started container: its process, its log, and how it ends. */
 import type { Clock } from "../../machinery/types.ts";
 import { tryReadFile } from "../host-files.ts";
 import type { ContainerSpec } from "../isolation/types.ts";
