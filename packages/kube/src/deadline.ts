@@ -14,7 +14,7 @@ export interface Deadline {
   /** Removes the time limit and stops listening to the caller's signal. */
   clear(): void;
   /** Removes only the time limit. The caller's signal still counts. */
-  lift(): void;
+  clearTimer(): void;
 }
 
 export function deadline({ what, timeoutMs, signal }: DeadlineOptions): Deadline {
@@ -27,12 +27,12 @@ export function deadline({ what, timeoutMs, signal }: DeadlineOptions): Deadline
     controller.abort(new KubeError("aborted", `${what}: given up by the caller`, { cause: signal?.reason }));
   if (signal?.aborted) onAbort();
   signal?.addEventListener("abort", onAbort, { once: true });
-  const lift = () => clearTimeout(timer);
+  const clearTimer = () => clearTimeout(timer);
   return {
     signal: controller.signal,
-    lift,
+    clearTimer,
     clear() {
-      lift();
+      clearTimer();
       signal?.removeEventListener("abort", onAbort);
     },
   };

@@ -18,7 +18,7 @@ export interface WireRequest {
 /** An answer that is still arriving. Its owner must read it to the end or destroy it. */
 export interface StreamingResponse {
   readonly chunks: AsyncIterable<Uint8Array>;
-  cut(reason: KubeError): void;
+  destroy(reason: KubeError): void;
 }
 
 /**
@@ -70,7 +70,7 @@ class HttpTransport implements Transport {
     const limit = this.#limit(request);
     try {
       const message = await this.#accepted(request, limit);
-      limit.lift();
+      limit.clearTimer();
       return streamingResponse(message, request, limit);
     } catch (error) {
       limit.clear();
@@ -180,7 +180,7 @@ function streamingResponse(message: IncomingMessage, request: WireRequest, limit
       message.destroy();
     }
   }
-  return { chunks: chunks(), cut: (reason) => void message.destroy(reason) };
+  return { chunks: chunks(), destroy: (reason) => void message.destroy(reason) };
 }
 
 async function readAll(message: IncomingMessage): Promise<Buffer> {

@@ -97,14 +97,14 @@ class Watch<T extends KubeObject> {
   async *#follow(position: string): AsyncGenerator<WatchEvent<T>> {
     const answer = await this.#source.open(position, this.#signal);
     const { idleMs } = this.#timing;
-    const silent = () => answer.cut(new KubeError("timeout", `watch: nothing heard for ${idleMs} ms`));
-    const idle = setTimeout(silent, idleMs);
-    let heardAny = false;
+    const onIdle = () => answer.destroy(new KubeError("timeout", `watch: nothing heard for ${idleMs} ms`));
+    const idle = setTimeout(onIdle, idleMs);
+    let hasReceived = false;
     try {
       for await (const line of jsonLines(answer.chunks)) {
         idle.refresh();
         const event = this.#applyEvent(line as RawEvent<T>);
-        heardAny = true;
+        hasReceived = true;
         if (event) yield event;
         idle.refresh();
       }
@@ -112,7 +112,7 @@ class Watch<T extends KubeObject> {
       clearTimeout(idle);
     }
     // Pause if the server ended the request without any event, so that it isn't asked again at once.
-    if (!heardAny) await pause(this.#backoff.next(), this.#signal);
+    if (!hasReceived) await pause(this.#backoff.next(), this.#signal);
   }
 
   /** Moves the position. Returns undefined for a bookmark. */

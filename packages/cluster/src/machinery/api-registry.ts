@@ -89,8 +89,8 @@ export interface ApiRegistry extends Registry {
   /** The latest resourceVersion. */
   readonly resourceVersion: string;
   /**
-   * The object in the version of `resource`. For custom resources, this and `page` throw Unconverted if a webhook must
-   * convert objects first; `whenConverted` (versions/unconverted.ts) waits for that.
+   * The object in the version of `resource`. For custom resources, this and `page` throw ConversionNeededError if a
+   * webhook must convert objects first; `whenConverted` waits for that.
    */
   read(resource: ResourceDescriptor, namespace: string, name: string): StoredObject | undefined;
   page(resource: ResourceDescriptor, options: PageOptions): Page;

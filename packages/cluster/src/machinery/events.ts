@@ -96,7 +96,7 @@ const objectKey = ({ kind, namespace, name, uid, fieldPath }: ObjectReference) =
 
 const COMBINED = "(combined from similar events)";
 
-/** Sightings with the same key are counted as one event. */
+/** Occurrences with the same key are counted as one event. */
 function eventKey({ about, type, reason, message, component, host }: Occurrence): string {
   const text = message.startsWith(COMBINED) ? COMBINED : message;
   return JSON.stringify([component, host, objectKey(about), type, reason, text]);
@@ -137,8 +137,8 @@ async function incrementCount(
 }
 
 /**
- * Creates the cluster's event recorder. Sightings of the same event are written one after the other, so that a repeat
- * finds the event to count. At most 1000 sightings wait; further ones are dropped.
+ * Creates the cluster's event recorder. Occurrences of the same event are written one after the other, so that a
+ * repeat finds the event to count. At most 1000 occurrences wait; further ones are dropped.
  */
 export function createEventRecorder({ registry, clock }: EventRecorderOptions): EventRecorder {
   const correlator = new EventCorrelator();
@@ -156,8 +156,8 @@ export function createEventRecorder({ registry, clock }: EventRecorderOptions): 
     await registry.create("events", newEvent(occurrence, name, now));
   }
 
-  /** Waits for the earlier sightings of the same event. */
-  function lineUp(occurrence: Occurrence, now: number): Promise<void> {
+  /** Waits for the earlier occurrences of the same event. */
+  function enqueue(occurrence: Occurrence, now: number): Promise<void> {
     const key = eventKey(occurrence);
     const turn = (chains.get(key) ?? Promise.resolve())
       .then(() => write(key, occurrence, now))
@@ -184,7 +184,7 @@ export function createEventRecorder({ registry, clock }: EventRecorderOptions): 
     const admitted = correlator.admit(occurrence, now);
     if (admitted === undefined || waiting >= MAX_WAITING) return;
     waiting += 1;
-    void lineUp({ ...occurrence, message: admitted }, now).then(() => {
+    void enqueue({ ...occurrence, message: admitted }, now).then(() => {
       waiting -= 1;
     });
   };

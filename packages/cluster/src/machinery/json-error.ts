@@ -70,7 +70,7 @@ class Scanner {
     for (;;) {
       if (this.#next() !== '"') this.#fail(KEY_START);
       this.#path.push(this.#key());
-      this.#note(keys);
+      this.#checkDuplicate(keys);
       this.#expect(":", "after object key");
       this.#value(depth + 1);
       this.#path.pop();
@@ -85,7 +85,7 @@ class Scanner {
     return JSON.parse(this.#text.slice(start, this.#at)) as string;
   }
 
-  #note(keys: Set<string>): void {
+  #checkDuplicate(keys: Set<string>): void {
     const key = this.#path.at(-1) as string;
     if (keys.has(key) && this.duplicates.length < MAX_DUPLICATES) this.duplicates.push(pathOf(this.#path));
     keys.add(key);

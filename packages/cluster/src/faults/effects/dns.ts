@@ -7,7 +7,7 @@ import { canonical, rcodes } from "../../network/dns/resolve.ts";
 import type { DnsQuery } from "../../network/dns/responder.ts";
 import type { DnsFaultRule } from "../dns-faults.ts";
 import { FaultError } from "../errors.ts";
-import { type PodTarget, podsOf, targetsPods } from "../targets.ts";
+import { type PodTarget, podsOf, qualifiedNameOf, targetsPods } from "../targets.ts";
 import type { ActiveFault, FaultEnvironment } from "../types.ts";
 
 export interface DnsTarget extends PodTarget {
@@ -101,7 +101,7 @@ function addRule(
     !targetsPods(target) || podsOf(environment.registry, target).some(({ status }) => status?.podIP === asker);
   const undo = environment.dns.add({ matches: (query) => isAsker(query) && isAbout(query, target.names), apply });
   return {
-    affected: podsOf(environment.registry, target).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
+    affected: podsOf(environment.registry, target).map(qualifiedNameOf),
     undo,
   };
 }

@@ -32,13 +32,13 @@ export async function partition(
   const { registry } = environment;
   const pods = podsOf(registry, target);
   if (pods.length === 0) throw new FaultError("no-target", "There are no such pods. See: kubectl get pods -A");
-  const marked = await podSelector(target, pods, registry, fault);
+  const labelled = await podSelector(target, pods, registry, fault);
   const others: PodTarget = { namespace: target.namespace, pods: target.from, selector: target.fromSelector };
   const name = `fault-${fault.name}`;
   const write = () =>
-    writePolicy(registry, policyOf(name, target, marked.selector, allowedPeers(others, target, environment), fault));
+    writePolicy(registry, policyOf(name, target, labelled.selector, allowedPeers(others, target, environment), fault));
   await write().catch(async (error: unknown) => {
-    await marked.unmark();
+    await labelled.removeLabels();
     throw error;
   });
   const unfollow = follow(registry, others, write);
@@ -47,14 +47,14 @@ export async function partition(
     async undo() {
       unfollow();
       await registry.delete(POLICIES, namespaceOf(target), name).catch(() => undefined);
-      await marked.unmark();
+      await labelled.removeLabels();
     },
   };
 }
 
 interface LabelledPods {
   readonly selector: LabelSelector;
-  unmark(): Promise<void>;
+  removeLabels(): Promise<void>;
 }
 
 /**
@@ -67,19 +67,19 @@ async function podSelector(
   registry: Registry,
   { name }: FaultRef,
 ): Promise<LabelledPods> {
-  const unmark = async () => {};
+  const removeLabels = async () => {};
   if (selector !== undefined) {
     const matchExpressions = parseSelector(selector).map((each) => ({ ...each, values: [...each.values] }));
-    return { selector: { matchExpressions }, unmark };
+    return { selector: { matchExpressions }, removeLabels };
   }
   const names = pods.map(({ metadata }) => metadata.labels?.[NAME_LABEL]);
   if (names.every((each) => each !== undefined))
-    return { selector: { matchExpressions: [{ key: NAME_LABEL, operator: "In", values: names }] }, unmark };
+    return { selector: { matchExpressions: [{ key: NAME_LABEL, operator: "In", values: names }] }, removeLabels };
   const label = `partition.faults.coracle.dev/${name}`;
   await Promise.all(pods.map((pod) => setLabel(registry, pod, label, "true")));
   return {
     selector: { matchLabels: { [label]: "true" } },
-    unmark: async () => void (await Promise.all(pods.map((pod) => setLabel(registry, pod, label, undefined)))),
+    removeLabels: async () => void (await Promise.all(pods.map((pod) => setLabel(registry, pod, label, undefined)))),
   };
 }
 

@@ -17,15 +17,15 @@ export const curl: BuiltInProgram = {
       printError("curl: this machine has no curl; install it, or use wget");
       return 127;
     }
-    const more = await Promise.all(hostsOf(args).map(directions));
+    const values = await Promise.all(hostsOf(args).map(connectToValue));
     const { ports, podIp } = readSettings(process.env) ?? {};
     if (ports)
-      return await execProgram(real, [...more.flatMap((each) => translated(new PortMap(ports), each)), ...args]);
-    const isLocal = more.some((each) => each.startsWith("127.", each.lastIndexOf("::") + 2));
+      return await execProgram(real, [...values.flatMap((each) => portMapOptions(new PortMap(ports), each)), ...args]);
+    const isLocal = values.some((each) => each.startsWith("127.", each.lastIndexOf("::") + 2));
     const source = podIp !== undefined && isLocal ? ["--interface", podIp] : [];
     return await execProgram(real, [
       ...source,
-      ...more.filter(Boolean).flatMap((each) => ["--connect-to", each]),
+      ...values.filter(Boolean).flatMap((each) => ["--connect-to", each]),
       ...args,
     ]);
   },
@@ -56,7 +56,7 @@ export function hostsOf(args: readonly string[]): string[] {
 /**
  * The value `host::address:` for `--connect-to`, which applies to all ports. Empty if curl can resolve the host itself.
  */
-async function directions(host: string): Promise<string> {
+async function connectToValue(host: string): Promise<string> {
   const own = process.env.CORACLE_POD_IP;
   if (host.startsWith("127.0.0.") && own !== undefined) return `${host}::${own}:`;
   try {
@@ -68,12 +68,12 @@ async function directions(host: string): Promise<string> {
 }
 
 /**
- * The options for a value of `directions` if addresses are mapped to ports of 127.0.0.1. The first option that matches
- * counts, and the last one leads to port 0, which refuses every connection.
+ * The options for a value of `connectToValue` if addresses are mapped to ports of 127.0.0.1. The first option that
+ * matches counts, and the last one leads to port 0, which refuses every connection.
  */
-function translated(map: PortMap, direction: string): string[] {
-  const [host = "", , address = ""] = direction.split(":");
-  if (!map.contains(address)) return direction ? ["--connect-to", direction] : [];
+function portMapOptions(map: PortMap, connectTo: string): string[] {
+  const [host = "", , address = ""] = connectTo.split(":");
+  if (!map.contains(address)) return connectTo ? ["--connect-to", connectTo] : [];
   const open = map.namesAt("tcp", address).map((name) => `${name.port}:${LOCALHOST}:${map.portOf("tcp", name)}`);
   return [...open, `:${LOCALHOST}:0`].flatMap((each) => ["--connect-to", `${host}:${each}`]);
 }

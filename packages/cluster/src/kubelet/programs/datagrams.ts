@@ -18,8 +18,8 @@ const MAX_BYTES = 16_384;
 const PROBE_MS = 200;
 
 /** Sends the input, and prints the answers. Rejects if the port refuses datagrams. */
-export const send = (address: string, port: number, ending: IdleTimeouts): Promise<void> =>
-  pipeStdio(ending, (socket, begin) => socket.connect(port, address, begin));
+export const send = (address: string, port: number, timeouts: IdleTimeouts): Promise<void> =>
+  pipeStdio(timeouts, (socket, begin) => socket.connect(port, address, begin));
 
 /**
  * Prints received datagrams. The first sender gets the input, and other senders are ignored. With `fromAll`, all
@@ -47,7 +47,7 @@ export async function probe(address: string, port: number): Promise<void> {
 }
 
 /** `open` calls `begin` once the socket has a peer to which the input can go. */
-async function pipeStdio(ending: IdleTimeouts, open: (socket: Socket, begin: () => void) => void): Promise<void> {
+async function pipeStdio(timeouts: IdleTimeouts, open: (socket: Socket, begin: () => void) => void): Promise<void> {
   const socket = createSocket("udp4");
   let timer: NodeJS.Timeout | undefined;
   try {
@@ -60,14 +60,14 @@ async function pipeStdio(ending: IdleTimeouts, open: (socket: Socket, begin: () 
       socket.on("error", reject);
       socket.on("message", (message) => {
         process.stdout.write(message);
-        endIn(ending.silenceMs);
+        endIn(timeouts.silenceMs);
       });
       open(socket, () => {
-        endIn(ending.silenceMs);
-        process.stdin.on("end", () => endIn(ending.drainMs));
+        endIn(timeouts.silenceMs);
+        process.stdin.on("end", () => endIn(timeouts.drainMs));
         process.stdin.on("data", (chunk: Buffer) => {
           for (let at = 0; at < chunk.length; at += MAX_BYTES) socket.send(chunk.subarray(at, at + MAX_BYTES));
-          endIn(ending.silenceMs);
+          endIn(timeouts.silenceMs);
         });
       });
     });

@@ -1,6 +1,6 @@
 /**
  * An imitation of nginx that serves static files. It supports these directives: `listen`, `root`, and in `location`
- * blocks `return`, `root`, `alias` and `proxy_pass`. The real nginx can't be used, since it would listen on all
+ * blocks `return`, `root` and `proxy_pass`. The real nginx can't be used, since it would listen on all
  * addresses of the machine, which all pods share.
  */
 import { existsSync } from "node:fs";

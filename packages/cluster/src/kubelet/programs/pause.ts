@@ -4,10 +4,10 @@ import type { BuiltInProgram } from "./types.ts";
 export const pause: BuiltInProgram = {
   run: () =>
     new Promise((resolve) => {
-      const hold = setInterval(() => undefined, 0x7fffffff);
+      const keepAlive = setInterval(() => undefined, 0x7fffffff);
       for (const signal of ["SIGTERM", "SIGINT"] as const)
         process.once(signal, () => {
-          clearInterval(hold);
+          clearInterval(keepAlive);
           resolve(0);
         });
     }),

@@ -21,14 +21,18 @@ export const coraclePort: BuiltInProgram = {
     const map = settings.ports && new PortMap(settings.ports);
     const { address, port } =
       verb === "listen"
-        ? await reserve(map, { address: settings.podIp, port: whole(first, 65_535) }, whole(second, 2 ** 31))
-        : await find(map, first === LOCALHOST ? settings.podIp : first, whole(second, 65_535));
+        ? await reserve(
+            map,
+            { address: settings.podIp, port: parseInteger(first, 65_535) },
+            parseInteger(second, 2 ** 31),
+          )
+        : await find(map, first === LOCALHOST ? settings.podIp : first, parseInteger(second, 65_535));
     printLine(`${address}:${port}`);
     return 0;
   },
 };
 
-function whole(text: string, max: number): number {
+function parseInteger(text: string, max: number): number {
   if (!/^[1-9]\d*$/.test(text) || Number(text) > max) throw new UsageError(USAGE);
   return Number(text);
 }

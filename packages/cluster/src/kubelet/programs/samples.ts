@@ -1,5 +1,5 @@
 /** Imitations of the applications that Kubernetes' own tutorials run. */
-import { type IncomingMessage, request as resolveWith, type ServerResponse } from "node:http";
+import { request as httpRequest, type IncomingMessage, type ServerResponse } from "node:http";
 import { commonLog, type Handler, serve } from "./serve.ts";
 import { type BuiltInProgram, printError, printLine, UsageError } from "./types.ts";
 
@@ -19,7 +19,7 @@ const text =
 /** Sends the request to another server, and its answer back. */
 function forward(server: URL, path: string, request: IncomingMessage, response: ServerResponse): void {
   const { method, headers } = request;
-  const outgoing = resolveWith(server, { path, method, headers: { ...headers, host: server.host } }, (answer) => {
+  const outgoing = httpRequest(server, { path, method, headers: { ...headers, host: server.host } }, (answer) => {
     response.writeHead(answer.statusCode ?? 502, answer.headers);
     answer.pipe(response);
   });

@@ -48,12 +48,12 @@ export async function fileFor(
   if (method !== "GET" && method !== "HEAD") return failure(405);
   const path = decoded(url);
   if (path === undefined) return failure(400);
-  const hostPath = await below(root, path);
+  const hostPath = await resolveBelow(root, path);
   if (hostPath === undefined) return failure(404);
   const info = await stat(hostPath);
   if (!info.isDirectory()) return await contentOf(hostPath, info);
   if (!path.endsWith("/")) return { ...failure(301), headers: { "Content-Type": "text/html", Location: `${path}/` } };
-  const index = await below(root, `${path}index.html`);
+  const index = await resolveBelow(root, `${path}index.html`);
   return index === undefined ? failure(403) : await contentOf(index, await stat(index));
 }
 
@@ -76,7 +76,7 @@ function decoded(url: string): string | undefined {
   }
 }
 
-async function below(root: string, path: string): Promise<string | undefined> {
+async function resolveBelow(root: string, path: string): Promise<string | undefined> {
   try {
     const base = await realpath(root);
     const hostPath = await realpath(join(base, path));

@@ -40,7 +40,7 @@ export function msOf(time: string): number {
 const PIECE_BYTES = 2 ** 26;
 
 /** Memory counts only once it is written to. */
-function hold(bytes: number): Buffer[] {
+function allocate(bytes: number): Buffer[] {
   const pieces = Array.from({ length: Math.floor(bytes / PIECE_BYTES) }, () => Buffer.alloc(PIECE_BYTES, 1));
   return [...pieces, Buffer.alloc(bytes % PIECE_BYTES, 1)];
 }
@@ -53,10 +53,10 @@ export const stress: BuiltInProgram = {
     const bytes = Number(values.vm) * bytesOf(values["vm-bytes"]) + bytesOf(values["mem-total"]);
     const limitMs = msOf(values.timeout);
     printError(`stress: info: [${process.pid}] dispatching hogs: ${cpus} cpu, 0 io, ${values.vm} vm, 0 hdd`);
-    const held = hold(bytes);
+    const buffers = allocate(bytes);
     const workers = Array.from({ length: cpus }, () => new Worker("for (;;);", { eval: true }));
     await new Promise<void>((resolve) => {
-      const timer = setInterval(() => held.length, 2 ** 30);
+      const timer = setInterval(() => buffers.length, 2 ** 30);
       if (limitMs > 0) setTimeout(resolve, limitMs);
       process.once("SIGTERM", resolve);
       process.once("SIGINT", resolve).once("exit", () => clearInterval(timer));

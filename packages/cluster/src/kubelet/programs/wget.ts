@@ -32,8 +32,8 @@ const MAX_REDIRECTS = 5;
 const DEFAULT_TIMEOUT_SECONDS = 900;
 
 /** The reason why the download failed. It is printed after `wget: `. */
-class Failure extends Error {
-  override readonly name = "Failure";
+class DownloadError extends Error {
+  override readonly name = "DownloadError";
 }
 
 export const wget: BuiltInProgram = {
@@ -46,7 +46,7 @@ export const wget: BuiltInProgram = {
         await download(new URL(/^https?:/.test(url) ? url : `http://${url}`), values, MAX_REDIRECTS);
       return 0;
     } catch (error) {
-      printError(`wget: ${error instanceof Failure ? error.message : reasonOf(error)}`);
+      printError(`wget: ${error instanceof DownloadError ? error.message : reasonOf(error)}`);
       return 1;
     }
   },
@@ -58,20 +58,20 @@ async function download(url: URL, values: Values, redirects: number): Promise<vo
   const report = (line: string): void => void (values.quiet || printError(line));
   report(`Connecting to ${url.host} (${target.address}:${port})`);
   const response = await request(url, values).catch((error: unknown) => {
-    if (error instanceof Failure) throw error;
-    throw new Failure(`can't connect to remote host (${target.address}): ${reasonOf(error)}`);
+    if (error instanceof DownloadError) throw error;
+    throw new DownloadError(`can't connect to remote host (${target.address}): ${reasonOf(error)}`);
   });
   const { statusCode = 0, headers } = response;
   const status = `HTTP/${response.httpVersion} ${statusCode} ${response.statusMessage}`;
   if (values["server-response"]) for (const line of [status, ...headerLines(response)]) printError(`  ${line}`);
   if (statusCode >= 300 && statusCode < 400 && headers.location) {
     response.resume();
-    if (redirects === 0) throw new Failure("too many redirections");
+    if (redirects === 0) throw new DownloadError("too many redirections");
     return await download(new URL(headers.location, url), values, redirects - 1);
   }
   if (statusCode < 200 || statusCode >= 300) {
     response.destroy();
-    throw new Failure(`server returned error: ${status}`);
+    throw new DownloadError(`server returned error: ${status}`);
   }
   if (values.spider) {
     response.destroy();
@@ -96,7 +96,7 @@ function request(url: URL, values: Values): Promise<http.IncomingMessage> {
   const client = url.protocol === "https:" ? https : http;
   return new Promise((resolve, reject) => {
     const call = client.request(url, { method, headers, timeout, rejectUnauthorized: false }, resolve);
-    call.on("timeout", () => call.destroy(new Failure("download timed out")));
+    call.on("timeout", () => call.destroy(new DownloadError("download timed out")));
     call.on("error", reject);
     call.end(body);
   });

@@ -19,7 +19,7 @@ import { ContainerError } from "../errors.ts";
 import { safeRelativePath } from "./paths.ts";
 import type { ProjectedFile, Projection, VolumeContext } from "./types.ts";
 
-const never = Number.POSITIVE_INFINITY;
+const NEVER = Number.POSITIVE_INFINITY;
 const DEFAULT_MODE = 0o644;
 
 /** The files of a volume whose content comes from the API. Undefined for other kinds of volumes. */
@@ -36,11 +36,11 @@ export async function project(volume: Volume, context: VolumeContext): Promise<P
   for (const source of projected.sources ?? []) parts.push(await projectSource(source, projected.defaultMode, context));
   return {
     files: new Map(parts.flatMap(({ files }) => [...files])),
-    refreshAt: Math.min(never, ...parts.map(({ refreshAt }) => refreshAt)),
+    refreshAt: Math.min(NEVER, ...parts.map(({ refreshAt }) => refreshAt)),
   };
 }
 
-const fixed = (files: ReadonlyMap<string, ProjectedFile>): Projection => ({ files, refreshAt: never });
+const fixed = (files: ReadonlyMap<string, ProjectedFile>): Projection => ({ files, refreshAt: NEVER });
 
 async function projectSource(
   source: VolumeProjection,
@@ -91,7 +91,7 @@ function keyFiles(
   items: readonly KeyToPath[] | undefined,
   mode: number | undefined,
   optional: boolean | undefined,
-  complaint: string,
+  missingKeyMessage: string,
 ): Map<string, ProjectedFile> {
   const wanted: readonly KeyToPath[] = items ?? [...contents.keys()].map((key) => ({ key, path: key }));
   const files = new Map<string, ProjectedFile>();
@@ -99,7 +99,7 @@ function keyFiles(
     const content = contents.get(key);
     if (content !== undefined)
       files.set(safeRelativePath(path, "path"), { content, mode: own ?? mode ?? DEFAULT_MODE });
-    else if (!optional) throw new ContainerError("FailedMount", `${complaint}: ${key}`);
+    else if (!optional) throw new ContainerError("FailedMount", `${missingKeyMessage}: ${key}`);
   }
   return files;
 }

@@ -38,16 +38,16 @@ export const matchesScope = (scope: MatchScope, attributes: AdmissionAttributes)
   matchesNamespace(scope.namespaceSelector, attributes) &&
   matchesObject(scope.objectSelector, attributes);
 
-const holds = (list: readonly string[] | undefined, value: string): boolean =>
+const includesOrWildcard = (list: readonly string[] | undefined, value: string): boolean =>
   list?.some((each) => each === "*" || each === value) ?? false;
 
 function matchesRule(rule: ApiObject, { resource, operation, name, subresource }: AdmissionAttributes): boolean {
   const scope = resource.namespaced ? "Namespaced" : "Cluster";
   const names: readonly string[] = rule.resourceNames ?? [];
   return (
-    holds(rule.operations, operation) &&
-    holds(rule.apiGroups, resource.group) &&
-    holds(rule.apiVersions, resource.version) &&
+    includesOrWildcard(rule.operations, operation) &&
+    includesOrWildcard(rule.apiGroups, resource.group) &&
+    includesOrWildcard(rule.apiVersions, resource.version) &&
     (rule.scope ?? "*") !== (scope === "Namespaced" ? "Cluster" : "Namespaced") &&
     (names.length === 0 || names.includes(name)) &&
     (rule.resources ?? []).some((pattern: string) => matchesResource(pattern, resource.plural, subresource))
@@ -56,9 +56,9 @@ function matchesRule(rule: ApiObject, { resource, operation, name, subresource }
 
 /** The pattern is `pods`, `pods/status`, `pods/*`, `*` (no subresources), `*\/status` or `*\/*`. */
 function matchesResource(pattern: string, plural: string, subresource: string): boolean {
-  const [resource = "", below = ""] = pattern.split("/");
+  const [resource = "", subPattern = ""] = pattern.split("/");
   if (resource !== "*" && resource !== plural) return false;
-  return below === subresource || (below === "*" && pattern.includes("/"));
+  return subPattern === subresource || (subPattern === "*" && pattern.includes("/"));
 }
 
 /** For a Namespace, its own labels count. Other objects without a namespace always match. */

@@ -72,7 +72,7 @@ export class AdmissionChain {
     body: ApiObject,
     options: WriteRequestOptions,
   ) {
-    if (!this.#writer.createsBy(resource, namespace, name))
+    if (!this.#writer.isCreatedByPut(resource, namespace, name))
       return this.replace(resource, namespace, name, () => body, options);
     return this.create(resource, namespace, this.#writer.named(resource, namespace, name, body), options);
   }

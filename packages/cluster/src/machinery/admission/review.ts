@@ -28,44 +28,44 @@ export function readAdmissionResponse(
   subject?: ApiObject,
 ): AdmissionResponse {
   const { response } = answer;
-  const attributes = `webhook ${JSON.stringify(hook)}`;
-  if (!isObject(response)) throw invalidResponse(attributes, "webhook response was absent");
+  const webhook = `webhook ${JSON.stringify(hook)}`;
+  if (!isObject(response)) throw invalidResponse(webhook, "webhook response was absent");
   if (response.uid !== review.request.uid)
     throw invalidResponse(
-      attributes,
+      webhook,
       `expected response.uid=${JSON.stringify(review.request.uid)}, got ${JSON.stringify(response.uid ?? "")}`,
     );
   if (response.allowed !== true) throw denied(hook, isObject(response.status) ? response.status : {});
   const warnings = Array.isArray(response.warnings) ? response.warnings.map(String) : [];
   return {
     warnings,
-    object: subject && typeof response.patch === "string" ? patched(attributes, subject, response) : undefined,
+    object: subject && typeof response.patch === "string" ? patched(webhook, subject, response) : undefined,
   };
 }
 
-function patched(attributes: string, subject: ApiObject, { patch, patchType }: ApiObject): ApiObject {
+function patched(webhook: string, subject: ApiObject, { patch, patchType }: ApiObject): ApiObject {
   if (patchType !== "JSONPatch")
-    throw invalidResponse(attributes, `unsupported patch type ${JSON.stringify(patchType ?? "")}`);
+    throw invalidResponse(webhook, `unsupported patch type ${JSON.stringify(patchType ?? "")}`);
   try {
     const operations = parseJsonText(Buffer.from(patch, "base64"));
     return applyJsonPatch(jsonClone(subject), operations) as ApiObject;
   } catch (error) {
-    throw invalidResponse(attributes, `its patch does not apply: ${(error as Error).message}`);
+    throw invalidResponse(webhook, `its patch does not apply: ${(error as Error).message}`);
   }
 }
 
-const invalidResponse = (attributes: string, why: string) =>
-  new StatusError("InternalError", `received invalid webhook response: ${attributes}: ${why}`);
+const invalidResponse = (webhook: string, why: string) =>
+  new StatusError("InternalError", `received invalid webhook response: ${webhook}: ${why}`);
 
-const MIN_REFUSAL = 400;
+const MIN_DENIAL_CODE = 400;
 
 function denied(hook: string, { code, reason = "", message = "", details }: ApiObject): StatusError {
   const why = message || reason;
-  const begin = `admission webhook ${JSON.stringify(hook)} denied the request`;
+  const prefix = `admission webhook ${JSON.stringify(hook)} denied the request`;
   return new ForeignStatusError({
-    code: Math.max(Number(code) || 0, MIN_REFUSAL),
+    code: Math.max(Number(code) || 0, MIN_DENIAL_CODE),
     reason,
-    message: why ? `${begin}: ${why}` : `${begin} without explanation`,
+    message: why ? `${prefix}: ${why}` : `${prefix} without explanation`,
     details,
   });
 }

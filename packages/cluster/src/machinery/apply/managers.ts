@@ -23,7 +23,7 @@ export interface ManagerEntry extends FieldOwner {
  * If there are more managers than this that only update, the oldest are merged into one entry. This bounds the list.
  */
 const MAX_UPDATERS = 10;
-const FOLDED_MANAGER = "ancient-changes";
+const MERGED_MANAGER = "ancient-changes";
 const MAX_MANAGER_LENGTH = 128;
 
 /** The readable entries of an object. Malformed entries are ignored. */
@@ -119,9 +119,9 @@ export function takeFromOthers(
 
 function mergeOldestUpdaters(entries: readonly ManagerEntry[]): readonly ManagerEntry[] {
   const updaters = entries.filter(({ operation, subresource }) => operation === "Update" && !subresource);
-  const spent = updaters.slice(0, Math.max(0, updaters.length - MAX_UPDATERS));
-  const [first] = spent;
+  const excess = updaters.slice(0, Math.max(0, updaters.length - MAX_UPDATERS));
+  const [first] = excess;
   if (!first) return entries;
-  const fields = spent.reduce((sum, entry) => union(sum, entry.fields), noFields);
-  return [{ ...first, manager: FOLDED_MANAGER, fields }, ...entries.filter((entry) => !spent.includes(entry))];
+  const fields = excess.reduce((sum, entry) => union(sum, entry.fields), noFields);
+  return [{ ...first, manager: MERGED_MANAGER, fields }, ...entries.filter((entry) => !excess.includes(entry))];
 }

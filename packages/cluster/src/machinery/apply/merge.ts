@@ -76,11 +76,11 @@ function pruneChild(
 ): unknown {
   const fields = Object.hasOwn(gone, element) ? gone[element] : undefined;
   if (!fields) return child;
-  const held = kept && Object.hasOwn(kept, element) ? kept[element] : undefined;
-  if (isMember(fields) && !held) return undefined;
+  const keptFields = kept && Object.hasOwn(kept, element) ? kept[element] : undefined;
+  if (isMember(fields) && !keptFields) return undefined;
   if (elements(fields).length === 0) return child;
-  const rest = prune(child, fields, held, schema);
-  return isEmpty(rest) && !held ? undefined : rest;
+  const rest = prune(child, fields, keptFields, schema);
+  return isEmpty(rest) && !keptFields ? undefined : rest;
 }
 
 const isEmpty = (value: unknown) =>

@@ -34,7 +34,7 @@ function parseRange(text: string): CelRange | undefined {
 
 const familyName = ({ family }: CelAddress) => (family === 4 ? "ipv4" : "ipv6");
 
-function holds({ address, bits }: CelRange, other: CelAddress): boolean {
+function containsAddress({ address, bits }: CelRange, other: CelAddress): boolean {
   if (address.family !== other.family) return false;
   const list = new BlockList();
   list.addSubnet(address.text, bits, familyName(address));
@@ -51,7 +51,7 @@ const readRange = parseOrThrow("CIDR", parseRange);
 
 const isWithin = (...ranges: readonly string[]) => {
   const all = ranges.map(readRange);
-  return (address: CelAddress) => all.some((range) => holds(range, address));
+  return (address: CelAddress) => all.some((range) => containsAddress(range, address));
 };
 const isUnspecified = isWithin("0.0.0.0/32", "::/128");
 const isLoopback = isWithin("127.0.0.0/8", "::1/128");
@@ -109,15 +109,15 @@ const functions: readonly FunctionOverload[] = [
   ["string(CIDR): string", ({ address, bits }: CelRange) => `${address.text}/${bits}`],
   ["CIDR.ip(): IP", ({ address }: CelRange) => address],
   ["CIDR.prefixLength(): int", ({ bits }: CelRange) => BigInt(bits)],
-  ["CIDR.containsIP(IP): bool", holds],
-  ["CIDR.containsIP(string): bool", (range: CelRange, text: string) => holds(range, readAddress(text))],
-  ["CIDR.containsCIDR(CIDR): bool", includes],
-  ["CIDR.containsCIDR(string): bool", (range: CelRange, text: string) => includes(range, readRange(text))],
+  ["CIDR.containsIP(IP): bool", containsAddress],
+  ["CIDR.containsIP(string): bool", (range: CelRange, text: string) => containsAddress(range, readAddress(text))],
+  ["CIDR.containsCIDR(CIDR): bool", containsRange],
+  ["CIDR.containsCIDR(string): bool", (range: CelRange, text: string) => containsRange(range, readRange(text))],
   ["CIDR.masked(): CIDR", masked],
 ];
 
-function includes(range: CelRange, other: CelRange): boolean {
-  return other.bits >= range.bits && holds(range, other.address);
+function containsRange(range: CelRange, other: CelRange): boolean {
+  return other.bits >= range.bits && containsAddress(range, other.address);
 }
 
 const isSameAddress = (a: CelAddress, b: CelAddress): boolean => a.text === b.text;

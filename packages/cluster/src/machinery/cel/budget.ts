@@ -13,7 +13,6 @@ export const ruleBudget = (): CostBudget => ({ left: 10_000_000 });
 
 /** For all `matchConditions` of a webhook or a policy. */
 export const conditionBudget = (): CostBudget => ({ left: 2_500_000 });
-("validation failed due to running out of cost budget, no further validation rules will be run");
 
 class CostError extends Error {
   override readonly name = "CostError";

@@ -4,6 +4,7 @@
  * (https://kubernetes.io/docs/reference/using-api/cel/). They are loaded when the first expression is needed.
  */
 import { type ASTNode, Environment } from "@marcbachmann/cel-js";
+import { LruMap } from "../lru-map.ts";
 import { addAddresses } from "./addresses.ts";
 import { type CostBudget, metered } from "./budget.ts";
 import { addFormats } from "./formats.ts";
@@ -43,20 +44,19 @@ interface Program {
   readonly ast: ASTNode;
 }
 
-const programs = new Map<string, Program>();
 /** How many programs are cached. Beyond this, the oldest is dropped. */
 const MAX_PROGRAMS = 1_000;
+const programs = new LruMap<Program>(MAX_PROGRAMS);
 
 /** Throws the library's error if the expression does not parse. */
 export function compile(expression: string): Program {
-  const known = programs.get(expression);
+  const known = programs.peek(expression);
   if (known) return known;
   const program = environment.parse(
     /\b(Object|JSONPatch)\b/.test(expression) ? withoutMessages(expression) : expression,
   );
   // No meter is needed if this check fails: every run then fails the same check before it does anything.
   if (program.check().valid) addMeter(program.ast);
-  if (programs.size >= MAX_PROGRAMS) programs.delete(programs.keys().next().value as string);
   programs.set(expression, program);
   return program;
 }

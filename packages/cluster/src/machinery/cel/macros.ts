@@ -6,7 +6,7 @@ import { type Environment, Optional } from "@marcbachmann/cel-js";
 import { charge } from "./budget.ts";
 import { keysCost } from "./costs.ts";
 import { isSame } from "./equal.ts";
-import { TURN_PRICE } from "./meter.ts";
+import { ITERATION_COST } from "./meter.ts";
 
 interface Context {
   forkWithVariable(name: string, type: unknown): Context;
@@ -66,7 +66,7 @@ const loop = (returned: string, run: (each: ForEachItem, bodies: number) => unkn
       const items = entriesOf(evaluator.run(call.receiver, context));
       const visitAll: ForEachItem = (visit) => {
         for (const [key, value] of items) {
-          charge(TURN_PRICE);
+          charge(ITERATION_COST);
           const outer = keys.reuse(context).setIterValue(key, evaluator);
           const inner = values.reuse(outer).setIterValue(value, evaluator);
           if (visit((argument) => evaluator.run(bodies[argument], inner), key) === true) return;

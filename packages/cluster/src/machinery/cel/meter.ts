@@ -26,7 +26,7 @@ const isNode = (value: object): value is Node => "setMeta" in value && "op" in v
 /** The fixed price of evaluating a node, whatever its values. */
 const fixedCosts: Readonly<Record<string, number>> = { id: 1, ".": 1, ".?": 1, "[]": 1, "[?]": 1, list: 10, map: 30 };
 /** The price of one iteration of `all`, `exists`, `map` and the like, in addition to what it evaluates. */
-export const TURN_PRICE = 3;
+export const ITERATION_COST = 3;
 
 /** Makes every node of the tree charge its cost. */
 export function addMeter(root: unknown): void {
@@ -47,7 +47,7 @@ export function addMeter(root: unknown): void {
 /** The nodes of a macro or of a loop. Each step of a loop is charged as an iteration. */
 function partsOf(value: object): unknown[] {
   if ("iterVarName" in value && "step" in value && "iterable" in value) {
-    chargeOnEvaluate(value.step as Node, TURN_PRICE);
+    chargeOnEvaluate(value.step as Node, ITERATION_COST);
     chargeForKeys(value.iterable as Node);
   }
   return Object.values(value).filter(

@@ -5,24 +5,24 @@ import { type FunctionOverload, parseOrThrow, register } from "./functions.ts";
 class CelVersion {
   readonly numbers: readonly bigint[];
   /** The parts after the dash. A version without any is newer. */
-  readonly early: readonly string[];
-  constructor(numbers: readonly bigint[], early: readonly string[]) {
+  readonly prerelease: readonly string[];
+  constructor(numbers: readonly bigint[], prerelease: readonly string[]) {
     this.numbers = numbers;
-    this.early = early;
+    this.prerelease = prerelease;
   }
 }
 
 const NUMBER = "(0|[1-9]\\d*)";
-const EARLY_PART = "(?:0|[1-9]\\d*|\\d*[A-Za-z-][\\dA-Za-z-]*)";
+const PRERELEASE_PART = "(?:0|[1-9]\\d*|\\d*[A-Za-z-][\\dA-Za-z-]*)";
 /** From https://semver.org. */
 const pattern = new RegExp(
-  `^${NUMBER}\\.${NUMBER}\\.${NUMBER}(?:-(${EARLY_PART}(?:\\.${EARLY_PART})*))?(?:\\+[\\dA-Za-z-]+(?:\\.[\\dA-Za-z-]+)*)?$`,
+  `^${NUMBER}\\.${NUMBER}\\.${NUMBER}(?:-(${PRERELEASE_PART}(?:\\.${PRERELEASE_PART})*))?(?:\\+[\\dA-Za-z-]+(?:\\.[\\dA-Za-z-]+)*)?$`,
 );
 
 function parse(text: string): CelVersion | undefined {
-  const [, major, minor, patch, early] = pattern.exec(text) ?? [];
+  const [, major, minor, patch, prerelease] = pattern.exec(text) ?? [];
   if (major === undefined || minor === undefined || patch === undefined) return undefined;
-  return new CelVersion([major, minor, patch].map(BigInt), early?.split(".") ?? []);
+  return new CelVersion([major, minor, patch].map(BigInt), prerelease?.split(".") ?? []);
 }
 
 /** Accepts a leading `v`, leading zeros, and versions without a minor or a patch number. */
@@ -43,11 +43,12 @@ function compare(a: CelVersion, b: CelVersion): bigint {
     const found = order(left, b.numbers[i] ?? 0n);
     if (found !== 0n) return found;
   }
-  if (a.early.length === 0 || b.early.length === 0) return order(BigInt(b.early.length), BigInt(a.early.length));
-  return compareEarly(a.early, b.early);
+  if (a.prerelease.length === 0 || b.prerelease.length === 0)
+    return order(BigInt(b.prerelease.length), BigInt(a.prerelease.length));
+  return comparePrerelease(a.prerelease, b.prerelease);
 }
 
-function compareEarly(a: readonly string[], b: readonly string[]): bigint {
+function comparePrerelease(a: readonly string[], b: readonly string[]): bigint {
   for (const [i, left] of a.entries()) {
     const right = b[i];
     if (right === undefined) return 1n;

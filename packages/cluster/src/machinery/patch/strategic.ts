@@ -138,7 +138,7 @@ function without(map: JsonObject, key: string): JsonObject {
   return rest;
 }
 
-/** Removes the fields that a `$RETAIN_KEYS` directive does not list. */
+/** Removes the fields that a `$retainKeys` directive does not list. */
 function retain(target: JsonObject, kept: unknown): void {
   if (kept === undefined) return;
   if (!Array.isArray(kept)) throw badPatch(`${RETAIN_KEYS} is not a list`);

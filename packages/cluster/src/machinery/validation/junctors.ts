@@ -3,22 +3,24 @@ import { items } from "../defaulting.ts";
 import { isObject, type JsonObject } from "../json.ts";
 import { type FieldError, invalid } from "./field-error.ts";
 
-/** `judge` returns the errors of the value according to one part of its schema. */
+/** `errorsOf` returns the errors of the value according to one part of its schema. */
 export function junctorErrors(
   path: string,
   { allOf, anyOf, oneOf, not }: JsonObject,
-  judge: (part: JsonObject) => readonly FieldError[],
+  errorsOf: (part: JsonObject) => readonly FieldError[],
 ): FieldError[] {
   const refuse = (why: string) => [invalid("<nil>", "", `${JSON.stringify(path)} must ${why}`)];
-  const holds = (part: JsonObject) => judge(part).length === 0;
-  const wrong = items(allOf).flatMap(judge);
+  const isValid = (part: JsonObject) => errorsOf(part).length === 0;
+  const wrong = items(allOf).flatMap(errorsOf);
   const alternatives = items(oneOf);
-  const held = alternatives.filter(holds).length;
-  const found = held === 0 ? "Found none valid" : `Found ${held} valid alternatives`;
+  const validCount = alternatives.filter(isValid).length;
+  const found = validCount === 0 ? "Found none valid" : `Found ${validCount} valid alternatives`;
   return [
     ...(wrong.length > 0 ? [...refuse("validate all the schemas (allOf)"), ...wrong] : []),
-    ...(items(anyOf).length === 0 || items(anyOf).some(holds) ? [] : refuse("validate at least one schema (anyOf)")),
-    ...(alternatives.length === 0 || held === 1 ? [] : refuse(`validate one and only one schema (oneOf). ${found}`)),
-    ...(isObject(not) && holds(not) ? refuse("not validate the schema (not)") : []),
+    ...(items(anyOf).length === 0 || items(anyOf).some(isValid) ? [] : refuse("validate at least one schema (anyOf)")),
+    ...(alternatives.length === 0 || validCount === 1
+      ? []
+      : refuse(`validate one and only one schema (oneOf). ${found}`)),
+    ...(isObject(not) && isValid(not) ? refuse("not validate the schema (not)") : []),
   ];
 }

@@ -40,11 +40,11 @@ function check(value: unknown, schema: unknown, context: FieldContext): readonly
   const type = typeError(value, schema, context.path);
   if (type !== undefined) return [type];
   // Pass no old value: otherwise an unchanged value would be skipped and seem to match every alternative.
-  const judge = (part: JsonObject) => check(value, part, { ...context, old: undefined });
+  const errorsOf = (part: JsonObject) => check(value, part, { ...context, old: undefined });
   const errors = [
     ...ownErrors(value, schema, context),
     ...innerErrors(value, schema, context),
-    ...junctorErrors(context.path, schema, judge),
+    ...junctorErrors(context.path, schema, errorsOf),
   ];
   // Rules run only if the schema holds, since they may rely on it.
   return errors.length > 0 ? errors : celRuleErrors(context, value, schema);
@@ -104,9 +104,9 @@ const mistyped = (path: string, wanted: string, kind: string): FieldError =>
 
 const inBody = (path: string): string => `${path} in body`;
 
-/** Returns an error that `value` breaks the rule, unless `isKept` is true. */
-const unless = (isKept: boolean, value: unknown, { path }: FieldContext, rule: string): FieldError | undefined =>
-  isKept ? undefined : invalid(path, value, `${inBody(path)} should ${rule}`);
+/** Returns an error that `value` breaks the rule, unless `isValid` is true. */
+const unless = (isValid: boolean, value: unknown, { path }: FieldContext, rule: string): FieldError | undefined =>
+  isValid ? undefined : invalid(path, value, `${inBody(path)} should ${rule}`);
 
 const length = (text: string): number => [...text].length;
 

@@ -18,7 +18,7 @@ export function ratchetedErrors(
   return errors.filter((error) => !known.has(textOf(error)));
 }
 
-/** Without the places in lists, since other items may have come or gone. */
+/** Without list indexes, since other items may have been added or removed. */
 const textOf = ({ field, body }: FieldError): string => `${field.replace(/\[\d+\]/g, "[]")}: ${body}`;
 
 const controllers: Readonly<Record<string, string>> = {
@@ -32,8 +32,8 @@ const controllers: Readonly<Record<string, string>> = {
 };
 
 /**
- * What a controller makes the object of. Its faults may be as old as those of a stored object, and the workload must
- * still get its pods.
+ * The template from which a controller made the object. An earlier version may have accepted its errors, and the
+ * workload must still get its pods.
  */
 export function templateOf({ metadata }: ApiObject, { isInternal, latest }: WriteContext): ApiObject | undefined {
   const owner = metadata?.ownerReferences?.find(({ controller }) => controller);

@@ -116,7 +116,7 @@ export class ObjectWriter {
   }
 
   /** Whether a PUT to this address creates an object. */
-  createsBy(resource: ResourceInfo, namespace: string, name: string): boolean {
+  isCreatedByPut(resource: ResourceInfo, namespace: string, name: string): boolean {
     return (
       resource.strategy.isCreatedByPut === true && this.#storage.latest(resource.key, namespace, name) === undefined
     );

@@ -12,7 +12,7 @@ import type { SpdyStream } from "./stream.ts";
 export const COMMAND_PROTOCOL = "v4.channel.k8s.io";
 
 /** How long a client may take to open its streams, as in the kubelet. */
-const STREAMS_WITHIN_MS = 30_000;
+const STREAM_CREATION_TIMEOUT_MS = 30_000;
 /** Much longer than any message with the size of a terminal. */
 const MAX_RESIZE_BYTES = 4096;
 
@@ -50,9 +50,9 @@ function collect(connection: SpdyConnection, wanted: Set<StreamType>): Promise<M
   const streams = new Map<string, SpdyStream>();
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
-      reject(new StreamError("Timeout", `the client did not open its streams in ${STREAMS_WITHIN_MS} ms`));
+      reject(new StreamError("Timeout", `the client did not open its streams in ${STREAM_CREATION_TIMEOUT_MS} ms`));
       connection.close();
-    }, STREAMS_WITHIN_MS).unref();
+    }, STREAM_CREATION_TIMEOUT_MS).unref();
     connection.once("close", () => {
       clearTimeout(timer);
       reject(new StreamError("Reset", "the client left before its streams were open"));

@@ -10,7 +10,7 @@ import type { SpdyStream } from "./stream.ts";
 export const FORWARD_PROTOCOL = "portforward.k8s.io";
 
 /** How much time may pass between the two streams of a pair, as in the kubelet. */
-const PAIR_WITHIN_MS = 30_000;
+const STREAM_CREATION_TIMEOUT_MS = 30_000;
 
 interface Pair {
   error?: SpdyStream;
@@ -49,7 +49,7 @@ function newPair(pairs: Map<string, Pair>, id: string): Pair {
     pairs.delete(id);
     pair.error?.destroy();
     pair.data?.destroy();
-  }, PAIR_WITHIN_MS).unref();
+  }, STREAM_CREATION_TIMEOUT_MS).unref();
   const pair: Pair = { timer };
   pairs.set(id, pair);
   return pair;
