@@ -1,8 +1,7 @@
 /** Checks that the README's example is the one that is compiled and run here. */
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readFile } from "node:fs/promises";
 import { expect, it } from "vitest";
+import { testFolder } from "./chain/support.ts";
 import { example } from "./example.ts";
 
 const read = (path: string): Promise<string> => readFile(new URL(path, import.meta.url), "utf8");
@@ -14,10 +13,5 @@ it("the README's example is the one that is compiled", async () => {
 });
 
 it("the README's example runs", async () => {
-  const dir = await mkdtemp(join(tmpdir(), "evm-example-"));
-  try {
-    expect(await example(dir)).toBe(1n);
-  } finally {
-    await rm(dir, { recursive: true, force: true });
-  }
+  expect(await example(testFolder())).toBe(1n);
 });

@@ -3,11 +3,11 @@
  * the node restarts.
  */
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { libraries } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { testFolder } from "../chain/support.ts";
 import { type DevelopmentChain, solc, startChain } from "./chain.ts";
 import { type Feed, feeds } from "./feeds.ts";
 
@@ -92,9 +92,8 @@ describe.runIf(load)("on the development chain", () => {
 it.runIf(load)(
   "client libraries' block subscriptions resume after the node has restarted",
   async () => {
-    const dir = mkdtempSync(join(tmpdir(), "evm-feeds-"));
     const blocks = Object.fromEntries(Object.keys(feeds).map((name) => [name, 0]));
-    const mining = ["--data-dir", join(dir, "chain"), "--block-time", "1"];
+    const mining = ["--data-dir", join(testFolder(), "chain"), "--block-time", "1"];
     let chain = await startChain(...mining);
     const open = Object.entries(feeds).map(([name, start]): Feed => {
       const onBlock = () => {
@@ -115,7 +114,6 @@ it.runIf(load)(
       for (const feed of open) feed.stop();
       silence.mockRestore();
       await chain.stop();
-      rmSync(dir, { recursive: true, force: true });
     }
   },
   60_000,

@@ -1,18 +1,14 @@
 /** Restores backups that a validator refuses, with an API that only stores objects. Pods run as soon as they exist. */
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { KubeError } from "@coracle/kube";
+import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { CONTAINER, FILES, GENESIS, SETTINGS } from "../../src/backup/context.ts";
 import { restore } from "../../src/backup/restore.ts";
 import { genesisOf } from "../node/network.ts";
 
-let folder: string;
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "mezo-restore-"));
-});
-afterEach(() => rm(folder, { recursive: true }));
+const folder = tempDir(beforeEach, afterEach);
 
 const mapOf = ({ map, file }, text) => ({ metadata: { name: map }, data: { [file]: text } });
 const setOf = (name) => ({

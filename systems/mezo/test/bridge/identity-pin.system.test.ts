@@ -1,11 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, it } from "vitest";
+import { tempDir } from "@coracle/testing";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { IdentityPin, identityFile } from "../../src/bridge/identity-pin.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "mezo-binding-"));
-afterAll(() => rmSync(dir, { recursive: true }));
+const dir = tempDir(beforeAll, afterAll);
 
 const digits = (digit: string, length = 40) => `0x${digit.repeat(length)}`;
 const own = { chainId: 31337, genesisHash: digits("a", 64), bridge: digits("b"), token: digits("c") };

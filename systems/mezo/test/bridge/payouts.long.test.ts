@@ -1,11 +1,9 @@
 /**
  * Tests both versions of the compiled contract on a local Ethereum, with a sidecar's service and validators' watches.
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { addressOfKey, concat, fromHex, toHex } from "@coracle/evm";
 import { silentLogger as logger } from "@coracle/pod";
+import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import {
   bitcoinBridge,
@@ -43,12 +41,11 @@ const token = fromHex(TEST_TOKEN.toLowerCase());
 const someone = (byte: number) => new Uint8Array(20).fill(byte);
 const { signal } = new AbortController();
 
-let dir: string;
+const dir = tempDir(beforeAll, afterAll);
 let ethereum: TestEthereum;
 let node: EthereumNode;
 let sender: Sender;
 beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "payouts-"));
   ethereum = await openEthereum({ dir, address: "127.0.0.1:0", blockMs: 20 });
   node = await connectEthereum({ address: `http://127.0.0.1:${ethereum.port}`, requestsPerMinute: 1e6 });
   sender = await openSender(node, signal);
@@ -56,7 +53,6 @@ beforeAll(async () => {
 afterAll(async () => {
   node.close();
   await ethereum.stop();
-  await rm(dir, { recursive: true });
 });
 
 const ask = (to: string, data: string) => node.request("eth_call", [{ to, data }, "latest"], signal);

@@ -4,12 +4,11 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fromHex, toHex } from "@coracle/evm";
-import { freePort, ownProgram } from "@coracle/testing";
-import { afterAll, expect, it } from "vitest";
+import { freePort, ownProgram, tempDir } from "@coracle/testing";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { auditBridge } from "../../src/audit/audit.ts";
 import { inputOf, PrecompileClient } from "../../src/bridge/contract-client.ts";
 import { TestTBTC } from "../../src/bridge/contracts.ts";
@@ -28,7 +27,7 @@ const ETHER = 10n ** 18n;
 const SOON = { timeout: 90_000, interval: 100 };
 const { signal } = new AbortController();
 
-const dir = mkdtempSync(join(tmpdir(), "mezo-production-"));
+const dir = tempDir(beforeAll, afterAll);
 const [home, genesis, words] = ["mezo-node-0", "genesis.json", "mezo-faucet/mnemonic.txt"].map((name) =>
   join(dir, "net", name),
 );
@@ -54,7 +53,6 @@ const stop = (child) => child.kill() && once(child, "exit");
 afterAll(async () => {
   for (const child of [...children].reverse()) await stop(child);
   provider.stop();
-  rmSync(dir, { recursive: true });
 }, 60_000);
 
 async function mezod(...args): Promise<string> {

@@ -1,21 +1,19 @@
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { program } from "@coracle/testing";
+import { program, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runMezod } from "./run.ts";
 
 const here = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 const run = promisify(execFile);
 const kubectl = program("kubectl");
-let dir = "";
+const dir = tempDir(beforeAll, afterAll);
 
 beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "mezod-"));
   // Run the program itself, because it is what makes its files private.
   await run(process.execPath, [
     here("bin/mezod.js"),
@@ -27,7 +25,6 @@ beforeAll(async () => {
     join(dir, "net"),
   ]);
 });
-afterAll(() => rm(dir, { recursive: true }));
 
 describe("mezod testnet init-files", () => {
   it("makes a valid genesis, and owner-only home folders for validators and a faucet", async () => {

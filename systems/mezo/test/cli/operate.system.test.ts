@@ -1,8 +1,8 @@
 /** The commands that operators type. */
 import { createHash } from "node:crypto";
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { lockFolder } from "@coracle/wal";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { homeAt } from "../../src/home.ts";
@@ -11,14 +11,12 @@ import { takePermits } from "../../src/node/signing-permit.ts";
 import { startChain } from "../comet/chain.ts";
 import { runMezod } from "./run.ts";
 
-let dir = "";
+const dir = tempDir(beforeAll, afterAll);
 const mezod = (...args) => runMezod([...args, "--home", dir]);
 
 beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "mezod-operate-"));
   await mezod("init", "here");
 });
-afterAll(() => rm(dir, { recursive: true }));
 
 it("mezod status prints the node's status, and fails if the node is unreachable", async () => {
   const chain = await startChain();

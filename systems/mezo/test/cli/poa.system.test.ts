@@ -1,7 +1,6 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { toHex } from "@coracle/evm";
+import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { accountOf } from "../../src/keys/account.ts";
 import { accountBech32, operatorBech32 } from "../../src/keys/bech32.ts";
@@ -11,11 +10,10 @@ import { runMezod } from "./run.ts";
 
 const password = "correct horse";
 let chain: TestChain;
-let home = "";
+const home = tempDir(beforeAll, afterAll);
 let miner: NodeJS.Timeout;
 beforeAll(async () => {
   chain = await TestChain.open(1);
-  home = await mkdtemp(join(tmpdir(), "mezod-poa-"));
   // With as many rounds as a person's password needs, this would take seconds.
   const keyring = await openKeyring({ dir: join(home, "keyring-file"), password, rounds: 1000 });
   await keyring.add("owner", accountOf(keys[0]!));
@@ -26,7 +24,6 @@ beforeAll(async () => {
 afterAll(async () => {
   clearInterval(miner);
   await chain.close();
-  await rm(home, { recursive: true });
 });
 
 /** Resolves with the lines that the command printed. */

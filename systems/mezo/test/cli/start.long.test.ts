@@ -1,11 +1,9 @@
 /** The program itself: it starts, answers, and saves everything to disk when it stops. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { ownProgram } from "@coracle/testing";
+import { ownProgram, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { createTestnet } from "../../src/genesis/testnet.ts";
 
@@ -24,13 +22,11 @@ const env = {
   MEZOD_CONSENSUS_TIMEOUT_COMMIT: "50ms",
 };
 
-let dir = "";
+const dir = tempDir(beforeAll, afterAll);
 beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "mezod-start-"));
   const chain = { dir: join(dir, "net"), chainId: "mezo_31611-1", validators: 1, prefix: "v", domain: "" };
   await createTestnet(chain);
 }, 60_000);
-afterAll(() => rm(dir, { recursive: true }));
 
 function start() {
   const child = spawn(process.execPath, [program, "start", "--home", join(dir, "net", "v0")], { env });

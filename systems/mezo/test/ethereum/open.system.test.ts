@@ -1,7 +1,5 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { silentLogger } from "@coracle/pod";
+import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { connectEthereum, type EthereumNode } from "../../src/bridge/ethereum-node.ts";
 import { LockFollower } from "../../src/bridge/lock-follower.ts";
@@ -12,7 +10,7 @@ import { runMezod } from "../cli/run.ts";
 
 const ALICE = `0x${"0a".repeat(20)}`;
 const COIN = 10n ** 18n;
-let dir: string;
+const dir = tempDir(beforeAll, afterAll);
 let ethereum: TestEthereum;
 let node: EthereumNode;
 
@@ -24,14 +22,8 @@ const close = async () => {
   node.close();
   await ethereum.stop();
 };
-beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "ethereum-"));
-  await open();
-});
-afterAll(async () => {
-  await close();
-  await rm(dir, { recursive: true });
-});
+beforeAll(open);
+afterAll(close);
 
 const mezod = (...args) =>
   runMezod(["testnet", ...args, "--ethereum-node-address", `http://127.0.0.1:${ethereum.port}`]);

@@ -1,6 +1,6 @@
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { tempDir } from "@coracle/testing";
 import { hex } from "@scure/base";
 import { decodeProtectedHeader } from "jose";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -10,11 +10,7 @@ import { keyFromMnemonic, loadOrCreateNodeKey, loadOrCreateValidatorKey, readKey
 
 const words = "test test test test test test test test test test test junk";
 const rounds = 1000;
-let dir = "";
-beforeEach(async () => {
-  dir = await mkdtemp(join(tmpdir(), "mezo-keys-"));
-});
-afterEach(() => rm(dir, { recursive: true }));
+const dir = tempDir(beforeEach, afterEach);
 
 describe("accounts", () => {
   it("match those that wallets derive from the same mnemonic", async () => {

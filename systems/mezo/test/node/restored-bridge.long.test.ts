@@ -3,11 +3,9 @@
  * the contract on an Ethereum for tests.
  */
 
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { toHex } from "@coracle/evm";
 import { silentLogger } from "@coracle/pod";
+import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { connectSidecar, type SidecarClient } from "../../src/bridge/client.ts";
 import { connectEthereum, type EthereumNode } from "../../src/bridge/ethereum-node.ts";
@@ -47,9 +45,8 @@ let node: EthereumNode;
 let service: SidecarService;
 let sidecar: SidecarClient;
 let isPaying = true;
-let dir = "";
+const dir = tempDir(beforeAll, afterAll);
 beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), "restored-bridge-"));
   const validators = [toHex(validator.operator)];
   ethereum = await openEthereum({ dir, address: "127.0.0.1:0", validators, blockMs: 50 });
   node = await connectEthereum({ address: `http://127.0.0.1:${ethereum.port}`, requestsPerMinute: 1e6 });
@@ -69,7 +66,6 @@ afterAll(async () => {
   await service.stop();
   node.close();
   await ethereum.stop();
-  await rm(dir, { recursive: true });
 });
 
 let bridging: AbortController;
