@@ -13,7 +13,7 @@ const contract = `0x${"c0".repeat(20)}`;
 /** Adds 1 to slot 0, and logs the sum. */
 const counter = "0x5f54600101805f555f5fa1";
 
-const ask = (url, method, ...params) => jsonRpc(url).call(method, params);
+const ask = (url, method, ...params) => jsonRpc(url, { timeoutMs: 180_000 }).call(method, params);
 
 async function count(url, fields = {}) {
   const [from] = await ask(url, "eth_accounts");
