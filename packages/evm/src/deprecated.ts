@@ -2,8 +2,7 @@
 import type { CustomMethod, CustomMethods } from "./backend.ts";
 import type { ChainPosition } from "./chain/chain.ts";
 import type { ImportResult } from "./chain/import.ts";
-import type { DevelopmentSetup } from "./dev/stored-genesis.ts";
-import { storedGenesis } from "./dev/stored-genesis.ts";
+import { type DevelopmentSetup, storedGenesis } from "./dev/stored-genesis.ts";
 import type { MachineExtensions } from "./execute/machine.ts";
 import type { PoolTransaction } from "./pool/entry.ts";
 import type { AddResult } from "./pool/pool.ts";

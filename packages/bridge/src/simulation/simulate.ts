@@ -78,7 +78,7 @@ class Faults {
   readonly history: string[] = [];
   readonly #kinds: readonly (readonly [string, BridgeWorld["faults"][string]])[];
   readonly #random: Random;
-  readonly #inForce = new Map<string, () => unknown>();
+  readonly #active = new Map<string, () => unknown>();
 
   constructor(world: BridgeWorld, random: Random) {
     this.#kinds = Object.entries(world.faults).filter(() => random.chance(0.5));
@@ -89,18 +89,18 @@ class Faults {
     await this.heal(step, HEAL_CHANCE);
     if (this.#kinds.length === 0 || !this.#random.chance(FAULT_CHANCE)) return;
     const [name, begin] = this.#random.pick(this.#kinds);
-    if (this.#inForce.has(name)) return;
+    if (this.#active.has(name)) return;
     this.history.push(`step ${step}: ${name}`);
     const end = await begin(this.#random);
-    if (end) this.#inForce.set(name, end);
+    if (end) this.#active.set(name, end);
   }
 
   /** Ends each fault with this probability. */
   async heal(step: number, probability: number): Promise<void> {
-    for (const [name, end] of this.#inForce) {
+    for (const [name, end] of this.#active) {
       if (!this.#random.chance(probability)) continue;
       this.history.push(`step ${step}: ${name} ends`);
-      this.#inForce.delete(name);
+      this.#active.delete(name);
       await end();
     }
   }

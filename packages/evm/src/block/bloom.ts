@@ -17,11 +17,11 @@ function bitsOf(value: Bytes): readonly { readonly index: number; readonly mask:
 }
 
 /** Shared by all transactions without logs, which are the majority. */
-const nothing: Bytes = new Uint8Array(BLOOM_SIZE);
+const emptyBloom: Bytes = new Uint8Array(BLOOM_SIZE);
 
 /** Returns the 256-byte bloom filter of the logs. Callers must not modify it. */
 export function bloomOf(logs: readonly Log[]): Bytes {
-  if (logs.length === 0) return nothing;
+  if (logs.length === 0) return emptyBloom;
   const bloom = new Uint8Array(BLOOM_SIZE);
   for (const { address, topics } of logs)
     for (const value of [address, ...topics])
@@ -32,7 +32,7 @@ export function bloomOf(logs: readonly Log[]): Bytes {
 export function joinBlooms(blooms: readonly Bytes[]): Bytes {
   const joined = new Uint8Array(BLOOM_SIZE);
   for (const bloom of blooms) {
-    if (bloom === nothing) continue;
+    if (bloom === emptyBloom) continue;
     for (let index = 0; index < BLOOM_SIZE; index++)
       joined[index] = (joined[index] as number) | (bloom[index] as number);
   }

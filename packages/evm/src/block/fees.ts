@@ -1,6 +1,5 @@
 /** The base fee (EIP-1559) and the blob base fee (EIP-4844) of the next block. */
-import type { BlobParameters, ChainRules } from "../forks/rules.ts";
-import { GAS_PER_BLOB } from "../forks/rules.ts";
+import { type BlobParameters, type ChainRules, GAS_PER_BLOB } from "../forks/rules.ts";
 import type { Header } from "./header.ts";
 
 /** In wei. The base fee of London's first block. */
@@ -8,7 +7,7 @@ const INITIAL_BASE_FEE = 1_000_000_000n;
 /** Constants of EIP-1559. */
 const ELASTICITY = 2n;
 const BASE_FEE_CHANGE_DENOMINATOR = 8n;
-/** Constants of EIP-4844 and EIP-7918. */
+/** EIP-7918. */
 const BLOB_BASE_COST = 8_192n;
 
 /**

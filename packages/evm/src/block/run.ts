@@ -1,7 +1,6 @@
 import { fromHex } from "../bytes/hex.ts";
 import type { Machine } from "../execute/machine.ts";
-import type { ChainRules } from "../forks/rules.ts";
-import { GAS_PER_BLOB } from "../forks/rules.ts";
+import { type ChainRules, GAS_PER_BLOB } from "../forks/rules.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 import type { BlockContext, Hash, StateChanges, StateReader, TransactionResult } from "../types.ts";

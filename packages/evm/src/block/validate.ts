@@ -1,8 +1,7 @@
 /** Validates a block header against its parent and the rules of its fork. */
 import { areEqual } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
-import type { ChainRules } from "../forks/rules.ts";
-import { GAS_PER_BLOB } from "../forks/rules.ts";
+import { type ChainRules, GAS_PER_BLOB } from "../forks/rules.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
 import { ommersHashOf } from "./block.ts";
 import { nextDifficulty } from "./difficulty.ts";
@@ -22,9 +21,9 @@ interface Case {
 type Rule = readonly [objection: string, holds: (it: Case) => boolean];
 
 /** Whether a field is present exactly if its fork is active. */
-const isThere = (value: unknown, since: boolean): boolean => (value !== undefined) === since;
+const matchesFork = (value: unknown, since: boolean): boolean => (value !== undefined) === since;
 
-const ofAll: readonly Rule[] = [
+const commonRules: readonly Rule[] = [
   ["does not follow its parent", ({ header, parent }) => header.number === parent.number + 1n],
   ["names another parent", ({ header, parent }) => areEqual(header.parentHash, hashHeader(parent))],
   ["is not later than its parent", ({ header, parent }) => header.timestamp > parent.timestamp],
@@ -37,11 +36,11 @@ const ofAll: readonly Rule[] = [
   ],
   [
     "lacks withdrawals, or has them too early",
-    ({ header, rules }) => isThere(header.withdrawalsRoot, rules.isShanghai),
+    ({ header, rules }) => matchesFork(header.withdrawalsRoot, rules.isShanghai),
   ],
   [
     "lacks the beacon chain's root, or has it too early",
-    ({ header, rules }) => isThere(header.parentBeaconBlockRoot, rules.isCancun),
+    ({ header, rules }) => matchesFork(header.parentBeaconBlockRoot, rules.isCancun),
   ],
   [
     "has another excess of blob gas than its parent leads to",
@@ -49,14 +48,14 @@ const ofAll: readonly Rule[] = [
       header.excessBlobGas === (rules.isCancun ? nextExcessBlobGas(parent, rules) : undefined),
   ],
   ["has blob gas that it can't have", ({ header, rules }) => isBlobGasPossible(header, rules)],
-  ["lacks requests, or has them too early", ({ header, rules }) => isThere(header.requestsHash, rules.isPrague)],
+  ["lacks requests, or has them too early", ({ header, rules }) => matchesFork(header.requestsHash, rules.isPrague)],
 ];
 
 /**
  * The rules for mined blocks. The proof of work is not checked, because nobody mines any more and tests use chains
  * without it.
  */
-const ofMined: readonly Rule[] = [
+const proofOfWorkRules: readonly Rule[] = [
   ["is mined, though its parent is not", ({ parent }) => parent.difficulty > 0n],
   [
     "has another difficulty than its parent leads to",
@@ -64,7 +63,7 @@ const ofMined: readonly Rule[] = [
   ],
 ];
 
-const ofStaked: readonly Rule[] = [
+const proofOfStakeRules: readonly Rule[] = [
   ["has a nonce, though nobody mined it", ({ header }) => header.nonce.every((byte) => byte === 0)],
   ["names ommers, though nobody mined it", ({ header }) => areEqual(header.ommersHash, emptyOmmersHash)],
 ];
@@ -75,7 +74,7 @@ const ofStaked: readonly Rule[] = [
  */
 export function validateHeader(header: Header, parent: Header, forks: ForkSchedule): void {
   const rules = forks.rulesOf(header);
-  const broken = [...ofAll, ...(rules.isMerge ? ofStaked : ofMined)].find(
+  const broken = [...commonRules, ...(rules.isMerge ? proofOfStakeRules : proofOfWorkRules)].find(
     ([, holds]) => !holds({ header, parent, rules }),
   );
   if (broken) throw new EvmError("invalid-block", `Block ${header.number} is invalid: it ${broken[0]}.`);
@@ -92,6 +91,6 @@ function isGasLimitNear({ gasLimit }: Header, parent: Header, { isLondon }: Chai
 }
 
 function isBlobGasPossible({ blobGasUsed }: Header, { isCancun, blobs }: ChainRules): boolean {
-  if (!isCancun || blobGasUsed === undefined) return isThere(blobGasUsed, isCancun);
+  if (!isCancun || blobGasUsed === undefined) return matchesFork(blobGasUsed, isCancun);
   return blobGasUsed % GAS_PER_BLOB === 0n && blobGasUsed <= GAS_PER_BLOB * BigInt(blobs?.max ?? 0);
 }

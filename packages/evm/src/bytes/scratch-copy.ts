@@ -1,6 +1,6 @@
 import type { Bytes } from "../types.ts";
 
-const room = Buffer.alloc(1 << 14);
+const scratch = Buffer.alloc(1 << 14);
 
 /**
  * Copies a small value into a shared buffer, for LMDB's `putSync`, which has copied the value when it returns. The
@@ -8,7 +8,7 @@ const room = Buffer.alloc(1 << 14);
  */
 export function scratchCopy(value: Bytes): Buffer {
   const { length } = value;
-  if (length === 0 || length > room.length) return Buffer.from(value.buffer, value.byteOffset, length);
-  room.set(value);
-  return room.subarray(0, length);
+  if (length === 0 || length > scratch.length) return Buffer.from(value.buffer, value.byteOffset, length);
+  scratch.set(value);
+  return scratch.subarray(0, length);
 }

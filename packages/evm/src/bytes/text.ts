@@ -5,14 +5,14 @@ import type { Bytes } from "../types.ts";
  * Short values are copied here before they become text. Node.js converts only buffers with memory of their own, and
  * giving a short array such memory takes longer than a copy.
  */
-const room = Buffer.alloc(256);
+const scratch = Buffer.alloc(256);
 
 /** Returns two digits for each byte, or with `latin1` one character. */
 export function toText(bytes: Bytes, encoding: "hex" | "latin1"): string {
-  if (bytes.length > room.length)
+  if (bytes.length > scratch.length)
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString(encoding);
-  room.set(bytes);
-  return room.toString(encoding, 0, bytes.length);
+  scratch.set(bytes);
+  return scratch.toString(encoding, 0, bytes.length);
 }
 
 /** Returns the bytes that `toText` converted with `latin1`. */

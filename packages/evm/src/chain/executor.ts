@@ -31,7 +31,7 @@ export interface ExecutorOptions {
 }
 
 /** Room in a block for its header, its system transaction, and the prefixes of its transactions. */
-const OWN_BYTES = 1 << 18;
+const RESERVED_BYTES = 1 << 18;
 
 /** Builds blocks and checks those of other nodes. All of this uses one EVM instance. */
 export class Executor {
@@ -53,7 +53,7 @@ export class Executor {
     const own = this.#systemTransactions(template, state.states.reader(state.root));
     for (const transaction of own) run.transact(transaction);
     const { isShanghai, isOsaka } = this.#forks.rulesOf(start);
-    const maxBytes = Math.min(template.maxBytes ?? Infinity, isOsaka ? MAX_BLOCK_BYTES - OWN_BYTES : Infinity);
+    const maxBytes = Math.min(template.maxBytes ?? Infinity, isOsaka ? MAX_BLOCK_BYTES - RESERVED_BYTES : Infinity);
     const first = template.first ? transactAll(run, template.first, this.#forks.rulesOf(start)) : [];
     const given = template.transactions && transactAll(run, template.transactions, this.#forks.rulesOf(start));
     const transactions = [...own, ...first, ...(given ?? fillFromPool(run, start, { ...template, maxBytes }, pool))];

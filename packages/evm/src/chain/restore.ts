@@ -27,7 +27,7 @@ import type { ChainStore, ChainWriter, StoredBlock } from "./store.ts";
  */
 const WRITE_BYTES = 256 << 10;
 /** An empty block takes about as long as finding the sender of a transaction: a tenth of a millisecond. */
-const STEPS_IN_TURN = 256;
+const STEPS_PER_TURN = 256;
 
 /** A block that waits to be written. Decoded, it would take ten times the memory. */
 interface CheckedBlock {
@@ -146,8 +146,8 @@ class ChainRestorer {
     this.#head ??= { hash, header };
     this.#oldest = { hash, header };
     this.#next = header.parentHash;
-    for (let at = 0; at < transactions.length; at += STEPS_IN_TURN) {
-      const slice = transactions.slice(at, at + STEPS_IN_TURN);
+    for (let at = 0; at < transactions.length; at += STEPS_PER_TURN) {
+      const slice = transactions.slice(at, at + STEPS_PER_TURN);
       await this.#step(slice.length);
       recoverSenders(slice);
     }
@@ -161,7 +161,7 @@ class ChainRestorer {
   /** Chunks that have arrived are read without a pause, and the thread must answer probes and peers meanwhile. */
   async #step(count: number): Promise<void> {
     this.#steps += count;
-    if (this.#steps < STEPS_IN_TURN) return;
+    if (this.#steps < STEPS_PER_TURN) return;
     this.#steps = 0;
     await turn();
   }

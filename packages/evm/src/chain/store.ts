@@ -42,7 +42,7 @@ export interface ChangedState {
 const ABORTABLE = 1;
 const NO_SYNC_FLUSH = 0x10000;
 
-const MAX_KNOWN = 1_024;
+const MAX_CACHED = 1_024;
 
 type Table = Database<Buffer, Bytes>;
 interface View {
@@ -81,10 +81,10 @@ export class ChainStore {
   /**
    * Caches marks and state roots until the next write or refresh, because almost every request needs the newest block.
    */
-  readonly #known = new Map<string, Hash | undefined>();
+  readonly #cache = new Map<string, Hash | undefined>();
 
   readonly queue: WriteQueue | undefined;
-  readonly #behind: WriteBehind | undefined;
+  readonly #writeBehind: WriteBehind | undefined;
   readonly #manualRefresh: boolean;
   #view: View | undefined;
 
@@ -103,7 +103,7 @@ export class ChainStore {
       ...WRITE_BEHIND_OPTIONS,
     });
     this.queue = queue;
-    this.#behind = queue && new WriteBehind(this.#root, { queue, dir, isTemporary });
+    this.#writeBehind = queue && new WriteBehind(this.#root, { queue, dir, isTemporary });
     const table = (name: string): Table => this.#root.openDB<Buffer, Bytes>({ name, ...encoding });
     this.#parts = Object.fromEntries(parts.map((part) => [part, table(part)])) as Record<BlockPart, Table>;
     this.#canonical = table("canonical");
@@ -137,18 +137,18 @@ export class ChainStore {
   }
 
   #get(table: Table, name: Bytes): Buffer | undefined {
-    const changed = this.#behind?.find(table, name);
+    const changed = this.#writeBehind?.find(table, name);
     if (changed) return changed.value && Buffer.from(changed.value);
     if (this.#manualRefresh) this.#view ??= { transaction: this.#root.useReadTransaction() };
     return (table.getBinary as unknown as GetBinary).call(table, name, this.#view);
   }
 
   #cached(name: string, read: () => Hash | undefined): Hash | undefined {
-    const known = this.#known.get(name);
-    if (known || this.#known.has(name)) return known;
-    if (this.#known.size >= MAX_KNOWN) this.#known.clear();
+    const known = this.#cache.get(name);
+    if (known || this.#cache.has(name)) return known;
+    if (this.#cache.size >= MAX_CACHED) this.#cache.clear();
     const found = read();
-    this.#known.set(name, found);
+    this.#cache.set(name, found);
     return found;
   }
 
@@ -168,13 +168,13 @@ export class ChainStore {
 
   /** Performs all writes of `action`, or none if it throws. `flush` waits until they are on the disk. */
   write(action: (writer: ChainWriter) => void): void {
-    const behind = this.#behind;
+    const behind = this.#writeBehind;
     const put = (table: Table, name: Bytes, value: Bytes | undefined) => {
       if (behind) behind.put(table, name, value);
       else if (value) table.putSync(name, scratchCopy(value));
       else table.removeSync(name);
     };
-    this.#known.clear();
+    this.#cache.clear();
     const change = () => {
       action({
         block: (block) => {
@@ -193,12 +193,12 @@ export class ChainStore {
     };
     if (behind) behind.transact(change);
     else this.#root.transactionSync(change, ABORTABLE | NO_SYNC_FLUSH);
-    this.#known.clear();
+    this.#cache.clear();
   }
 
   /** Makes everything that other threads have written so far visible. */
   refresh(): void {
-    this.#known.clear();
+    this.#cache.clear();
     this.#release();
     this.#root.resetReadTxn();
   }

@@ -15,7 +15,7 @@ export interface TimeThrottleOptions {
 export class TimeThrottle {
   readonly #options: TimeThrottleOptions;
   #freeAt = 0;
-  readonly #inTurn = createSerialQueue();
+  readonly #serially = createSerialQueue();
 
   constructor(options: TimeThrottleOptions) {
     this.#options = options;
@@ -23,7 +23,7 @@ export class TimeThrottle {
 
   /** Runs `work` when it is its turn. */
   run<T>(work: () => T): Promise<T> {
-    return this.#inTurn(() => this.#next(work));
+    return this.#serially(() => this.#next(work));
   }
 
   async #next<T>(work: () => T): Promise<T> {

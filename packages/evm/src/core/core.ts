@@ -68,17 +68,17 @@ export class Core {
   /** The address in memory where arguments and results are exchanged. */
   readonly #at: number;
   /** Filled in before the machine runs. Its imports read from here. */
-  readonly #around = {} as { view: MemoryView; reader: StateReader; block: BlockContext };
+  readonly #environment = {} as { view: MemoryView; reader: StateReader; block: BlockContext };
 
   readonly layout: CoreLayout;
   readonly #translator: Translator | undefined;
 
   constructor(host: CoreHost, translate?: TranslateOptions) {
     const offer = (code: number) => (this.#translator as Translator).offer(code);
-    this.exports = instantiate(importsOf({ ...host, hot: offer }, this.#around));
+    this.exports = instantiate(importsOf({ ...host, hot: offer }, this.#environment));
     this.layout = layoutOf(this.exports);
     this.#translator = translate && new Translator(this, translate);
-    this.view = this.#around.view = new MemoryView(this.exports);
+    this.view = this.#environment.view = new MemoryView(this.exports);
     this.#at = this.exports.exchange.value;
     const seed = randomBytes(16);
     this.exports.setSeed(seed.readBigInt64LE(), seed.readBigInt64LE(8));
@@ -90,8 +90,8 @@ export class Core {
    */
   begin(block: BlockContext, rules: ForkRules, reader: StateReader, precompiles?: ReadonlyMap<string, number>): void {
     if (precompiles) this.exports.forgetPrecompiles();
-    this.#around.reader = reader;
-    this.#around.block = block;
+    this.#environment.reader = reader;
+    this.#environment.block = block;
     const fork = forks.findLastIndex((name) => rules[name]) + 1;
     this.exports.begin(fork);
     this.#translator?.useFork(fork);

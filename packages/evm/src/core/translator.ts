@@ -27,7 +27,7 @@ const SLICE_MS = 1;
  * only a limited number of times.
  */
 const BACK_OFF_FACTOR = 2n;
-const MAX_TIMES = 6;
+const MAX_TRANSLATIONS = 6;
 const NEVER = (1n << 63n) - 1n;
 
 interface TranslatedCode {
@@ -82,11 +82,11 @@ export class Translator {
       return NEVER;
     }
     const times = known?.times ?? 0;
-    if (times < MAX_TIMES) {
+    if (times < MAX_TRANSLATIONS) {
       this.#waiting.push(job);
       if (!this.#isWorking) void this.#runJobs();
     }
-    return times + 1 < MAX_TIMES ? this.#afterGas * BACK_OFF_FACTOR ** BigInt(times + 1) : NEVER;
+    return times + 1 < MAX_TRANSLATIONS ? this.#afterGas * BACK_OFF_FACTOR ** BigInt(times + 1) : NEVER;
   }
 
   /** Copies everything that the translation needs, because the machine continues to run in the meantime. */
@@ -138,14 +138,14 @@ export class Translator {
 
   /** Returns false if the contract exceeded a limit. */
   async #finish(job: Job): Promise<boolean> {
-    const translation = await this.#translateSlowly(job);
+    const translation = await this.#translateInSlices(job);
     if (!translation) return false;
     const module = await compile(translation.bytes);
     if (job.fork === this.#fork) this.#install(job, translation, module);
     return true;
   }
 
-  async #translateSlowly(job: Job): Promise<Translation | undefined> {
+  async #translateInSlices(job: Job): Promise<Translation | undefined> {
     const steps = translate(job.contract, job.entries, this.#core.layout, limits);
     for (;;) {
       await turn(undefined, { ref: false });

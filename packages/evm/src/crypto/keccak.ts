@@ -11,8 +11,8 @@ import { type CoreImports, instantiate } from "../wasm/module.ts";
  */
 const core = instantiate(new Proxy({}, { get: () => () => 0 }) as CoreImports);
 /** Longer inputs are rare. They are hashed in JavaScript instead of being copied into the module's memory. */
-const ROOM_BYTES = 1 << 15;
-const input = core.inputRoom(ROOM_BYTES);
+const MAX_INPUT_BYTES = 1 << 15;
+const input = core.inputRoom(MAX_INPUT_BYTES);
 /** Leaves room for a prefix before the hash. */
 const OUTPUT = core.exchange.value + 32;
 const memory = new Uint8Array(core.memory.buffer);
@@ -20,7 +20,7 @@ const text = Buffer.from(core.memory.buffer);
 
 /** Ethereum's hash: Keccak-256, with the padding from before NIST's SHA-3 changed it. */
 export function keccak256(bytes: Bytes): Hash {
-  if (bytes.length > ROOM_BYTES) return keccak_256(bytes);
+  if (bytes.length > MAX_INPUT_BYTES) return keccak_256(bytes);
   memory.set(bytes, input);
   core.keccak(OUTPUT, input, bytes.length);
   return memory.slice(OUTPUT, OUTPUT + 32);
@@ -28,7 +28,7 @@ export function keccak256(bytes: Bytes): Hash {
 
 /** Returns the hash as hexadecimal digits, without 0x. */
 export function keccakHex(bytes: Bytes): string {
-  if (bytes.length > ROOM_BYTES) return Buffer.from(keccak_256(bytes)).toString("hex");
+  if (bytes.length > MAX_INPUT_BYTES) return Buffer.from(keccak_256(bytes)).toString("hex");
   memory.set(bytes, input);
   core.keccak(OUTPUT, input, bytes.length);
   return text.toString("hex", OUTPUT, OUTPUT + 32);
@@ -36,7 +36,7 @@ export function keccakHex(bytes: Bytes): string {
 
 /** Returns the hash as an RLP string, which begins with 0xa0. */
 export function keccakString(bytes: Bytes): Bytes {
-  if (bytes.length > ROOM_BYTES) return concat(Uint8Array.of(0xa0), keccak_256(bytes));
+  if (bytes.length > MAX_INPUT_BYTES) return concat(Uint8Array.of(0xa0), keccak_256(bytes));
   memory.set(bytes, input);
   core.keccak(OUTPUT, input, bytes.length);
   memory[OUTPUT - 1] = 0xa0;
@@ -50,7 +50,7 @@ export function keccakString(bytes: Bytes): Bytes {
 export function keccakList(type: number, bytes: Bytes, from: number, to: number): Hash {
   const size = to - from;
   const head = 1 + prefixSize(size);
-  if (head + size > ROOM_BYTES) {
+  if (head + size > MAX_INPUT_BYTES) {
     const whole = new Uint8Array(head + size);
     whole[0] = type;
     writePrefix(whole, 1, size, 0xc0);

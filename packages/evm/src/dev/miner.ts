@@ -17,7 +17,7 @@ export class Miner {
   #mode: MiningMode;
   #timer: NodeJS.Timeout | undefined;
   /** Transactions that arrive in the same turn of the event loop share a block. */
-  #soon: Promise<void> | undefined;
+  #nextBlock: Promise<void> | undefined;
 
   constructor(driver: MinerDriver, mode: MiningMode) {
     this.#driver = driver;
@@ -49,9 +49,9 @@ export class Miner {
   /** If mining is automatic, resolves once the transaction's block is mined. */
   onTransaction(): Promise<void> {
     if (!this.#mode.isAutomatic) return Promise.resolve();
-    this.#soon ??= new Promise((resolve, reject) => {
+    this.#nextBlock ??= new Promise((resolve, reject) => {
       setImmediate(() => {
-        this.#soon = undefined;
+        this.#nextBlock = undefined;
         try {
           this.#driver.mineWaiting();
           resolve();
@@ -60,6 +60,6 @@ export class Miner {
         }
       });
     });
-    return this.#soon;
+    return this.#nextBlock;
   }
 }

@@ -19,7 +19,7 @@ const FILE_NAME = "development.json";
  */
 export function storedGenesis(dir: string, make: () => DevelopmentSetup): DevelopmentSetup {
   const path = join(dir, FILE_NAME);
-  const kept = readIfThere(path);
+  const kept = readIfExists(path);
   if (kept === undefined) {
     const { genesis, accounts } = make();
     const keys = accounts.map(({ privateKey }) => toHex(privateKey));
@@ -40,7 +40,7 @@ export function storedGenesis(dir: string, make: () => DevelopmentSetup): Develo
   }
 }
 
-function readIfThere(path: string): string | undefined {
+function readIfExists(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8");
   } catch (error) {

@@ -1,7 +1,6 @@
 /** The transaction pool's checks that do not depend on the sender's account. */
 import { floorGas, intrinsicGas } from "../execute/intrinsic.ts";
-import type { ChainRules } from "../forks/rules.ts";
-import { MAX_INIT_CODE, MAX_TRANSACTION_GAS } from "../forks/rules.ts";
+import { type ChainRules, MAX_INIT_CODE, MAX_TRANSACTION_GAS } from "../forks/rules.ts";
 import type { ForkRules } from "../types.ts";
 import type { PoolTransaction } from "./entry.ts";
 import { PoolError, type PoolReason } from "./errors.ts";

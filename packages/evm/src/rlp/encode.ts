@@ -8,18 +8,18 @@ import type { Bytes } from "../types.ts";
 /** Integers are encoded as their shortest big-endian bytes. */
 export type RlpInput = Bytes | bigint | number | readonly RlpInput[];
 
-const USUAL_ROOM = 1 << 16;
+const INITIAL_BYTES = 1 << 16;
 /**
  * The output is written backwards, from the end of this buffer. An item's length comes before it but is known only
  * after it was written. So each value is visited only once, however deep it is nested.
  */
-let room = new Uint8Array(USUAL_ROOM);
-let view = new DataView(room.buffer);
+let output = new Uint8Array(INITIAL_BYTES);
+let view = new DataView(output.buffer);
 /** The position of the byte that was written last. */
-let at = USUAL_ROOM;
+let at = INITIAL_BYTES;
 
 export function encodeRlp(input: RlpInput): Bytes {
-  at = room.length;
+  at = output.length;
   write(input);
   return takeResult();
 }
@@ -29,45 +29,45 @@ export function encodeRlp(input: RlpInput): Bytes {
  * which is older than types.
  */
 export function encodeTyped(type: number, list: RlpInput): Bytes {
-  at = room.length;
+  at = output.length;
   write(list);
   if (type !== 0) {
-    makeRoom(1);
-    room[--at] = type;
+    reserve(1);
+    output[--at] = type;
   }
   return takeResult();
 }
 
 /** Encodes a list whose items are already encoded. */
 export function encodeRlpList(items: readonly Bytes[]): Bytes {
-  at = room.length;
+  at = output.length;
   for (let index = items.length - 1; index >= 0; index--) copy(items[index] as Bytes);
   writeLength(written(), 0xc0);
   return takeResult();
 }
 
 function takeResult(): Bytes {
-  const result = room.slice(at);
-  if (room.length > USUAL_ROOM) useRoom(new Uint8Array(USUAL_ROOM));
+  const result = output.slice(at);
+  if (output.length > INITIAL_BYTES) useBuffer(new Uint8Array(INITIAL_BYTES));
   return result;
 }
 
-function useRoom(next: Uint8Array<ArrayBuffer>): void {
-  room = next;
+function useBuffer(next: Uint8Array<ArrayBuffer>): void {
+  output = next;
   view = new DataView(next.buffer);
 }
 
 /** Makes sure that this many more bytes fit. */
-function makeRoom(size: number): void {
+function reserve(size: number): void {
   if (at >= size) return;
-  const present = room.subarray(at);
-  const larger = new Uint8Array(room.length * 2 + size);
+  const present = output.subarray(at);
+  const larger = new Uint8Array(output.length * 2 + size);
   at = larger.length - present.length;
   larger.set(present, at);
-  useRoom(larger);
+  useBuffer(larger);
 }
 
-const written = (): number => room.length - at;
+const written = (): number => output.length - at;
 
 function write(input: RlpInput): void {
   const before = written();
@@ -80,38 +80,38 @@ function write(input: RlpInput): void {
   }
   const length = written() - before;
   // A single byte below 0x80 is its own encoding.
-  if (length !== 1 || (room[at] as number) >= 0x80) writeLength(length, 0x80);
+  if (length !== 1 || (output[at] as number) >= 0x80) writeLength(length, 0x80);
 }
 
 function copy(bytes: Bytes): void {
   const { length } = bytes;
-  makeRoom(length);
+  reserve(length);
   at -= length;
   // For so few bytes a loop is faster than a call.
-  if (length > 40) room.set(bytes, at);
-  else for (let index = 0; index < length; index++) room[at + index] = bytes[index] as number;
+  if (length > 40) output.set(bytes, at);
+  else for (let index = 0; index < length; index++) output[at + index] = bytes[index] as number;
 }
 
 function writeInteger(value: bigint | number): void {
   if (value < 0) throw new EvmError("malformed", `${value} is negative; only integers from 0 have an encoding`);
-  makeRoom(8);
+  reserve(8);
   if (value <= Number.MAX_SAFE_INTEGER) {
-    for (let rest = Number(value); rest > 0; rest = Math.floor(rest / 256)) room[--at] = rest % 256;
+    for (let rest = Number(value); rest > 0; rest = Math.floor(rest / 256)) output[--at] = rest % 256;
     return;
   }
   for (let rest = BigInt(value); rest > 0n; rest >>= 64n) {
-    makeRoom(8);
+    reserve(8);
     at -= 8;
     view.setBigUint64(at, BigInt.asUintN(64, rest));
   }
-  while (room[at] === 0) at++;
+  while (output[at] === 0) at++;
 }
 
 /** Writes the prefix of a string (`offset` 0x80) or a list (0xc0) with this length. */
 function writeLength(length: number, offset: 0x80 | 0xc0): void {
-  makeRoom(9);
+  reserve(9);
   at -= prefixSize(length);
-  writePrefix(room, at, length, offset);
+  writePrefix(output, at, length, offset);
 }
 
 export const prefixSize = (length: number): number => (length < 56 ? 1 : 1 + bytesIn(length));

@@ -14,7 +14,7 @@ import { effectiveGasPrice } from "./format/transaction.ts";
 const DEFAULT_TIP = 1_000_000n;
 const MAX_TIP = 500n * 10n ** 9n;
 const SAMPLED_BLOCKS = 20n;
-const SAMPLES_OF_BLOCK = 3;
+const SAMPLES_PER_BLOCK = 3;
 const PERCENTILE = 0.6;
 const MAX_PERCENTILES = 100;
 
@@ -58,7 +58,7 @@ function samplesOf(chain: ChainReader, hash: Hash): readonly bigint[] {
   const known = header && samples.get(header);
   if (known) return known;
   const block = chain.block(hash);
-  const found = block ? tipsOf(block).slice(0, SAMPLES_OF_BLOCK) : [];
+  const found = block ? tipsOf(block).slice(0, SAMPLES_PER_BLOCK) : [];
   if (header && block) samples.set(header, found);
   return found;
 }

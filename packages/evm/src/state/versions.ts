@@ -69,7 +69,7 @@ export interface RowWriter {
 /** A longer history is an archive: without an index, reading its oldest states would take too many look-ups. */
 const MAX_UNINDEXED = 1_024;
 /** How many versions an archive lists in the row that every block writes. */
-const LISTED = 16;
+const LISTED_VERSIONS = 16;
 
 export const isSameBlock = (a: BlockId, b: BlockId): boolean => a.number === b.number && areEqual(a.hash, b.hash);
 
@@ -100,7 +100,7 @@ export function viewOf(backend: RowStorage, version: Version): RowReader {
   };
 }
 
-/** Returns what `Backend.replaced` does for the first version after `sequence` that has changed the row. */
+/** Returns what `RowStorage.replaced` does for the first version after `sequence` that has changed the row. */
 function replacedAfter(backend: RowStorage, key: RowKey, sequence: number, newest: number): Bytes | undefined {
   const lastUnindexed = backend.archive?.indexedAfter ?? newest;
   let next = sequence + 1;
@@ -154,7 +154,7 @@ function keepRecent(writer: RowWriter, versions: Version[], history: number): vo
 /** If the history has become short, the archive ends once its old versions are forgotten. */
 function keepArchive(writer: RowWriter, versions: readonly Version[], archive: Archive): void {
   const isShort = archive.history <= MAX_UNINDEXED;
-  const listed = versions.slice(isShort ? -archive.history - 1 : -LISTED);
+  const listed = versions.slice(isShort ? -archive.history - 1 : -LISTED_VERSIONS);
   const isOver = isShort && listed[0]?.sequence === archive.oldest;
   if (isOver) endArchive(writer, listed);
   writer.setVersions(listed, isOver ? undefined : archive);

@@ -114,7 +114,7 @@ function areCellsProven(values: readonly bigint[], commitment: Bytes, proofs: re
   const weights: bigint[] = [1n];
   for (let i = 1; i < CELLS; i++) weights.push(((weights[i - 1] as bigint) * chance) % ORDER);
   const shifts = rootsOf(CELLS);
-  const rest = sumOfRests(coefficientsOf(values), weights, shifts);
+  const rest = sumOfRemainders(coefficientsOf(values), weights, shifts);
   const total = weights.reduce((sum, weight) => sum + weight, 0n);
   const terms = [
     { point: commitment, left: 0n, right: total },
@@ -132,7 +132,7 @@ function areCellsProven(values: readonly bigint[], commitment: Bytes, proofs: re
 }
 
 /** Adds the polynomials i(x) of all cells, each multiplied by its weight. The remainder of x^(64 m + n) is h^m x^n. */
-function sumOfRests(coefficients: readonly bigint[], weights: readonly bigint[], shifts: readonly bigint[]) {
+function sumOfRemainders(coefficients: readonly bigint[], weights: readonly bigint[], shifts: readonly bigint[]) {
   const rest = new Array<bigint>(CELL_LENGTH).fill(0n);
   let factors = weights;
   for (let m = 0; m < BLOB_LENGTH / CELL_LENGTH; m++) {

@@ -22,11 +22,11 @@ const supported: Readonly<Record<TransactionType, (rules: ChainRules) => boolean
  * everything else.
  */
 export function checkTransaction(transaction: Transaction, rules: ChainRules): void {
-  const reason = objectionTo(transaction, rules);
+  const reason = invalidReason(transaction, rules);
   if (reason) throw new EvmError("invalid-transaction", reason);
 }
 
-function objectionTo(transaction: Transaction, rules: ChainRules): string | undefined {
+function invalidReason(transaction: Transaction, rules: ChainRules): string | undefined {
   const { type, chainId, signature } = transaction;
   if (!supported[type](rules)) return "transaction type not supported";
   if (type === 0 && chainId !== undefined && !rules.isEip155) return "invalid transaction v, r, s values";

@@ -27,9 +27,9 @@ export interface FunctionOptions {
  * remaining gas, or can fail for reasons other than too little gas. Within a group, running out of gas may be detected
  * too early, because a failed frame has no effects.
  */
-const settling = new Set([0x3e, 0x55, 0x56, 0x57, 0x5a, 0x5d, 0xa0, 0xa1, 0xa2, 0xa3, 0xa4]);
-const departing = new Set([0xf0, 0xf1, 0xf2, 0xf4, 0xf5, 0xfa]);
-const finishing = new Set([0x00, 0xf3, 0xfd, 0xff]);
+const gasBoundaries = new Set([0x3e, 0x55, 0x56, 0x57, 0x5a, 0x5d, 0xa0, 0xa1, 0xa2, 0xa3, 0xa4]);
+const callOpcodes = new Set([0xf0, 0xf1, 0xf2, 0xf4, 0xf5, 0xfa]);
+const haltOpcodes = new Set([0x00, 0xf3, 0xfd, 0xff]);
 
 const STACK_BYTES = 1024 * 32;
 const MAX_NEEDED = 512;
@@ -126,11 +126,11 @@ export class FunctionWriter {
     if (opcode === 0x5b) this.#passed.add(at);
     this.#chargeGas(rule);
     stack.prepare(rule.takes, changeOf(opcode, rule));
-    if (settling.has(opcode)) this.#patchGasCharge();
+    if (gasBoundaries.has(opcode)) this.#patchGasCharge();
     const next = at + sizeOf(opcode);
     if (opcode === 0x56) return this.#jump();
     if (opcode === 0x57) return this.#jumpIf(next);
-    if (departing.has(opcode) || finishing.has(opcode)) return this.#end(opcode, rule, next);
+    if (callOpcodes.has(opcode) || haltOpcodes.has(opcode)) return this.#end(opcode, rule, next);
     if (opcode === 0x5a) this.#instructions.pushGas();
     else this.#instructions.write({ code, at, opcode, takes: rule.takes });
     return next;
@@ -199,7 +199,7 @@ export class FunctionWriter {
     const emit = this.#emit;
     const stack = this.#stack;
     this.#patchGasCharge();
-    const isFinal = finishing.has(opcode);
+    const isFinal = haltOpcodes.has(opcode);
     // A frame that ends does not need the rest of its stack.
     const from = isFinal ? stack.top - takes + 1 : Number.NEGATIVE_INFINITY;
     stack.ready(from);

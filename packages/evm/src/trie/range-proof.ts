@@ -19,8 +19,8 @@ export function verifyRangeProof(
   proof: readonly Bytes[],
   root: Hash,
 ): void {
-  const held = wayTo(key, prove(part, key), partRoot);
-  const proven = wayTo(key, proof, root);
+  const held = pathTo(key, prove(part, key), partRoot);
+  const proven = pathTo(key, proof, root);
   if (held.length !== proven.length || held.some((item, index) => compare(item, proven[index] as Bytes) !== 0))
     throw new EvmError("malformed", "These entries are not those of the state that was asked for.");
 }
@@ -32,7 +32,7 @@ const wrongProof = (): EvmError =>
  * Returns the leaf's value and, for each branch on the path that has children to the left of it, the depth and their
  * references.
  */
-function wayTo(key: string, proof: readonly Bytes[], root: Hash): readonly Bytes[] {
+function pathTo(key: string, proof: readonly Bytes[], root: Hash): readonly Bytes[] {
   const way: Bytes[] = [];
   const nodes = [...proof];
   let node = nodes.shift();

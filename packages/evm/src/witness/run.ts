@@ -45,7 +45,7 @@ export function runBlocks(preState: PreState, blocks: Iterable<Block>, options: 
       blockOf: () => undefined,
       draft: (changes: Parameters<typeof applyChanges>[2]) => applyChanges(view, parent.stateRoot, changes),
     };
-    const { state } = ownFault(() => processBlock(context, parent, block));
+    const { state } = unwrapStateErrors(() => processBlock(context, parent, block));
     for (const [key, row] of state.state.rows) rows.set(key, row);
     parent = block.header;
     hashes.set(parent.number, hashHeader(parent));
@@ -53,8 +53,8 @@ export function runBlocks(preState: PreState, blocks: Iterable<Block>, options: 
   return parent;
 }
 
-/** If data is missing in the ground, throws that error instead of blaming the block. */
-function ownFault<T>(work: () => T): T {
+/** If data is missing in the pre-state, throws that error instead of blaming the block. */
+function unwrapStateErrors<T>(work: () => T): T {
   try {
     return work();
   } catch (error) {

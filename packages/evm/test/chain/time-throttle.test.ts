@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { TimeThrottle } from "../../src/chain/time-throttle.ts";
 
-it("TimeShare limits callers to a share of a thread's time, and runs them in order", async () => {
+it("TimeThrottle limits callers to a share of a thread's time, and runs them in order", async () => {
   let time = 0;
   const share = new TimeThrottle({
     part: 0.1,

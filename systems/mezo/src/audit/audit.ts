@@ -27,7 +27,7 @@ export interface AuditOptions {
 
 const sumOf = (entries: readonly Entry[]): bigint => entries.reduce((sum, { amount }) => sum + amount, 0n);
 
-/** Rejects if a chain can't be read completely. The order of the reads is the one that `Books` asks for. */
+/** Rejects if a chain can't be read completely. The order of the reads is the one that `ChainsSnapshot` asks for. */
 export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
   const { mezo, ethereum: node, maxBlocks, retryMs = 1000, now = Date.now, signal } = options;
   const totals = await readTotals(mezo, signal);

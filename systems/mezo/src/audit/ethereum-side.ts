@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Entry } from "@coracle/bridge";
 import { fromHex, keccak256, toHex, toQuantity } from "@coracle/evm";
 import { bitcoinBridge } from "../bridge/attestation.ts";
-import { PrecompileClient } from "../bridge/contract-client.ts";
+import { ContractClient } from "../bridge/contract-client.ts";
 import { type BlockHead, readHead, readSequence, readTokenBalance, stalenessOf } from "../bridge/contract-state.ts";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import type { LockedEvent } from "../bridge/events.ts";
@@ -123,7 +123,7 @@ export class EthereumSide {
 
   async #isPaid(id: string, block: number): Promise<boolean> {
     const { node, identity } = this.#options;
-    const client = new PrecompileClient(node, toQuantity(block));
+    const client = new ContractClient(node, toQuantity(block));
     const call = () => client.view(bitcoinBridge(identity.bridge), "confirmedUnlocks", BigInt(id));
     return (await retrying(this.#options, call))[0];
   }

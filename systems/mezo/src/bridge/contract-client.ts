@@ -14,12 +14,12 @@ const TIMEOUT_MS = 60_000;
 
 type Contract<M extends Interface> = Pick<Precompile<M>, "address" | "methods">;
 
-export class PrecompileClient {
+export class ContractClient {
   readonly #node: EthereumNode;
   readonly #block: string;
   readonly #signal = new AbortController().signal;
   /** Two transactions that are made at the same time would get the same nonce. */
-  readonly #inTurn = createSerialQueue();
+  readonly #serially = createSerialQueue();
 
   /** `block` selects the state that `view` reads, such as `finalized`. */
   constructor(node: EthereumNode, block = "latest") {
@@ -54,7 +54,7 @@ export class PrecompileClient {
     ...values: ValuesOf<M[N]["inputs"]>
   ): Promise<string> {
     const data = inputOf(contract, name, values);
-    const hash = await this.#inTurn(() => this.#submit(account, contract.address, data));
+    const hash = await this.#serially(() => this.#submit(account, contract.address, data));
     await this.#waitForInclusion(hash);
     return hash;
   }

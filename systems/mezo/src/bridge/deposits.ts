@@ -61,11 +61,11 @@ export const depositsOf = (follower: LockFollower): DepositSource => ({
     const [hash, number] = isHash(id) ? [id.toLowerCase(), undefined] : [undefined, BigInt(id)];
     const notReady = follower.notReady();
     if (notReady) throw new MezoError("unreachable", notReady);
-    const isMeant = ({ transaction, sequence }: LockedEvent) => (hash ? transaction === hash : sequence === number);
-    const known = hash ? events.inTransaction(hash) : events.range(number, undefined, 1).filter(isMeant);
+    const matches = ({ transaction, sequence }: LockedEvent) => (hash ? transaction === hash : sequence === number);
+    const known = hash ? events.inTransaction(hash) : events.range(number, undefined, 1).filter(matches);
     const found = [
       ...known.map((event) => depositOf(event, true)),
-      ...confirming.filter(isMeant).map((event) => depositOf(event, false)),
+      ...confirming.filter(matches).map((event) => depositOf(event, false)),
     ];
     if (found.length > 0 || number === undefined || number > (final?.sequence ?? 0n)) return found;
     follower.want(number);

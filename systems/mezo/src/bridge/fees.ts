@@ -17,28 +17,28 @@ export const MAX_MISSED_BLOCKS = 3;
 
 export const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 export const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
-const raised = (price: bigint, percent: bigint): bigint => price + (price * percent) / 100n + 1n;
+const bumpPrice = (price: bigint, percent: bigint): bigint => price + (price * percent) / 100n + 1n;
 
 /** Twice the base fee lasts for six full blocks. Only the base fee of the block and the tip are paid. */
 export const firstFees = ({ baseFee, tip }: MarketFees, ceiling: bigint): Fees =>
-  capped({ maxFee: 2n * baseFee + tip, tip }, ceiling);
+  capFees({ maxFee: 2n * baseFee + tip, tip }, ceiling);
 
 /**
  * Returns the fees of a transaction that replaces one with the fees `old`. Mempools want a tenth more of both. Returns
  * undefined if that is above the ceiling.
  */
 export function replacementFees(old: Fees, market: MarketFees, ceiling: bigint): Fees | undefined {
-  if (raised(old.maxFee, 10n) > ceiling) return undefined;
+  if (bumpPrice(old.maxFee, 10n) > ceiling) return undefined;
   const { maxFee, tip } = firstFees(market, ceiling);
-  return capped({ maxFee: max(maxFee, raised(old.maxFee, 25n)), tip: max(tip, raised(old.tip, 25n)) }, ceiling);
+  return capFees({ maxFee: max(maxFee, bumpPrice(old.maxFee, 25n)), tip: max(tip, bumpPrice(old.tip, 25n)) }, ceiling);
 }
 
 /**
  * An offer that leaves no room for another is the last one. So it goes to the ceiling, and has a tip that makers of
  * blocks will take once the base fee has fallen: nobody could raise it afterwards.
  */
-function capped({ maxFee, tip }: Fees, ceiling: bigint): Fees {
-  if (raised(maxFee, 10n) <= ceiling) return { maxFee, tip: min(tip, maxFee) };
+function capFees({ maxFee, tip }: Fees, ceiling: bigint): Fees {
+  if (bumpPrice(maxFee, 10n) <= ceiling) return { maxFee, tip: min(tip, maxFee) };
   return { maxFee: ceiling, tip: min(max(tip, ceiling / 10n), ceiling) };
 }
 

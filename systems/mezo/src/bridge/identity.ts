@@ -6,7 +6,7 @@
 import { toHex } from "@coracle/evm";
 import { codeOf, MezoError } from "../errors.ts";
 import { bitcoinBridge } from "./attestation.ts";
-import { PrecompileClient } from "./contract-client.ts";
+import { ContractClient } from "./contract-client.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 import { quantityOf } from "./logs.ts";
 
@@ -47,7 +47,7 @@ export async function readIdentity(node: EthereumNode, bridge: string, signal: A
   const code = await node.request("eth_getCode", [bridge, "latest"], signal);
   if (typeof code !== "string" || code.length <= 2)
     throw new MezoError("missing", `There is no contract at ${bridge} on chain ${chainId}.`);
-  const [token] = await new PrecompileClient(node).view(bitcoinBridge(bridge), "tbtcToken");
+  const [token] = await new ContractClient(node).view(bitcoinBridge(bridge), "tbtcToken");
   const genesisHash = await readGenesisHash(node, signal);
   return { chainId, genesisHash, bridge: bridge.toLowerCase(), token: toHex(token) };
 }

@@ -120,7 +120,7 @@ export class LockFollower {
     return this.#olderFailure ?? `the locks before number ${this.#oldest} are still being read`;
   }
 
-  /** Has an older lock read for somebody to look at. It is no failure if the node has deleted its log. */
+  /** Requests an older lock for a user's query. It is no failure if the node has deleted its log. */
   want(sequence: bigint): void {
     if (sequence < (this.#wanted ?? this.#oldest)) this.#wanted = sequence;
   }

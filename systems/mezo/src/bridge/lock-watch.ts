@@ -21,7 +21,7 @@ export interface LockWatchOptions {
   readonly pollMs?: number;
   /** Called after each answer that contains locks. */
   readonly onLocks?: (() => void) | undefined;
-  /** Called after each question, whatever came of it. */
+  /** Called after each request, whether it succeeded or not. */
   readonly onAsked?: () => void;
 }
 

@@ -2,7 +2,7 @@
  * The withdrawals of the chain that are not known to be paid. Nothing is stored and nothing is assumed: after a start,
  * all earlier ones are compared with Ethereum again, the newest first and thousands at a time, while new ones go on.
  *
- * Invariant: each index up to `#taken` is unchecked (up to `#unchecked`), in `#entries`, in `#deferred`, or paid.
+ * Invariant: each index up to `#lastIndex` is unchecked (up to `#unchecked`), in `#entries`, in `#deferred`, or paid.
  */
 import type { Transfer } from "@coracle/bridge";
 import { type Address, toHex } from "@coracle/evm";
@@ -53,7 +53,7 @@ export class OpenWithdrawals {
    * may lack those for good, so they must not keep older ones from being checked.
    */
   readonly #deferred = new Set<bigint>();
-  #taken = 0n;
+  #lastIndex = 0n;
   #unchecked = 0n;
 
   /** `isSettled` says whether the operator has paid one by hand. It then counts as paid, and is never due. */
@@ -67,8 +67,8 @@ export class OpenWithdrawals {
   forget(): void {
     this.#entries.clear();
     this.#deferred.clear();
-    this.#taken = this.#chain().count;
-    this.#unchecked = this.#taken;
+    this.#lastIndex = this.#chain().count;
+    this.#unchecked = this.#lastIndex;
   }
 
   /** The number of old withdrawals of which it is not known yet whether they are paid. */
@@ -76,20 +76,20 @@ export class OpenWithdrawals {
     return Number(this.#unchecked) + [...this.#entries.values()].filter(isChecking).length;
   }
 
-  /** The number of those whose numbers are paid, to a recipient that could not be compared yet. */
+  /** How many withdrawals have a paid number whose recipient has not been verified yet. */
   get uncompared(): number {
     return this.#deferred.size + [...this.#entries.values()].filter(isSpent).length;
   }
 
   /** Returns those that are known not to have ended, the oldest first. */
   unpaid(): readonly OpenWithdrawal[] {
-    this.#follow();
+    this.#syncWithChain();
     return this.#sorted().filter((entry) => !isChecking(entry) && !isSpent(entry));
   }
 
   /** Returns those to ask the sidecar about, the oldest first. */
   due(): readonly OpenWithdrawal[] {
-    const { get } = this.#follow();
+    const { get } = this.#syncWithChain();
     let room = MAX_CHECKING - [...this.#entries.values()].filter(isChecking).length;
     for (; room > 0 && this.#unchecked > 0n; room--) {
       const index = this.#unchecked--;
@@ -108,7 +108,7 @@ export class OpenWithdrawals {
   }
 
   transfer(sequence: bigint): Transfer | undefined {
-    const chain = this.#follow();
+    const chain = this.#syncWithChain();
     const index = indexOf(chain, sequence);
     if (index === undefined) return undefined;
     const withdrawal = chain.get(index);
@@ -119,12 +119,12 @@ export class OpenWithdrawals {
     return transferOf(entry);
   }
 
-  #follow(): Withdrawals {
+  #syncWithChain(): Withdrawals {
     const chain = this.#chain();
     // The node has jumped to a snapshot.
-    if (chain.count < this.#taken || chain.count > this.#taken + BigInt(MAX_CHECKING)) this.forget();
-    while (this.#taken < chain.count) {
-      const index = ++this.#taken;
+    if (chain.count < this.#lastIndex || chain.count > this.#lastIndex + BigInt(MAX_CHECKING)) this.forget();
+    while (this.#lastIndex < chain.count) {
+      const index = ++this.#lastIndex;
       const status = { ...UNKNOWN, needsSignature: true };
       this.#add({ index, withdrawal: chain.get(index), isOld: false, status });
     }

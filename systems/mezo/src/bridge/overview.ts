@@ -73,7 +73,7 @@ export class BridgeOverview {
     const shortfall = this.#shortfall.amount;
     const problems = [
       failure ?? (report ? report.problem : NO_REPORTS),
-      next && obstacleOf(facts),
+      next && depositProblem(facts),
       ...withdrawals.problems,
     ];
     return {
@@ -86,7 +86,7 @@ export class BridgeOverview {
 
   transferOf(deposit: Deposit): Transfer {
     const facts = this.#options.chain();
-    return transferOf(deposit, facts.tip, needOf(facts));
+    return transferOf(deposit, facts.tip, depositWaitsFor(facts));
   }
 
   #pending(tip: bigint): readonly Deposit[] {
@@ -97,14 +97,14 @@ export class BridgeOverview {
 const timeOf = ({ since }: Transfer): number => (since ? Date.parse(since) : Number.MAX_SAFE_INTEGER);
 const quorumOf = (count: number): string => `${thresholdOf(count)} of the ${count}`;
 
-function needOf({ isInPaused, privileged, others }: BridgeChainState): string {
+function depositWaitsFor({ isInPaused, privileged, others }: BridgeChainState): string {
   if (isInPaused) return "the pool's owner to end the lockdown";
   if (privileged === 0) return "a validator with the bridge privilege";
   if (others === 0) return `the votes of ${quorumOf(privileged)} validators`;
   return `the votes of ${quorumOf(privileged)} validators with the bridge privilege, and of ${quorumOf(others)} without it`;
 }
 
-function obstacleOf({ isInPaused, privileged }: BridgeChainState): string | undefined {
+function depositProblem({ isInPaused, privileged }: BridgeChainState): string | undefined {
   if (isInPaused) return "Deposits are paused. The pool's owner ends that with setBridgeLockdown.";
   return privileged === 0 ? "No validator may confirm deposits. Run: mezod poa add-bridge OPERATOR" : undefined;
 }

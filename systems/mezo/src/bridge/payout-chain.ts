@@ -38,7 +38,7 @@ export type PayoutJob =
 /** The account that pays Ethereum's fees. */
 export interface FeeAccount {
   readonly address: string;
-  /** That of its first transaction that is in no block. */
+  /** The nonce of its first transaction that is not mined yet. */
   readonly nonce: number;
   readonly balance: bigint;
 }
@@ -60,7 +60,7 @@ export interface PayoutChain {
   /** Returns fingerprints by number, from block `to` back towards `floor`, as far as one request goes. */
   logs(floor: number, to: number): Promise<{ readonly from: number; readonly payouts: ReadonlyMap<bigint, bigint> }>;
   /** Returns which of these the contract would pay, one after the other. */
-  trial(block: number, payouts: readonly Signed<Withdrawal>[]): Promise<readonly boolean[]>;
+  dryRun(block: number, payouts: readonly Signed<Withdrawal>[]): Promise<readonly boolean[]>;
   /** Undefined if there is none. */
   account(block: number): Promise<FeeAccount | undefined>;
   tip(): Promise<bigint>;

@@ -11,7 +11,7 @@ export interface Signers {
   /** In rising order. A contract of the first version can't list them, so these are the ones that were asked about. */
   readonly accounts: readonly string[];
   readonly threshold: number;
-  /** That of the last handover, or 0. */
+  /** The time of the last handover, or 0. */
   readonly asOf: bigint;
 }
 

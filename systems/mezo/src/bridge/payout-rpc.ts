@@ -104,7 +104,7 @@ export class PayoutRpc implements PayoutChain {
     return { from, payouts: new Map(payouts) };
   }
 
-  async trial(block: number, payouts: readonly Signed<Withdrawal>[]): Promise<readonly boolean[]> {
+  async dryRun(block: number, payouts: readonly Signed<Withdrawal>[]): Promise<readonly boolean[]> {
     return decodeValues([array(bool)] as const, await this.#call(this.#batch(payouts, true), block))[0];
   }
 
@@ -187,12 +187,12 @@ export class PayoutRpc implements PayoutChain {
     return inputOf(this.#contract, "attestBridgeOutWithSignatures", values);
   }
 
-  #batch(payouts: readonly Signed<Withdrawal>[], isTrial: boolean): string {
+  #batch(payouts: readonly Signed<Withdrawal>[], isDryRun: boolean): string {
     const numbers = payouts.map(({ sequence }) => sequence);
     const calls = payouts.map((payout) => fromHex(this.#payout(payout)));
     const types = [address, array(uint256), array(bytes), bool] as const;
     return (
-      PayoutBatch.bytecode + toHex(encodeValues(types, [this.#contract.address, numbers, calls, isTrial])).slice(2)
+      PayoutBatch.bytecode + toHex(encodeValues(types, [this.#contract.address, numbers, calls, isDryRun])).slice(2)
     );
   }
 

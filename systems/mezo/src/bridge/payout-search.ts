@@ -47,13 +47,13 @@ export class PayoutSearch {
   }
 
   /**
-   * Searches for a while. All of `sought` were paid by block `final`. Never rejects, because no payout depends on it.
+   * Searches for a while. All of `queries` were paid by block `final`. Never rejects, because no payout depends on it.
    */
-  async step(sought: readonly PayoutQuery[], final: number): Promise<void> {
+  async step(queries: readonly PayoutQuery[], final: number): Promise<void> {
     if (this.#found.size > MAX_FOUND) this.#found.clear();
     const searchOf = (one: PayoutQuery): Search =>
       this.#searches.get(one.sequence) ?? { ...one, pauseMs: FIRST_PAUSE_MS, resumeAt: this.#now() };
-    this.#searches = new Map(sought.map((one) => [one.sequence, searchOf(one)]));
+    this.#searches = new Map(queries.map((one) => [one.sequence, searchOf(one)]));
     const end = this.#now() + MAX_ROUND_MS;
     for (let request = 0; request < MAX_REQUESTS && this.#now() < end; request++) {
       const now = this.#now();

@@ -14,9 +14,9 @@ interface Attempt extends Fees {
   readonly dueAt: number;
 }
 
-/** The words of geth, which other nodes have taken over, and those of Nethermind and Besu. */
-const OCCUPIED = /underpriced|already known|already imported|known transaction|AlreadyKnown|ReplacementNotAllowed/i;
-const MINED = /nonce too low|OldNonce/i;
+/** The error messages of geth, which most other nodes share, and those of Nethermind and Besu. */
+const NONCE_IN_USE = /underpriced|already known|already imported|known transaction|AlreadyKnown|ReplacementNotAllowed/i;
+const NONCE_TOO_LOW = /nonce too low|OldNonce/i;
 
 export class PayoutSender {
   readonly #chain: PayoutChain;
@@ -77,8 +77,8 @@ export class PayoutSender {
       const what = "handover" in job ? { signers: job.handover.accounts } : { withdrawals: job.payouts.length };
       this.#logger.info("sent to Ethereum", { ...what, hash, nonce, maxFee: gwei(maxFee) });
     } catch (error) {
-      if (MINED.test(messageOf(error))) return undefined;
-      if (!OCCUPIED.test(messageOf(error))) {
+      if (NONCE_TOO_LOW.test(messageOf(error))) return undefined;
+      if (!NONCE_IN_USE.test(messageOf(error))) {
         // The offer may be above what the node allows for one transaction, so the next begins at the market's fees.
         if (codeOf(error) === "invalid") this.#attempt = undefined;
         throw error;

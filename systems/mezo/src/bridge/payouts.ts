@@ -40,11 +40,11 @@ const MAX_CLAIMS = 50_000;
 /** The answer of Ethereum has room for this many, next to a page of withdrawals. */
 const MAX_CANDIDATES = 200;
 /** A claim is forgotten after nobody has asked about it for this long. */
-const CLAIM_MS = 60_000;
+const CLAIM_TTL_MS = 60_000;
 /** Validators sign within seconds. */
 const SIGNING_MS = 120_000;
 /** Batches to try in one round, if the contract would pay nothing of them. */
-const MAX_TRIALS = 10;
+const MAX_DRY_RUNS = 10;
 
 const UNKNOWN: PayoutStatus = { state: "unknown", waitsFor: "", needsSignature: false };
 
@@ -100,7 +100,7 @@ export class Payouts {
 
   /** Takes a validator's signatures, and tells it how far its withdrawals are. Signatures of others are ignored. */
   exchange({ signer, validators, withdrawals, handover }: PayoutsRequest): PayoutsReport {
-    this.#consider(signer === undefined ? validators : [signer, ...validators]);
+    this.#addCandidates(signer === undefined ? validators : [signer, ...validators]);
     const state = this.#state;
     if (signer && state?.signers.accounts.includes(signer)) this.#heardAt.set(signer, this.#now());
     if (handover && state) {
@@ -109,7 +109,7 @@ export class Payouts {
     }
     const statuses = withdrawals.map(({ signature, ...withdrawal }) => {
       const claim = this.#claimOf(withdrawal);
-      if (claim && signature) this.#count(claim, this.#signerOf(withdrawal, signature), signature);
+      if (claim && signature) this.#addSignature(claim, this.#signerOf(withdrawal, signature), signature);
       return claim ? this.#statusOf(claim, signer) : UNKNOWN;
     });
     void this.#startRound();
@@ -126,17 +126,17 @@ export class Payouts {
   async offer(withdrawal: Withdrawal, signature: Bytes): Promise<boolean> {
     await this.terms();
     const signer = this.#signerOf(withdrawal, signature);
-    if (signer !== undefined) this.#consider([signer]);
+    if (signer !== undefined) this.#addCandidates([signer]);
     const isInDoubt = signer !== undefined && this.#candidates.get(signer) === false;
     if (!isInDoubt && !this.#state?.signers.accounts.includes(signer ?? ""))
       throw new MezoError("invalid", `The bridge's contract knows no validator ${signer ?? "with this signature"}.`);
     const claim = this.#claimOf(withdrawal);
-    if (claim) this.#count(claim, signer, signature);
+    if (claim) this.#addSignature(claim, signer, signature);
     void this.#startRound();
     return claim?.isSettled ?? false;
   }
 
-  #consider(accounts: readonly string[]): void {
+  #addCandidates(accounts: readonly string[]): void {
     if (this.#state?.payoutContract.mezoChainId !== undefined) return;
     for (const account of accounts) if (!this.#candidates.has(account)) this.#candidates.set(account, false);
     const signers = this.#state?.signers.accounts ?? [];
@@ -157,7 +157,7 @@ export class Payouts {
     return this.#state && this.#scheme.signerOf(withdrawalDigest(withdrawal, this.#state.payoutContract), signature);
   }
 
-  #count(claim: PayoutClaim, signer: string | undefined, signature: Bytes): void {
+  #addSignature(claim: PayoutClaim, signer: string | undefined, signature: Bytes): void {
     if (signer === undefined || !this.#state?.signers.accounts.includes(signer)) return;
     this.#heardAt.set(signer, this.#now());
     claim.signatures.set(signer, signature);
@@ -216,7 +216,7 @@ export class Payouts {
   async #step(): Promise<void> {
     const [block, final] = await Promise.all([this.#chain.block("latest"), this.#chain.block("finalized")]);
     if (!block) throw new MezoError("invalid", "The Ethereum node has no block.");
-    for (const [name, { askedAt }] of this.#claims) if (this.#now() - askedAt > CLAIM_MS) this.#claims.delete(name);
+    for (const [name, { askedAt }] of this.#claims) if (this.#now() - askedAt > CLAIM_TTL_MS) this.#claims.delete(name);
     const claims = [...this.#claims.values()].filter(({ isSettled }) => !isSettled);
     const candidates = [...this.#candidates.keys()];
     const state = await this.#read(block.number, claims, candidates, (claim, payout) => {
@@ -245,13 +245,13 @@ export class Payouts {
     for (const page of pagesOf(claims)) {
       const numbers = page.map(({ withdrawal }) => withdrawal.sequence);
       state = await this.#chain.read(block, numbers, candidates);
-      if (state) this.#requireOwn(state.payoutContract);
+      if (state) this.#requireSameContract(state.payoutContract);
       for (const [index, claim] of page.entries()) note(claim, state?.payouts[index] ?? UNPAID);
     }
     return state;
   }
 
-  #requireOwn({ chainId, mezoChainId, token }: PayoutContract): void {
+  #requireSameContract({ chainId, mezoChainId, token }: PayoutContract): void {
     const known = this.#state?.payoutContract;
     const isOwn = known
       ? known.chainId === chainId && known.mezoChainId === mezoChainId && areEqual(known.token, token)
@@ -271,8 +271,8 @@ export class Payouts {
     });
     [this.#finalBlock, this.#finalSigners] = [final, state?.signers];
     const unnamed = [...this.#claims.values()].filter((claim) => claim.final === PAID_TO_SOMEBODY);
-    const sought = unnamed.map(({ withdrawal, unpaidAt }) => ({ sequence: withdrawal.sequence, floor: unpaidAt }));
-    await this.#search.step(sought, final);
+    const queries = unnamed.map(({ withdrawal, unpaidAt }) => ({ sequence: withdrawal.sequence, floor: unpaidAt }));
+    await this.#search.step(queries, final);
     for (const claim of unnamed) {
       claim.final = this.#search.fingerprintOf(claim.withdrawal.sequence) ?? claim.final;
       claim.isLogSearchStarted = true;
@@ -290,11 +290,11 @@ export class Payouts {
   async #nextJob(block: number, { signers, held }: ContractState): Promise<PayoutJob | undefined> {
     const handover = this.#handovers.ready(signers);
     if (handover) return { handover };
-    for (let trial = 0; trial < MAX_TRIALS; trial++) {
+    for (let run = 0; run < MAX_DRY_RUNS; run++) {
       const batch = nextBatch(this.#claims.values(), signers, block);
       if (batch.length === 0) break;
       const payouts = batch.map((claim) => claim.signedBy(signers));
-      const made = await this.#chain.trial(block, payouts);
+      const made = await this.#chain.dryRun(block, payouts);
       for (const [index, claim] of batch.entries()) claim.refused = made[index] ? undefined : { block, held };
       if (made.includes(true)) return { payouts: payouts.filter((_, index) => made[index]) };
     }

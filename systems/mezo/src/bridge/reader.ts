@@ -15,13 +15,13 @@ export interface EthereumReader {
   readonly node: Pick<EthereumNode, "request">;
 }
 
-const READS = new Set(["eth_chainId", "eth_getCode", "eth_call", "eth_getBlockByNumber", "eth_getLogs"]);
+const READ_METHODS = new Set(["eth_chainId", "eth_getCode", "eth_call", "eth_getBlockByNumber", "eth_getLogs"]);
 const MAX_DEPOSITS = 1000;
 const READ_TIMEOUT_MS = 60_000;
 
 const isNumber = (text: unknown): text is string => typeof text === "string" && /^[1-9]\d{0,77}$/.test(text);
 
-const ANSWERS = {
+const HANDLERS = {
   Report: ({ deposits }, [first, limit]) =>
     isNumber(first) && Number.isInteger(limit)
       ? deposits.report(BigInt(first), Math.max(0, Math.min(Number(limit), MAX_DEPOSITS)))
@@ -29,11 +29,11 @@ const ANSWERS = {
   Find: ({ deposits }, [id]) =>
     isNumber(id) || isHash(String(id)) ? deposits.find(String(id)) : refuse("A deposit has a number or a hash."),
   Read: ({ node }, [method, params]) =>
-    READS.has(String(method)) && Array.isArray(params)
+    READ_METHODS.has(String(method)) && Array.isArray(params)
       ? node.request(String(method), params, AbortSignal.timeout(READ_TIMEOUT_MS))
-      : refuse(`The sidecar passes on only ${[...READS].join(", ")}.`),
+      : refuse(`The sidecar passes on only ${[...READ_METHODS].join(", ")}.`),
 } satisfies Record<string, (reader: EthereumReader, values: readonly unknown[]) => Promise<unknown>>;
-type Name = keyof typeof ANSWERS;
+type Name = keyof typeof HANDLERS;
 
 const pathOf = (name: string): string => `/coracle.mezo.EthereumReader/${name}`;
 /** Every message is a list. */
@@ -41,7 +41,7 @@ const encode = (values: readonly unknown[]): Buffer => Buffer.from(JSON.stringif
 const decode = (bytes: Buffer): readonly unknown[] => JSON.parse(bytes.toString());
 
 export function addReader(server: Server, reader: EthereumReader): void {
-  for (const [name, work] of Object.entries(ANSWERS)) {
+  for (const [name, work] of Object.entries(HANDLERS)) {
     const handle = unaryHandler(async (values: readonly unknown[]) => [await work(reader, values)]);
     server.register(pathOf(name), handle, encode, decode, "unary");
   }

@@ -19,7 +19,7 @@ export interface ValidatorSetView {
 
 /** Validators see a change at different moments, and must sign the same time. So it is rounded to this many seconds. */
 const PERIOD = 10n;
-const ESCAPE = "If it must leave anyway, the pool's owner first stops withdrawals with setBridgeLockdown.";
+const LOCKDOWN_ADVICE = "If it must leave anyway, the pool's owner first stops withdrawals with setBridgeLockdown.";
 
 const signersOf = (accounts: readonly string[], asOf = 0n): Signers => ({
   accounts,
@@ -79,7 +79,7 @@ export class SignerWatch {
   leaveRefusal(operator: string, validatorSet: ValidatorSetView): string | undefined {
     const latest = this.#latest;
     if (!latest)
-      return `this node's Ethereum sidecar has not told who must sign withdrawals. Try again when it has. ${ESCAPE}`;
+      return `this node's Ethereum sidecar has not told who must sign withdrawals. Try again when it has. ${LOCKDOWN_ADVICE}`;
     const unheard = latest.accounts.filter((account) => !this.#active.includes(account));
     // Signers that never change may be too few already, and then nothing is gained by a refusal.
     if (!this.#canFollow && this.problem(validatorSet) && unheard.every((account) => this.#silent.includes(account)))
@@ -100,8 +100,9 @@ export class SignerWatch {
   #advice(operator: string, { validators, privileged }: ValidatorSetView, absent: readonly string[]): string {
     const missed = absent.filter((account) => validators.includes(account));
     if (missed.length > 0)
-      return `Not heard from: ${missed.join(", ")}. Their nodes and the sidecar must run. ${ESCAPE}`;
-    if (!this.#canFollow) return `This contract is of the first version, whose signers never change. ${ESCAPE}`;
+      return `Not heard from: ${missed.join(", ")}. Their nodes and the sidecar must run. ${LOCKDOWN_ADVICE}`;
+    if (!this.#canFollow)
+      return `This contract is of the first version, whose signers never change. ${LOCKDOWN_ADVICE}`;
     return this.#final?.accounts.join() === privileged.join()
       ? `First run mezod poa remove-bridge ${operator}, and keep its node running until that is final on Ethereum.`
       : "Try again when the contract has followed the pool's last change, and that is final on Ethereum.";

@@ -2,7 +2,7 @@ import WebSocket from "ws";
 import { MezoError } from "../errors.ts";
 import { MAX_ANSWER_BYTES, type Transport } from "./ethereum-node.ts";
 
-interface Waiting {
+interface PendingRequest {
   resolve(answer: unknown): void;
   reject(error: unknown): void;
 }
@@ -12,7 +12,7 @@ interface Waiting {
  * connection at the next one.
  */
 export function webSocketTransport(url: URL): Transport {
-  const waiting = new Map<number, Waiting>();
+  const waiting = new Map<number, PendingRequest>();
   let socket: WebSocket | undefined;
   let answers = 0;
 
@@ -33,7 +33,7 @@ export function webSocketTransport(url: URL): Transport {
     opened.on("close", () => lose("the connection was closed"));
     opened.on("message", (data) => {
       answers++;
-      const answer = parsed(String(data));
+      const answer = tryParseJson(String(data));
       if (typeof answer !== "object" || answer === null) return lose("it sent something else than JSON-RPC");
       const id = "id" in answer ? Number(answer.id) : Number.NaN;
       // If nobody is waiting for this answer, its request has already timed out.
@@ -75,7 +75,7 @@ export function webSocketTransport(url: URL): Transport {
   };
 }
 
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

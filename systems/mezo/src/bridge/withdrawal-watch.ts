@@ -41,7 +41,7 @@ const BUSY_POLL_MS = 1000;
 const MAX_SIGNATURES = 100;
 /** A node whose newest block is older than this may not know who the validators are now. */
 const MAX_BLOCK_AGE_MS = 600_000;
-/** The sidecar's word on who signs is believed for this long, so that one lost answer refuses no leave. */
+/** How long the sidecar's list of active signers stays valid, so that one lost answer blocks no validator's exit. */
 const MAX_REPORT_AGE_MS = 30_000;
 
 const PAID: PayoutStatus = { state: "paid", waitsFor: "", needsSignature: false };
@@ -75,7 +75,7 @@ export class WithdrawalWatch {
     );
   }
 
-  /** The address of the contract that pays, by the node's record or else its sidecar's word. */
+  /** The address of the contract that pays, from the node's record, or else from its sidecar. */
   get contract(): string | undefined {
     return this.#options.ethereum?.()?.bridge ?? (this.#payoutContract?.bridge && toHex(this.#payoutContract.bridge));
   }

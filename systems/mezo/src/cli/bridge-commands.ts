@@ -3,8 +3,7 @@ import { type AuditReport, auditText, type Transfer, transferText } from "@corac
 import { type Command, Option } from "commander";
 import { connectEthereum, type EthereumNode } from "../bridge/ethereum-node.ts";
 import { MezoError, messageOf } from "../errors.ts";
-import type { CommandContext } from "./shared.ts";
-import { withConnection } from "./shared.ts";
+import { type CommandContext, withConnection } from "./shared.ts";
 
 const DEPLOY_TIMEOUT_MS = 1_800_000;
 const OWN_REQUESTS_PER_MINUTE = 1_000_000;

@@ -4,11 +4,10 @@ import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { TEST_BRIDGE } from "../bridge/networks.ts";
 import type { Contracts } from "../ethereum/coins.ts";
 import { evmChainId } from "../genesis/chain-id.ts";
-import type { CommandContext } from "./shared.ts";
-import { withConnection } from "./shared.ts";
+import { type CommandContext, withConnection } from "./shared.ts";
 
-const LIMIT_MS = 60_000;
-const LIMIT_PER_MINUTE = 6000;
+const TIMEOUT_MS = 60_000;
+const REQUESTS_PER_MINUTE = 6000;
 
 interface EthereumTarget {
   readonly ethereumNodeAddress: string;
@@ -21,7 +20,7 @@ interface EthereumFlags {
   readonly genesis?: string;
 }
 
-const GENESIS = "of the validators' chain: those who run its bridge pay out what comes back over it";
+const GENESIS_HELP = "of the validators' chain: those who run its bridge pay out what comes back over it";
 
 /** Returns the accounts of the validators in a genesis file that run the bridge, and the chain's EVM chain id. */
 async function signersIn(file: string | undefined): Promise<{ validators: readonly string[]; mezoChainId?: bigint }> {
@@ -38,8 +37,8 @@ type Work<T> = (node: EthereumNode, signal: AbortSignal) => Promise<T>;
 
 async function withNode<T>(address: string, work: Work<T>): Promise<T> {
   const { connectEthereum } = await import("../bridge/ethereum-node.ts");
-  const opening = connectEthereum({ address, requestsPerMinute: LIMIT_PER_MINUTE });
-  return withConnection(opening, (node) => work(node, AbortSignal.timeout(LIMIT_MS)));
+  const opening = connectEthereum({ address, requestsPerMinute: REQUESTS_PER_MINUTE });
+  return withConnection(opening, (node) => work(node, AbortSignal.timeout(TIMEOUT_MS)));
 }
 
 /** Like `withNode`, but also gives `work` the bridge that the flags name and its token. */
@@ -61,7 +60,7 @@ export function addEthereumCommands(testnet: Command, { print }: CommandContext)
     )
     .option("--data-dir <dir>", "the chain's data folder", "./ethereum")
     .option("--address <host:port>", "address of JSON-RPC", "127.0.0.1:8545")
-    .option("--genesis <file>", GENESIS)
+    .option("--genesis <file>", GENESIS_HELP)
     .action(async ({ dataDir: dir, address, genesis }: EthereumFlags) => {
       const [{ runEthereum }, signers] = await Promise.all([import("../ethereum/run.ts"), signersIn(genesis)]);
       await runEthereum({ dir, address, ...signers });
@@ -102,7 +101,7 @@ export function addEthereumCommands(testnet: Command, { print }: CommandContext)
   testnet
     .command("deploy-bridge <ethereum-node-address>")
     .description("deploy the BitcoinBridge contract and a test tBTC to another chain for tests, such as anvil's")
-    .option("--genesis <file>", GENESIS)
+    .option("--genesis <file>", GENESIS_HELP)
     .action(async (address: string, { genesis }: Pick<EthereumFlags, "genesis">) => {
       const { deployBridge } = await import("../ethereum/deploy.ts");
       const { validators, mezoChainId } = await signersIn(genesis);

@@ -8,7 +8,7 @@ import { validate } from "../genesis/validate.ts";
 import { accountBech32, addressOf } from "../keys/bech32.ts";
 import { readKey } from "../keys/node-keys.ts";
 import { readSettings } from "../toml/read.ts";
-import { unlocked } from "./keys-commands.ts";
+import { unlockKeyring } from "./keys-commands.ts";
 import type { CommandContext } from "./shared.ts";
 
 interface GenvalOptions {
@@ -27,7 +27,8 @@ export function addGenesisCommands(program: Command, { home, print, withPrompter
   const addressFor = async (nameOrAddress: string): Promise<Uint8Array> =>
     /^(mezo1|0x)/.test(nameOrAddress)
       ? addressOf(nameOrAddress)
-      : (await withPrompter(async (prompter) => (await unlocked(home().keyring, prompter)).get(nameOrAddress))).address;
+      : (await withPrompter(async (prompter) => (await unlockKeyring(home().keyring, prompter)).get(nameOrAddress)))
+          .address;
 
   genesis
     .command("add-account <address-or-key> <coins>")

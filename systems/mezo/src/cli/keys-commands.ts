@@ -20,14 +20,14 @@ interface AddOptions extends Options {
 }
 
 /** Opens an existing keyring. Rejects with MezoError `missing` if there is none. */
-export async function unlocked(dir: string, { prompt }: Prompter): Promise<Keyring> {
+export async function unlockKeyring(dir: string, { prompt }: Prompter): Promise<Keyring> {
   if (await hasPassword(dir)) return openKeyring({ dir, password: await prompt("Keyring password") });
   throw new MezoError("missing", `There is no keyring in ${dir}. mezod keys add creates one.`);
 }
 
 /** Opens the keyring, or creates one and asks for its password twice. */
-async function unlockedOrNew(dir: string, prompter: Prompter): Promise<Keyring> {
-  if (await hasPassword(dir)) return unlocked(dir, prompter);
+async function unlockOrCreateKeyring(dir: string, prompter: Prompter): Promise<Keyring> {
+  if (await hasPassword(dir)) return unlockKeyring(dir, prompter);
   const password = await prompter.prompt("New keyring password");
   if ((await prompter.prompt("The same again")) === password) return openKeyring({ dir, password });
   throw new MezoError("usage", "The passwords differ. Nothing was stored.");
@@ -62,7 +62,7 @@ export function addKeysCommands(program: Command, { home, print, note, withPromp
       await withPrompter(async (prompter) => {
         const mnemonic = options.recover ? checkedMnemonic(await prompter.prompt("Your BIP-39 words")) : newMnemonic();
         const account = await accountFromMnemonic(mnemonic);
-        await (await unlockedOrNew(home().keyring, prompter)).add(name, account);
+        await (await unlockOrCreateKeyring(home().keyring, prompter)).add(name, account);
         const isShown = options.backup && !options.recover;
         show(name, account.address, options, isShown && options.output === "json" ? mnemonic : undefined);
         if (isShown && options.output !== "json") {
@@ -81,7 +81,7 @@ export function addKeysCommands(program: Command, { home, print, note, withPromp
         if (name === "")
           throw new MezoError("usage", "Which key? Name it, or set keyring-default-keyname in client.toml.");
         const { address } = await withPrompter(async (prompter) =>
-          (await unlocked(home().keyring, prompter)).get(name),
+          (await unlockKeyring(home().keyring, prompter)).get(name),
         );
         if (options.bech === "val") print(operatorBech32(address));
         else if (options.address) print(accountBech32(address));
@@ -91,7 +91,7 @@ export function addKeysCommands(program: Command, { home, print, note, withPromp
   command("list", "all keys").action(async (given: Options) => {
     const options = await withFormat(given);
     await withPrompter(async (prompter) => {
-      const keyring = await unlocked(home().keyring, prompter);
+      const keyring = await unlockKeyring(home().keyring, prompter);
       for (const name of await keyring.names()) show(name, (await keyring.get(name)).address, options);
     });
   });

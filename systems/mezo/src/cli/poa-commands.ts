@@ -4,7 +4,7 @@
  */
 import { type Address, areEqual, toHex } from "@coracle/evm";
 import type { Command } from "commander";
-import { PrecompileClient } from "../bridge/contract-client.ts";
+import { ContractClient } from "../bridge/contract-client.ts";
 import { connectEthereum } from "../bridge/ethereum-node.ts";
 import { MezoError, messageOf } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
@@ -13,9 +13,8 @@ import { readKey } from "../keys/node-keys.ts";
 import { validatorPool } from "../precompiles/validator-pool/pool.ts";
 import { BRIDGE_PRIVILEGE } from "../precompiles/validator-pool/state.ts";
 import { readSettings } from "../toml/read.ts";
-import { unlocked } from "./keys-commands.ts";
-import type { CommandContext } from "./shared.ts";
-import { withConnection } from "./shared.ts";
+import { unlockKeyring } from "./keys-commands.ts";
+import { type CommandContext, withConnection } from "./shared.ts";
 
 interface Options {
   readonly node: string;
@@ -32,7 +31,7 @@ interface ApplicationOptions extends Options {
 
 /** The hash of the transaction, if one was needed. */
 type SentTransaction = Promise<string | undefined>;
-type Send = (client: PrecompileClient, account: Account, operators: readonly Address[]) => SentTransaction;
+type Send = (client: ContractClient, account: Account, operators: readonly Address[]) => SentTransaction;
 
 /** The commands for operators and the owner. `<...>` is an account, `mezo1...` or `0x...`. */
 const CHANGES: readonly (readonly [usage: string, about: string, send: Send])[] = [
@@ -74,7 +73,7 @@ const CHANGES: readonly (readonly [usage: string, about: string, send: Send])[] 
  * Deposits need two thirds of the validators with the privilege, and two thirds of the others. A single validator
  * without it would be all the others, and would stop every deposit when it is down.
  */
-async function approve(client: PrecompileClient, account: Account, operator: Address): Promise<string> {
+async function approve(client: ContractClient, account: Account, operator: Address): Promise<string> {
   const [validators] = await client.view(validatorPool, "validators");
   const [privileged] = await client.view(validatorPool, "validatorsByPrivilege", BRIDGE_PRIVILEGE);
   const hash = await client.send(account, validatorPool, "approveApplication", operator);
@@ -88,7 +87,7 @@ async function approve(client: PrecompileClient, account: Account, operator: Add
 }
 
 /** Leaves out those who have the privilege, which the pool would refuse: `approve` may have given it. */
-async function addBridge(client: PrecompileClient, account: Account, operators: readonly Address[]): SentTransaction {
+async function addBridge(client: ContractClient, account: Account, operators: readonly Address[]): SentTransaction {
   const [privileged] = await client.view(validatorPool, "validatorsByPrivilege", BRIDGE_PRIVILEGE);
   const lacking = operators.filter((operator) => !privileged.some((other) => areEqual(other, operator)));
   return lacking.length === 0
@@ -107,11 +106,11 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
       .option("--node <url>", "address of a node's JSON-RPC", "http://127.0.0.1:8545");
   const change = (usage: string, about: string): Command =>
     command(usage, about).option("--from <key>", "a key of the keyring (default: its only one)");
-  const withClient = <T>({ node: address }: Options, work: (client: PrecompileClient) => Promise<T>): Promise<T> =>
-    withConnection(connectEthereum({ address, requestsPerMinute: 60_000 }), (node) => work(new PrecompileClient(node)));
-  const send = async (options: Options, work: (client: PrecompileClient, account: Account) => SentTransaction) => {
+  const withClient = <T>({ node: address }: Options, work: (client: ContractClient) => Promise<T>): Promise<T> =>
+    withConnection(connectEthereum({ address, requestsPerMinute: 60_000 }), (node) => work(new ContractClient(node)));
+  const send = async (options: Options, work: (client: ContractClient, account: Account) => SentTransaction) => {
     const account = await withPrompter(async (prompter) => {
-      const keyring = await unlocked(home().keyring, prompter);
+      const keyring = await unlockKeyring(home().keyring, prompter);
       return keyring.get(options.from ?? onlyOf(await keyring.names()));
     });
     const hash = await withClient(options, (client) => work(client, account));

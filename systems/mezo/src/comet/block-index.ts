@@ -43,7 +43,7 @@ export class BlockIndex {
     await this.#root.put(LAST, encodePosition({ height, index: 0 }));
   }
 
-  /** Looks at the next entries, round and round, and removes those below this height with the next `add`. */
+  /** Scans the next entries, wrapping around at the end, and removes those below this height with the next `add`. */
   sweep(firstHeight: number, count: number): void {
     const entries = Array.from(this.#root.getRange({ ...(this.#swept && { start: this.#swept }), limit: count }));
     const last = entries.length === count ? entries.at(-1) : undefined;

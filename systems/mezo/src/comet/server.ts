@@ -39,20 +39,20 @@ export interface CometServer {
 /** How many bytes of requests and unread answers all clients may hold. Beyond that, the slowest are disconnected. */
 const BACKLOG_BYTES = 128 << 20;
 
-/** Rejects with Node.js's error if the port is in use. Calls `left` for each WebSocket that has closed. */
+/** Rejects with Node.js's error if the port is in use. Calls `onDisconnect` for each WebSocket that has closed. */
 export async function listen(
   dispatch: Dispatch,
   options: ServerOptions,
-  left: (client: object) => void,
+  onDisconnect: (client: object) => void,
 ): Promise<CometServer> {
   const { host, port, tls, maxHeaderBytes, maxConnections, timeoutMs } = options;
   const guard = requestGuard({ hosts: options.hosts, origins: options.corsOrigins });
   const http = { maxHeaderSize: maxHeaderBytes, requestTimeout: timeoutMs, headersTimeout: timeoutMs };
   const backlog = new Backlog(BACKLOG_BYTES);
-  const answerer = new RequestHandler(dispatch, options, guard, backlog);
+  const handler = new RequestHandler(dispatch, options, guard, backlog);
   const listener = (request: IncomingMessage, response: ServerResponse): void =>
     // The client has disconnected, so nobody can receive an error.
-    void answerer.answer(request, response).catch(() => response.destroy());
+    void handler.answer(request, response).catch(() => response.destroy());
   const server: Server = tls
     ? createTlsServer({ ...http, cert: readFileSync(tls.certFile), key: readFileSync(tls.keyFile) }, listener)
     : createServer(http, listener);
@@ -71,7 +71,7 @@ export async function listen(
     if (refused) socket.end(`HTTP/1.1 ${refused.status} Refused\r\nconnection: close\r\n\r\n${refused.message}\n`);
     else
       sockets.handleUpgrade(request, socket, head, (opened) =>
-        serveSocket(opened, dispatch, { ...options, backlog }, left),
+        serveSocket(opened, dispatch, { ...options, backlog }, onDisconnect),
       );
   });
   await once(server.listen(port, host), "listening");

@@ -22,7 +22,7 @@ export function serveSocket(
   socket: WebSocket,
   dispatch: Dispatch,
   { backlog, ...limits }: SocketLimits & { readonly backlog: Backlog },
-  left: (client: object) => void,
+  onDisconnect: (client: object) => void,
 ): void {
   const requests: { readonly body: string; readonly forget: () => void }[] = [];
   const count = (text: string) => backlog.add(text.length, () => socket.terminate());
@@ -41,8 +41,8 @@ export function serveSocket(
       });
     });
   /** The error text is CometBFT's. */
-  const giveUp = (id: string | number): void => {
-    left(socket);
+  const dropSlowClient = (id: string | number): void => {
+    onDisconnect(socket);
     const error = { code: -32000, message: "Server error", data: "subscription was canceled (reason: slow client)" };
     void send(JSON.stringify({ jsonrpc: "2.0", id, error }));
     if (limits.closesSlow) socket.close();
@@ -51,7 +51,7 @@ export function serveSocket(
     client: socket,
     send: (result: string) => {
       if (socket.readyState !== socket.OPEN) return;
-      if (unsent >= limits.waitingEvents || socket.bufferedAmount > MAX_BYTES) giveUp(id);
+      if (unsent >= limits.waitingEvents || socket.bufferedAmount > MAX_BYTES) dropSlowClient(id);
       else void send(resultText(id, result));
     },
   });
@@ -80,7 +80,7 @@ export function serveSocket(
   socket.once("close", () => {
     stopPinging();
     for (const { forget } of requests.splice(0)) forget();
-    left(socket);
+    onDisconnect(socket);
   });
 }
 

@@ -27,7 +27,7 @@ interface PublishedEvent {
 
 const EVENTS = ["NewBlock", "NewBlockHeader", "NewBlockEvents", "Tx"];
 /** The number of events after which other clients get their turn. */
-const TURN = 100;
+const EVENTS_PER_TURN = 100;
 
 interface Subscription extends Subscriber {
   readonly text: string;
@@ -77,7 +77,7 @@ export class Subscriptions {
     if (this.#byClient.size === 0) return;
     let count = 0;
     for await (const event of this.#eventsOf(height)) {
-      if (++count % TURN === 0) await new Promise((resolve) => setImmediate(resolve));
+      if (++count % EVENTS_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
       this.#notify(event);
     }
   }

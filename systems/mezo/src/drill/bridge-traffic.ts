@@ -9,7 +9,7 @@ import { type ScenarioContext, type ScenarioVerdict, withRetries } from "@coracl
 import { fromHex, toHex } from "@coracle/evm";
 import { callAt } from "@coracle/evm/drill";
 import { readTotals, readWithdrawals } from "../audit/mezo-side.ts";
-import { PrecompileClient } from "../bridge/contract-client.ts";
+import { ContractClient } from "../bridge/contract-client.ts";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { type EthereumIdentity, readGenesisHash } from "../bridge/identity.ts";
 import { MezoError } from "../errors.ts";
@@ -119,7 +119,7 @@ class TransferLoop {
 
   async #withdraw(signal: AbortSignal): Promise<void> {
     const account = this.#account;
-    const client = new PrecompileClient(this.#nextValidator(signal));
+    const client = new ContractClient(this.#nextValidator(signal));
     const [allowed] = await client.view(btc, "allowance", account.address, assetsBridge.address);
     if (allowed < WITHDRAWAL) await client.send(account, btc, "approve", assetsBridge.address, 2n ** 128n);
     await client.send(account, assetsBridge, "bridgeOut", btc.address, WITHDRAWAL, 0n, account.address);
@@ -133,7 +133,7 @@ class TransferLoop {
       const { lockedTip, unlockedTip } = await readTotals(mezo, signal);
       const own = (await readWithdrawals(mezo, unlockedTip, signal)).filter(({ to }) => to === toHex(address));
       const token = { ...btc, address: fromHex(this.#contracts.token) };
-      const [paid] = await new PrecompileClient(this.#ethereum, "finalized").view(token, "balanceOf", address);
+      const [paid] = await new ContractClient(this.#ethereum, "finalized").view(token, "balanceOf", address);
       const isCredited = this.#deposits.every((sequence) => sequence <= lockedTip);
       return {
         withdrawals: own.length,

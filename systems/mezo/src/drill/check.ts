@@ -11,12 +11,12 @@ import { isPodReady } from "@coracle/kube";
 import type { DrillMonitor } from "./observation.ts";
 
 /** How many blocks must come after a fault until the chain counts as recovered. */
-const FURTHER = 2;
+const RECOVERY_BLOCKS = 2;
 
 /** Waits until every validator is ready, has a new block, and signs. Resolves with how long that took. */
 export function waitForRecovery(context: ScenarioContext, monitor: DrillMonitor, size: number): Promise<number> {
   const begun = performance.now();
-  const goal = monitor.history.height + FURTHER;
+  const goal = monitor.history.height + RECOVERY_BLOCKS;
   return measureRecovery(context, "the validators to go on", async () => {
     const { all } = monitor.validators;
     if (all.length < size) return `only ${all.length} of ${size} validators are there`;
@@ -27,8 +27,8 @@ export function waitForRecovery(context: ScenarioContext, monitor: DrillMonitor,
   });
 }
 
-function silentSince({ chain, witness }: DrillMonitor, since: number): string | undefined {
-  const silent = chain.keys.filter((key) => (witness.heardAt.get(key) ?? 0) < since);
+function silentSince({ chain, equivocationMonitor }: DrillMonitor, since: number): string | undefined {
+  const silent = chain.keys.filter((key) => (equivocationMonitor.heardAt.get(key) ?? 0) < since);
   // New blocks have come, so somebody has signed.
   if (silent.length === chain.keys.length) throw unreachable("any validator's port for peers");
   return silent.length === 0 ? undefined : `no signature came from ${silent.join(", ")}`;
@@ -36,7 +36,7 @@ function silentSince({ chain, witness }: DrillMonitor, since: number): string | 
 
 /** Checks everything since the last verdict. */
 export async function checkGuarantees(context: ScenarioContext, monitor: DrillMonitor): Promise<ScenarioVerdict> {
-  const { history, witness, validators } = monitor;
+  const { history, equivocationMonitor, validators } = monitor;
   const [first, last] = [monitor.checked.height + 1, history.height];
   const broken = [
     ...history.problems.splice(0),
@@ -46,29 +46,29 @@ export async function checkGuarantees(context: ScenarioContext, monitor: DrillMo
       last,
     )),
     ...(await forks(context, monitor, first, last)),
-    ...witness.contradictions.slice(monitor.checked.contradictions).map(({ validator, texts }) => {
+    ...equivocationMonitor.contradictions.slice(monitor.checked.contradictions).map(({ validator, texts }) => {
       const [one, other] = texts.map((text) => JSON.stringify(text));
       return `validator ${validator} has signed twice: ${one} and ${other}`;
     }),
   ];
-  monitor.checked = { height: last, contradictions: witness.contradictions.length };
+  monitor.checked = { height: last, contradictions: equivocationMonitor.contradictions.length };
   return { facts: { "the same everywhere": `blocks ${first} to ${last}` }, broken };
 }
 
-/** Compares the decided blocks of all validators. The monitor (`witness`) also checks the signatures in them. */
+/** Compares the decided blocks of all validators. The equivocation monitor also checks the signatures in them. */
 async function forks(
   context: ScenarioContext,
-  { chain, witness }: DrillMonitor,
+  { chain, equivocationMonitor }: DrillMonitor,
   first: number,
   last: number,
 ): Promise<readonly string[]> {
   const hashes = new Map<number, string>();
   const broken: string[] = [];
   for (const [peer, service] of chain.services) {
-    let blocks: Awaited<ReturnType<typeof witness.decided>> = [];
+    let blocks: Awaited<ReturnType<typeof equivocationMonitor.decided>> = [];
     // The monitor gets fewer blocks if the validator does not answer in time.
     await context.waitFor(`the blocks of ${service}`, async () => {
-      blocks = await witness.decided(peer, first, last);
+      blocks = await equivocationMonitor.decided(peer, first, last);
       if (blocks.length === 0 && last >= first) throw unreachable(`${service}'s port for peers`);
       return blocks.length >= last + 1 - first;
     });
@@ -92,7 +92,7 @@ export async function checkFinalGuarantees(context: ScenarioContext, monitor: Dr
 
 /** Checks all payments after the last one was sent: each must be in the chain exactly once, on every validator. */
 async function checkPayments(context: ScenarioContext, monitor: DrillMonitor): Promise<ScenarioVerdict> {
-  const { payments, history, validators, witness } = monitor;
+  const { payments, history, validators, equivocationMonitor } = monitor;
   monitor.stopPaying();
   await context.waitFor("the last payments to be final", () => payments.waiting === 0);
   const goal = history.height;
@@ -100,7 +100,7 @@ async function checkPayments(context: ScenarioContext, monitor: DrillMonitor): P
   const problems = await Promise.all(
     validators.all.map((validator) => payments.problemsAt(withRetries(context, validator), goal)),
   );
-  const signatures = [...witness.heard.values()].reduce((sum, count) => sum + count, 0);
+  const signatures = [...equivocationMonitor.heard.values()].reduce((sum, count) => sum + count, 0);
   return {
     facts: { payments: `${payments.final}, each once at every validator`, "signatures heard": signatures },
     broken: problems.flat(),

@@ -14,7 +14,7 @@ import { type Account, accountFromMnemonic, checkedMnemonic } from "../keys/acco
 import { consensusKey } from "../keys/bech32.ts";
 import { settingsOf } from "../toml/read.ts";
 
-const WORDS_VARIABLE = "MEZO_DRILL_MNEMONIC_FILE";
+const MNEMONIC_FILE_VARIABLE = "MEZO_DRILL_MNEMONIC_FILE";
 
 export interface Chain {
   /** The chain id, which is part of everything that validators sign. */
@@ -62,9 +62,9 @@ async function fileIn(
  * whose mnemonic is in a file. Rejects with `impossible` if there is neither.
  */
 export async function readFunder({ ownFolder }: Pick<ScenarioContext, "ownFolder">): Promise<Account> {
-  const file = process.env[WORDS_VARIABLE] ?? join(ownFolder, "testnet", "mezo-faucet", "mnemonic.txt");
+  const file = process.env[MNEMONIC_FILE_VARIABLE] ?? join(ownFolder, "testnet", "mezo-faucet", "mnemonic.txt");
   const words = await readText(file).catch((cause: unknown) => {
-    const hint = `Name a file with the 24 words of an account that has 50 BTC: ${WORDS_VARIABLE}=FILE`;
+    const hint = `Name a file with the 24 words of an account that has 50 BTC: ${MNEMONIC_FILE_VARIABLE}=FILE`;
     throw new DrillError("impossible", `${file} is missing, so the drill can't make payments. ${hint}`, { cause });
   });
   return accountFromMnemonic(checkedMnemonic(words));

@@ -18,7 +18,7 @@ export interface DrillMonitor {
   readonly validators: Validators;
   readonly history: ChainHistory;
   readonly payments: Payments;
-  readonly witness: EquivocationMonitor;
+  readonly equivocationMonitor: EquivocationMonitor;
   readonly bridgeTraffic: BridgeTraffic;
   /** How much the previous verdicts have covered. */
   checked: { readonly height: number; readonly contradictions: number };
@@ -36,7 +36,7 @@ export async function startMonitor(context: ScenarioContext): Promise<DrillMonit
   const payments = new Payments({ chainId: chain.evmChainId });
   const final = new Set<string>();
   let [isPaying, isOver] = [false, false];
-  const witness = watchValidators({
+  const equivocationMonitor = watchValidators({
     chainId: chain.name,
     validators: chain.keys,
     peers: [...chain.services.keys()],
@@ -64,7 +64,7 @@ export async function startMonitor(context: ScenarioContext): Promise<DrillMonit
     isOver = true;
     await bridgeTraffic?.stop();
     await running;
-    await witness.stop();
+    await equivocationMonitor.stop();
   };
   try {
     await context.waitFor("blocks", () => history.height > 0);
@@ -82,5 +82,5 @@ export async function startMonitor(context: ScenarioContext): Promise<DrillMonit
     isPaying = false;
   };
   const checked = { height: history.firstHeight, contradictions: 0 };
-  return { chain, validators, history, payments, witness, bridgeTraffic, checked, stopPaying, stop };
+  return { chain, validators, history, payments, equivocationMonitor, bridgeTraffic, checked, stopPaying, stop };
 }

@@ -1,7 +1,7 @@
 /** Deploys the bridge for a genesis on any Ethereum, from an account of one's own. */
 import { setTimeout as delay } from "node:timers/promises";
 import { fromHex, signTransaction, toChecksumAddress, toHex } from "@coracle/evm";
-import { PrecompileClient } from "../bridge/contract-client.ts";
+import { ContractClient } from "../bridge/contract-client.ts";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { readChainId } from "../bridge/identity.ts";
 import { MezoError, messageOf } from "../errors.ts";
@@ -68,7 +68,7 @@ async function checkedToken(node: EthereumNode, { app_state }: Genesis, chainId:
     refuse(`The genesis names chain ${named}, and the Ethereum node is on chain ${chainId}`);
   if (app_state.bank.balances.some(({ coins }) => coins.some(({ amount }) => BigInt(amount) > 0n)))
     refuse("The genesis gives coins to accounts, which could withdraw them and take the tBTC of depositors");
-  const [decimals] = await new PrecompileClient(node)
+  const [decimals] = await new ContractClient(node)
     .view({ ...btc, address: fromHex(token) }, "decimals")
     .catch((error: unknown) => refuse(`No token answers at ${token} (${messageOf(error)})`));
   if (decimals !== 18n) refuse(`The token has ${decimals} decimals, and the chain's coin has 18`);

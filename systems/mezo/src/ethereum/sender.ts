@@ -1,5 +1,6 @@
 /** Sends transactions from an account for which the Ethereum node signs itself, as development nodes do. */
 import { setTimeout as delay } from "node:timers/promises";
+import { toQuantity } from "@coracle/evm";
 import { keccak_256 } from "@noble/hashes/sha3.js";
 import { hex } from "@scure/base";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
@@ -45,7 +46,7 @@ export async function openSender(node: EthereumNode, signal: AbortSignal): Promi
   if (typeof from !== "string")
     throw new MezoError("config", "This node has no accounts of its own. Use a node of Hardhat, Foundry or Coracle.");
   const submit = ({ value = 0n, ...rest }: Transaction): Promise<unknown> => {
-    const [gas, wei] = [rest.to ? GAS.call : GAS.creation, value].map((number) => `0x${number.toString(16)}`);
+    const [gas, wei] = [rest.to ? GAS.call : GAS.creation, value].map(toQuantity);
     return node.request("eth_sendTransaction", [{ from, gas, value: wei, ...rest }], signal);
   };
   return {

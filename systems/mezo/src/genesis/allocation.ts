@@ -36,7 +36,7 @@ function bridgeSlots(bridge: Genesis["app_state"]["bridge"]): NewSlots {
   state.lockedTip.number = BigInt(bridge.assets_locked_sequence_tip ?? 0);
   if (bridge.assets_unlocked_sequence_tip) state.unlockedOffset.number = BigInt(bridge.assets_unlocked_sequence_tip);
   for (const recipient of bridge.refused_recipients ?? []) state.refusedRecipients.add(addressOf(recipient));
-  state.leastOut.number = BigInt(min?.amount ?? 0);
+  state.minBridgeOutAmount.number = BigInt(min?.amount ?? 0);
   state.outflowLimit.number = BigInt(max?.limit ?? 0);
   return slots;
 }

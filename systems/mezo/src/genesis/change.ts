@@ -20,9 +20,10 @@ export function coinOf(text: string): Coin {
 export function withAccount<G extends Genesis>(genesis: G, address: Uint8Array, coin: Coin): G {
   const { auth, bank } = genesis.app_state;
   const name = accountBech32(address);
-  const isThere = ({ base_account: { address: other } }: AppState["auth"]["accounts"][number]): boolean =>
+  const isSameAccount = ({ base_account: { address: other } }: AppState["auth"]["accounts"][number]): boolean =>
     hex.encode(addressOf(other)) === hex.encode(address);
-  if (auth.accounts.some(isThere)) throw new MezoError("exists", `${name} already has an account in this genesis.`);
+  if (auth.accounts.some(isSameAccount))
+    throw new MezoError("exists", `${name} already has an account in this genesis.`);
   const account = {
     "@type": "/ethermint.types.v1.EthAccount",
     base_account: { address: name, pub_key: null, account_number: String(auth.accounts.length), sequence: "0" },

@@ -46,16 +46,16 @@ export async function initNode(home: Home, options: InitOptions): Promise<{ read
     home.validatorKey,
     mnemonic === undefined ? undefined : () => keyFromMnemonic(mnemonic),
   );
-  await unlessThere(createFile(home.signState, jsonText({ height: "0", round: 0, step: 0 })));
+  await ignoreExisting(createFile(home.signState, jsonText({ height: "0", round: 0, step: 0 })));
   const own = { "app.toml": {}, "client.toml": { "chain-id": chainId }, "config.toml": { moniker } };
   for (const file of FILE_NAMES) {
-    await unlessThere(createFile(home.config(file), fileText(file, { ...own[file], ...settings[file] })));
+    await ignoreExisting(createFile(home.config(file), fileText(file, { ...own[file], ...settings[file] })));
   }
   await replaceFile(home.genesis, jsonText(withHardfork(defaultGenesis(chainId, now), options.hardfork)));
   return { nodeId: node.id };
 }
 
-async function unlessThere(written: Promise<void>): Promise<void> {
+async function ignoreExisting(written: Promise<void>): Promise<void> {
   await written.catch((error: unknown) => {
     if (codeOf(error) !== "exists") throw error;
   });

@@ -74,7 +74,7 @@ export async function createTestnet(options: TestnetOptions): Promise<Genesis> {
     await createFile(join(draft, "genesis.json"), jsonText(genesis));
     const peers = members.flatMap(({ genval }) => genval?.memo ?? []);
     await createFile(join(draft, "seeds.txt"), `${peers.join("\n")}\n`);
-    for (const { name } of members) await finish(homeAt(join(draft, name)), chainId, genesis, peers);
+    for (const { name } of members) await writeSharedFiles(homeAt(join(draft, name)), chainId, genesis, peers);
     await renameDurably(draft, target);
     return genesis;
   } catch (error) {
@@ -96,7 +96,7 @@ export async function addNode(folder: string, name: string): Promise<Uint8Array>
   try {
     const home = homeAt(draft);
     const { address } = await createMember(home, name, genesis.chain_id, undefined);
-    await finish(home, genesis.chain_id, genesis, peers);
+    await writeSharedFiles(home, genesis.chain_id, genesis, peers);
     await renameDurably(draft, target);
     return address;
   } catch (error) {
@@ -150,7 +150,12 @@ function genesisFor(chainId: string, members: readonly Member[], source: Testnet
 }
 
 /** Writes the files that all validators share in a ConfigMap. They contain nothing that is specific to one node. */
-async function finish(home: Home, chainId: string, genesis: Genesis, peers: readonly string[]): Promise<void> {
+async function writeSharedFiles(
+  home: Home,
+  chainId: string,
+  genesis: Genesis,
+  peers: readonly string[],
+): Promise<void> {
   await replaceFile(home.genesis, jsonText(genesis));
   const app = {
     pruning: "nothing",

@@ -17,22 +17,22 @@ export const consensusKeyBech32 = (key: Uint8Array): string =>
 /** Returns the 20 bytes of `mezo1...` or `0x...`. Throws MezoError `invalid`. */
 export function addressOf(name: string): Uint8Array {
   if (/^0x[0-9a-f]{40}$/i.test(name)) return hex.decode(name.slice(2).toLowerCase());
-  return decoded(name, ACCOUNT, ADDRESS_BYTES);
+  return decode(name, ACCOUNT, ADDRESS_BYTES);
 }
 
 /** Like `addressOf`, but also accepts an operator's name. */
 export const operatorOrAccount = (name: string): Uint8Array =>
   name.startsWith(`${OPERATOR}1`) ? operatorAddress(name) : addressOf(name);
 
-export const operatorAddress = (name: string): Uint8Array => decoded(name, OPERATOR, ADDRESS_BYTES);
+export const operatorAddress = (name: string): Uint8Array => decode(name, OPERATOR, ADDRESS_BYTES);
 
 export function consensusKey(name: string): Uint8Array {
-  const bytes = decoded(name, CONSENSUS_KEY, AMINO_ED25519.length + 32);
+  const bytes = decode(name, CONSENSUS_KEY, AMINO_ED25519.length + 32);
   if (AMINO_ED25519.some((byte, index) => bytes[index] !== byte)) throw invalid(name, CONSENSUS_KEY);
   return bytes.slice(AMINO_ED25519.length);
 }
 
-function decoded(name: string, prefix: string, length: number): Uint8Array {
+function decode(name: string, prefix: string, length: number): Uint8Array {
   try {
     const { prefix: found, bytes } = bech32.decodeToBytes(name);
     if (found === prefix && bytes.length === length) return bytes;

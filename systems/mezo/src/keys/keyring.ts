@@ -39,7 +39,7 @@ export interface Keyring {
 }
 
 /** Whether the folder already has a password. */
-export const hasPassword = async (dir: string): Promise<boolean> => (await listed(dir)).includes("keyhash");
+export const hasPassword = async (dir: string): Promise<boolean> => (await fileNamesIn(dir)).includes("keyhash");
 
 /**
  * The first password that is used with a folder becomes its password. Later, any other password is rejected with
@@ -66,7 +66,7 @@ export async function openKeyring({ dir, password, rounds = PBKDF2_ITERATIONS }:
     async add(name, account) {
       const key = `${checkedName(name)}.info`;
       const address = `${hex.encode(account.address)}.address`;
-      if ((await listed(dir)).includes(address))
+      if ((await fileNamesIn(dir)).includes(address))
         throw new MezoError("exists", `The keyring ${dir} already has this account.`);
       await put(key, encodeRecord(name, account));
       await put(address, new TextEncoder().encode(key));
@@ -75,7 +75,7 @@ export async function openKeyring({ dir, password, rounds = PBKDF2_ITERATIONS }:
       const path = join(dir, `${checkedName(name)}.info`);
       return decodeRecord(name, await decryptFile(path, secret));
     },
-    names: async () => (await listed(dir)).flatMap((file) => /^(.+)\.info$/.exec(file)?.[1] ?? []).sort(),
+    names: async () => (await fileNamesIn(dir)).flatMap((file) => /^(.+)\.info$/.exec(file)?.[1] ?? []).sort(),
   };
 }
 
@@ -102,7 +102,7 @@ async function decryptFile(path: string, secret: Uint8Array): Promise<Uint8Array
   }
 }
 
-const listed = async (dir: string): Promise<readonly string[]> => {
+const fileNamesIn = async (dir: string): Promise<readonly string[]> => {
   try {
     return await readdir(dir);
   } catch (error) {

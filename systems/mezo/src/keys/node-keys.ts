@@ -76,7 +76,7 @@ export const loadOrCreateValidatorKey = (path: string, make: () => Ed25519Key = 
 export async function readKey(path: string): Promise<Ed25519Key> {
   const file = await readJson(path, "mezod init makes it");
   const value = (file as { readonly priv_key?: { readonly value?: unknown } } | null)?.priv_key?.value;
-  const bytes = typeof value === "string" ? decoded(value) : undefined;
+  const bytes = typeof value === "string" ? tryDecodeBase64(value) : undefined;
   if (bytes?.length === 64) {
     const key = keyFromSeed(bytes.slice(0, 32));
     if (hex.encode(key.publicKey) === hex.encode(bytes.slice(32))) return key;
@@ -84,7 +84,7 @@ export async function readKey(path: string): Promise<Ed25519Key> {
   throw new MezoError("invalid", `${path} holds no Ed25519 key of CometBFT. Take it from your backup.`);
 }
 
-const decoded = (text: string): Uint8Array | undefined => {
+const tryDecodeBase64 = (text: string): Uint8Array | undefined => {
   try {
     return base64.decode(text);
   } catch {

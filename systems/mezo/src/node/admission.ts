@@ -38,10 +38,10 @@ export const admission =
 function withdrawalRefusal({ chain, watch }: AdmissionOptions, call: Call): string | undefined {
   const [, amount, , recipient] = argumentsOf(call, assetsBridge, "bridgeOut") ?? [];
   if (amount === undefined || !recipient) return undefined;
-  const { sourceToken, leastOut } = bridgeAfter(chain.state);
+  const { sourceToken, minBridgeOutAmount } = bridgeAfter(chain.state);
   if (areEqual(recipient, sourceToken.address) || toHex(recipient) === watch.contract)
     return `nothing was withdrawn: ${toHex(recipient)} is the token or the bridge itself, where the coins would be lost`;
-  if (leastOut.number === 0n && amount < MIN_WITHDRAWAL)
+  if (minBridgeOutAmount.number === 0n && amount < MIN_WITHDRAWAL)
     return `nothing was withdrawn: less than ${btc(MIN_WITHDRAWAL)} is not worth Ethereum's fee. The pool's owner can set another minimum with setMinBridgeOutAmount`;
   const problem = watch.mismatch ?? watch.signers.problem(validatorSetOf(chain));
   return problem && `nothing was withdrawn. ${problem}`;

@@ -30,7 +30,7 @@ import { changesOf, operatorOf } from "./validators.ts";
  * Room for the parts of a block that are not from the pool: the header, the lists' prefixes, and the bridge's
  * transaction.
  */
-const OWN_BYTES = 4096;
+const RESERVED_BYTES = 4096;
 
 export interface ApplicationOptions {
   readonly node: ChainNode;
@@ -100,7 +100,7 @@ export class EvmApplication implements Application {
     };
     // No validator accepts a block that creates coins out of nothing. So try again without the pool's transactions: the
     // chain continues, and the log shows why they wait.
-    const payload = build(context.maxBytes - OWN_BYTES) ?? build(0);
+    const payload = build(context.maxBytes - RESERVED_BYTES) ?? build(0);
     if (payload) return payload;
     throw new MezoError("invalid", "The coins in this block don't add up, even without transactions.");
   }

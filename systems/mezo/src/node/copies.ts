@@ -25,7 +25,7 @@ export async function writeCopy(home: Home, output: Writable): Promise<NewestBlo
   return { height: Number(copy.newest.number), hash: toHex(copy.newest.hash) };
 }
 
-async function restored(chain: Chain, chunks: AsyncIterable<Uint8Array>): Promise<LastBlock> {
+async function restoreChain(chain: Chain, chunks: AsyncIterable<Uint8Array>): Promise<LastBlock> {
   const hash = await chain.restore(chunks);
   return { height: Number(chain.head.number), hash: toHex(hash), validators: validatorPoolAfter(chain.state).keys() };
 }
@@ -42,7 +42,7 @@ export async function restoreCopy(home: Home, chunks: AsyncIterable<Uint8Array>)
     const draft = join(data, "evm.new");
     await rm(draft, { recursive: true, force: true });
     const chain = await openChain({ dir: draft, ...chainOptions(await readGenesis(home.genesis)) });
-    const newest = await restored(chain, chunks).finally(() => chain.close());
+    const newest = await restoreChain(chain, chunks).finally(() => chain.close());
     // Delete the blocks of consensus first: a chain without them asks its peers for them.
     const old = (await readdir(data)).filter((name) => name.startsWith("consensus") || name === "snapshots");
     for (const name of [...old, "evm"]) await rm(join(data, name), { recursive: true, force: true });

@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { HealthServer } from "@coracle/pod";
 
-const CONNECTIONS = 16;
+const MAX_CONNECTIONS = 16;
 const REQUEST_MS = 5_000;
 
 export interface MetricsServer {
@@ -22,7 +22,7 @@ export async function serveMetrics(
     request.url = request.url?.split("?")[0] === path ? "/metrics" : "/";
     void health.handle(request, response);
   });
-  server.maxConnections = CONNECTIONS;
+  server.maxConnections = MAX_CONNECTIONS;
   await once(server.listen(port, host), "listening");
   return {
     port: (server.address() as AddressInfo).port,

@@ -2,7 +2,6 @@
 
 import type { StoredBlock } from "@coracle/bft";
 import { splitRlpList } from "@coracle/evm";
-import { registerRpcMetrics } from "@coracle/pod";
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import { validatorAddress } from "../comet/format/encodings.ts";
 import type { MezoNode } from "./open.ts";
@@ -95,9 +94,6 @@ export function registerMetrics(options: MetricsOptions): (stored: StoredBlock) 
     else missed.inc({ validator_address: address });
   };
 }
-
-/** Returns a function that must be called with the call statistics of Ethereum's JSON-RPC. */
-export const registerCalls = (registry: Registry) => registerRpcMetrics([registry], "mezo");
 
 const powerOf = (members: readonly { readonly power: number }[]): number =>
   members.reduce((sum, { power }) => sum + power, 0);

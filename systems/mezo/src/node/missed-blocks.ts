@@ -2,7 +2,7 @@
 import type { CommitSignature, ValidatorSet } from "@coracle/bft";
 
 /** The number of blocks after which a validator counts as absent. A single missed block only means a late vote. */
-const MISSED = 3;
+const ABSENT_AFTER_BLOCKS = 3;
 
 export interface Absence {
   readonly validator: string;
@@ -26,8 +26,8 @@ export class MissedBlockTracker {
       const before = this.#missed.get(validator) ?? 0;
       const missed = signers.has(validator) ? 0 : before + 1;
       this.#missed.set(validator, missed);
-      if (missed === MISSED) return [{ validator, missed, isBack: false }];
-      return missed === 0 && before >= MISSED ? [{ validator, missed: before, isBack: true }] : [];
+      if (missed === ABSENT_AFTER_BLOCKS) return [{ validator, missed, isBack: false }];
+      return missed === 0 && before >= ABSENT_AFTER_BLOCKS ? [{ validator, missed: before, isBack: true }] : [];
     });
   }
 }

@@ -7,6 +7,7 @@ import {
   type Phase,
   type PodRuntime,
   privateFolder,
+  registerRpcMetrics,
   runPod,
   serveHealth,
 } from "@coracle/pod";
@@ -33,7 +34,7 @@ import { bridgeReads } from "./bridge-reads.ts";
 import { consensusOf, syncStatusOf } from "./consensus.ts";
 import { consensusLogger, logMissedBlocks, namesIn } from "./consensus-log.ts";
 import { evmGenesis } from "./evm-genesis.ts";
-import { registerCalls, registerMetrics } from "./metrics.ts";
+import { registerMetrics } from "./metrics.ts";
 import { type MetricsServer, serveMetrics } from "./metrics-server.ts";
 import { type MezoNode, openNode } from "./open.ts";
 import {
@@ -195,7 +196,7 @@ class RunningNode {
     this.#ethereum = await serveRpc({
       ...ethereumRpc(settings),
       backend,
-      onCalls: registerCalls(health.metrics),
+      onCalls: registerRpcMetrics([health.metrics], "mezo"),
       onExit: (error) => log.warn({ reason: error?.message }, "restarting the thread of JSON-RPC, which has ended"),
     });
     log.info({ http: this.#ethereum.http, ws: this.#ethereum.ws }, "JSON-RPC is served");

@@ -18,7 +18,7 @@ export interface SnapshotSettings {
 }
 
 /** The number of blocks in a snapshot. Contracts can ask for the hashes of this many blocks, and wallets need fewer. */
-const BLOCKS = 256;
+const SNAPSHOT_BLOCKS = 256;
 
 export interface SnapshotOptions extends SnapshotSettings {
   /** The folder for snapshots. */
@@ -66,7 +66,10 @@ export class SnapshotFiles implements Snapshots {
     const draft = join(dir, "next");
     try {
       await mkdir(dir, { recursive: true, mode: 0o700 });
-      const { number } = await writeCopy({ dir: chainDir, file: draft, blocks: BLOCKS }, this.#stopping.signal);
+      const { number } = await writeCopy(
+        { dir: chainDir, file: draft, blocks: SNAPSHOT_BLOCKS },
+        this.#stopping.signal,
+      );
       await renameDurably(draft, this.#fileOf(Number(number)));
       const old = keepRecent > 0 ? (await this.#heights()).slice(keepRecent) : [];
       for (const height of old) await rm(this.#fileOf(height), { force: true });

@@ -11,11 +11,11 @@ import { tomlOf } from "./write.ts";
 export function withValue(text: string, key: string, value: TomlValue, file: string): string {
   // Parse the text first, because the scanner below requires valid TOML.
   const before = flatKeys(text, file);
-  const changed = edited(text, key, tomlOf(value));
+  const changed = setValue(text, key, tomlOf(value));
   const after = flatKeys(changed, file);
   // If the file has an unusual structure, refuse the change instead of damaging it: all other keys must stay the same.
   const isRight = [...before.keys(), ...after.keys()].every((name) =>
-    same(after.get(name), name === key ? value : before.get(name)),
+    isSameValue(after.get(name), name === key ? value : before.get(name)),
   );
   if (isRight && after.has(key)) return changed;
   throw new MezoError(
@@ -24,7 +24,7 @@ export function withValue(text: string, key: string, value: TomlValue, file: str
   );
 }
 
-function edited(text: string, key: string, value: string): string {
+function setValue(text: string, key: string, value: string): string {
   const { values, sections } = scan(text);
   const old = values.get(key);
   if (old) return text.slice(0, old.start) + value + text.slice(old.end);
@@ -37,5 +37,5 @@ function edited(text: string, key: string, value: string): string {
   return `${head}${head === "" || head.endsWith("\n") ? "" : "\n"}${line}${text.slice(end)}`;
 }
 
-const same = (a: TomlValue | undefined, b: TomlValue | undefined): boolean =>
+const isSameValue = (a: TomlValue | undefined, b: TomlValue | undefined): boolean =>
   a === b || (a !== undefined && b !== undefined && tomlOf(a) === tomlOf(b));

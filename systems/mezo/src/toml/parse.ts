@@ -19,14 +19,14 @@ export function flatKeys(text: string, file: string): ReadonlyMap<string, TomlVa
       else found.set(prefix + name, value as TomlValue);
     }
   };
-  visit(parsed(text, file), "", 0);
+  visit(parseToml(text, file), "", 0);
   return found;
 }
 
 const isTable = (value: unknown): value is object =>
   typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Date);
 
-function parsed(text: string, file: string): object {
+function parseToml(text: string, file: string): object {
   try {
     return parse(text);
   } catch (error) {

@@ -134,9 +134,9 @@ function millisecondsOf(given: string): number | undefined {
 
 /** The error for a value that its row refuses. */
 export const refusal = (where: string, { expected }: SettingSpec<unknown>, value: unknown): MezoError =>
-  new MezoError("config", `${where} must be ${expected}, and is ${shown(value)}`);
+  new MezoError("config", `${where} must be ${expected}, and is ${formatValue(value)}`);
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   const json = JSON.stringify(value, (_, item) => (typeof item === "bigint" ? String(item) : item)) ?? String(value);
   return json.length > 80 ? `${json.slice(0, 80)}...` : json;
 }

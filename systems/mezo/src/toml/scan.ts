@@ -25,11 +25,11 @@ export function scan(text: string): Scan {
     const header = /^\s*\[\s*([^[\]]+?)\s*\]/.exec(line);
     const assignment = ASSIGNMENT.exec(line);
     let end = at + line.length;
-    if (header) section = plain(header[1] ?? "");
+    if (header) section = unquoteKey(header[1] ?? "");
     else if (assignment) {
       const start = at + (assignment[1] ?? "").length;
       const valueEnd = endOfValue(text, start);
-      values.set((section === "" ? "" : `${section}.`) + plain(assignment[2] ?? ""), { start, end: valueEnd });
+      values.set((section === "" ? "" : `${section}.`) + unquoteKey(assignment[2] ?? ""), { start, end: valueEnd });
       end = lineEnd(text, valueEnd);
     }
     at = end + 1;
@@ -43,7 +43,7 @@ const lineEnd = (text: string, from: number): number => {
   return end === -1 ? text.length : end;
 };
 
-const plain = (name: string): string =>
+const unquoteKey = (name: string): string =>
   name
     .split(".")
     .map((part) => part.trim().replace(/^(["'])(.*)\1$/, "$2"))

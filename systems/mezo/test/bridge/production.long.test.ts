@@ -10,7 +10,7 @@ import { fromHex, toHex } from "@coracle/evm";
 import { freePort, ownProgram, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { auditBridge } from "../../src/audit/audit.ts";
-import { inputOf, PrecompileClient } from "../../src/bridge/contract-client.ts";
+import { ContractClient, inputOf } from "../../src/bridge/contract-client.ts";
 import { TestTBTC } from "../../src/bridge/contracts.ts";
 import { connectEthereum } from "../../src/bridge/ethereum-node.ts";
 import { ASSETS_LOCKED, ASSETS_UNLOCK_CONFIRMED } from "../../src/bridge/logs.ts";
@@ -121,7 +121,7 @@ it("a new chain deposits and withdraws through an Ethereum provider, and refuses
   });
   await expect.poll(() => ask("audit"), SOON).toMatchObject({ isClean: true, circulating: "0" });
 
-  const [outside, inside] = [new PrecompileClient(ethereum), new PrecompileClient(mezo)];
+  const [outside, inside] = [new ContractClient(ethereum), new ContractClient(mezo)];
   const tbtc = { address: fromHex(token), methods: { ...btc.methods, faucet: { inputs: [], outputs: [] } } };
   const deposit = async (place) => {
     const contract = { address: fromHex(place), methods: { bridgeTBTC: { inputs: [uint256, address], outputs: [] } } };

@@ -7,7 +7,7 @@ const set = (...keys) => ({
 });
 const signedBy = (...keys) => keys.map((validator) => ({ validator, signature: "" }));
 
-it("the attendance check reports an absent validator once, and its return once", () => {
+it("the missed-block tracker reports an absent validator once, and its return once", () => {
   const attendance = new MissedBlockTracker();
   const take = (...keys) => attendance.take(set("a", "b"), signedBy(...keys));
   // One or two missed blocks only mean that votes came late.
@@ -17,7 +17,7 @@ it("the attendance check reports an absent validator once, and its return once",
   expect(take("a", "b")).toEqual([{ validator: "b", missed: 5, isBack: true }]);
 });
 
-it("the attendance check forgets former validators", () => {
+it("the missed-block tracker forgets former validators", () => {
   const attendance = new MissedBlockTracker();
   for (let height = 0; height < 5; height++) attendance.take(set("a", "b"), signedBy("a"));
   expect(attendance.take(set("a"), signedBy("a"))).toEqual([]);

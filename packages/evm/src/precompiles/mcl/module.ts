@@ -27,8 +27,8 @@ export const TARGET_SIZE = 12 * FIELD_SIZE;
 export class MclModule {
   readonly #calls: Calls;
   readonly #memory: Memory;
-  #room = 0;
-  #roomSize = 0;
+  #scratch = 0;
+  #scratchSize = 0;
   #bytes = new Uint8Array(0);
 
   constructor(curve: keyof typeof curveIds) {
@@ -62,12 +62,12 @@ export class MclModule {
 
   /** Returns the address of this many bytes. They may be used until the next call. */
   room(size: number): number {
-    if (size > this.#roomSize) {
-      if (this.#room !== 0) (this.#calls.free as Call)(this.#room);
-      this.#room = (this.#calls.malloc as Call)(size);
-      this.#roomSize = size;
+    if (size > this.#scratchSize) {
+      if (this.#scratch !== 0) (this.#calls.free as Call)(this.#scratch);
+      this.#scratch = (this.#calls.malloc as Call)(size);
+      this.#scratchSize = size;
     }
-    return this.#room;
+    return this.#scratch;
   }
 
   /** The current memory. Its buffer is replaced when it grows. */

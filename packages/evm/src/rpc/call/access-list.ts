@@ -12,7 +12,7 @@ import type { BlockState, CallExecutor, CallSettings } from "./caller.ts";
 export type AccessList = readonly { readonly address: Address; readonly storageKeys: readonly Hash[] }[];
 
 /** The opcodes that access an account, and the stack position of its address, counted from the top. */
-const accountAt: ReadonlyMap<number, number> = new Map([
+const addressPositions: ReadonlyMap<number, number> = new Map([
   [0x31, 0], // BALANCE
   [0x3b, 0], // EXTCODESIZE
   [0x3c, 0], // EXTCODECOPY
@@ -80,7 +80,7 @@ class AccessRecorder implements Tracer {
 
   step(step: Step): void {
     if (storageOpcodes.has(step.opcode) && step.stackSize > 0) this.#addSlot(step.address, toWord(step.stack(0)));
-    const depth = accountAt.get(step.opcode);
+    const depth = addressPositions.get(step.opcode);
     if (depth === undefined || step.stackSize <= depth) return;
     const address = toWord(step.stack(depth)).slice(12);
     if (!this.#warm.has(toHex(address))) this.#add(address);

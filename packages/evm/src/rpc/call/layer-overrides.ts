@@ -6,7 +6,7 @@ import { failed } from "../errors.ts";
 import { overlayState } from "./layer.ts";
 import type { StateOverrides } from "./overrides.ts";
 
-const nobody: Account = { nonce: 0n, balance: 0n, codeHash: EMPTY_CODE_HASH };
+const emptyAccount: Account = { nonce: 0n, balance: 0n, codeHash: EMPTY_CODE_HASH };
 
 /** Returns the state with a client's overrides. */
 export const layerOverrides = (below: StateReader, overrides: StateOverrides | undefined): StateReader =>
@@ -23,7 +23,7 @@ export function changesOf(below: StateReader, overrides: StateOverrides): StateC
     .filter(([, given]) => hasChange(given))
     .map(([address, given]): AccountChange => {
       if (given.state && given.stateDiff) throw failed(`account ${toHex(address)} has both 'state' and 'stateDiff'`);
-      const before = below.account(address) ?? nobody;
+      const before = below.account(address) ?? emptyAccount;
       if (given.code) codes.push({ hash: keccak256(given.code), code: given.code });
       const account = {
         nonce: given.nonce ?? before.nonce,

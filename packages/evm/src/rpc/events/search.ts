@@ -14,7 +14,7 @@ import { type LogQuery, type LogTest, logTest } from "./log-filter.ts";
 type Limits = Pick<RpcLimits, "logsCap" | "blockRangeCap" | "evmTimeoutMs" | "maxAnswerBytes">;
 
 /** A search yields to other clients after this many blocks or this much time. */
-const BLOCKS_IN_TURN = 500n;
+const BLOCKS_PER_TURN = 500n;
 const TURN_MS = 20;
 
 /**
@@ -84,7 +84,7 @@ async function searchOnce(
       found.push(log);
     }
     const now = performance.now();
-    if (number % BLOCKS_IN_TURN !== 0n && now < turnEnd) continue;
+    if (number % BLOCKS_PER_TURN !== 0n && now < turnEnd) continue;
     if (now > end) throw new OverLimitError(codes.timeout, "request timed out: search fewer blocks at once");
     await turn();
     turnEnd = performance.now() + TURN_MS;

@@ -72,7 +72,7 @@ export function createDispatch<C>(
       if (isGone()) return undefined;
       if (now() > end) return join([...answers, ...unanswered(batch.slice(i), timedOut)]);
       if (!hasRoom) return join([...answers, ...unanswered(batch.slice(i), overloaded)]);
-      const together = batch.slice(i, i + countTogether(batch, i));
+      const together = batch.slice(i, i + countConcurrent(batch, i));
       for (const answer of await Promise.all(together.map((value) => answerOne(value, client, isGone)))) {
         i++;
         if (answer === undefined) continue;
@@ -113,13 +113,13 @@ export function createDispatch<C>(
  * Counts how many requests may run together. Successive transactions reach the pool in order even if none waits for the
  * answer to the one before. Any other request must see the effects of the earlier ones.
  */
-function countTogether(batch: readonly unknown[], start: number): number {
+function countConcurrent(batch: readonly unknown[], start: number): number {
   let count = 0;
-  while (count < MAX_TOGETHER && readRequest(batch[start + count])?.method === "eth_sendRawTransaction") count++;
+  while (count < MAX_CONCURRENT && readRequest(batch[start + count])?.method === "eth_sendRawTransaction") count++;
   return count || 1;
 }
 /** Amounts to some milliseconds of work on this thread. Larger groups need fewer messages to the chain's thread. */
-const MAX_TOGETHER = 100;
+const MAX_CONCURRENT = 100;
 
 const join = (answers: readonly string[]): string => `[${answers.join(",")}]`;
 const tooLarge = new RpcError(codes.responseTooLarge, "response too large");

@@ -7,7 +7,7 @@ import { boolean, list, record } from "../parameters.ts";
 
 /** Geth's limits. */
 const MAX_BLOCKS = 256;
-const MAX_CALLS_OF_BLOCK = 5_000;
+const MAX_CALLS_PER_BLOCK = 5_000;
 const MAX_CALLS = 10_000;
 /** The default time between blocks, in seconds. */
 const INTERVAL = 12n;
@@ -64,8 +64,8 @@ function requireBounds(blocks: readonly SimulatedBlock[]): void {
   if (blocks.length > MAX_BLOCKS) throw tooMany("too many blocks");
   let total = 0;
   for (const { calls = [] } of blocks) {
-    if (calls.length > MAX_CALLS_OF_BLOCK)
-      throw tooMany(`too many calls in block: ${calls.length} > ${MAX_CALLS_OF_BLOCK}`);
+    if (calls.length > MAX_CALLS_PER_BLOCK)
+      throw tooMany(`too many calls in block: ${calls.length} > ${MAX_CALLS_PER_BLOCK}`);
     total += calls.length;
     if (total > MAX_CALLS) throw tooMany(`too many calls: ${total} > ${MAX_CALLS}`);
   }

@@ -45,7 +45,7 @@ export const prestateTracer: TracerFactory = (transaction, config, budget) => {
 };
 
 /** The opcodes that access an account, and the stack position of its address, counted from the top. */
-const lookedAt: ReadonlyMap<number, number> = new Map([
+const addressPositions: ReadonlyMap<number, number> = new Map([
   [opcodes.balance, 0],
   [opcodes.extcodesize, 0],
   [opcodes.extcodecopy, 0],
@@ -79,7 +79,7 @@ class PrestateTracer implements TraceRecorder {
 
   step(step: Step): void {
     const { opcode, stackSize } = step;
-    const depth = lookedAt.get(opcode);
+    const depth = addressPositions.get(opcode);
     if (depth !== undefined && stackSize > depth) this.#touch(toWord(step.stack(depth)).slice(12));
     if (this.#options.disableStorage || stackSize === 0) return;
     if (opcode !== opcodes.sload && opcode !== opcodes.sstore) return;
@@ -91,7 +91,7 @@ class PrestateTracer implements TraceRecorder {
     if (this.#options.diffMode) return JSON.stringify(this.#difference());
     const shown = [...this.#touched].flatMap(([name, touched]) => {
       const account = this.#show(this.#before, touched);
-      return this.#options.includeEmpty || isThere(account) ? [[name, account] as const] : [];
+      return this.#options.includeEmpty || exists(account) ? [[name, account] as const] : [];
     });
     return JSON.stringify(Object.fromEntries(shown));
   }
@@ -132,7 +132,7 @@ class PrestateTracer implements TraceRecorder {
       const isGone = after.account(touched.address) === undefined;
       const changes = changedFields(old, now);
       if (Object.keys(changes).length === 0) continue;
-      if (isThere(old)) pre[name] = withChangedSlots(old, now);
+      if (exists(old)) pre[name] = withChangedSlots(old, now);
       if (!isGone) post[name] = changes;
     }
     return { post, pre };
@@ -163,7 +163,7 @@ function withChangedSlots(old: AccountJson, now: AccountJson): AccountJson {
   return storage.length === 0 ? account : { ...account, storage: Object.fromEntries(storage) };
 }
 
-const isThere = ({ balance, nonce, codeHash, storage }: AccountJson): boolean =>
+const exists = ({ balance, nonce, codeHash, storage }: AccountJson): boolean =>
   balance !== "0x0" || nonce !== undefined || codeHash !== undefined || storage !== undefined;
 
 const codeOf = (state: StateReader, address: Address) => {

@@ -1,5 +1,4 @@
-import type { CallArguments } from "../call/arguments.ts";
-import { feesOf, requireChain, zeroAddress } from "../call/arguments.ts";
+import { type CallArguments, feesOf, requireChain, zeroAddress } from "../call/arguments.ts";
 import type { BlockState } from "../call/caller.ts";
 import { environmentOf, overrideEnvironment } from "../call/environment.ts";
 import { layerOverrides } from "../call/layer-overrides.ts";

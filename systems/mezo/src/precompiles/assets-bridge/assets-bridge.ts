@@ -81,8 +81,8 @@ function withdraw(call: MethodCall, amount: bigint, recipient: Bytes): void {
     refuse("the coins would be lost at this recipient");
   if (isEmpty(bridge.sourceToken.bytes)) refuse("the genesis of this chain names no tBTC that could be paid out");
   if (bridge.outPaused.number) refuse("withdrawals are paused");
-  if (amount === 0n || amount < bridge.leastOut.number)
-    refuse(`at least ${bridge.leastOut.number || 1n} can be withdrawn`);
+  if (amount === 0n || amount < bridge.minBridgeOutAmount.number)
+    refuse(`at least ${bridge.minBridgeOutAmount.number || 1n} can be withdrawn`);
   if (amount > left) refuse(`only ${left} can leave before block ${resetHeight}`);
   if (amount > balance) refuse(`${toHex(caller)} has ${balance}, not ${amount}`);
   spendAllowance(slotsIn(state, btc), caller, own, amount);
@@ -134,13 +134,13 @@ export const assetsBridge = precompile(addresses.assetsBridge, {
     requireOwner(call);
     requireBtc(token);
     if (min === 0n) refuse("the least amount is above 0");
-    stateOf(call).leastOut.number = min;
+    stateOf(call).minBridgeOutAmount.number = min;
     call.emit(MinBridgeOutAmountSet, token, min);
     return done;
   }),
   getMinBridgeOutAmount: view([address], [uint256], (call, token) => {
     requireBtc(token);
-    return [stateOf(call).leastOut.number];
+    return [stateOf(call).minBridgeOutAmount.number];
   }),
 });
 

@@ -36,7 +36,7 @@ export class BridgeState {
   readonly sourceToken: Word;
   /** Only the genesis sets them. */
   readonly refusedRecipients: WordSet;
-  readonly leastOut: Word;
+  readonly minBridgeOutAmount: Word;
   readonly outflowLimit: Word;
   /** 1 while minting or withdrawals are paused. */
   readonly inPaused: Word;
@@ -55,7 +55,7 @@ export class BridgeState {
     this.burnt = new Word(slots, "burnt");
     this.sourceToken = new Word(slots, "source token");
     this.refusedRecipients = new WordSet(slots, "refused recipients");
-    this.leastOut = new Word(slots, "least out");
+    this.minBridgeOutAmount = new Word(slots, "least out");
     this.outflowLimit = new Word(slots, "outflow limit");
     this.inPaused = new Word(slots, "in paused");
     this.outPaused = new Word(slots, "out paused");

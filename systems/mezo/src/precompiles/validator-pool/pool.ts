@@ -66,7 +66,7 @@ function submit(call: MethodCall, publicKey: Hash, texts: Description): void {
   const size = Object.values(texts).reduce((sum, text) => sum + Buffer.byteLength(text), 0);
   if (size > MAX_DESCRIPTION_BYTES)
     refuse(`the description has ${size} bytes; ${MAX_DESCRIPTION_BYTES} are allowed in all`);
-  const isIn = (register: ValidatorList) => register.has(call.caller) || register.operatorOf(publicKey) !== undefined;
+  const isIn = (list: ValidatorList) => list.has(call.caller) || list.operatorOf(publicKey) !== undefined;
   if (isIn(validators)) refuse("this account or key is a validator already");
   if (isIn(applications)) refuse("this account or key has applied already");
   applications.add({ operator: call.caller, publicKey, description: texts });
@@ -113,8 +113,8 @@ function changePrivilege(call: MethodCall, operators: readonly Address[], id: bi
   }
 }
 
-function entryOf(register: ValidatorList, operator: Address): [Hash, Description] {
-  const found = register.get(operator) ?? refuse(`${toHex(operator)} is not there`);
+function entryOf(list: ValidatorList, operator: Address): [Hash, Description] {
+  const found = list.get(operator) ?? refuse(`${toHex(operator)} is not there`);
   return [found.publicKey, found.description];
 }
 

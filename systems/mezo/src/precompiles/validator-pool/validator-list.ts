@@ -21,7 +21,7 @@ export interface Candidate {
 export class ValidatorList {
   readonly #slots: Slots;
   readonly #name: string;
-  /** Registers with the same name but different keys are independent. */
+  /** Lists with the same name but different keys are independent. */
   readonly #key: Hash;
   readonly #operators: WordSet;
 
@@ -71,7 +71,7 @@ export class ValidatorList {
     return { operator, publicKey: this.keyOf(operator), description };
   }
 
-  /** The operator and the key must not be in the register yet. */
+  /** The operator and the key must not be in the list yet. */
   add({ operator, publicKey, description }: Candidate): void {
     const { moniker, identity, website, securityContact, details } = description;
     this.#operators.add(operator);

@@ -132,7 +132,7 @@ export class Provider implements EthereumNode, PayoutChain {
     return { from, payouts: new Map((answer as State["payouts"]).map((one) => [one.sequence, one.fingerprint])) };
   }
 
-  trial: PayoutChain["trial"] = (block, payouts) =>
+  dryRun: PayoutChain["dryRun"] = (block, payouts) =>
     this.#answer((view) => {
       let state = stateAt(view, block);
       return payouts.map((payout) => {
