@@ -29,7 +29,7 @@ export const integer: Kind<number> = {
 export const flag: Kind<boolean> = {
   expected: "true or false",
   fromJson: (value) => (typeof value === "boolean" ? value : undefined),
-  fromUrl: (text) => ({ true: true, false: false })[text],
+  fromUrl: (text) => (text === "true" ? true : text === "false" ? false : undefined),
 };
 
 export const text: Kind<string> = {

@@ -42,7 +42,8 @@ const safeInteger = (value: TomlValue): number | undefined => {
   return Number.isSafeInteger(number) ? number : undefined;
 };
 
-const truths: Readonly<Record<string, boolean>> = { true: true, false: false };
+const booleanOf = (word: string): boolean | undefined =>
+  word === "true" ? true : word === "false" ? false : undefined;
 
 export const text = kind<string>({
   expected: "a text",
@@ -79,8 +80,8 @@ export const decimal = kind<number>({
 
 export const flag = kind<boolean>({
   expected: "true or false",
-  read: (value) => (typeof value === "string" ? truths[value] : typeof value === "boolean" ? value : undefined),
-  fromText: (given) => truths[given.toLowerCase()],
+  read: (value) => (typeof value === "string" ? booleanOf(value) : typeof value === "boolean" ? value : undefined),
+  fromText: (given) => booleanOf(given.toLowerCase()),
 });
 
 /** A duration, which programs read in milliseconds. */

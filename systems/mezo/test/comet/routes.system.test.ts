@@ -138,6 +138,7 @@ describe("a request is refused with CometBFT's code", () => {
   it("by URL, with HTTP status 404 or 500", async () => {
     expect(await byUrl("nothing")).toMatchObject({ status: 404, body: { error: { code: -32601 } } });
     expect(await byUrl("block?height=x")).toMatchObject({ status: 500, body: { error: { code: -32602 } } });
+    expect(await byUrl("tx?prove=constructor")).toMatchObject({ status: 500, body: { error: { code: -32602 } } });
   });
 
   it("a body that is too long", async () => {

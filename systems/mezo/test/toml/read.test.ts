@@ -77,6 +77,11 @@ describe("settings", () => {
     );
   });
 
+  it("refuse a word that is not a boolean, even if objects have a property of that name", () => {
+    const text = '[json-rpc]\nallow-unprotected-txs = "constructor"\n';
+    expect(() => read({ "app.toml": text })).toThrow('must be true or false, and is "constructor"');
+  });
+
   it("say which file is not TOML", () => {
     expect(() => read({ "client.toml": "chain-id = \n" })).toThrow(/^client.toml is not valid TOML: /);
     expect(() => read({ "client.toml": `a = ${"[".repeat(5000)}` })).toThrow(/^client.toml is not valid TOML: /);
