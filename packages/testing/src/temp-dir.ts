@@ -1,6 +1,5 @@
 /** Temporary folders for tests. */
 import { randomUUID } from "node:crypto";
-import { existsSync, statfsSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,13 +17,5 @@ export function tempDir(before: Hook, after: Hook, parent: string = tmpdir()): s
   return dir;
 }
 
-const TMPFS = "/dev/shm";
-/** Containers often have only 64 MiB there. */
-const MIN_FREE_BYTES = 1 << 30;
-
-/** Like `os.tmpdir`, but in memory if this machine allows it. For tests that would mostly wait for fsync. */
-export function memoryTmpdir(): string {
-  if (!existsSync(TMPFS)) return tmpdir();
-  const { bavail, bsize } = statfsSync(TMPFS);
-  return bavail * bsize >= MIN_FREE_BYTES ? TMPFS : tmpdir();
-}
+/** Like `os.tmpdir`, but in memory if the run has a folder there. For tests that would mostly wait for fsync. */
+export const memoryTmpdir = (): string => process.env.MEMORY_TMPDIR ?? tmpdir();

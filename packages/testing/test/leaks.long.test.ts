@@ -4,11 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { expect, it } from "vitest";
+import { memoryTmpdir } from "../src/index.ts";
 import { leftovers } from "../vitest/leaks.ts";
 
-it("each test run has its own temporary folder", () => {
-  expect(basename(tmpdir())).toMatch(/^coracle-run-/);
-  expect(basename(dirname(tmpdir()))).not.toMatch(/^coracle-run-/);
+it.each(Object.entries({ tmpdir, memoryTmpdir }))("each test run has its own %s", (_, dir) => {
+  expect(basename(dir())).toMatch(/^coracle-run-/);
+  expect(basename(dirname(dir()))).not.toMatch(/^coracle-run-/);
 });
 
 it("the leak check finds leftover files and processes", async () => {

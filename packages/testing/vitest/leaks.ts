@@ -1,27 +1,43 @@
 /**
  * Checks that tests leave nothing behind. Each run has its own temporary folder, which `os.tmpdir()` returns in all
- * tests and in the programs that they start. The run fails if the folder is not empty at the end, or if a process is
- * still running that refers to it.
+ * tests and in the programs that they start, and one in memory for `memoryTmpdir()`. The run fails if a folder is not
+ * empty at the end, or if a process is still running that refers to it.
  */
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+const TMPFS = "/dev/shm";
+/** Containers often have only 64 MiB there. */
+const MIN_FREE_BYTES = 1 << 30;
+
 /** Vitest's `globalSetup`. The returned function is the teardown. */
 export function setup(): () => Promise<void> {
-  const outer = tmpdir();
-  const dir = mkdtempSync(join(outer, "coracle-run-"));
+  const { bavail, bsize } = read(() => statfsSync(TMPFS), { bavail: 0, bsize: 0 });
+  const teardowns = [createRunDir("TMPDIR", tmpdir())];
+  if (bavail * bsize >= MIN_FREE_BYTES) teardowns.push(createRunDir("MEMORY_TMPDIR", TMPFS));
+  return async () => {
+    for (const teardown of teardowns) await teardown();
+  };
+}
+
+/** Creates a folder, and names it in the environment variable. The returned function checks and removes it. */
+function createRunDir(variable: string, parent: string): () => Promise<void> {
+  const dir = mkdtempSync(join(parent, "coracle-run-"));
   // Some tests run programs as another user, who must be able to write here.
   chmodSync(dir, 0o1777);
-  process.env.TMPDIR = dir;
+  process.env[variable] = dir;
+  const remove = () => rmSync(dir, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });
+  // After SIGINT or SIGTERM, Vitest exits without a teardown.
+  process.once("exit", remove);
   return async () => {
-    process.env.TMPDIR = outer;
+    process.env[variable] = parent;
     const left = await leftovers(dir);
     for (const { pid } of left.processes) process.kill(pid, "SIGKILL");
-    rmSync(dir, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });
+    remove();
     const lines = [...left.files, ...left.processes.map(({ pid, command }) => `process ${pid}: ${command}`)];
     if (lines.length === 0) return;
-    console.error(`FAILED: the tests left behind:\n  ${lines.join("\n  ")}`);
+    console.error(`FAILED: the tests left behind in ${dir}:\n  ${lines.join("\n  ")}`);
     // Vitest prints the error of a teardown, but does not fail because of it.
     process.exitCode = 1;
   };
