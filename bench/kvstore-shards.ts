@@ -11,7 +11,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePort, poll, until } from "@coracle/testing";
+import { freePort, until } from "@coracle/testing";
 import { Client } from "../systems/kvstore/dist/index.js";
 import { slotOf } from "../systems/kvstore/dist/shards/slot.js";
 import { defer, tempDir, withCleanup } from "./harness/cleanup.ts";
@@ -30,8 +30,18 @@ const ROUNDS = { rounds: options.rounds, warmUp: 0 };
 const VALUE = "v".repeat(100);
 const PIPELINE = 1000;
 const TIMEOUT_MS = 200_000;
+const POLL_MS = 50;
 const connect = (port: number): Promise<Client> => Client.open({ host: HOST, port, timeoutMs: TIMEOUT_MS });
 const keysOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `key:${i}`);
+
+/** Unlike the tests' `poll`, it does not back off: that would add up to a second to the times. */
+async function poll<T>(ask: () => Promise<T>, isWanted: (answer: T) => boolean): Promise<T> {
+  for (const deadline = performance.now() + TIMEOUT_MS; performance.now() < deadline; ) {
+    const answer = await sleep(POLL_MS).then(ask);
+    if (isWanted(answer)) return answer;
+  }
+  throw new RangeError(`The slots did not move within ${TIMEOUT_MS / 1000} s.`);
+}
 
 async function write(port: number, keys: readonly string[]): Promise<void> {
   await using client = await connect(port);
@@ -60,7 +70,7 @@ async function startShards(count: number) {
   const tell = async (wanted: number): Promise<Report> =>
     (await Promise.all(members.map((member) => askProcess<Report>(member, wanted))))[0] as Report;
   const reach = (wanted: number, isThere = ({ progress }: Report) => progress.isBalanced): Promise<Report> =>
-    poll(() => sleep(50).then(() => tell(wanted)), isThere, TIMEOUT_MS);
+    poll(() => tell(wanted), isThere);
   return {
     portOf: (shard: number): number => ports[shard]?.[0] ?? 0,
     reach,
@@ -116,13 +126,10 @@ async function moveInValkey(keys: readonly string[]): Promise<Steps> {
       /cluster_state:ok.*cluster_known_nodes:2/s.test(String(await client.call("CLUSTER", "INFO"))),
     );
   await write(source.port, keys);
-  const hasMoved = async (): Promise<boolean> => {
-    await sleep(50);
-    return /myself.* 8192-16383/.test(String(await target.client.call("CLUSTER", "NODES")));
-  };
+  const hasMoved = async () => /myself.* 8192-16383/.test(String(await target.client.call("CLUSTER", "NODES")));
   const move = async (): Promise<void> => {
     await source.client.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "8192", "16383", "NODE", target.id);
-    await until(hasMoved, "Valkey's move", TIMEOUT_MS);
+    await poll(hasMoved, Boolean);
   };
   const moved = await timed(move, () => cpuSeconds([source.pid, target.pid]));
   checkMoved(await target.client.call("DBSIZE"), keys);

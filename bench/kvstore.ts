@@ -72,7 +72,7 @@ type Result = Pick<Throughput, "perSecond" | "p50Ms" | "p99Ms">;
 const SAFE_WRITES = 20_000;
 const SAFE_CLIENTS = 50;
 
-/** One client writes at a time. With Redis it sends SET and WAIT in one packet, and waits for both replies. */
+/** Each client has one write under way. With Redis it sends SET and WAIT in one packet, and waits for both replies. */
 async function safeWrites(system: System): Promise<Result> {
   const command = Buffer.from(`*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$3\r\nxxx\r\n${system.barrier}`);
   const lines = system.barrier === "" ? 1 : 2;

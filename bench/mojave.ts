@@ -76,8 +76,9 @@ async function startAnvil(): Promise<Target> {
   await eventually(() => ask(url, "eth_chainId"));
   const payers = randomAccounts(PAYERS);
   for (const { address } of payers) await ask(url, "anvil_setBalance", toHex(address), "0x56bc75e2d63100000");
-  // The command that npm installs is a script, which starts the program as a child.
-  return { url, pids: processTree(server.pid as number), payers };
+  // The command that npm installs is a Node.js script, which starts anvil as a child and takes twice its memory.
+  const tree = processTree(server.pid as number);
+  return { url, pids: tree.length > 1 ? tree.filter((pid) => pid !== server.pid) : tree, payers };
 }
 
 const CONTENDERS = [
