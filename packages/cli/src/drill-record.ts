@@ -21,7 +21,7 @@ export class DrillRecord {
   constructor(file: string, title: string) {
     this.#file = file;
     this.#drill = { title, startedAt: new Date().toISOString(), state: "running", text: "waiting until all is well" };
-    quietly(() => {
+    ignoreErrors(() => {
       mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
       // Replace the file, so that readers notice that this is another drill.
       writeFileSync(`${file}.new`, "", { mode: 0o600 });
@@ -63,7 +63,7 @@ export class DrillRecord {
 
   #write(changes: RowChanges): void {
     const different = this.#rows.take(changes);
-    if (different) quietly(() => appendFileSync(this.#file, `${JSON.stringify(different)}\n`));
+    if (different) ignoreErrors(() => appendFileSync(this.#file, `${JSON.stringify(different)}\n`));
   }
 }
 
@@ -82,7 +82,7 @@ function markOf(fault: DrillProgress["faults"][number]): MarkRow {
 }
 
 /** If the file can't be written, nobody can watch the drill. That is no reason to end it. */
-function quietly(write: () => void): void {
+function ignoreErrors(write: () => void): void {
   try {
     write();
   } catch {}

@@ -41,13 +41,13 @@ export async function inject(kube: KubeClient, id: string, spec: object): Promis
     metadata: { name: id },
     spec: spec as FaultSpec,
   });
-  const report = await settled(kube, id);
+  const report = await waitUntilSettled(kube, id);
   if (report.status?.phase !== "Failed") return report;
   await removeFault(kube, id);
   throw new CliError(`The fault was not injected: ${report.status.message}`);
 }
 
-async function settled(kube: KubeClient, id: string): Promise<FaultReport> {
+async function waitUntilSettled(kube: KubeClient, id: string): Promise<FaultReport> {
   const signal = AbortSignal.timeout(SETTLE_MS);
   const watch = kube.watch(faults, { fieldSelector: `metadata.name=${id}`, signal });
   for await (const event of watch) {

@@ -14,12 +14,12 @@ export function withImages<T>(object: T, changes: readonly ImageChange[]): T {
   if (object === null || typeof object !== "object") return object;
   const entries = Object.entries(object).map(([key, value]) => {
     const isContainers = (key === "containers" || key === "initContainers") && Array.isArray(value);
-    return [key, isContainers ? value.map((each) => changed(each, changes)) : withImages(value, changes)];
+    return [key, isContainers ? value.map((each) => withImage(each, changes)) : withImages(value, changes)];
   });
   return Object.fromEntries(entries) as T;
 }
 
-function changed(container: { readonly image?: string }, changes: readonly ImageChange[]) {
+function withImage(container: { readonly image?: string }, changes: readonly ImageChange[]) {
   const [, name = "", tag = ""] = /^(.+?)((?::[^:/]+)?(?:@.+)?)$/.exec(container.image ?? "") ?? [];
   const change = changes.find((each) => each.name === name);
   if (change === undefined) return container;

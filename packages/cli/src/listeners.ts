@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { isTranslated, reach } from "@coracle/cluster/ports";
 
-const OPENING_MS = 1_000;
+const LISTEN_TIMEOUT_MS = 1_000;
 const POLL_MS = 50;
 
 export interface HostPort {
@@ -17,7 +17,7 @@ export interface HostPort {
  */
 export async function openAddress(host: string, port: number): Promise<HostPort | undefined> {
   if (!isTranslated(host)) return (await isListening(host, port)) ? { host, port } : undefined;
-  for (const deadline = performance.now() + OPENING_MS; ; await delay(POLL_MS)) {
+  for (const deadline = performance.now() + LISTEN_TIMEOUT_MS; ; await delay(POLL_MS)) {
     const actual = reach(host, port);
     if (actual || performance.now() > deadline) return actual;
   }
@@ -29,7 +29,7 @@ export async function openAddress(host: string, port: number): Promise<HostPort 
  * system can't tell (macOS). Waits up to a second, since the port may just be opening.
  */
 export async function isListening(host: string, port: number): Promise<boolean> {
-  for (const deadline = performance.now() + OPENING_MS; ; await delay(POLL_MS)) {
+  for (const deadline = performance.now() + LISTEN_TIMEOUT_MS; ; await delay(POLL_MS)) {
     const table = await readFile("/proc/net/tcp", "latin1").catch(() => undefined);
     if (table === undefined || listens(table, host, port)) return true;
     if (performance.now() > deadline) return false;

@@ -37,14 +37,14 @@ function parentOf(program: Command, { usage }: CommandRow): Command {
   );
 }
 
-const joined = (value: string, before: string | undefined): string =>
+const joinValues = (value: string, before: string | undefined): string =>
   before === undefined ? value : `${before},${value}`;
 
 function addCommand(parent: Command, row: CommandRow): void {
   const words = parent.parent ? row.usage.split(" ").slice(1).join(" ") : row.usage;
   const command = parent.command(words).description(row.summary);
   for (const { flags, description, isList } of row.options ?? [])
-    if (isList) command.option(flags, description, joined);
+    if (isList) command.option(flags, description, joinValues);
     else command.option(flags, description);
   if (row.json) command.option("--json", "print the result as JSON");
   command.addHelpText("after", `\nExamples:\n${row.examples.map((example) => `  ${example}`).join("\n")}`);

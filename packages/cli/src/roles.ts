@@ -28,7 +28,7 @@ export type RoleRule = {
 export type Roles = ReadonlyMap<string, string>;
 
 /** How many pods are asked before the roles count as unknown. */
-const MAX_ASKED = 3;
+const MAX_PODS_QUERIED = 3;
 
 /** The roles by pod name. If no pod responds, all have the role `otherwise`. */
 export async function rolesOf(
@@ -71,11 +71,11 @@ async function rolesByCommand(
   pods: readonly Pod[],
   clusterRef: ClusterRef,
 ): Promise<Roles> {
-  for (const pod of pods.filter(isPodReady).slice(0, MAX_ASKED)) {
+  for (const pod of pods.filter(isPodReady).slice(0, MAX_PODS_QUERIED)) {
     const { name = "", namespace = "" } = pod.metadata ?? {};
     const container = pod.spec?.containers[0]?.name ?? "";
     const roles = await execInPod(await officialConfig(clusterRef), { namespace, pod: name, container, command }).then(
-      ({ code, output }) => (code === 0 ? parsed(output) : undefined),
+      ({ code, output }) => (code === 0 ? parseRoles(output) : undefined),
       () => undefined,
     );
     if (roles) return roles;
@@ -83,7 +83,7 @@ async function rolesByCommand(
   return new Map();
 }
 
-function parsed(output: string): Roles | undefined {
+function parseRoles(output: string): Roles | undefined {
   try {
     return new Map(Object.entries(JSON.parse(output) as Record<string, string>));
   } catch {

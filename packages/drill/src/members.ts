@@ -31,7 +31,7 @@ export async function followMembers(context: DrillContext, port: number): Promis
     members: () => [...pods.values()].flatMap(member),
     pod: (name) => pods.get(name),
     pods: () => [...pods.values()],
-    secret: rememberingSecrets(context),
+    secret: createSecretCache(context),
     stop: () => watch.stop(),
   };
 }
@@ -51,7 +51,7 @@ async function follow(watch: KubeWatch<Pod>, pods: Map<string, Pod>, onKnown: ()
  * Reads each secret only once. It is needed for every connection, and while a system is down, clients try to connect
  * hundreds of times a second.
  */
-function rememberingSecrets(context: DrillContext): Access["secret"] {
+function createSecretCache(context: DrillContext): Access["secret"] {
   const known = new Map<string, Promise<string | undefined>>();
   return (name, key) => {
     const id = `${name}/${key}`;

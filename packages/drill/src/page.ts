@@ -18,14 +18,14 @@ export function pageOf(report: DrillReport): string {
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
-<title>${escaped(title)}</title>
+<title>${escapeHtml(title)}</title>
 <style>${STYLE}</style>
 </head>
 <body>
 <main>
-<h1>${escaped(title)}</h1>
-<p class="facts">${escaped(factsOf(report))}</p>
-${report.broken.map((line) => `<p class="broken">${escaped(line)}</p>`).join("\n") || `<p>${escaped(verdictOf(report))}</p>`}
+<h1>${escapeHtml(title)}</h1>
+<p class="facts">${escapeHtml(factsOf(report))}</p>
+${report.broken.map((line) => `<p class="broken">${escapeHtml(line)}</p>`).join("\n") || `<p>${escapeHtml(verdictOf(report))}</p>`}
 ${tiles(report)}
 <h2>Throughput</h2>
 ${plot(report)}
@@ -33,7 +33,7 @@ ${plot(report)}
 ${downtimeTable(report)}
 <h2>Faults</h2>
 ${faultTable(report)}
-${notes.map((note) => `<p>${escaped(note)}</p>`).join("\n")}
+${notes.map((note) => `<p>${escapeHtml(note)}</p>`).join("\n")}
 ${lostTable(report)}
 ${badHistory(report)}
 </main>
@@ -85,7 +85,7 @@ function tiles(report: DrillReport): string {
       downtime.length === 0 ? "-" : formatMs(Math.max(...downtime.map(({ maxMs }) => maxMs))),
     ],
   ];
-  const cells = facts.map(([name, value]) => `<div><dt>${escaped(name)}</dt><dd>${escaped(value)}</dd></div>`);
+  const cells = facts.map(([name, value]) => `<div><dt>${escapeHtml(name)}</dt><dd>${escapeHtml(value)}</dd></div>`);
   return `<dl class="tiles">${cells.join("")}</dl>`;
 }
 
@@ -124,15 +124,15 @@ function lostTable(report: DrillReport): string {
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const row = (texts: readonly string[], tag: string): string =>
-    `<tr>${texts.map((text) => `<${tag}>${escaped(text)}</${tag}>`).join("")}</tr>`;
+    `<tr>${texts.map((text) => `<${tag}>${escapeHtml(text)}</${tag}>`).join("")}</tr>`;
   return `<div class="scroll"><table>${row(head, "th")}${rows.map((cells) => row(cells, "td")).join("")}</table></div>`;
 }
 
 const badHistory = (report: DrillReport): string =>
   report.badHistory.length === 0
     ? ""
-    : `<h2>The shortest history that nothing explains</h2><pre>${escaped(historyLines(report).join("\n").trim())}</pre>`;
+    : `<h2>The shortest history that nothing explains</h2><pre>${escapeHtml(historyLines(report).join("\n").trim())}</pre>`;
 
 const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" };
 
-const escaped = (text: string): string => text.replace(/[&<>"]/g, (character) => ENTITIES[character] as string);
+const escapeHtml = (text: string): string => text.replace(/[&<>"]/g, (character) => ENTITIES[character] as string);

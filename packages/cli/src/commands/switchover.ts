@@ -23,7 +23,7 @@ export async function switchover(call: CommandContext, [name = ""]: readonly str
   const result = await execInPod(config, { ...leader, command: [...command, "--json", ...to, ...shard] });
   if (result.code !== 0) throw new CliError(result.output.trim());
   const outcome = JSON.parse(result.output) as Outcome;
-  output.result(outcome, () => sentence(outcome));
+  output.result(outcome, () => outcomeText(outcome));
 }
 
 /** The output of every system's switchover command. */
@@ -34,5 +34,5 @@ interface Outcome {
   readonly pauseMs: number;
 }
 
-const sentence = ({ from, to, pauseMs }: Outcome): string =>
+const outcomeText = ({ from, to, pauseMs }: Outcome): string =>
   from === to ? `${to} leads already.` : `${to} leads in place of ${from}; writes paused for ${pauseMs} ms.`;

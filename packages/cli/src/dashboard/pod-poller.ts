@@ -8,7 +8,7 @@ import { shardsOf } from "../shards.ts";
 import type { PodReports } from "./cards.ts";
 
 /** Asking costs the pods CPU time. So the pauses are much longer than the questions take. */
-const REST_FACTOR = 15;
+const PAUSE_FACTOR = 15;
 const MIN_MS = 2_000;
 const MAX_MS = 30_000;
 /** How soon to ask again after pods have changed. */
@@ -70,6 +70,6 @@ export class PodPoller {
     this.#isPolling = false;
     if (this.#isStopped) return;
     if (reports) this.#onReports({ roles: reports[0], details: reports[1], shards: reports[2] });
-    this.#schedule(Math.min(MAX_MS, Math.max(MIN_MS, REST_FACTOR * (performance.now() - begun))));
+    this.#schedule(Math.min(MAX_MS, Math.max(MIN_MS, PAUSE_FACTOR * (performance.now() - begun))));
   }
 }

@@ -13,7 +13,7 @@ interface Permission {
 
 const VERBS = ["get", "create", "patch"];
 const EVERYTHING: Permission = { verb: "*", resource: { group: "*", plural: "*" }, namespace: "" };
-const AT_ONCE = 10;
+const CONCURRENCY = 10;
 
 /** Returns phrases such as `create statefulsets in kvstore`. */
 export async function missingRights(
@@ -31,7 +31,7 @@ export async function missingRights(
     for (let next = left.shift(); next; next = left.shift())
       if (!(await isAllowed(kube, next[1]))) missing.push(next[0]);
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, call));
+  await Promise.all(Array.from({ length: CONCURRENCY }, call));
   return missing.sort();
 }
 

@@ -26,7 +26,7 @@ const ROUND: readonly ShardFault[] = [0, 1, 2].flatMap((shift) =>
 /** Each attack makes a move begin again, so without a limit none would end. */
 const ATTACKS_PER_STEP = 3;
 /** How long a shard's only member stays paused or cut off. */
-const ALONE_MS = 2000;
+const SOLE_MEMBER_HOLD_MS = 2000;
 
 export const reshard: Fault = {
   endsTerm: false,
@@ -148,7 +148,7 @@ class Resharding {
     const from = performance.now();
     const { heal } = await ATTACKS[attack.verb].inject({ ...this.#input, leader, pod });
     log(`${attack.role} ${attack.verb}: ${primary}`);
-    const until = performance.now() + (isAlone ? ALONE_MS : holdMs);
+    const until = performance.now() + (isAlone ? SOLE_MEMBER_HOLD_MS : holdMs);
     const hasSuccessor = (): boolean =>
       pods().some((pod) => {
         const { name, labels = {} } = pod.metadata ?? {};

@@ -30,7 +30,7 @@ const LONG_TIMEOUT_MS = 20_000;
 /** With a slow service, the short timeout is so many times as long as a read without load. */
 const SHORT_TIMEOUT_READS = 3;
 /** For the drill's own questions. A forwarded port may take seconds to open. */
-const QUESTION_MS = 5000;
+const PROBE_TIMEOUT_MS = 5000;
 
 /** Throws `bad-plan` if the client lacks a function, or nothing says who leads. */
 export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, ServiceInput, RegisterOutput> {
@@ -45,7 +45,8 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
     const session = sessionWith(access, member);
     return work(session).finally(() => session.close());
   };
-  const call = (access: Access, member: Member) => once(access, member, (session) => session.isLeader(QUESTION_MS));
+  const call = (access: Access, member: Member) =>
+    once(access, member, (session) => session.isLeader(PROBE_TIMEOUT_MS));
   const leader = options.leader ?? (can.isLeader && { ask: call });
   if (!leader)
     throw new DrillError(
@@ -167,7 +168,7 @@ class Session {
   async missing(isLeader: boolean): Promise<string | undefined> {
     const { name } = this.#target;
     try {
-      const isInSync = await this.#within(QUESTION_MS, async (target) => this.#connection.isInSync?.(target));
+      const isInSync = await this.#within(PROBE_TIMEOUT_MS, async (target) => this.#connection.isInSync?.(target));
       if (isInSync === false) return `${name} to catch up`;
       if (isLeader) await this.#probe();
       return undefined;
@@ -185,14 +186,14 @@ class Session {
     const key = `drill:probe:${randomUUID()}`;
     const read = async (): Promise<RegisterOutput> => {
       const begun = performance.now();
-      const value = await this.perform(key, { op: "get" }, QUESTION_MS);
+      const value = await this.perform(key, { op: "get" }, PROBE_TIMEOUT_MS);
       this.readMs = Math.ceil(performance.now() - begun);
       return value;
     };
     const before = await read();
     if (!this.#connection.write) return;
     if (before !== null) throw new DrillError("bad-plan", `a new key was read as ${excerpt(before)}, not as null`);
-    await this.perform(key, { op: "set", value: "probe" }, QUESTION_MS);
+    await this.perform(key, { op: "set", value: "probe" }, PROBE_TIMEOUT_MS);
     const after = await read();
     if (after !== "probe") throw new DrillError("bad-plan", `"probe" was written, and read as ${excerpt(after)}`);
   }

@@ -47,7 +47,7 @@ export interface ShardsReport {
 
 const TIMEOUT_MS = 2000;
 /** How many pods are asked for one report. */
-const MAX_ASKED = 3;
+const MAX_PODS_QUERIED = 3;
 
 /** The shard of a pod that runs as a member of one. */
 export function shardOfPod({ metadata }: Pod): number | undefined {
@@ -74,7 +74,7 @@ export async function readShards(
   const rank = (pod: Pod): number => (pod.metadata?.labels?.role === "master" ? 0 : 2) + (shardOfPod(pod) ? 1 : 0);
   const running = pods.filter((pod) => pod.status?.phase === "Running" && knowsShards(pod));
   let other: ShardsReport | undefined;
-  for (const pod of running.toSorted((a, b) => rank(a) - rank(b)).slice(0, MAX_ASKED)) {
+  for (const pod of running.toSorted((a, b) => rank(a) - rank(b)).slice(0, MAX_PODS_QUERIED)) {
     const report = await askForShards(kube, rule, pod);
     if (report?.isCoordinator) return report;
     other ??= report;
