@@ -35,6 +35,9 @@ export function addOptions(command: Command, spec: ConfigSpec): Command {
 const parserOf =
   (declared: Setting<unknown>) =>
   (text: string): unknown => {
+    // Stricter than pod's booleans: one of these deletes an archive, and another lets unbacked coins be withdrawn.
+    if (declared.type === "boolean" && text !== "true" && text !== "false")
+      throw new InvalidArgumentError("Expected true or false.");
     try {
       return declared.parse(text);
     } catch (error) {

@@ -1,0 +1,21 @@
+import { Command } from "commander";
+import { expect, it } from "vitest";
+import { NODE_OPTIONS } from "../src/node/settings.ts";
+import { addOptions } from "../src/options/table.ts";
+
+function archiveOf(...argv: readonly string[]): unknown {
+  const command = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
+  return addOptions(command, NODE_OPTIONS).parse(argv, { from: "user" }).opts().archive;
+}
+
+it("a boolean option takes true or false, and is true without a value", () => {
+  expect([archiveOf("--archive=true"), archiveOf("--archive=false"), archiveOf("--archive")]).toEqual([
+    true,
+    false,
+    true,
+  ]);
+});
+
+it.each(["0", "1", "off", "yes", "FALSE"])("a boolean option refuses %j", (text) => {
+  expect(() => archiveOf("--archive", text)).toThrow("Expected true or false.");
+});
