@@ -185,6 +185,10 @@ it.each([
   ["12e6", 12e6],
   [undefined, 0],
   ["many", 0],
+  ["1000000000n", 1],
+  ["1000000u", 1],
+  ["1Ei", 2 ** 60],
+  ["5E-1", 0.5],
 ])("parses the Kubernetes quantity %s", (text, value) => expect(quantity(text)).toBe(value));
 
 it.each(await systemNames())("the guide gives the CPU and memory that %s requests", async (name) => {
