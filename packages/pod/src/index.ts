@@ -73,6 +73,7 @@ export { runPod } from "./lifecycle/run-pod.ts";
 export type { Phase, PodProcess, PodRuntime, RunPodOptions } from "./lifecycle/types.ts";
 export { listenHost } from "./listen-host.ts";
 export { createLogger, silentLogger } from "./logging/logger.ts";
+export { logSink } from "./logging/sink.ts";
 export type { LogFields, Logger, LoggerOptions, LogLevel } from "./logging/types.ts";
 export { closeToOthers, privateFolder, setPrivateUmask } from "./private-files.ts";
 export { keepRoleLabel, type RoleLabelOptions } from "./role-label.ts";

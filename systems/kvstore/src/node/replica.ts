@@ -10,7 +10,7 @@ import {
   type PeerDirectory,
   type ReplicatedLogOptions,
 } from "@coracle/lease-log";
-import { type Logger, privateFolder } from "@coracle/pod";
+import { type Logger, logSink, privateFolder } from "@coracle/pod";
 import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "../resp/limits.ts";
 import type { Locate } from "../sentinel/group.ts";
 import type { Sentinel } from "../sentinel/sentinel.ts";
@@ -26,7 +26,6 @@ import type { Topology } from "../shards/topology.ts";
 import { createDiskGuard } from "../store/disk-guard.ts";
 import { openStore } from "../store/store.ts";
 import { COMMANDS_VERSION } from "../store/versions.ts";
-import { logSink } from "./log-sink.ts";
 import { handOverAfterHang, keepDiskChecked, reapExpired } from "./maintenance.ts";
 import type { Replica } from "./running-replica.ts";
 import { startSentinel } from "./sentinel.ts";

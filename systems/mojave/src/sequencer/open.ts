@@ -6,13 +6,12 @@ import { join } from "node:path";
 import { type Bytes, type Candidate, ChainNode, type NodeService, openChain, WriteQueue } from "@coracle/evm";
 import {
   type LeaderElection,
-  type LogSink,
   type OpenReplicatedLog,
   openReplicatedLog,
   type PeerDirectory,
   type ReplicatedLogOptions,
 } from "@coracle/lease-log";
-import { type LogFields, type Logger, privateFolder } from "@coracle/pod";
+import { type Logger, logSink, privateFolder } from "@coracle/pod";
 import { withTransfers } from "../bridge/methods.ts";
 import { rollupOf } from "../bridge/rollup.ts";
 import type { FeedSource, SubmitResult } from "../feed/source.ts";
@@ -180,11 +179,3 @@ function serviceOf(node: ChainNode, submission: Submission, records: RecordStore
   const pool = { ...service.pool, add, minimumTip: async () => suggestedTip(records) };
   return { ...service, pool, mirroredPool: node.pool, extension };
 }
-
-/** Adapts the pod's logger to the log package, which passes the fields before the message. */
-const logSink = (logger: Logger): LogSink => ({
-  debug: (fields, message) => logger.debug(message, fields as LogFields),
-  info: (fields, message) => logger.info(message, fields as LogFields),
-  warn: (fields, message) => logger.warn(message, fields as LogFields),
-  error: (fields, message) => logger.error(message, fields as LogFields),
-});
