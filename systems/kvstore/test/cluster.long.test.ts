@@ -1,3 +1,4 @@
+/** What clients see while slots move and primaries change. */
 import { until } from "@coracle/testing";
 import { Cluster } from "ioredis";
 import { expect, it, vi } from "vitest";

@@ -1,3 +1,7 @@
+/**
+ * Collections can be packed into one value or stored in parts. Readers must see no difference, and no parts may be left
+ * behind.
+ */
 import { join } from "node:path";
 import type { Entry } from "@coracle/lease-log";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";

@@ -1,3 +1,4 @@
+/** The sixteen databases: beside a real Redis, in backups, and while members of an older version are there. */
 import type { LogStatus } from "@coracle/lease-log";
 import { until } from "@coracle/testing";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";

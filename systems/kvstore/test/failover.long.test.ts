@@ -1,3 +1,4 @@
+/** Failover between processes. The Lease outlasts the test, so a failover never comes from its expiry. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { Client, formatReply } from "../src/client/client.ts";
 import { type MemberProcess, ProcessGroup } from "../src/testing/process-group.ts";

@@ -1,3 +1,7 @@
+/**
+ * Fields of hashes that expire. The log's time is far ahead of the clock here, so it stands still until a test moves it,
+ * and nothing is removed until a test asks for it.
+ */
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";

@@ -1,3 +1,4 @@
+/** Libraries of functions: they answer like a real Redis, and are stored and replicated like other data. */
 import { describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";

@@ -1,3 +1,7 @@
+/**
+ * The primary of three processes is killed again and again during writes. Everything that was acknowledged must be
+ * there, whoever leads.
+ */
 import { eventually } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { Client } from "../src/client/client.ts";

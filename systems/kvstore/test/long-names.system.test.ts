@@ -1,3 +1,4 @@
+/** Names and bounds that are as long as the key of a row can be, or longer. */
 import { silentLogger } from "@coracle/pod";
 import { expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";

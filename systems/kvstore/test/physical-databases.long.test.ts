@@ -1,3 +1,7 @@
+/**
+ * The store's databases against sixteen maps. Collections with parts are moved, swapped and flushed while the room of
+ * earlier ones is still being freed, and none may lose its parts or leave any behind.
+ */
 import { join } from "node:path";
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";

@@ -1,3 +1,4 @@
+/** An entry that was prepared on another thread must have exactly the result that it has without that. */
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
 import { expect, it, onTestFinished, vi } from "vitest";

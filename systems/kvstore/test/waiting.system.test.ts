@@ -1,3 +1,7 @@
+/**
+ * Clients that wait for items or listen to channels: what they get, and in which order. Nothing may be lost on a client
+ * that has gone.
+ */
 import { beforeEach, describe, expect, it } from "vitest";
 import { redisClient, sharedSolo } from "./support/fixtures.ts";
 

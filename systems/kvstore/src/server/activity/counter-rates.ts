@@ -1,3 +1,4 @@
+/** How much the server's counters have grown in the last second, and since they were reset. */
 import { usedBytes } from "../../memory.ts";
 import type { ServerStats } from "../stats.ts";
 
