@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { askOnce, Client } from "../src/index.ts";
+import { askOnce, Client, callOnce } from "../src/index.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 it("the client's methods work by their deprecated names", async () => {
@@ -11,4 +11,11 @@ it("the client's methods work by their deprecated names", async () => {
   expect(await client.ask(...increment)).toBe(2);
   expect(await client.askAll([increment, increment])).toEqual([3, 4]);
   expect(await client.askEach([increment])).toEqual([5]);
+});
+
+it("the server's isHolding is true while writes are paused", async () => {
+  await using solo = await startSolo();
+  expect(solo.server.isHolding).toBe(false);
+  await callOnce(solo.target, "CLIENT", "PAUSE", "600000", "WRITE");
+  expect(solo.server.isHolding).toBe(true);
 });

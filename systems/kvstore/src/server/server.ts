@@ -92,6 +92,8 @@ export interface KvServer {
   readonly proposer: Pick<Proposer, "propose">;
   /** Whether no data may change now, not even by the removal of expired keys: a script or write takes long, or writes are paused. */
   readonly isDataFrozen: boolean;
+  /** @deprecated Use `isDataFrozen`. */
+  readonly isHolding: boolean;
   /**
    * Ends every client's connection once its received requests are answered. Call this when the replica is no longer the
    * primary.
@@ -143,6 +145,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     context.pause.end();
     for (const connection of connections.values()) connection.retire();
   };
+  const isDataFrozen = () => context.longScript.isRunning || context.proposer.hasLongWrite || context.pause.isOn;
   return {
     port,
     stats: context.stats,
@@ -156,7 +159,10 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
       return [...connections.keys()].filter((session) => session.isEncrypted).length;
     },
     get isDataFrozen() {
-      return context.longScript.isRunning || context.proposer.hasLongWrite || context.pause.isOn;
+      return isDataFrozen();
+    },
+    get isHolding() {
+      return isDataFrozen();
     },
     retireClients,
     stop: (drainMs = DEFAULT_DRAIN_MS) => {
