@@ -200,14 +200,14 @@ class Compiler {
   #namedFunction(node: FunctionNode): Run {
     const make = this.#function(node);
     if (node.isLocal && node.identifier?.type === "Identifier") {
-      const declare = setterOf(this.#scopes.variableOf(node.identifier));
-      const set = this.#scopes.variableOf(node.identifier);
+      const variable = this.#scopes.variableOf(node.identifier);
+      const declare = setterOf(variable);
       return (frame) => {
         // Declare the variable first, since the function may call itself.
         declare(frame, undefined);
         const made = make(frame);
-        if (set.isCaptured) (frame.slots[set.slot] as Box).value = made;
-        else frame.slots[set.slot] = made;
+        if (variable.isCaptured) (frame.slots[variable.slot] as Box).value = made;
+        else frame.slots[variable.slot] = made;
         return undefined;
       };
     }

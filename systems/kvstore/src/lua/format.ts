@@ -30,14 +30,14 @@ export function format(args: Arguments): string {
 type Write = (args: Arguments, position: number, conversion: Conversion) => string;
 
 /** Pads the text to the conversion's width. With the flag `0`, numbers are padded with zeros after the sign. */
-function padded(text: string, { flags, width }: Conversion, isNumber: boolean): string {
+function pad(text: string, { flags, width }: Conversion, isNumber: boolean): string {
   if (flags.includes("-")) return text.padEnd(width);
   if (!isNumber || !flags.includes("0") || !/\d/.test(text)) return text.padStart(width);
   const [sign = ""] = /^[-+ ]?(0x)?/.exec(text) ?? [];
   return sign + text.slice(sign.length).padStart(width - sign.length, "0");
 }
 
-const signed = (isNegative: boolean, digits: string, flags: string): string =>
+const withSign = (isNegative: boolean, digits: string, flags: string): string =>
   `${isNegative ? "-" : flags.includes("+") ? "+" : flags.includes(" ") ? " " : ""}${digits}`;
 
 const MAX_INTEGER = 2n ** 63n;
@@ -47,7 +47,7 @@ function integer(args: Arguments, position: number): bigint {
   return Number.isFinite(value) ? BigInt.asIntN(64, BigInt(Math.trunc(value))) : -MAX_INTEGER;
 }
 
-const whole =
+const integerWriter =
   (radix: number, prefix = ""): Write =>
   (args, position, conversion) => {
     const value = integer(args, position);
@@ -56,10 +56,10 @@ const whole =
     const filled = digits.padStart(conversion.precision ?? 1, "0");
     const text = conversion.flags.includes("#") && value !== 0n ? prefix + filled : filled;
     const isFilled = conversion.precision === undefined;
-    return padded(signed(isSigned && value < 0n, text, isSigned ? conversion.flags : ""), conversion, isFilled);
+    return pad(withSign(isSigned && value < 0n, text, isSigned ? conversion.flags : ""), conversion, isFilled);
   };
 
-const decimal =
+const floatWriter =
   (write: (value: number, precision: number) => string): Write =>
   (args, position, conversion) => {
     const value = args.number(position);
@@ -69,7 +69,7 @@ const decimal =
       : size === Number.POSITIVE_INFINITY
         ? "inf"
         : write(size, conversion.precision ?? 6);
-    return padded(signed(value < 0 || Object.is(value, -0), digits, conversion.flags), conversion, true);
+    return pad(withSign(value < 0 || Object.is(value, -0), digits, conversion.flags), conversion, true);
   };
 
 /** C prints at least two digits of the exponent. */
@@ -90,18 +90,18 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 
 const WRITERS: Readonly<Record<string, Write>> = {
-  d: whole(10),
-  i: whole(10),
-  u: whole(10),
-  o: whole(8, "0"),
-  x: whole(16, "0x"),
-  X: upper(whole(16, "0x")),
-  c: (args, position, conversion) => padded(String.fromCharCode(args.integer(position) & 255), conversion, false),
-  e: decimal(scientific),
-  E: upper(decimal(scientific)),
-  f: decimal((value, precision) => value.toFixed(precision)),
-  g: decimal(shortText),
-  G: upper(decimal(shortText)),
-  s: (args, position, conversion) => padded(args.text(position).slice(0, conversion.precision), conversion, false),
+  d: integerWriter(10),
+  i: integerWriter(10),
+  u: integerWriter(10),
+  o: integerWriter(8, "0"),
+  x: integerWriter(16, "0x"),
+  X: upper(integerWriter(16, "0x")),
+  c: (args, position, conversion) => pad(String.fromCharCode(args.integer(position) & 255), conversion, false),
+  e: floatWriter(scientific),
+  E: upper(floatWriter(scientific)),
+  f: floatWriter((value, precision) => value.toFixed(precision)),
+  g: floatWriter(shortText),
+  G: upper(floatWriter(shortText)),
+  s: (args, position, conversion) => pad(args.text(position).slice(0, conversion.precision), conversion, false),
   q: (args, position) => `"${args.text(position).replace(/["\\\n\r\0]/g, (letter) => ESCAPES[letter] as string)}"`,
 };

@@ -10,9 +10,9 @@ type Declare = (frame: Frame, value: Value) => void;
 /** The result of a loop that its body has ended. After `break`, the function continues. */
 const outcome = (result: readonly Value[]): readonly Value[] | undefined => (result === BREAK ? undefined : result);
 
-export function whileLoop(machine: Machine, goesOn: Condition, body: Run): Run {
+export function whileLoop(machine: Machine, condition: Condition, body: Run): Run {
   return (frame) => {
-    while (goesOn(frame)) {
+    while (condition(frame)) {
       machine.step();
       const result = body(frame);
       if (result) return outcome(result);

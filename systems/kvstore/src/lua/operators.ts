@@ -18,7 +18,7 @@ const NUMERIC: Readonly<Record<string, readonly [event: string, run: (a: number,
 const metamethod = (value: Value, event: string): Value =>
   value instanceof LuaTable ? value.metatable?.get(event) : undefined;
 
-function callEvent(event: string, a: Value, b: Value): readonly [Value] | undefined {
+function callMetamethod(event: string, a: Value, b: Value): readonly [Value] | undefined {
   const run = metamethod(a, event) ?? metamethod(b, event);
   return typeof run === "function" ? [run([a, b])[0]] : undefined;
 }
@@ -30,7 +30,7 @@ function arithmetic(event: string, run: (a: number, b: number) => number): Opera
     if (typeof a === "number" && typeof b === "number") return run(a, b);
     const [x, y] = [toNumber(a), toNumber(b)];
     if (x !== undefined && y !== undefined) return run(x, y);
-    const result = callEvent(event, a, b);
+    const result = callMetamethod(event, a, b);
     if (result) return result[0];
     throw machine.error(`attempt to perform arithmetic on a ${typeOf(x === undefined ? a : b)} value`);
   };
@@ -43,10 +43,10 @@ function areEqual(a: Value, b: Value): boolean {
   return typeof run === "function" && run === b.metatable?.get("__eq") && isTrue(run([a, b])[0]);
 }
 
-function isBelow(machine: Machine, event: string, a: Value, b: Value): boolean | undefined {
+function compareOrder(machine: Machine, event: string, a: Value, b: Value): boolean | undefined {
   if (typeof a === "number" && typeof b === "number") return event === "__lt" ? a < b : a <= b;
   if (typeof a === "string" && typeof b === "string") return event === "__lt" ? a < b : a <= b;
-  const result = typeOf(a) === typeOf(b) ? callEvent(event, a, b) : undefined;
+  const result = typeOf(a) === typeOf(b) ? callMetamethod(event, a, b) : undefined;
   if (result) return isTrue(result[0]);
   const [left, right] = [typeOf(a), typeOf(b)];
   throw machine.error(
@@ -54,7 +54,7 @@ function isBelow(machine: Machine, event: string, a: Value, b: Value): boolean |
   );
 }
 
-export const isLess = (machine: Machine, a: Value, b: Value): boolean => isBelow(machine, "__lt", a, b) === true;
+export const isLess = (machine: Machine, a: Value, b: Value): boolean => compareOrder(machine, "__lt", a, b) === true;
 
 function concat(machine: Machine, a: Value, b: Value): Value {
   const [left, right] = [toText(a), toText(b)];
@@ -62,7 +62,7 @@ function concat(machine: Machine, a: Value, b: Value): Value {
     machine.checkStringLength(left.length + right.length);
     return left + right;
   }
-  const result = callEvent("__concat", a, b);
+  const result = callMetamethod("__concat", a, b);
   if (result) return result[0];
   throw machine.error(`attempt to concatenate a ${typeOf(left === undefined ? a : b)} value`);
 }
@@ -73,8 +73,8 @@ export const BINARY: ReadonlyMap<string, Operator> = new Map<string, Operator>([
   ["~=", (_, a, b) => !areEqual(a, b)],
   ["<", isLess],
   [">", (machine, a, b) => isLess(machine, b, a)],
-  ["<=", (machine, a, b) => isBelow(machine, "__le", a, b)],
-  [">=", (machine, a, b) => isBelow(machine, "__le", b, a)],
+  ["<=", (machine, a, b) => compareOrder(machine, "__le", a, b)],
+  [">=", (machine, a, b) => compareOrder(machine, "__le", b, a)],
   ["..", concat],
 ]);
 
@@ -85,7 +85,7 @@ export const UNARY: ReadonlyMap<string, (machine: Machine, value: Value) => Valu
     (machine: Machine, value: Value): Value => {
       const number = toNumber(value);
       if (number !== undefined) return -number;
-      const result = callEvent("__unm", value, value);
+      const result = callMetamethod("__unm", value, value);
       if (result) return result[0];
       throw machine.error(`attempt to perform arithmetic on a ${typeOf(value)} value`);
     },

@@ -93,7 +93,7 @@ class Matcher {
       if (letter === "(") return next === ")" ? this.#open(s, p + 2, POSITION) : this.#open(s, p + 1, OPEN);
       if (letter === ")") return this.#close(s, p + 1);
       if (letter === "$" && next === undefined) return s === this.#text.length ? s : undefined;
-      if (letter === "%" && next === "b") return this.#afterBalanced(s, p);
+      if (letter === "%" && next === "b") return this.#matchBalance(s, p);
       if (letter === "%" && next === "f") {
         const end = this.#itemEnd(p + 2);
         if (this.#pattern[p + 2] !== "[") throw this.#machine.error("missing '[' after '%f' in pattern");
@@ -103,26 +103,26 @@ class Matcher {
         continue;
       }
       if (letter === "%" && next !== undefined && isBetween(next.charCodeAt(0), 48, 57)) {
-        const end = this.#repeated(s, Number(next));
+        const end = this.#matchBackReference(s, Number(next));
         if (end === undefined) return undefined;
         [s, p] = [end, p + 2];
         continue;
       }
       const end = this.#itemEnd(p);
-      const mark = this.#pattern[end];
-      if (mark === "?") {
+      const quantifier = this.#pattern[end];
+      if (quantifier === "?") {
         const taken = this.#isItem(s, p, end) ? this.match(s + 1, end + 1) : undefined;
         if (taken !== undefined) return taken;
         p = end + 1;
-      } else if (mark === "+") return this.#isItem(s, p, end) ? this.#maxExpand(s + 1, p, end) : undefined;
-      else if (mark === "*") return this.#maxExpand(s, p, end);
-      else if (mark === "-") return this.#minExpand(s, p, end);
+      } else if (quantifier === "+") return this.#isItem(s, p, end) ? this.#maxExpand(s + 1, p, end) : undefined;
+      else if (quantifier === "*") return this.#maxExpand(s, p, end);
+      else if (quantifier === "-") return this.#minExpand(s, p, end);
       else if (this.#isItem(s, p, end)) [s, p] = [s + 1, end];
       else return undefined;
     }
   }
 
-  #afterBalanced(s: number, p: number): number | undefined {
+  #matchBalance(s: number, p: number): number | undefined {
     const [open, close] = [this.#pattern[p + 2], this.#pattern[p + 3]];
     if (open === undefined || close === undefined) throw this.#machine.error("unbalanced pattern");
     if (this.#text[s] !== open) return undefined;
@@ -170,7 +170,7 @@ class Matcher {
     return end;
   }
 
-  #repeated(s: number, number: number): number | undefined {
+  #matchBackReference(s: number, number: number): number | undefined {
     const capture = this.#captures[number - 1];
     if (!capture || capture.length === OPEN) throw this.#machine.error("invalid capture index");
     const text = this.#text.substr(capture.start, capture.length);

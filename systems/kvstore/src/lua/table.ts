@@ -12,7 +12,7 @@ interface Entry {
 }
 
 /** Up to this many removed entries are never cleaned up. */
-const TIDY_COUNT = 16;
+const MIN_COMPACTION_SIZE = 16;
 
 export class LuaTable {
   readonly type: string = "table";
@@ -92,7 +92,7 @@ export class LuaTable {
   insertAt(position: number, value: Value): void {
     this.#array.splice(position - 1, 0, value);
     this.#trim();
-    this.#adopt();
+    this.#moveToArray();
   }
 
   sort(compare: (a: Value, b: Value) => number): void {
@@ -109,7 +109,7 @@ export class LuaTable {
     if (value === undefined || this.#entries) this.#setEntry(key, undefined);
     if (value === undefined) return;
     this.#array.push(value);
-    this.#adopt();
+    this.#moveToArray();
   }
 
   #trim(): void {
@@ -117,7 +117,7 @@ export class LuaTable {
   }
 
   /** Moves entries that now follow the array from the map into the array. */
-  #adopt(): void {
+  #moveToArray(): void {
     if (!this.#entries || this.#entries.size === this.#removed) return;
     for (let next = this.#entries.get(this.#array.length + 1); next?.value !== undefined; ) {
       this.#array.push(next.value);
@@ -135,7 +135,7 @@ export class LuaTable {
       return;
     }
     if (value === undefined) return;
-    if (this.#removed > TIDY_COUNT && this.#removed * 2 > (this.#entries?.size ?? 0)) this.#tidy();
+    if (this.#removed > MIN_COMPACTION_SIZE && this.#removed * 2 > (this.#entries?.size ?? 0)) this.#compact();
     this.#append({ key, value, next: undefined });
   }
 
@@ -147,7 +147,7 @@ export class LuaTable {
     this.#last = entry;
   }
 
-  #tidy(): void {
+  #compact(): void {
     const kept = [...(this.#entries?.values() ?? [])].filter(({ value }) => value !== undefined);
     this.#entries = new Map();
     this.#first = undefined;

@@ -32,7 +32,7 @@ export const isTrue = (value: Value): boolean => value !== undefined && value !=
 /** Formats a number like `%.14g`. */
 function numberText(value: number): string {
   if (Number.isInteger(value) && Math.abs(value) < 1e14) return Object.is(value, -0) ? "-0" : String(value);
-  if (Number.isNaN(value)) return Number.isNaN(value) ? "-nan" : "nan";
+  if (Number.isNaN(value)) return "-nan";
   if (!Number.isFinite(value)) return value > 0 ? "inf" : "-inf";
   return shortText(value, 14);
 }

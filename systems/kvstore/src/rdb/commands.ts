@@ -19,7 +19,7 @@ export class KeyCommands {
   readonly #expiresAt: number | undefined;
   readonly #now: number;
   readonly #maxWordBytes: number;
-  #open: { readonly words: Word[]; elements: number; sizeBytes: number } | undefined;
+  #pending: { readonly words: Word[]; elements: number; sizeBytes: number } | undefined;
   /** The fields of the open command that expire, by their time. */
   readonly #expiring = new Map<number, Buffer[]>();
   #hasExpiry = false;
@@ -38,26 +38,26 @@ export class KeyCommands {
       case "string":
         return this.#string(element.value);
       case "item":
-        return this.#gather(["RPUSH"], [element.value]);
+        return this.#append(["RPUSH"], [element.value]);
       case "member":
-        return this.#gather(["SADD"], [element.value]);
+        return this.#append(["SADD"], [element.value]);
       case "scored":
-        return this.#gather(["ZADD"], [element.score, element.member]);
+        return this.#append(["ZADD"], [element.score, element.member]);
       case "field":
         return this.#field(element);
       case "pending": {
         const { group, consumer, id, deliveredAt, deliveries } = element;
-        return this.#gather(["RESTORE-PENDING", group, consumer], [textOfId(id), `${deliveredAt}`, `${deliveries}`]);
+        return this.#append(["RESTORE-PENDING", group, consumer], [textOfId(id), `${deliveredAt}`, `${deliveries}`]);
       }
       default:
-        return [...this.#close(), ...streamCommands(this.#key, element)];
+        return [...this.#flush(), ...streamCommands(this.#key, element)];
     }
   }
 
   /** The last commands. */
   end(): readonly Words[] {
     const needsExpiry = this.#expiresAt !== undefined && !this.#hasExpiry;
-    return [...this.#close(), ...(needsExpiry ? [["PEXPIREAT", this.#key, String(this.#expiresAt)]] : [])];
+    return [...this.#flush(), ...(needsExpiry ? [["PEXPIREAT", this.#key, String(this.#expiresAt)]] : [])];
   }
 
   #string(value: Buffer): readonly Words[] {
@@ -72,30 +72,31 @@ export class KeyCommands {
 
   #field({ field, value, expiresAt }: RdbElement & { kind: "field" }): readonly Words[] {
     if (expiresAt !== undefined && expiresAt <= this.#now) return [];
-    const complete = this.#gather(["HSET"], [field, value]);
+    const complete = this.#append(["HSET"], [field, value]);
     if (expiresAt === undefined) return complete;
     const time = Math.min(expiresAt, MAX_FIELD_TIME_MS);
     if (!this.#expiring.get(time)?.push(field)) this.#expiring.set(time, [field]);
     return complete;
   }
 
-  #gather([name = "", ...before]: Words, element: Words): readonly Words[] {
+  #append([name = "", ...before]: Words, element: Words): readonly Words[] {
     const sizeBytes = bytesOf(element);
-    const isFull = this.#open && (this.#open.elements >= MAX_ELEMENTS || this.#open.sizeBytes + sizeBytes > MAX_BYTES);
-    const complete = isFull ? this.#close() : [];
-    this.#open ??= { words: [name, this.#key, ...before], elements: 0, sizeBytes: 0 };
-    this.#open.words.push(...element);
-    this.#open.elements++;
-    this.#open.sizeBytes += sizeBytes;
+    const isFull =
+      this.#pending && (this.#pending.elements >= MAX_ELEMENTS || this.#pending.sizeBytes + sizeBytes > MAX_BYTES);
+    const complete = isFull ? this.#flush() : [];
+    this.#pending ??= { words: [name, this.#key, ...before], elements: 0, sizeBytes: 0 };
+    this.#pending.words.push(...element);
+    this.#pending.elements++;
+    this.#pending.sizeBytes += sizeBytes;
     return complete;
   }
 
-  #close(): readonly Words[] {
-    if (!this.#open) return [];
-    const commands: Words[] = [this.#open.words];
+  #flush(): readonly Words[] {
+    if (!this.#pending) return [];
+    const commands: Words[] = [this.#pending.words];
     for (const [time, fields] of this.#expiring)
       commands.push(["HPEXPIREAT", this.#key, String(time), "FIELDS", String(fields.length), ...fields]);
-    this.#open = undefined;
+    this.#pending = undefined;
     this.#expiring.clear();
     return commands;
   }

@@ -35,8 +35,8 @@ export async function* itemsIn(
   spoolPath: string,
 ): AsyncGenerator<RdbKey | RdbLibrary> {
   const large = new Map<number, Head>();
-  const nothing = new Spool(spoolPath);
-  let [owner, spool] = [0, nothing];
+  const emptySpool = new Spool(spoolPath);
+  let [owner, spool] = [0, emptySpool];
   const finish = function* (): Generator<RdbKey> {
     const head = large.get(owner);
     large.delete(owner);
@@ -45,7 +45,7 @@ export async function* itemsIn(
   };
   try {
     for await (const some of content) {
-      if ("rows" in some) yield* smallKeys(some, large, nothing);
+      if ("rows" in some) yield* smallKeys(some, large, emptySpool);
       for (const part of "parts" in some ? some.parts : []) {
         const library = libraryIn(part);
         if (library) yield { library };
@@ -58,7 +58,7 @@ export async function* itemsIn(
     }
     yield* finish();
     // An empty stream has no parts.
-    for (const head of large.values()) yield keyOf(head, nothing);
+    for (const head of large.values()) yield keyOf(head, emptySpool);
   } finally {
     spool[Symbol.dispose]();
   }

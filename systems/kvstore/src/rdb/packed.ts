@@ -72,14 +72,14 @@ function listpackItem(cursor: Cursor, tag: number): Buffer {
 }
 
 const ZIPLIST_HEADER = 10;
-const LONG_BEFORE = 0xfe;
+const BIG_PREVIOUS_LENGTH = 0xfe;
 
 export function* ziplistItems(bytes: Buffer): Generator<Buffer> {
   const cursor = new Cursor(bytes, ZIPLIST_HEADER);
   for (;;) {
     const before = cursor.byte();
     if (before === END) return;
-    if (before === LONG_BEFORE) cursor.take(4);
+    if (before === BIG_PREVIOUS_LENGTH) cursor.take(4);
     chargeMemory(OBJECT_BYTES);
     yield ziplistItem(cursor, cursor.byte());
   }
@@ -124,7 +124,7 @@ export function* intsetItems(bytes: Buffer): Generator<Buffer> {
 export function listpackOf(items: readonly (Buffer | number | bigint)[]): Buffer {
   const parts = items.map((item) => {
     const entry = typeof item === "object" ? stringEntry(item) : numberEntry(item);
-    return Buffer.concat([entry, backOf(entry.length)]);
+    return Buffer.concat([entry, encodeBackLength(entry.length)]);
   });
   const body = Buffer.concat([...parts, Buffer.of(END)]);
   const header = Buffer.alloc(LISTPACK_HEADER);
@@ -149,7 +149,7 @@ function numberEntry(value: number | bigint): Buffer {
 }
 
 /** An item's length with seven bits per byte, the lowest last. All bytes but the first have the high bit set. */
-function backOf(length: number): Buffer {
+function encodeBackLength(length: number): Buffer {
   const size = backLength(length);
   const bytes = Buffer.alloc(size);
   let rest = length;

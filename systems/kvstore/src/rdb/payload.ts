@@ -23,7 +23,7 @@ export function payloadOf(value: RdbValue): Buffer {
   const all: Uint8Array[] = [Buffer.of(code)];
   for (const part of parts) {
     chargeSteps(0.25 + part.length / STEP_BYTES);
-    // The part, and the copies in which the parts are joined and sealed.
+    // The part, and the copies in which the parts are joined and the footer is added.
     chargeMemory(OBJECT_BYTES / 2 + 3 * part.length);
     all.push(part);
   }

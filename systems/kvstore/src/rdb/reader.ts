@@ -135,18 +135,18 @@ export async function* elementsOf(chunks: AsyncIterable<Uint8Array>): AsyncGener
 class DumpReader {
   readonly #parser = readDump();
   readonly #crc = new Crc64();
-  readonly #feed = new InputBuffer();
+  readonly #input = new InputBuffer();
   #next = this.#parser.next();
   #readBytes = 0;
   #lastKey: Buffer | undefined;
 
   /** Whether so much follows the end that the rest need not be read. */
   get hasTail(): boolean {
-    return this.#next.done === true && this.#feed.size > CHECKSUM_BYTES + TAIL_BYTES;
+    return this.#next.done === true && this.#input.size > CHECKSUM_BYTES + TAIL_BYTES;
   }
 
   push(chunk: Buffer): void {
-    this.#feed.push(chunk);
+    this.#input.push(chunk);
   }
 
   /** Returns no elements if it needs more bytes. */
@@ -155,7 +155,7 @@ class DumpReader {
     while (!this.#next.done && elements.length < MAX_ELEMENTS) {
       const wanted = this.#next.value;
       if (typeof wanted === "number") {
-        const bytes = this.#feed.take(wanted);
+        const bytes = this.#input.take(wanted);
         if (!bytes) break;
         this.#crc.add(bytes);
         this.#readBytes += wanted;
@@ -171,12 +171,12 @@ class DumpReader {
 
   end(): void {
     if (!this.#next.done) throw badDump(`is cut short${this.#where}`);
-    const sum = this.#feed.take(this.#next.value >= HAS_CHECKSUM ? CHECKSUM_BYTES : 0);
+    const sum = this.#input.take(this.#next.value >= HAS_CHECKSUM ? CHECKSUM_BYTES : 0);
     if (!sum) throw badDump("is cut short: its checksum is missing");
     // Redis writes zeros if checksums are turned off.
     if (sum.some((byte) => byte !== 0) && !sum.equals(this.#crc.bytes))
       throw badDump("is damaged: its checksum does not match");
-    const tail = this.#feed.take(Math.min(TAIL_BYTES, this.#feed.size))?.toString("latin1") ?? "";
+    const tail = this.#input.take(Math.min(TAIL_BYTES, this.#input.size))?.toString("latin1") ?? "";
     if (/^[*#]/.test(tail)) throw badDump(`is an append-only file: commands follow the keys. ${AOF_ADVICE}`);
     if (tail !== "" && !END_MARK.test(tail))
       throw badDump("has more bytes after its end. If it was joined from several dumps, name each of them instead");
@@ -198,25 +198,25 @@ class DumpReader {
 /** Holds the received bytes, and returns them in the sizes that the parser needs. */
 class InputBuffer {
   size = 0;
-  #held: Buffer[] = [];
+  #chunks: Buffer[] = [];
 
   push(chunk: Buffer): void {
-    this.#held.push(chunk);
+    this.#chunks.push(chunk);
     this.size += chunk.length;
   }
 
   take(length: number): Buffer | undefined {
     if (length > this.size) return undefined;
     this.size -= length;
-    const [first] = this.#held;
+    const [first] = this.#chunks;
     if (length === 0 || !first) return EMPTY;
     if (first.length >= length) {
-      this.#held[0] = first.subarray(length);
-      if (first.length === length) this.#held.shift();
+      this.#chunks[0] = first.subarray(length);
+      if (first.length === length) this.#chunks.shift();
       return first.subarray(0, length);
     }
-    const all = Buffer.concat(this.#held);
-    this.#held = all.length > length ? [all.subarray(length)] : [];
+    const all = Buffer.concat(this.#chunks);
+    this.#chunks = all.length > length ? [all.subarray(length)] : [];
     return all.subarray(0, length);
   }
 }

@@ -59,25 +59,26 @@ export function* readStream(version: number): Parser {
 function* entriesOf(nodeId: Id, packed: Iterable<Buffer>): Generator<StreamEntry> {
   const items = packed[Symbol.iterator]();
   if (items.next().done) return;
-  const present = (item: Buffer | undefined): Buffer => {
+  const required = (item: Buffer | undefined): Buffer => {
     if (!item) throw damaged("a node of a stream that ends too early");
     return item;
   };
-  const next = (): Buffer => present(items.next().value);
-  const some = (count: bigint): Buffer[] => {
+  const next = (): Buffer => required(items.next().value);
+  const nextItems = (count: bigint): Buffer[] => {
     const found: Buffer[] = [];
     while (found.length < count) found.push(next());
     return found;
   };
-  const plus = (half: bigint): bigint => BigInt.asUintN(64, half + integerIn(next()));
+  const addDelta = (half: bigint): bigint => BigInt.asUintN(64, half + integerIn(next()));
   // The second count, of deleted entries, is not needed either: each entry has a flag.
   next();
-  const names = some(integerIn(next()));
+  const names = nextItems(integerIn(next()));
   next();
   for (let first = items.next(); !first.done; first = items.next()) {
     const flags = Number(integerIn(first.value));
-    const id = idOf(plus(msOf(nodeId)), plus(numberOf(nodeId)));
-    const fields = flags & HAS_SAME_FIELDS ? names.flatMap((name) => [name, next()]) : some(2n * integerIn(next()));
+    const id = idOf(addDelta(msOf(nodeId)), addDelta(numberOf(nodeId)));
+    const fields =
+      flags & HAS_SAME_FIELDS ? names.flatMap((name) => [name, next()]) : nextItems(2n * integerIn(next()));
     next();
     if ((flags & IS_DELETED) === 0) yield { id, fields };
   }

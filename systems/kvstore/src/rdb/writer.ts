@@ -148,13 +148,13 @@ function time(ms: number): Buffer {
   return bytes;
 }
 
-const halves = (id: Id): Buffer => Buffer.concat([length(msOf(id)), length(numberOf(id))]);
+const encodeId = (id: Id): Buffer => Buffer.concat([length(msOf(id)), length(numberOf(id))]);
 
 function* streamParts(stream: RdbValue & { type: "stream" }, version: number): Generator<Buffer> {
   const { entries, size, lastId, oldest, maxDeletedId, added, groups } = stream;
   yield* withCount(countOf(nodesOf(entries)), nodesOf(entries), nodeParts);
-  yield* [length(size), halves(lastId)];
-  if (version >= 10) yield* [halves(oldest), halves(maxDeletedId), length(added)];
+  yield* [length(size), encodeId(lastId)];
+  if (version >= 10) yield* [encodeId(oldest), encodeId(maxDeletedId), length(added)];
   yield* withCount(groups.length, groups, (group) => groupParts(group, version));
 }
 
@@ -187,7 +187,7 @@ const MINUS_ONE = 2n ** 64n - 1n;
 
 function* groupParts(group: StreamGroupValue, version: number): Generator<Buffer> {
   const { name, lastId, entriesRead, pending, consumers } = group;
-  yield* [...text(name), halves(lastId)];
+  yield* [...text(name), encodeId(lastId)];
   if (version >= 10) yield length(entriesRead ?? MINUS_ONE);
   yield* withCount(countOf(pending), pending, (one) => [
     idBytes(one.id),

@@ -15,8 +15,8 @@ export function latestClaims(heard: readonly SlotClaim[]): readonly SlotClaim[] 
   for (const [index, claim] of latest.entries()) {
     if (!claim) continue;
     const before = latest[index - 1];
-    const goesOn = before?.shard === claim.shard && before.epoch === claim.epoch;
-    const first = goesOn ? (claims.pop() as SlotClaim).first : (bounds[index] as number);
+    const extendsPrevious = before?.shard === claim.shard && before.epoch === claim.epoch;
+    const first = extendsPrevious ? (claims.pop() as SlotClaim).first : (bounds[index] as number);
     claims.push({ ...claim, first, last: (bounds[index + 1] as number) - 1 });
   }
   return claims;

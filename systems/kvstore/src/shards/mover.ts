@@ -39,8 +39,8 @@ export interface MoverPorts {
   /** Whether `record` has all that any primary of this shard has committed. */
   isCurrent(): boolean;
   record(): ShardRecord | undefined;
-  /** Logs the change, and later tells `done` whether it is known to have fitted. */
-  commit(change: RecordChange, rows: Uint8Array | undefined, done: (hasFitted: boolean) => void): void;
+  /** Logs the change, and later tells `done` whether it is known to have been applied. */
+  commit(change: RecordChange, rows: Uint8Array | undefined, done: (wasApplied: boolean) => void): void;
   /** To the primary of another shard. */
   send(shard: number, message: Message, rows?: Uint8Array): void;
   /** To all other members. */
@@ -64,8 +64,8 @@ export const TICK_MS = 100;
 const IMPORT_TIMEOUT_MS = 30_000;
 const RETRY_MS = 250;
 const MAX_RETRY_MS = 300_000;
-const KEPT_PAUSES = 16;
-const OVERTAKEN = "a flush, a restore, or a change of a frozen slot, a user or a library came in between";
+const MAX_RECORDED_PAUSES = 16;
+const CONFLICTING_CHANGE = "a flush, a restore, or a change of a frozen slot, a user or a library came in between";
 
 type Step = { readonly change: RecordChange; readonly rows?: Uint8Array | undefined } | undefined;
 
@@ -84,7 +84,7 @@ export class SlotMover {
   #failure: string | undefined;
   #retry = { at: Number.NEGATIVE_INFINITY, delayMs: RETRY_MS };
   #pausesMs: readonly number[] = [];
-  /** Those that wait for their turn. */
+  /** Received batches that are not logged yet. */
   #batches: { readonly change: RecordChange & { type: "stage" }; readonly rows: Uint8Array | undefined }[] = [];
   #batchAt: number;
   #sweep: { readonly next: LeftoverScan; version: number } | undefined;
@@ -119,21 +119,22 @@ export class SlotMover {
     }
   }
 
-  /** Does what there is to do now. */
+  /** Announces the status if that is due, and commits the next change of the record, if there is one. */
   step(): void {
     if (this.#isStopped || !this.#ports.isCurrent()) return;
     const record = this.#ports.record();
-    if (this.#sender && this.#sender.move.id !== record?.outgoing?.move.id) this.#abort(this.#sender.move, OVERTAKEN);
+    if (this.#sender && this.#sender.move.id !== record?.outgoing?.move.id)
+      this.#abort(this.#sender.move, CONFLICTING_CHANGE);
     this.#announce(record);
     const step = this.#isCommitting ? undefined : this.#nextStep(record);
     if (!step) return;
     this.#isCommitting = true;
-    this.#ports.commit(step.change, step.rows, (hasFitted) => {
+    this.#ports.commit(step.change, step.rows, (wasApplied) => {
       this.#isCommitting = false;
-      if (!hasFitted) this.#sweep = undefined;
+      if (!wasApplied) this.#sweep = undefined;
       if (step.change.type === "stage") this.#answer(step.change.move);
       // A log that refuses everything must not be asked in a loop, so the next tick tries again.
-      if (hasFitted) this.step();
+      if (wasApplied) this.step();
     });
   }
 
@@ -150,9 +151,9 @@ export class SlotMover {
     const mayTake = (obstacle ?? noRoom) === undefined;
     const batch = this.#nextBatch(record, mayTake);
     if (batch) return batch;
-    if (record.outgoing) return stepOf(this.#give(record.outgoing, obstacle));
-    if (record.incoming) return stepOf(this.#take(record.incoming, mayTake));
-    if (record.hasLeftovers) return this.#sweepOn(record.version);
+    if (record.outgoing) return stepOf(this.#stepAsSource(record.outgoing, obstacle));
+    if (record.incoming) return stepOf(this.#stepAsTarget(record.incoming, mayTake));
+    if (record.hasLeftovers) return this.#continueSweep(record.version);
     return order && obstacle === undefined ? stepOf(this.#begin(record, order)) : undefined;
   }
 
@@ -195,7 +196,7 @@ export class SlotMover {
     return `${this.#ports.term}-${this.#moves}`;
   }
 
-  #give(outgoing: OutgoingMove, obstacle: string | undefined): RecordChange | undefined {
+  #stepAsSource(outgoing: OutgoingMove, obstacle: string | undefined): RecordChange | undefined {
     const { move, stage } = outgoing;
     const target = this.#ports.statuses.of(move.to);
     const decided = sourceStep(outgoing, target?.record);
@@ -246,14 +247,14 @@ export class SlotMover {
 
   #succeeded(move: Move): void {
     if (this.#frozenAt !== undefined)
-      this.#pausesMs = [...this.#pausesMs, Math.round(this.#ports.now() - this.#frozenAt)].slice(-KEPT_PAUSES);
+      this.#pausesMs = [...this.#pausesMs, Math.round(this.#ports.now() - this.#frozenAt)].slice(-MAX_RECORDED_PAUSES);
     this.#endCopy();
     this.#failure = undefined;
     this.#retry = { at: Number.NEGATIVE_INFINITY, delayMs: RETRY_MS };
     this.#ports.report("moved", move);
   }
 
-  #take(incoming: IncomingMove, mayTake: boolean): RecordChange | undefined {
+  #stepAsTarget(incoming: IncomingMove, mayTake: boolean): RecordChange | undefined {
     const decided = targetStep(incoming, this.#ports.statuses.of(incoming.move.from)?.record);
     if (decided || incoming.isSealed) return decided;
     const isSilent = this.#ports.now() - this.#batchAt > IMPORT_TIMEOUT_MS;
@@ -261,7 +262,7 @@ export class SlotMover {
   }
 
   /** Starts again after any other change of the record, and after a slice that was not logged. */
-  #sweepOn(version: number): Step {
+  #continueSweep(version: number): Step {
     if (this.#sweep?.version !== version) this.#sweep = { next: this.#ports.startSweep(), version };
     const { keys, isLast } = this.#sweep.next();
     this.#sweep.version++;
@@ -278,9 +279,9 @@ export class SlotMover {
     const heard = record ? "" : this.#ports.statuses.of(0)?.term;
     const summary = `${outgoing?.move.id} ${outgoing?.stage} ${incoming?.move.id} ${hasLeftovers} ${heard}`;
     const now = this.#ports.now();
-    const isOwnOld = this.#ports.statuses.of(this.#ports.shard)?.record?.version !== record?.version;
+    const isOwnStatusStale = this.#ports.statuses.of(this.#ports.shard)?.record?.version !== record?.version;
     const isDue = summary !== this.#announced.summary || now - this.#announced.at >= STATUS_EVERY_MS;
-    if (!isDue && !(isOwnOld && !incoming && !hasLeftovers)) return;
+    if (!isDue && !(isOwnStatusStale && !incoming && !hasLeftovers)) return;
     this.#announced = { summary, at: now };
     this.#ports.broadcast(this.#statusMessage());
   }

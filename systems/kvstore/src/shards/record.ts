@@ -7,7 +7,7 @@
  * Invariants, which `applyChange` keeps:
  * 1. A shard's claims are only of moves that it took part in, and a slot's epoch never falls.
  * 2. A shard is in at most one move, and begins none while it has leftovers. So all its hidden keys are of one kind.
- * 3. A released move is never given up, and a sealed one only on its source's word.
+ * 3. A released move is never given up, and a sealed one only after its source has aborted it.
  */
 import { countSlots, highestSlots, intersection, SLOTS, type SlotRanges, without } from "./slot.ts";
 import type { SlotClaim } from "./types.ts";
@@ -65,7 +65,7 @@ export type RecordChange =
   | ({ readonly type: "begin"; readonly version: number; readonly count: number } & Pick<Move, "id" | "to" | "target">)
   | { readonly type: "freeze" | "abort" | "finish"; readonly id: string }
   | { readonly type: "release"; readonly id: string; readonly keys: number; readonly bytes: number }
-  // The target's steps. It withdraws of its own accord, and discards what the source has given up.
+  // The target's steps. `withdraw` is its own decision; `discard` follows an abort by the source.
   | { readonly type: "stage"; readonly move: Move; readonly batch: number; readonly isLast: boolean }
   | { readonly type: "withdraw" | "discard" | "accept"; readonly id: string }
   // Removes some leftovers.
@@ -101,12 +101,12 @@ const latestEpoch = (claims: readonly SlotClaim[], slots: SlotRanges): number =>
 
 /** Returns undefined if the change does not fit. */
 export function applyChange(record: ShardRecord | undefined, change: RecordChange): ShardRecord | undefined {
-  if (change.type === "join") return record ? undefined : joined(change);
+  if (change.type === "join") return record ? undefined : initialRecord(change);
   const fields = record && changedFields(record, change);
   return record && fields && { ...record, ...fields, version: record.version + 1 };
 }
 
-function joined({ storeId, shard, incarnation }: RecordChange & { type: "join" }): ShardRecord {
+function initialRecord({ storeId, shard, incarnation }: RecordChange & { type: "join" }): ShardRecord {
   const claims = shard === 0 ? [{ first: 0, last: SLOTS - 1, shard, epoch: 1 }] : [];
   return { storeId, shard, incarnation, version: 1, claims, hasLeftovers: false, ...NONE_HIDDEN };
 }
@@ -114,8 +114,8 @@ function joined({ storeId, shard, incarnation }: RecordChange & { type: "join" }
 type Fields = Partial<ShardRecord> | undefined;
 
 function changedFields(record: ShardRecord, change: Exclude<RecordChange, { type: "join" }>): Fields {
-  if (change.type === "begin") return begun(record, change);
-  if (change.type === "stage") return staged(record, change);
+  if (change.type === "begin") return beginMove(record, change);
+  if (change.type === "stage") return stageBatch(record, change);
   if (change.type === "sweep") {
     if (change.version !== record.version || !record.hasLeftovers) return undefined;
     return change.isLast ? { hasLeftovers: false, ...NONE_HIDDEN } : {};
@@ -137,7 +137,7 @@ function changedFields(record: ShardRecord, change: Exclude<RecordChange, { type
   return mayDrop ? { incoming: undefined, hasLeftovers: true } : undefined;
 }
 
-function begun(record: ShardRecord, { version, count, id, to, target }: RecordChange & { type: "begin" }): Fields {
+function beginMove(record: ShardRecord, { version, count, id, to, target }: RecordChange & { type: "begin" }): Fields {
   const slots = highestSlots(ownSlots(record), count);
   if (version !== record.version || isBusy(record) || to === record.shard || countSlots(slots) === 0) return undefined;
   const epoch = latestEpoch(record.claims, slots) + 1;
@@ -145,7 +145,7 @@ function begun(record: ShardRecord, { version, count, id, to, target }: RecordCh
   return { outgoing: { move, stage: "copying" } };
 }
 
-function staged(record: ShardRecord, { move, batch, isLast }: RecordChange & { type: "stage" }): Fields {
+function stageBatch(record: ShardRecord, { move, batch, isLast }: RecordChange & { type: "stage" }): Fields {
   const { incoming } = record;
   const fits =
     batch === 0

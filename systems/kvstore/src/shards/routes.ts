@@ -19,7 +19,7 @@ export class SlotRouter {
   readonly #shard: number;
   #routes: Routes = { reads: [], writes: [] };
   /** What the claims and the routes were made from. */
-  #basis = { claims: "", moves: "" };
+  #inputs = { claims: "", moves: "" };
 
   constructor(shard: number) {
     this.#shard = shard;
@@ -33,18 +33,18 @@ export class SlotRouter {
   update(own: ShardRecord | undefined, heard: readonly ShardRecord[], throttled?: SlotRanges): boolean {
     const records = own ? [own, ...heard] : heard;
     const { outgoing, incoming } = own ?? {};
-    const claims = records.map(stampOf).join();
+    const claims = records.map(fingerprintOf).join();
     const moves = `${outgoing?.move.id} ${outgoing?.stage} ${incoming?.move.id} ${incoming?.isSealed} ${!throttled}`;
-    if (claims === this.#basis.claims && moves === this.#basis.moves) return false;
-    if (claims !== this.#basis.claims) this.claims = latestClaims(records.flatMap((record) => record.claims));
-    this.#basis = { claims, moves };
+    if (claims === this.#inputs.claims && moves === this.#inputs.moves) return false;
+    if (claims !== this.#inputs.claims) this.claims = latestClaims(records.flatMap((record) => record.claims));
+    this.#inputs = { claims, moves };
     this.#routes = routesOf(this.#shard, own, this.claims, throttled);
     return true;
   }
 }
 
 /** Differs whenever a shard's slot claims do, since each change raises the epoch of some slots. */
-const stampOf = ({ incarnation, claims }: ShardRecord): string =>
+const fingerprintOf = ({ incarnation, claims }: ShardRecord): string =>
   incarnation + claims.reduce((sum, { first, last, epoch }) => sum + (last - first + 1) * epoch, 0);
 
 function routesOf(
@@ -66,8 +66,8 @@ function routesOf(
   // The source may have released them already, and would send the client back.
   if (record?.incoming?.isSealed) fill(reads, record.incoming.move.slots, WAIT);
   const outgoing = record?.outgoing;
-  const held = outgoing?.stage === "frozen" ? outgoing.move.slots : outgoing?.stage === "copying" && throttled;
-  const writes = held ? reads.slice() : reads;
-  if (held) fill(writes, held, WAIT);
+  const blocked = outgoing?.stage === "frozen" ? outgoing.move.slots : outgoing?.stage === "copying" && throttled;
+  const writes = blocked ? reads.slice() : reads;
+  if (blocked) fill(writes, blocked, WAIT);
   return { reads, writes };
 }

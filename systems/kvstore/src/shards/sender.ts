@@ -33,7 +33,7 @@ interface Batch {
   readonly rows: Uint8Array;
 }
 
-/** So the source reads a batch while the target stores the one before. */
+/** Lets the source read a batch while the target stores the previous one. */
 export const MAX_PENDING_BATCHES = 2;
 const WAIT: SendDecision = { kind: "wait" };
 const RESEND_MS = 1000;
@@ -83,10 +83,10 @@ export class MoveSender {
     }
     if (now - this.#progressAt > BATCH_TIMEOUT_MS) return abort("did not answer");
     if (now >= this.#resendAt) this.#resend(now);
-    return this.#goOn(stage === "frozen");
+    return this.#sendBatches(stage === "frozen");
   }
 
-  #goOn(isFrozen: boolean): SendDecision {
+  #sendBatches(isFrozen: boolean): SendDecision {
     while (this.#pending.length < MAX_PENDING_BATCHES && !this.#pending.at(-1)?.message.isLast) {
       // Writers should not have to wait for batches from before the freeze.
       if (!isFrozen && this.#sent > 0 && this.copy.isCaughtUp)

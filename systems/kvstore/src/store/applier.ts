@@ -32,14 +32,14 @@ export interface SpillHooks {
 export class EntryApplier implements OperationRunner {
   /** The index of the operation under way. */
   operationIndex = 0;
-  readonly #spilling: SpillHooks;
+  readonly #hooks: SpillHooks;
   #entry: Position = { epoch: 0, index: 0 };
   #done = 0;
   /** How many operations at this index were done before a crash. */
   #skipped = 0;
 
-  constructor(spilling: SpillHooks) {
-    this.#spilling = spilling;
+  constructor(hooks: SpillHooks) {
+    this.#hooks = hooks;
   }
 
   /** Calls `run` for each operation that `resumed` does not count as done. The answers of the others are null. */
@@ -72,9 +72,9 @@ export class EntryApplier implements OperationRunner {
   }
 
   checkpoint(): void {
-    if (!this.#spilling.isFull()) return;
+    if (!this.#hooks.isFull()) return;
     const { epoch, index } = this.#entry;
-    this.#spilling.spill({ epoch, index, place: this.operationIndex, done: this.#done });
+    this.#hooks.spill({ epoch, index, place: this.operationIndex, done: this.#done });
   }
 }
 

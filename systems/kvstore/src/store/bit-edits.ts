@@ -20,7 +20,7 @@ const stringAt = (space: ReadableKeyspace, key: Buffer): Buffer => {
   return stored ? valueIn(stored) : EMPTY;
 };
 
-const JOINS: Readonly<Record<string, (a: number, b: number) => number>> = {
+const BIT_OPERATORS: Readonly<Record<string, (a: number, b: number) => number>> = {
   AND: (a, b) => a & b,
   OR: (a, b) => a | b,
   XOR: (a, b) => a ^ b,
@@ -29,17 +29,17 @@ const JOINS: Readonly<Record<string, (a: number, b: number) => number>> = {
 /** BITOP operation destkey key [key ...] */
 const combine: Edit = (space, [word, target, ...keys]) => {
   const name = keyword(word);
-  const join = JOINS[name];
-  if (!join && name !== "NOT") throw refusal(SYNTAX_ERROR);
-  if (!join && keys.length !== 1) throw refusal("BITOP NOT must be called with a single source key.");
+  const operator = BIT_OPERATORS[name];
+  if (!operator && name !== "NOT") throw refusal(SYNTAX_ERROR);
+  if (!operator && keys.length !== 1) throw refusal("BITOP NOT must be called with a single source key.");
   const [first = EMPTY, ...others] = keys.map((key) => stringAt(space, key));
   const result = Buffer.alloc(others.reduce((maxLength, { length }) => Math.max(maxLength, length), first.length));
   chargeSteps((result.length * keys.length) / JOINED_PER_STEP);
   result.set(first);
-  if (!join) for (let i = 0; i < result.length; i++) result[i] = ~(result[i] as number);
+  if (!operator) for (let i = 0; i < result.length; i++) result[i] = ~(result[i] as number);
   else
     for (const other of others)
-      for (let i = 0; i < result.length; i++) result[i] = join(result[i] as number, other[i] ?? 0);
+      for (let i = 0; i < result.length; i++) result[i] = operator(result[i] as number, other[i] ?? 0);
   if (result.length > 0) space.put(target as Buffer, storedValue(result));
   else space.remove(target as Buffer);
   return result.length;

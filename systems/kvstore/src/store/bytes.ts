@@ -113,7 +113,7 @@ export class ByteReader {
 
   byte(): number {
     const value = this.#source[this.#at++];
-    if (value === undefined) throw ended();
+    if (value === undefined) throw truncatedError();
     return value;
   }
 
@@ -130,7 +130,7 @@ export class ByteReader {
 
   bytes(length: number): Buffer {
     const end = this.#at + length;
-    if (length < 0 || end > this.#source.length) throw ended();
+    if (length < 0 || end > this.#source.length) throw truncatedError();
     const view = this.#views.of(this.#at, length);
     this.#at = end;
     return view;
@@ -145,7 +145,7 @@ export class ByteReader {
   }
 }
 
-const ended = (): KvStoreError => new KvStoreError("corrupt", "The data ends in the middle of a record.");
+const truncatedError = (): KvStoreError => new KvStoreError("corrupt", "The data ends in the middle of a record.");
 
 export function uint48Bytes(value: number): Buffer {
   const bytes = Buffer.allocUnsafe(6);

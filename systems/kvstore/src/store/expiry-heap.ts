@@ -9,7 +9,7 @@ export interface HeapEntry {
   readonly expiresAt: number;
 }
 
-/** A heap of up to this size is never tidied. */
+/** A heap of up to this size is never compacted. */
 const MIN_COMPACTION_SIZE = 64;
 
 export class ExpiryHeap {

@@ -101,20 +101,20 @@ function sparseBytes(registers: Uint8Array): Buffer | undefined {
 
 const FACTOR = 0xc6a4a7935bd1e995n;
 const SEED = 0xadc83b19n;
-const times = (value: bigint): bigint => BigInt.asUintN(64, value * FACTOR);
-const mixed = (value: bigint): bigint => value ^ (value >> 47n);
+const multiply = (value: bigint): bigint => BigInt.asUintN(64, value * FACTOR);
+const mix = (value: bigint): bigint => value ^ (value >> 47n);
 
 /** MurmurHash64A. */
 function hashOf(bytes: Buffer): bigint {
   const whole = bytes.length & ~7;
-  let hash = SEED ^ times(BigInt(bytes.length));
-  for (let at = 0; at < whole; at += 8) hash = times(hash ^ times(mixed(times(bytes.readBigUInt64LE(at)))));
+  let hash = SEED ^ multiply(BigInt(bytes.length));
+  for (let at = 0; at < whole; at += 8) hash = multiply(hash ^ multiply(mix(multiply(bytes.readBigUInt64LE(at)))));
   if (whole < bytes.length) {
     let rest = 0n;
     for (let at = bytes.length - 1; at >= whole; at--) rest = (rest << 8n) | BigInt(bytes[at] as number);
-    hash = times(hash ^ rest);
+    hash = multiply(hash ^ rest);
   }
-  return mixed(times(mixed(hash)));
+  return mix(multiply(mix(hash)));
 }
 
 /** Adds an element. Returns whether its register grew. */

@@ -94,11 +94,11 @@ export class Layer implements LowerLayer {
   }
 
   rows(query: RangeQuery): Iterable<Row> {
-    return this.overlay.isEmpty ? this.#lower.rows(query) : this.#merged(query);
+    return this.overlay.isEmpty ? this.#lower.rows(query) : this.#mergeRows(query);
   }
 
   /** Merges the changes with the rows beneath. A changed row replaces the one with the same key. */
-  *#merged(query: RangeQuery): Generator<Row> {
+  *#mergeRows(query: RangeQuery): Generator<Row> {
     const changes = this.overlay.within(query);
     const direction = query.isReverse ? -1 : 1;
     let change = changes.next().value;

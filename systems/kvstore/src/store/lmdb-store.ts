@@ -37,12 +37,13 @@ import { type AppliedState, type Layers, WriteBehind } from "./write-behind.ts";
 
 const ORIGIN: Position = { epoch: 0, index: 0 };
 
-const WRITE_DELAY_MS = 500; // How long an applied change may stay in memory before it is written to the tree.
+/** How long an applied change may stay in memory before it is written to LMDB. */
+const WRITE_DELAY_MS = 500;
 
 /** More than write-behind.ts lets accumulate between entries, so that only a large entry is written in parts. */
 const SPILL_BYTES = 96 * 1024 * 1024;
 
-/** With more from one long entry, writers will soon wait for LMDB. Counting their keys takes long too. */
+/** With more changes than this in memory, writers will soon wait for LMDB, and counting the keys is slow. */
 const MANY_CHANGES = 16_384;
 
 const UNLIMITED_DISK = {
@@ -61,13 +62,13 @@ export class LmdbStore implements Store {
   isListening = (): boolean => true;
   readonly #lmdb: LmdbFile;
   readonly #tables: LmdbTables;
-  readonly #slots: PerTable<Layers>;
+  readonly #layers: PerTable<Layers>;
   readonly #space: LayeredKeyspace;
   /** The content that a restore by a client stages. */
-  readonly #next: LayeredKeyspace;
+  readonly #stagedSpace: LayeredKeyspace;
   readonly #stagedRestore: StagedRestore;
   readonly #writer: LmdbWriter;
-  readonly #behind: WriteBehind;
+  readonly #writeBehind: WriteBehind;
   readonly #unlock: () => Promise<void>;
   readonly #now: () => number;
   readonly #query: Query;
@@ -77,7 +78,7 @@ export class LmdbStore implements Store {
   /** How much of the entry after `#applied` LMDB had when it was opened. */
   #resumed: EntryProgress | undefined;
   #timeMs: number;
-  #heldTimeMs: number | undefined;
+  #frozenTimeMs: number | undefined;
   #version = 0;
   #prepared: PreparedEntry | undefined;
   #isRestoring = false;
@@ -106,27 +107,27 @@ export class LmdbStore implements Store {
     this.#tables = tablesOf(lmdb);
     clearInterruptedRestore(lmdb, this.#tables);
     renew(this.#tables);
-    const slots = layersOver(this.#tables);
-    this.#slots = slots;
+    const layers = layersOver(this.#tables);
+    this.#layers = layers;
     const keyspace = (tableSet: TableSet): LayeredKeyspace =>
-      new LayeredKeyspace(rowsOver(slots[tableSet]), rowsOver(slots[partsOf(tableSet)]));
+      new LayeredKeyspace(rowsOver(layers[tableSet]), rowsOver(layers[partsOf(tableSet)]));
     const state = readRestoreState(lmdb.meta);
     this.#space = keyspace(state.live);
-    this.#next = keyspace(otherTableSet(state.live));
-    for (const space of [this.#space, this.#next]) space.warn = warn;
+    this.#stagedSpace = keyspace(otherTableSet(state.live));
+    for (const space of [this.#space, this.#stagedSpace]) space.warn = warn;
     this.#space.hasCollections = readHasCollections(lmdb.meta);
     this.hasHadDatabases = this.#space.hasDatabases;
     this.hasHadShardsFormat = hasShardsFormat(this.#space.parts);
-    this.#stagedRestore = new StagedRestore(this.#space, this.#next, state);
+    this.#stagedRestore = new StagedRestore(this.#space, this.#stagedSpace, state);
     this.#writer = new LmdbWriter(dir);
     const pace = { delayMs: writeDelayMs, disk };
-    this.#behind = new WriteBehind(slots, this.#writer, state, pace);
+    this.#writeBehind = new WriteBehind(layers, this.#writer, state, pace);
     this.#applied = readPosition(lmdb.meta, dir);
     this.#timeMs = readTime(lmdb.meta);
     this.#resumed = readProgress(lmdb.meta);
     this.#applier = new EntryApplier({
       isFull: () => this.#space.changedBytes >= spillBytes,
-      spill: (progress) => this.#behind.spill({ ...this.#state, progress }),
+      spill: (progress) => this.#writeBehind.spill({ ...this.#state, progress }),
     });
     this.#space.runner = this.#applier;
   }
@@ -144,7 +145,7 @@ export class LmdbStore implements Store {
   }
 
   count(database?: number): KeyCounts {
-    const { top, middle, lmdb } = this.#slots[this.#stagedRestore.state.live];
+    const { top, middle, lmdb } = this.#layers[this.#stagedRestore.state.live];
     return this.#space.count(database, top.overlay.count + middle.overlay.count > MANY_CHANGES ? lmdb : undefined);
   }
 
@@ -173,12 +174,12 @@ export class LmdbStore implements Store {
   }
 
   reader(): ReadableDatabase {
-    this.#space.now = Math.max(this.#timeMs, this.#heldTimeMs ?? this.#now());
+    this.#space.now = Math.max(this.#timeMs, this.#frozenTimeMs ?? this.#now());
     return this.#space;
   }
 
   freezeClock(timeMs?: number): void {
-    this.#heldTimeMs = timeMs;
+    this.#frozenTimeMs = timeMs;
   }
 
   scratch(now: number): ScratchKeyspace {
@@ -188,7 +189,7 @@ export class LmdbStore implements Store {
   }
 
   stagedScratch(): ScratchKeyspace {
-    return this.#next.scratch();
+    return this.#stagedSpace.scratch();
   }
 
   get version(): number {
@@ -198,8 +199,8 @@ export class LmdbStore implements Store {
   baseState(): BaseState {
     const { live } = this.#stagedRestore.state;
     const generations = (["middle", "top"] as const).map((layer) => ({
-      rows: copyOfOverlay(this.#slots[live][layer].overlay.image),
-      parts: copyOfOverlay(this.#slots[partsOf(live)][layer].overlay.image),
+      rows: copyOfOverlay(this.#layers[live][layer].overlay.image),
+      parts: copyOfOverlay(this.#layers[partsOf(live)][layer].overlay.image),
     }));
     return { version: this.#version, live, timeMs: this.#timeMs, tellsNew: this.tellsNew, generations };
   }
@@ -230,7 +231,7 @@ export class LmdbStore implements Store {
   }
 
   get problem(): KvStoreError | undefined {
-    return this.#behind.problem;
+    return this.#writeBehind.problem;
   }
 
   get written(): KeyCounts {
@@ -238,7 +239,7 @@ export class LmdbStore implements Store {
   }
 
   get fill(): number {
-    return this.#disk.isWaiting ? 1 : this.#behind.fill;
+    return this.#disk.isWaiting ? 1 : this.#writeBehind.fill;
   }
 
   get maxOperations(): number {
@@ -246,7 +247,7 @@ export class LmdbStore implements Store {
   }
 
   get use(): FileUse & Pick<DiskUse, "pendingBytes"> {
-    return { ...this.#tables[0].use, pendingBytes: this.#behind.pendingBytes };
+    return { ...this.#tables[0].use, pendingBytes: this.#writeBehind.pendingBytes };
   }
 
   get staged(): PendingRestore | undefined {
@@ -260,7 +261,7 @@ export class LmdbStore implements Store {
       if (this.#applied === ORIGIN && clearInterruptedRestore(this.#lmdb, this.#tables)) this.#space.renew(false);
       return entries.length === 1 ? entries.map(this.#applyEntry) : dropEarlierReplies(entries, this.#applyEntry);
     } catch (error) {
-      this.#behind.abandon();
+      this.#writeBehind.abandon();
       throw error;
     }
   }
@@ -271,7 +272,7 @@ export class LmdbStore implements Store {
     const replies = this.#run(entry);
     this.#resumed = undefined;
     this.#applied = { epoch: entry.epoch, index: entry.index };
-    this.#behind.advance(this.#state);
+    this.#writeBehind.advance(this.#state);
     if (this.ownership.record !== before) this.onRecord?.();
     return replies;
   };
@@ -310,8 +311,8 @@ export class LmdbStore implements Store {
     this.#stagedRestore.run(operation) ?? runOperation(this.#space, operation, this.#query);
 
   get #state(): Omit<AppliedState, "step"> {
-    const features = featuresOf(this.#space, this.#next, this.staged !== undefined);
-    this.hasHadDatabases ||= this.#space.hasDatabases || this.#next.hasDatabases;
+    const features = featuresOf(this.#space, this.#stagedSpace, this.staged !== undefined);
+    this.hasHadDatabases ||= this.#space.hasDatabases || this.#stagedSpace.hasDatabases;
     this.hasHadShardsFormat ||= features === "shards";
     return { position: this.#applied, timeMs: this.#timeMs, restoreState: this.#stagedRestore.state, features };
   }
@@ -337,7 +338,7 @@ export class LmdbStore implements Store {
     if (this.#resumed)
       throw new KvStoreError("failed", "The data is not complete until the log is replayed; try again.");
     // A large entry may have been applied meanwhile.
-    do await this.#behind.drain();
+    do await this.#writeBehind.drain();
     while (readProgress(this.#lmdb.meta));
     const { sizeBytes, reusableBytes } = this.#tables[0].use;
     return { ...snapshotOf(this.#lmdb, this.dir, isForMember), sizeBytes: sizeBytes - reusableBytes };
@@ -348,7 +349,7 @@ export class LmdbStore implements Store {
     this.#version++;
     this.#prepared = undefined;
     try {
-      await this.#behind.discard();
+      await this.#writeBehind.discard();
       this.#applied = ORIGIN;
       this.#resumed = undefined;
       this.#timeMs = await installSnapshot(this.#lmdb, this.#tables, at, chunks, this.dir);
@@ -356,8 +357,8 @@ export class LmdbStore implements Store {
     } finally {
       const state = readRestoreState(this.#lmdb.meta);
       this.#stagedRestore.restored(state);
-      this.#behind.restored(state);
-      for (const space of [this.#space, this.#next]) space.renew(readHasCollections(this.#lmdb.meta));
+      this.#writeBehind.restored(state);
+      for (const space of [this.#space, this.#stagedSpace]) space.renew(readHasCollections(this.#lmdb.meta));
       this.#isRestoring = false;
       this.#version++;
       this.onChange?.(undefined, undefined, undefined, false);
@@ -366,7 +367,7 @@ export class LmdbStore implements Store {
   }
 
   async flush(): Promise<void> {
-    await this.#behind.drain();
+    await this.#writeBehind.drain();
     await this.#lmdb.flush();
   }
 
@@ -377,7 +378,7 @@ export class LmdbStore implements Store {
       // Changes for which the disk has no room are in the log, which replays them after a restart.
       if (!this.#isRestoring) await this.flush().catch(() => {});
     } finally {
-      await this.#behind.discard();
+      await this.#writeBehind.discard();
       await this.#writer.close();
       await this.#lmdb.close();
       await this.#unlock();

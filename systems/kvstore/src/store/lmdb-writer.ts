@@ -129,7 +129,7 @@ export class LmdbWriter {
     if (!thread || !this.#done) return;
     const answer = waitForMessage<WriterAnswer>(thread.port, thread.answered, TIMEOUT_MS);
     if (answer) this.#take(answer);
-    else this.#end(broken("it has not answered for two minutes"));
+    else this.#end(writerFailure("it has not answered for two minutes"));
   }
 
   /** Like `finish`, for a process that is ending: `done` is not called, since it would begin the next write. */
@@ -161,7 +161,7 @@ export class LmdbWriter {
     const lost = (why: string): void => {
       if (this.#thread?.worker !== worker) return;
       this.#thread = undefined;
-      this.#end(broken(why));
+      this.#end(writerFailure(why));
     };
     worker.on("error", (error) => lost(error.message));
     const ended = new Promise<void>((resolve) => {
@@ -189,7 +189,7 @@ export class LmdbWriter {
   }
 }
 
-const broken = (why: string): KvStoreError =>
+const writerFailure = (why: string): KvStoreError =>
   new KvStoreError(
     "failed",
     `The data file can't be written: ${why}. What was acknowledged is safe in the log; restart this member, and look at its disk if it happens again.`,

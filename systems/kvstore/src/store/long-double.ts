@@ -34,11 +34,11 @@ export function addDecimals(left: string, right: string): Sum {
   if (a === undefined || b === undefined) return "not a number";
   if (a === "infinite" || b === "infinite") return "infinite";
   const exponent = Math.min(a.exponent, b.exponent);
-  const sum = rounded(aligned(a, exponent) + aligned(b, exponent), 1n, exponent);
+  const sum = round(align(a, exponent) + align(b, exponent), 1n, exponent);
   return sum === "infinite" ? sum : format(sum);
 }
 
-const aligned = ({ mantissa, exponent }: LongDouble, to: number): bigint => mantissa << BigInt(exponent - to);
+const align = ({ mantissa, exponent }: LongDouble, to: number): bigint => mantissa << BigInt(exponent - to);
 
 /** Undefined for text that is not a number, or that is not zero but too small for the format. */
 function parse(text: string): LongDouble | "infinite" | undefined {
@@ -51,13 +51,13 @@ function parse(text: string): LongDouble | "infinite" | undefined {
   if (digits === 0n) return { mantissa: 0n, exponent: 0 };
   if (Math.abs(exponent) > MAX_DECIMAL_EXPONENT) return undefined;
   const scale = 10n ** BigInt(Math.abs(exponent));
-  const number = exponent < 0 ? rounded(digits, scale, 0) : rounded(digits * scale, 1n, 0);
+  const number = exponent < 0 ? round(digits, scale, 0) : round(digits * scale, 1n, 0);
   // Redis rejects a number that is too large or too small for the format.
   return number === "infinite" || number.mantissa === 0n ? undefined : number;
 }
 
 /** The number in the format that is nearest to `numerator / denominator * 2^exponent`; at a tie, the even one. */
-function rounded(numerator: bigint, denominator: bigint, exponent: number): LongDouble | "infinite" {
+function round(numerator: bigint, denominator: bigint, exponent: number): LongDouble | "infinite" {
   if (numerator === 0n) return { mantissa: 0n, exponent: 0 };
   const magnitude = numerator < 0n ? -numerator : numerator;
   const bits = bitLength(magnitude) - bitLength(denominator);

@@ -76,24 +76,24 @@ export function chargeSteps(steps: number, bytes = 0): void {
 }
 
 /** Counts the steps of all meters. */
-let alarm = { leftSteps: Number.POSITIVE_INFINITY, steps: 0, ring: (_takenSteps: number): void => {} };
+let stepTimer = { leftSteps: Number.POSITIVE_INFINITY, steps: 0, callback: (_takenSteps: number): void => {} };
 
 function advance(steps: number): void {
-  alarm.leftSteps -= steps;
-  if (alarm.leftSteps >= 0) return;
-  const takenSteps = alarm.steps - alarm.leftSteps;
-  alarm.leftSteps = alarm.steps;
-  alarm.ring(takenSteps);
+  stepTimer.leftSteps -= steps;
+  if (stepTimer.leftSteps >= 0) return;
+  const takenSteps = stepTimer.steps - stepTimer.leftSteps;
+  stepTimer.leftSteps = stepTimer.steps;
+  stepTimer.callback(takenSteps);
 }
 
-/** Calls `ring` whenever `run` has taken so many more steps. An enclosing call does not count them. */
-export function everySteps<T>(steps: number, ring: (takenSteps: number) => void, run: () => T): T {
-  const outer = alarm;
-  alarm = { leftSteps: steps, steps, ring };
+/** Calls `callback` whenever `run` has taken so many more steps. An enclosing call does not count them. */
+export function everySteps<T>(steps: number, callback: (takenSteps: number) => void, run: () => T): T {
+  const outer = stepTimer;
+  stepTimer = { leftSteps: steps, steps, callback };
   try {
     return run();
   } finally {
-    alarm = outer;
+    stepTimer = outer;
   }
 }
 

@@ -7,7 +7,7 @@
  * A row's position is the number of its part times `PART_BYTES`, plus its offset in the part. A row that is longer than a
  * part gets a part of its own.
  *
- * A resizable row has room for a string of `ELASTIC_BYTES`, whose length changes in place. Its second length always
+ * A resizable row has room for a string of `RESIZABLE_BYTES`, whose length changes in place. Its second length always
  * takes three bytes, which no other row's length below 2^14 does.
  */
 import { type Span, varintAt, varintEnd } from "./bytes.ts";

@@ -23,7 +23,7 @@ import { NO_EXPIRY_TAG } from "./value.ts";
 /** Small, since most logs hold only a few rows. */
 const FIRST_PART_BYTES = 4096;
 const FIRST_SLOTS = 64;
-/** As much as a leaf of a sequence may hold (collections/runs.ts). */
+/** As much as a leaf of a B-tree may hold (collections/runs.ts). */
 const RESIZABLE_BYTES = 2048;
 const RESIZABLE_MARK_BYTES = 3;
 /**

@@ -24,8 +24,8 @@ export const RECORD_KEY = Buffer.of(0, 0, 0, 0, 0, 0, RECORD);
 export const isSlotsRow = (key: Buffer): boolean => (key[6] === RECORD || key[6] === PIECES) && isSystemRow(key);
 
 const [FOREIGN, OPEN, FROZEN] = [0, 1, 2];
-/** How many keys that it may not touch the search for expired keys passes. Those behind them wait until they are gone. */
-const MAX_PASSED = 4096;
+/** The search for expired keys skips at most this many foreign or frozen keys. Later keys wait until those are gone. */
+const MAX_SKIPPED_KEYS = 4096;
 const NO_KEYS: KeyCounts = { size: 0, expiring: 0 };
 
 interface SlotStates {
@@ -150,14 +150,14 @@ export class SlotOwnership implements KeyspaceOwnership {
 
   /** Of keys in order of expiry, those that may be reaped. A target's rows must stay as the source has sent them. */
   reapable(keys: Iterable<ExpiringKey>): Iterable<ExpiringKey> {
-    return this.hasHidden || this.record?.outgoing?.stage === "frozen" ? this.#openOnes(keys) : keys;
+    return this.hasHidden || this.record?.outgoing?.stage === "frozen" ? this.#openKeys(keys) : keys;
   }
 
-  *#openOnes(keys: Iterable<ExpiringKey>): Generator<ExpiringKey> {
-    let passed = 0;
+  *#openKeys(keys: Iterable<ExpiringKey>): Generator<ExpiringKey> {
+    let skipped = 0;
     for (const one of keys) {
       if (this.isOpen(one.key)) yield one;
-      else if (++passed > MAX_PASSED) return;
+      else if (++skipped > MAX_SKIPPED_KEYS) return;
     }
   }
 

@@ -79,11 +79,11 @@ export function* encodeSnapshot(
     [TAG.rows, TAG.parts, { rows, parts }],
     [TAG.staged, TAG.stagedParts, staged],
   ] as const) {
-    const noted = { hasCollections: false };
-    count += yield* rowsFrames(tag, detectCollections(content.rows, noted));
+    const detected = { hasCollections: false };
+    count += yield* rowsFrames(tag, detectCollections(content.rows, detected));
     // Write this frame even without parts: programs that only know strings must refuse the snapshot, since they would
     // take collections for strings.
-    if (noted.hasCollections) yield rowsFrame(partsTag, [], 0);
+    if (detected.hasCollections) yield rowsFrame(partsTag, [], 0);
     count += yield* rowsFrames(partsTag, content.parts);
   }
   yield endFrame(count);
@@ -95,20 +95,20 @@ export async function* encodeInPieces(
   content: AsyncIterable<Pick<RowsOf, "rows"> | Pick<RowsOf, "parts">>,
 ): AsyncGenerator<Buffer> {
   yield headerFrame(header);
-  const noted = { hasCollections: false };
+  const detected = { hasCollections: false };
   let count = 0;
   for await (const piece of content) {
     const [tag, rows] = "rows" in piece ? [TAG.rows, piece.rows] : [TAG.parts, piece.parts];
-    for (const frame of rowsFrames(tag, tag === TAG.rows ? detectCollections(rows, noted) : rows)) yield frame;
+    for (const frame of rowsFrames(tag, tag === TAG.rows ? detectCollections(rows, detected) : rows)) yield frame;
     count += rows.length;
   }
-  if (noted.hasCollections) yield rowsFrame(TAG.parts, [], 0);
+  if (detected.hasCollections) yield rowsFrame(TAG.parts, [], 0);
   yield endFrame(count);
 }
 
-function* detectCollections(rows: Iterable<Row>, noted: { hasCollections: boolean }): Generator<Row> {
+function* detectCollections(rows: Iterable<Row>, detected: { hasCollections: boolean }): Generator<Row> {
   for (const row of rows) {
-    noted.hasCollections ||= isCollection(row.stored);
+    detected.hasCollections ||= isCollection(row.stored);
     yield row;
   }
 }
@@ -189,7 +189,7 @@ interface RowsOf {
 /** The header, or rows of one kind. */
 export type SnapshotPart =
   | { readonly header: SnapshotHeader }
-  | { [Sort in keyof RowsOf]: Pick<RowsOf, Sort> }[keyof RowsOf];
+  | { [Kind in keyof RowsOf]: Pick<RowsOf, Kind> }[keyof RowsOf];
 
 /**
  * Reads a snapshot from chunks of any size: the header first, then rows. Ends normally only if the snapshot is
@@ -200,14 +200,14 @@ export async function* decodeSnapshot(chunks: AsyncIterable<Uint8Array>): AsyncG
   let state: "start" | "rows" | "ended" = "start";
   for await (const payload of payloads(chunks)) {
     const tag = payload[0];
-    const sort = ROWS_TAGS.get(tag);
+    const kind = ROWS_TAGS.get(tag);
     if (state === "start" && tag === TAG.header) {
       state = "rows";
       yield { header: readHeader(payload) };
-    } else if (state === "rows" && sort) {
+    } else if (state === "rows" && kind) {
       const rows = readRows(payload);
       count += rows.length;
-      yield { [sort]: rows } as unknown as SnapshotPart;
+      yield { [kind]: rows } as unknown as SnapshotPart;
     } else if (state === "rows" && tag === TAG.end) {
       state = "ended";
       checkCount(payload, count);

@@ -17,7 +17,7 @@ import type { PendingRestore, StagedRestoreState } from "./restore-state.ts";
 import { HANDING_OVER, isSlotsRow, whyNotOneDatabase } from "./slot-ownership.ts";
 import { valueIn } from "./value.ts";
 
-const REMEMBERED = 4;
+const MAX_FINISHED_RESTORES = 4;
 
 export const otherTableSet = (tableSet: TableSet): TableSet => (tableSet === 0 ? 1 : 0);
 
@@ -94,7 +94,7 @@ export class StagedRestore {
   /** Call this before the operations of each entry. */
   enter(epoch: number): void {
     this.#epoch = epoch;
-    if (this.#state.staged && this.#state.staged.epoch !== epoch) this.#forget();
+    if (this.#state.staged && this.#state.staged.epoch !== epoch) this.#discardStaged();
   }
 
   /** The answer to an operation of the table above; undefined for any other operation. */
@@ -112,7 +112,7 @@ export class StagedRestore {
     const staged = this.#expect(id, number);
     if (staged instanceof ReplyError) return staged;
     for (let i = 0; i + 1 < rows.length; i += 2) this.#next.put(rows[i] as Buffer, rows[i + 1] as Buffer);
-    return this.#took({ ...staged, keys: staged.keys + rows.length / 2 });
+    return this.#countPart({ ...staged, keys: staged.keys + rows.length / 2 });
   }
 
   extend(id: string, number: number, [key, bytes]: Args): Reply {
@@ -122,7 +122,7 @@ export class StagedRestore {
     if (!stored || !bytes) return INCOMPLETE;
     if (valueIn(stored).length + bytes.length > MAX_VALUE_BYTES) return TOO_LONG;
     this.#next.put(key, Buffer.concat([stored, bytes]));
-    return this.#took(staged);
+    return this.#countPart(staged);
   }
 
   addParts(id: string, number: number, rows: Args): Reply {
@@ -130,7 +130,7 @@ export class StagedRestore {
     if (staged instanceof ReplyError) return staged;
     for (let i = 0; i + 1 < rows.length; i += 2)
       if (!isSlotsRow(rows[i] as Buffer)) this.#next.restorePart(rows[i] as Buffer, rows[i + 1] as Buffer);
-    return this.#took(staged);
+    return this.#countPart(staged);
   }
 
   extendPart(id: string, number: number, [key, bytes]: Args): Reply {
@@ -139,7 +139,7 @@ export class StagedRestore {
     const stored = key && this.#next.parts.get(key);
     if (!stored || !bytes) return INCOMPLETE;
     this.#next.restorePart(key, Buffer.concat([stored, bytes]));
-    return this.#took(staged);
+    return this.#countPart(staged);
   }
 
   /** Stops at the first error, which also ends the restore. */
@@ -153,7 +153,7 @@ export class StagedRestore {
       const reply = runOperation(this.#next, decodeOperation(operation), NO_QUERIES);
       if (reply instanceof ReplyError) return reply;
     }
-    return this.#took({ ...staged, keys: staged.keys + this.#next.count().size - before });
+    return this.#countPart({ ...staged, keys: staged.keys + this.#next.count().size - before });
   }
 
   finish(id: string, parts: number): Reply {
@@ -164,14 +164,14 @@ export class StagedRestore {
     const refusal = this.#refusalOfShard();
     if (refusal) return refusal;
     this.#live.ownership.keepAcross(() => this.#live.exchange(this.#next), true);
-    const replaced = [...this.#state.replaced, { id, keys: staged.keys }].slice(-REMEMBERED);
+    const replaced = [...this.#state.replaced, { id, keys: staged.keys }].slice(-MAX_FINISHED_RESTORES);
     this.#state = { live: otherTableSet(this.#state.live), replaced };
-    this.#forget();
+    this.#discardStaged();
     return staged.keys;
   }
 
   drop(id: string): Reply {
-    if (this.#state.staged?.id === id) this.#forget();
+    if (this.#state.staged?.id === id) this.#discardStaged();
     return OK;
   }
 
@@ -188,13 +188,13 @@ export class StagedRestore {
     return staged.parts === parts ? staged : INCOMPLETE;
   }
 
-  #took(staged: PendingRestore): Reply {
+  #countPart(staged: PendingRestore): Reply {
     this.#state = { ...this.#state, staged: { ...staged, parts: staged.parts + 1 } };
     return OK;
   }
 
   /** Drops the staged content from memory; write-behind.ts removes what is already on disk. */
-  #forget(): void {
+  #discardStaged(): void {
     this.#next.abandon();
     this.#state = { ...this.#state, staged: undefined };
   }

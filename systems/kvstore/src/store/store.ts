@@ -126,11 +126,11 @@ export async function openStore(options: StoreOptions): Promise<Store> {
   const unlock = await lock(dir);
   try {
     await checkDataFile(dir);
-    const endedWell = await detectCrashLoop(dir);
+    const markCleanClose = await detectCrashLoop(dir);
     const lmdb = openLmdb(dir);
     await markBoot(dir);
     const closed = async (): Promise<void> => {
-      await endedWell();
+      await markCleanClose();
       await unlock();
     };
     return new LmdbStore(lmdb, closed, options);

@@ -32,7 +32,7 @@ export const MAX_HEADER_BYTES = 1 + EXPIRY_BYTES;
 export const MAX_TIME_MS = 2 ** 48 - 1;
 
 /** `expiresAt` is in milliseconds since 1970; undefined for never. */
-export const storedValue = (value: Uint8Array, expiresAt?: number): Buffer => tagged(NO_EXPIRY_TAG, value, expiresAt);
+export const storedValue = (value: Uint8Array, expiresAt?: number): Buffer => withTag(NO_EXPIRY_TAG, value, expiresAt);
 
 /** The stored form of a string of this length, which begins with `start`, and is followed by zeros. */
 export function storedPadded(start: Uint8Array, length: number, expiresAt?: number): Buffer {
@@ -55,9 +55,9 @@ export function collectionOf(length: number, expiresAt?: number, times?: FieldTi
 
 /** The same value or collection with another expiry, or none. */
 export const withExpiry = (stored: Buffer, expiresAt?: number): Buffer =>
-  tagged(tagOf(stored) & ~EXPIRES, bodyOf(stored), expiresAt);
+  withTag(tagOf(stored) & ~EXPIRES, bodyOf(stored), expiresAt);
 
-function tagged(tag: number, body: Uint8Array, expiresAt: number | undefined): Buffer {
+function withTag(tag: number, body: Uint8Array, expiresAt: number | undefined): Buffer {
   const stored = roomFor(tag, body.length, expiresAt);
   copyInto(stored, body, stored.length - body.length);
   return stored;

@@ -68,7 +68,7 @@ export interface Layers {
 type GenerationLimits = Pick<DiskGuard, "maxChanges" | "maxChangeBytes">;
 
 export class WriteBehind {
-  readonly #slots: PerTable<Layers>;
+  readonly #layers: PerTable<Layers>;
   readonly #writer: LmdbWriter;
   readonly #delayMs: number;
   readonly #disk: GenerationLimits;
@@ -91,12 +91,12 @@ export class WriteBehind {
 
   /** `written` is the state of staged restores in LMDB. */
   constructor(
-    slots: PerTable<Layers>,
+    layers: PerTable<Layers>,
     writer: LmdbWriter,
     written: StagedRestoreState,
     { delayMs, disk }: { readonly delayMs: number; readonly disk: GenerationLimits },
   ) {
-    this.#slots = slots;
+    this.#layers = layers;
     this.#writer = writer;
     this.#written = written;
     this.#delayMs = delayMs;
@@ -119,7 +119,7 @@ export class WriteBehind {
 
   /** Bytes of changes that are not in LMDB yet. */
   get pendingBytes(): number {
-    return this.#pendingSize.sizeBytes + sizeOf(this.#slots.map(({ middle }) => middle)).sizeBytes;
+    return this.#pendingSize.sizeBytes + sizeOf(this.#layers.map(({ middle }) => middle)).sizeBytes;
   }
 
   /**
@@ -172,7 +172,7 @@ export class WriteBehind {
     this.#cancel();
     this.#middle = undefined;
     this.#writtenStep = this.#step;
-    for (const { top, middle } of this.#slots) {
+    for (const { top, middle } of this.#layers) {
       top.overlay = new Overlay();
       middle.overlay = new Overlay();
     }
@@ -203,10 +203,10 @@ export class WriteBehind {
    */
   #begin(): void {
     this.#cancel();
-    if (!this.#middle || (this.#top && this.#slots.every(isMiddleObsolete))) this.#shift();
+    if (!this.#middle || (this.#top && this.#layers.every(isMiddleObsolete))) this.#shift();
     if (!this.#middle) return;
     const { position, timeMs, restoreState, features, progress } = this.#middle;
-    const changes = this.#slots.map(({ middle: { overlay } }) => ({
+    const changes = this.#layers.map(({ middle: { overlay } }) => ({
       rows: overlay.copy(),
       clears: overlay.hidesLower,
     }));
@@ -219,7 +219,7 @@ export class WriteBehind {
     this.#middle = this.#top;
     this.#top = undefined;
     if (!this.#middle) return;
-    for (const { top, middle } of this.#slots) {
+    for (const { top, middle } of this.#layers) {
       middle.overlay = top.overlay;
       top.overlay = new Overlay();
     }
@@ -227,23 +227,23 @@ export class WriteBehind {
 
   #finished(failure: KvStoreError | undefined): void {
     this.#problem = failure;
-    const { sizeBytes } = sizeOf(this.#slots.map(({ middle }) => middle));
+    const { sizeBytes } = sizeOf(this.#layers.map(({ middle }) => middle));
     if (failure) this.#retryAt = performance.now() + RETRY_MS;
     else {
       this.#writtenStep = this.#middle?.step ?? this.#writtenStep;
       this.#written = this.#middle?.restoreState ?? this.#written;
       this.#middle = undefined;
-      for (const { middle, lmdb } of this.#slots) {
+      for (const { middle, lmdb } of this.#layers) {
         lmdb.adopt(middle.overlay);
         middle.overlay = new Overlay();
       }
       this.#renew();
       reportGarbage(sizeBytes);
     }
-    this.#goOn();
+    this.#afterWrite();
   }
 
-  #goOn(): void {
+  #afterWrite(): void {
     for (const resolve of this.#waiting.splice(0)) resolve();
     if (this.#isLarge || this.#isLate) this.#attempt();
     this.#schedule();
@@ -251,12 +251,12 @@ export class WriteBehind {
   }
 
   #renew(): void {
-    const [keys, otherKeys, parts, otherParts] = this.#slots;
+    const [keys, otherKeys, parts, otherParts] = this.#layers;
     renew([keys.lmdb, otherKeys.lmdb, parts.lmdb, otherParts.lmdb]);
   }
 
   get #pendingSize(): Size {
-    return sizeOf(this.#slots.map(({ top }) => top));
+    return sizeOf(this.#layers.map(({ top }) => top));
   }
 
   get #isLarge(): boolean {
@@ -269,8 +269,8 @@ export class WriteBehind {
   get #garbage(): TableSet | undefined {
     const { live, staged } = this.#written;
     const tableSet = otherTableSet(live);
-    const { size, expiring } = this.#slots[tableSet].lmdb;
-    const rows = size + expiring + this.#slots[partsOf(tableSet)].lmdb.size;
+    const { size, expiring } = this.#layers[tableSet].lmdb;
+    const rows = size + expiring + this.#layers[partsOf(tableSet)].lmdb.size;
     return staged || rows === 0 ? undefined : tableSet;
   }
 
@@ -284,12 +284,12 @@ export class WriteBehind {
 
   #sweep(): void {
     const sweeps = this.#garbage;
-    // If a write is under way, its end calls `#goOn`, which schedules the sweep again.
+    // If a write is under way, its end calls `#afterWrite`, which schedules the sweep again.
     if (sweeps === undefined || this.#writer.isBusy || this.#isBroken) return;
     this.#writer.write({ sweeps }, (failure) => {
       this.#renew();
       if (failure) this.#scheduleSweep(RETRY_MS);
-      this.#goOn();
+      this.#afterWrite();
     });
   }
 

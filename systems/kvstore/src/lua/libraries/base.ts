@@ -23,7 +23,7 @@ export function textOf(machine: Machine, value: Value): string {
 }
 
 /** The value that `pcall` returns for a thrown error. Rethrows errors that it must not catch. */
-function caught(machine: Machine, error: unknown): Value {
+function errorValueOf(machine: Machine, error: unknown): Value {
   if (error instanceof LuaError) return error.value;
   // JavaScript's stack may overflow before Lua's limit is reached.
   if (error instanceof RangeError) return `${machine.location}: stack overflow`;
@@ -37,7 +37,7 @@ function protectedCall(machine: Machine, run: LuaFunction, handler?: LuaFunction
     return [true, ...run([])];
   } catch (error) {
     if (error instanceof ScriptLimitError) throw error;
-    const value = caught(machine, error);
+    const value = errorValueOf(machine, error);
     machine.reset(depth);
     return [false, ...(handler ? handler([value]) : [value])];
   } finally {

@@ -6,7 +6,7 @@ import { JSON_SETTERS } from "./json-settings.ts";
 
 export const JSON_NULL = new LightUserdata();
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: those are the ones.
+// biome-ignore lint/suspicious/noControlCharactersInRegex: JSON escapes control characters.
 const SPECIAL = /["\\/\x00-\x1f\x7f]/g;
 const SHORT: Readonly<Record<string, string>> = {
   '"': '\\"',
@@ -19,13 +19,13 @@ const SHORT: Readonly<Record<string, string>> = {
   "\t": "\\t",
 };
 
-const quoted = (text: string): string =>
+const quote = (text: string): string =>
   `"${text.replace(SPECIAL, (letter) => SHORT[letter] ?? `\\u${letter.charCodeAt(0).toString(16).padStart(4, "0")}`)}"`;
 
 function encode(args: Arguments, value: Value, depth: number): string {
   if (value === undefined || value === JSON_NULL) return "null";
   if (typeof value === "boolean") return String(value);
-  if (typeof value === "string") return quoted(value);
+  if (typeof value === "string") return quote(value);
   if (typeof value === "number") return numberIn(args, value);
   if (!(value instanceof LuaTable)) throw args.machine.error(`Cannot serialise ${typeOf(value)}: type not supported`);
   if (depth >= args.machine.json.encodeDepth)
@@ -49,7 +49,7 @@ function numberIn(args: Arguments, value: number): string {
 
 function keyText(args: Arguments, key: Value): string {
   if (typeof key === "number") return `"${shortText(key, args.machine.json.digits)}"`;
-  if (typeof key === "string") return quoted(key);
+  if (typeof key === "string") return quote(key);
   throw args.machine.error("Cannot serialise table: table key must be a number or string");
 }
 
@@ -71,16 +71,16 @@ function listLength(args: Arguments, table: LuaTable): number {
   return maxIndex;
 }
 
-/** The text may contain any bytes. As in cjson, escaped characters are converted to UTF-8. */
 /** Parsing can't be stopped, and may take this much memory for each byte of a text that is not short. */
 const PARSED_BYTES = 16;
 const SHORT_TEXT = 64 * 1024;
 
+/** The text may contain any bytes. As in cjson, escaped characters are converted to UTF-8. */
 function decode(args: Arguments): Value {
   const text = args.text(1);
   if (text.length > SHORT_TEXT) args.machine.checkMemory(text.length * PARSED_BYTES);
   try {
-    return fromJson(args, JSON.parse(text.includes("\\u") ? unescaped(text) : text), 1);
+    return fromJson(args, JSON.parse(text.includes("\\u") ? decodeEscapes(text) : text), 1);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     const at = /position (\d+)/.exec(error.message)?.[1];
@@ -90,7 +90,7 @@ function decode(args: Arguments): Value {
 
 const ESCAPE = /\\(?:u([dD][89abAB][0-9a-fA-F]{2})\\u([dD][c-fC-F][0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|[\s\S])/g;
 
-const unescaped = (text: string): string =>
+const decodeEscapes = (text: string): string =>
   text.replace(ESCAPE, (whole, high?: string, low?: string, single?: string) => {
     const code = Number.parseInt(high ?? single ?? "0", 16);
     if (code < 0x80) return whole;

@@ -23,7 +23,7 @@ class Writer {
     args.machine.step();
     if (typeof value === "string") {
       this.#head(value.length, 0xa0, 32, TEXT);
-      const at = this.#room(value.length);
+      const at = this.#reserve(value.length);
       this.#bytes.write(value, at, "latin1");
     } else if (typeof value === "number") this.#number(value);
     else if (typeof value === "boolean") this.#byte(value ? 0xc3 : 0xc2);
@@ -32,7 +32,7 @@ class Writer {
   }
 
   /** Returns where the next `length` bytes begin. */
-  #room(length: number): number {
+  #reserve(length: number): number {
     const at = this.#size;
     this.#size += length;
     if (this.#size > this.#bytes.length) {
@@ -44,7 +44,7 @@ class Writer {
   }
 
   #byte(value: number): void {
-    const at = this.#room(1);
+    const at = this.#reserve(1);
     this.#bytes[at] = value;
   }
 
@@ -70,7 +70,7 @@ class Writer {
   }
 
   #unsigned(tag: number, value: number, size: number): void {
-    const at = this.#room(1 + size);
+    const at = this.#reserve(1 + size);
     this.#bytes[at] = tag;
     this.#bytes.writeUIntBE(value, at + 1, size);
   }
@@ -98,14 +98,14 @@ class Writer {
   }
 
   #long(tag: number, value: number): void {
-    const at = this.#room(9);
+    const at = this.#reserve(9);
     this.#bytes[at] = tag;
     this.#bytes.writeBigUInt64BE(BigInt.asUintN(64, BigInt(value)), at + 1);
   }
 
   #float(value: number): void {
     const isShort = Object.is(Math.fround(value), value);
-    const at = this.#room(isShort ? 5 : 9);
+    const at = this.#reserve(isShort ? 5 : 9);
     this.#bytes[at] = isShort ? 0xca : 0xcb;
     if (isShort) this.#bytes.writeFloatBE(value, at + 1);
     else this.#bytes.writeDoubleBE(value, at + 1);
@@ -149,7 +149,7 @@ class Reader {
   list = (sizeBytes: number, depth: number): Value => this.#list(this.#unsigned(sizeBytes), depth);
   map = (sizeBytes: number, depth: number): Value => this.#map(this.#unsigned(sizeBytes), depth);
 
-  /** Returns where the next `size` bytes begin, and goes behind them. */
+  /** Returns where the next `size` bytes begin, and advances past them. */
   #skip(size: number): number {
     const at = this.at;
     if (at + size > this.#bytes.length) throw this.#args.machine.error("Missing bytes in input.");
@@ -166,19 +166,19 @@ class Reader {
     return this.#bytes.toString("latin1", at, this.at);
   }
 
-  #nested(depth: number): void {
+  #checkDepth(depth: number): void {
     if (depth > 1000) throw this.#args.machine.error("Found too many nested data structures");
   }
 
   #list(length: number, depth: number): LuaTable {
-    this.#nested(depth);
+    this.#checkDepth(depth);
     const table = new LuaTable();
     for (let i = 1; i <= length; i++) table.set(i, this.value(depth + 1));
     return table;
   }
 
   #map(length: number, depth: number): LuaTable {
-    this.#nested(depth);
+    this.#checkDepth(depth);
     const table = new LuaTable();
     for (let i = 0; i < length; i++) table.set(this.value(depth + 1), this.value(depth + 1));
     return table;
@@ -220,7 +220,7 @@ function read(args: Arguments, limit: number, offset: number): { readonly values
   return { values, next: reader.atEnd ? -1 : reader.at };
 }
 
-const limited = (args: Arguments, limit: number, offset: number): readonly Value[] => {
+const readWithOffset = (args: Arguments, limit: number, offset: number): readonly Value[] => {
   const { values, next } = read(args, limit, offset);
   return [next, ...values];
 };
@@ -233,6 +233,6 @@ export const MSGPACK_LIBRARY: Library = {
     return [writer.text];
   },
   unpack: (args) => read(args, Number.POSITIVE_INFINITY, 0).values,
-  unpack_one: (args) => limited(args, 1, args.integer(2, 0)),
-  unpack_limit: (args) => limited(args, args.integer(2), args.integer(3, 0)),
+  unpack_one: (args) => readWithOffset(args, 1, args.integer(2, 0)),
+  unpack_limit: (args) => readWithOffset(args, args.integer(2), args.integer(3, 0)),
 };

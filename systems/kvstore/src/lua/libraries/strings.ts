@@ -83,7 +83,7 @@ function substitution(args: Arguments, by: Value): (match: Match, old: string) =
 const LETTERS = 26;
 
 /** Adds `by` to the letters from `first` on. A regular expression would take tens of bytes for each match. */
-function shifted(text: string, first: number, by: number): string {
+function shiftLetters(text: string, first: number, by: number): string {
   const bytes = Buffer.from(text, "latin1");
   for (let i = 0; i < bytes.length; i++) {
     const byte = bytes[i] as number;
@@ -105,8 +105,8 @@ export const STRING_LIBRARY: Library = {
     const text = args.text(1);
     return [text.slice(...span(args, text.length, 2, [1, -1]))];
   },
-  upper: (args) => [shifted(args.text(1), 0x61, -0x20)],
-  lower: (args) => [shifted(args.text(1), 0x41, 0x20)],
+  upper: (args) => [shiftLetters(args.text(1), 0x61, -0x20)],
+  lower: (args) => [shiftLetters(args.text(1), 0x41, 0x20)],
   rep: (args) => {
     const [text, count] = [args.text(1), Math.max(0, args.integer(2))];
     args.machine.checkStringLength(text.length * count);

@@ -49,7 +49,7 @@ export function nextLayout(inputs: LayoutInputs): NextLayout {
   return { layout, waitsFor: `SHARDS is ${shards}, which takes ${replicas} replicas. Not ready yet: ${pods}.` };
 }
 
-/** The first layout is final, and takes members out of shard 0. So it is only written if shard 0 is well without them. */
+/** The first layout is final, and takes members out of shard 0. So it is only written if shard 0 works without them. */
 function blockerOf(inputs: LayoutInputs, shards: number, members: number): string | undefined {
   const { set, log, minInSync, isReplicated } = inputs;
   if (!isReplicated) return "REPLICATION_ENABLED is false. For shards without replicas, set MEMBERS_PER_SHARD to 1.";

@@ -43,12 +43,12 @@ const inFirstShard = (layout: Layout | undefined): Placement => ({ kind: "start"
 
 export function placeMember(inputs: PlacementInputs): Placement {
   const { ordinal, membership, lease } = inputs;
-  if (membership) return asBefore(ordinal, membership, lease?.layout);
+  if (membership) return placeByMembership(ordinal, membership, lease?.layout);
   if (!lease?.layout) return withoutLayout(inputs);
   return shardOf(ordinal, lease.layout) === 0 ? inFirstShard(lease.layout) : inLaterShard(inputs, lease.layout);
 }
 
-function asBefore(ordinal: number, { shard, ...layout }: Membership, current: Layout | undefined): Placement {
+function placeByMembership(ordinal: number, { shard, ...layout }: Membership, current: Layout | undefined): Placement {
   if (shardOf(ordinal, layout) === shard)
     return { kind: "start", shard, layout: { ...layout, shards: (current ?? layout).shards } };
   return wait(

@@ -45,7 +45,7 @@ export interface ReportInputs {
 
 export function reportOf(inputs: ReportInputs): ShardsReport {
   const { settings, layout, isCoordinator, minReplicas, progress, waitsFor } = inputs;
-  const problems = [settings.problem, waitsFor, ...(layout ? mistakesOf(inputs, layout) : [])];
+  const problems = [settings.problem, waitsFor, ...(layout ? misconfigurationsOf(inputs, layout) : [])];
   return {
     setting: settings.shards ?? null,
     layout: layout ?? null,
@@ -74,7 +74,10 @@ function rowsOf({ groups, progress }: ReportInputs): ShardRow[] {
     });
 }
 
-function mistakesOf({ set, settings, groups, minReplicas }: ReportInputs, layout: Layout): (string | undefined)[] {
+function misconfigurationsOf(
+  { set, settings, groups, minReplicas }: ReportInputs,
+  layout: Layout,
+): (string | undefined)[] {
   const { membersPerShard = layout.membersPerShard } = settings;
   const isLastPodThere =
     minReplicas === 0 || groups.some(({ members }) => members.some(({ id }) => id === `${set}-${minReplicas - 1}`));

@@ -45,7 +45,7 @@ export class MemberShards implements Shards {
   readonly #statuses = new StatusTable(() => performance.now());
   readonly #listeners = new Set<() => void>();
   readonly #leftListeners = new Set<(slots: SlotRanges) => void>();
-  /** One for each hold: tells the holder if the slots are at rest. */
+  /** One callback for each `holdMoves` call, which resolves it once no slots are moving. */
   readonly #holds = new Set<() => void>();
   #server: Server | undefined;
   #subscriptions: readonly (() => void)[] = [];
@@ -98,7 +98,7 @@ export class MemberShards implements Shards {
     if (role !== "primary" || this.#mover) return;
     this.#mover = new SlotMover(this.#portsFor(this.#server));
     // Until its first step, even this member would report that its shard has no primary.
-    this.#safely(() => this.#mover?.step());
+    this.#runMoverStep(() => this.#mover?.step());
   }
 
   async stop(): Promise<void> {
@@ -159,7 +159,7 @@ export class MemberShards implements Shards {
       };
       signal.addEventListener("abort", end, { once: true });
       this.#holds.add(check);
-      this.#safely(() => this.#mover?.step());
+      this.#runMoverStep(() => this.#mover?.step());
     });
   }
 
@@ -192,11 +192,11 @@ export class MemberShards implements Shards {
 
   #tick(): void {
     if (this.#options.store.isRestoring) return;
-    this.#safely(() => this.#mover?.tick());
+    this.#runMoverStep(() => this.#mover?.tick());
   }
 
   /** A damaged row must stop the move, and not the member. A new mover gives the move up. */
-  #safely(step: () => void): void {
+  #runMoverStep(step: () => void): void {
     if (this.#isStopped) return;
     try {
       step();
@@ -218,7 +218,7 @@ export class MemberShards implements Shards {
     const message = JSON.parse(reader.sized().toString()) as Message;
     if (message.type === "status") this.#statuses.hear(message.status);
     const rows = reader.sized();
-    this.#safely(() => this.#mover?.receive(message, rows));
+    this.#runMoverStep(() => this.#mover?.receive(message, rows));
   }
 
   /** Brings the routes up to date. Listeners are called later, since an entry may be half applied now. */
@@ -269,7 +269,7 @@ export class MemberShards implements Shards {
       record: () => this.#record,
       commit: (change, rows, done) => {
         // Not within the proposer's own turn: the next step may walk many keys, and clients' replies come first.
-        const end = (hasFitted: boolean): void => void setImmediate(() => this.#safely(() => done(hasFitted)));
+        const end = (wasApplied: boolean): void => void setImmediate(() => this.#runMoverStep(() => done(wasApplied)));
         const step = operation("slots", JSON.stringify(change), rows ?? EMPTY);
         proposer.propose([step], {
           endsBatch: change.type === "freeze",

@@ -28,18 +28,18 @@ export function ownContent(record: ShardRecord, { rows, parts }: SnapshotContent
     return false;
   };
   return {
-    rows: only(rows, isOwn),
-    parts: only(parts, ({ key }) => !isSlotsRow(key) && !hidden.has(collectionIdOf(key))),
+    rows: filterWithPauses(rows, isOwn),
+    parts: filterWithPauses(parts, ({ key }) => !isSlotsRow(key) && !hidden.has(collectionIdOf(key))),
   };
 }
 
-function* only(rows: Iterable<Row>, isWanted: (row: Row) => boolean): Generator<Row> {
-  let passed = 0;
+function* filterWithPauses(rows: Iterable<Row>, isWanted: (row: Row) => boolean): Generator<Row> {
+  let skipped = 0;
   for (const row of rows) {
     if (isWanted(row)) yield row;
-    else passed += 1 / SLICE_ROWS + row.stored.length / SLICE_BYTES;
-    if (passed < 1) continue;
-    passed = 0;
+    else skipped += 1 / SLICE_ROWS + row.stored.length / SLICE_BYTES;
+    if (skipped < 1) continue;
+    skipped = 0;
     yield PAUSE;
   }
 }

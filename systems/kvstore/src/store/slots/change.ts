@@ -9,7 +9,7 @@ import { expectGarbage } from "../garbage.ts";
 import type { SlotOwnership } from "../slot-ownership.ts";
 import { SlotImport } from "./import.ts";
 
-/** Arguments: the change as JSON, and its batch, if it has one. Answers 1 if the change has fitted, else 0. */
+/** Arguments: the change as JSON, and its batch, if it has one. Answers 1 if the change was applied, else 0. */
 export function changeSlots(ownership: SlotOwnership, [text, batch = EMPTY]: readonly Buffer[]): number {
   const change = JSON.parse(String(text)) as RecordChange;
   const record = applyChange(ownership.record, change);

@@ -15,14 +15,14 @@ import { type MetadataKind, versionOf, walkMetadata } from "../metadata.ts";
 import type { SlotOwnership } from "../slot-ownership.ts";
 import { BatchWriter, ITEMS } from "./batch.ts";
 
-/** A slice of the walk ends after so many rows or bytes, whoever's they are. */
+/** A slice of the scan ends after this many rows or bytes, including those of other slots. */
 export const SLICE_ROWS = 8192;
 export const SLICE_BYTES = 4 * 1024 * 1024;
-/** With more changed rows, they take turns with the walk. */
+/** Above this many changed rows, sending them alternates with the scan. */
 const MANY_CHANGES = 16_384;
-/** With more, writers wait. */
+/** Above this many, writers wait. */
 const MAX_CHANGES = 131_072;
-/** The slots are frozen once so few are left, or after so many batches of changes. */
+/** The slots are frozen once at most `FEW_CHANGES` are left, or after `MAX_CATCH_UPS` batches of changes. */
 const FEW_CHANGES = 1024;
 const MAX_CATCH_UPS = 128;
 /** A batch counts only so much if it is of a new collection, which the freeze should not have to wait for. */

@@ -40,7 +40,7 @@ export class SlotImport {
   /** Throws `corrupt` for a batch that does not fit the ones before. Some of its rows may be stored by then. */
   run(batch: Uint8Array): void {
     for (const { kind, key, value } of itemsIn(batch))
-      this.#store(kind & ~IS_JOINED, key, kind & IS_JOINED ? this.#joined(value) : value);
+      this.#store(kind & ~IS_JOINED, key, kind & IS_JOINED ? this.#joinPieces(value) : value);
   }
 
   #store(kind: number, key: Buffer, value: Buffer): void {
@@ -58,8 +58,8 @@ export class SlotImport {
 
   #replace(key: Buffer, value: Buffer | undefined, old: Buffer | undefined, hasParts = false): void {
     const { space, keys } = this.#ownership;
-    const isSpread = value !== undefined && collectionIdIn(value) !== undefined;
-    const id = !isSpread ? undefined : hasParts ? idIn(old) : newCollection(space.parts).id;
+    const isLargeCollection = value !== undefined && collectionIdIn(value) !== undefined;
+    const id = !isLargeCollection ? undefined : hasParts ? idIn(old) : newCollection(space.parts).id;
     this.#prefix = id === undefined ? undefined : uint48Bytes(id);
     const mayBeCut = old?.length === MAX_HEADER_BYTES;
     this.addedBytes += rowBytes(key, value?.length) - (mayBeCut ? keys.bytesOf(key) : rowBytes(key, old?.length));
@@ -72,12 +72,12 @@ export class SlotImport {
   }
 
   #foreign(key: Buffer): Buffer {
-    if (!this.#ownership.isForeign(key)) throw misfit("a key of one of this shard's own slots");
+    if (!this.#ownership.isForeign(key)) throw badBatch("a key of one of this shard's own slots");
     return key;
   }
 
   #replacePart(rest: Buffer, value: Buffer | undefined): void {
-    if (!this.#prefix) throw misfit("a part without its collection");
+    if (!this.#prefix) throw badBatch("a part without its collection");
     const { parts } = this.#ownership.space;
     const key = Buffer.concat([this.#prefix, rest]);
     this.addedBytes += rowBytes(key, value?.length) - parts.bytesOf(key);
@@ -90,7 +90,7 @@ export class SlotImport {
     this.addedBytes += piece.length;
   }
 
-  #joined(last: Buffer): Buffer {
+  #joinPieces(last: Buffer): Buffer {
     const pieces = [...this.#pieces.range(PIECES)];
     const value = Buffer.concat([...pieces.map((piece) => piece.value), last]);
     this.addedBytes -= value.length - last.length;
@@ -118,7 +118,7 @@ export class SlotImport {
 
 function idIn(stored: Buffer | undefined): number {
   const id = stored && collectionIdIn(stored);
-  if (id === undefined) throw misfit("changes of a collection that is not here");
+  if (id === undefined) throw badBatch("changes of a collection that is not here");
   return id;
 }
 
@@ -127,4 +127,4 @@ function withId(stored: Buffer, id: number): Buffer {
   return kind === "string" ? stored : encode(kind, { ...decode(stored), id }, expiryIn(stored));
 }
 
-const misfit = (what: string): KvStoreError => new KvStoreError("corrupt", `A move has sent ${what}.`);
+const badBatch = (what: string): KvStoreError => new KvStoreError("corrupt", `A move has sent ${what}.`);

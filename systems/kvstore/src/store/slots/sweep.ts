@@ -1,6 +1,6 @@
 /**
  * Finds leftover keys of slots that this shard does not own, to delete them after a migration. Only the primary scans;
- * the log gets just their names.
+ * the log gets only their names.
  */
 import type { LeftoverScan } from "../../shards/mover.ts";
 import type { SlotOwnership } from "../slot-ownership.ts";
