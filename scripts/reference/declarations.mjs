@@ -31,6 +31,8 @@ async function metricsOf(system) {
     for (const [name, register] of Object.entries(await compiled(file)))
       if (/^(register|observe)/.test(name)) register(...Array(4).fill(anything))?.observe?.(anything, anything);
   }
+  if (sources(`systems/${system}`).some(({ text }) => text.includes("registerRpcMetrics(")))
+    (await import("@coracle/pod")).registerRpcMetrics(anything, system);
   return [...rows].map(([name, rest]) => [code(name), ...rest]);
 }
 
