@@ -76,11 +76,9 @@ it("a new rollup on mainnet completes deposits and withdrawals, and its audit is
   const [port, proverPort] = [await freePort(), await freePort()];
   startProgram("prover", ["--datadir", join(dir, "prover"), "--prover.port", proverPort], env);
   const ports = ["--http.port", port, "--p2p.port", 0, "--replication.port", 0];
-  startProgram(
-    "sequencer",
-    [...ports, "--batch_time", 1000, "--prover.address", `http://127.0.0.1:${proverPort}`],
-    env,
-  );
+  // Each batch starts a thread, and each block of Bitcoin costs the bridge several calls, so both are kept few.
+  const pace = ["--batch_time", 3_600_000, "--bridge.start-height", (await bitcoin.ask("getblockcount")) + 1];
+  startProgram("sequencer", [...ports, ...pace, "--prover.address", `http://127.0.0.1:${proverPort}`], env);
   const run = (...argv) =>
     execute(process.execPath, [ownProgram("systems/mojave/bin/mojave-sequencer.js"), ...argv], { env }).catch((e) => e);
   const addressIn = (command) =>
@@ -102,12 +100,18 @@ it("a new rollup on mainnet completes deposits and withdrawals, and its audit is
   const home = await bitcoin.ask("getnewaddress");
   const call = withdrawalCall(2n * 10n ** 17n, onMain(home));
   const encoded = signedBy(user.privateKey, { chainId: BigInt(chainId), maxPriorityFeePerGas: 10n ** 9n, ...call });
-  expect(await request("eth_sendRawTransaction", toHex(encoded))).toMatch(/^0x/);
-  const received = async () => {
-    if ((await bitcoin.ask("getrawmempool")).length > 0) await bitcoin.mine(6);
-    return bitcoin.ask("getreceivedbyaddress", home, 6);
+  const hash = await request("eth_sendRawTransaction", toHex(encoded));
+  expect(hash).toMatch(/^0x/);
+  await expect.poll(() => request("eth_getTransactionReceipt", hash), SOON).toMatchObject({ status: "0x1" });
+  await callOperator(env.ETHREX_DATADIR, "end-batch");
+  // The bridge pays only once it has read all blocks, so constant mining could keep it from ever paying.
+  const confirm = async (transactions: number) => {
+    await expect.poll(() => bitcoin.ask("getrawmempool"), SOON).toHaveLength(transactions);
+    await bitcoin.mine(6);
   };
-  await expect.poll(received, SOON).toBeCloseTo(0.2, 3);
+  await confirm(2); // The commit and its reveal.
+  await confirm(1); // The payout.
+  expect(await bitcoin.ask("getreceivedbyaddress", home, 6)).toBeCloseTo(0.2, 3);
 
   const report = JSON.parse((await run("audit", "--json")).stdout);
   expect(report).toMatchObject({ isClean: true, deposits: 1, withdrawals: 1, waiting: 0, unbacked: "0" });
