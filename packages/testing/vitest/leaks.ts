@@ -13,9 +13,9 @@ const MIN_FREE_BYTES = 1 << 30;
 
 /** Vitest's `globalSetup`. The returned function is the teardown. */
 export function setup(): () => Promise<void> {
-  const { bavail, bsize } = read(() => statfsSync(TMPFS), { bavail: 0, bsize: 0 });
+  const memory = read(() => statfsSync(TMPFS), undefined);
   const teardowns = [createRunDir("TMPDIR", tmpdir())];
-  if (bavail * bsize >= MIN_FREE_BYTES) teardowns.push(createRunDir("MEMORY_TMPDIR", TMPFS));
+  if (memory && memory.bavail * memory.bsize >= MIN_FREE_BYTES) teardowns.push(createRunDir("MEMORY_TMPDIR", TMPFS));
   return async () => {
     for (const teardown of teardowns) await teardown();
   };

@@ -1,3 +1,4 @@
+/** The types of `kubectl exec`, `attach` and `port-forward` requests. */
 import type { PodStream } from "../apiserver/context.ts";
 
 /** What all stream protocols need. */
