@@ -1,6 +1,4 @@
-/**
- * BLAKE2b's compression with any number of rounds (EIP-152), in a module of its own: it needs nothing of the machine.
- */
+/** BLAKE2b's compression function with any number of rounds (EIP-152). Compiled as a separate module. */
 
 /** State, message and offset, as they follow each other in the precompile's input. The state is also the result. */
 const area = memory.data(208, 8);
@@ -19,7 +17,7 @@ const schedule = memory.data<u8>([
   1, 4, 10, 5, 10, 2, 8, 4, 7, 6, 1, 5, 15, 11, 9, 14, 3, 12, 13, 0,
 ]);
 
-/** Where the caller writes the 208 bytes, and finds the 64 of the result. */
+/** Returns the address of the 208 input bytes. The 64-byte result overwrites their start. */
 export function place(): usize {
   return area;
 }
@@ -54,7 +52,7 @@ export function end(): void {
     store<u64>(area + at, load<u64>(area + at) ^ load<u64>(work + at) ^ load<u64>(work + at, 64));
 }
 
-/** Four words of the work, by their offsets, with two of the message. */
+/** The mixing function G. `a` to `d` are offsets in the work vector, and `order` selects two message words. */
 // @ts-ignore: a decorator on a function is AssemblyScript's.
 @inline
 function mix(a: usize, b: usize, c: usize, d: usize, order: usize): void {

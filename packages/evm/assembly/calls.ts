@@ -1,4 +1,4 @@
-/** Starting a call's frame, and returning from it. */
+/** The EVM's message calls: starts a call frame, and returns from it. */
 import { Code, codeOf, delegate, isDelegation, release } from "./code";
 import { deposit } from "./create";
 import {
@@ -38,7 +38,7 @@ export const STATICCALL: u32 = 0xfa;
 
 const target = memory.data(32, 8);
 const zero = memory.data(32, 8);
-/** Addresses and value for the host, 32 bytes each. */
+/** A buffer that passes two addresses and a value to the host, 32 bytes each. */
 const told = memory.data(96, 8);
 
 /** Whether frames and steps are reported to the host. */
@@ -66,8 +66,8 @@ export function transfer(from: Account, to: Account, value: usize): void {
 }
 
 /**
- * The CALL family. Returns the frame that goes on: the new one, or the caller where all is done. Its gas is negative if
- * it failed.
+ * Executes the CALL family. Returns the frame to run next: the callee's, or the caller's if the call has already ended.
+ * If the instruction itself fails, that is the caller's frame with negative gas.
  */
 export function call(frame: Frame, opcode: u32): Frame {
   const sp = frame.sp;
@@ -119,7 +119,7 @@ function share(gas: i64, asked: usize): i64 {
   return fork >= TANGERINE_WHISTLE ? min(wish, gas - gas / 64) : wish;
 }
 
-/** Fills in what all new frames have. The value is copied first: the new stack may lie where it was. */
+/** Initializes a child frame. Copies the value first, because the child's stack may overlap it. */
 export function prepare(parent: Frame, gas: i64, value: usize, input: usize, size: u32): Frame {
   const child = after(parent);
   copy(changetype<usize>(child) + frameValue, value);
@@ -199,7 +199,7 @@ function runPrecompile(child: Frame, callee: Account): Frame {
 }
 
 export function tellStart(parent: Frame, child: Frame, opcode: u32, to: usize): void {
-  // As geth has it: whoever's storage is in use is the sender, even of a delegated call.
+  // As in geth, the sender is the account whose storage is in use, even in a DELEGATECALL.
   swap(told, parent.account + accountAddress);
   swap(told + 32, to);
   swap(told + 64, changetype<usize>(child) + frameValue);

@@ -32,9 +32,8 @@ export function changesSize(): u32 {
 }
 
 /**
- * Returns where they are. Each account is its address in 32 bytes, 1 if it exists, 1 if its older slots are gone, the
- * number of slots and 1 if its code is new (4 bytes each), nonce (8), balance and code hash (32 each); then each slot's
- * key and value.
+ * Returns the buffer's address. Each account has: its address (32 bytes); four u32 values (exists, storage cleared,
+ * number of slots, has new code); nonce (8), balance (32) and code hash (32); then each slot's key and value.
  */
 export function writeChanges(): usize {
   size = 0;

@@ -1,7 +1,4 @@
-/**
- * Contracts' code by its hash, with flags for each of its bytes. It is kept from block to block: a hash never changes
- * its meaning.
- */
+/** The code cache: contracts' bytecode by hash, with its jump destination analysis. It outlives blocks. */
 import * as host from "./host";
 import * as op from "./opcodes";
 import { Account, accountCodeHash, emptyCodeHash } from "./state";
@@ -36,7 +33,7 @@ export const SEEN: u32 = 2;
 export const FIRST_FUNCTION: u32 = 4;
 
 let hotAfter: i64 = i64.MAX_VALUE;
-/** Contracts that come from now on are offered for translation after that much gas. */
+/** Code that is cached from now on counts as hot, and is reported to the JIT, after this much gas. */
 export function setHotAfter(gas: i64): void {
   hotAfter = gas;
 }
@@ -65,7 +62,7 @@ export function limitCodes(): void {
   copy(changetype<usize>(nothing) + offsetof<Code>("codeHash"), emptyCodeHash);
 }
 
-/** Code of that size, its bytes still to be filled in. */
+/** Allocates a record. The caller fills in the code's bytes. */
 function allocate(size: u32): Code {
   const code = changetype<Code>(heap.alloc(offsetof<Code>()));
   const all = (before + size + after + 1) & ~1;
@@ -155,7 +152,7 @@ export function isDelegation(code: Code): bool {
   return code.size == 23 && (load<u32>(code.bytes) & 0xffffff) == 0x0001ef;
 }
 
-/** The address to which it delegates, as a word. */
+/** Writes the delegation's target address to `to`, as a word. */
 export function delegate(code: Code, to: usize): void {
   store<u64>(to, bswap<u64>(load<u64>(code.bytes, 15)));
   store<u64>(to, bswap<u64>(load<u64>(code.bytes, 7)), 8);

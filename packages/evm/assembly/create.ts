@@ -1,4 +1,4 @@
-/** New contracts. */
+/** Contract creation in the EVM: computes the address, runs the init code, and stores the result. */
 import { begin, CREATE2, isTraced, leave, prepare, tellStart, transfer, warmUp } from "./calls";
 import { addCode, temporaryCode } from "./code";
 import {
@@ -40,7 +40,7 @@ const hashed = memory.data(96, 8);
 const address = memory.data(32, 8);
 const digest = memory.data(32, 8);
 
-/** CREATE and CREATE2. Returns the frame that goes on, as `call` does. */
+/** CREATE and CREATE2. Returns the frame to run next, as `call` does. */
 export function create(frame: Frame, opcode: u32): Frame {
   const sp = frame.sp;
   const offset = clip(sp + 32);
@@ -69,7 +69,7 @@ export function addressByNonce(creator: Account, nonce: u64): void {
   for (let rest = nonce; rest != 0; rest >>= 8) size++;
   const isByte = nonce != 0 && nonce < 0x80;
   swap(hashed, changetype<usize>(creator) + accountAddress);
-  // The address fills the word's last 20 bytes; what stands before them makes room for two more.
+  // The address is the word's last 20 bytes. The two RLP prefixes go right before it.
   store<u8>(hashed, 0xc0 + 21 + (isByte ? 1 : 1 + size), 10);
   store<u8>(hashed, 0x94, 11);
   if (isByte) store<u8>(hashed, nonce as u8, 32);
@@ -105,7 +105,7 @@ export function construct(parent: Frame, opcode: u32, gas: i64, value: usize, in
   creator.nonce++;
   const created = account(address);
   if (fork >= BERLIN) warmUp(created);
-  // What came so far stays, even if the creation fails.
+  // The nonce increment and the warm address persist even if the creation fails.
   child.journal = position;
   child.account = changetype<usize>(created);
   if (created.nonce != 0 || hasCode(created) || hasOldStorage(created)) return leave(child, ADDRESS_COLLISION, 0, 0);

@@ -1,6 +1,4 @@
-/**
- * What surrounds a transaction's execution: the sender buys gas before it, and the block's producer is paid after it.
- */
+/** Gas payments: the sender buys gas before a transaction runs, and the block's producer is paid afterwards. */
 import { delegationGas, warmUp } from "./calls";
 import { remember } from "./journal";
 import { mul } from "./multiply";
@@ -15,7 +13,7 @@ const producer = environment + 0x11 * 32;
 const product = memory.data(64, 8);
 const word = memory.data(32, 8);
 
-/** The price of that much gas, to the second half of `product`. */
+/** Multiplies `gas` by the price at `each`. Returns the address of the result. */
 function price(gas: u64, each: usize): usize {
   set(product, gas);
   copy(product + 32, each);
@@ -24,8 +22,8 @@ function price(gas: u64, each: usize): usize {
 }
 
 /**
- * At `at`: sender, recipient, the price of gas and that of all blobs. Marks the accounts that begin warm, and raises
- * the sender's nonce, unless a creation will do so.
+ * `at` points to four words: sender, recipient, gas price and total blob fee. Also warms the initial accounts, and
+ * increments the sender's nonce unless a creation will do so.
  */
 export function buyGas(at: usize, gas: u64, isCreation: bool): void {
   swap(origin, at);
@@ -46,7 +44,7 @@ export function buyGas(at: usize, gas: u64, isCreation: bool): void {
   warmUp(find(word));
 }
 
-/** Of a transaction's recipient: the account whose code runs in its place is warm, too (EIP-7702). */
+/** Warms the account to which the transaction's recipient delegates (EIP-7702). */
 export function warmDelegate(recipient: Account): void {
   if (fork >= PRAGUE) delegationGas(recipient);
 }

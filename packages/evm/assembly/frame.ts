@@ -1,14 +1,11 @@
-/**
- * Calls under way. Their frames lie in one row, so that a call that calls is no recursion: Node's stack would not hold
- * 1,024 of them.
- */
+/** The EVM's call frames. They are kept in an array, because 1,024 nested calls would overflow Node's stack. */
 import { undo } from "./journal";
 
 @unmanaged
 export class Frame {
   gas: i64;
   pc: usize;
-  /** The stack's top slot, and the end above its first one. */
+  /** The stack grows downwards: `sp` points to the top value, and `floor` just past the bottom one. */
   sp: usize;
   floor: usize;
   memory: usize;
@@ -55,11 +52,11 @@ const stackSize: usize = 1024 * 32;
 const frames = heap.alloc(offsetof<Frame>() * (mostDepth + 3));
 export const framesEnd = frames + offsetof<Frame>() * (mostDepth + 3);
 memory.fill(frames, 0, framesEnd - frames);
-/** Only what is used of it takes real memory. */
+/** The stacks of all frames. Only the pages that are touched take physical memory. */
 const stacks = heap.alloc(stackSize * (mostDepth + 3) + 64);
 export const stackEnd = stacks + stackSize * (mostDepth + 3);
 
-/** Stands for the transaction, which calls the first contract as a contract would. */
+/** A dummy frame that acts as the caller of the transaction's first call. */
 export const root = changetype<Frame>(frames);
 
 // @ts-expect-error: decorator
@@ -103,7 +100,7 @@ export function fail(why: u32): i64 {
   return -1;
 }
 
-/** The same for functions that return the frame that goes on. */
+/** Like `fail`, for functions that return the next frame to run. */
 export function stop(frame: Frame, why: u32): Frame {
   frame.gas = fail(why);
   return frame;
@@ -115,7 +112,7 @@ export function takeReason(): u32 {
   return why;
 }
 
-/** Why the frame that ended last did so: in the end, the transaction's. */
+/** Why the most recent frame ended. After a transaction, this is its outcome. */
 export let lastReason: u32 = SUCCESS;
 export function noteReason(why: u32): void {
   lastReason = why;
@@ -134,7 +131,7 @@ export let logs: usize = 0;
 export let logsSize: u32 = 0;
 let logsCapacity: u32 = 0;
 
-/** Room for one more log, of that size. */
+/** Appends `size` bytes to the logs, and returns their address. */
 export function addLog(size: u32): usize {
   if (logsSize + size > logsCapacity) {
     logsCapacity = max(65536, max(logsCapacity * 2, logsSize + size));

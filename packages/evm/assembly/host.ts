@@ -1,7 +1,4 @@
-/**
- * The functions that the machine imports from TypeScript. All are synchronous, and get addresses of bytes in linear
- * memory.
- */
+/** The EVM's imports from TypeScript (the host). All are synchronous. Pointers refer to linear memory. */
 
 /**
  * Writes nonce (8 bytes, little endian), balance and code hash (32 each, big endian) to `out`; false if there is no
@@ -20,12 +17,12 @@ export declare function hasStorage(address: usize): bool;
 @external("host", "storage")
 export declare function storage(address: usize, out: usize): void;
 
-/** The code's size; `takeBytes` then copies it out. */
+/** Returns the code's size. Call `takeBytes` to get the code. */
 // @ts-expect-error: decorator
 @external("host", "code")
 export declare function code(hash: usize): u32;
 
-/** Copies what `code` or `precompile` has announced. */
+/** Copies the result of the last `code` or `precompile` call to `to`. */
 // @ts-expect-error: decorator
 @external("host", "takeBytes")
 export declare function takeBytes(to: usize): void;

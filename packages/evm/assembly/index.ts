@@ -1,6 +1,6 @@
 /**
- * An Ethereum virtual machine: words, keccak, memory, the journal of changes, warm and cold sets and the interpreter.
- * TypeScript puts arguments into `exchange`, 32 bytes each and big endian, and finds answers there.
+ * The exports of the EVM's WebAssembly module, in AssemblyScript. TypeScript writes arguments to the buffer `exchange`
+ * as 32-byte big-endian words, and reads results from there.
  */
 import { CALL, invoke, setTraced } from "./calls";
 import { addCode, codeByHash, limitCodes, search } from "./code";
@@ -65,7 +65,7 @@ export function setPrecompile(how: u32): void {
 let input: usize = 0;
 let inputCapacity: u32 = 0;
 
-/** Room for a transaction's data or any other bytes, until the next call of this function. */
+/** Returns a buffer for calldata or other input, which is valid until the next call of this function. */
 export function inputRoom(size: u32): usize {
   if (size <= inputCapacity) return input;
   if (input != 0) heap.free(input);
@@ -99,8 +99,8 @@ export function payGas(used: u64, left: u64): void {
 }
 
 /**
- * Of the address in `exchange`: nonce (8 bytes, little endian), balance and code hash replace it. False if there is
- * none.
+ * Overwrites the address in `exchange` with its nonce (8 bytes, little endian), balance and code hash. Returns false if
+ * the account does not exist.
  */
 export function readAccount(): bool {
   swap(word, exchange);
@@ -112,7 +112,7 @@ export function readAccount(): bool {
   return found.exists != 0;
 }
 
-/** The ether that was burnt with the accounts destroyed in this block. */
+/** Writes to `exchange` the wei that were burnt with the accounts destroyed in this block. */
 export function readLost(): void {
   swap(exchange, lostBalance);
 }
@@ -145,7 +145,7 @@ export function writeCode(at: usize, size: u32): void {
   copy(changetype<usize>(found) + accountCodeHash, key);
 }
 
-/** Of the code whose hash is in `exchange`: where it is; its size replaces the hash's first 4 bytes. */
+/** Returns a pointer to the code whose hash is in `exchange`, and writes its size there (4 bytes). */
 export function readCode(): usize {
   swap(word, exchange);
   const code = codeByHash(word);
@@ -231,7 +231,7 @@ export function outputAt(): usize {
 export function outputSize(): u32 {
   return root.returnedSize;
 }
-/** The address in `exchange`, of the contract that the last `execute` created. */
+/** Writes the address of the contract that the last `execute` created to `exchange`. */
 export function createdAddress(): void {
   swap(exchange, root.sp);
 }
@@ -247,7 +247,7 @@ export function logsAt(): usize {
 export function logsEnd(): u32 {
   return logsSize;
 }
-/** Adds what a chain's own precompile logs: returns room for a log of that size. frame.ts describes its layout. */
+/** Returns a buffer for a log of a custom precompile. frame.ts describes its layout. */
 export function logRoom(size: u32): usize {
   return frames.addLog(size);
 }

@@ -1,4 +1,4 @@
-/** The interpreter. One call of `interpret` runs a frame until another one takes over, or its slice of gas is used. */
+/** The EVM's interpreter loop. It runs a frame until a call, a return, translated code, or `SLICE_GAS` gas. */
 import { leave } from "./calls";
 import { Code, FIRST_FUNCTION, JUMPABLE, SEEN } from "./code";
 import {

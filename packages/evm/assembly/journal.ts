@@ -1,12 +1,12 @@
 /**
- * Undoes changes. Before a field of a record changes, `remember` notes its address and its bytes; `undo` puts them
- * back, the last first. So one kind of entry serves balances, slots, warm marks and all else.
+ * The undo journal. Before a field changes, `remember` saves its address and old bytes, and `undo` restores them in
+ * reverse order. So one type of entry serves balances, slots, warm flags and everything else.
  */
 
 const entrySize: u32 = 40;
 let entries: usize = 0;
 let capacity: u32 = 0;
-/** How far the journal goes: what a frame keeps, to return to it. */
+/** The journal's size in bytes. A frame saves it as its checkpoint. */
 export let position: u32 = 0;
 
 /** `size` is 4, 8 or 32. */

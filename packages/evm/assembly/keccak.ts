@@ -19,7 +19,7 @@ const constants = memory.data<u64>([
   0x8000000000008003, 0x8000000000008002, 0x8000000000000080, 0x000000000000800a, 0x800000008000000a,
   0x8000000080008081, 0x8000000000008080, 0x0000000080000001, 0x8000000080008008,
 ]);
-/** Bytes that go in between two permutations. */
+/** The sponge's rate: how many bytes are absorbed per permutation. */
 const rate: usize = 136;
 
 /** One round. Inlined, so that all addresses are constants. */

@@ -1,4 +1,4 @@
-/** Where translated contracts, which TypeScript writes, find what they read themselves. */
+/** Addresses and field offsets of the interpreter's data, for the JIT (src/translate) to access it directly. */
 import { Code } from "./code";
 import { Frame } from "./frame";
 import { environment } from "./perform";

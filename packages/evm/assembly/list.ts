@@ -1,7 +1,7 @@
 /**
- * The root of a list's trie: of the transactions, receipts or withdrawals of a block. An item's key is its encoded
- * index, so the order of keys is known without sorting them: 1 to 127, 0, and then all others. A module of its own,
- * since its memory grows with the blocks.
+ * Computes the Merkle-Patricia root of a block's transactions, receipts or withdrawals. An item's key is its
+ * RLP-encoded index, so the key order is known without sorting: 1 to 127, 0, and then the rest. Compiled as a separate
+ * module, because its memory grows with the block size.
  */
 import { keccak } from "./keccak";
 import { writePrefix } from "./rlp";
@@ -18,8 +18,8 @@ let count: u32 = 0;
 let size: usize = 0;
 
 /**
- * Room for the address and size of each item (4 bytes each), and then for the items. Each needs 24 free bytes before
- * it.
+ * Returns the input buffer: each item's address and size (4 bytes each), then the items. Each item needs 24 free bytes
+ * before it.
  */
 export function room(bytes: usize): usize {
   if (bytes > capacity) {
@@ -37,7 +37,7 @@ export function root(length: u32): usize {
   return digest;
 }
 
-/** The item at this place in the order of keys. */
+/** Returns the index of the item at this position in key order. */
 function itemAt(place: u32): u32 {
   const last = min(count, 128) - 1;
   return place < last ? place + 1 : place == last ? 0 : place;
@@ -60,7 +60,9 @@ function digitAt(key: u32, depth: u32): u32 {
   return (key >> (28 - depth * 4)) & 15;
 }
 
-/** Writes the node for these places, whose keys have the same first `depth` digits. Returns where it is. */
+/**
+ * Writes the node for the positions `from` to `to`, whose keys have the same first `depth` digits. Returns where it is.
+ */
 function build(from: u32, to: u32, depth: u32): usize {
   const first = itemAt(from);
   if (to - from == 1) return leaf(first, depth);
@@ -88,7 +90,7 @@ function branch(from: u32, to: u32, depth: u32): usize {
   return list(start, at);
 }
 
-/** Writes all but the value before the item, which needs no copy. */
+/** Encodes a leaf in place: writes its path and prefixes right before the item, which is not copied. */
 function leaf(item: u32, depth: u32): usize {
   const value: usize = load<u32>(table + item * 8);
   const length: usize = load<u32>(table + item * 8, 4);

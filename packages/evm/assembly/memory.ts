@@ -1,4 +1,4 @@
-/** Contracts' memory: a buffer for each depth, which later frames there use again. */
+/** The EVM's memory: one buffer per call depth, which later frames at that depth reuse. */
 import { after, Frame, fail, framesEnd, OUT_OF_GAS, root } from "./frame";
 
 /**
@@ -16,7 +16,7 @@ function price(words: u64): i64 {
   return (words * 3 + ((words * words) >> 9)) as i64;
 }
 
-/** Makes [offset, offset + size) usable; returns the gas that is left, negative if it was too little. */
+/** Expands memory to cover [offset, offset + size). Returns the remaining gas, negative if it ran out. */
 // @ts-expect-error: decorator
 @inline
 export function reach(frame: Frame, offset: u64, size: u64, gas: i64): i64 {

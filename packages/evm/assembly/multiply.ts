@@ -2,7 +2,7 @@
 import { addTo, copy, isZero, negate, set } from "./word";
 
 const mask: u64 = 0xffffffff;
-/** Room for products of 512 bits, quotients, and what a division shifts into place. */
+/** Scratch buffers. `upper` and `lower` hold a division's normalized dividend and divisor. */
 const product = memory.data(64, 8);
 const quotient = memory.data(72, 8);
 const upper = memory.data(72, 8);
@@ -27,7 +27,7 @@ export function wide(a: u64, b: u64): u64 {
   return a * b;
 }
 
-/** The lowest `limbs` limbs of a * b, to `product`. */
+/** Writes the lowest `limbs` limbs of a * b to `product`. */
 function multiply(a: usize, b: usize, limbs: i32): void {
   memory.fill(product, 0, 64);
   for (let i = 0; i < 4; i++) {
@@ -72,7 +72,7 @@ function digits(at: usize, most: i32): i32 {
   return most;
 }
 
-/** `quotient` and the remainder, which is left in `upper`; numbers of `m` and `n` digits, n > 0. */
+/** Divides `a` (`m` digits) by `b` (`n` digits, n > 0). Writes to `quotient`, and the remainder to `upper`. */
 function divide(a: usize, m: i32, b: usize, n: i32): void {
   memory.fill(quotient, 0, 72);
   memory.fill(upper, 0, 72);
@@ -127,7 +127,7 @@ function shiftDigits(to: usize, from: usize, count: i32, by: u64): u32 {
   return carry as u32;
 }
 
-/** Subtracts `times` the divisor; true if that was once too often. */
+/** Subtracts `times` the divisor. Returns true on underflow, which means that the estimate was one too high. */
 function takeAway(at: usize, n: i32, times: u64): bool {
   let carry: u64 = 0;
   let borrow: u64 = 0;

@@ -1,7 +1,7 @@
 /**
- * The nodes of the state's tries, whose keys are hashes. Makes a branch's row, as src/trie/subtree.ts describes it, and
- * references to nodes: the node itself, or its hash if it is not shorter. A module of its own, so that its memory never
- * grows and can be written to directly.
+ * Encodes and hashes the nodes of the state's Merkle-Patricia tries. It produces a branch's database row (see
+ * src/trie/subtree.ts) and a node's reference: its hash, or the node itself if it is shorter than 32 bytes. Compiled as
+ * a separate module, whose memory never grows, so that TypeScript can keep views of it.
  */
 import { keccak } from "./keccak";
 import { writePrefix } from "./rlp";
@@ -10,20 +10,17 @@ import { writePrefix } from "./rlp";
 export const keyAt = memory.data(32, 8);
 /** A leaf's value, of at most 128 bytes. What comes before it in the node takes up to 48. */
 export const valueAt = memory.data(48 + 128, 8) + 48;
-/**
- * For each digit the address of the child's reference, doubled, and one more if it is a leaf, whose key follows. 0: no
- * child.
- */
+/** 16 child pointers: twice the address of the child's reference, plus 1 for a leaf. 0 means no child. */
 export const childrenAt = memory.data(64, 8);
-/** The row that was made last. Its path is there before. */
+/** The output row. The caller writes the path into it first. */
 export const rowAt = memory.data(1 + 64 + 4 + 16 * 65 + 8, 8);
-/** Room for 16 other rows, in which children are. */
+/** Room for copies of up to 16 stored rows, which hold the references of unchanged children. */
 export const othersAt = memory.data(16 * 1112, 8);
 /** Room for the references of 64 branches' children. */
 export const referencesAt = memory.data(64 * 16 * 65 + 8, 8);
 
 const nodeAt = memory.data(8 + 16 * 33 + 8, 8) + 8;
-/** Before it is the path of an extension. */
+/** An extension's child reference, with room before it for the extension's path. */
 const childAt = memory.data(40 + 40, 8) + 40;
 
 /** Writes the leaf's reference and its key to `to`. `depth`: how many digits of the key lead to the leaf. */
@@ -74,7 +71,7 @@ export function branch(to: usize, pathLength: u32): usize {
   return row - rowAt;
 }
 
-/** May write up to 7 bytes more, which are overwritten later or belong to nobody. */
+/** Copies in 8-byte steps, so it may write up to 7 bytes too many. The buffers are padded for that. */
 function append(to: usize, from: usize, size: usize): usize {
   for (let i: usize = 0; i < size; i += 8) store<u64>(to + i, load<u64>(from + i));
   return to + size;

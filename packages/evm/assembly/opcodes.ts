@@ -1,4 +1,4 @@
-/** The opcodes that the machine tells apart (yellow paper, appendix H). The compiler inlines them. */
+/** The EVM's opcodes (yellow paper, appendix H). The compiler inlines them. */
 
 export const STOP: u32 = 0x00;
 export const ADD: u32 = 0x01;

@@ -1,4 +1,7 @@
-/** Instructions that are more than a few lines. Each returns the gas that is left, negative if the frame fails. */
+/**
+ * The EVM's instructions for hashing, copying, storage, logs and SELFDESTRUCT. Each returns the remaining gas, which is
+ * negative if the frame fails.
+ */
 import { isTraced, warmUp } from "./calls";
 import { codeOf } from "./code";
 import { addLog, addRefund, Frame, fail, OUT_OF_GAS, RETURN_DATA_BOUNDS, WRITE_PROTECTION } from "./frame";
@@ -44,7 +47,7 @@ import { addTo, clip, copy, equal, isZero, set, swap, toAddress } from "./word";
 const address = memory.data(32, 8);
 const told = memory.data(96, 8);
 
-/** The account that a stack slot names, and the gas that is left after accessing it. */
+/** Set by `look`, which loads the account whose address is at `at` and charges for a cold access. */
 export let seen: usize = 0;
 export function look(at: usize, gas: i64): i64 {
   toAddress(address, at);

@@ -1,7 +1,7 @@
 /**
- * Keeps hashes of 64 bytes. A mapping's value is in the slot whose number is the hash of the key and the mapping's own
- * slot, so contracts ask for the same few hashes again and again. The cache is direct-mapped: a new pair replaces the
- * one in its entry.
+ * A cache for the Keccak hashes of 64-byte inputs. Solidity locates a mapping's value by hashing the pair (key, slot),
+ * so contracts compute the same few hashes repeatedly. The cache is direct-mapped: a new pair replaces the one in its
+ * entry.
  */
 import { keccakWord } from "./keccak";
 import { copy } from "./word";
@@ -21,7 +21,7 @@ export function keccakPair(to: usize, from: usize): void {
   copy(to, entry + 64);
 }
 
-/** An empty entry looks like 64 zeros. Only then the hash, too, is zeros. */
+/** An empty entry would match an input of 64 zeros, so the stored hash must also be nonzero. */
 function isSame(entry: usize, from: usize): bool {
   let difference = v128.xor(v128.load(entry), v128.load(from));
   difference = v128.or(difference, v128.xor(v128.load(entry, 16), v128.load(from, 16)));

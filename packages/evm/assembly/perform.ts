@@ -1,6 +1,4 @@
-/**
- * Instructions as the interpreter and translated contracts share them. Operands and results are on the stack in memory.
- */
+/** EVM instructions that the interpreter and JIT-translated code share. They work on the stack in memory. */
 import { call, leave } from "./calls";
 import { Code, codeOf } from "./code";
 import { create } from "./create";
@@ -39,10 +37,7 @@ export function setBlobs(at: usize, count: u32): void {
 
 const question = memory.data(32, 8);
 
-/**
- * Does one of the larger instructions, whose fixed price is paid. Returns the gas that is left, negative if the frame
- * fails.
- */
+/** Executes an instruction whose static gas is already charged. Returns the remaining gas, negative on failure. */
 export function perform(frame: Frame, sp: usize, gas: i64, opcode: u32): i64 {
   switch (opcode) {
     case op.MUL:
@@ -168,7 +163,7 @@ function findBlockHash(sp: usize): void {
   swap(sp, question);
 }
 
-/** Ends a frame that can't go on: out of gas, or for whatever reason was noted. */
+/** Ends a failed frame, with the reason that was given to `fail`, or else "out of gas". */
 export function halt(frame: Frame): Frame {
   return leave(frame, takeReason(), 0, 0);
 }
@@ -189,7 +184,7 @@ export function finish(frame: Frame, sp: usize, gas: i64, opcode: u32): Frame {
   return leave(frame, opcode == op.REVERT ? REVERTED : SUCCESS, output, size as u32);
 }
 
-/** The CALL family and creations. The frame goes on at `pc`; it is returned at once if there is nothing to run. */
+/** Starts a call or creation, and returns the next frame to run. The caller later resumes at `pc`. */
 export function depart(frame: Frame, sp: usize, gas: i64, opcode: u32, pc: usize): Frame {
   frame.pc = pc;
   frame.sp = sp;

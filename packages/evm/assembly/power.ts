@@ -1,9 +1,9 @@
 /**
- * Powers in a ring of up to 256 bits, for MODEXP: its price lets short moduli be squared more often than JavaScript's
- * integers can. A module of its own: it needs nothing of the machine.
+ * Modular exponentiation for moduli of up to 256 bits, for MODEXP. Gas is so cheap for these that BigInt would be too
+ * slow. Compiled as a separate module.
  *
- * An odd modulus is Montgomery's: numbers are given times 2^(64 * limbs). The other kind of ring is the integers modulo
- * a power of two.
+ * The modulus is either odd or a power of two. For an odd one, numbers are in Montgomery form: multiplied by 2^(64 *
+ * limbs).
  */
 import { high, wide } from "./multiply";
 
@@ -14,15 +14,15 @@ const result = memory.data(32, 8);
 /** The base to the powers 0 to 15: four bits of the exponent are one multiplication. */
 const powers = memory.data(512, 8);
 const exponent = memory.data(exponentBytes, 8);
-/** Of two numbers of four limbs, and a bit. */
+/** The product of two four-limb numbers, plus a carry limb. */
 const productBytes = 72;
 const product = memory.data(productBytes, 8);
 
 let limbs: i32 = 0;
 let isOdd: bool = false;
-/** Of the modulus' lowest limb, modulo 2^64. */
+/** The inverse of the modulus's lowest limb, modulo 2^64. */
 let inverse: u64 = 0;
-/** What stays of the highest limb where the modulus is a power of two. */
+/** The mask for the highest limb, if the modulus is a power of two. */
 let mask: u64 = 0;
 
 export function modulusPlace(): usize {
@@ -51,7 +51,7 @@ export function begin(size: i32, odd: bool, highest: u64): void {
   memory.copy(result, powers, 32);
 }
 
-/** Goes on with the next bytes of the exponent, the highest first. */
+/** Processes the next `size` bytes of the exponent, the most significant first. */
 export function step(size: i32): void {
   for (let at = exponent; at < exponent + size; at++) {
     const byte = load<u8>(at);
@@ -60,7 +60,7 @@ export function step(size: i32): void {
   }
 }
 
-/** Leaves the result as an ordinary number. */
+/** Converts the result out of Montgomery form. */
 export function end(): void {
   if (!isOdd) return;
   memory.fill(powers, 0, 32);
@@ -101,7 +101,7 @@ function truncated(to: usize, a: usize, b: usize): void {
   copy(to, product);
 }
 
-/** Each round makes the lowest limb that is left 0, so that the result is what stands above them. */
+/** Montgomery multiplication. Each round zeroes one low limb, so the result is the upper half. */
 function montgomery(to: usize, a: usize, b: usize): void {
   clearProduct();
   const size = limbs << 3;
@@ -114,7 +114,7 @@ function montgomery(to: usize, a: usize, b: usize): void {
   copy(to, end);
 }
 
-/** One by one: filling and copying so little by instructions of their own takes longer. */
+/** A plain loop, because `memory.fill` and `memory.copy` are slower for so few bytes. */
 function clearProduct(): void {
   for (let at = product; at < product + productBytes; at += 8) store<u64>(at, 0);
 }
@@ -123,9 +123,7 @@ function copy(to: usize, from: usize): void {
   for (let i = 0; i < limbs << 3; i += 8) store<u64>(to + i, load<u64>(from + i));
 }
 
-/**
- * Adds `factor` times the number at `from` to the one at `at`, `count` limbs of both, and returns what is left over.
- */
+/** Adds `factor` times the `count` limbs at `from` to those at `at`. Returns the carry. */
 function addProduct(at: usize, from: usize, factor: u64, count: i32): u64 {
   let carry: u64 = 0;
   for (const end = at + (count << 3); at < end; at += 8, from += 8) {

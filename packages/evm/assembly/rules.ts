@@ -1,6 +1,6 @@
 /**
- * What instructions cost and need, by fork. A row for each opcode: bytes of stack it needs (2), how many more there may
- * be (2), gas (4).
+ * The EVM's opcode table for each fork. An opcode's row has 8 bytes: the minimum stack size in bytes (u16), by how many
+ * bytes the stack may exceed that minimum (u16), and the static gas (u32).
  */
 
 export const HOMESTEAD = 1;
@@ -26,7 +26,7 @@ export const rows = memory.data(2048, 8);
 export const watchedRows = memory.data(2048, 8);
 
 export let fork: i32 = 0;
-/** Reading a warm slot; what a cold one and a cold account cost more (0 before Berlin). */
+/** The gas to read a warm slot, and the surcharges for a cold slot and a cold account (0 before Berlin). */
 export let slotGas: i64 = 0;
 export let coldSlotGas: i64 = 0;
 export let coldAccountGas: i64 = 0;
@@ -34,10 +34,10 @@ export let resetGas: i64 = 0;
 export let clearRefund: i64 = 0;
 export let isNetMetered: bool = false;
 
-/** Never passed: the size of a stack is a multiple of 32. */
+/** The minimum stack size of an invalid opcode. No stack passes its check, since sizes are multiples of 32. */
 const impossible: u32 = 1;
 
-/** The opcode takes and puts that many slots; the stack holds 1,024 at most. */
+/** Defines an opcode that pops `takes` values and pushes `puts`. The stack holds at most 1,024. */
 function row(opcode: u32, takes: u32, puts: u32, gas: u32): void {
   const at = rows + (opcode << 3);
   const most = 1024 - (puts > takes ? puts - takes : 0);

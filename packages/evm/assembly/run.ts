@@ -1,4 +1,4 @@
-/** Runs frames until the transaction ends, each by the interpreter or by its translated code. */
+/** The EVM's main loop: runs call frames until the transaction ends, each interpreted or as JIT-translated code. */
 import { leave } from "./calls";
 import { Code, FIRST_FUNCTION, SEEN } from "./code";
 import { ABORTED, Frame, root } from "./frame";
@@ -13,7 +13,7 @@ export function watch(what: u32): void {
   isAborted = false;
 }
 
-/** Entering a frame counts as this much gas towards the next time that the host is asked. */
+/** The host's deadline is checked every `SLICE_GAS`. Entering a frame counts as this much gas towards that. */
 const FRAME_GAS: i64 = 10_000;
 let sinceAsked: i64 = 0;
 

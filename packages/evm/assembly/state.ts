@@ -1,6 +1,7 @@
 /**
- * Accounts and their slots as the block has them so far. Each is asked of the host once, when it is first needed. Words
- * are limbs (see word.ts); `started` fields hold what the block began with, so that only real changes are reported.
+ * The EVM's cache of accounts and storage slots for the current block. Each is loaded from the host on first use. Words
+ * are stored as four limbs (see word.ts). The `started` fields hold the values at the start of the block, so that only
+ * real changes are reported.
  */
 import * as host from "./host";
 import { forgetJournal, remember } from "./journal";
@@ -11,7 +12,7 @@ import { addTo, copy, equal, isZero, set, swap } from "./word";
 @unmanaged
 export class Account {
   hash: u32;
-  /** Transactions' numbers: in which it was last warm, touched, created or destroyed. */
+  /** The number of the last transaction in which the account was warm, touched, created or destroyed. */
   warm: u32;
   touched: u32;
   created: u32;
@@ -45,7 +46,7 @@ export class Account {
   startedCodeHash1: u64;
   startedCodeHash2: u64;
   startedCodeHash3: u64;
-  /** The next account, and the last of its slots. */
+  /** Linked lists: the next account, and the head of this account's slots. */
   next: usize;
   slots: usize;
 }
@@ -57,7 +58,7 @@ export class Slot {
   /** The transaction to which `original` belongs, and that of `transient`. */
   seen: u32;
   transientSeen: u32;
-  /** 1 + the account's clearings when `value` was known; 0: not yet. */
+  /** The account's `clearings` + 1 at the time when `value` was loaded; 0 if it is not loaded. */
   known: u32;
   account: usize;
   next: usize;
@@ -108,7 +109,7 @@ const question = memory.data(32, 8);
 export let lastAccount: usize = 0;
 /** The ether that was burnt with the accounts destroyed in this block. */
 export const lostBalance = memory.data(32, 8);
-/** The transaction's number in this block; marks of another one do not count. */
+/** The current transaction's number in the block. Incrementing it resets all per-transaction flags at once. */
 export let current: u32 = 0;
 
 export function forgetState(): void {
@@ -212,9 +213,7 @@ export function isChanged(found: Account): bool {
   return memory.compare(at + accountNow, at + accountStarted, accountSize) != 0;
 }
 
-/**
- * Whether an account that has neither nonce nor code has slots all the same: only some from before Spurious Dragon do.
- */
+/** Whether an account without nonce and code has storage (EIP-7610). Only some from before Spurious Dragon do. */
 export function hasOldStorage(found: Account): bool {
   if (found.clearings != 0) return false;
   swap(question, changetype<usize>(found) + accountAddress);
@@ -243,7 +242,7 @@ export function slot(owner: Account, key: usize): Slot {
   return found;
 }
 
-/** Makes `value` and `original` right for this transaction. */
+/** Loads the slot if necessary, and sets `original` on its first use in a transaction. */
 export function loadSlot(found: Slot): void {
   const at = changetype<usize>(found);
   const owner = changetype<Account>(found.account);
@@ -256,7 +255,7 @@ export function loadSlot(found: Slot): void {
 function readSlot(found: Slot, owner: Account): void {
   const at = changetype<usize>(found);
   if (owner.clearings != 0) {
-    // A block that is undone up to before the clearing needs the value that the slot had.
+    // Journal the old value, in case the clearing is reverted.
     remember(at + slotValue, 32);
     remember(at + offsetof<Slot>("known"), 4);
     set(at + slotValue, 0);
@@ -296,7 +295,7 @@ let touchedAccounts: usize = 0;
 let touchedCapacity: u32 = 0;
 export let touchedCount: u32 = 0;
 
-/** An account may be noted twice, if the first note's touch was undone. */
+/** Lists the account for `removeAccounts`. It may be listed twice if its first touch was reverted. */
 export function noteForEnd(account: usize): void {
   if (touchedCount == touchedCapacity) {
     touchedCapacity = touchedCapacity == 0 ? 1024 : touchedCapacity * 2;
@@ -306,9 +305,7 @@ export function noteForEnd(account: usize): void {
   store<usize>(touchedAccounts + (touchedCount++ << 2), account);
 }
 
-/**
- * Removes the accounts that the transaction destroyed and, since Spurious Dragon, those that it touched and left empty.
- */
+/** Removes the accounts that the transaction destroyed and, since Spurious Dragon, touched empty ones. */
 export function removeAccounts(alsoEmpty: bool): void {
   for (let i: u32 = 0; i < touchedCount; i++) {
     const found = changetype<Account>(load<usize>(touchedAccounts + (i << 2)));

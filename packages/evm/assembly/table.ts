@@ -1,6 +1,6 @@
 /**
- * Records that live as long as a block, and the hash tables that find them. A record never moves, so that others may
- * point to it; it begins with its hash. The tables' seed is random: nobody can choose keys that collide.
+ * An arena allocator for records that live for one block, and hash tables of such records. Records never move, and each
+ * begins with its hash. The seed is random, so attackers can't choose colliding keys.
  */
 
 const chunkSize: usize = 1 << 20;
@@ -9,7 +9,7 @@ let chunk: usize = 0;
 let free: usize = 0;
 let end: usize = 0;
 
-/** Zeroed memory until `forgetRecords`; a chunk begins with the address of the next. */
+/** Allocates zeroed memory, valid until `forgetRecords`. Chunks are linked through their first word. */
 export function record(size: usize): usize {
   if (free + size > end) {
     let next = chunk == 0 ? firstChunk : load<usize>(chunk);

@@ -1,11 +1,11 @@
-/** What translated contracts call, beside the larger instructions of perform.ts. */
+/** Runtime functions that JIT-translated contracts (src/translate) call, in addition to those of perform.ts. */
 import { leave } from "./calls";
 import { Code, JUMPABLE, SEEN } from "./code";
 import { Frame, INVALID_JUMP } from "./frame";
 import { reach } from "./memory";
 import { depart } from "./perform";
 
-/** The frame goes on at that offset of its code, in whichever way `run` chooses. */
+/** Returns to `run`, which continues the frame at code offset `at`. */
 export function resume(frame: Frame, sp: usize, gas: i64, at: u32): Frame {
   frame.pc = changetype<Code>(frame.code).bytes + at;
   frame.sp = sp;
@@ -14,15 +14,15 @@ export function resume(frame: Frame, sp: usize, gas: i64, at: u32): Frame {
 }
 
 /**
- * The check at the start of a function has failed. If it is not for the gas, the stack is too short or nearly full: the
- * interpreter finds out whether that matters.
+ * Called when a translated function's entry check fails. Unless the gas slice is used up, the stack could underflow or
+ * overflow, so the interpreter takes over and checks each instruction.
  */
 export function pause(frame: Frame, sp: usize, gas: i64, at: u32): Frame {
   if (gas >= frame.pause) frame.isInterpreted = 1;
   return resume(frame, sp, gas, at);
 }
 
-/** A jump to where no function begins. */
+/** Handles a jump to a target that has no translated function. */
 export function jump(frame: Frame, sp: usize, gas: i64, to: u32): Frame {
   const code = changetype<Code>(frame.code);
   const isRight = to < code.size && (load<u16>(code.places + (to << 1)) & JUMPABLE) != 0;
@@ -38,7 +38,7 @@ export function extend(frame: Frame, offset: u64, gas: i64): i64 {
   return reach(frame, offset, 32, gas);
 }
 
-/** Forgets all translated functions of the code. */
+/** Unlinks all translated functions from the code. */
 export function detach(code: Code): void {
   for (let at = code.places; at <= code.places + (code.size << 1); at += 2)
     store<u16>(at, load<u16>(at) & (JUMPABLE | SEEN));

@@ -1,4 +1,4 @@
-/** When the machine reports to the host while it runs. */
+/** How closely the host (TypeScript) observes the EVM: not at all, for a deadline, or at every instruction. */
 
 /** The levels of `watching`. At level 1, between these two, the host is only asked whether time is up. */
 export const WATCH_NOTHING: u32 = 0;

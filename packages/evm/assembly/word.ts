@@ -43,7 +43,7 @@ export function equal(a: usize, b: usize): bool {
   );
 }
 
-/** Between a word and its 32 bytes, the most significant first. Either way; `to` and `from` may be the same. */
+/** Converts between limbs and 32 big-endian bytes, in either direction. `to` and `from` may be the same. */
 // @ts-expect-error: decorator
 @inline
 export function swap(to: usize, from: usize): void {
@@ -60,10 +60,10 @@ function reversed(bytes: v128): v128 {
   return v128.shuffle<u8>(bytes, bytes, 15, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1, 0);
 }
 
-/** To keep of a word as many bytes as stand before the middle. */
+/** 32 bytes of ones, then 32 of zeros. Read from offset 32 - n, it masks a word's lowest n bytes. */
 const kept = memory.data<u64>([-1, -1, -1, -1, 0, 0, 0, 0]);
 
-/** The word that the `size` bytes from `from` on make. There must be 32 bytes before their end. */
+/** PUSH: reads `size` big-endian bytes as a word. The 32 bytes before `from + size` must be readable. */
 export function push(to: usize, from: usize, size: usize): void {
   const end = from + size;
   const mask = kept + 32 - size;
@@ -244,7 +244,7 @@ function limb(at: usize, index: i32): u64 {
   return index < 0 ? 0 : load<u64>(at + (index << 3));
 }
 
-/** BYTE: the one that the top names, counted from the most significant. */
+/** BYTE: selects a byte by its index, counted from the most significant. */
 export function byte(sp: usize): void {
   const index = amount(sp);
   set(sp + 32, index > 31 ? 0 : load<u8>(sp + 32 + (31 - (index as usize))));

@@ -10,9 +10,9 @@ import type { Address, Hash, StateChanges, StateReader } from "./types.ts";
 export type { Block, Header, Receipt };
 
 /**
- * What JSON-RPC needs from the node. It runs on another thread than the chain. It reads stored data itself, immediately
- * and only from complete blocks. Everything that the chain's thread must decide (`pool`, `signer`, `network`,
- * `extension`) is returned as a promise.
+ * What the JSON-RPC server needs from the node. The server and the chain run on different threads. The server reads
+ * stored data directly and synchronously, and sees only complete blocks. Calls that the chain's thread must answer
+ * (`pool`, `signer`, `network`, `extension`) return promises.
  */
 export interface Backend {
   readonly chain: ChainReader;
@@ -22,17 +22,17 @@ export interface Backend {
   /** Access to the keys that this node holds. Undefined if it holds none, which is normal outside of development. */
   readonly signer?: Signer;
   /**
-   * Methods that only this chain has and that its own thread answers, such as `evm_mine`. They replace standard methods
-   * of the same name.
+   * Custom JSON-RPC methods that run on the chain's thread, such as `evm_mine`. They replace standard methods of the
+   * same name.
    */
   readonly extension?: Extension;
   /** Calls the listener for each later event, in order, until the returned function is called. */
   subscribe(listener: (event: ChainEvent) => void): () => void;
   /** Undefined if the chain has no network. */
   readonly network?: NetworkAccess;
-  /** Methods that only this chain has and that run on this thread. They replace those of `extension`, and may call it. */
+  /** Custom methods that run on the server's thread. They replace those of `extension`, and may call it. */
   readonly methods?: CustomMethods;
-  /** How a further thread reads the same chain. Without it, long queries run on this thread and delay other clients. */
+  /** Opens the same backend on a worker thread. Without it, slow queries run here and delay other clients. */
   readonly source?: BackendSource;
   /** Makes everything visible that the chain's thread has stored so far. */
   readonly refresh?: () => void;
@@ -93,7 +93,7 @@ export interface ChainReader {
   position(transactionHash: Hash): { readonly block: Hash; readonly index: number } | undefined;
 }
 
-/** A state that belongs to no block. */
+/** An uncommitted state, held in memory. */
 export interface StateDraft {
   readonly root: Hash;
   readonly reader: StateReader;
@@ -140,10 +140,7 @@ export interface Signer {
 
 export interface UnsignedTransaction extends TransactionFields {
   readonly sender: Address;
-  /**
-   * Whether to send it with the nonce that is the sender's next at that moment. `nonce` may belong to another
-   * transaction by then.
-   */
+  /** Whether the signer assigns the nonce when it sends. Another transaction may have taken `nonce` by then. */
   readonly isNonceFree?: boolean;
 }
 

@@ -135,7 +135,7 @@ export interface TransactionResult {
 export type PrecompileResult = { readonly gasUsed: bigint; readonly output: Bytes } | undefined;
 export type Precompile = (input: Bytes, gas: bigint) => PrecompileResult;
 
-/** The call of a precompile that only this chain has. */
+/** A call to a chain's custom precompile. */
 export interface HostCall {
   readonly address: Address;
   readonly caller: Address;

@@ -7,8 +7,8 @@ export interface BackoffOptions {
 }
 
 /**
- * Delays that double up to a limit. Each is drawn from the upper half of its range, so that many clients don't return
- * at the same moment.
+ * Delays that double up to a limit. Each is drawn from the upper half of its range, so that many clients don't retry at
+ * the same moment.
  */
 export class Backoff {
   readonly #options: Required<BackoffOptions>;

@@ -88,14 +88,11 @@ class RestClient implements KubeClient {
     throw new KubeError("protocol", `the list of ${resource.plural} has more than ${MAX_PAGES} pages`);
   }
 
-  /**
-   * Starts a list over once if it takes so long that its page token expires, because all its pages must show the same
-   * moment.
-   */
+  /** Restarts the list once if its continue token expires, because all pages must come from one snapshot. */
   async list<T extends KubeObject>(resource: Resource<T>, options: ListOptions = {}): Promise<KubeList<T>> {
     const endsAt = performance.now() + timeoutOf(options);
-    const once = () => this.#collect(resource, options, endsAt);
-    return once().catch((error: unknown) => (isKubeError(error, "gone") ? once() : Promise.reject(error)));
+    const listAll = () => this.#collect(resource, options, endsAt);
+    return listAll().catch((error: unknown) => (isKubeError(error, "gone") ? listAll() : Promise.reject(error)));
   }
 
   create<T extends KubeObject>(resource: Resource<T>, object: T, options: WriteOptions = {}): Promise<T> {
@@ -144,7 +141,11 @@ class RestClient implements KubeClient {
       { namespace, name: pod, subresource: "log" },
     );
     const query = { container, follow, previous, tailLines, sinceSeconds, timestamps };
-    const answer = await this.#transport.open({ method: "GET", path: withQuery(path, query), ...bounds(options) });
+    const answer = await this.#transport.open({
+      method: "GET",
+      path: withQuery(path, query),
+      ...signalAndTimeout(options),
+    });
     return answer.chunks;
   }
 
@@ -163,7 +164,7 @@ class RestClient implements KubeClient {
             timeoutSeconds: Math.ceil(timeoutSeconds * (1 + Math.random())),
             ...selectors(selection),
           }),
-          ...bounds({ signal: openSignal }),
+          ...signalAndTimeout({ signal: openSignal }),
         }),
     };
     return startWatch(source, new Backoff(this.#backoff), { idleMs, signal, ...(onInterrupt && { onInterrupt }) });
@@ -254,7 +255,7 @@ function nameOf(object: KubeObject): string {
 
 const timeoutOf = ({ timeoutMs = DEFAULT_TIMEOUT_MS }: CallOptions): number => timeoutMs;
 
-const bounds = (options: CallOptions) => ({ signal: options.signal, timeoutMs: timeoutOf(options) });
+const signalAndTimeout = (options: CallOptions) => ({ signal: options.signal, timeoutMs: timeoutOf(options) });
 
 const selectors = ({ labelSelector, fieldSelector }: Pick<ListOptions, "labelSelector" | "fieldSelector">) => ({
   labelSelector,

@@ -86,9 +86,7 @@ const codeOf = (status: number, reason: string | undefined): KubeErrorCode =>
   codeByStatus[status] ??
   (status >= 500 ? "server" : "bad-request");
 
-/**
- * Makes the error for an answer with a failing HTTP status, or for an `ERROR` event of a watch, which has no `status`.
- */
+/** Makes the error for a failing HTTP status, or for a watch's `ERROR` event, which has no `status`. */
 export function errorFromStatus(what: string, body: unknown, status?: number, retryAfter?: number): KubeError {
   const parsed: StatusBody = typeof body === "object" && body !== null ? body : {};
   const code = status ?? (typeof parsed.code === "number" ? parsed.code : 500);

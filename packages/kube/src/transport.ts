@@ -56,9 +56,9 @@ class HttpTransport implements Transport {
   }
 
   async exchange(request: WireRequest): Promise<Buffer> {
-    const limit = this.#limit(request);
+    const limit = this.#deadline(request);
     try {
-      return await readAll(await this.#accepted(request, limit));
+      return await readAll(await this.#sendAndCheckStatus(request, limit));
     } catch (error) {
       throw explain(request, limit, error);
     } finally {
@@ -67,9 +67,9 @@ class HttpTransport implements Transport {
   }
 
   async open(request: WireRequest): Promise<StreamingResponse> {
-    const limit = this.#limit(request);
+    const limit = this.#deadline(request);
     try {
-      const message = await this.#accepted(request, limit);
+      const message = await this.#sendAndCheckStatus(request, limit);
       limit.clearTimer();
       return streamingResponse(message, request, limit);
     } catch (error) {
@@ -82,11 +82,11 @@ class HttpTransport implements Transport {
     this.#agent.destroy();
   }
 
-  #limit(request: WireRequest): Deadline {
+  #deadline(request: WireRequest): Deadline {
     return deadline({ what: describe(request), timeoutMs: request.timeoutMs, signal: request.signal });
   }
 
-  async #accepted(request: WireRequest, limit: Deadline): Promise<IncomingMessage> {
+  async #sendAndCheckStatus(request: WireRequest, limit: Deadline): Promise<IncomingMessage> {
     const message = await this.#send(request, limit.signal);
     const status = message.statusCode ?? 0;
     if (status >= 200 && status < 300) return message;

@@ -87,8 +87,8 @@ export interface RawRequest extends Omit<CallOptions, "namespace"> {
 }
 
 /**
- * An event of a watch. `replaced` holds the whole collection, and comes first and after every relist: forget what you
- * knew before. The others follow it in order.
+ * An event of a watch. `replaced` holds the whole collection, and comes first and after every relist: discard your
+ * cached objects. The others follow it in order.
  */
 export type WatchEvent<T> =
   | { readonly type: "replaced"; readonly objects: readonly T[] }
@@ -99,9 +99,7 @@ export interface WatchOptions extends Selection {
   readonly signal?: AbortSignal;
   /** The server is asked to end each request after about this long. Default 300. */
   readonly timeoutSeconds?: number;
-  /**
-   * A connection that is silent for longer is closed and resumed. Bookmarks come about once a minute. Default 90 000.
-   */
+  /** A connection that is idle for longer is reopened. Bookmarks come about once a minute. Default 90 000. */
   readonly idleMs?: number;
   /** Called for every interruption, so that it can be logged. */
   readonly onInterrupt?: (error: Error, retryInMs: number) => void;

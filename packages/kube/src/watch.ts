@@ -1,11 +1,11 @@
 /**
  * A Kubernetes list-and-watch that reconnects until it is stopped.
  *
- * It lists the collection, then watches from the list's resourceVersion. Every event and bookmark moves the position,
- * so a dropped connection resumes where it was. If the server no longer has that position (410), the collection is
- * listed again and reported as a whole (`replaced`), because there is no other way to know what was deleted meanwhile.
- * A half-open connection looks exactly like a quiet collection. It is found by its silence: servers send a bookmark
- * about every minute, and a connection that has been silent for `idleMs` is closed.
+ * It lists the collection, then watches from the list's resourceVersion. Every event and bookmark advances the
+ * resourceVersion, so a dropped connection resumes from there. If that version has expired (410 Gone), the collection
+ * is listed again and reported as a whole (`replaced`), because there is no other way to know what was deleted
+ * meanwhile. A half-open connection looks exactly like a quiet collection. It is found by its silence: servers send a
+ * bookmark about every minute, and a connection that has been silent for `idleMs` is closed.
  */
 import { pause } from "@coracle/base/async";
 import type { Backoff } from "./backoff.ts";
@@ -57,7 +57,7 @@ class Watch<T extends KubeObject> {
   readonly #timing: Timing;
   readonly #signal: AbortSignal;
   /** Undefined if the collection must be listed first. */
-  #position: string | undefined;
+  #resourceVersion: string | undefined;
   #lastAliveAt = Number.NEGATIVE_INFINITY;
 
   constructor(source: WatchSource<T>, backoff: Backoff, timing: Timing, signal: AbortSignal) {
@@ -75,8 +75,8 @@ class Watch<T extends KubeObject> {
     try {
       while (!this.#signal.aborted) {
         try {
-          if (this.#position === undefined) yield await this.#relist();
-          yield* this.#follow(this.#position ?? "");
+          if (this.#resourceVersion === undefined) yield await this.#relist();
+          yield* this.#follow(this.#resourceVersion ?? "");
         } catch (error) {
           if (!this.#signal.aborted) await this.#recover(error);
         }
@@ -88,7 +88,7 @@ class Watch<T extends KubeObject> {
 
   async #relist(): Promise<WatchEvent<T>> {
     const { items, resourceVersion } = await this.#source.list(this.#signal);
-    this.#position = resourceVersion;
+    this.#resourceVersion = resourceVersion;
     this.#markAlive();
     return { type: "replaced", objects: items };
   }
@@ -115,11 +115,11 @@ class Watch<T extends KubeObject> {
     if (!hasReceived) await pause(this.#backoff.next(), this.#signal);
   }
 
-  /** Moves the position. Returns undefined for a bookmark. */
+  /** Advances the resourceVersion. Returns undefined for a bookmark. */
   #applyEvent({ type, object }: RawEvent<T>): WatchEvent<T> | undefined {
     if (type === "ERROR") throw errorFromStatus("watch", object);
     this.#markAlive();
-    this.#position = object?.metadata?.resourceVersion ?? this.#position;
+    this.#resourceVersion = object?.metadata?.resourceVersion ?? this.#resourceVersion;
     const known = eventTypes[type];
     return known && { type: known, object };
   }
@@ -130,7 +130,7 @@ class Watch<T extends KubeObject> {
   }
 
   async #recover(error: unknown): Promise<void> {
-    if (isKubeError(error, "gone")) this.#position = undefined;
+    if (isKubeError(error, "gone")) this.#resourceVersion = undefined;
     const asked = isKubeError(error) ? (error.retryAfterSeconds ?? 0) * 1000 : 0;
     const waitMs = Math.max(asked, this.#backoff.next());
     this.#timing.onInterrupt?.(error as Error, waitMs);

@@ -37,8 +37,8 @@ export function encodeBlock({ header, transactions, ommers, withdrawals }: Block
 
 /**
  * Decodes exactly one block. Throws `malformed` for anything else, and if the encoding is not canonical. Does not check
- * whether the block is valid. `senders` are the senders of all transactions, for blocks that this node has stored: its
- * transactions are trusted, and decoded only when they are needed.
+ * whether the block is valid. `senders` are the senders of all transactions, for a block from this node's own store.
+ * Its transactions are then trusted, and decoded lazily.
  */
 export function decodeBlock(encoded: Bytes, senders: readonly Address[] = []): Block {
   const items = asRlpList(decodeRlp(encoded));

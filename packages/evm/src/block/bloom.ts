@@ -4,10 +4,7 @@ import type { Bytes, Log } from "../types.ts";
 
 const BLOOM_SIZE = 256;
 
-/**
- * Returns the three bits that an address or a topic sets. Each comes from 11 bits of one of the first three pairs of
- * bytes of its hash.
- */
+/** Returns the three bits that an address or topic sets. Each position is 11 bits from two bytes of its hash. */
 function bitsOf(value: Bytes): readonly { readonly index: number; readonly mask: number }[] {
   const hash = keccak256(value);
   return [0, 2, 4].map((at) => {

@@ -12,7 +12,7 @@ const GENERATIONS = 7;
 
 /**
  * Checks the ommers of a block (yellow paper, 11.1): each must branch off the chain at most six blocks back, and must
- * not have been named before. Throws `invalid-block` otherwise. Only blocks from before the merge have ommers.
+ * not have been included before. Throws `invalid-block` otherwise. Only blocks from before the merge have ommers.
  */
 export function validateOmmers(
   { header, ommers }: Block,
@@ -22,7 +22,7 @@ export function validateOmmers(
   if (ommers.length === 0) return;
   if (ommers.length > 2) throw invalid(header, `names ${ommers.length} ommers; at most 2 are allowed`);
   const ancestors = ancestorsOf(header, blockOf);
-  const named = new Set(
+  const included = new Set(
     [...ancestors.values()]
       .flatMap((block) => [block.header, ...block.ommers])
       .map((known) => toHex(hashHeader(known))),
@@ -30,12 +30,12 @@ export function validateOmmers(
   for (const ommer of ommers) {
     const parent = ancestors.get(toHex(ommer.parentHash));
     const hash = toHex(hashHeader(ommer));
-    if (named.has(hash)) throw invalid(header, `names ommer ${hash}, which the chain has already`);
-    // An ommer with the same parent as this block would be its sibling, which only a later block may name.
+    if (included.has(hash)) throw invalid(header, `names ommer ${hash}, which the chain has already`);
+    // An ommer with the same parent as this block would be its sibling, which only a later block may include.
     if (!parent || toHex(ommer.parentHash) === toHex(header.parentHash))
       throw invalid(header, `names ommer ${hash}, which does not stand beside the last blocks`);
     validateHeader(ommer, parent.header, forks);
-    named.add(hash);
+    included.add(hash);
   }
 }
 

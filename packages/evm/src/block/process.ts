@@ -1,3 +1,4 @@
+/** Validates and executes a block, and checks its header against the results. */
 import { areEqual } from "../bytes/bytes.ts";
 import { toHex } from "../bytes/hex.ts";
 import { EvmError } from "../errors.ts";
@@ -23,7 +24,7 @@ import { validateHeader } from "./validate.ts";
 export interface ProcessContext<State> extends Omit<RunContext, "rootAfter"> {
   /** Applies changes to the parent's state. The caller decides whether to keep the result. */
   readonly draft: (changes: StateChanges) => State;
-  /** Looks up senders that were found before, for example by a pool. The hash is the transaction's. */
+  /** Looks up an already recovered sender by the transaction's hash, for example in the pool. */
   readonly senderOf?: ((hash: Hash) => Address | undefined) | undefined;
   /** Looks up ancestors, which are needed to check ommers. */
   readonly blockOf: (hash: Hash) => Block | undefined;
@@ -64,8 +65,8 @@ export function executeBlock<State extends { readonly root: Hash }>(
   const run = new BlockRun({ ...context, rootAfter: (changes) => context.draft(changes).root }, header);
   for (const [index, transaction] of transactions.entries()) {
     try {
-      const isOwn = index === 0 && context.hasSystemTransactions && isSystemTransaction(transaction, rules.chainId);
-      if (!isOwn) checkTransaction(transaction, rules);
+      const isSystem = index === 0 && context.hasSystemTransactions && isSystemTransaction(transaction, rules.chainId);
+      if (!isSystem) checkTransaction(transaction, rules);
       run.transact(transaction);
     } catch (error) {
       throw invalid(header, `transaction ${index} can't be in it: ${(error as Error).message}`, error);
@@ -81,7 +82,6 @@ export function executeBlock<State extends { readonly root: Hash }>(
 /** EIP-7934: the largest block that the network relays, minus a reserve for the beacon chain's data. */
 export const MAX_BLOCK_BYTES = 8_388_608;
 
-/** The header's fields that depend only on the body. */
 export const bodyRootsOf = ({ transactions, ommers = [], withdrawals }: Body) => ({
   ommersHash: ommersHashOf(ommers),
   transactionsRoot: transactionsRootOf(transactions),
@@ -95,8 +95,8 @@ export interface Body {
 }
 
 /** Throws `invalid-block` for the first field of the header that differs from the result. */
-export function requireSame(header: Header, found: Partial<Header>): void {
-  for (const [name, value] of Object.entries(found)) {
+export function requireSame(header: Header, computed: Partial<Header>): void {
+  for (const [name, value] of Object.entries(computed)) {
     const stated = header[name as keyof Header];
     const isSame =
       value instanceof Uint8Array && stated instanceof Uint8Array ? areEqual(value, stated) : value === stated;

@@ -31,9 +31,7 @@ export type BlockStart = Pick<
 export interface BlockEnd {
   readonly changes: StateChanges;
   readonly receipts: readonly Receipt[];
-  /**
-   * The wei that this block removed from all accounts: base fees, blob fees, and the balances of destroyed contracts.
-   */
+  /** In wei: base fees, blob fees, and the balances of destroyed contracts. */
   readonly burnt: bigint;
   readonly fields: Pick<Header, "gasUsed" | "logsBloom" | "blobGasUsed" | "requestsHash">;
 }
@@ -87,7 +85,6 @@ export class BlockRun {
     return this.#gasUsed;
   }
 
-  /** How many more blobs the block may have. */
   get blobsLeft(): number {
     return (this.#rules.blobs?.max ?? 0) - this.#blobs;
   }

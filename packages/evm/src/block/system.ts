@@ -83,9 +83,7 @@ const isDeposit = ({ address, topics }: Log, contract: Address | undefined): boo
   topics[0] !== undefined &&
   toHex(topics[0]) === DEPOSIT_TOPIC;
 
-/**
- * Offset and length of each field in the event's data: public key, credentials, amount, signature and index (EIP-6110).
- */
+/** Offset and length of each field in the event: public key, credentials, amount, signature, index (EIP-6110). */
 const depositParts = [
   [160, 48],
   [256, 32],
@@ -95,12 +93,12 @@ const depositParts = [
 ] as const;
 
 function readDeposit(data: Bytes): Bytes {
-  const isWhole =
+  const isWellFormed =
     data.length === 576 &&
     depositParts.every(([at, length], i) => {
       const [offset, size] = [data.subarray(i * 32, i * 32 + 32), data.subarray(at, at + 32)];
       return toInteger(offset) === BigInt(at) && toInteger(size) === BigInt(length);
     });
-  if (!isWhole) throw new EvmError("invalid-block", "A deposit event has another form than that of EIP-6110.");
+  if (!isWellFormed) throw new EvmError("invalid-block", "A deposit event has another form than that of EIP-6110.");
   return concat(...depositParts.map(([at, length]) => data.subarray(at + 32, at + 32 + length)));
 }

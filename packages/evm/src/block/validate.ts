@@ -12,13 +12,13 @@ const MIN_GAS_LIMIT = 5000n;
 const MAX_GAS_LIMIT = 2n ** 63n - 1n;
 const emptyOmmersHash = ommersHashOf([]);
 
-interface Case {
+interface RuleInput {
   readonly header: Header;
   readonly parent: Header;
   readonly rules: ChainRules;
 }
 /** A rule for headers, with the error text for headers that break it. */
-type Rule = readonly [objection: string, holds: (it: Case) => boolean];
+type Rule = readonly [objection: string, holds: (it: RuleInput) => boolean];
 
 /** Whether a field is present exactly if its fork is active. */
 const matchesFork = (value: unknown, since: boolean): boolean => (value !== undefined) === since;

@@ -14,9 +14,7 @@ export function concat(...parts: readonly Bytes[]): Bytes {
   return whole;
 }
 
-/**
- * Returns a negative number, 0 or a positive number, in the order of the first byte that differs, then of the length.
- */
+/** Compares lexicographically. Returns a negative number, 0 or a positive number. */
 export const compare = (a: Bytes, b: Bytes): number => Buffer.compare(a, b);
 
 export const areEqual = (a: Bytes, b: Bytes): boolean => a.length === b.length && Buffer.compare(a, b) === 0;

@@ -14,7 +14,7 @@ export function fromInteger(value: bigint | number): Bytes {
 }
 
 const MAX_WORD = (1n << 256n) - 1n;
-/** Converts 256-bit values by limbs, because converting them by way of hex digits takes several times as long. */
+/** A scratch buffer. Converting in 64-bit limbs is several times as fast as going through a hex string. */
 const word = new Uint8Array(32);
 const limbs = new DataView(word.buffer);
 

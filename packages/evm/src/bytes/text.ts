@@ -2,8 +2,8 @@
 import type { Bytes } from "../types.ts";
 
 /**
- * Short values are copied here before they become text. Node.js converts only buffers with memory of their own, and
- * giving a short array such memory takes longer than a copy.
+ * Short values are copied here before they become text. Node.js converts only off-heap buffers, and moving a short
+ * array off V8's heap takes longer than a copy.
  */
 const scratch = Buffer.alloc(256);
 

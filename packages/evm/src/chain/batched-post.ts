@@ -4,8 +4,8 @@ import type { MessagePort } from "node:worker_threads";
  * Returns a function that posts several items as one message, because waking another thread costs more than sending
  * most items. The receiver gets arrays.
  *
- * A message takes the items of one turn of the event loop. If `isUrgent` at its first item, it leaves as soon as the
- * running callback and its promises are done.
+ * A batch is normally sent at the end of the event loop's turn. If `isUrgent` returns true when the first item is
+ * added, the batch is sent earlier: as soon as the current callback and its microtasks have finished.
  */
 export function batchedPost<T>(port: MessagePort, isUrgent: () => boolean): (item: T) => void {
   let items: T[] = [];
@@ -13,7 +13,7 @@ export function batchedPost<T>(port: MessagePort, isUrgent: () => boolean): (ite
     port.postMessage(items);
     items = [];
   };
-  // A tick that a microtask has asked for comes after all other microtasks.
+  // A `nextTick` that is scheduled from a microtask runs after all other microtasks.
   const flushAfterMicrotasks = () => process.nextTick(flush);
   return (item) => {
     if (items.push(item) > 1) return;

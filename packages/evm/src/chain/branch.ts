@@ -1,4 +1,4 @@
-/** Changes which of the stored blocks are canonical. */
+/** Reorgs: switches the canonical chain to another branch of stored blocks. */
 import type { Block } from "../block/block.ts";
 import type { Header } from "../block/header.ts";
 import { areEqual } from "../bytes/bytes.ts";
@@ -14,8 +14,8 @@ export interface BranchChange {
 }
 
 /**
- * Makes `target` the last canonical block instead of `head`. Usually it is an ancestor. After a development chain has
- * loaded the blocks of another, the two may have no block in common.
+ * Makes `target` the last canonical block instead of `head`. Usually `target` is an ancestor of `head`. After a
+ * development chain has loaded a dump, the two may have no common ancestor.
  */
 export function switchBranch(chain: StoredChain, writer: ChainWriter, head: Header, target: Hash): BranchChange {
   const connected: Hash[] = [];

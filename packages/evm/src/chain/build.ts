@@ -28,7 +28,7 @@ export interface BlockTemplate {
   readonly extraData?: Bytes;
   readonly parentBeaconBlockRoot?: Hash;
   readonly withdrawals?: readonly Withdrawal[];
-  /** The chain's own call before all transactions. Allowed only with `ChainOptions.hasSystemTransactions`. */
+  /** The system transaction that opens the block. Allowed only with `ChainOptions.hasSystemTransactions`. */
   readonly systemCall?: SystemCall;
   /**
    * Exactly these transactions, instead of the pool's. Building throws `invalid-block` if one can't be in the block.
@@ -84,7 +84,7 @@ export function fillFromPool(
   template: BlockTemplate,
   pool: Pool<Transaction>,
 ): readonly Transaction[] {
-  const taken: Transaction[] = [];
+  const included: Transaction[] = [];
   let bytesLeft = template.maxBytes ?? Number.POSITIVE_INFINITY;
   const best = pool.best(start.baseFeePerGas);
   for (let entry = best.peek(); entry; entry = best.peek()) {
@@ -93,13 +93,13 @@ export function fillFromPool(
     const { transaction, size } = entry;
     const blobs = transaction.blobVersionedHashes?.length ?? 0;
     const isFitting = transaction.gasLimit <= gasLeft && size <= bytesLeft && blobs <= run.blobsLeft;
-    if (isFitting && isDone(run, transaction, pool)) {
-      taken.push(transaction);
+    if (isFitting && tryExecute(run, transaction, pool)) {
+      included.push(transaction);
       bytesLeft -= size;
       best.take();
     } else best.skipSender();
   }
-  return taken;
+  return included;
 }
 
 /** Executes these transactions in order, and returns them. Throws `invalid-block` unless all are valid. */
@@ -117,7 +117,7 @@ export function transactAll(run: BlockRun, all: readonly Transaction[], rules: C
   }
 }
 
-function isDone(run: BlockRun, transaction: Transaction, pool: Pool<Transaction>): boolean {
+function tryExecute(run: BlockRun, transaction: Transaction, pool: Pool<Transaction>): boolean {
   try {
     run.transact(transaction);
     return true;

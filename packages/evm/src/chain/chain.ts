@@ -30,14 +30,12 @@ export type HeadEvent = Extract<ChainEvent, { type: "head" }> & {
 /** A block that was executed but is not on the chain yet. */
 export interface Candidate extends ExecutedBlock {
   readonly state: Draft;
-  /**
-   * The wei that the block removed from all accounts: fees that nobody gets, and the balances of destroyed contracts.
-   */
+  /** In wei: base fees, blob fees, and the balances of destroyed contracts. */
   readonly burnt: bigint;
   readonly changed: readonly Address[];
 }
 
-/** A point to which a chain can return: a block, and the state if it was changed after that block. */
+/** A point to rewind to: a block, and its state if `changeState` has modified that since. */
 export interface ChainPosition {
   readonly block: Hash;
   readonly state: ChangedState | undefined;
@@ -95,7 +93,7 @@ export class Chain {
     return this.#deps.states.reader(this.#root);
   }
 
-  /** How many states before the newest one are to be kept, and the height of the oldest that is. */
+  /** The configured number of historical states, and the height of the oldest one that is retained. */
   get stateHistory(): { readonly limit: number; readonly oldest: bigint } {
     const { history, oldest } = this.#deps.states;
     return { limit: history, oldest: oldest?.block.number ?? this.#genesis };
@@ -184,17 +182,17 @@ export class Chain {
     const { block, state, changed } = candidate;
     const { number } = block.header;
     if (!areEqual(block.header.parentHash, this.#headHash)) throw this.#notNext(block.header, packed.hash);
-    const wanted = this.#deps.keepFrom?.(number);
+    const keepFrom = this.#deps.keepFrom?.(number);
     // Store the state before the block. A state without its block is found and undone at the next start, but a block
     // without its state would have to be executed again.
     this.#deps.states.keep(state, { number: this.#nextStateNumber(number), hash: packed.hash });
     this.#deps.store.write((writer) => {
-      if (wanted !== undefined)
-        prune(this.reader, writer, { genesis: this.#genesis, keepFrom: wanted < number ? wanted : number - 1n });
+      if (keepFrom !== undefined)
+        prune(this.reader, writer, { genesis: this.#genesis, keepFrom: keepFrom < number ? keepFrom : number - 1n });
       writer.block(packed);
       writer.canonical(number, packed.hash);
       writer.mark("latest", packed.hash);
-      // The same block may have been undone before, with changes of the state after it.
+      // This block may have been added and undone before. Drop what `changeState` did on top of it then.
       if (this.#deps.store.changedState(packed.hash)) writer.changedState(packed.hash, undefined);
       for (const [index, { hash }] of block.transactions.entries())
         writer.position(hash, { block: packed.hash, index });
@@ -229,7 +227,7 @@ export class Chain {
    * state.
    */
   changeState(changes: StateChanges): void {
-    const state = this.#keepChanged(changes);
+    const state = this.#commitChanges(changes);
     this.#deps.store.write((writer) => writer.changedState(this.#headHash, state));
   }
 
@@ -242,10 +240,10 @@ export class Chain {
     this.#deps.store.write((writer) => {
       for (const block of packed) writer.block(block);
     });
-    this.#switchTo({ block: packed.at(-1)?.hash ?? this.#headHash, state: this.#keepChanged(changes) });
+    this.#switchTo({ block: packed.at(-1)?.hash ?? this.#headHash, state: this.#commitChanges(changes) });
   }
 
-  #keepChanged(changes: StateChanges): ChangedState {
+  #commitChanges(changes: StateChanges): ChangedState {
     const { states } = this.#deps;
     const draft = states.draft(this.#root, changes);
     const number = this.#nextStateNumber(this.#head.number);
@@ -330,7 +328,7 @@ export class Chain {
     return this.#deps.store.queue?.settled();
   }
 
-  /** Whether the disk has refused the last write. Other threads then lack blocks, even after `settled`. */
+  /** Whether the last write to disk failed. Other threads then lack blocks, even after `settled`. */
   get hasFailedWrite(): boolean {
     return this.#deps.store.queue?.hasFailed ?? false;
   }

@@ -35,10 +35,7 @@ const packReceipts = (receipts: readonly Receipt[]): Bytes => encodeRlp(receipts
 export const unpackReceipts = (packed: Bytes): readonly Receipt[] =>
   asRlpList(decodeRlp(packed)).map((item) => decodeReceipt(asRlpBytes(item)));
 
-/**
- * A transaction on its way to another thread. Objects lose their computed properties there, so the sender is sent
- * along.
- */
+/** A transaction on its way to another thread. Structured cloning drops getters, so the sender is passed explicitly. */
 export interface PackedTransaction {
   readonly encoded: Bytes;
   readonly sender: Address;

@@ -5,7 +5,6 @@ import type { BlockId } from "../state/versions.ts";
 import type { CopyOptions } from "./copy.ts";
 
 export interface CopyFileOptions extends CopyOptions {
-  /** The chain's folder. */
   readonly dir: string;
   /** The file to write. It is replaced only once the copy is complete. */
   readonly file: string;

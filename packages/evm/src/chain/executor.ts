@@ -16,7 +16,7 @@ import { type BlockTemplate, blockStartAfter, bodyFieldsOf, fillFromPool, transa
 import type { Candidate } from "./chain.ts";
 import type { StoredChain } from "./reader.ts";
 
-/** The state on which a block builds, and the chain that contains its parent. */
+/** The parent block's state, and the chain that contains that block. */
 export interface ParentState {
   readonly root: Hash;
   readonly states: StateStore;
@@ -38,7 +38,7 @@ export class Executor {
   readonly #forks: ForkSchedule;
   readonly #machine: Machine;
   readonly #hasSystemTransactions: boolean;
-  /** Looks up senders that were found before, by the transaction's hash. */
+  /** Looks up an already recovered sender by the transaction's hash. */
   senderOf: ((hash: Hash) => Address | undefined) | undefined;
 
   constructor(forks: ForkSchedule, { machine = {}, hasSystemTransactions = false }: ExecutorOptions = {}) {
@@ -50,13 +50,13 @@ export class Executor {
   build(parent: Header, state: ParentState, template: BlockTemplate, pool: Pool<Transaction>): Candidate {
     const start = blockStartAfter(parent, template, { forks: this.#forks });
     const run = this.#run(state, start);
-    const own = this.#systemTransactions(template, state.states.reader(state.root));
-    for (const transaction of own) run.transact(transaction);
+    const system = this.#systemTransactions(template, state.states.reader(state.root));
+    for (const transaction of system) run.transact(transaction);
     const { isShanghai, isOsaka } = this.#forks.rulesOf(start);
     const maxBytes = Math.min(template.maxBytes ?? Infinity, isOsaka ? MAX_BLOCK_BYTES - RESERVED_BYTES : Infinity);
     const first = template.first ? transactAll(run, template.first, this.#forks.rulesOf(start)) : [];
     const given = template.transactions && transactAll(run, template.transactions, this.#forks.rulesOf(start));
-    const transactions = [...own, ...first, ...(given ?? fillFromPool(run, start, { ...template, maxBytes }, pool))];
+    const transactions = [...system, ...first, ...(given ?? fillFromPool(run, start, { ...template, maxBytes }, pool))];
     const withdrawals = isShanghai ? (template.withdrawals ?? []) : undefined;
     const end = run.finish({ withdrawals });
     const draft = state.states.draft(state.root, end.changes);
@@ -97,8 +97,14 @@ export class Executor {
       hasSystemTransactions: this.#hasSystemTransactions,
       senderOf: this.senderOf,
     };
-    const done = parent ? processBlock(context, parent, block) : executeBlock(context, block);
-    return { block, receipts: done.receipts, burnt: done.burnt, state: done.state, changed: changedBy(done) };
+    const processed = parent ? processBlock(context, parent, block) : executeBlock(context, block);
+    return {
+      block,
+      receipts: processed.receipts,
+      burnt: processed.burnt,
+      state: processed.state,
+      changed: changedBy(processed),
+    };
   }
 
   #run({ states, root, chain }: ParentState, start: BlockStart): BlockRun {

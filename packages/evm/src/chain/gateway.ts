@@ -1,10 +1,9 @@
 /**
- * Calls from the JSON-RPC thread to the chain's thread. What the first can't read from the stores, it requests over a
- * MessagePort. Each call is a message with a number, and its answer has the same number. Events are sent as they
- * happen.
+ * RPC over a MessagePort from the JSON-RPC thread to the chain's thread, for whatever can't be read from the stores.
+ * `serveNode` is the server and `connectNode` the client. A reply carries its request's id. Events are pushed.
  *
- * A call waits while the chain's thread executes a block. Small reads must not, so they are answered from a mirror of
- * the pool, and from the node's status as it was last sent.
+ * Calls block while the chain's thread executes a block. To keep cheap reads fast, the client answers them from a
+ * mirror of the transaction pool (pool-mirror.ts) and from the last status that the node pushed.
  */
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
 import { LastKnown } from "@coracle/base/threads";
@@ -45,10 +44,7 @@ const nodeStatusOf = async ({ pool, network }: NodeService) => ({
 });
 type NodeStatus = Awaited<ReturnType<typeof nodeStatusOf>>;
 
-/**
- * What is sent for each transaction is sent as text, because an array takes several times as long: it gets memory of
- * its own on the other thread.
- */
+/** Bytes are posted as strings: cloning a Uint8Array allocates a buffer, which takes several times as long. */
 const asText = (bytes: Bytes): string => toText(bytes, "latin1");
 
 /** The functions for each call. They return only plain data, because the results are sent to another thread. */
@@ -91,7 +87,7 @@ type Reply =
   | { readonly pending: readonly string[] }
   | { readonly event: ChainEvent }
   | { readonly nodeStatus: NodeStatus }
-  /** Follows the updates with which a mirror begins. */
+  /** Marks the end of the mirror's initial contents. */
   | { readonly isMirrored: true }
   | PoolUpdate;
 
@@ -128,7 +124,7 @@ export function serveNode(service: NodeService, port: MessagePort): () => void {
 
 type Post = (reply: Reply) => void;
 
-/** Keeps the other thread able to answer small reads, until the returned function is called. */
+/** Pushes pool updates and the node's status to the JSON-RPC thread, until the returned function is called. */
 function feedMirror(service: NodeService, pool: MirroredPool, atOnce: Post, afterWrites: Post): () => void {
   // If this fails, so does the next call for the status, and its client gets the error.
   const sendStatus = () =>
@@ -146,7 +142,7 @@ function feedMirror(service: NodeService, pool: MirroredPool, atOnce: Post, afte
   };
 }
 
-/** Bounds the memory of a node whose disk stays full. Beyond it, the mirror gets the updates although the files lag. */
+/** Bounds memory if the disk stays full. Beyond it, updates are released although their blocks are not stored. */
 const MAX_HELD_UPDATES = 20_000;
 const HELD_POLL_MS = 100;
 
@@ -176,7 +172,7 @@ function holdingUpdates({ hasFailedWrite, settled }: NodeService, post: Post): P
   };
 }
 
-/** Returns a function that posts items in order, each once the files have what the chain had at that moment. */
+/** Wraps `post` so that each item waits, in order, until the chain's earlier writes are on disk. */
 function afterWrites<T>({ settled }: NodeService, post: (item: T) => void): (item: T) => void {
   const held: T[] = [];
   const release = async (first: Promise<void>) => {
@@ -211,13 +207,13 @@ export interface NodeCapabilities {
   readonly hasSigner: boolean;
   readonly hasNetwork: boolean;
   readonly hasMinimumTip?: boolean;
-  /** Methods that only this chain has. */
+  /** The names of the chain's custom JSON-RPC methods. */
   readonly methods: readonly string[];
 }
 
 /**
- * Connects to `serveNode`. `onMessage` is called before each message takes effect, so that everything the chain had
- * stored by then can be read. `storedNonce` reads an account's nonce after the newest block, if the files have its state.
+ * Connects to `serveNode`. `onMessage` runs before each message is handled, so that the caller can refresh its view of
+ * the stores. `storedNonce` reads an account's nonce after the newest block, if that state is stored.
  */
 export function connectNode(
   port: MessagePort,
@@ -233,7 +229,7 @@ export function connectNode(
   const notify = (event: ChainEvent) => {
     for (const listener of listeners) listener(event);
   };
-  const take = (reply: Reply) => {
+  const handle = (reply: Reply) => {
     if (isUpdate(reply)) mirror.apply(reply);
     else if ("id" in reply) settle(reply);
     else if ("pending" in reply) notify({ type: "pending", transactions: reply.pending.map(fromText) });
@@ -243,12 +239,12 @@ export function connectNode(
   };
   const receive = (replies: readonly Reply[]) => {
     onMessage();
-    for (const reply of replies) take(reply);
+    for (const reply of replies) handle(reply);
   };
   port.on("message", receive);
-  /** A client may know of a change whose message is still in the port: it may have heard of it by another way. */
+  /** Drains the port first, because a client may already know of a change whose message is still queued. */
   const currentMirror = async () => {
-    // The caller may be a listener, and the rest of its message must come first.
+    // If the caller is an event listener, the rest of the current batch must be processed first.
     await undefined;
     for (let next = receiveMessageOnPort(port); next; next = receiveMessageOnPort(port)) receive(next.message);
     return isMirrored ? mirror : undefined;
@@ -289,10 +285,10 @@ function callerOf(port: MessagePort) {
   const waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
   // While other calls are under way, more are likely to come in this turn.
   const post = batchedPost<Request>(port, () => waiting.size === 1);
-  let count = 0;
+  let nextId = 0;
   const call: Call = (call, ...values) =>
     new Promise((resolve, reject) => {
-      const id = count++;
+      const id = nextId++;
       waiting.set(id, { resolve: resolve as (value: unknown) => void, reject });
       post([id, call, ...values]);
     });
@@ -307,7 +303,7 @@ function callerOf(port: MessagePort) {
 
 const isUpdate = (reply: Reply): reply is PoolUpdate => Array.isArray(reply);
 
-/** Asks the chain's thread only for what no mirror can tell. */
+/** Reads the pool from the mirror, and falls back to a call to the chain's thread. */
 function poolReads(
   call: Call,
   currentMirror: () => Promise<PoolMirror | undefined>,

@@ -12,9 +12,7 @@ export interface GenesisState {
   readonly keep: (states: StateStore, block: BlockId) => void;
 }
 
-/**
- * Returns the state with which a chain begins. `states` must be empty. It need not be the store that keeps the state.
- */
+/** Computes the genesis state, using the empty store `states`. The result's `keep` commits it to any store. */
 export const genesisState = (genesis: Genesis, states: StateStore): GenesisState =>
   genesis.state ? stateFromExport(genesis.state) : stateFromAlloc(genesis, states);
 

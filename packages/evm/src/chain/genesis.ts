@@ -34,10 +34,7 @@ const DEFAULT_GAS_LIMIT = 4_712_388n;
 const DEFAULT_DIFFICULTY = 131_072n;
 const DEFAULT_BASE_FEE = 1_000_000_000n;
 
-/**
- * Creates the first block. `stateRoot` is the root of the state that the genesis file describes. Throws
- * `invalid-genesis`.
- */
+/** Creates the genesis block, given the root of its state. Throws `invalid-genesis`. */
 export function genesisBlock(genesis: Genesis, stateRoot: Hash): Block {
   const rules = ForkSchedule.from(genesis.config).rules(0n, quantity(genesis, "timestamp") ?? 0n);
   const header: Header = {
@@ -92,9 +89,9 @@ function bytes(genesis: Genesis, field: string, length?: number): Bytes {
   if (typeof value !== "string" || !/^0x[0-9a-f]*$/i.test(value))
     throw invalidField(field, "hexadecimal digits after 0x", value);
   const digits = value.slice(2);
-  const read = fromHex(`0x${digits.length % 2 ? "0" : ""}${digits}`);
-  if (length !== undefined && read.length !== length) throw invalidField(field, `${length} bytes`, value);
-  return read;
+  const parsed = fromHex(`0x${digits.length % 2 ? "0" : ""}${digits}`);
+  if (length !== undefined && parsed.length !== length) throw invalidField(field, `${length} bytes`, value);
+  return parsed;
 }
 
 const invalidField = (field: string, wanted: string, value: unknown) =>

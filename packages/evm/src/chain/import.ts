@@ -13,17 +13,17 @@ const MAX_BLOCK_BYTES = 64 << 20;
 export async function* rlpItems(chunks: AsyncIterable<Bytes>): AsyncGenerator<Bytes> {
   let parts: Bytes[] = [];
   let size = 0;
-  let wanted = 1;
+  let neededBytes = 1;
   for await (const chunk of chunks) {
     parts.push(chunk);
     size += chunk.length;
-    if (size < wanted) continue;
+    if (size < neededBytes) continue;
     let rest = Buffer.concat(parts);
     for (;;) {
-      wanted = lengthOf(rest);
-      if (rest.length < wanted) break;
-      yield Uint8Array.from(rest.subarray(0, wanted));
-      rest = rest.subarray(wanted);
+      neededBytes = lengthOf(rest);
+      if (rest.length < neededBytes) break;
+      yield Uint8Array.from(rest.subarray(0, neededBytes));
+      rest = rest.subarray(neededBytes);
     }
     parts = [rest];
     size = rest.length;

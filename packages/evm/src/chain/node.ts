@@ -24,8 +24,8 @@ export interface NodeOptions {
   /** Returns the time in milliseconds since 1970. */
   readonly now?: () => number;
   /**
-   * The share of this thread's time that JSON-RPC may use for work that only this thread can do. Default 0.1, so that
-   * blocks are not delayed.
+   * The maximum share of this thread's time for building pending blocks and listing the pool on behalf of JSON-RPC.
+   * Default 0.1, so that blocks are not delayed.
    */
   readonly callerShare?: number;
 }
@@ -37,7 +37,6 @@ const PENDING_FOR_MS = 1_000;
 /** How long building a pending block may take. After that it has fewer transactions than the next block will have. */
 const PENDING_BUILD_MS = 100;
 
-/** A chain with its transaction pool. */
 export class ChainNode {
   readonly chain: Chain;
   readonly pool: Pool<Transaction>;
@@ -59,7 +58,7 @@ export class ChainNode {
     this.#hasBuildDeadline = callerShare < 1;
     this.#poolHead = this.#nextPoolHead();
     this.pool = new Pool(this.#poolHead, (address) => chain.state.account(address), limits);
-    chain.subscribe((event) => this.#follow(event));
+    chain.subscribe((event) => this.#onHead(event));
     chain.useSenders((hash) => this.pool.get(hash)?.sender);
   }
 
@@ -165,7 +164,7 @@ export class ChainNode {
     this.#pending = undefined;
   }
 
-  #follow({ changed, ...event }: HeadEvent): void {
+  #onHead({ changed, ...event }: HeadEvent): void {
     this.#pending = undefined;
     this.#poolHead = this.#nextPoolHead();
     this.pool.advance(this.#poolHead, changed);

@@ -62,7 +62,7 @@ export async function openChain(options: ChainOptions): Promise<Chain> {
       states.clear();
       store.write((writer) => writer.clear());
     }
-    begin(store, states, genesis);
+    initGenesis(store, states, genesis);
     const executor = new Executor(forks, options);
     repair(store, states, forks, executor);
     await queue?.flush();
@@ -74,20 +74,20 @@ export async function openChain(options: ChainOptions): Promise<Chain> {
 }
 
 /** Calculates the genesis block at every start, so that a wrong genesis file is noticed. */
-function begin(store: ChainStore, states: StateStore, genesis: Genesis): void {
+function initGenesis(store: ChainStore, states: StateStore, genesis: Genesis): void {
   const isNew = states.head === undefined;
-  const known = store.mark("genesis");
+  const storedHash = store.mark("genesis");
   const { root, keep } = genesisState(genesis, isNew ? states : openStateStore());
   const block = genesisBlock(genesis, root);
   const hash = hashHeader(block.header);
-  if (known && !areEqual(known, hash))
+  if (storedHash && !areEqual(storedHash, hash))
     throw new EvmError(
       "invalid-genesis",
-      `This folder holds the chain that begins with block ${toHex(known)}, but the genesis file gives ${toHex(hash)}. Use that chain's file, or another folder.`,
+      `This folder holds the chain that begins with block ${toHex(storedHash)}, but the genesis file gives ${toHex(hash)}. Use that chain's file, or another folder.`,
     );
   const { number } = block.header;
   if (isNew) keep(states, { number, hash });
-  if (known) return;
+  if (storedHash) return;
   store.write((writer) => {
     writer.block(packBlock({ block, receipts: [] }));
     writer.canonical(number, hash);

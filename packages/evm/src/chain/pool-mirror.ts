@@ -3,8 +3,8 @@
  * thread executes a block.
  *
  * 1. Every change is sent before the answer to the call that made it. So whoever has sent a transaction finds it here.
- * 2. An addition is sent at once. Any other change waits until the files have the chain's blocks: a transaction that
- *    leaves the mirror because it was mined must be found in them.
+ * 2. An addition is sent at once. Any other change waits until the chain's blocks are on disk: a transaction that
+ *    leaves the mirror because it was mined must be found there.
  * 3. So an addition can overtake earlier changes. Updates are numbered, and an older one never undoes a newer one.
  */
 import { fromHex, toHex } from "../bytes/hex.ts";
@@ -16,12 +16,12 @@ import type { Address, Hash } from "../types.ts";
 
 export type MirroredPool = Pick<Pool<Transaction>, "watch" | "size">;
 
-/** Of a larger transaction the mirror knows only the hash. So it stays small, however many bytes the pool has. */
+/** For larger transactions the mirror holds only the hash, which bounds its memory. */
 const MAX_COPIED_BYTES = 2_048;
-/** A list takes a read of the state for each sender, on the thread that answers all other small reads. */
+/** The maximum length of a list from the mirror. Each sender costs a state read, which blocks other requests. */
 const MAX_LISTED = 500;
 
-/** A tuple of plain values, because there are two for each transaction, and these are the fastest to send. */
+/** One change of the pool, with the pool's counts after it. A tuple of primitives is the fastest to post. */
 export type PoolUpdate = readonly [
   version: number,
   pending: number,
@@ -79,7 +79,7 @@ export class PoolMirror {
     return { pending, queued: all - pending };
   }
 
-  /** `stored` is the account's nonce in the files, which may have a block that the mirror has not heard of yet. */
+  /** `stored` is the account's nonce on disk, which may include a block whose updates have not arrived yet. */
   nextNonce(address: Address, stored: bigint): bigint {
     const [, , , , nextNonce = 0n] = this.#senders.get(toHex(address)) ?? [];
     return nextNonce > stored ? nextNonce : stored;
@@ -101,7 +101,7 @@ export class PoolMirror {
     for (const [sender, byNonce] of bySenderAndNonce(listed)) {
       const stored = storedNonce(fromHex(sender));
       if (stored === undefined) return undefined;
-      // The files may be ahead: their newest block may have mined some of these, or the one that others waited for.
+      // The stored state may be newer than the mirror: it may include some of these, or have closed a nonce gap.
       let next = this.nextNonce(fromHex(sender), stored);
       for (const [nonce, transaction] of [...byNonce].sort(([a], [b]) => Number(a - b))) {
         if (nonce === next) next++;
@@ -118,8 +118,8 @@ export class PoolMirror {
 
   #remove(sender: string, hash: string): void {
     this.#transactions.delete(hash);
-    const own = this.#bySender.get(sender);
-    if (own?.delete(hash) && own.size === 0) this.#bySender.delete(sender);
+    const senderAdditions = this.#bySender.get(sender);
+    if (senderAdditions?.delete(hash) && senderAdditions.size === 0) this.#bySender.delete(sender);
   }
 }
 
@@ -128,7 +128,7 @@ const isCopied = ([, , , , , , raw]: PoolUpdate): boolean => Boolean(raw);
 const transactionOf = ([, , , sender, , , raw = ""]: PoolUpdate): Transaction =>
   decodeTransaction(fromText(raw), fromHex(sender));
 
-/** Of two with the same nonce the newer counts: a replacement can overtake the removal of what it replaces. */
+/** For equal nonces the newer addition wins, because it can arrive before the replaced one's removal. */
 function bySenderAndNonce(additions: readonly PoolUpdate[]) {
   const senders = new Map<string, Map<bigint, Transaction>>();
   for (const added of additions.toSorted(([a], [b]) => a - b)) {

@@ -7,10 +7,7 @@ import type { StoredChain } from "./reader.ts";
 import type { ChainWriter } from "./store.ts";
 
 const KEPT_HEADERS = 256n;
-/**
- * What one new block deletes at most, beside one old block of any size. So a chain that begins to prune catches up
- * without a pause.
- */
+/** Limits per call, so that pruning a long backlog is spread over many blocks. At least one block is deleted. */
 const MAX_BLOCKS = 32;
 const MAX_TRANSACTIONS = 1_000;
 
@@ -24,8 +21,8 @@ export interface Pruning {
 /** Deletes some of the oldest blocks. */
 export function prune(chain: StoredChain, writer: ChainWriter, { genesis, keepFrom }: Pruning): void {
   const { oldest } = chain.heads();
-  const known = (oldest && chain.header(oldest)?.number) ?? genesis;
-  const first = known > genesis ? known : genesis + 1n;
+  const oldestNumber = (oldest && chain.header(oldest)?.number) ?? genesis;
+  const first = oldestNumber > genesis ? oldestNumber : genesis + 1n;
   let [number, transactions] = [first, 0];
   for (; number < keepFrom && number - first < MAX_BLOCKS && transactions < MAX_TRANSACTIONS; number++) {
     const hash = chain.hashAt(number) as Hash;
@@ -34,12 +31,12 @@ export function prune(chain: StoredChain, writer: ChainWriter, { genesis, keepFr
       transactions++;
     }
     for (const part of ["block", "senders", "receipts"] as const) writer.part(part, hash, undefined);
-    if (number - KEPT_HEADERS > genesis) forgetHeader(chain, writer, number - KEPT_HEADERS);
+    if (number - KEPT_HEADERS > genesis) deleteHeader(chain, writer, number - KEPT_HEADERS);
   }
   if (number > first) writer.mark("oldest", chain.hashAt(number));
 }
 
-function forgetHeader(chain: StoredChain, writer: ChainWriter, number: bigint): void {
+function deleteHeader(chain: StoredChain, writer: ChainWriter, number: bigint): void {
   const hash = chain.hashAt(number);
   if (hash) writer.part("header", hash, undefined);
   writer.canonical(number, undefined);

@@ -1,4 +1,4 @@
-/** Restores states that are no longer kept, using only the blocks. */
+/** Regenerates a pruned historical state by re-executing blocks, from genesis or from a checkpoint. */
 import { createReadStream } from "node:fs";
 import { decodeBlock } from "../block/block.ts";
 import { hashHeader } from "../block/header.ts";
@@ -28,8 +28,8 @@ export interface RebuildOptions {
 }
 
 /**
- * Puts the checkpoint's state into the folder, unless that has a state between the checkpoint and this height. The
- * chain confirms the checkpoint's block, and that block its state.
+ * Loads the checkpoint's state into `dir`, unless `dir` already has a state between the checkpoint and `height`. The
+ * checkpoint is verified: its block must be canonical, and its state must match that block's root.
  */
 export async function beginAtCheckpoint(chain: StoredChain, height: bigint, { dir, checkpoint }: RebuildOptions) {
   if (checkpoint === undefined) return;

@@ -26,7 +26,7 @@ import type { ChainStore, ChainWriter, StoredBlock } from "./store.ts";
  * writing the block.
  */
 const WRITE_BYTES = 256 << 10;
-/** An empty block takes about as long as finding the sender of a transaction: a tenth of a millisecond. */
+/** How many blocks or transactions are processed before yielding. Either takes about 0.1 ms. */
 const STEPS_PER_TURN = 256;
 
 /** A block that waits to be written. Decoded, it would take ten times the memory. */
@@ -53,13 +53,13 @@ export async function restoreChain(
 ): Promise<Hash> {
   resetToGenesis(store);
   await store.flush();
-  const restoring = new ChainRestorer(store, states, expected);
+  const restorer = new ChainRestorer(store, states, expected);
   for await (const item of rlpItems(chunks)) {
-    if (!(await restoring.take(item))) break;
-    // The disk sets the pace, or the whole copy would wait in memory.
+    if (!(await restorer.take(item))) break;
+    // Backpressure: without it, the whole copy would queue up in memory.
     await store.queue?.settled();
   }
-  const { hash, oldest } = restoring.finish();
+  const { hash, oldest } = restorer.finish();
   await states.flush();
   store.write((writer) => {
     for (const mark of ["latest", "safe", "finalized"] as const) writer.mark(mark, hash);
@@ -93,12 +93,12 @@ class ChainRestorer {
   readonly #store: ChainStore;
   readonly #states: StateStore;
   /** The genesis block's number. Not 0 if the chain began with the state of another one. */
-  readonly #first: bigint;
+  readonly #genesisNumber: bigint;
   #hasBegun = false;
-  #isOver = false;
+  #hasEnded = false;
   #isPruned = false;
   /** The required hash of the next block in the stream. */
-  #next: Hash | undefined;
+  #expectedHash: Hash | undefined;
   #head: { readonly hash: Hash; readonly header: Header } | undefined;
   #oldest: { readonly hash: Hash; readonly header: Header } | undefined;
   #waiting: CheckedBlock[] = [];
@@ -110,21 +110,21 @@ class ChainRestorer {
   constructor(store: ChainStore, states: StateStore, expected: Hash | undefined) {
     this.#store = store;
     this.#states = states;
-    this.#first = decodeHeader(store.read("header", store.mark("genesis") as Hash) as Bytes).number;
-    this.#next = expected;
+    this.#genesisNumber = decodeHeader(store.read("header", store.mark("genesis") as Hash) as Bytes).number;
+    this.#expectedHash = expected;
   }
 
   /** Takes one item. Returns whether more must follow. */
   async take(item: Bytes): Promise<boolean> {
     const parts = asRlpList(decodeRlp(item));
-    if (parts.length === 0) this.#isOver = true;
+    if (parts.length === 0) this.#hasEnded = true;
     else if (!this.#hasBegun) this.#begin(parts);
     else if (parts.length === 1 && Array.isArray(parts[0])) this.#takeHeader(asRlpBytes(parts[0][0]));
     else if (parts.length === 2 && !this.#state && !this.#isPruned)
       await this.#takeBlock(asRlpBytes(parts[0]), asRlpBytes(parts[1]));
     else if (parts.length === 1) this.#stateAfterHead().add(asRlpBytes(parts[0]));
     else throw new EvmError("malformed", "This copy of a chain has an item that does not belong there.");
-    return !this.#isOver;
+    return !this.#hasEnded;
   }
 
   #begin([name, version]: readonly Rlp[]): void {
@@ -145,21 +145,21 @@ class ChainRestorer {
     this.#requireGenesis(header, hash);
     this.#head ??= { hash, header };
     this.#oldest = { hash, header };
-    this.#next = header.parentHash;
+    this.#expectedHash = header.parentHash;
     for (let at = 0; at < transactions.length; at += STEPS_PER_TURN) {
       const slice = transactions.slice(at, at + STEPS_PER_TURN);
-      await this.#step(slice.length);
+      await this.#yieldIfDue(slice.length);
       recoverSenders(slice);
     }
     const packed = packBlock({ block, receipts });
     this.#waiting.push({ number: header.number, packed, transactions: transactions.map(({ hash }) => hash) });
     this.#waitingBytes += encoded.length + packedReceipts.length;
-    await this.#step(1);
+    await this.#yieldIfDue(1);
     if (this.#waitingBytes >= WRITE_BYTES) this.#write();
   }
 
-  /** Chunks that have arrived are read without a pause, and the thread must answer probes and peers meanwhile. */
-  async #step(count: number): Promise<void> {
+  /** Yields to the event loop periodically. Reading buffered chunks never does, and would starve probes and peers. */
+  async #yieldIfDue(count: number): Promise<void> {
     this.#steps += count;
     if (this.#steps < STEPS_PER_TURN) return;
     this.#steps = 0;
@@ -173,7 +173,7 @@ class ChainRestorer {
     this.#requireNext(hash);
     this.#requireGenesis(header, hash);
     this.#isPruned = true;
-    this.#next = header.parentHash;
+    this.#expectedHash = header.parentHash;
     this.#store.write((writer) => {
       writer.part("header", hash, encoded);
       writer.canonical(header.number, hash);
@@ -181,8 +181,11 @@ class ChainRestorer {
   }
 
   #requireNext(hash: Hash): void {
-    if (this.#next && !areEqual(hash, this.#next))
-      throw new EvmError("malformed", `Block ${toHex(this.#next)} must follow in this copy, not ${toHex(hash)}.`);
+    if (this.#expectedHash && !areEqual(hash, this.#expectedHash))
+      throw new EvmError(
+        "malformed",
+        `Block ${toHex(this.#expectedHash)} must follow in this copy, not ${toHex(hash)}.`,
+      );
   }
 
   /**
@@ -191,7 +194,7 @@ class ChainRestorer {
    */
   #requireGenesis(header: Header, hash: Hash): void {
     const genesis = this.#store.mark("genesis") as Hash;
-    const after = header.number - this.#first;
+    const after = header.number - this.#genesisNumber;
     const root = after === 0n ? hash : after === 1n ? header.parentHash : genesis;
     if (!areEqual(root, genesis))
       throw new EvmError(
@@ -218,10 +221,10 @@ class ChainRestorer {
   /** Checks that the copy is complete. `oldest` is undefined if no block is missing since block 0. */
   finish(): { readonly hash: Hash; readonly oldest: Hash | undefined } {
     this.#write();
-    if (!this.#isOver || !this.#head || !this.#oldest || !this.#stateAfterHead().isComplete)
+    if (!this.#hasEnded || !this.#head || !this.#oldest || !this.#stateAfterHead().isComplete)
       throw new EvmError("malformed", "This copy of a chain is not whole: it was cut off.");
-    const isWhole = this.#oldest.header.number <= this.#first + 1n;
-    const genesis = this.#first > 0n ? this.#store.mark("genesis") : undefined;
+    const isWhole = this.#oldest.header.number <= this.#genesisNumber + 1n;
+    const genesis = this.#genesisNumber > 0n ? this.#store.mark("genesis") : undefined;
     return { hash: this.#head.hash, oldest: isWhole ? genesis : this.#oldest.hash };
   }
 }

@@ -21,9 +21,13 @@ export interface StoredBlock {
 
 export type BlockPart = Exclude<keyof StoredBlock, "hash">;
 
-/** `oldest`: except for the genesis block, earlier blocks are missing. `restoring`: the chain is incomplete. */
+/**
+ * The names of marks: stored pointers to a block, like Git's refs. `oldest` is the first block after a pruned range.
+ * `restoring` is set while a restore is incomplete.
+ */
 export type BlockLabel = "latest" | "safe" | "finalized" | "genesis" | "oldest" | "restoring";
 
+/** Where a transaction is on the chain. */
 export interface Position {
   readonly block: Hash;
   readonly index: number;
@@ -78,9 +82,7 @@ export class ChainStore {
   readonly #marks: Table;
   readonly #changed: Table;
 
-  /**
-   * Caches marks and state roots until the next write or refresh, because almost every request needs the newest block.
-   */
+  /** Caches marks and state roots until the next write or refresh. Almost every request needs the head's. */
   readonly #cache = new Map<string, Hash | undefined>();
 
   readonly queue: WriteQueue | undefined;

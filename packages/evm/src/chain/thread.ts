@@ -1,6 +1,6 @@
 /**
- * The backend on the thread of JSON-RPC. It reads the chain's stores itself, and uses a port for everything that the
- * chain's thread must do.
+ * Creates the `Backend` on the JSON-RPC thread. It reads the chain's stores directly, and calls the chain's thread over
+ * a MessagePort for everything else.
  */
 import { join } from "node:path";
 import { MessageChannel, type MessagePort } from "node:worker_threads";
@@ -46,7 +46,7 @@ interface MachineModule {
 
 /** Creates the backend for `serveRpc`. `openChain` must have the chain in `dir` open. */
 export function backendSource(service: NodeService, chain: ThreadChain): BackendSource {
-  const offer: NodeCapabilities = {
+  const capabilities: NodeCapabilities = {
     hasSigner: service.signer !== undefined,
     hasNetwork: service.network !== undefined,
     hasMinimumTip: service.pool.minimumTip !== undefined,
@@ -56,7 +56,7 @@ export function backendSource(service: NodeService, chain: ThreadChain): Backend
     module: import.meta.url,
     connect: () => {
       const { port1, port2 } = new MessageChannel();
-      const data: ThreadData = { ...chain, ...offer, port: port2 };
+      const data: ThreadData = { ...chain, ...capabilities, port: port2 };
       return { data, transfer: [port2], close: serveNode(service, port1) };
     },
   };
@@ -64,8 +64,8 @@ export function backendSource(service: NodeService, chain: ThreadChain): Backend
 
 /** Called on the thread of JSON-RPC. */
 export async function createBackend(data: unknown): Promise<Backend> {
-  const { dir, config, port, machine, reads, ...offer } = data as ThreadData;
-  const own = machine === undefined ? undefined : ((await import(machine)) as MachineModule);
+  const { dir, config, port, machine, reads, ...capabilities } = data as ThreadData;
+  const custom = machine === undefined ? undefined : ((await import(machine)) as MachineModule);
   await loadFastCurves();
   const store = new ChainStore(join(dir, "blocks"), { isReadOnly: true, manualRefresh: true });
   const states = openStateStore({ dir: join(dir, "state"), readOnly: true, manualRefresh: true });
@@ -78,8 +78,8 @@ export async function createBackend(data: unknown): Promise<Backend> {
     const state = chain.state(chain.heads().latest);
     return state && (state.account(address)?.nonce ?? 0n);
   };
-  const service = connectNode(port, offer, refresh, storedNonce);
-  // A further thread needs new heads only to let go of old pages.
+  const service = connectNode(port, capabilities, refresh, storedNonce);
+  // The query thread needs only head events: they renew its read transaction, so that LMDB can reuse old pages.
   const subscribe: NodeService["subscribe"] = (listener) =>
     service.subscribe((event) => event.type === "head" && listener(event));
   const backend: Backend = {
@@ -87,8 +87,8 @@ export async function createBackend(data: unknown): Promise<Backend> {
     source: backendSource({ ...service, subscribe }, { dir, config, ...(machine && { machine }) }),
     refresh,
     chain,
-    machine: { precompiles, ...own?.machine },
-    ...(own?.methods && { methods: own.methods }),
+    machine: { precompiles, ...custom?.machine },
+    ...(custom?.methods && { methods: custom.methods }),
   };
   if (!reads) return backend;
   const { createMethods } = (await import(reads.module)) as ReadsModule;

@@ -9,8 +9,8 @@ export interface TimeThrottleOptions {
 }
 
 /**
- * Limits the time that callers may use on a thread that has more important work. After a long piece of work, the next
- * callers wait until the average is back within the limit.
+ * Limits background work to a share of the thread's time. Tasks run one at a time, and each is followed by a pause in
+ * proportion to its duration.
  */
 export class TimeThrottle {
   readonly #options: TimeThrottleOptions;
@@ -21,7 +21,6 @@ export class TimeThrottle {
     this.#options = options;
   }
 
-  /** Runs `work` when it is its turn. */
   run<T>(work: () => T): Promise<T> {
     return this.#serially(() => this.#next(work));
   }

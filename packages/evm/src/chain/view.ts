@@ -1,4 +1,4 @@
-/** A chain's folder as another process sees it, for work that would take the chain's own thread too long. */
+/** A read-only snapshot of a chain, for slow work in another thread or process. */
 import { join } from "node:path";
 import type { ChainReader } from "../backend.ts";
 import { areEqual } from "../bytes/bytes.ts";
@@ -38,16 +38,19 @@ export async function openView(dir: string, genesis: Genesis): Promise<ChainView
     const head = states.kept.findLast(({ block }) => store.has(block.hash));
     if (!head) throw new EvmError("corrupt", "No block of this chain has its state. Open it once: that repairs it.");
     const hash = store.mark("genesis") as Hash;
-    const beginning = openStateStore();
-    const { root, keep } = genesisState(genesis, beginning);
+    const genesisStore = openStateStore();
+    const { root, keep } = genesisState(genesis, genesisStore);
     if (!areEqual(root, store.stateRoot(hash) as Hash))
       throw new EvmError("invalid-genesis", `The chain in ${dir} began with another genesis.`);
-    keep(beginning, { number: 0n, hash });
+    keep(genesisStore, { number: 0n, hash });
     return {
       reader: new StoredChain(store, states, ForkSchedule.from(genesis.config)),
       newest: head.block,
       state: states.reader(head.root),
-      supply: () => ({ first: balancesIn(beginning.snapshot(root)), newest: balancesIn(states.snapshot(head.root)) }),
+      supply: () => ({
+        first: balancesIn(genesisStore.snapshot(root)),
+        newest: balancesIn(states.snapshot(head.root)),
+      }),
       close,
     };
   } catch (error) {

@@ -18,7 +18,7 @@ export interface WitnessOptions extends BlockRange {
 }
 
 export interface WorkerOptions extends WitnessOptions {
-  /** Set to 1 when nobody waits for the result any more. */
+  /** A shared flag, set to 1 to cancel. */
   readonly stop: Int32Array;
 }
 
@@ -38,7 +38,7 @@ export async function witnessOf(options: WitnessOptions, signal?: AbortSignal): 
   const worker = new Worker(threadUrl, { workerData: { ...options, stop } satisfies WorkerOptions });
   const end = () => Atomics.store(stop, 0, 1);
   signal?.addEventListener("abort", end);
-  // Terminating a thread that rebuilds would leave its folder locked. That one answers once it has seen `stop`.
+  // Terminating the worker during a rebuild would leave its folder locked, so wait until it has seen `stop`.
   const answer = await nextMessage<WitnessAnswer>(worker, { signal: options.rebuild ? undefined : signal });
   signal?.removeEventListener("abort", end);
   // The thread would not end by itself, because it has the chain's files open.

@@ -11,8 +11,8 @@ const ETHER = 10n ** 18n;
 /** Creates the genesis and the accounts that the options of `--dev` describe. */
 export function developmentSetup(values: Values): DevelopmentSetup {
   const count = values.number("accounts", { min: 0, max: 1_000 }) ?? 10;
-  const words = values.text("mnemonic");
-  const accounts = words === undefined ? randomAccounts(count) : mnemonicAccounts(words, count);
+  const mnemonic = values.text("mnemonic");
+  const accounts = mnemonic === undefined ? randomAccounts(count) : mnemonicAccounts(mnemonic, count);
   const fork = values.text("hardfork") ?? "osaka";
   if (!forks.includes(fork as ForkName)) throw new UsageError(`--hardfork must be one of ${forks.join(", ")}.`);
   const genesis = developmentGenesis({

@@ -2,10 +2,7 @@ import { UsageError } from "./errors.ts";
 import { runNode } from "./node.ts";
 import { helpText, readOptions } from "./options.ts";
 
-/**
- * Runs the program until it is told to stop. Exit code 1 means that something went wrong, 2 that the command line is
- * not valid.
- */
+/** Runs the `evm` command. Sets the exit code to 1 on failure, and to 2 on a usage error. */
 export async function main(argv: readonly string[] = process.argv.slice(2)): Promise<void> {
   const [command, ...rest] = argv;
   try {

@@ -22,7 +22,7 @@ import type { Values } from "./options.ts";
 import { createOutput, type Output } from "./output.ts";
 import { loadStateFile, readStateFiles, type StateFiles, startDumping } from "./state-file.ts";
 
-const ports = { min: 0, max: 65_535 };
+const portRange = { min: 0, max: 65_535 };
 
 interface Folder {
   readonly path: string;
@@ -40,10 +40,10 @@ export async function runNode(values: Values): Promise<void> {
   const stop = stopSignal();
   const folder = openFolder(values.text("data-dir"));
   try {
-    const beginning = isDevelopment ? beginDevelopment(folder, values, output) : readGenesis(values);
-    await runChain(values, { folder, beginning, output, stop, listen, files });
+    const setup = isDevelopment ? setUpDevelopment(folder, values, output) : readGenesis(values);
+    await runChain(values, { folder, setup, output, stop, listen, files });
   } catch (error) {
-    // Only an import ends by throwing the signal's reason. Other errors count, such as that of the last dump.
+    // An interrupted import throws the abort reason, which is no failure. Other errors are, such as a failed dump.
     if (error !== stop.reason) throw error;
   } finally {
     if (folder.isTemporary) rmSync(folder.path, { recursive: true, force: true });
@@ -54,17 +54,17 @@ interface NodeResources {
   readonly listen: Pick<ServeOptions, "http" | "ws">;
   readonly files: StateFiles;
   readonly folder: Folder;
-  readonly beginning: DevelopmentSetup;
+  readonly setup: DevelopmentSetup;
   readonly output: Output;
   readonly stop: AbortSignal;
 }
 
 async function runChain(values: Values, resources: NodeResources): Promise<void> {
-  const { folder, beginning, output, stop } = resources;
+  const { folder, setup, output, stop } = resources;
   const isDevelopment = values.has("dev");
   const chain = await openChain({
     dir: folder.path,
-    genesis: beginning.genesis,
+    genesis: setup.genesis,
     isTemporary: folder.isTemporary,
     ...(isDevelopment && {
       machine,
@@ -89,9 +89,9 @@ async function runChain(values: Values, resources: NodeResources): Promise<void>
 }
 
 async function runDevelopmentChain(values: Values, node: ChainNode, resources: NodeResources): Promise<void> {
-  const { beginning, files, output } = resources;
+  const { setup, files, output } = resources;
   const seconds = values.number("block-time", { min: 1, max: 1e6 }) ?? 0;
-  const development = new DevelopmentNode(node, { accounts: beginning.accounts, miningIntervalMs: seconds * 1000 });
+  const development = new DevelopmentNode(node, { accounts: setup.accounts, miningIntervalMs: seconds * 1000 });
   if (files.load) loadStateFile(files.load, development, node.chain);
   const dumping = files.dump === undefined ? undefined : startDumping(files.dump, node.chain, files.intervalMs, output);
   development.start();
@@ -101,17 +101,17 @@ async function runDevelopmentChain(values: Values, node: ChainNode, resources: N
     development.stop();
     dumping?.stop();
   }
-  // Not after a start that has failed, as when the port belongs to another program with the same file.
+  // Skipped if the server failed to start: another node on the same port may be using the same file.
   dumping?.dump();
 }
 
 /** Serves JSON-RPC until `stop` aborts. */
 async function serve(values: Values, service: NodeService, resources: NodeResources, chain: Chain): Promise<void> {
-  const { folder, beginning, output, stop, listen } = resources;
+  const { folder, setup, output, stop, listen } = resources;
   const server = await serveRpc({
     backend: backendSource(service, {
       dir: folder.path,
-      config: beginning.genesis.config,
+      config: setup.genesis.config,
       ...(values.has("dev") && { machine: new URL("../dev/tokens.js", import.meta.url).href }),
     }),
     ...listen,
@@ -138,7 +138,7 @@ async function serve(values: Values, service: NodeService, resources: NodeResour
     chainId: chain.forks.chainId,
     block: chain.head.number,
     dir: folder.isTemporary ? undefined : folder.path,
-    accounts: beginning.accounts,
+    accounts: setup.accounts,
   });
   if (!stop.aborted) await once(stop, "abort");
   await server.stop();
@@ -158,7 +158,7 @@ async function importFile(
   output.note("imported", text, { added, known });
 }
 
-function beginDevelopment({ path, isTemporary }: Folder, values: Values, output: Output): DevelopmentSetup {
+function setUpDevelopment({ path, isTemporary }: Folder, values: Values, output: Output): DevelopmentSetup {
   const make = () => developmentSetup(values);
   if (values.has("mnemonic"))
     output.note(
@@ -186,14 +186,14 @@ function openFolder(wanted: string | undefined): Folder {
 
 function readPorts(values: Values): NodeResources["listen"] {
   const host = values.text("host") ?? (process.env.KUBERNETES_SERVICE_HOST ? "0.0.0.0" : "127.0.0.1");
-  const ws = values.number("ws-port", ports);
+  const ws = values.number("ws-port", portRange);
   const api = (name: "http-api" | "ws-api") =>
     values
       .text(name)
       ?.split(",")
       .map((each) => each.trim());
   return {
-    http: { host, port: values.number("http-port", ports) ?? 8545, api: api("http-api") },
+    http: { host, port: values.number("http-port", portRange) ?? 8545, api: api("http-api") },
     ws: ws === undefined ? undefined : { host, port: ws, api: api("ws-api") },
   };
 }

@@ -11,7 +11,7 @@ export interface ReadyInfo {
   readonly accounts: readonly DevelopmentAccount[];
 }
 
-/** The program's messages, as text for people or as one JSON object per line for programs. */
+/** The program's output: text, or one JSON object per line. */
 export interface Output {
   ready(ready: ReadyInfo): void;
   note(event: string, text: string, fields?: Readonly<Record<string, unknown>>): void;

@@ -2,7 +2,7 @@ import { withoutLeadingZeros } from "../bytes/integers.ts";
 import type { AccountChange, Bytes, Hash, StateChanges } from "../types.ts";
 import type { MemoryView } from "./memory-view.ts";
 
-/** Reads the changes in the format that assembly/changes.ts writes. */
+/** Decodes a block's state changes from the EVM's WebAssembly memory. assembly/changes.ts describes the format. */
 export function readChanges(
   view: MemoryView,
   start: number,

@@ -1,4 +1,4 @@
-/** The TypeScript side of the EVM, whose interpreter is a WebAssembly module (`assembly/`). */
+/** The TypeScript side of the EVM. Its interpreter, the "core", is a WebAssembly module built from `assembly/`. */
 import { randomBytes } from "node:crypto";
 import { toInteger } from "../bytes/integers.ts";
 import { type CoreLayout, layoutOf } from "../translate/layout.ts";
@@ -58,15 +58,12 @@ const forks = [
 
 const MAX_GAS = (1n << 63n) - 1n;
 
-/**
- * A TypeScript interface to the EVM in WebAssembly: accounts and slots of the current block, and the execution of a
- * message.
- */
+/** Wraps one instance of the module: reads and writes the current block's state, and executes messages. */
 export class Core {
   readonly exports: CoreExports;
   readonly view: MemoryView;
   /** The address in memory where arguments and results are exchanged. */
-  readonly #at: number;
+  readonly #exchangeAt: number;
   /** Filled in before the machine runs. Its imports read from here. */
   readonly #environment = {} as { view: MemoryView; reader: StateReader; block: BlockContext };
 
@@ -74,12 +71,12 @@ export class Core {
   readonly #translator: Translator | undefined;
 
   constructor(host: CoreHost, translate?: TranslateOptions) {
-    const offer = (code: number) => (this.#translator as Translator).offer(code);
-    this.exports = instantiate(importsOf({ ...host, hot: offer }, this.#environment));
+    const onHot = (code: number) => (this.#translator as Translator).onHot(code);
+    this.exports = instantiate(importsOf({ ...host, hot: onHot }, this.#environment));
     this.layout = layoutOf(this.exports);
     this.#translator = translate && new Translator(this, translate);
     this.view = this.#environment.view = new MemoryView(this.exports);
-    this.#at = this.exports.exchange.value;
+    this.#exchangeAt = this.exports.exchange.value;
     const seed = randomBytes(16);
     this.exports.setSeed(seed.readBigInt64LE(), seed.readBigInt64LE(8));
   }
@@ -95,9 +92,9 @@ export class Core {
     const fork = forks.findLastIndex((name) => rules[name]) + 1;
     this.exports.begin(fork);
     this.#translator?.useFork(fork);
-    for (const [address, how] of precompiles ?? []) {
-      this.#put(Buffer.from(address, "hex"));
-      this.exports.setPrecompile(how);
+    for (const [address, flags] of precompiles ?? []) {
+      this.#writeArguments(Buffer.from(address, "hex"));
+      this.exports.setPrecompile(flags);
     }
     this.setEnvironment(0x41, toInteger(block.coinbase));
     this.setEnvironment(0x42, block.timestamp);
@@ -115,83 +112,87 @@ export class Core {
   }
 
   account(address: Address): Account | undefined {
-    this.#put(address);
+    this.#writeArguments(address);
     if (!this.exports.readAccount()) return undefined;
-    const nonce = this.view.data.getBigUint64(this.#at, true);
-    return { nonce, balance: this.view.readWord(this.#at + 8), codeHash: this.view.read(this.#at + 40, 32) };
+    const nonce = this.view.data.getBigUint64(this.#exchangeAt, true);
+    return {
+      nonce,
+      balance: this.view.readWord(this.#exchangeAt + 8),
+      codeHash: this.view.read(this.#exchangeAt + 40, 32),
+    };
   }
 
   lostBalance(): bigint {
     this.exports.readLost();
-    return this.view.readWord(this.#at);
+    return this.view.readWord(this.#exchangeAt);
   }
 
   setBalance(address: Address, balance: bigint): void {
-    this.#put(address);
-    this.view.writeWord(this.#at + 32, balance);
+    this.#writeArguments(address);
+    this.view.writeWord(this.#exchangeAt + 32, balance);
     this.exports.writeBalance();
   }
 
   setNonce(address: Address, nonce: bigint): void {
-    this.#put(address);
+    this.#writeArguments(address);
     this.exports.writeNonce(nonce);
   }
 
   setCode(address: Address, code: Bytes): void {
     const at = this.exports.inputRoom(code.length);
     this.view.write(at, code);
-    this.#put(address);
+    this.#writeArguments(address);
     this.exports.writeCode(at, code.length);
   }
 
   code(hash: Hash): Bytes {
-    this.#put(hash);
+    this.#writeArguments(hash);
     const at = this.exports.readCode();
-    return this.view.read(at, this.view.data.getUint32(this.#at, true));
+    return this.view.read(at, this.view.data.getUint32(this.#exchangeAt, true));
   }
 
   /** Returns the address of the core's record for this code, or 0 if it has none. `hash` is in hexadecimal digits. */
   findCode(hash: string): number {
-    this.#put(Buffer.from(hash, "hex"));
+    this.#writeArguments(Buffer.from(hash, "hex"));
     return this.exports.findCode();
   }
 
   storage(address: Address, key: Hash): Hash {
-    this.#put(address, key);
+    this.#writeArguments(address, key);
     this.exports.readStorage();
-    return this.view.read(this.#at, 32);
+    return this.view.read(this.#exchangeAt, 32);
   }
 
   setStorage(address: Address, key: Hash, value: Hash): void {
-    this.#put(address, key, value);
+    this.#writeArguments(address, key, value);
     this.exports.writeStorage();
   }
 
   clearStorage(address: Address): void {
-    this.#put(address);
+    this.#writeArguments(address);
     this.exports.clearStorage();
   }
 
   warm(address: Address, keys: readonly Hash[] = []): void {
-    this.#put(address);
+    this.#writeArguments(address);
     this.exports.warm();
     for (const key of keys) {
-      this.#put(address, key);
+      this.#writeArguments(address, key);
       this.exports.warmStorage();
     }
   }
 
   /** Charges the sender for all gas and blobs, and marks the accounts that take part as warm. */
   startTransaction({ sender, to, gasLimit }: Pick<Executable, "sender" | "to" | "gasLimit">, fees: Fees): void {
-    this.#put(sender, to ?? sender);
-    this.view.writeWord(this.#at + 64, fees.price);
-    this.view.writeWord(this.#at + 96, fees.blobs);
+    this.#writeArguments(sender, to ?? sender);
+    this.view.writeWord(this.#exchangeAt + 64, fees.price);
+    this.view.writeWord(this.#exchangeAt + 96, fees.blobs);
     this.exports.startTransaction(gasLimit, to ? 0 : 1);
   }
 
   /** Refunds the gas that is left to the sender, and pays `tip` per unit of used gas to the block's producer. */
   payGas(used: bigint, left: bigint, tip: bigint): void {
-    this.view.writeWord(this.#at, tip);
+    this.view.writeWord(this.#exchangeAt, tip);
     this.exports.payGas(used, left);
   }
 
@@ -201,8 +202,8 @@ export class Core {
     this.view.write(at, data);
     for (const [index, hash] of blobHashes.entries()) this.view.write(at + data.length + index * 32, hash);
     this.exports.useBlobs(at + data.length, blobHashes.length);
-    this.#put(from, to ?? from);
-    this.view.writeWord(this.#at + 64, value);
+    this.#writeArguments(from, to ?? from);
+    this.view.writeWord(this.#exchangeAt + 64, value);
     const gasLeft = this.exports.execute(to ? 0 : 1, gas > MAX_GAS ? MAX_GAS : gas, at, data.length);
     const error = reasons[this.exports.outcome()];
     return { gasLeft, error, output: this.view.read(this.exports.outputAt(), this.exports.outputSize()) };
@@ -210,7 +211,7 @@ export class Core {
 
   createdAddress(): Address {
     this.exports.createdAddress();
-    return this.view.readAddress(this.#at);
+    return this.view.readAddress(this.#exchangeAt);
   }
 
   /** Adds to the transaction's logs. */
@@ -227,7 +228,7 @@ export class Core {
     return readChanges(this.view, at, this.exports.changesSize(), (hash) => this.code(hash));
   }
 
-  #put(...words: readonly Bytes[]): void {
-    for (let i = 0; i < words.length; i++) this.view.writePadded(this.#at + i * 32, words[i]!);
+  #writeArguments(...words: readonly Bytes[]): void {
+    for (let i = 0; i < words.length; i++) this.view.writePadded(this.#exchangeAt + i * 32, words[i]!);
   }
 }

@@ -19,17 +19,13 @@ export interface PrecompileCall {
   readonly isDelegated: boolean;
 }
 
-/** The current state and block. Both change with each block. */
 export interface ExecutionEnvironment {
   readonly view: MemoryView;
   readonly reader: StateReader;
   readonly block: BlockContext;
 }
 
-/**
- * Reads the call's data only when asked: most precompiles need just the input, and run faster than the other fields
- * could be read.
- */
+/** Reads `caller` and `value` lazily: most precompiles need neither, and cost less than reading them. */
 class CallFromCore implements PrecompileCall {
   readonly address: Address;
   readonly input: Bytes;
@@ -67,7 +63,7 @@ class CallFromCore implements PrecompileCall {
 }
 
 /** Looks up each hash only once per block. Contracts pay little for them, but the chain reads them from the disk. */
-function rememberHashes(environment: ExecutionEnvironment): (number: bigint) => Hash {
+function cacheBlockHashes(environment: ExecutionEnvironment): (number: bigint) => Hash {
   let block: BlockContext | undefined;
   let known: (Hash | undefined)[] = [];
   return (number) => {
@@ -83,10 +79,11 @@ function rememberHashes(environment: ExecutionEnvironment): (number: bigint) => 
 }
 
 export function importsOf(host: CoreHost & Pick<CoreImports, "hot">, environment: ExecutionEnvironment): CoreImports {
-  const hashOf = rememberHashes(environment);
-  let announced = EMPTY;
-  const announce = (bytes: Bytes) => {
-    announced = bytes;
+  const hashOf = cacheBlockHashes(environment);
+  /** Bytes are returned in two steps: the module gets their length, allocates memory, and calls `takeBytes`. */
+  let pendingBytes = EMPTY;
+  const setPending = (bytes: Bytes) => {
+    pendingBytes = bytes;
     return bytes.length;
   };
   return {
@@ -110,17 +107,17 @@ export function importsOf(host: CoreHost & Pick<CoreImports, "hot">, environment
       const value = reader.storage(view.read(address, 20), view.read(out, 32));
       view.writePadded(out, value ?? EMPTY);
     },
-    code: (hash) => announce(environment.reader.code(environment.view.read(hash, 32))),
-    takeBytes: (to) => environment.view.write(to, announced),
+    code: (hash) => setPending(environment.reader.code(environment.view.read(hash, 32))),
+    takeBytes: (to) => environment.view.write(to, pendingBytes),
     blockHash: (number, out) => environment.view.write(out, hashOf(BigInt.asUintN(64, number))),
     precompile(call, input, size, gas, isStatic, isDelegated) {
       const { view } = environment;
       const result = host.precompile(new CallFromCore(view, call, size, input, gas, isStatic !== 0, isDelegated !== 0));
       if (!result || result.gasUsed > gas) return -1n;
-      announce(result.output);
+      setPending(result.output);
       const left = gas - result.gasUsed;
       return result.isReverted ? -2n - left : left;
     },
-    outputSize: () => announced.length,
+    outputSize: () => pendingBytes.length,
   };
 }

@@ -22,9 +22,8 @@ const MAX_BYTES = 32 << 20;
 /** How long a translation may block its thread before it yields. */
 const SLICE_MS = 1;
 /**
- * Contracts are called in new ways over time, and code that was not seen before is interpreted. So a contract is
- * translated again, with the new places. Each time that takes twice as much interpreted gas as before, and it happens
- * only a limited number of times.
+ * Only code paths that the interpreter has seen are translated, so a contract is retranslated as new paths become hot.
+ * The gas threshold doubles each time, up to `MAX_TRANSLATIONS` times.
  */
 const BACK_OFF_FACTOR = 2n;
 const MAX_TRANSLATIONS = 6;
@@ -47,13 +46,12 @@ export class Translator {
   readonly #core: Core;
   readonly #afterGas: bigint;
   readonly #translated = new Map<string, TranslatedCode>();
-  /** Contracts that are left to the interpreter. */
-  readonly #refused = new Set<string>();
+  readonly #untranslatable = new Set<string>();
   readonly #waiting: Job[] = [];
   #isWorking = false;
   /** The number of functions in the core's table. Its first entry is empty. */
-  #functions = 0;
-  #size = 0;
+  #functionCount = 0;
+  #totalBytes = 0;
   #fork = 0;
 
   constructor(core: Core, { afterGas }: TranslateOptions) {
@@ -68,14 +66,11 @@ export class Translator {
     this.#fork = fork;
   }
 
-  /**
-   * Called by the core with a contract that may be translated. Returns after how much more interpreted gas the core
-   * shall call again.
-   */
-  offer(code: number): bigint {
+  /** Called by the interpreter when a contract is hot. Returns how much more gas to interpret before calling again. */
+  onHot(code: number): bigint {
     const job = this.#jobFor(code);
     const known = this.#translated.get(job.hash);
-    if (this.#refused.has(job.hash)) return NEVER;
+    if (this.#untranslatable.has(job.hash)) return NEVER;
     if (known) this.#attach(code, known);
     if (this.#afterGas === 0n) {
       if (!known) this.#translateNow(job);
@@ -96,8 +91,8 @@ export class Translator {
     const size = field(layout.codeSize);
     const bytes = view.read(field(layout.codeBytes), size);
     const targets = new Uint16Array(view.read(field(layout.codePlaces), size * 2).buffer);
-    const isAll = this.#afterGas === 0n;
-    const isSeen = (at: number) => isAll || ((targets[at] ?? 0) & 2) !== 0;
+    const isEager = this.#afterGas === 0n;
+    const isSeen = (at: number) => isEager || ((targets[at] ?? 0) & 2) !== 0;
     const contract: Contract = {
       code: bytes,
       rules: this.#rules(),
@@ -106,7 +101,7 @@ export class Translator {
     };
     // The core stores words with the lowest byte first.
     const hash = Buffer.from(view.read(code + layout.codeHash, 32).reverse()).toString("hex");
-    return { hash, contract, entries: entriesOf(contract, isAll), fork: this.#fork };
+    return { hash, contract, entries: entriesOf(contract, isEager), fork: this.#fork };
   }
 
   #rules(): readonly (Rule | undefined)[] {
@@ -123,21 +118,21 @@ export class Translator {
     let step = steps.next();
     while (!step.done) step = steps.next();
     if (step.value) this.#install(job, step.value, compileNow(step.value.bytes));
-    else this.#refused.add(job.hash);
+    else this.#untranslatable.add(job.hash);
   }
 
-  /** Handles one job after the other, in short turns. */
+  /** Runs the queued jobs in order, yielding to the event loop. */
   async #runJobs(): Promise<void> {
     this.#isWorking = true;
     for (let job = this.#waiting.shift(); job; job = this.#waiting.shift()) {
       // If a translation fails, the interpreter still runs the contract.
-      if (!(await this.#finish(job).catch(() => false))) this.#refused.add(job.hash);
+      if (!(await this.#runJob(job).catch(() => false))) this.#untranslatable.add(job.hash);
     }
     this.#isWorking = false;
   }
 
   /** Returns false if the contract exceeded a limit. */
-  async #finish(job: Job): Promise<boolean> {
+  async #runJob(job: Job): Promise<boolean> {
     const translation = await this.#translateInSlices(job);
     if (!translation) return false;
     const module = await compile(translation.bytes);
@@ -158,12 +153,12 @@ export class Translator {
   }
 
   #install({ hash }: Job, { bytes, entries }: Translation, module: Module): void {
-    if (this.#size + bytes.length > MAX_BYTES) this.#detachAll();
-    this.#size += bytes.length;
+    if (this.#totalBytes + bytes.length > MAX_BYTES) this.#detachAll();
+    this.#totalBytes += bytes.length;
     const { exports } = this.#core;
-    const first = this.#functions + 1;
-    this.#functions += entries.length;
-    if (exports.table.length <= this.#functions) exports.table.grow(this.#functions + 1 - exports.table.length);
+    const first = this.#functionCount + 1;
+    this.#functionCount += entries.length;
+    if (exports.table.length <= this.#functionCount) exports.table.grow(this.#functionCount + 1 - exports.table.length);
     start(module, { core: { ...exports, firstFunction: first } });
     const times = (this.#translated.get(hash)?.times ?? 0) + 1;
     // Function numbers start at 1, because 0 means none.
@@ -192,25 +187,25 @@ export class Translator {
       exports.detach(code);
       view.data.setBigInt64(code + layout.codeHotAfter, this.#afterGas, true);
     }
-    for (let index = 1; index <= this.#functions; index++) exports.table.set(index, null);
+    for (let index = 1; index <= this.#functionCount; index++) exports.table.set(index, null);
     this.#translated.clear();
-    this.#functions = 0;
-    this.#size = 0;
+    this.#functionCount = 0;
+    this.#totalBytes = 0;
   }
 }
 
 /**
- * Returns where functions begin: at the start and where the interpreter has been. If `isAll`, wherever execution can
- * arrive.
+ * Returns the entry points, where translated functions begin: offset 0 and the branch targets that the interpreter has
+ * reached. With `isEager`, every possible target.
  */
-function entriesOf({ code, isJumpable, isSeen }: Contract, isAll: boolean): readonly number[] {
+function entriesOf({ code, isJumpable, isSeen }: Contract, isEager: boolean): readonly number[] {
   const entries = new Set([0]);
   for (let at = 0; at < code.length; ) {
     const opcode = code[at] as number;
     const next = at + (opcode >= 0x60 && opcode < 0x80 ? opcode - 0x5e : 1);
-    if (isAll ? isJumpable(at) : isSeen(at)) entries.add(at);
+    if (isEager ? isJumpable(at) : isSeen(at)) entries.add(at);
     // After a call the frame is entered again, and after a conditional jump other functions may end.
-    if (isAll && (opcode === 0x57 || (opcode >= 0xf0 && opcode !== 0xf3 && opcode < 0xfd))) entries.add(next);
+    if (isEager && (opcode === 0x57 || (opcode >= 0xf0 && opcode !== 0xf3 && opcode < 0xfd))) entries.add(next);
     at = next;
   }
   return [...entries].filter((at) => at < code.length);

@@ -6,10 +6,7 @@ import type { Address } from "../types.ts";
 import { SharedBatch, type SignedHash } from "./shared-batch.ts";
 import { recoverAddress } from "./signature.ts";
 
-/**
- * The minimum number of signatures for which other threads are used. Fewer are finished before another thread has
- * begun.
- */
+/** Smaller batches run on this thread, because they finish before a worker would start. */
 const MIN_FOR_THREADS = 16;
 const MAX_THREADS = 3;
 
@@ -30,10 +27,7 @@ function startThreads(): readonly Worker[] {
   });
 }
 
-/**
- * Returns who signed each hash, or undefined if nobody can have signed it. Uses several cores if there are many
- * signatures.
- */
+/** Returns each signer's address, or undefined for an invalid signature. */
 export function recoverAddresses(signed: readonly SignedHash[]): readonly (Address | undefined)[] {
   if (signed.length < MIN_FOR_THREADS || availableParallelism() === 1)
     return signed.map(({ hash, signature }) => recoverAddress(hash, signature));

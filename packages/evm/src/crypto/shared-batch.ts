@@ -10,13 +10,13 @@ export interface SignedHash {
 
 const states = { open: 0, signed: 1, unsigned: 2 } as const;
 
-/** The offsets within an item. The result has its own place, because two threads may work on the same signature. */
-const at = { hash: 0, r: 32, s: 64, parity: 96, address: 97 } as const;
+/** Byte offsets in an item. The result must not overwrite the input: two threads may work on the same item. */
+const offsets = { hash: 0, r: 32, s: 64, parity: 96, address: 97 } as const;
 const ITEM_BYTES = 117;
 
 /**
- * Signatures in memory that threads share. Each thread takes the next signature that no other has taken. No thread
- * waits for another that gets no processor time: what that one has taken but not finished is done again.
+ * Threads claim signatures with an atomic counter. The caller never waits for a stalled thread: `results` redoes any
+ * signature that was claimed but not finished.
  */
 export class SharedBatch {
   readonly buffer: SharedArrayBuffer;
@@ -35,10 +35,10 @@ export class SharedBatch {
     const batch = new SharedBatch(new SharedArrayBuffer(4 + (4 + ITEM_BYTES) * signed.length), signed.length);
     for (const [index, { hash, signature }] of signed.entries()) {
       const start = index * ITEM_BYTES;
-      batch.#items.set(hash, start + at.hash);
-      batch.#items.set(padStart(fromInteger(signature.r), 32), start + at.r);
-      batch.#items.set(padStart(fromInteger(signature.s), 32), start + at.s);
-      batch.#items[start + at.parity] = signature.yParity;
+      batch.#items.set(hash, start + offsets.hash);
+      batch.#items.set(padStart(fromInteger(signature.r), 32), start + offsets.r);
+      batch.#items.set(padStart(fromInteger(signature.s), 32), start + offsets.s);
+      batch.#items[start + offsets.parity] = signature.yParity;
     }
     return batch;
   }
@@ -56,14 +56,11 @@ export class SharedBatch {
     }
   }
 
-  /**
-   * Returns the signers in order, or undefined if nobody can have signed. Recovers those that other threads have not
-   * finished.
-   */
+  /** Returns the signers in order; undefined for an invalid signature. */
   results(): readonly (Address | undefined)[] {
     return Array.from({ length: this.length }, (_, index) => {
       if (Atomics.load(this.#states, index) === states.open) this.#recover(index);
-      const start = index * ITEM_BYTES + at.address;
+      const start = index * ITEM_BYTES + offsets.address;
       return this.#states[index] === states.signed ? this.#items.slice(start, start + 20) : undefined;
     });
   }
@@ -72,12 +69,12 @@ export class SharedBatch {
     const start = index * ITEM_BYTES;
     const part = (from: number) => this.#items.slice(start + from, start + from + 32);
     const signature = {
-      r: toInteger(part(at.r)),
-      s: toInteger(part(at.s)),
-      yParity: this.#items[start + at.parity]!,
+      r: toInteger(part(offsets.r)),
+      s: toInteger(part(offsets.s)),
+      yParity: this.#items[start + offsets.parity]!,
     };
-    const address = recoverAddress(part(at.hash), signature);
-    if (address) this.#items.set(address, start + at.address);
+    const address = recoverAddress(part(offsets.hash), signature);
+    if (address) this.#items.set(address, start + offsets.address);
     Atomics.store(this.#states, index, address ? states.signed : states.unsigned);
   }
 }

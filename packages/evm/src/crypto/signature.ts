@@ -22,7 +22,7 @@ export const CURVE_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd
 export const isLowS = ({ s }: Signature): boolean => s <= CURVE_ORDER / 2n;
 
 /**
- * Returns who signed `hash`, or undefined if no key can have signed it. Accepts high values of s; use `isLowS` to
+ * Returns the signer's address, or undefined if the signature is invalid. Accepts high values of s; use `isLowS` to
  * refuse them.
  */
 export function recoverAddress(hash: Hash, { r, s, yParity }: Signature): Address | undefined {
@@ -42,7 +42,7 @@ export function sign(hash: Hash, privateKey: Bytes): Signature {
   return { r: toInteger(signature.subarray(0, 32)), s: toInteger(signature.subarray(32, 64)), yParity: parity };
 }
 
-/** Returns the public key that belongs to a private key, in 65 bytes. Throws like `sign`. */
+/** Returns the uncompressed public key (65 bytes). Throws like `sign`. */
 export function publicKeyOf(privateKey: Bytes): Bytes {
   requireKey(privateKey);
   return curve.publicKey(privateKey);

@@ -11,13 +11,12 @@ export interface DevelopmentAccount {
   readonly privateKey: Bytes;
 }
 
-/** Creates accounts with new random keys. */
 export const randomAccounts = (count: number): readonly DevelopmentAccount[] =>
   Array.from({ length: count }, () => accountOf(randomBytes(32)));
 
 /** Derives accounts from a mnemonic, the same as wallets, Hardhat and Foundry do (BIP-39, BIP-44: m/44'/60'/0'/0/i). */
-export function mnemonicAccounts(words: string, count: number): readonly DevelopmentAccount[] {
-  const phrase = words.trim().toLowerCase().split(/\s+/).join(" ");
+export function mnemonicAccounts(mnemonic: string, count: number): readonly DevelopmentAccount[] {
+  const phrase = mnemonic.trim().toLowerCase().split(/\s+/).join(" ");
   if (!validateMnemonic(phrase, wordlist))
     throw new EvmError("malformed", "These are not the 12 to 24 English words of a mnemonic; one is wrong or missing.");
   const parent = HDKey.fromMasterSeed(mnemonicToSeedSync(phrase)).derive("m/44'/60'/0'/0");

@@ -22,9 +22,7 @@ export class BlockClock {
     return now > parent ? now : parent + 1n;
   }
 
-  /**
-   * Like `peek`, for a block that is being made. If its time was set with `setNext`, the clock continues from there.
-   */
+  /** Like `peek`, but consumes the time from `setNext`. The clock then continues from that time. */
   take(parent: bigint): bigint {
     const time = this.peek(parent);
     if (this.#next !== undefined) this.#offset = this.#next - this.#now();
@@ -44,13 +42,12 @@ export class BlockClock {
     this.#next ??= this.#now() + this.#offset + seconds;
   }
 
-  /** Moves the clock to the time of the newest block, if that is ahead. Blocks can be, since each takes a second. */
+  /** Advances the clock to the head's timestamp if that is later, as after mining several blocks in a second. */
   catchUp(parent: bigint): void {
     if (this.#now() + this.#offset < parent) this.set(parent);
     if (this.#next !== undefined && this.#next <= parent) this.#next = undefined;
   }
 
-  /** Sets the clock to this time. */
   set(time: bigint): void {
     this.#offset = time - this.#now();
   }

@@ -2,7 +2,6 @@
 import { systemContracts } from "../block/system.ts";
 import { toHex } from "../bytes/hex.ts";
 
-/** Joins lines of code. */
 const code = (...lines: readonly string[]): string => `0x${lines.join("")}`;
 
 /** Contracts that have the same address on every chain. Those that the protocol calls are defined by their EIPs. */

@@ -12,24 +12,24 @@ import { formatHeader } from "../rpc/format/header.ts";
 import { formatTransaction } from "../rpc/format/transaction.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 
-/** The size of a dump's JSON. It is read and written as one string. */
+/** The maximum size of a dump, which is read and written as one string. */
 export const MAX_DUMP_BYTES = 256 << 20;
 /** Room for all that is not an account, a block or a receipt. */
 const FRAME_BYTES = 1_024;
 
-/** Has all accounts, and as many of the newest blocks as fit. Throws if not even one block does. */
+/** Returns a dump with all accounts and as many of the newest blocks as fit. Throws if no block fits. */
 export function dumpOf(chain: Chain, maxBytes = MAX_DUMP_BYTES): string {
   const accounts = accountsText(chain, maxBytes);
   const [blocks, receipts]: [string[], string[]] = [[], []];
-  let left = maxBytes - FRAME_BYTES - accounts.length;
+  let bytesLeft = maxBytes - FRAME_BYTES - accounts.length;
   for (let block = chain.reader.block(chain.headHash); block; block = chain.reader.block(block.header.parentHash)) {
     const text = JSON.stringify(blockJson(block));
-    const own = receiptsJson(block, chain.reader.receipts(hashHeader(block.header)) ?? []);
-    const ownText = JSON.stringify(own).slice(1, -1);
-    left -= text.length + ownText.length + 2;
-    if (left < 0) break;
+    const blockReceipts = receiptsJson(block, chain.reader.receipts(hashHeader(block.header)) ?? []);
+    const receiptsText = JSON.stringify(blockReceipts).slice(1, -1);
+    bytesLeft -= text.length + receiptsText.length + 2;
+    if (bytesLeft < 0) break;
     blocks.push(text);
-    if (own.length > 0) receipts.push(ownText);
+    if (blockReceipts.length > 0) receipts.push(receiptsText);
   }
   if (blocks.length === 0) throw tooLarge(maxBytes);
   const head = `"block":${JSON.stringify(environmentOf(chain))},"best_block_number":${chain.head.number}`;
@@ -39,7 +39,7 @@ export function dumpOf(chain: Chain, maxBytes = MAX_DUMP_BYTES): string {
 const tooLarge = (maxBytes: number): RpcError =>
   new RpcError(codes.responseTooLarge, `the state has more than ${maxBytes} bytes of JSON: keep it with --data-dir`);
 
-/** Not by `JSON.stringify`, because a nonce is a JSON number of up to 64 bits. */
+/** Builds the JSON by hand, because `JSON.stringify` can't write a 64-bit nonce as a number. */
 function accountsText(chain: Chain, maxBytes: number): string {
   let bytes = 0;
   const counted = (text: string): string => {

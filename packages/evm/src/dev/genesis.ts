@@ -16,16 +16,14 @@ export interface DevelopmentGenesis {
   readonly fork: ForkName;
 }
 
-/** All forks by height are active from the first block on, and forks by time up to the requested one. */
+/** Forks before the merge activate at a block height, later ones at a timestamp. */
 const forksByHeight = [
   ...["homestead", "eip150", "eip155", "eip158", "byzantium", "constantinople", "petersburg", "istanbul"],
   ...["muirGlacier", "berlin", "london", "arrowGlacier", "grayGlacier"],
 ];
 const forksByTime: readonly ForkName[] = ["shanghai", "cancun", "prague", "osaka"];
 
-/**
- * Creates the genesis file of a development chain: all forks are active from the start, and the accounts have balances.
- */
+/** Creates a genesis file with funded accounts, and with all forks up to `fork` active from block 0. */
 export function developmentGenesis(options: DevelopmentGenesis): Genesis {
   const { chainId, accounts, balance, gasLimit, timestamp, fork } = options;
   const last = forkNames.indexOf(fork);

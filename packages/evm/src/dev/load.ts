@@ -80,9 +80,9 @@ const header: Parameter<Header> = {
 };
 
 const block = object({ header, transactions: list(anything) });
-const signed = object({ type: number, r: number, s: number, yParity: optional(number), v: optional(number) });
+const signatureFields = object({ type: number, r: number, s: number, yParity: optional(number), v: optional(number) });
 const log: Parameter<Log> = object({ address, topics: list(hash), data: bytes });
-const mined = object({
+const minedTransaction = object({
   block_hash: hash,
   info: object({ transaction_index: number, from: address }),
   receipt: object({ status: bits(1n), cumulativeGasUsed: number, logs: list(log) }),
@@ -91,7 +91,7 @@ const dump = object({
   accounts: dictionary(address, account),
   best_block_number: optional(number),
   blocks: optional(list(block)),
-  transactions: optional(list(mined)),
+  transactions: optional(list(minedTransaction)),
   historical_states: optional(list(anything)),
 });
 
@@ -141,7 +141,7 @@ function blocksOf({ blocks = [], transactions = [], best_block_number: best }: V
 
 function executedBlockOf(
   { header, transactions }: ValueOf<typeof block>,
-  results: ReadonlyMap<string, ValueOf<typeof mined>>,
+  results: ReadonlyMap<string, ValueOf<typeof minedTransaction>>,
 ): ExecutedBlock {
   const pairs = transactions.map((given, index) => {
     const result = results.get(`${toHex(hashHeader(header))} ${index}`);
@@ -159,7 +159,7 @@ function executedBlockOf(
 }
 
 function transactionOf(given: unknown, sender: Address): Transaction {
-  const { type, r, s, v = 0n, yParity = (v + 1n) % 2n } = signed.read(given);
+  const { type, r, s, v = 0n, yParity = (v + 1n) % 2n } = signatureFields.read(given);
   if (type > 4n) throw new ParameterTypeError(`transactions of type ${type} are not Ethereum's`);
   const call = callArguments.read(given);
   const { chainId, nonce = 0n, gas: gasLimit = 0n, gasPrice = 0n, maxFeePerBlobGas = 0n } = call;

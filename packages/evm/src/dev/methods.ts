@@ -27,7 +27,7 @@ interface DevelopmentMethod {
   readonly run: (node: DevelopmentNode, parameters: readonly unknown[]) => unknown;
 }
 
-const row = <const P extends readonly Parameter<unknown>[]>(
+const method = <const P extends readonly Parameter<unknown>[]>(
   names: string,
   parameters: P,
   run: (node: DevelopmentNode, ...values: ValuesOf<P>) => unknown,
@@ -40,8 +40,8 @@ const row = <const P extends readonly Parameter<unknown>[]>(
 const hardhatAndAnvil = (name: string) => `hardhat_${name} anvil_${name}`;
 
 /** A method that answers `true` when it is done. */
-const action: typeof row = (names, parameters, run) =>
-  row(names, parameters, async (node, ...values) => {
+const action: typeof method = (names, parameters, run) =>
+  method(names, parameters, async (node, ...values) => {
     await run(node, ...values);
     return true;
   });
@@ -54,22 +54,22 @@ function compressed(dump: string): string {
 }
 
 /** The methods that scripts and tests for Hardhat and Foundry use. */
-const rows: readonly DevelopmentMethod[] = [
-  row("evm_snapshot anvil_snapshot", [], (node) => toQuantity(node.snapshot())),
-  row("evm_revert anvil_revert", [number], (node, id) => node.revert(id)),
+const methods: readonly DevelopmentMethod[] = [
+  method("evm_snapshot anvil_snapshot", [], (node) => toQuantity(node.snapshot())),
+  method("evm_revert anvil_revert", [number], (node, id) => node.revert(id)),
 
   action("anvil_rollback", [optional(number)], (node, depth = 1n) => node.rollBack(depth)),
   action("anvil_reorg", [number, optional(list(transactionWithBlockIndex))], (node, depth, transactions = []) =>
     node.reorganize(depth, transactions),
   ),
 
-  row(hardhatAndAnvil("dumpState"), [optional(boolean)], (node, hasHistory) => {
+  method(hardhatAndAnvil("dumpState"), [optional(boolean)], (node, hasHistory) => {
     if (hasHistory) throw failed("historical states can't be dumped: call dumpState without parameters");
     return compressed(node.dump());
   }),
   action(hardhatAndAnvil("loadState"), [bytes], (node, dump) => node.load(readDump(dump))),
 
-  row("evm_mine", [optional(anything)], async (node, given) => {
+  method("evm_mine", [optional(anything)], async (node, given) => {
     const { timestamp, blocks } = (typeof given === "object" && given !== null ? given : { timestamp: given }) as {
       timestamp?: unknown;
       blocks?: unknown;
@@ -85,17 +85,17 @@ const rows: readonly DevelopmentMethod[] = [
     node.mine(blocks, seconds, { waitsFirst: true }),
   ),
   action("evm_setAutomine anvil_setAutomine", [boolean], (node, isAutomatic) => node.setMiningMode({ isAutomatic })),
-  row(hardhatAndAnvil("getAutomine"), [], (node) => node.miningMode.isAutomatic),
+  method(hardhatAndAnvil("getAutomine"), [], (node) => node.miningMode.isAutomatic),
   // Hardhat's method takes milliseconds and keeps automatic mining on. Anvil's takes seconds and replaces it.
   action("evm_setIntervalMining", [number], (node, ms) => node.setMiningMode({ intervalMs: Number(ms) })),
   action("anvil_setIntervalMining", [number], (node, seconds) =>
     node.setMiningMode({ isAutomatic: false, intervalMs: Number(seconds) * 1000 }),
   ),
-  row("anvil_getIntervalMining", [], (node) => node.miningMode.intervalMs / 1000 || null),
+  method("anvil_getIntervalMining", [], (node) => node.miningMode.intervalMs / 1000 || null),
 
-  row("evm_increaseTime anvil_increaseTime", [number], (node, seconds) => Number(node.clock.increase(seconds))),
+  method("evm_increaseTime anvil_increaseTime", [number], (node, seconds) => Number(node.clock.increase(seconds))),
   action("evm_setNextBlockTimestamp anvil_setNextBlockTimestamp", [number], (node, time) => node.setNextTime(time)),
-  row("evm_setTime anvil_setTime", [number], (node, time) => {
+  method("evm_setTime anvil_setTime", [number], (node, time) => {
     node.clock.set(time);
     return 0;
   }),
@@ -123,15 +123,15 @@ const rows: readonly DevelopmentMethod[] = [
   action(hardhatAndAnvil("setPrevRandao"), [word], (node, prevRandao) => node.setNext({ prevRandao })),
   action("evm_setBlockGasLimit anvil_setBlockGasLimit", [number], (node, gasLimit) => node.setNext({ gasLimit })),
 
-  row("eth_sendUnsignedTransaction", [callArguments], async (node, transaction) =>
+  method("eth_sendUnsignedTransaction", [callArguments], async (node, transaction) =>
     toHex(await node.sendUnsigned(transaction)),
   ),
-  row(hardhatAndAnvil("dropTransaction"), [hash], (node, transaction) => node.drop(transaction)),
+  method(hardhatAndAnvil("dropTransaction"), [hash], (node, transaction) => node.drop(transaction)),
   action("anvil_dropAllTransactions", [], (node) => node.dropAll()),
-  row(hardhatAndAnvil("setLoggingEnabled"), [boolean], () => true),
-  row("web3_clientVersion", [], (node) => node.metadata().clientVersion),
-  row(hardhatAndAnvil("metadata"), [], (node) => node.metadata()),
-  row("anvil_nodeInfo", [], (node) => node.info()),
+  method(hardhatAndAnvil("setLoggingEnabled"), [boolean], () => true),
+  method("web3_clientVersion", [], (node) => node.metadata().clientVersion),
+  method(hardhatAndAnvil("metadata"), [], (node) => node.metadata()),
+  method("anvil_nodeInfo", [], (node) => node.info()),
   action(hardhatAndAnvil("reset"), [optional(anything)], (node, fork) => {
     // viem sends {"forking":{}} without an address if no fork is wanted.
     const { forking } = (fork ?? {}) as { forking?: { jsonRpcUrl?: unknown } };
@@ -140,7 +140,7 @@ const rows: readonly DevelopmentMethod[] = [
   }),
 ];
 
-const byName = new Map(rows.flatMap((entry) => entry.names.map((name) => [name, entry] as const)));
+const byName = new Map(methods.flatMap((entry) => entry.names.map((name) => [name, entry] as const)));
 
 export const developmentMethods = (node: DevelopmentNode): Extension => ({
   methods: [...byName.keys()],

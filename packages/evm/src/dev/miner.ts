@@ -6,7 +6,7 @@ export interface MiningMode {
 }
 
 export interface MinerDriver {
-  /** Mines blocks until no waiting transaction can be in one. */
+  /** Mines blocks until the pool has no executable transaction left. */
   mineWaiting(): void;
   mineOne(): void;
 }

@@ -43,13 +43,10 @@ interface Snapshot {
 
 /** How many blocks one call may mine. */
 const MAX_BLOCKS = 100_000n;
-/** A header has 64 bits for it. This leaves room for later blocks. */
+/** Half the range of the header's 64-bit timestamp, which leaves room for later blocks. */
 const MAX_TIMESTAMP = 1n << 63n;
 
-/**
- * A chain for people who develop contracts. It mines at once, signs with its own keys, and allows changes to any
- * account.
- */
+/** Mines instantly, signs with its own keys, and lets clients change any account. */
 export class DevelopmentNode {
   readonly clock: BlockClock;
   readonly #node: ChainNode;
@@ -201,7 +198,7 @@ export class DevelopmentNode {
     if (!account && !isAllowed) throw failed(`unknown account ${toHex(sender)}: this node has no key for it`);
     const fields = isNonceFree ? { ...given, nonce: this.#node.pool.nextNonce(sender) } : given;
     return this.#add(
-      account ? signTransaction(fields, account.privateKey) : withSignature(fields, unsignedBy(sender), { sender }),
+      account ? signTransaction(fields, account.privateKey) : withSignature(fields, fakeSignature(sender), { sender }),
     );
   }
 
@@ -211,16 +208,16 @@ export class DevelopmentNode {
    */
   sendUnsigned({ from, ...given }: CallArguments): Promise<Hash> {
     if (!from) throw failed("an unsigned transaction needs `from`");
-    const { baseFee, gasLimit: ofBlock } = this.#node.poolHead;
+    const { baseFee, gasLimit: blockGasLimit } = this.#node.poolHead;
     const isPriced = given.gasPrice !== undefined || given.maxFeePerGas !== undefined;
     const filled = {
       nonce: given.nonce ?? this.#node.pool.nextNonce(from),
-      gasLimit: given.gas ?? (ofBlock < MAX_TRANSACTION_GAS ? ofBlock : MAX_TRANSACTION_GAS),
+      gasLimit: given.gas ?? (blockGasLimit < MAX_TRANSACTION_GAS ? blockGasLimit : MAX_TRANSACTION_GAS),
       chainId: this.#chain.forks.chainId,
       baseFee,
     };
     const fields = fieldsOf(isPriced ? given : { ...given, maxFeePerGas: 2n * baseFee }, filled);
-    return this.#add(withSignature(fields, unsignedBy(from), { sender: from }));
+    return this.#add(withSignature(fields, fakeSignature(from), { sender: from }));
   }
 
   async #add(transaction: Transaction): Promise<Hash> {
@@ -236,14 +233,14 @@ export class DevelopmentNode {
     return Uint8Array.of(...toWord(r), ...toWord(s), 27 + yParity);
   }
 
-  // Going back
+  // Snapshots and rewinding
 
   snapshot(): bigint {
-    const waiting = this.#waiting;
+    const waiting = this.#pooled;
     return this.#snapshots.take({ position: this.#chain.position, clock: this.clock.state, next: this.#next, waiting });
   }
 
-  get #waiting(): readonly Transaction[] {
+  get #pooled(): readonly Transaction[] {
     const { pending, queued } = this.#node.pool.content();
     return [...pending, ...queued];
   }
@@ -268,7 +265,7 @@ export class DevelopmentNode {
 
   /** Undoes the last blocks and their transactions. Transactions in the pool stay there if they are still valid. */
   rollBack(depth: bigint): void {
-    const waiting = this.#waiting;
+    const waiting = this.#pooled;
     this.#undo(depth);
     this.#reinject(waiting);
   }
@@ -277,7 +274,7 @@ export class DevelopmentNode {
   reorganize(depth: bigint, transactions: readonly (readonly [raw: Bytes, index: bigint])[]): void {
     if (transactions.some(([, index]) => index >= depth))
       throw invalidParameters(`a transaction's block must be one of the ${depth} new ones, the first of which is 0`);
-    const waiting = this.#waiting;
+    const waiting = this.#pooled;
     this.#undo(depth);
     try {
       for (let block = 0n; block < depth; block++) {
@@ -297,7 +294,7 @@ export class DevelopmentNode {
     const position = depth > number ? undefined : this.#chain.positionAt(number - depth);
     if (!position) throw invalidParameters(`can't go back ${depth} blocks: the chain has ${number}`);
     this.#rewindTo(position, []);
-    // A chain of an earlier run can be undone to before this program's start.
+    // With a chain from an earlier run, the rewind can go back past `#start`.
     if (!this.#chain.canRewind(this.#start)) this.#start = position;
   }
 
@@ -324,11 +321,9 @@ export class DevelopmentNode {
     return dumpOf(this.#chain);
   }
 
-  /**
-   * Takes the dump's blocks instead of its own, and adds its accounts. Transactions that are still valid keep waiting.
-   */
+  /** Replaces the blocks with the dump's, and adds its accounts. Pooled transactions stay if they are still valid. */
   load(dump: Dump): void {
-    const waiting = this.#waiting;
+    const waiting = this.#pooled;
     this.#chain.load(dump.blocks, changesOf(dump, this.#chain.state));
     this.dropAll();
     this.#reinject(waiting);
@@ -366,5 +361,5 @@ export class DevelopmentNode {
 }
 
 const seconds = (): bigint => BigInt(Math.floor(Date.now() / 1000));
-/** A fake signature. It contains the sender, so that the same transaction from two accounts has two hashes. */
-const unsignedBy = (sender: Address) => ({ r: BigInt(toHex(sender)) || 1n, s: 1n, yParity: 0 });
+/** Contains the sender, so that the same transaction from two accounts has two hashes. */
+const fakeSignature = (sender: Address) => ({ r: BigInt(toHex(sender)) || 1n, s: 1n, yParity: 0 });

@@ -14,7 +14,7 @@ export interface DevelopmentSetup {
 const FILE_NAME = "development.json";
 
 /**
- * Returns what the folder contains. If it is empty, calls `make` and saves the result. Only the user can read the file,
+ * Loads the setup from `dir`. If there is none, calls `make` and saves the result. Only the user can read the file,
  * because it contains the keys.
  */
 export function storedGenesis(dir: string, make: () => DevelopmentSetup): DevelopmentSetup {

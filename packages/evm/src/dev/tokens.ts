@@ -25,15 +25,15 @@ const pad = (account: Address): string => toHex(account).slice(2).padStart(64, "
  * Finds the slot whose value this view function returns, and writes the amount there. To find it, overrides each slot
  * that the function reads with a random value in a trial call.
  */
-async function write(call: Call, token: Address, data: string, amount: string): Promise<true> {
+async function setAmount(call: Call, token: Address, data: string, amount: string): Promise<true> {
   const view = { to: toHex(token), data };
   const { accessList } = (await call("eth_createAccessList", view, "latest")) as Access;
   const probe = `0x${randomBytes(8).toString("hex").padStart(64, "0")}`;
   for (const { address: contract, storageKeys } of accessList)
     for (const key of storageKeys) {
       const overrides = { [contract]: { stateDiff: { [key]: probe } } };
-      const read = await Promise.resolve(call("eth_call", view, "latest", overrides)).catch(() => undefined);
-      if (read !== probe) continue;
+      const result = await Promise.resolve(call("eth_call", view, "latest", overrides)).catch(() => undefined);
+      if (result !== probe) continue;
       await call("anvil_setStorageAt", contract, key, amount);
       return true;
     }
@@ -44,11 +44,11 @@ async function write(call: Call, token: Address, data: string, amount: string): 
 export const methods: CustomMethods = {
   anvil_dealERC20: (given, call) => {
     const [account, token, amount] = readParameters(given, [address, address, number]);
-    return write(call, token, `0x70a08231${pad(account)}`, toHex(toWord(amount)));
+    return setAmount(call, token, `0x70a08231${pad(account)}`, toHex(toWord(amount)));
   },
   anvil_setERC20Allowance: (given, call) => {
     const [owner, spender, token, amount] = readParameters(given, [address, address, address, number]);
     const data = `0xdd62ed3e${pad(owner)}${pad(spender)}`;
-    return write(call, token, data, toHex(toWord(amount)));
+    return setAmount(call, token, data, toHex(toWord(amount)));
   },
 };

@@ -7,7 +7,7 @@ import { MAX_TRANSACTION_GAS } from "../forks/rules.ts";
 import { signTransaction } from "../transaction/codec.ts";
 import { callAt, type PeerAddress } from "./peer.ts";
 
-const ANSWER_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const POLL_MS = 250;
 const GIGA = 10n ** 9n;
 /** The pool takes transactions of up to 128 KiB. */
@@ -25,7 +25,7 @@ export class HeavyCalls {
   readonly #chainId: bigint;
   readonly #fail: Fail;
   #nonce = 0n;
-  /** It needs ten coins. */
+  /** The sender's address. The caller must fund it with ten coins. */
   readonly payer = toHex(addressOfKey(this.#key));
 
   /** `fail` makes the error for a transaction that is refused or gets into no block. */
@@ -54,11 +54,11 @@ export class HeavyCalls {
 
   async #burnGas(): Promise<void> {
     const { result } = await this.#call<{ gasLimit: string }>("eth_getBlockByNumber", "latest", false);
-    const all = BigInt(result?.gasLimit ?? MAX_TRANSACTION_GAS);
+    const blockGasLimit = BigInt(result?.gasLimit ?? MAX_TRANSACTION_GAS);
     const call = { data: fromHex(MODEXP_LOOP) };
-    const first = await this.#submit(call, all);
+    const first = await this.#submit(call, blockGasLimit);
     await this.#waitForInclusion(
-      first.error && all > MAX_TRANSACTION_GAS ? await this.#submit(call, MAX_TRANSACTION_GAS) : first,
+      first.error && blockGasLimit > MAX_TRANSACTION_GAS ? await this.#submit(call, MAX_TRANSACTION_GAS) : first,
     );
   }
 
@@ -78,12 +78,12 @@ export class HeavyCalls {
   async #waitForInclusion({ result: hash, error }: Awaited<ReturnType<typeof callAt<string>>>): Promise<void> {
     if (!hash) throw this.#fail(`it was refused: ${error?.message}`);
     this.#nonce++;
-    for (const until = performance.now() + ANSWER_MS; performance.now() < until; await delay(POLL_MS))
+    for (const until = performance.now() + TIMEOUT_MS; performance.now() < until; await delay(POLL_MS))
       if ((await this.#call("eth_getTransactionReceipt", hash)).result) return;
-    throw this.#fail(`it is in no block after ${ANSWER_MS / 1000} s`);
+    throw this.#fail(`it is in no block after ${TIMEOUT_MS / 1000} s`);
   }
 
   #call<T>(method: string, ...params: readonly unknown[]) {
-    return callAt<T>(this.#address, method, params, ANSWER_MS);
+    return callAt<T>(this.#address, method, params, TIMEOUT_MS);
   }
 }

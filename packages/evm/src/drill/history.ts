@@ -59,7 +59,7 @@ export class ChainHistory {
     for (let height = this.#head === 0 ? best.height : this.#head + 1; height <= best.height; height = this.#head + 1) {
       const block = await best.peer?.ask<RpcBlock>("eth_getBlockByNumber", quantity(height), false);
       if (!block) break;
-      // Another call may have begun the record meanwhile, with an older block. No height may be left out.
+      // A concurrent call may have started the history at an older block. Skip this one rather than leave a gap.
       if (this.#head === 0 || height === this.#head + 1) added.push(this.#record(height, block));
     }
     return added;
@@ -105,7 +105,7 @@ export class ChainHistory {
   }
 }
 
-/** Asks until the peer answers, because a missing answer does not mean that the peer has another block. */
+/** Retries until `TIMEOUT_MS`, because a missing answer does not mean that the peer has another block. */
 async function hashAt({ ask: call }: ChainPeer, height: number): Promise<string | undefined> {
   const end = performance.now() + TIMEOUT_MS;
   for (;;) {

@@ -1,6 +1,6 @@
 /**
- * The load of a drill (a fault-injection run): payments of one unit each, from accounts that it creates. Each payment
- * must get into the chain exactly once.
+ * The load of a drill (a fault-injection run): payments of 1 wei each, from accounts that it creates. Each payment must
+ * get into the chain exactly once.
  */
 import { randomBytes } from "node:crypto";
 import { fromHex, toHex } from "../bytes/hex.ts";
@@ -33,14 +33,12 @@ interface Payment {
   readonly hash: string;
   readonly raw: string;
   sentAt: number;
-  /** When a node first accepted it. */
-  takenAt?: number;
-  /** The block that contains it. */
+  acceptedAt?: number;
   block?: SeenBlock;
 }
 
 interface Payer {
-  readonly secret: Uint8Array;
+  readonly privateKey: Uint8Array;
   readonly address: string;
   readonly payments: Payment[];
 }
@@ -49,11 +47,11 @@ export class Payments {
   readonly #options: PaymentOptions;
   readonly #payee = randomBytes(20);
   readonly #payers: readonly Payer[] = Array.from({ length: PAYERS }, () => {
-    const secret = new Uint8Array(randomBytes(32));
-    return { secret, address: toHex(addressOfKey(secret)), payments: [] };
+    const privateKey = new Uint8Array(randomBytes(32));
+    return { privateKey, address: toHex(addressOfKey(privateKey)), payments: [] };
   });
   readonly #waiting = new Map<string, Payment>();
-  #turn = 0;
+  #nextPeer = 0;
 
   constructor(options: PaymentOptions) {
     this.#options = options;
@@ -64,9 +62,7 @@ export class Payments {
     return this.#payers.map(({ address }) => address);
   }
 
-  /**
-   * Sends each payer this many units. Resolves with the transactions' hashes. They are final once they are in a block.
-   */
+  /** Sends each payer `units` wei. Resolves with the transactions' hashes, without waiting for a block. */
   async fund(key: Uint8Array, units: bigint, peer: ChainPeer, payers = this.payers): Promise<readonly string[]> {
     const from = toHex(addressOfKey(key));
     const nonce = Number(await peer.ask("eth_getTransactionCount", from, "pending")) || 0;
@@ -75,47 +71,45 @@ export class Payments {
     return funded.map(({ hash }) => toHex(hash));
   }
 
-  /**
-   * Sends payments again that may be lost. If `isOn`, also sends new ones until each payer has `MAX_WAITING` waiting.
-   */
+  /** Resends payments that may be lost. If `isOn`, also sends new ones, up to `MAX_WAITING` per payer. */
   async send(peers: readonly ChainPeer[], isOn: boolean): Promise<void> {
     if (peers.length === 0) return;
     const now = performance.now();
     const due = [...this.#waiting.values()].filter((payment) => this.#mayBeLost(payment, now));
-    const fresh = isOn ? this.#payers.flatMap((payer) => this.#next(payer)) : [];
+    const fresh = isOn ? this.#payers.flatMap((payer) => this.#newPayments(payer)) : [];
     for (const payment of [...due, ...fresh]) {
       payment.sentAt = now;
       this.#waiting.set(payment.hash, payment);
     }
     // Send all payments of one call to the same node, in the order of nonces. Another node would hold later ones back
     // until the earlier ones arrive.
-    const peer = peers[this.#turn++ % peers.length] as ChainPeer;
+    const peer = peers[this.#nextPeer++ % peers.length] as ChainPeer;
     await Promise.all([...due, ...fresh].map((payment) => this.#sendOne(peer, payment)));
   }
 
   async #sendOne({ ask: call }: ChainPeer, payment: Payment): Promise<void> {
-    if ((await call("eth_sendRawTransaction", payment.raw)) === payment.hash) payment.takenAt ??= performance.now();
+    if ((await call("eth_sendRawTransaction", payment.raw)) === payment.hash) payment.acceptedAt ??= performance.now();
   }
 
-  #mayBeLost({ sentAt, takenAt }: Payment, now: number): boolean {
-    return now - sentAt > RESEND_MS && !(this.#options.isAnswerFinal && takenAt !== undefined);
+  #mayBeLost({ sentAt, acceptedAt }: Payment, now: number): boolean {
+    return now - sentAt > RESEND_MS && !(this.#options.isAnswerFinal && acceptedAt !== undefined);
   }
 
-  #next({ secret, payments }: Payer): readonly Payment[] {
+  #newPayments({ privateKey, payments }: Payer): readonly Payment[] {
     const waiting = payments.slice(-MAX_WAITING).filter(({ block }) => !block).length;
     return Array.from({ length: MAX_WAITING - waiting }, () => {
-      const { encoded, hash } = this.#sign(secret, payments.length, this.#payee, 1n);
+      const { encoded, hash } = this.#sign(privateKey, payments.length, this.#payee, 1n);
       const payment = { hash: toHex(hash), raw: toHex(encoded), sentAt: 0 };
       payments.push(payment);
       return payment;
     });
   }
 
-  #sign(secret: Uint8Array, nonce: number, to: Uint8Array, value: bigint) {
+  #sign(privateKey: Uint8Array, nonce: number, to: Uint8Array, value: bigint) {
     const fees = { maxPriorityFeePerGas: 10n * GIGA, maxFeePerGas: 100n * GIGA, gasLimit: GAS };
     const call = { to, value, data: new Uint8Array(), accessList: [] };
     const { chainId } = this.#options;
-    return signTransaction({ type: 2, chainId, nonce: BigInt(nonce), ...fees, ...call }, secret);
+    return signTransaction({ type: 2, chainId, nonce: BigInt(nonce), ...fees, ...call }, privateKey);
   }
 
   /** Records that these blocks are final. Their payments must stay on the chain from now on. */
@@ -140,7 +134,7 @@ export class Payments {
   get overdue(): readonly string[] {
     const before = performance.now() - TIMEOUT_MS;
     return [...this.#waiting.values()]
-      .filter(({ takenAt }) => takenAt !== undefined && takenAt < before)
+      .filter(({ acceptedAt }) => acceptedAt !== undefined && acceptedAt < before)
       .map(({ hash }) => hash);
   }
 

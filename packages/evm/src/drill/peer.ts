@@ -1,17 +1,16 @@
 /** A minimal JSON-RPC client for one node of a chain, for drills (fault-injection runs). */
 import { encodeRequest, jsonRpc } from "@coracle/base/json-rpc";
 
-/** A node of the chain, as drills use it. */
 export interface ChainPeer {
   /** The name of the node's pod. */
   readonly name: string;
-  /** Calls a JSON-RPC method. Never rejects: returns undefined if there is no answer or the call was refused. */
+  /** Calls a JSON-RPC method. Never rejects: returns undefined if there is no answer or a JSON-RPC error. */
   ask<T>(method: string, ...params: readonly unknown[]): Promise<T | undefined>;
 }
 
-/** A node that checks can ask too. */
+/** A peer for a drill's consistency checks, which need an answer or an error. */
 export interface CheckedPeer extends ChainPeer {
-  /** Like `call`, but waits long enough for a forwarded port to open on a busy machine, and rejects without an answer. */
+  /** Like `ask`, but rejects if there is no answer. Its timeout allows for a port-forward on a busy machine. */
   call<T>(method: string, ...params: readonly unknown[]): Promise<T | undefined>;
 }
 
@@ -20,8 +19,8 @@ export interface PeerAddress {
   readonly port: number;
 }
 
-const ANSWER_MS = 2000;
-const CHECK_MS = 20_000;
+const ASK_TIMEOUT_MS = 2000;
+const CALL_TIMEOUT_MS = 20_000;
 /** Drills ask for the largest responses that a node gives. */
 const MAX_RESPONSE_BYTES = 256 << 20;
 
@@ -31,7 +30,7 @@ export const peerAt = (name: string, addressOf: () => PeerAddress | undefined): 
   ask: (method, ...params) => call(addressOf(), method, params),
   async call<T>(method: string, ...params: readonly unknown[]) {
     const address = addressOf();
-    return address && (await callAt<T>(address, method, params, CHECK_MS)).result;
+    return address && (await callAt<T>(address, method, params, CALL_TIMEOUT_MS)).result;
   },
 });
 
@@ -41,10 +40,10 @@ async function call<T>(
   params: readonly unknown[],
 ): Promise<T | undefined> {
   if (!address) return undefined;
-  return (await callAt<T>(address, method, params, ANSWER_MS).catch(() => undefined))?.result;
+  return (await callAt<T>(address, method, params, ASK_TIMEOUT_MS).catch(() => undefined))?.result;
 }
 
-/** Calls a JSON-RPC method. Rejects if there is no answer; a refusal is an answer. */
+/** Calls a JSON-RPC method. Rejects if there is no answer; a JSON-RPC error is returned as `error`. */
 export async function callAt<T>(
   { host, port }: PeerAddress,
   method: string,

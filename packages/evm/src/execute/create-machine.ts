@@ -26,8 +26,8 @@ import { validate } from "./validate.ts";
 /** EIP-4788. */
 const SYSTEM_ADDRESS = Uint8Array.from(Buffer.from("fffffffffffffffffffffffffffffffffffffffe", "hex"));
 const SYSTEM_GAS = 30_000_000n;
-/** Data that calls have read is cached until they have used this much gas, which amounts to some megabytes. */
-const CALL_GAS = 10_000_000n;
+/** The state cache is cleared once read-only calls have used this much gas, which bounds it to some megabytes. */
+const MAX_CACHED_CALL_GAS = 10_000_000n;
 
 /** Creates a machine. Call `begin` before using it. */
 export const createMachine = (options: MachineOptions): Machine => new WasmMachine(options);
@@ -35,7 +35,7 @@ export const createMachine = (options: MachineOptions): Machine => new WasmMachi
 class WasmMachine implements Machine {
   readonly #options: MachineOptions;
   readonly #core: Core;
-  readonly #watch = new TracerAdapter();
+  readonly #tracerAdapter = new TracerAdapter();
   #block!: BlockContext;
   #rules!: ForkRules;
   #reader: StateReader | undefined;
@@ -48,10 +48,10 @@ class WasmMachine implements Machine {
 
   constructor(options: MachineOptions) {
     this.#options = options;
-    const { enter, exit, step, isTimeUp } = this.#watch;
+    const { enter, exit, step, isTimeUp } = this.#tracerAdapter;
     const host = { enter, exit, step, isTimeUp, precompile: (call: PrecompileCall) => this.#runPrecompile(call) };
     this.#core = new Core(host, translateOptions(options.translate));
-    this.#watch.core = this.#core;
+    this.#tracerAdapter.core = this.#core;
   }
 
   get startCalls() {
@@ -73,7 +73,7 @@ class WasmMachine implements Machine {
 
   beginCalls(block: BlockContext, rules: ForkRules, reader: StateReader): void {
     const isSame = block === this.#block && rules === this.#rules && reader === this.#reader;
-    const isFresh = this.#callGas !== undefined && this.#callGas < CALL_GAS;
+    const isFresh = this.#callGas !== undefined && this.#callGas < MAX_CACHED_CALL_GAS;
     if (isSame && isFresh && this.#options.precompiles(rules) === this.#precompiles) return;
     this.begin(block, rules, reader);
     this.#callGas = 0n;
@@ -90,7 +90,7 @@ class WasmMachine implements Machine {
   }
 
   transact(transaction: Executable, options: TransactOptions = {}): TransactionResult {
-    const result = this.#attempt(options, () => {
+    const result = this.#atomically(options, () => {
       this.#validate(transaction, this.#gasLeft, options.unchecked);
       return transact(this.#core, transaction, this.#block, this.#rules);
     });
@@ -100,8 +100,8 @@ class WasmMachine implements Machine {
 
   call(message: Message, options: CallOptions = {}): TransactionResult {
     const callGas = this.#callGas;
-    const outer = this.#checkpoints.size;
-    const mark = this.checkpoint();
+    const outerCheckpoints = this.#checkpoints.size;
+    const journalPosition = this.checkpoint();
     const { baseFee, blobBaseFee } = this.#block;
     const gasPrice = message.gasPrice ?? 0n;
     // A call without a gas price runs in a block without fees. Otherwise contracts could see a price below the base
@@ -112,22 +112,22 @@ class WasmMachine implements Machine {
       for (const override of options.overrides ?? []) this.#override(override);
       const transaction = this.#unsigned(message, gasPrice);
       if (isFree) this.#core.setEnvironment(0x48, 0n);
-      const result = this.#attempt(options, () => {
-        this.#validate(transaction, message.gasLimit, unsigned);
+      const result = this.#atomically(options, () => {
+        this.#validate(transaction, message.gasLimit, skippedChecks);
         return transact(this.#core, transaction, block, this.#rules);
       });
       if (callGas !== undefined) this.#callGas = callGas + result.gasUsed;
       return result;
     } finally {
       if (isFree) this.#core.setEnvironment(0x48, baseFee);
-      this.revert(mark);
-      // If nothing has happened since the caller's own checkpoint, both have the same mark. Then it must stay.
-      if (this.#checkpoints.size > outer) this.#checkpoints.delete(mark);
+      this.revert(journalPosition);
+      // If nothing has changed since the caller's last checkpoint, both have the same id, and it must be kept.
+      if (this.#checkpoints.size > outerCheckpoints) this.#checkpoints.delete(journalPosition);
     }
   }
 
   systemCall(to: Address, data: Bytes, options: Pick<TransactOptions, "shouldAbort"> = {}): TransactionResult {
-    return this.#attempt(options, () => {
+    return this.#atomically(options, () => {
       const core = this.#core;
       core.setEnvironment(0x32, toInteger(SYSTEM_ADDRESS));
       core.setEnvironment(0x3a, 0n);
@@ -161,9 +161,9 @@ class WasmMachine implements Machine {
   checkpoint(): number {
     // Without an earlier checkpoint the old journal is not needed any more, so start a new one.
     if (this.#checkpoints.size === 0) this.#core.exports.beginTransaction(0);
-    const mark = this.#core.exports.journalPosition();
-    this.#checkpoints.set(mark, this.#gasLeft);
-    return mark;
+    const journalPosition = this.#core.exports.journalPosition();
+    this.#checkpoints.set(journalPosition, this.#gasLeft);
+    return journalPosition;
   }
 
   revert(checkpoint: number): void {
@@ -173,19 +173,19 @@ class WasmMachine implements Machine {
   }
 
   /** Runs `work` as a separate transaction, and undoes its changes if it throws. */
-  #attempt<T>({ tracer, shouldAbort }: TransactOptions, work: () => T): T {
+  #atomically<T>({ tracer, shouldAbort }: TransactOptions, work: () => T): T {
     const { exports } = this.#core;
     this.#callGas = undefined;
     exports.beginTransaction(this.#checkpoints.size > 0 ? 1 : 0);
-    const mark = exports.journalPosition();
-    this.#watch.begin(tracer, shouldAbort);
+    const journalPosition = exports.journalPosition();
+    this.#tracerAdapter.begin(tracer, shouldAbort);
     try {
       const result = work();
       if (exports.wasAborted())
         throw new ExecutionAborted("The execution took too long and was ended; nothing changed");
       return result;
     } catch (error) {
-      exports.undoTo(mark);
+      exports.undoTo(journalPosition);
       throw error;
     }
   }
@@ -230,10 +230,12 @@ class WasmMachine implements Machine {
 
   #runPrecompile(call: PrecompileCall) {
     const name = Buffer.from(call.address).toString("hex");
-    const own = this.#options.hostPrecompiles?.get(name);
-    if (own) {
+    const hostPrecompile = this.#options.hostPrecompiles?.get(name);
+    if (hostPrecompile) {
       const { caller, value } = call;
-      return refuseWrites(() => own({ ...call, caller, value, block: this.#block, state: this.#stateFor(call) }));
+      return refuseWrites(() =>
+        hostPrecompile({ ...call, caller, value, block: this.#block, state: this.#stateFor(call) }),
+      );
     }
     return this.#precompiles.get(name)?.(call.input, call.gas);
   }
@@ -257,7 +259,7 @@ class WasmMachine implements Machine {
   }
 }
 
-const unsigned = { code: true, nonce: true, fee: true } as const;
+const skippedChecks = { code: true, nonce: true, fee: true } as const;
 
 /** Interpreting 100 million gas takes about a tenth of a second. */
 const translateOptions = (given: MachineOptions["translate"] = true): TranslateOptions | undefined =>

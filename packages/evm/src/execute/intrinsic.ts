@@ -15,9 +15,7 @@ export function intrinsicGas(
   return BigInt(gas + authorizationList.length * 25_000);
 }
 
-/**
- * EIP-7623: returns the minimum gas for a transaction with this data, whatever it executes. Returns 0 before Prague.
- */
+/** Returns the minimum gas of a transaction with this calldata (EIP-7623), or 0 before Prague. */
 export function floorGas(data: Uint8Array, rules: ForkRules): bigint {
   if (!rules.isPrague) return 0n;
   return 21_000n + 10n * BigInt(data.length + countNonZeroes(data) * 3);

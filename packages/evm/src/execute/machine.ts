@@ -24,10 +24,7 @@ export interface MachineOptions {
    * to other addresses.
    */
   readonly warm?: (rules: ForkRules) => Iterable<string>;
-  /**
-   * Precompiles that only this chain has, by address in hex without 0x. They know their caller and may change the
-   * state.
-   */
+  /** Custom precompiles, by address in hex without 0x. They know their caller and may change the state. */
   readonly hostPrecompiles?: ReadonlyMap<string, HostPrecompile>;
   /** The chain's own system calls, made before each block's first transaction. */
   readonly startCalls?: readonly { readonly to: Address; readonly data: Bytes }[];

@@ -67,27 +67,27 @@ export class TracerAdapter implements Omit<CoreHost, "precompile"> {
   };
 
   readonly step: CoreHost["step"] = (pc, opcode, depth, gas, sp, frame) => {
-    // The machine asks after a million gas, which takes a tracer a hundred times as long as it takes the machine.
+    // The interpreter checks the deadline once per million gas. Tracing is 100 times slower, so check here too.
     if (++this.#steps % STEPS_BETWEEN_CHECKS === 0 && this.shouldAbort?.())
       throw new ExecutionAborted("The execution took too long and was ended; nothing changed");
     this.#reportStepCost(gas);
-    const open = this.#frames.at(-1);
-    if (open) open.before = gas;
+    const openFrame = this.#frames.at(-1);
+    if (openFrame) openFrame.before = gas;
     this.tracer?.step?.(new CurrentStep(this.core, pc, opcode, depth, gas, sp, frame));
   };
 
   /** Reports the cost of the last step, which is known only at the next event. */
   #reportStepCost(gas: bigint): void {
-    const open = this.#frames.at(-1);
-    if (open?.before === undefined) return;
-    const cost = open.before - gas;
-    open.before = undefined;
+    const openFrame = this.#frames.at(-1);
+    if (openFrame?.before === undefined) return;
+    const cost = openFrame.before - gas;
+    openFrame.before = undefined;
     this.tracer?.cost?.(cost);
   }
 }
 
 /** The offsets of these fields in assembly/frame.ts. */
-const at = { floor: 16, memory: 20, memorySize: 24, account: 32, returned: 48, returnedSize: 52 } as const;
+const frameOffsets = { floor: 16, memory: 20, memorySize: 24, account: 32, returned: 48, returnedSize: 52 } as const;
 const ACCOUNT_ADDRESS = 32;
 
 class CurrentStep implements Step {
@@ -137,8 +137,8 @@ class CurrentStep implements Step {
     return this.#core.exports.refunded();
   }
 
-  #read(field: keyof typeof at): number {
-    return this.#core.view.data.getUint32(this.#frame + at[field], true);
+  #read(field: keyof typeof frameOffsets): number {
+    return this.#core.view.data.getUint32(this.#frame + frameOffsets[field], true);
   }
 
   /** Reads a word in the machine's own format, with the lowest limb first. */

@@ -52,8 +52,6 @@ export interface Tracer {
   enter?(frame: FrameStart): void;
   exit?(frame: FrameEnd): void;
   step?(step: Step): void;
-  /**
-   * The gas that the last `step`'s instruction cost, including the gas passed to a call. Called before the next event.
-   */
+  /** Reports the cost of the last `step`, including gas passed to a call. Called before the next event. */
   cost?(gas: bigint): void;
 }

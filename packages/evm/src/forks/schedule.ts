@@ -21,7 +21,7 @@ export interface BlockPosition {
 }
 
 /** Geth's name for each fork in the `config`. Paris has none, because it begins at a total difficulty. */
-const keys: readonly (readonly [ForkName, string])[] = [
+const configKeys: readonly (readonly [ForkName, string])[] = [
   ["homestead", "homesteadBlock"],
   ["eip150", "eip150Block"],
   ["eip155", "eip155Block"],
@@ -81,16 +81,15 @@ export class ForkSchedule {
   /** The first height without mining, if the genesis file gives it. */
   readonly mergedFrom: bigint | undefined;
   readonly #blobs: ReadonlyMap<ForkName, BlobParameters>;
-  /** The first fork that is not supported. */
-  readonly #unknown: { readonly name: string; readonly at: bigint } | undefined;
+  readonly #unsupportedFork: { readonly name: string; readonly at: bigint } | undefined;
   /** Caches rules, because blocks need them often and there are only few different ones. */
-  readonly #records = new Map<string, ChainRules>();
+  readonly #rulesCache = new Map<string, ChainRules>();
   /** The last result, because a block's rules are requested several times in a row. */
   #last: (Omit<BlockPosition, "difficulty"> & { readonly isMerged: boolean; readonly rules: ChainRules }) | undefined;
 
   private constructor(config: GenesisConfig) {
     this.chainId = quantity(config, "chainId") ?? 1n;
-    this.forks = keys.flatMap(([name, key]) => {
+    this.forks = configKeys.flatMap(([name, key]) => {
       // Genesis files from before Petersburg became a separate fork mean both when they name Constantinople.
       const at = quantity(config, key) ?? (name === "petersburg" ? quantity(config, "constantinopleBlock") : undefined);
       return at === undefined ? [] : [{ name, at, by: key.endsWith("Time") ? "time" : "block" } as const];
@@ -102,7 +101,7 @@ export class ForkSchedule {
     this.depositContract = text(config, "depositContractAddress");
     this.mergedFrom = this.terminalTotalDifficulty === 0n ? 0n : quantity(config, "mergeNetsplitBlock");
     this.#blobs = blobSchedule(config);
-    this.#unknown = unknownForks.flatMap((name) => {
+    this.#unsupportedFork = unknownForks.flatMap((name) => {
       const at = quantity(config, name);
       return at === undefined ? [] : [{ name, at }];
     })[0];
@@ -124,7 +123,7 @@ export class ForkSchedule {
   static all(chainId: bigint, latest: ForkName = "osaka"): ForkSchedule {
     const last = forkNames.indexOf(latest);
     const isMerged = last >= forkNames.indexOf("paris");
-    const active = keys.filter(([name]) => forkNames.indexOf(name) <= last).map(([, key]) => [key, 0n]);
+    const active = configKeys.filter(([name]) => forkNames.indexOf(name) <= last).map(([, key]) => [key, 0n]);
     return new ForkSchedule({
       chainId,
       // If left out, Petersburg would begin together with Constantinople.
@@ -140,10 +139,10 @@ export class ForkSchedule {
    * `isMerged` or use `rulesOf`.
    */
   rules(number: bigint, timestamp: bigint, isMerged = this.#seemsMerged(number, timestamp)): ChainRules {
-    if (this.#unknown && timestamp >= this.#unknown.at)
+    if (this.#unsupportedFork && timestamp >= this.#unsupportedFork.at)
       throw new EvmError(
         "unsupported",
-        `The chain follows ${this.#unknown.name} from ${this.#unknown.at} on, which this version does not know. Update it.`,
+        `The chain follows ${this.#unsupportedFork.name} from ${this.#unsupportedFork.at} on, which this version does not know. Update it.`,
       );
     const last = this.#last;
     if (last && last.number === number && last.timestamp === timestamp && last.isMerged === isMerged) return last.rules;
@@ -155,12 +154,12 @@ export class ForkSchedule {
   #rulesAt(number: bigint, timestamp: bigint, isMerged: boolean): ChainRules {
     const active = this.forks.filter((fork) => isActive(fork, number, timestamp, isMerged)).map(({ name }) => name);
     const key = `${active.length} ${active.at(-1)} ${isMerged}`;
-    const known = this.#records.get(key);
+    const known = this.#rulesCache.get(key);
     if (known) return known;
     const names = new Set<ForkName>(isMerged ? [...active, "paris"] : active);
     const blobs = names.has("cancun") ? this.#blobsAt(active) : undefined;
     const rules = Object.freeze(rulesOf(this.chainId, names, blobs));
-    this.#records.set(key, rules);
+    this.#rulesCache.set(key, rules);
     return rules;
   }
 
@@ -214,7 +213,9 @@ function parametersOf(row: GenesisConfig): BlobParameters {
 function requireOrder(forks: readonly ScheduledFork[]): void {
   const present = new Set(forks.map(({ name }) => name));
   const last = forkNames.findLastIndex((name) => present.has(name));
-  const missing = keys.find(([name]) => forkNames.indexOf(name) < last && !present.has(name) && !optional.has(name));
+  const missing = configKeys.find(
+    ([name]) => forkNames.indexOf(name) < last && !present.has(name) && !optional.has(name),
+  );
   if (missing)
     throw new EvmError(
       "invalid-genesis",

@@ -38,7 +38,7 @@ export interface Change {
   readonly value: Bytes | undefined;
 }
 
-/** What a table has that its file lacks. `isCleared`: none of the file's rows count. */
+/** A transaction's changes to one table. If `isCleared`, all earlier rows are deleted. */
 export interface Changes {
   isCleared: boolean;
   readonly rows: Map<string, Change>;
@@ -51,7 +51,7 @@ export interface WriteBehindOptions {
   readonly dir: string;
   /** Whether the file is needed only as long as this process runs. */
   readonly isTemporary: boolean;
-  /** Called when the file has a further transaction. Older views of the file must not be used afterwards. */
+  /** Called after each commit to the file. Older read transactions must not be used afterwards. */
   readonly onWritten?: () => void;
 }
 
@@ -72,12 +72,12 @@ export class WriteBehind {
 
   /** Keeps all changes, or none if `change` throws. Within another transaction, it becomes a part of that one. */
   transact<T>(change: () => T): T {
-    const own: Transaction = new Map();
-    this.#transactions.push(own);
+    const transaction: Transaction = new Map();
+    this.#transactions.push(transaction);
     this.#depth++;
     try {
       const result = change();
-      if (this.#depth === 1) this.#options.queue.add(() => this.#write(own));
+      if (this.#depth === 1) this.#options.queue.add(() => this.#write(transaction));
       else merge(this.#transactions.at(-2) as Transaction, this.#transactions.pop() as Transaction);
       return result;
     } catch (error) {
@@ -98,7 +98,7 @@ export class WriteBehind {
     this.#transactions.at(-1)?.set(table, { isCleared: true, rows: new Map() });
   }
 
-  /** Undefined if the file has the answer. */
+  /** Looks up a key in the unwritten changes. Returns undefined if the caller must read the file. */
   find(table: Table, key: Key): Pick<Change, "value"> | undefined {
     if (this.#transactions.length === 0) return undefined;
     const name = nameOf(key);
@@ -182,7 +182,7 @@ function* interleave<K extends Key>(
   isReversed: boolean,
 ): Generator<{ readonly key: K; readonly value: Bytes }> {
   const isBefore = (a: string, b: string) => (isReversed ? a > b : a < b);
-  // The next one is last.
+  // Sorted in reverse, so that `pop` gives the next row.
   const added = [...changed]
     .flatMap(([name, { key, value }]) => (value ? [{ name, key: key as K, value }] : []))
     .sort((a, b) => (isBefore(a.name, b.name) ? 1 : -1));

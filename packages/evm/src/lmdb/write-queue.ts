@@ -7,7 +7,7 @@ export class WriteQueue {
   /** Oldest first. A write that has failed stays in front. */
   readonly #writes: (() => Promise<void>)[] = [];
   #waiting: { readonly count: number; readonly resolve: () => void }[] = [];
-  #count = 0;
+  #writtenCount = 0;
   #isRunning = false;
   #failure: { readonly error: unknown } | undefined;
 
@@ -21,7 +21,7 @@ export class WriteQueue {
     return this.#failure !== undefined;
   }
 
-  /** Throws the last write's error while the disk takes nothing. Each such call tries that write again. */
+  /** Queues a write. If the last write has failed, instead retries that one and throws its error. */
   add(write: () => Promise<void>): void {
     const failure = this.#failure;
     if (!failure) this.#writes.push(write);
@@ -32,7 +32,7 @@ export class WriteQueue {
   /** Resolves when everything that was added so far is written, or has failed. Undefined if there is nothing to wait for. */
   settled(): Promise<void> | undefined {
     if (!this.#isRunning) return undefined;
-    return new Promise((resolve) => this.#waiting.push({ count: this.#count + this.length, resolve }));
+    return new Promise((resolve) => this.#waiting.push({ count: this.#writtenCount + this.length, resolve }));
   }
 
   /** Resolves when everything that was added so far is on the disk. Rejects if the disk refuses it. */
@@ -50,7 +50,7 @@ export class WriteQueue {
         await write();
         this.#writes.shift();
         this.#failure = undefined;
-        this.#wake(++this.#count);
+        this.#wake(++this.#writtenCount);
       }
     } catch (error) {
       this.#failure = { error };

@@ -21,7 +21,7 @@ export class TransactionsByPrice<T extends PoolTransaction> {
     this.#baseFee = baseFee;
     this.#blobBaseFee = blobBaseFee;
     for (const sender of senders)
-      if (sender.pendingCount > 0) this.#offer(sender.entries.slice(0, sender.pendingCount), 0);
+      if (sender.pendingCount > 0) this.#pushHead(sender.entries.slice(0, sender.pendingCount), 0);
   }
 
   peek(): Entry<T> | undefined {
@@ -32,17 +32,15 @@ export class TransactionsByPrice<T extends PoolTransaction> {
   /** Takes the first transaction. The sender's next one can follow. */
   take(): void {
     const head = this.#heads.pop();
-    if (head) this.#offer(head.queue, head.index + 1);
+    if (head) this.#pushHead(head.queue, head.index + 1);
   }
 
-  /**
-   * Skips the first transaction, which does not fit into the block. So no later one of the same sender can be in it.
-   */
+  /** Skips the first transaction and all later ones of its sender, because their nonces depend on it. */
   skipSender(): void {
     this.#heads.pop();
   }
 
-  #offer(queue: readonly Entry<T>[], index: number): void {
+  #pushHead(queue: readonly Entry<T>[], index: number): void {
     const entry = queue[index];
     if (!entry) return;
     const tip = tipAt(entry.transaction, this.#baseFee);

@@ -11,8 +11,8 @@ interface Candidate<T extends PoolTransaction> {
 
 /**
  * Chooses the transaction to drop when the pool is full. Only the last transaction of each sender is considered, so
- * that no gap arises. Those that wait for a missing nonce go first, then those that pay the least. Among equals, the
- * latest goes first.
+ * that no gap arises. Queued transactions (behind a nonce gap) go first, then those that pay the least. Among equals,
+ * the latest goes first.
  */
 export class EvictionQueue<T extends PoolTransaction> {
   readonly baseFee: bigint;
@@ -51,7 +51,7 @@ export class EvictionQueue<T extends PoolTransaction> {
     const { last } = sender;
     if (!last) return undefined;
     const isPending = sender.pendingCount === sender.entries.length;
-    const effectiveTip = isPending ? sender.floor(this.baseFee) : tipAt(last.transaction, this.baseFee);
+    const effectiveTip = isPending ? sender.lowestTip(this.baseFee) : tipAt(last.transaction, this.baseFee);
     return { sender, last, isPending, effectiveTip };
   }
 }

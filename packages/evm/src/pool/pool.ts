@@ -12,7 +12,7 @@ import { type PoolHead, validateStateless } from "./validate.ts";
 /** Returns an account's state after the newest block. */
 export type ReadAccount = (address: Address) => Account | undefined;
 
-const none: Pick<Account, "nonce" | "balance"> = { nonce: 0n, balance: 0n };
+const emptyAccount: Pick<Account, "nonce" | "balance"> = { nonce: 0n, balance: 0n };
 
 export interface AddResult<T extends PoolTransaction> {
   /** Transactions that can now be in the next block: the new one, and those that waited for it. */
@@ -98,13 +98,14 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
     const address = toHex(transaction.sender);
     const cost = costOf(transaction);
     const entry = { transaction, sender: address, hash, size, cost, order: this.#order++, addedAt: now };
-    const sender = this.#senders.get(address) ?? new SenderQueue<T>(address, this.#account(transaction.sender) ?? none);
+    const sender =
+      this.#senders.get(address) ?? new SenderQueue<T>(address, this.#account(transaction.sender) ?? emptyAccount);
     const old = sender.at(transaction.nonce);
-    this.#requireRoom(sender, entry, old);
+    this.#checkAgainstAccount(sender, entry, old);
     this.#senders.set(address, sender);
     const before = sender.pendingCount;
     this.#insert(entry);
-    this.#shrink(entry, old);
+    this.#evict(entry, old);
     const isReplacedPending = old && transaction.nonce < sender.nextNonce;
     const pending = isReplacedPending ? [entry] : sender.entries.slice(before, sender.pendingCount);
     return { pending: pending.map((item) => item.transaction), replaced: old?.transaction };
@@ -140,7 +141,7 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
     return expired.map(({ transaction }) => transaction);
   }
 
-  #requireRoom(sender: SenderQueue<T>, entry: Entry<T>, old: Entry<T> | undefined): void {
+  #checkAgainstAccount(sender: SenderQueue<T>, entry: Entry<T>, old: Entry<T> | undefined): void {
     const { nonce } = entry.transaction;
     if (nonce < sender.nonce) throw new PoolError("NONCE_TOO_LOW", `next nonce ${sender.nonce}, tx nonce ${nonce}`);
     const { balance } = sender;
@@ -160,7 +161,7 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
       throw new PoolError("ACCOUNT_LIMIT", `pooled ${sender.entries.length} txs`);
   }
 
-  /** A replacement must pay more. Otherwise nodes would have to pass on changes that cost the sender nothing. */
+  /** A replacement must raise the price. Otherwise a sender could flood the network with replacements for free. */
   #requireBump(old: T, next: T): void {
     const bump = BigInt(old.type === 3 ? this.#limits.blobBumpPercent : this.#limits.bumpPercent);
     const isRaised = (before = 0n, after = 0n) => after > before && after * 100n >= before * (100n + bump);
@@ -172,7 +173,7 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
   }
 
   #insert(entry: Entry<T>): void {
-    const sender = this.#senders.get(entry.sender) ?? this.#open(entry);
+    const sender = this.#senders.get(entry.sender) ?? this.#addSender(entry);
     const before = sender.pendingCount;
     const old = sender.put(entry);
     if (old) this.#byHash.delete(old.hash);
@@ -186,8 +187,8 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
     }
   }
 
-  #open(entry: Entry<T>): SenderQueue<T> {
-    const sender = new SenderQueue<T>(entry.sender, this.#account(entry.transaction.sender) ?? none);
+  #addSender(entry: Entry<T>): SenderQueue<T> {
+    const sender = new SenderQueue<T>(entry.sender, this.#account(entry.transaction.sender) ?? emptyAccount);
     this.#senders.set(entry.sender, sender);
     return sender;
   }
@@ -196,7 +197,7 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
    * Drops the worst transactions until the pool is within its limits. If the new one is the worst, restores everything
    * and throws.
    */
-  #shrink(added: Entry<T>, old: Entry<T> | undefined): void {
+  #evict(added: Entry<T>, old: Entry<T> | undefined): void {
     const evicted: Entry<T>[] = [];
     while (this.#byHash.size > this.#limits.transactions || this.#bytes > this.#limits.bytes) {
       this.#evictions ??= new EvictionQueue(this.#senders, this.#head.baseFee);
@@ -227,7 +228,7 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
     const any = sender.entries[0];
     if (!any) return [];
     const before = sender.pendingCount;
-    const dropped = sender.update(this.#account(any.transaction.sender) ?? none);
+    const dropped = sender.update(this.#account(any.transaction.sender) ?? emptyAccount);
     for (const entry of dropped) {
       this.#byHash.delete(entry.hash);
       this.#bytes -= entry.size;

@@ -12,11 +12,8 @@ export class SenderQueue<T extends PoolTransaction> {
   #balance: bigint;
   #pendingCount = 0;
   #totalCost = 0n;
-  /**
-   * The lowest tip of the pending transactions at one base fee. Cached, because a full pool needs it for each new
-   * transaction.
-   */
-  #floor: { readonly baseFee: bigint; tip: bigint } | undefined;
+  /** Cached for one base fee, because a full pool needs it for each new transaction. */
+  #lowestTip: { readonly baseFee: bigint; tip: bigint } | undefined;
 
   constructor(address: string, account: Pick<Account, "nonce" | "balance">) {
     this.address = address;
@@ -66,8 +63,8 @@ export class SenderQueue<T extends PoolTransaction> {
     const replaced = this.#entries[index]?.transaction.nonce === nonce ? this.#entries[index] : undefined;
     this.#entries.splice(index, replaced ? 1 : 0, entry);
     this.#totalCost += entry.cost - (replaced?.cost ?? 0n);
-    if (replaced) this.#floor = undefined;
-    else this.#extend();
+    if (replaced) this.#lowestTip = undefined;
+    else this.#promote();
     return replaced;
   }
 
@@ -78,11 +75,11 @@ export class SenderQueue<T extends PoolTransaction> {
     this.#totalCost -= entry.cost;
     if (index >= this.#pendingCount) return;
     this.#pendingCount = index;
-    this.#floor = undefined;
+    this.#lowestTip = undefined;
   }
 
   /**
-   * Updates the account after a block. Returns the dropped transactions: those that are done, and those that the
+   * Updates the account after a block. Returns the dropped transactions: those that were mined, and those that the
    * account can't pay any more.
    */
   update(account: Pick<Account, "nonce" | "balance">): readonly Entry<T>[] {
@@ -97,31 +94,29 @@ export class SenderQueue<T extends PoolTransaction> {
       for (const entry of dropped) this.#totalCost -= entry.cost;
     }
     this.#pendingCount = 0;
-    this.#floor = undefined;
-    this.#extend();
+    this.#lowestTip = undefined;
+    this.#promote();
     return dropped;
   }
 
-  /**
-   * Returns what the last transaction is worth to a block's producer. That is at most the lowest tip before it, because
-   * all earlier ones must be included first.
-   */
-  floor(baseFee: bigint): bigint {
-    if (this.#floor?.baseFee !== baseFee) {
+  /** Returns the lowest tip of the pending transactions. It ranks the last one, which needs all earlier ones mined. */
+  lowestTip(baseFee: bigint): bigint {
+    if (this.#lowestTip?.baseFee !== baseFee) {
       const tips = this.#entries.slice(0, this.#pendingCount).map(({ transaction }) => tipAt(transaction, baseFee));
-      this.#floor = { baseFee, tip: tips.reduce((low, tip) => (tip < low ? tip : low), tips[0] ?? 0n) };
+      this.#lowestTip = { baseFee, tip: tips.reduce((low, tip) => (tip < low ? tip : low), tips[0] ?? 0n) };
     }
-    return this.#floor.tip;
+    return this.#lowestTip.tip;
   }
 
-  #extend(): void {
+  /** Makes queued transactions pending, up to the next nonce gap. */
+  #promote(): void {
     for (;;) {
       const next = this.#entries[this.#pendingCount];
       if (next?.transaction.nonce !== this.nextNonce) return;
-      if (this.#floor && this.#pendingCount > 0) {
-        const tip = tipAt(next.transaction, this.#floor.baseFee);
-        if (tip < this.#floor.tip) this.#floor.tip = tip;
-      } else this.#floor = undefined;
+      if (this.#lowestTip && this.#pendingCount > 0) {
+        const tip = tipAt(next.transaction, this.#lowestTip.baseFee);
+        if (tip < this.#lowestTip.tip) this.#lowestTip.tip = tip;
+      } else this.#lowestTip = undefined;
       this.#pendingCount++;
     }
   }

@@ -24,9 +24,7 @@ const INPUT_SIZE = 213;
 const roundsOf = (input: Bytes): number =>
   input.length === INPUT_SIZE ? new DataView(input.buffer, input.byteOffset).getUint32(0) : 0;
 
-/**
- * BLAKE2b's compression function with any number of rounds, at 1 gas each (EIP-152). Refuses input in any other format.
- */
+/** BLAKE2b's compression function with any number of rounds, at 1 gas each. Fails on malformed input. */
 export const blake2f = priced(
   (input) => BigInt(roundsOf(input)),
   (input) => {

@@ -60,12 +60,12 @@ function readInSubgroup<Field>(group: Group<Field>, input: Bytes, at: number): W
   return point && (point.is0() || point.isTorsionFree()) ? point : undefined;
 }
 
-const addPrecompile = <Field>(group: Group<Field>, gas: bigint, quick: () => Run | undefined) =>
+const addPrecompile = <Field>(group: Group<Field>, gas: bigint, fastVersion: () => Run | undefined) =>
   priced(
     () => gas,
     (input) => {
       if (input.length !== 2 * group.size) return undefined;
-      const run = quick();
+      const run = fastVersion();
       if (run) return run(input);
       const [a, b] = [group.read(input, 0), group.read(input, group.size)];
       return a && b && write(group, a.add(b).toAffine());
@@ -73,7 +73,7 @@ const addPrecompile = <Field>(group: Group<Field>, gas: bigint, quick: () => Run
   );
 
 /** Multiplies points with scalars and adds the results. The price per point falls with their number. */
-function msmPrecompile<Field>(group: Group<Field>, quick: () => Run | undefined) {
+function msmPrecompile<Field>(group: Group<Field>, fastVersion: () => Run | undefined) {
   const entry = group.size + 32;
   const cost = ({ length }: Bytes): bigint => {
     const count = Math.floor(length / entry);
@@ -82,7 +82,7 @@ function msmPrecompile<Field>(group: Group<Field>, quick: () => Run | undefined)
   };
   return priced(cost, (input) => {
     if (input.length === 0 || input.length % entry !== 0) return undefined;
-    const run = quick();
+    const run = fastVersion();
     if (run) return run(input);
     const points: WeierstrassPoint<Field>[] = [];
     const scalars: bigint[] = [];

@@ -82,14 +82,14 @@ function run(input: Bytes, sizes: Sizes): Bytes {
 
 function power(base: bigint, exponent: Bytes, modulus: bigint): bigint {
   if (modulus <= 1n) return 0n;
-  return isSmallModulus(modulus) ? smallModexp(base, exponent, modulus) : longPower(base, toInteger(exponent), modulus);
+  return isSmallModulus(modulus)
+    ? smallModexp(base, exponent, modulus)
+    : windowedPower(base, toInteger(exponent), modulus);
 }
 
-/**
- * Processes four bits of the exponent at a time. This saves a fifth of the multiplications, except for short exponents.
- */
-function longPower(base: bigint, exponent: bigint, modulus: bigint): bigint {
-  if (exponent < 1n << 20n) return bitByBit(base % modulus, exponent, modulus);
+/** Uses a 4-bit window, which saves a fifth of the multiplications except for short exponents. */
+function windowedPower(base: bigint, exponent: bigint, modulus: bigint): bigint {
+  if (exponent < 1n << 20n) return squareAndMultiply(base % modulus, exponent, modulus);
   const digits = exponent.toString(16);
   const powers = [1n];
   for (let i = 1; i < 16; i++)
@@ -103,7 +103,7 @@ function longPower(base: bigint, exponent: bigint, modulus: bigint): bigint {
   return result;
 }
 
-function bitByBit(base: bigint, exponent: bigint, modulus: bigint): bigint {
+function squareAndMultiply(base: bigint, exponent: bigint, modulus: bigint): bigint {
   let result = 1n;
   for (const bit of exponent.toString(2)) {
     if (result !== 1n) result = (result * result) % modulus;
@@ -112,7 +112,7 @@ function bitByBit(base: bigint, exponent: bigint, modulus: bigint): bigint {
   return result;
 }
 
-const by =
+const withPricing =
   (pricing: Pricing): Precompile =>
   (input, gas) => {
     const sizes = sizesOf(input);
@@ -120,7 +120,11 @@ const by =
     return gasUsed > gas ? undefined : { gasUsed, output: run(input, sizes) };
   };
 
-export const modexp = { byzantium: by(byzantium), berlin: by(berlin), osaka: bounded(by(osaka)) };
+export const modexp = {
+  byzantium: withPricing(byzantium),
+  berlin: withPricing(berlin),
+  osaka: bounded(withPricing(osaka)),
+};
 
 /** EIP-7823: base, exponent and modulus may have at most 1,024 bytes each. */
 function bounded(precompile: Precompile): Precompile {

@@ -12,7 +12,7 @@ import { pointEvaluation } from "./point-evaluation.ts";
  * The name in `eth_config` (EIP-7910), the address, and the precompile under each fork's rules. Undefined before the
  * fork that introduced it.
  */
-type Row = readonly [name: string, address: number, at: (rules: ForkRules) => Precompile | undefined];
+type Definition = readonly [name: string, address: number, at: (rules: ForkRules) => Precompile | undefined];
 
 const since =
   (flag: keyof ForkRules, precompile: Precompile) =>
@@ -30,7 +30,7 @@ const bn254 =
   (rules: ForkRules): Precompile | undefined =>
     rules.isByzantium ? bn254At[rules.isIstanbul ? "istanbul" : "byzantium"][operation] : undefined;
 
-const rows: readonly Row[] = [
+const definitions: readonly Definition[] = [
   ["ECREC", 0x01, () => ecrecover],
   ["SHA256", 0x02, () => sha256],
   ["RIPEMD160", 0x03, () => ripemd160],
@@ -60,7 +60,7 @@ export function precompiles(rules: ForkRules): ReadonlyMap<string, Precompile> {
   const known = tables.get(rules);
   if (known) return known;
   const table = new Map(
-    rows.flatMap(([, address, at]) => {
+    definitions.flatMap(([, address, at]) => {
       const precompile = at(rules);
       return precompile ? [[hexOf(address), precompile] as const] : [];
     }),
@@ -73,6 +73,6 @@ export function precompiles(rules: ForkRules): ReadonlyMap<string, Precompile> {
 export const precompileAddresses = (
   rules: ForkRules,
 ): readonly { readonly name: string; readonly address: Address }[] =>
-  rows
+  definitions
     .filter(([, , at]) => at(rules))
     .map(([name, address]) => ({ name, address: Uint8Array.from(Buffer.from(hexOf(address), "hex")) }));

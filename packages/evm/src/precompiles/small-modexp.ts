@@ -1,12 +1,12 @@
 /**
- * Modular powers for moduli of up to 256 bits, in WebAssembly (`assembly/power.ts`). For the shortest ones,
+ * Modular exponentiation for moduli of up to 256 bits, in WebAssembly (`assembly/power.ts`). For the shortest ones,
  * JavaScript's bigints take ten times as long.
  */
 
 import type { Bytes } from "../types.ts";
 import { instantiateModule } from "../wasm/module.ts";
 
-interface Ring {
+interface PowerModule {
   readonly memory: { readonly buffer: ArrayBuffer };
   modulusPlace(): number;
   resultPlace(): number;
@@ -26,7 +26,7 @@ interface Task {
   readonly exponent: Bytes;
 }
 
-let ring: Ring | undefined;
+let powerModule: PowerModule | undefined;
 
 /**
  * The module has room for this many bytes of the exponent. Short calls also allow Node.js to optimize the function,
@@ -41,13 +41,14 @@ export const isSmallModulus = (modulus: bigint): boolean => modulus >> 256n === 
 export function smallModexp(base: bigint, exponent: Bytes, modulus: bigint): bigint {
   const twos = trailingZeros(modulus);
   const odd = modulus >> BigInt(twos);
-  const inOdd = odd === 1n ? 0n : oddPower(base % odd, exponent, odd);
-  if (twos === 0) return inOdd;
-  const inBinary = run({ modulus: 0n, bits: twos, one: 1n, base: BigInt.asUintN(twos, base), exponent });
+  const modOdd = odd === 1n ? 0n : oddPower(base % odd, exponent, odd);
+  if (twos === 0) return modOdd;
+  const modPowerOfTwo = run({ modulus: 0n, bits: twos, one: 1n, base: BigInt.asUintN(twos, base), exponent });
   // Combine the results modulo the odd part and modulo 2^twos (Chinese remainder theorem).
-  return inOdd + odd * BigInt.asUintN(twos, (inBinary - inOdd) * inverseOf(odd, twos));
+  return modOdd + odd * BigInt.asUintN(twos, (modPowerOfTwo - modOdd) * inverseOf(odd, twos));
 }
 
+/** Converts 1 and the base to Montgomery form, which needs an odd modulus. */
 function oddPower(base: bigint, exponent: Bytes, modulus: bigint): bigint {
   const bits = bitLength(modulus);
   const shift = BigInt(limbsFor(bits) * LIMB_BITS);
@@ -55,20 +56,20 @@ function oddPower(base: bigint, exponent: Bytes, modulus: bigint): bigint {
 }
 
 function run({ modulus, bits, one, base, exponent }: Task): bigint {
-  ring ??= instantiateModule("power.wasm") as Ring;
-  const { buffer } = ring.memory;
+  powerModule ??= instantiateModule("power.wasm") as PowerModule;
+  const { buffer } = powerModule.memory;
   const limbs = limbsFor(bits);
-  write(buffer, ring.modulusPlace(), modulus);
-  write(buffer, ring.powersPlace(), one);
-  write(buffer, ring.powersPlace() + 32, base);
-  ring.begin(limbs, modulus !== 0n, (1n << BigInt(bits - (limbs - 1) * LIMB_BITS)) - 1n);
+  write(buffer, powerModule.modulusPlace(), modulus);
+  write(buffer, powerModule.powersPlace(), one);
+  write(buffer, powerModule.powersPlace() + 32, base);
+  powerModule.begin(limbs, modulus !== 0n, (1n << BigInt(bits - (limbs - 1) * LIMB_BITS)) - 1n);
   for (let at = 0; at < exponent.length; at += BYTES_PER_STEP) {
     const part = exponent.subarray(at, at + BYTES_PER_STEP);
-    new Uint8Array(buffer, ring.exponentPlace(), part.length).set(part);
-    ring.step(part.length);
+    new Uint8Array(buffer, powerModule.exponentPlace(), part.length).set(part);
+    powerModule.step(part.length);
   }
-  ring.end();
-  const words = new BigUint64Array(buffer, ring.resultPlace(), limbs);
+  powerModule.end();
+  const words = new BigUint64Array(buffer, powerModule.resultPlace(), limbs);
   return words.reduceRight((sum, word) => (sum << 64n) | word, 0n);
 }
 

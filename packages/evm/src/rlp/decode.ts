@@ -92,16 +92,16 @@ function readLength(bytes: Bytes, from: number, to: number, limit: number): numb
   return length;
 }
 
-function read(bytes: Bytes, { isList, start, end }: Head, left: { depth: number; items: number }): Rlp {
-  if (--left.items < 0) throw new EvmError("too-large", "RLP: there are more items than this place allows");
+function read(bytes: Bytes, { isList, start, end }: Head, remaining: { depth: number; items: number }): Rlp {
+  if (--remaining.items < 0) throw new EvmError("too-large", "RLP: there are more items than this place allows");
   if (!isList) return start === end ? EMPTY : bytes.subarray(start, end);
-  if (--left.depth < 0) throw new EvmError("too-large", "RLP: lists are nested deeper than this place allows");
+  if (--remaining.depth < 0) throw new EvmError("too-large", "RLP: lists are nested deeper than this place allows");
   const items: Rlp[] = [];
   for (let at = start; at < end; ) {
     const head = readHead(bytes, at, end);
-    items.push(read(bytes, head, left));
+    items.push(read(bytes, head, remaining));
     at = head.end;
   }
-  left.depth++;
+  remaining.depth++;
   return items;
 }

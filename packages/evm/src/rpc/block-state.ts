@@ -9,9 +9,9 @@ import { failed } from "./errors.ts";
 import { replayBlock } from "./trace/replay.ts";
 
 export interface StoredBlockState extends BlockState {
-  /** The stored block after which the state is taken, or on which it is based. */
+  /** The block's hash. For `pending`, its parent's. */
   readonly hash: Hash;
-  /** The state on which further drafts are based. */
+  /** What to pass to `ChainReader.draft` to apply changes on top of this state. */
   readonly parent: Hash | StateDraft;
 }
 

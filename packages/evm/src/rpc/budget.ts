@@ -2,17 +2,16 @@
 import type { Log } from "../types.ts";
 import { codes, OverLimitError } from "./errors.ts";
 
-/** About as many characters as a log has in JSON beside its topics and data. */
+/** The approximate JSON size of a log without its topics and data. */
 const LOG_FIELDS_BYTES = 350;
 const TOPIC_BYTES = 70;
 
-/** About as many bytes as the log takes in an answer. */
 export const logBytes = ({ topics, data }: Log): number =>
   LOG_FIELDS_BYTES + topics.length * TOPIC_BYTES + 2 * data.length;
 
 /**
- * Counts the bytes of an answer while it is gathered, so that a query ends before it has taken the memory. Gas is no
- * such bound: a contract can pass the same megabyte to a call for 125 gas, and a trace shows it each time.
+ * Counts a response's bytes as it is built, so that an oversized query fails early. Gas does not bound the size: a
+ * contract can pass the same megabyte to a call for 125 gas, and a trace shows it each time.
  */
 export class ResponseBudget {
   readonly #maxBytes: number;

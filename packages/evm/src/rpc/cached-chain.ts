@@ -3,9 +3,9 @@ import type { Block, ChainReader, Receipt } from "../backend.ts";
 import { toHex } from "../bytes/hex.ts";
 import type { Hash } from "../types.ts";
 
-const KEPT_HEADERS = 1_024;
+const MAX_HEADERS = 1_024;
 /** For whole blocks and for receipts. Most clients want the newest block, and all subscribers want the same one. */
-const KEPT_BLOCKS = 32;
+const MAX_BLOCKS = 32;
 /** For whole blocks, and again for receipts. */
 const MAX_BYTES = 64 << 20;
 
@@ -25,9 +25,9 @@ export function cacheBlocks(chain: ChainReader): ChainReader {
     forks: chain.forks,
     heads: () => chain.heads(),
     hashAt: (number) => chain.hashAt(number),
-    header: lruCached((hash) => chain.header(hash), KEPT_HEADERS),
-    block: lruCached((hash) => chain.block(hash), KEPT_BLOCKS, blockBytes),
-    receipts: lruCached((hash) => chain.receipts(hash), KEPT_BLOCKS, receiptsBytes),
+    header: lruCached((hash) => chain.header(hash), MAX_HEADERS),
+    block: lruCached((hash) => chain.block(hash), MAX_BLOCKS, blockBytes),
+    receipts: lruCached((hash) => chain.receipts(hash), MAX_BLOCKS, receiptsBytes),
     ...(chain.logsBloom && { logsBloom: chain.logsBloom.bind(chain) }),
     state: (hash) => chain.state(hash),
     draft: (parent, changes) => chain.draft(parent, changes),
@@ -37,7 +37,7 @@ export function cacheBlocks(chain: ChainReader): ChainReader {
 }
 
 /**
- * Caches results, and forgets the least recently used while there are more than `size` or they take more than
+ * Caches results, and evicts the least recently used while there are more than `size` or they take more than
  * `MAX_BYTES`. The last one always stays. Missing blocks are not cached, because they may arrive later.
  */
 function lruCached<T>(
@@ -45,26 +45,26 @@ function lruCached<T>(
   size: number,
   bytesOf: (value: T) => number = () => 0,
 ): (hash: Hash) => T | undefined {
-  const kept = new Map<string, { readonly value: T; readonly bytes: number }>();
+  const cache = new Map<string, { readonly value: T; readonly bytes: number }>();
   let total = 0;
   return (hash) => {
     const name = toHex(hash);
-    const known = kept.get(name);
+    const known = cache.get(name);
     if (known) {
-      kept.delete(name);
-      kept.set(name, known);
+      cache.delete(name);
+      cache.set(name, known);
       return known.value;
     }
     const value = read(hash);
     if (value === undefined) return undefined;
     const bytes = bytesOf(value);
     total += bytes;
-    for (const [oldest, entry] of kept) {
-      if (kept.size < size && total <= MAX_BYTES) break;
-      kept.delete(oldest);
+    for (const [oldest, entry] of cache) {
+      if (cache.size < size && total <= MAX_BYTES) break;
+      cache.delete(oldest);
       total -= entry.bytes;
     }
-    kept.set(name, { value, bytes });
+    cache.set(name, { value, bytes });
     return value;
   };
 }

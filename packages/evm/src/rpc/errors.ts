@@ -11,9 +11,7 @@ export class RpcError extends Error {
   }
 }
 
-/**
- * A query needs more time or memory than it may have. It has changed nothing, so it can be tried with higher limits.
- */
+/** A query exceeded its time or size limit. It has changed nothing, so it can be retried with higher limits. */
 export class OverLimitError extends RpcError {}
 
 /**

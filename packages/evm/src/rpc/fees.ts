@@ -73,12 +73,12 @@ const tipsOf = ({ header, transactions }: Block): bigint[] =>
 const ascending = (a: bigint, b: bigint): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** A block for the fee history. The pending block is not stored, so its transactions are loaded separately. */
-interface Candidate {
+interface HistoryBlock {
   readonly header: Header;
   readonly body: () => { readonly block: Block | undefined; readonly receipts: readonly Receipt[] | undefined };
 }
 
-function storedBlock(chain: ChainReader, number: bigint): Candidate {
+function storedBlock(chain: ChainReader, number: bigint): HistoryBlock {
   const { hash, value: header } = requireHeader(chain, { number });
   return { header, body: () => ({ block: chain.block(hash), receipts: chain.receipts(hash) }) };
 }
@@ -102,7 +102,7 @@ export async function feeHistory(
   requirePercentiles(percentiles);
   if (count < 1n) return { oldestBlock: "0x0", gasUsedRatio: null };
   // Wallets such as MetaMask and cast take their tip from the rewards, so none is shown that the pool would refuse.
-  const accepted = atLeast(percentiles.length > 0 && pool.minimumTip ? await pool.minimumTip() : 0n);
+  const raiseToMinimum = atLeast(percentiles.length > 0 && pool.minimumTip ? await pool.minimumTip() : 0n);
   const head = requireHeader(chain, latest).value.number;
   if ("number" in newest && newest.number > head)
     throw failed(`request beyond head block: requested ${newest.number}, head ${head}`);
@@ -122,7 +122,7 @@ export async function feeHistory(
   const newestRow = rows.at(-1)!;
   return {
     oldestBlock: toQuantity(oldest),
-    ...(percentiles.length > 0 && { reward: rows.map(({ rewards }) => rewards.map(accepted).map(toQuantity)) }),
+    ...(percentiles.length > 0 && { reward: rows.map(({ rewards }) => rewards.map(raiseToMinimum).map(toQuantity)) }),
     baseFeePerGas: [...rows.map(({ baseFee }) => baseFee), newestRow.nextBaseFee].map(toQuantity),
     gasUsedRatio: rows.map(({ gasUsedRatio }) => gasUsedRatio),
     baseFeePerBlobGas: [...rows.map(({ blobFee }) => blobFee), newestRow.nextBlobFee].map(toQuantity),
@@ -130,7 +130,7 @@ export async function feeHistory(
   };
 }
 
-function feesOf(chain: ChainReader, { header, body }: Candidate, wanted: readonly number[]) {
+function feesOf(chain: ChainReader, { header, body }: HistoryBlock, percentiles: readonly number[]) {
   const { blobs } = chain.forks.rulesOf(header);
   const maxBlobGas = (blobs?.max ?? 0) * Number(GAS_PER_BLOB);
   return {
@@ -140,12 +140,12 @@ function feesOf(chain: ChainReader, { header, body }: Candidate, wanted: readonl
     nextBlobFee: blobBaseFeeAfter(chain, header),
     gasUsedRatio: Number(header.gasUsed) / Number(header.gasLimit),
     blobGasUsedRatio: maxBlobGas === 0 ? 0 : Number(header.blobGasUsed ?? 0n) / maxBlobGas,
-    rewards: wanted.length === 0 ? [] : rewardsOf(body(), wanted),
+    rewards: percentiles.length === 0 ? [] : rewardsOf(body(), percentiles),
   };
 }
 
 /** Returns the tips at these percentiles of the gas that the block used. */
-function rewardsOf({ block, receipts }: ReturnType<Candidate["body"]>, wanted: readonly number[]): bigint[] {
+function rewardsOf({ block, receipts }: ReturnType<HistoryBlock["body"]>, percentiles: readonly number[]): bigint[] {
   if (!block || !receipts) throw failed("receipts of this block are not available");
   const baseFee = block.header.baseFeePerGas ?? 0n;
   const paid = block.transactions
@@ -155,22 +155,22 @@ function rewardsOf({ block, receipts }: ReturnType<Candidate["body"]>, wanted: r
       gas: receipts[i]!.cumulativeGasUsed - (receipts[i - 1]?.cumulativeGasUsed ?? 0n),
     }))
     .sort((a, b) => ascending(a.tip, b.tip));
-  if (paid.length === 0) return wanted.map(() => 0n);
+  if (paid.length === 0) return percentiles.map(() => 0n);
   let at = 0;
   let gas = paid[0]!.gas;
-  return wanted.map((percent) => {
+  return percentiles.map((percent) => {
     const threshold = BigInt(Math.floor((Number(block.header.gasUsed) * percent) / 100));
     while (gas < threshold && at < paid.length - 1) gas += paid[++at]!.gas;
     return paid[at]!.tip;
   });
 }
 
-function requirePercentiles(wanted: readonly number[]): void {
-  if (wanted.length > MAX_PERCENTILES)
+function requirePercentiles(percentiles: readonly number[]): void {
+  if (percentiles.length > MAX_PERCENTILES)
     throw failed(`invalid reward percentile: over the query limit ${MAX_PERCENTILES}`);
-  for (const [i, percent] of wanted.entries()) {
+  for (const [i, percent] of percentiles.entries()) {
     if (!(percent >= 0 && percent <= 100)) throw failed(`invalid reward percentile: ${percent.toFixed(6)}`);
-    const before = wanted[i - 1];
+    const before = percentiles[i - 1];
     if (before !== undefined && percent <= before)
       throw failed(`invalid reward percentile: #${i - 1}:${before.toFixed(6)} >= #${i}:${percent.toFixed(6)}`);
   }

@@ -1,6 +1,6 @@
 /**
- * Parameters of JSON-RPC. Each reads one value from a client or refuses it. Clients and test suites compare error
- * texts, so these contain the names of Go's types, as geth's do.
+ * Parsers for JSON-RPC parameters. Clients and test suites compare error texts, so these contain the names of Go's
+ * types, as geth's do.
  */
 import type { Address, Bytes, Hash } from "../types.ts";
 import { invalidParameters } from "./errors.ts";
@@ -33,11 +33,14 @@ export class ParameterTypeError extends Error {
 export type ValuesOf<P> = { [K in keyof P]: P[K] extends Parameter<infer T> ? T : never };
 
 /** Reads all parameters of a call. Optional ones at the end may be missing and are undefined then. */
-export function readParameters<const P extends readonly Parameter<unknown>[]>(given: unknown, wanted: P): ValuesOf<P> {
+export function readParameters<const P extends readonly Parameter<unknown>[]>(
+  given: unknown,
+  expected: P,
+): ValuesOf<P> {
   if (given !== undefined && given !== null && !Array.isArray(given)) throw invalidParameters("non-array args");
   const values: readonly unknown[] = given ?? [];
-  if (values.length > wanted.length) throw invalidParameters(`too many arguments, want at most ${wanted.length}`);
-  return wanted.map((parameter, i) => {
+  if (values.length > expected.length) throw invalidParameters(`too many arguments, want at most ${expected.length}`);
+  return expected.map((parameter, i) => {
     const value = values[i];
     if (value === undefined || value === null) {
       if (parameter.isOptional) return undefined;
@@ -128,12 +131,12 @@ type RecordOf<F extends Fields> = {
 
 /** An object whose fields are all optional. Unknown fields are ignored, as in Go. */
 export const record = <F extends Fields>(name: string, fields: F): Parameter<RecordOf<F>> => {
-  const wanted = Object.entries(fields);
+  const expected = Object.entries(fields);
   return {
     read: (value) => {
       const given = readObject(value, name);
       const result: Record<string, unknown> = {};
-      for (const [key, field] of wanted) {
+      for (const [key, field] of expected) {
         const entry = given[key];
         if (entry === undefined || entry === null) continue;
         try {

@@ -6,7 +6,7 @@ import { logBytes, ResponseBudget } from "./budget.ts";
 import type { ReceiptContext } from "./format/receipt.ts";
 import type { RpcLimits } from "./limits.ts";
 
-/** About as many characters as a receipt has in JSON beside its logs. */
+/** The approximate JSON size of a receipt without its logs. */
 const RECEIPT_BYTES = 1_000;
 
 /** Throws `OverLimitError` if these receipts don't fit into an answer. */
@@ -15,7 +15,6 @@ export function requireRoomFor(receipts: readonly Receipt[], limits: Pick<RpcLim
   for (const { logs } of receipts) budget.spend(logs.reduce((sum, log) => sum + logBytes(log), RECEIPT_BYTES));
 }
 
-/** Returns the block's data that `formatReceipt` needs. */
 export const receiptContext = (
   chain: ChainReader,
   { header, transactions }: Block,

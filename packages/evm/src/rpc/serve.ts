@@ -83,12 +83,12 @@ export async function serveOnThisThread(
 function handlerOf(shared: Context, queries: Queries, callStats: CallStats): Handler<Client> {
   const { api, backend } = shared;
   const overHttp: Context = { ...shared, query: (name, params) => queries.answer(name, params) };
-  // A chain's own method may replace a query, and may then change something.
-  const own = new Set([...Object.keys(backend.methods ?? {}), ...(backend.extension?.methods ?? [])]);
-  const served = new Set([...queryMethods].filter((name) => isServed(api, name) && !own.has(name)));
+  // A custom method may replace a query and have side effects, so it must not be retried on the query thread.
+  const customNames = new Set([...Object.keys(backend.methods ?? {}), ...(backend.extension?.methods ?? [])]);
+  const servedQueries = new Set([...queryMethods].filter((name) => isServed(api, name) && !customNames.has(name)));
   return (name, params, client, isGone) =>
     callStats.count(name, () =>
-      served.has(name)
+      servedQueries.has(name)
         ? queries.answer(name, params, isGone)
         : callMethod(client ? { ...overHttp, client } : overHttp, api, name, params),
     );

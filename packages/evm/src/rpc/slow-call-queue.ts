@@ -3,19 +3,19 @@ import { failed } from "./errors.ts";
 
 /** How long slow methods may run in one turn of the event loop before the next one has to wait. */
 const TURN_MS = 10;
-/** Beyond this number, methods run at once, so that callers must wait until their requests are read. */
+/** With a full queue, methods run at once. That blocks the reading of further requests, as backpressure. */
 const MAX_WAITING = 1_000;
 
 /**
- * Runs methods that may be slow. If some have already taken a while in this turn of the event loop, the others follow
- * one by one in later turns. So a payment or a small read waits for one slow call and not for those of all clients.
+ * Once slow methods have used `TURN_MS` of a turn, further ones are queued and run one per turn. So a fast request
+ * waits for one slow call, not for all of them.
  */
 export class SlowCallQueue {
   readonly #now: () => number;
   /** Each returns false if its client has disconnected, so that there was nothing to do. */
   readonly #waiting: (() => boolean)[] = [];
-  /** When this turn has taken long enough. Undefined if no method has run in it. */
-  #end: number | undefined;
+  /** When this turn's time budget ends. Undefined if no method has run in this turn. */
+  #turnEnd: number | undefined;
 
   constructor(now: () => number = () => performance.now()) {
     this.#now = now;
@@ -23,11 +23,11 @@ export class SlowCallQueue {
 
   /** Returns or throws what `run` does, or a promise of it if it has to wait. */
   take(run: () => unknown, isGone = () => false): unknown {
-    if (this.#end === undefined) {
-      this.#end = this.#now() + TURN_MS;
+    if (this.#turnEnd === undefined) {
+      this.#turnEnd = this.#now() + TURN_MS;
       setImmediate(() => this.#runNext());
     }
-    const isFree = this.#waiting.length === 0 && this.#now() <= this.#end;
+    const isFree = this.#waiting.length === 0 && this.#now() <= this.#turnEnd;
     if (isFree || this.#waiting.length >= MAX_WAITING) return run();
     return new Promise((resolve, reject) => {
       this.#waiting.push(() => {
@@ -45,7 +45,7 @@ export class SlowCallQueue {
 
   #runNext(): void {
     if (this.#waiting.length === 0) {
-      this.#end = undefined;
+      this.#turnEnd = undefined;
       return;
     }
     setImmediate(() => this.#runNext());

@@ -19,7 +19,7 @@ export interface ThreadOptions extends ServeOptions {
   /** Called every few seconds with the requests since the last call. */
   readonly onCalls?: ((calls: readonly MethodCalls[]) => void) | undefined;
   /**
-   * A thread that sends no sign of life for this long is replaced. Default: 120000, which is longer than any call may
+   * A thread that sends no heartbeat for this long is replaced. Default: 120000, which is longer than any call may
    * take.
    */
   readonly timeoutMs?: number | undefined;
@@ -34,16 +34,12 @@ export interface ThreadData {
   readonly module: string;
   readonly data: unknown;
   readonly options: ServeOptions;
-  /**
-   * How long the thread asks clients to try again later before it begins. Undefined for the first thread, for which no
-   * client is waiting yet.
-   */
+  /** The backoff before a restarted thread serves; it answers 503 meanwhile. Undefined for the first thread. */
   readonly restartDelayMs: number | undefined;
-  /** The interval of signs of life. */
+  /** The heartbeat interval. */
   readonly signMs: number;
 }
 
-/** The messages from the thread. */
 export type FromThread =
   | { readonly type: "listening"; readonly http: Address | undefined; readonly ws: Address | undefined }
   | ThreadFailure

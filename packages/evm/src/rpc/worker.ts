@@ -1,6 +1,6 @@
 /**
- * The thread that `serveRpc` starts. Large modules are loaded last, so that clients get an answer soon after another
- * thread has died.
+ * The thread that `serveRpc` starts. Large modules are loaded last, so that after a crash the placeholder server
+ * answers early.
  */
 import { setTimeout as wait } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
@@ -51,7 +51,7 @@ async function serveAgain(options: ServeOptions, delayMs: number): Promise<RpcSe
   const addresses = [options.http, options.ws].flatMap((address) =>
     address ? [{ host: address.host ?? "127.0.0.1", port: address.port }] : [],
   );
-  const leave = await servePlaceholder(addresses);
+  const closePlaceholder = await servePlaceholder(addresses);
   await wait(delayMs);
-  return serve(options, leave);
+  return serve(options, closePlaceholder);
 }

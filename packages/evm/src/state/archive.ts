@@ -1,8 +1,8 @@
 /**
- * The index of an archive node, which makes every historical state readable at the same cost. Without an archive, a
- * reader asks each later block whether it has replaced a row. An archive has an index of pairs of a key and the
- * sequence number of a block that replaced it, so one search finds the only block that must be asked. The same index
- * finds versions by their root and by their block.
+ * The index of an archive node, which reads every historical state at the same cost. A version is the state after one
+ * block (see versions.ts). Without an index, a historical read searches the undo data of each later version. The index
+ * holds (row key, sequence number) for every change, so one seek finds the version whose undo data has the row. It also
+ * finds versions by state root and by block hash.
  */
 import type { Bytes, Hash } from "../types.ts";
 import type { UndoRow } from "./history.ts";
@@ -16,13 +16,13 @@ export interface Archive {
   /** The sequence number of the oldest kept version. */
   readonly oldest: number;
   /**
-   * The index has the rows that later versions replaced. The versions up to here were stored before the archive began;
-   * they are few, and indexing them would hold up a block.
+   * Only the changes of later versions are indexed. Those up to here predate the archive: they are few, and indexing
+   * them would delay a block.
    */
   readonly indexedAfter: number;
 }
 
-/** What one new block forgets at most, beside one old block of any size. So a shorter history causes no pause. */
+/** Limits per call of `pruneArchive`, so that shortening the history is spread over many blocks. */
 const MAX_VERSIONS = 32;
 const MAX_ROWS = 10_000;
 
@@ -43,7 +43,7 @@ export function* archivedVersions(backend: RowStorage, key: RowKey): Generator<V
 
 /** Begins an archive with the versions that are kept so far. */
 export function beginArchive(writer: RowWriter, versions: readonly Version[], history: number): Archive {
-  // A program that knows no archives has ended the last one, if there was one, and has left its index.
+  // A release without archive support may have ended an earlier archive, and left its index behind.
   writer.clearIndex();
   for (const version of versions) setArchived(writer, version, true);
   return { history, oldest: versions[0]?.sequence ?? 0, indexedAfter: versions.at(-1)?.sequence ?? 0 };
@@ -64,7 +64,7 @@ export function setReplacedIndexed(
   for (const [key] of rows) writer.setIndexed(key, sequence, isKept);
 }
 
-/** Forgets some of the versions that are too old. */
+/** Deletes a bounded number of versions that are older than the history. */
 export function pruneArchive(writer: RowWriter, archive: Archive, newest: number): Archive {
   const end = Math.min(newest - archive.history, archive.oldest + MAX_VERSIONS);
   let { oldest } = archive;
@@ -78,7 +78,7 @@ export function pruneArchive(writer: RowWriter, archive: Archive, newest: number
   return { ...archive, oldest };
 }
 
-/** Call this when the archive has no other versions than these. They stay readable without it. */
+/** Drops the index once only `versions` remain. They stay readable without it. */
 export function endArchive(writer: RowWriter, versions: readonly Version[]): void {
   for (const { sequence } of versions) writer.put(versionKey(sequence), undefined);
   writer.clearIndex();

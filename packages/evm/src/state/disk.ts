@@ -1,7 +1,7 @@
 /**
  * Stores the state's key-value rows in an LMDB file. Each transaction is written completely or not at all, even if the
  * process is killed. `flush` waits until it is on the disk. Threads and processes that only read see complete blocks,
- * because each of them uses one read transaction until its turn of the event loop ends.
+ * because each keeps one read transaction for a whole turn of the event loop.
  */
 import { type Database, open, type RootDatabase } from "lmdb";
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
@@ -24,7 +24,7 @@ interface View {
   readonly transaction: ReadTransaction;
   kept?: VersionsRow;
 }
-/** The row of versions. */
+/** The row that lists the retained versions (see versions.ts). */
 interface VersionsRow {
   readonly encoded: Bytes;
   readonly versions: readonly Version[];
@@ -78,14 +78,14 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
   const index = env.openDB<Bytes, Buffer>({ ...HISTORY, name: "index" });
   const cache = new RowCache(CACHED_ROWS);
   let view: View | undefined;
-  let known: VersionsRow = { encoded: EMPTY, versions: [] };
+  let cachedVersions: VersionsRow = { encoded: EMPTY, versions: [] };
   let openBatches = 0;
 
   const release = (): void => {
     view?.transaction.done();
     view = undefined;
   };
-  const behind = queue && new WriteBehind(env, { queue, dir, isTemporary, onWritten: release });
+  const writeBehind = queue && new WriteBehind(env, { queue, dir, isTemporary, onWritten: release });
   const current = (): View => {
     if (!view) {
       env.resetReadTxn();
@@ -95,7 +95,7 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
     return view;
   };
   const read = (table: Table, key: string | Buffer): Bytes | undefined => {
-    const changed = behind?.find(table, key);
+    const changed = writeBehind?.find(table, key);
     if (changed) return changed.value;
     const row = (table.getBinary as unknown as GetBinary).call(table, key, current());
     return row && new Uint8Array(row.buffer, row.byteOffset, row.length);
@@ -104,37 +104,37 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
   // Don't cache code here: it is large, and the machine keeps the code that it runs.
   const get = (key: RowKey) => (isPermanent(key) ? readRow(key) : cache.get(key, readRow));
 
-  const keptOf = (encoded: Bytes): VersionsRow => {
-    if (areEqual(encoded, known.encoded)) return known;
+  const decodeVersionsRow = (encoded: Bytes): VersionsRow => {
+    if (areEqual(encoded, cachedVersions.encoded)) return cachedVersions;
     // Another thread or process has written.
     if (readOnly) cache.clear();
-    known = { encoded, versions: decodeVersions(encoded), archive: decodeArchive(encoded) };
-    return known;
+    cachedVersions = { encoded, versions: decodeVersions(encoded), archive: decodeArchive(encoded) };
+    return cachedVersions;
   };
   const kept = (): VersionsRow => {
     const view = current();
-    view.kept ??= keptOf(read(rows, VERSIONS_KEY) ?? EMPTY);
+    view.kept ??= decodeVersionsRow(read(rows, VERSIONS_KEY) ?? EMPTY);
     return view.kept;
   };
 
   const nextIndexed = (key: RowKey, from: number): number | undefined => {
     const range = { start: indexKey(key, from), end: indexKey(key, MAX_SEQUENCE) };
     // Unlike `getBinary`, a range prefers the transaction that it is given to the one that is writing.
-    const isWriting = openBatches > 0 && !behind;
+    const isWriting = openBatches > 0 && !writeBehind;
     const stored = index.getRange(isWriting ? range : { ...range, transaction: current().transaction });
     const isInRange = (other: Buffer) => other.compare(range.start) >= 0 && other.compare(range.end) < 0;
-    const [next] = behind?.range(index, stored, isInRange) ?? stored;
+    const [next] = writeBehind?.range(index, stored, isInRange) ?? stored;
     return next?.key.readUIntBE(next.key.length - 6, 6);
   };
 
   const write = (table: Table, key: string | Buffer, row: Bytes | undefined): void => {
-    if (behind) behind.put(table, key, row);
+    if (writeBehind) writeBehind.put(table, key, row);
     else void (row ? table.putSync(key, scratchCopy(row)) : table.removeSync(key));
   };
-  const clear = (table: Table): void => (behind ? behind.clear(table) : table.clearSync());
+  const clear = (table: Table): void => (writeBehind ? writeBehind.clear(table) : table.clearSync());
   const replacedBy = (sequence: number) => {
     const stored = history.getRange(rangeOf(sequence));
-    return Array.from(behind?.range(history, stored, (key) => key.readUIntBE(0, 6) === sequence) ?? stored);
+    return Array.from(writeBehind?.range(history, stored, (key) => key.readUIntBE(0, 6) === sequence) ?? stored);
   };
 
   const writer: RowWriter = {
@@ -144,11 +144,13 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
       write(rows, key, row);
     },
     putReplaced: (sequence, all) => {
-      for (const [piece, packed] of packRows(all)) write(history, historyKey(sequence, piece), packed);
+      for (const [bucket, packed] of packRows(all)) write(history, historyKey(sequence, bucket), packed);
     },
     allReplaced: (sequence) => replacedBy(sequence).flatMap(({ value }) => [...unpackRows(value)]),
     forgetReplaced: (sequence) => {
-      const keys = behind ? replacedBy(sequence).map(({ key }) => key) : Array.from(history.getKeys(rangeOf(sequence)));
+      const keys = writeBehind
+        ? replacedBy(sequence).map(({ key }) => key)
+        : Array.from(history.getKeys(rangeOf(sequence)));
       for (const key of keys) write(history, key, undefined);
     },
     setVersions: (versions, archive) => write(rows, VERSIONS_KEY, encodeVersions(versions, archive)),
@@ -166,7 +168,9 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
       throw new EvmError("unsupported", `${dir} was opened for reading only. Commit where it is opened without.`);
     openBatches++;
     try {
-      return behind ? behind.transact(change) : env.transactionSync(change, (NO_SYNC_FLUSH | ABORTABLE) as never);
+      return writeBehind
+        ? writeBehind.transact(change)
+        : env.transactionSync(change, (NO_SYNC_FLUSH | ABORTABLE) as never);
     } catch (error) {
       // The cache may contain rows that were rolled back.
       cache.clear();
@@ -187,8 +191,8 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
     nextIndexed,
     get,
     replaced: (sequence, key) => {
-      const piece = read(history, historyKey(sequence, bucketOf(key)));
-      return piece && findRow(piece, key);
+      const bucket = read(history, historyKey(sequence, bucketOf(key)));
+      return bucket && findRow(bucket, key);
     },
     transact: (change) => batch(() => change(writer)),
     batch,
@@ -213,9 +217,9 @@ function indexKey(key: RowKey, sequence: number): Buffer {
   return bytes.subarray(0, bytes.writeUIntBE(sequence, end, 6));
 }
 
-function historyKey(sequence: number, piece: number): Buffer {
+function historyKey(sequence: number, bucket: number): Buffer {
   const key = Buffer.allocUnsafe(7);
-  key[key.writeUIntBE(sequence, 0, 6)] = piece;
+  key[key.writeUIntBE(sequence, 0, 6)] = bucket;
   return key;
 }
 

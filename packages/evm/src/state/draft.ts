@@ -3,7 +3,7 @@ import type { AppliedChanges } from "./changes.ts";
 import { readerOf } from "./reader.ts";
 import type { RowKey, RowReader, Rows } from "./rows.ts";
 
-/** A calculated state that is not stored, and may never be. Other drafts can be based on it. */
+/** An uncommitted state: a block's changes, in memory, on top of a stored state or another draft. */
 export class Draft implements RowReader {
   readonly root: Hash;
   readonly parentRoot: Hash;
@@ -24,9 +24,7 @@ export class Draft implements RowReader {
     return this.#view.get(key);
   }
 
-  /**
-   * Call this once the draft is stored. It then reads from the store, so that the drafts it was based on can be freed.
-   */
+  /** Call this after the commit. The draft then reads from the store, so that its parent drafts can be freed. */
   settle(stored: RowReader): void {
     this.#view = stored;
   }

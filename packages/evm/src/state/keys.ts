@@ -1,9 +1,7 @@
 /** Converts the keys of the state's rows to bytes for LMDB. The order stays the same. */
 import type { RowKey } from "./rows.ts";
 
-/**
- * For each type of key, how many digits are packed into bytes. The rest is a path in a trie, with one byte per digit.
- */
+/** By key prefix (see rows.ts): how many hex digits are packed two to a byte. Any further ones are a trie path. */
 const packedDigits: Readonly<Record<string, number>> = {
   a: 64,
   s: 128,

@@ -79,9 +79,11 @@ export class StateRestorer {
    * ended within it.
    */
   #checkOrder({ account, slots }: ChunkAccount, before: ChunkAccount | undefined): void {
-    const goesOn = !before && this.#progress.slot !== "";
-    const isNext = goesOn ? account === this.#progress.account : account > (before?.account ?? this.#progress.account);
-    let last = goesOn ? this.#progress.slot : "";
+    const continuesAccount = !before && this.#progress.slot !== "";
+    const isNext = continuesAccount
+      ? account === this.#progress.account
+      : account > (before?.account ?? this.#progress.account);
+    let last = continuesAccount ? this.#progress.slot : "";
     for (const [slot] of slots) {
       if (slot <= last) throw malformed("The slots of a chunk are not in order.");
       last = slot;

@@ -4,7 +4,7 @@ import type { RowKey } from "./rows.ts";
 /**
  * Caches recently used rows, and also which rows do not exist. A block reads most rows twice, and those near the root
  * of the tries many times. There are two generations: when the younger one is full, it becomes the older one, and rows
- * that were not used since are forgotten.
+ * that were not used since are evicted.
  */
 export class RowCache {
   readonly #size: number;

@@ -48,7 +48,7 @@ export interface StateStoreOptions {
   /**
    * For how many blocks before the newest one the state is kept. It stays readable, and the store can return to it.
    * With more than 1,024, up to `Infinity`, the store is an archive: it has an index, with which all states are read
-   * equally fast. Default: what the archive was last given, or 128 if the store is none.
+   * equally fast. Default: an existing archive's setting, and otherwise 128.
    */
   readonly history?: number | undefined;
   /** Whether to keep the addresses of accounts and the keys of slots, which `accounts` needs. */
@@ -102,7 +102,7 @@ export class StateStore {
     return this.#backend.versions.at(-1);
   }
 
-  /** The kept states, oldest first. Of an archive, only the last few. */
+  /** The retained states, oldest first. For an archive, only the most recent ones. */
   get kept(): readonly KeptState[] {
     return this.#backend.versions;
   }
@@ -113,7 +113,7 @@ export class StateStore {
     return archive ? versionAt(this.#backend, archive.oldest) : versions[0];
   }
 
-  /** For how many blocks before the newest one the state is kept, once there are as many. */
+  /** The configured number of historical states to retain. */
   get history(): number {
     return this.#history ?? this.#backend.archive?.history ?? 128;
   }
@@ -155,9 +155,9 @@ export class StateStore {
   }
 
   /**
-   * Makes the draft the newest state in one transaction; `flush` waits until it is on the disk. If the draft is based
-   * on an earlier block, the blocks after that one are undone. If the block is already stored, nothing changes, so the
-   * last blocks can be committed again after a crash.
+   * Commits the draft as the newest state, in one transaction; `flush` waits until it is on the disk. If the draft is
+   * based on an earlier block, the blocks after that one are undone. Idempotent, so that the last blocks can be
+   * committed again after a crash.
    */
   keep(draft: Draft, block: BlockId): Hash {
     const version =
@@ -172,9 +172,7 @@ export class StateStore {
     return version.root;
   }
 
-  /**
-   * Combines `draft` and `keep`. For the first block, which brings the genesis accounts, `parentRoot` is `EMPTY_ROOT`.
-   */
+  /** Combines `draft` and `keep`. For the genesis block, `parentRoot` is `EMPTY_ROOT`. */
   commit(parentRoot: Hash, changes: StateChanges, block: BlockId): Hash {
     return this.#versionOf(block)?.root ?? this.keep(this.draft(parentRoot, changes), block);
   }

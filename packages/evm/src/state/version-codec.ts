@@ -1,8 +1,8 @@
 /**
- * Encodes the list of retained states (versions, see versions.ts) as one row. It contains the sequence number, the
- * block's number and hash, and the root of each. An archive's three numbers follow. Programs that know no archives read
- * only whole versions, and write the row without these numbers. So an archive is never trusted after such a program has
- * left a gap in it.
+ * Encodes the list of retained states (versions, see versions.ts) as one row. Each entry is the sequence number, block
+ * number, block hash and state root. An archive appends a trailer with the three fields of `Archive`. Releases without
+ * archive support ignore the trailer and drop it when they write. That is intended: it disables an index that they have
+ * not kept up to date.
  */
 import type { Bytes } from "../types.ts";
 import type { Archive } from "./archive.ts";

@@ -1,7 +1,8 @@
 /**
- * Manages the kept states. The rows are those of the newest block. For each recent block, the rows that it replaced are
- * kept as well. To read an older state, look through the replaced rows of the blocks after it, earliest first, and then
- * through the current rows. Long histories have an index for this; see archive.ts.
+ * Retains historical states. A version is the state after one block. The database's key-value rows hold the newest
+ * version, and each recent version has undo data: the old values of the rows that it replaced. A historical read
+ * searches the undo data of the later versions, oldest first, and falls back to the current row. Long histories have an
+ * index for this; see archive.ts.
  */
 import { areEqual } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
@@ -116,7 +117,7 @@ const notKept = ({ block }: Version): EvmError =>
   new EvmError("unknown-state", `The state of block ${block.number} is no longer kept. Ask for a more recent block.`);
 
 /**
- * Adds a version after `parent`. First undoes all versions after `parent`. Afterwards forgets versions that are older
+ * Adds a version after `parent`. First undoes all versions after `parent`. Afterwards prunes versions that are older
  * than `history` blocks.
  */
 export function append(
@@ -151,13 +152,13 @@ function keepRecent(writer: RowWriter, versions: Version[], history: number): vo
   writer.setVersions(versions);
 }
 
-/** If the history has become short, the archive ends once its old versions are forgotten. */
+/** If the history has become short, the archive ends once its old versions are pruned. */
 function keepArchive(writer: RowWriter, versions: readonly Version[], archive: Archive): void {
   const isShort = archive.history <= MAX_UNINDEXED;
   const listed = versions.slice(isShort ? -archive.history - 1 : -LISTED_VERSIONS);
-  const isOver = isShort && listed[0]?.sequence === archive.oldest;
-  if (isOver) endArchive(writer, listed);
-  writer.setVersions(listed, isOver ? undefined : archive);
+  const hasArchiveEnded = isShort && listed[0]?.sequence === archive.oldest;
+  if (hasArchiveEnded) endArchive(writer, listed);
+  writer.setVersions(listed, hasArchiveEnded ? undefined : archive);
 }
 
 export const rewind = (backend: RowStorage, to: Version): void =>

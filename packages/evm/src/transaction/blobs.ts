@@ -57,7 +57,7 @@ export function areBlobsProven({ version, blobs, commitments, proofs }: BlobSide
     const commitment = commitments[index] as Bytes;
     if (!values) return false;
     return version === 0
-      ? isValueProven(blob, values, commitment, proofs[index] as Bytes)
+      ? isBlobProven(blob, values, commitment, proofs[index] as Bytes)
       : areCellsProven(values, commitment, proofs.slice(index * CELLS, (index + 1) * CELLS));
   });
 }
@@ -74,8 +74,8 @@ function readBlob(blob: Bytes): readonly bigint[] | undefined {
   return values.every((value) => value < ORDER) ? values : undefined;
 }
 
-/** Checks the proof for one point. Nobody could choose that point, because it is a hash of the blob. */
-function isValueProven(blob: Bytes, values: readonly bigint[], commitment: Bytes, proof: Bytes): boolean {
+/** Verifies a blob's proof at its Fiat-Shamir challenge, a point that is derived from a hash of the blob. */
+function isBlobProven(blob: Bytes, values: readonly bigint[], commitment: Bytes, proof: Bytes): boolean {
   const length = new Uint8Array(16);
   new DataView(length.buffer).setUint16(14, BLOB_LENGTH);
   const hash = createHash("sha256").update("FSBLOBVERIFY_V1_").update(length).update(blob).update(commitment);
@@ -88,8 +88,8 @@ function valueAt(values: readonly bigint[], point: bigint): bigint {
   domain ??= rootsOf(BLOB_LENGTH);
   const known = domain.indexOf(point);
   if (known >= 0) return values[known] as bigint;
-  // Inverting the product of all distances needs only one division. The inverse of each distance follows from the
-  // partial products.
+  // Batch inversion: inverting the product of all distances needs only one division. The inverse of each distance
+  // follows from the partial products.
   const products = [1n];
   for (const [i, root] of domain.entries()) products.push(((products[i] as bigint) * modulo(point - root)) % ORDER);
   let inverse = invert(products[BLOB_LENGTH] as bigint);
@@ -103,16 +103,16 @@ function valueAt(values: readonly bigint[], point: bigint): bigint {
 }
 
 /**
- * Each of the 128 proofs covers the values at 64 points. All proofs are checked together, each multiplied by a power of
- * a random number that the sender can't know. With p(x) = q(x) (x^64 - h) + i(x) on a cell, its proof is q and its
- * values are i: the sum of q s^64 is that of commitment - i + q h.
+ * Batch-verifies a blob's 128 cell proofs (EIP-7594) as a random linear combination. A cell covers the 64 points where
+ * x^64 = h. Dividing the blob's polynomial gives p(x) = q(x) (x^64 - h) + i(x), and the cell's proof commits to q. So
+ * at the setup's secret s, the weighted sums of q s^64 and of p - i + q h must be equal.
  */
 function areCellsProven(values: readonly bigint[], commitment: Bytes, proofs: readonly Bytes[]): boolean {
   if (!fast)
     throw new EvmError("unsupported", "Blobs are checked once a chain is open, or loadFastCurves has resolved.");
-  const chance = modulo(toInteger(randomBytes(32)));
+  const challenge = modulo(toInteger(randomBytes(32)));
   const weights: bigint[] = [1n];
-  for (let i = 1; i < CELLS; i++) weights.push(((weights[i - 1] as bigint) * chance) % ORDER);
+  for (let i = 1; i < CELLS; i++) weights.push(((weights[i - 1] as bigint) * challenge) % ORDER);
   const shifts = rootsOf(CELLS);
   const rest = sumOfRemainders(coefficientsOf(values), weights, shifts);
   const total = weights.reduce((sum, weight) => sum + weight, 0n);

@@ -34,11 +34,11 @@ function invalidReason(transaction: Transaction, rules: ChainRules): string | un
     return `invalid chain id for signer: have ${chainId} want ${rules.chainId}`;
   if (transaction.isSystem || (rules.isHomestead && !isLowS(signature))) return "invalid transaction v, r, s values";
   // A node that passed on blobs other than those the transaction names would be treated as malicious by its peers.
-  if (transaction.sidecar && !isNamed(transaction.sidecar, transaction.blobVersionedHashes ?? []))
+  if (transaction.sidecar && !matchesHashes(transaction.sidecar, transaction.blobVersionedHashes ?? []))
     return "blob sidecar does not match the versioned hashes";
   return undefined;
 }
 
-const isNamed = ({ commitments }: BlobSidecar, hashes: readonly Hash[]): boolean =>
+const matchesHashes = ({ commitments }: BlobSidecar, hashes: readonly Hash[]): boolean =>
   commitments.length === hashes.length &&
   hashes.every((hash, index) => areEqual(hash, versionedHashOf(commitments[index] as Bytes)));

@@ -163,7 +163,7 @@ class DecodedTransaction implements Transaction {
   readonly encoded: Bytes;
   readonly isSystem: boolean;
   readonly sidecar?: BlobSidecar;
-  /** How many bytes at the end of `encoded` the sender did not sign. Undefined if that is not all that differs. */
+  /** The size of the signature at the end of `encoded`. Undefined if the signing hash needs a new encoding. */
   readonly #signatureBytes: number | undefined;
   #hash: Hash | undefined;
   #sender: Address | undefined;
@@ -207,7 +207,7 @@ class DecodedTransaction implements Transaction {
     return this.#sender;
   }
 
-  /** Returns the hash that the sender signs, if it follows from the encoding. Nothing is encoded again then. */
+  /** Computes the signing hash directly from the encoded bytes. Returns undefined if that is not possible. */
   static signedHash(transaction: TransactionFields): Hash | undefined {
     if (!(transaction instanceof DecodedTransaction) || transaction.#signatureBytes === undefined) return undefined;
     const { type, encoded } = transaction;

@@ -13,16 +13,19 @@ export function recoverSenders(
   transactions: readonly Transaction[],
   known: (hash: Hash) => Address | undefined = () => undefined,
 ): void {
-  const open: { readonly transaction: Transaction; readonly index: number }[] = [];
+  const unknown: { readonly transaction: Transaction; readonly index: number }[] = [];
   for (const [index, transaction] of transactions.entries()) {
     if (isSenderKnown(transaction)) continue;
     const sender = known(transaction.hash);
     if (sender) setSender(transaction, sender);
-    else open.push({ transaction, index });
+    else unknown.push({ transaction, index });
   }
-  const signed = open.map(({ transaction }) => ({ hash: signingHash(transaction), signature: transaction.signature }));
+  const signed = unknown.map(({ transaction }) => ({
+    hash: signingHash(transaction),
+    signature: transaction.signature,
+  }));
   for (const [i, sender] of recoverAddresses(signed).entries()) {
-    const { transaction, index } = open[i]!;
+    const { transaction, index } = unknown[i]!;
     if (!sender) throw new EvmError("invalid-transaction", `Transaction ${index}: ${INVALID_SIGNATURE}`);
     setSender(transaction, sender);
   }

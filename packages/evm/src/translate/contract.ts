@@ -15,9 +15,7 @@ export interface Contract {
   /** The rules by opcode. Undefined if the fork does not have the opcode. */
   readonly rules: readonly (Rule | undefined)[];
   isJumpable(at: number): boolean;
-  /**
-   * Whether the interpreter has reached this place by a jump or a return, or by continuing after a conditional jump.
-   */
+  /** Whether the interpreter has reached this offset by a jump, a return, or the fall-through of a JUMPI. */
   isSeen(at: number): boolean;
 }
 

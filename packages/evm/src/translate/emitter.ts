@@ -61,7 +61,7 @@ export class Emitter {
     else this.#local(op.get, limb);
   }
 
-  /** Pops 64 bits into a new local. */
+  /** Pops 64 bits into a new local, and returns its index. */
   keep(): number {
     const index = this.allocate();
     this.set(index);

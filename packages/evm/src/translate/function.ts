@@ -23,19 +23,17 @@ export interface FunctionOptions {
 }
 
 /**
- * Gas is charged for several instructions at once, and each such group must end with one of these. They read the
- * remaining gas, or can fail for reasons other than too little gas. Within a group, running out of gas may be detected
- * too early, because a failed frame has no effects.
+ * Gas is charged once per group of instructions. Each of these opcodes ends a group, because they read the remaining
+ * gas, or can fail for reasons other than too little gas. Within a group, running out of gas may safely be detected
+ * early, because a failed frame has no effects.
  */
 const gasBoundaries = new Set([0x3e, 0x55, 0x56, 0x57, 0x5a, 0x5d, 0xa0, 0xa1, 0xa2, 0xa3, 0xa4]);
 const callOpcodes = new Set([0xf0, 0xf1, 0xf2, 0xf4, 0xf5, 0xfa]);
 const haltOpcodes = new Set([0x00, 0xf3, 0xfd, 0xff]);
 
 const STACK_BYTES = 1024 * 32;
-const MAX_NEEDED = 512;
-/**
- * The maximum size of a function. Each exit saves the whole stack, so a function with many exits is not worth its size.
- */
+const MAX_STACK_INPUTS = 512;
+/** The maximum size of a function. Each exit spills the whole stack, so functions with many exits grow fast. */
 const MAX_BYTES = 24_000;
 
 export class FunctionWriter {
@@ -46,11 +44,11 @@ export class FunctionWriter {
   readonly #stack = new Stack(this.#emit);
   readonly #instructions: InstructionWriter;
   /** The JUMPDESTs that this function already contains. */
-  readonly #passed = new Set<number>();
+  readonly #visited = new Set<number>();
   /** The cost of the instructions since the last charge, and where that number must be written. */
-  #price = 0;
-  #priceAt: number | undefined;
-  #repeats = false;
+  #pendingGas = 0;
+  #gasPatchAt: number | undefined;
+  #hasLoop = false;
   /** The number of instructions in this function. */
   size = 0;
 
@@ -62,22 +60,20 @@ export class FunctionWriter {
   }
 
   write(): Uint8Array {
-    const checks = this.#begin();
-    for (let at: number | undefined = this.#entry; at !== undefined; ) at = this.#next(at);
+    const checks = this.#writePrologue();
+    for (let at: number | undefined = this.#entry; at !== undefined; ) at = this.#writeInstruction(at);
     this.#patchGasCharge();
     const { needed, growth } = this.#stack;
     this.#emit.writer.fill(checks.needed, needed * 32);
-    this.#emit.writer.fill(checks.most, STACK_BYTES - (needed + growth) * 32);
-    const loop = this.#repeats ? [op.loop, type.void] : [];
+    this.#emit.writer.fill(checks.max, STACK_BYTES - (needed + growth) * 32);
+    const loop = this.#hasLoop ? [op.loop, type.void] : [];
     const halt = [op.get, local.frame, op.call, indexOf.halt, op.return];
-    const end = this.#repeats ? [op.end, op.unreachable, op.end] : [op.end];
+    const end = this.#hasLoop ? [op.end, op.unreachable, op.end] : [op.end];
     return this.#emit.body([...loop, op.block, type.void], [op.end, ...halt, ...end]);
   }
 
-  /**
-   * Writes the function's start: it hands over to `pause` if the stack is too small or the interpreter wants control.
-   */
-  #begin() {
+  /** Writes the prologue: it calls `pause` if the stack could underflow or overflow, or the gas slice is used up. */
+  #writePrologue() {
     const emit = this.#emit;
     const { frameFloor, framePause } = this.#options.layout;
     const reserve = () => {
@@ -103,34 +99,34 @@ export class FunctionWriter {
     emit.i32(MAX_GROWTH * 32);
     emit.code(op.i32Sub);
     emit.set(local.base);
-    return { needed, most: max };
+    return { needed, max };
   }
 
   /**
    * Writes the instruction at this position. Returns the position that follows, or undefined if the function ends here.
    */
-  #next(at: number): number | undefined {
+  #writeInstruction(at: number): number | undefined {
     const { code, rules } = this.#contract;
     const opcode = code[at] ?? 0;
     const rule = rules[opcode];
-    if (opcode === 0x5b && this.#passed.has(at)) return this.#leaveFor(at);
+    if (opcode === 0x5b && this.#visited.has(at)) return this.#endFunctionAt(at);
     const stack = this.#stack;
     const isFull =
       stack.top + 2 > MAX_GROWTH ||
-      stack.needed > MAX_NEEDED ||
+      stack.needed > MAX_STACK_INPUTS ||
       this.#emit.writer.length > MAX_BYTES ||
       this.size >= this.#options.maxInstructions;
-    if (!rule) return this.#leaveFor(at);
-    if (isFull && this.size > 0) return this.#leaveFor(at, true);
+    if (!rule) return this.#endFunctionAt(at);
+    if (isFull && this.size > 0) return this.#endFunctionAt(at, true);
     this.size++;
-    if (opcode === 0x5b) this.#passed.add(at);
+    if (opcode === 0x5b) this.#visited.add(at);
     this.#chargeGas(rule);
     stack.prepare(rule.takes, changeOf(opcode, rule));
     if (gasBoundaries.has(opcode)) this.#patchGasCharge();
     const next = at + sizeOf(opcode);
     if (opcode === 0x56) return this.#jump();
     if (opcode === 0x57) return this.#jumpIf(next);
-    if (callOpcodes.has(opcode) || haltOpcodes.has(opcode)) return this.#end(opcode, rule, next);
+    if (callOpcodes.has(opcode) || haltOpcodes.has(opcode)) return this.#writeCallOrHalt(opcode, rule, next);
     if (opcode === 0x5a) this.#instructions.pushGas();
     else this.#instructions.write({ code, at, opcode, takes: rule.takes });
     return next;
@@ -138,19 +134,19 @@ export class FunctionWriter {
 
   #chargeGas({ gas }: Rule): void {
     const emit = this.#emit;
-    if (this.#priceAt === undefined) {
+    if (this.#gasPatchAt === undefined) {
       emit.get(local.gas);
       emit.code(op.i64Const);
-      this.#priceAt = emit.writer.reserve();
+      this.#gasPatchAt = emit.writer.reserve();
       emit.code(op.i64Sub, op.tee, local.gas, op.i64Const, 0, op.i64LessSigned, op.branchIf, 0);
     }
-    this.#price += gas;
+    this.#pendingGas += gas;
   }
 
   #patchGasCharge(): void {
-    if (this.#priceAt !== undefined) this.#emit.writer.fill(this.#priceAt, this.#price);
-    this.#priceAt = undefined;
-    this.#price = 0;
+    if (this.#gasPatchAt !== undefined) this.#emit.writer.fill(this.#gasPatchAt, this.#pendingGas);
+    this.#gasPatchAt = undefined;
+    this.#pendingGas = 0;
   }
 
   #jump(): number | undefined {
@@ -158,11 +154,11 @@ export class FunctionWriter {
     const known = knownValue(target);
     if (known === undefined || !this.#isJumpable(known)) {
       this.#stack.ready();
-      this.#leaveTo(target);
+      this.#jumpDynamic(target);
       return undefined;
     }
     const to = Number(known);
-    return this.#passed.has(to) ? this.#leaveFor(to) : to;
+    return this.#visited.has(to) ? this.#endFunctionAt(to) : to;
   }
 
   #isJumpable(target: bigint): boolean {
@@ -180,22 +176,22 @@ export class FunctionWriter {
     const isZero = isEqual(emit, condition, limbsOf(0n));
     if (isZero === true) return next;
     if (isZero === false) {
-      if (to === undefined) this.#leaveTo(target);
-      return to !== undefined && this.#passed.has(to) ? this.#leaveFor(to) : to;
+      if (to === undefined) this.#jumpDynamic(target);
+      return to !== undefined && this.#visited.has(to) ? this.#endFunctionAt(to) : to;
     }
     const { isSeen } = this.#contract;
-    const isJumpUsual = to !== undefined && !this.#passed.has(to) && isSeen(to) && !isSeen(next);
+    const isJumpUsual = to !== undefined && !this.#visited.has(to) && isSeen(to) && !isSeen(next);
     if (!isJumpUsual) emit.code(op.i32Eqz);
     emit.code(op.if, type.void);
-    if (isJumpUsual) this.#leave(next, 1);
-    else if (to === undefined) this.#leaveTo(target);
-    else this.#leave(to, 1);
+    if (isJumpUsual) this.#continueAt(next, 1);
+    else if (to === undefined) this.#jumpDynamic(target);
+    else this.#continueAt(to, 1);
     emit.code(op.end);
     return isJumpUsual ? to : next;
   }
 
   /** Writes calls, creations, and instructions that end the frame. */
-  #end(opcode: number, { takes }: Rule, next: number): undefined {
+  #writeCallOrHalt(opcode: number, { takes }: Rule, next: number): undefined {
     const emit = this.#emit;
     const stack = this.#stack;
     this.#patchGasCharge();
@@ -217,10 +213,10 @@ export class FunctionWriter {
     this.#emit.get(local.gas);
   }
 
-  #leaveFor(at: number, isNeeded = false): undefined {
+  #endFunctionAt(at: number, isNeeded = false): undefined {
     this.#patchGasCharge();
     this.#stack.ready();
-    this.#leave(at, 0, isNeeded);
+    this.#continueAt(at, 0, isNeeded);
     return undefined;
   }
 
@@ -228,11 +224,11 @@ export class FunctionWriter {
    * Continues with the code at `at`, in another function. `depth` is the number of WebAssembly blocks around this place
    * within the function's own.
    */
-  #leave(at: number, depth: number, isNeeded = false): void {
+  #continueAt(at: number, depth: number, isNeeded = false): void {
     const emit = this.#emit;
     this.#stack.write();
     if (at === this.#entry) {
-      this.#repeats = true;
+      this.#hasLoop = true;
       this.#stack.pushPointer();
       emit.set(local.sp);
       emit.code(op.branch, depth + 1);
@@ -250,7 +246,7 @@ export class FunctionWriter {
   }
 
   /** Jumps to a target that is known only at run time, or that is not valid. */
-  #leaveTo([low, ...upper]: Limbs): void {
+  #jumpDynamic([low, ...upper]: Limbs): void {
     const emit = this.#emit;
     this.#stack.write();
     this.#pushState();

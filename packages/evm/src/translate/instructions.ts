@@ -14,19 +14,17 @@ export interface InstructionContext {
 }
 
 /** The conditions under which 64-bit arithmetic is enough: all limbs in `upper` are 0, and `divisor` is not. */
-interface Size {
+interface Fits64Bits {
   readonly upper: readonly Limb[];
   readonly divisor: Limb;
 }
 
-/**
- * Writes the instructions of a function. They are within one WebAssembly block, which is left when the gas is used up.
- */
+/** All instructions of a function are in one WebAssembly block. Running out of gas branches out of it. */
 export class InstructionWriter {
   readonly emit: Emitter;
   readonly stack: Stack;
   readonly #layout: CoreLayout;
-  /** How many bytes of the contract's memory certainly exist. */
+  /** The size to which earlier instructions of this function have already expanded the EVM's memory. */
   #memorySize = 0;
 
   constructor(emit: Emitter, stack: Stack, layout: CoreLayout) {
@@ -43,7 +41,7 @@ export class InstructionWriter {
     else if (opcode === 0x50) stack.drop(1);
     else if (opcode === 0x38) this.#push(words.limbsOf(BigInt(code.length)));
     else if (opcode === 0x58) this.#push(words.limbsOf(BigInt(at)));
-    else if (opcode !== 0x5b && !this.#compute(opcode) && !this.#read(opcode)) this.#perform(opcode, takes);
+    else if (opcode !== 0x5b && !this.#compute(opcode) && !this.#read(opcode)) this.#callInterpreter(opcode, takes);
   }
 
   #push(limbs: Limbs): void {
@@ -81,20 +79,20 @@ export class InstructionWriter {
     const [a, b] = [stack.load(stack.at(0)), stack.load(stack.at(1))];
     const upper = [...a.slice(1), ...b.slice(1)].filter((limb) => limb !== 0n);
     const divisor = opcode === 0x02 ? 1n : b[0];
-    const isSure = upper.length === 0 && isKnown(divisor) && divisor !== 0n;
-    if (isSure || !upper.some(isKnown)) {
-      const result = isSure
+    const alwaysFits = upper.length === 0 && isKnown(divisor) && divisor !== 0n;
+    if (alwaysFits || !upper.some(isKnown)) {
+      const result = alwaysFits
         ? shortResult(emit, opcode, a[0], b[0])
-        : this.#chooseResult(opcode, a, b, { upper, divisor });
+        : this.#branchOnOperandSize(opcode, a, b, { upper, divisor });
       stack.drop(2);
       this.#push(result);
-    } else this.#perform(opcode, 2);
+    } else this.#callInterpreter(opcode, 2);
   }
 
   /** Writes code that decides at run time whether 64-bit arithmetic is enough. */
-  #chooseResult(opcode: number, [a]: Limbs, [b]: Limbs, size: Size): Limbs {
+  #branchOnOperandSize(opcode: number, [a]: Limbs, [b]: Limbs, size: Fits64Bits): Limbs {
     const { emit, stack } = this;
-    stack.forget(2);
+    stack.invalidate(2);
     const result = [emit.allocate(), emit.allocate(), emit.allocate(), emit.allocate()] as const;
     this.#pushIsShort(size);
     emit.code(op.if, type.void);
@@ -115,7 +113,7 @@ export class InstructionWriter {
   }
 
   /** Pushes whether all limbs are 0 and the divisor is not. */
-  #pushIsShort({ upper, divisor }: Size): void {
+  #pushIsShort({ upper, divisor }: Fits64Bits): void {
     const { emit } = this;
     for (const [index, limb] of upper.entries()) {
       emit.push(limb);
@@ -264,7 +262,7 @@ export class InstructionWriter {
     pushOffset();
     emit.get(local.gas);
     emit.code(op.call, indexOf.extend);
-    this.#spend(1);
+    this.#updateGas(1);
     emit.code(op.end);
   }
 
@@ -272,7 +270,7 @@ export class InstructionWriter {
    * Takes the remaining gas from WebAssembly's stack and ends the frame if it is negative. `depth` is the number of
    * WebAssembly blocks around this place within the function's own.
    */
-  #spend(depth: number): void {
+  #updateGas(depth: number): void {
     const { emit } = this;
     emit.tee(local.gas);
     emit.i64(0n);
@@ -288,12 +286,12 @@ export class InstructionWriter {
     emit.code(op.call, indexOf.perform);
   }
 
-  #perform(opcode: number, takes: number): void {
+  #callInterpreter(opcode: number, takes: number): void {
     this.stack.spill(takes);
     this.#callPerform(opcode);
-    this.#spend(0);
+    this.#updateGas(0);
     this.stack.drop(takes);
-    if (!pushesNothing(opcode)) this.stack.pushHome();
+    if (!pushesNothing(opcode)) this.stack.pushSpilled();
   }
 
   /** Pushes the remaining gas. */

@@ -15,9 +15,9 @@ export class Word {
 export const MAX_GROWTH = 64;
 
 /**
- * The contract's stack while a function is being written. Values stay in locals as long as possible. Each position also
- * has a home in memory, where the interpreter and other functions expect its value. Positions count upwards from 0,
- * which is the top of the stack when the function starts.
+ * Works like a register allocator. Values stay in WebAssembly locals as long as possible. Each stack position also has
+ * a slot in memory, where the interpreter and other functions expect its value. Positions count upwards from 0, which
+ * is the top of the stack when the function starts.
  */
 export class Stack {
   readonly #emit: Emitter;
@@ -27,8 +27,8 @@ export class Stack {
   needed = 0;
   growth = 0;
   readonly #words = new Map<number, Word>();
-  /** The word that is known to be in the home of each position. */
-  readonly #homes = new Map<number, Word>();
+  /** The word that each position's memory slot is known to hold. */
+  readonly #inMemory = new Map<number, Word>();
 
   constructor(emit: Emitter) {
     this.#emit = emit;
@@ -54,7 +54,7 @@ export class Stack {
     if (!word) {
       word = new Word();
       this.#words.set(index, word);
-      this.#homes.set(index, word);
+      this.#inMemory.set(index, word);
     }
     return word;
   }
@@ -85,7 +85,7 @@ export class Stack {
   /** Returns the word's limbs. Reads them from memory if necessary. */
   load(word: Word): Limbs {
     if (word.limbs) return word.limbs;
-    const slot = this.#homeOf(word);
+    const slot = this.#slotOf(word);
     const limb = (index: number): number => {
       this.pushLimb(slot, index);
       return this.#emit.keep();
@@ -94,50 +94,50 @@ export class Stack {
     return word.limbs;
   }
 
-  /** Pushes one limb of the value in this position's home on WebAssembly's stack. */
+  /** Pushes one limb of the value in a memory slot onto WebAssembly's stack. */
   pushLimb(slot: number, index: number): void {
     this.#emit.get(local.base);
     this.#emit.loadI64(offsetOf(slot) + index * 8);
   }
 
-  #homeOf(word: Word): number {
-    for (const [index, held] of this.#homes) if (held === word) return index;
+  #slotOf(word: Word): number {
+    for (const [index, held] of this.#inMemory) if (held === word) return index;
     throw new RangeError("a word of the stack was lost");
   }
 
-  /** Writes the topmost words to their homes, for an instruction that reads and changes them there. */
+  /** Writes the top `count` words to their memory slots, for an instruction that reads and changes them there. */
   spill(count: number): void {
     this.#write(this.top - count + 1);
-    this.forget(count);
+    this.invalidate(count);
   }
 
-  /** Call this before the homes of the topmost positions get other values. */
-  forget(count: number): void {
+  /** Call this before the memory slots of the top `count` positions are overwritten. */
+  invalidate(count: number): void {
     for (let index = this.top; index > this.top - count; index--) {
       this.#saveBeforeOverwrite(index);
-      this.#homes.delete(index);
+      this.#inMemory.delete(index);
     }
   }
 
-  /** Pushes the value that an instruction has put into the home above the top. */
-  pushHome(): void {
+  /** Pushes the value that an instruction has written to the memory slot above the top. */
+  pushSpilled(): void {
     const word = new Word();
     this.push(word);
-    this.#homes.set(this.top, word);
+    this.#inMemory.set(this.top, word);
   }
 
-  /** Reads everything that the next `write` needs. Call it before a branch in which only one side writes. */
+  /** Loads into locals the words that `write` will need. Call it before a branch in which only one side writes. */
   ready(from = Number.NEGATIVE_INFINITY): void {
-    for (const [index, word] of this.#words) if (index >= from && this.#homes.get(index) !== word) this.load(word);
+    for (const [index, word] of this.#words) if (index >= from && this.#inMemory.get(index) !== word) this.load(word);
   }
 
   /**
-   * Writes all words to their homes. What is known about homes stays as before, because the other side of a branch
-   * continues without these writes.
+   * Spills all words to their memory slots. Does not update `#inMemory`, because the other side of a branch continues
+   * without these writes.
    */
   write(from = Number.NEGATIVE_INFINITY): void {
     for (const [slot, word] of this.#words) {
-      if (slot < from || this.#homes.get(slot) === word) continue;
+      if (slot < from || this.#inMemory.get(slot) === word) continue;
       for (const [index, limb] of (word.limbs as Limbs).entries()) {
         this.#emit.get(local.base);
         this.#emit.push(limb);
@@ -149,16 +149,16 @@ export class Stack {
   #write(from: number): void {
     this.ready(from);
     for (const [index, word] of this.#words)
-      if (index >= from && this.#homes.get(index) !== word) this.#saveBeforeOverwrite(index);
+      if (index >= from && this.#inMemory.get(index) !== word) this.#saveBeforeOverwrite(index);
     this.write(from);
-    for (const [index, word] of this.#words) if (index >= from) this.#homes.set(index, word);
+    for (const [index, word] of this.#words) if (index >= from) this.#inMemory.set(index, word);
   }
 
-  /** Reads a word into locals if only this home contains it and another position still needs it. */
-  #saveBeforeOverwrite(home: number): void {
-    const held = this.#homes.get(home);
+  /** Reads a word into locals if only this memory slot contains it and another position still needs it. */
+  #saveBeforeOverwrite(slot: number): void {
+    const held = this.#inMemory.get(slot);
     if (!held || held.limbs) return;
-    for (const [index, word] of this.#words) if (word === held && index !== home) return void this.load(held);
+    for (const [index, word] of this.#words) if (word === held && index !== slot) return void this.load(held);
   }
 
   /** Pushes the address of the top value on WebAssembly's stack. */

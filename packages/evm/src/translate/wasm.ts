@@ -26,7 +26,6 @@ export const vector = {
   replace: 0x1e,
 };
 
-/** A buffer that grows. */
 export class Writer {
   #bytes: Uint8Array;
   length = 0;
@@ -71,14 +70,13 @@ export class Writer {
     this.signed(Number(rest));
   }
 
-  /** Reserves room for a number below 2^34 that is known only later. */
+  /** Reserves five bytes for a LEB128 number below 2^34, which `fill` patches in later. */
   reserve(): number {
     const at = this.length;
     for (let i = 0; i < 5; i++) this.byte(0);
     return at;
   }
 
-  /** Writes the number into the reserved room. It always takes five bytes. */
   fill(at: number, value: number): void {
     let rest = value;
     for (let i = 0; i < 4; i++, rest = Math.floor(rest / 128)) this.#bytes[at + i] = (rest % 128) | 0x80;

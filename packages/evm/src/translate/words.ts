@@ -24,9 +24,9 @@ export function knownValue(limbs: Limbs): bigint | undefined {
 }
 
 /** Creates the limbs from the lowest up. */
-const four = (make: (index: number) => Limb): Limbs => [make(0), make(1), make(2), make(3)];
-const each = (a: Limbs, b: Limbs, combine: (x: Limb, y: Limb, index: number) => Limb): Limbs =>
-  four((index) => combine(a[index] as Limb, b[index] as Limb, index));
+const makeLimbs = (make: (index: number) => Limb): Limbs => [make(0), make(1), make(2), make(3)];
+const zipLimbs = (a: Limbs, b: Limbs, combine: (x: Limb, y: Limb, index: number) => Limb): Limbs =>
+  makeLimbs((index) => combine(a[index] as Limb, b[index] as Limb, index));
 
 function binary(emit: Emitter, code: number, x: Limb, y: Limb): number {
   emit.push(x);
@@ -36,7 +36,7 @@ function binary(emit: Emitter, code: number, x: Limb, y: Limb): number {
 }
 
 export const and = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
-  each(a, b, (x, y) => {
+  zipLimbs(a, b, (x, y) => {
     if (isKnown(x) && isKnown(y)) return x & y;
     if (x === 0n || y === 0n) return 0n;
     if (x === ONES) return y;
@@ -44,7 +44,7 @@ export const and = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
   });
 
 export const or = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
-  each(a, b, (x, y) => {
+  zipLimbs(a, b, (x, y) => {
     if (isKnown(x) && isKnown(y)) return x | y;
     if (x === ONES || y === ONES) return ONES;
     if (x === 0n) return y;
@@ -52,7 +52,7 @@ export const or = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
   });
 
 export const xor = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
-  each(a, b, (x, y) => {
+  zipLimbs(a, b, (x, y) => {
     if (isKnown(x) && isKnown(y)) return x ^ y;
     if (x === 0n) return y;
     return y === 0n ? x : binary(emit, op.i64Xor, x, y);
@@ -62,7 +62,7 @@ export const not = (emit: Emitter, a: Limbs): Limbs => xor(emit, a, [ONES, ONES,
 
 export function add(emit: Emitter, a: Limbs, b: Limbs): Limbs {
   let carry: Limb = 0n;
-  return each(a, b, (x, y, index) => {
+  return zipLimbs(a, b, (x, y, index) => {
     const [sum, over] = addLimbs(emit, x, y, index);
     const [total, more] = addLimbs(emit, sum, carry, index);
     carry = either(emit, over, more);
@@ -81,7 +81,7 @@ function addLimbs(emit: Emitter, x: Limb, y: Limb, index: number): readonly [Lim
 
 export function subtract(emit: Emitter, a: Limbs, b: Limbs): Limbs {
   let borrow: Limb = 0n;
-  return each(a, b, (x, y, index) => {
+  return zipLimbs(a, b, (x, y, index) => {
     const [rest, under] = subtractLimbs(emit, x, y, index);
     const [total, more] = subtractLimbs(emit, rest, borrow, index);
     borrow = either(emit, under, more);
@@ -173,20 +173,20 @@ export function wordOf(emit: Emitter, condition: Condition): Limbs {
 export function shiftLeft(emit: Emitter, a: Limbs, by: number): Limbs {
   const limb = (index: number): Limb => (index < 0 ? 0n : (a[index] as Limb));
   const [limbs, bits] = [by >> 6, by & 63];
-  return four((index) => joined(emit, limb(index - limbs), limb(index - limbs - 1), bits));
+  return makeLimbs((index) => funnelShift(emit, limb(index - limbs), limb(index - limbs - 1), bits));
 }
 
 export function shiftRight(emit: Emitter, a: Limbs, by: number): Limbs {
   const limb = (index: number): Limb => (index > 3 ? 0n : (a[index] as Limb));
   const [limbs, bits] = [by >> 6, by & 63];
-  return four((index) => {
+  return makeLimbs((index) => {
     const from = index + limbs;
-    return bits === 0 ? limb(from) : joined(emit, limb(from + 1), limb(from), 64 - bits);
+    return bits === 0 ? limb(from) : funnelShift(emit, limb(from + 1), limb(from), 64 - bits);
   });
 }
 
 /** Returns `high` shifted left by `bits`, filled with the highest bits of `low`. */
-function joined(emit: Emitter, high: Limb, low: Limb, bits: number): Limb {
+function funnelShift(emit: Emitter, high: Limb, low: Limb, bits: number): Limb {
   if (bits === 0) return high;
   const upper = shifted(emit, op.i64Shl, high, bits, isKnown(high) ? wrap(high << BigInt(bits)) : 0n);
   const lower = shifted(emit, op.i64Shr, low, 64 - bits, isKnown(low) ? low >> BigInt(64 - bits) : 0n);

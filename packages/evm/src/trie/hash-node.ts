@@ -1,6 +1,6 @@
 /**
- * Encodes and hashes ("seals") the nodes of a Merkle-Patricia trie, in WebAssembly. The result is a node's reference,
- * by which its parent names it.
+ * Encodes and hashes the nodes of a Merkle-Patricia trie, in WebAssembly. The result is a node's reference, which its
+ * parent contains: the node's hash, or the node itself if it is shorter than 32 bytes.
  */
 import { EvmError } from "../errors.ts";
 import type { Bytes } from "../types.ts";
@@ -26,7 +26,7 @@ const rowAt = globals.rowAt.value;
 const othersAt = globals.othersAt.value;
 const children = new Uint32Array(memory.buffer, globals.childrenAt.value, 16);
 
-/** Where to write references. They stay there until the branch above them has its own. */
+/** The start of the scratch area for references. Each must stay there until its parent branch is hashed. */
 export const firstReference = globals.referencesAt.value;
 /** The size of the longest reference: a hash and a leaf's key. */
 export const REFERENCE_BYTES = 65;
@@ -47,7 +47,7 @@ export function hashLeaf(to: number, key: string, depth: number, value: Bytes): 
   return new StoredNode(bytes, to, true);
 }
 
-/** Writes a branch's reference to `to`. All its children must be stored. Also returns its row. */
+/** Writes a branch's reference to `to`. Its children must be hashed already. Also returns its row (subtree.ts). */
 export function hashBranch(to: number, { path, children: nodes }: Branch): { node: StoredNode; row: Bytes } {
   let other: Buffer | undefined;
   let otherAt = othersAt;

@@ -1,7 +1,7 @@
 /**
- * Verifies range proofs of a Merkle-Patricia trie, for snapshots. A part of the trie goes from the first key up to
- * `key`, and must contain all entries of the whole trie in that range and no others. The references to the left of the
- * path to `key` cover everything before it. A proof for `key` shows what these references are in the whole trie.
+ * Verifies range proofs of a Merkle-Patricia trie, for snapshots. A partial trie must hold exactly the full trie's
+ * entries up to `key`. The child hashes to the left of the path to `key` commit to all earlier entries. So it is enough
+ * to compare those hashes in the partial trie with the ones in a Merkle proof of `key`.
  */
 import { areEqual, compare } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
@@ -19,9 +19,9 @@ export function verifyRangeProof(
   proof: readonly Bytes[],
   root: Hash,
 ): void {
-  const held = pathTo(key, prove(part, key), partRoot);
+  const actual = pathTo(key, prove(part, key), partRoot);
   const proven = pathTo(key, proof, root);
-  if (held.length !== proven.length || held.some((item, index) => compare(item, proven[index] as Bytes) !== 0))
+  if (actual.length !== proven.length || actual.some((item, index) => compare(item, proven[index] as Bytes) !== 0))
     throw new EvmError("malformed", "These entries are not those of the state that was asked for.");
 }
 
@@ -33,7 +33,7 @@ const wrongProof = (): EvmError =>
  * references.
  */
 function pathTo(key: string, proof: readonly Bytes[], root: Hash): readonly Bytes[] {
-  const way: Bytes[] = [];
+  const leftHashes: Bytes[] = [];
   const nodes = [...proof];
   let node = nodes.shift();
   if (!node || !areEqual(rootFrom(referenceTo(node)), root)) throw wrongProof();
@@ -43,7 +43,7 @@ function pathTo(key: string, proof: readonly Bytes[], root: Hash): readonly Byte
     if (items.length === 17) {
       const digit = digitAt(key, depth);
       const left = items.slice(0, digit);
-      if (left.some((reference) => !areEqual(reference, NO_NODE))) way.push(Uint8Array.of(depth), ...left);
+      if (left.some((reference) => !areEqual(reference, NO_NODE))) leftHashes.push(Uint8Array.of(depth), ...left);
       next = items[digit] as Bytes;
       depth++;
     } else {
@@ -52,7 +52,7 @@ function pathTo(key: string, proof: readonly Bytes[], root: Hash): readonly Byte
       if (!key.startsWith(digits, depth)) throw wrongProof();
       next = items[1] as Bytes;
       depth += digits.length;
-      if (depth === key.length && nodes.length === 0) return [...way, next];
+      if (depth === key.length && nodes.length === 0) return [...leftHashes, next];
     }
     node = next[0] === 0xa0 ? nodes.shift() : next;
     if (!node || depth >= key.length || !areEqual(referenceTo(node), next)) throw wrongProof();

@@ -34,9 +34,9 @@ export function updateTrie(rows: TrieRows, changes: readonly Change[]): TrieUpda
   const trie: Trie = { rows, nodes: new Map() };
   const top = change(trie, takeRow(trie, ""), "", changes);
   if (!top) return { root: EMPTY_ROOT, nodes: trie.nodes };
-  const sealed = hashSubtree(trie, top, "", firstReference);
-  if (sealed.isLeaf) trie.nodes.set("", encodeRow(sealed));
-  return { root: rootFrom(sealed.reference), nodes: trie.nodes };
+  const hashed = hashSubtree(trie, top, "", firstReference);
+  if (hashed.isLeaf) trie.nodes.set("", encodeRow(hashed));
+  return { root: rootFrom(hashed.reference), nodes: trie.nodes };
 }
 
 /** Reads a row and removes it. `hashSubtree` writes the branch again at its new position. */
@@ -56,7 +56,7 @@ function change(
   if (changes.length === 0) return subtree;
   const node = subtree?.kind === "stored" && !subtree.isLeaf ? takeRow(trie, path) : subtree;
   if (node?.kind !== "branch") return buildSubtree(withLeaf(node, changes), path.length) ?? undefined;
-  const branch = makeRoom(node, path.length, changes);
+  const branch = splitExtension(node, path.length, changes);
   const stem = path + branch.path;
   for (let start = 0; start < changes.length; ) {
     const [key] = changes[start] as Change;
@@ -81,7 +81,7 @@ function endOfGroup(changes: readonly Change[], start: number, depth: number): n
 }
 
 /** Shortens the path of a branch to the part that all new keys share with it. The old branch moves one level down. */
-function makeRoom(branch: Branch, depth: number, changes: readonly Change[]): Branch {
+function splitExtension(branch: Branch, depth: number, changes: readonly Change[]): Branch {
   let shared = branch.path.length;
   for (const [key, value] of changes) if (value) shared = Math.min(shared, sharedLength(branch.path, 0, key, depth));
   if (shared === branch.path.length) return branch;
@@ -132,7 +132,7 @@ function collapse(trie: Trie, branch: Branch, stem: string): Subtree | undefined
   return { ...lower, path: branch.path + digit + lower.path };
 }
 
-/** Writes references from `free` on. */
+/** Hashes the changed nodes of a subtree, bottom up. `free` is the first free address of the scratch area. */
 function hashSubtree(trie: Trie, subtree: Subtree, nodePath: string, free: number): StoredNode {
   if (subtree.kind === "stored") return subtree;
   if (subtree.kind === "leaf") {

@@ -1,6 +1,6 @@
 /**
- * Tries of which only some nodes are known. They are identified by their hashes, as in Ethereum. If a node was
- * manipulated, its hash differs, so the original is reported as missing.
+ * Partial tries, built from the nodes of an execution witness. Nodes are looked up by hash, so a tampered node is
+ * reported as missing.
  */
 import { areEqual, concat } from "../bytes/bytes.ts";
 import { keccak256 } from "../crypto/keccak.ts";
@@ -25,7 +25,7 @@ export function triesOf(nodes: readonly Bytes[], root: Hash): StateTries {
 
 class PartialTrie implements TrieRows {
   readonly #nodes: Nodes;
-  /** References by place, for nodes whose parents were read. */
+  /** References by path, for nodes whose parents were read. */
   readonly #references = new Map<string, Bytes>();
   readonly #values = new Map<string, Bytes>();
 

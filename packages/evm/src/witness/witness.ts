@@ -3,9 +3,7 @@ import { asRlpBytes, asRlpList, decodeRlp } from "../rlp/decode.ts";
 import { encodeRlp } from "../rlp/encode.ts";
 import type { Bytes } from "../types.ts";
 
-/**
- * Everything that is needed to execute some blocks without the state before them. Each part is in Ethereum's encoding.
- */
+/** An execution witness: all that is needed to execute some blocks statelessly, in Ethereum's encodings. */
 export interface Witness {
   /** In order. */
   readonly blocks: readonly Bytes[];
@@ -23,9 +21,7 @@ export interface Witness {
 export const encodeWitness = ({ blocks, headers, nodes, codes }: Witness): Bytes =>
   encodeRlp([blocks, headers, nodes, codes]);
 
-/**
- * Throws `malformed` if the format is wrong. Whether the witness is complete shows only when the blocks are executed.
- */
+/** Throws `malformed` if the format is wrong. Only executing the blocks shows whether the witness is complete. */
 export function decodeWitness(bytes: Bytes): Witness {
   const parts = asRlpList(decodeRlp(bytes)).map((part) => asRlpList(part).map(asRlpBytes));
   const [blocks, headers, nodes, codes] = parts;

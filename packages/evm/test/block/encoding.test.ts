@@ -49,7 +49,7 @@ describe("a header", () => {
     for (const header of [genesis, prague]) expect(decodeHeader(encodeHeader(header))).toEqual(header);
   });
 
-  it("gives its bloom without being decoded, however long it is", () => {
+  it("has its bloom read without full decoding, for any header length", () => {
     const logsBloom = Uint8Array.from({ length: 256 }, (_, index) => index);
     for (const header of [genesis, prague, { ...prague, extraData: of(70_000) }])
       expect(toHex(bloomOfHeader(encodeHeader({ ...header, logsBloom })))).toBe(toHex(logsBloom));

@@ -37,7 +37,7 @@ describe("blob fees", () => {
     expect(blobBaseFee(excess, cancun.blobs)).toBe(expected);
   });
 
-  it("follow how many blobs there were beyond the target", () => {
+  it("depend on the excess blob gas, which grows with blobs above the target", () => {
     const after = (blobs, excess, rules, baseFeePerGas = 1n) =>
       nextExcessBlobGas(
         header({ blobGasUsed: BigInt(blobs) * GAS_PER_BLOB, excessBlobGas: excess, baseFeePerGas }),

@@ -22,7 +22,7 @@ function machineThat(output = {}, missing?: Uint8Array) {
 }
 
 describe("system calls", () => {
-  it("pass the parent hash and the beacon root to their contracts, from their forks on", () => {
+  it("pass the parent hash and the beacon root to their contracts, once their forks are active", () => {
     const header = { parentHash: word("a"), parentBeaconBlockRoot: word("b") };
     const callsOf = (fork) => {
       const { calls, machine } = machineThat();

@@ -116,7 +116,7 @@ describe("a chain", () => {
     expect(submit({})).toThrow("already known");
   });
 
-  it("notices that a folder holds another chain", async () => {
+  it("refuses to open a folder that has another genesis", async () => {
     const path = testFolder();
     await (await openChain({ dir: path, genesis })).close();
     const other = { ...genesis, timestamp: "0x1" };

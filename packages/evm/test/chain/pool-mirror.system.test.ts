@@ -47,7 +47,7 @@ async function connected(transactions = 5) {
   return { node, pool, disk, caughtUp, mine: () => node.mine({ timestamp: chain.head.timestamp + 1n }) };
 }
 
-it("a mined transaction keeps its nonce and stays in the mirror until the files have its block", async () => {
+it("a mined transaction keeps its nonce and stays in the pool mirror until its block is on disk", async () => {
   const { node, pool, disk, caughtUp, mine } = await connected();
   const [first, second] = [transfer(alice, 0), transfer(alice, 1)];
   disk.stall();
@@ -65,7 +65,7 @@ it("a mined transaction keeps its nonce and stays in the mirror until the files 
   expect(await pool.status()).toEqual({ pending: 1, queued: 0 });
 });
 
-it("a mined transaction stays in the mirror while the disk refuses its block, and calls are answered", async () => {
+it("a mined transaction stays in the pool mirror while its block's write fails, and calls are answered", async () => {
   const queue = new WriteQueue();
   const chain = await openTestChain({ queue });
   const node = new ChainNode(chain);
@@ -99,14 +99,14 @@ it("a mined transaction stays in the mirror while the disk refuses its block, an
   expect(await seen()).toEqual([1n, undefined]);
 });
 
-it("a transaction that is too large for the mirror is fetched from the chain's thread", async () => {
+it("a transaction that is too large for the pool mirror is fetched from the chain's thread", async () => {
   const { pool } = await connected();
   const large = transfer(alice, 1, { data: new Uint8Array(3_000), gasLimit: 100_000n });
   await pool.add(large.encoded);
   expect((await pool.transaction(large.hash))?.data).toHaveLength(3_000);
 });
 
-it("lists come from the mirror, with a transaction that was just acknowledged", async () => {
+it("pool listings come from the mirror, and include a just-acknowledged transaction", async () => {
   const { node, pool } = await connected();
   using asked = vi.spyOn(node.pool, "content");
   const [first, second, late, other] = [transfer(alice, 0), transfer(alice, 1), transfer(alice, 3), transfer(bob, 0)];
@@ -117,7 +117,7 @@ it("lists come from the mirror, with a transaction that was just acknowledged", 
   expect(asked).not.toHaveBeenCalled();
 });
 
-it("a list has a replacement alone, while the removal of the replaced transaction waits for the disk", async () => {
+it("a pool listing omits a replaced transaction even before its removal reaches the mirror", async () => {
   const { node, pool, disk } = await connected();
   const replacement = transfer(alice, 0, HIGHER_PRICE);
   disk.stall();
@@ -126,7 +126,7 @@ it("a list has a replacement alone, while the removal of the replaced transactio
   expect(hashesOf(await pool.content())).toEqual(hashesOf({ pending: [replacement], queued: [] }));
 });
 
-it("a list follows a block that the files have and the mirror has not heard of", async () => {
+it("a pool listing reflects a stored block whose updates have not reached the mirror", async () => {
   const { node } = await connected();
   const [mirror, third] = [new PoolMirror(), transfer(alice, 2)];
   node.submit(third.encoded);
@@ -136,7 +136,7 @@ it("a list follows a block that the files have and the mirror has not heard of",
   expect(mirror.content(undefined, () => undefined)).toBeUndefined();
 });
 
-it("one sender's list reads no transaction of another sender", () => {
+it("listing one sender's pooled transactions reads no other sender's", () => {
   const mirror = new PoolMirror();
   const [own, other] = [transfer(alice, 0), transfer(bob, 0)];
   const added = (version: number, { sender, hash, encoded }: Transaction) =>
@@ -149,7 +149,7 @@ it("one sender's list reads no transaction of another sender", () => {
   expect(read.mock.calls.length).toBe(0);
 });
 
-it("a list with a large transaction is fetched from the chain's thread, and other senders' lists are not", async () => {
+it("only pool listings with a large transaction are fetched from the chain's thread", async () => {
   const { node, pool } = await connected();
   using asked = vi.spyOn(node.pool, "content");
   await pool.add(transfer(bob, 0, { data: new Uint8Array(3_000), gasLimit: 100_000n }).encoded);
@@ -158,7 +158,7 @@ it("a list with a large transaction is fetched from the chain's thread, and othe
   expect((await pool.content()).pending.map(({ data }) => data.length)).toEqual([0, 3_000]);
 });
 
-it("a list of more than 500 transactions is fetched from the chain's thread", async () => {
+it("a pool listing of more than 500 transactions is fetched from the chain's thread", async () => {
   const { node, pool, caughtUp } = await connected(501);
   using asked = vi.spyOn(node.pool, "content");
   const add = (nonce: number) => {

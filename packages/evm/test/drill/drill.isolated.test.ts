@@ -26,7 +26,7 @@ function fakePeer(name, hashes) {
 }
 
 describe("the chain history", () => {
-  it("begins with the newest block, and notices one that does not follow", async () => {
+  it("begins with the newest block, and reports a block with the wrong parent hash", async () => {
     const peer = fakePeer("a", ["1", "2", "3"].map(hash));
     const history = new ChainHistory();
     await history.advance([peer]);
@@ -37,7 +37,7 @@ describe("the chain history", () => {
     expect(history.problems).toEqual([`block 3 follows ${hash("4")}, and block 2 is ${hash("3")}`]);
   });
 
-  it("leaves out no block if the first calls run in parallel, and one peer is behind", async () => {
+  it("has no gap when it starts from two peers concurrently and one is behind", async () => {
     const hashes = ["1", "2", "3", "4", "5"].map(hash);
     const [behind, ahead] = [fakePeer("behind", hashes.slice(0, 2)), fakePeer("ahead", hashes)];
     const history = new ChainHistory();

@@ -130,7 +130,7 @@ describe("a block", () => {
     expect(machine.changes().accounts).toEqual([]);
   });
 
-  it("clears a destroyed contract's slots, also when a checkpoint brings them back", () => {
+  it("clears a destroyed contract's slots, and restores them on a revert to a checkpoint", () => {
     // Adds 1 to slot 0 if it is called with data. Otherwise it destroys itself.
     const { machine } = machineWith(
       { c0de: `366006575fff5b${counter}` },
@@ -147,7 +147,7 @@ describe("a block", () => {
     expect(machine.changes()).toEqual(counted);
   });
 
-  it("calls the protocol's contracts without fees", () => {
+  it("makes system calls without fees", () => {
     const { machine } = machineWith({ c0de: "335f55" });
     expect(machine.systemCall(contract, new Uint8Array(0)).status).toBe(1);
     expect(machine.changes()).toMatchObject({
@@ -234,7 +234,7 @@ describe("a tracer", () => {
   });
 });
 
-describe("a chain's own precompile", () => {
+describe("a custom precompile", () => {
   const mint: HostPrecompile = ({ caller, value, state }) => {
     state.setBalance(caller, (state.account(caller)?.balance ?? 0n) + 1000n);
     state.log({ address: caller, topics: [toWord(value)], data: Uint8Array.of(1, 2, 3) });

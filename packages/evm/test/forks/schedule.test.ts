@@ -40,7 +40,7 @@ describe("the fork schedule", () => {
     expect(schedule.rules(20n, 600n).blobs).toEqual({ target: 10, max: 15, baseFeeUpdateFraction: 8_346_193 });
   });
 
-  it("goes by a header's difficulty rather than its timestamp", () => {
+  it("detects the merge from a header's difficulty, not its timestamp", () => {
     expect(schedule.rulesOf({ number: 13n, timestamp: 250n, difficulty: 131_072n }).fork).toBe("london");
     expect(schedule.rulesOf({ number: 10n, timestamp: 100n, difficulty: 0n }).fork).toBe("paris");
   });
@@ -60,7 +60,7 @@ describe("the fork schedule", () => {
     expect(() => ForkSchedule.from(wrong)).toThrow(message);
   });
 
-  it("stops before a fork that it does not know", () => {
+  it("throws for blocks of an unsupported fork", () => {
     const later = ForkSchedule.from({ ...config, amsterdamTime: 1000 });
     expect(later.rules(50n, 999n).isOsaka).toBe(true);
     expect(() => later.rules(50n, 1000n)).toThrow(/amsterdamTime/);

@@ -133,7 +133,7 @@ describe("a node without keys", () => {
   });
 });
 
-describe("a chain's own methods", () => {
+describe("a chain's custom methods", () => {
   it("can call every method that clients can", async () => {
     const own = askerOf({
       network: { peerCount: async () => 4, syncing: async () => undefined },

@@ -153,12 +153,12 @@ describe("the table of methods", () => {
     expect(Object.keys(bounded).sort()).toEqual(Object.keys(methods).sort());
   });
 
-  it("lets every method that can be slow or large move to the query thread, except for one receipt", () => {
+  it("marks every slow or large method for the query thread, except single-receipt lookups", () => {
     const staying = Object.keys({ ...BYTES, ...TIME }).filter((name) => !queryMethods.has(name));
     expect(staying).toEqual(["eth_getTransactionReceipt", "eth_getTransactionLogs"]);
   });
 
-  it("has the namespaces that settings accept", () => {
+  it("uses exactly the configurable namespaces", () => {
     expect([...new Set(Object.keys(methods).map((name) => name.split("_")[0]))].sort()).toEqual(namespaces);
   });
 });

@@ -40,7 +40,7 @@ describe("filters", () => {
     ]);
   });
 
-  it("give a long answer in parts, and lose nothing", () => {
+  it("split a large result across polls without losing logs", () => {
     const { chain, filters } = start();
     const id = filters.add({ type: "logs", query: logQuery.read({}) });
     for (let i = 0; i < 5; i++) chain.extend([log(i), log(i)]);

@@ -17,7 +17,7 @@ it("a search for all logs reads the receipts only of blocks that have some", asy
   expect(receipts).toHaveBeenCalledOnce();
 });
 
-it("eth_feeHistory asks the chain's thread only for rewards, and that wait is not part of its time limit", async () => {
+it("eth_feeHistory calls the chain's thread only if rewards are requested, and outside its deadline", async () => {
   let now = 0;
   const minimumTip = vi.fn(async () => {
     now += 2_500;

@@ -65,7 +65,7 @@ async function connect({ port }, headers = {}) {
 const next = async (socket) => JSON.parse(String((await once(socket, "message"))[0]));
 
 describe("HTTP", () => {
-  it("answers POST, and GET with nothing", async () => {
+  it("answers JSON-RPC over POST, and GET with an empty body", async () => {
     const server = await start();
     const answer = await send(server);
     expect([answer.status, answer.headers["content-type"], JSON.parse(answer.text).result]).toEqual([
@@ -251,7 +251,7 @@ describe("WebSockets", () => {
     silent.terminate();
   });
 
-  it("cut off clients that do not read what they are sent", async () => {
+  it("disconnect clients that do not read their messages", async () => {
     let client: { send(text: string): boolean } | undefined;
     const server = await start({
       limits: { maxUnreadBytes: 1_000_000 },

@@ -137,7 +137,7 @@ describe("calls", () => {
 describe("traces", () => {
   const hash = toHex(transaction.hash);
 
-  it("report every instruction, with what storage held", async () => {
+  it("report every instruction, with the storage values that it accessed", async () => {
     const { gas, failed, structLogs } = await ask("debug_traceTransaction", hash);
     const receipt = await ask("eth_getTransactionReceipt", hash);
     expect([`0x${gas.toString(16)}`, failed]).toEqual([receipt.gasUsed, false]);
@@ -171,7 +171,7 @@ describe("traces", () => {
 });
 
 describe("methods", () => {
-  it("that do not exist, or are not served, say so", async () => {
+  it("that are unknown or in a disabled namespace return an error", async () => {
     await expect(ask("eth_other")).rejects.toMatchObject({
       code: -32601,
       message: "the method eth_other does not exist/is not available",

@@ -26,7 +26,7 @@ const complaint = (parameter, ...given: unknown[]): string => {
 const word = (digit) => `0x${digit.repeat(64)}`;
 
 describe("parameters", () => {
-  it("are read, and those at the end may be missing", () => {
+  it("are parsed, and trailing optional ones may be omitted", () => {
     const wanted = [uint64, optional(boolean)] as const;
     expect(readParameters(["0x10", true], wanted)).toEqual([16n, true]);
     expect(readParameters(["0x10"], wanted)).toEqual([16n, undefined]);
@@ -54,7 +54,7 @@ describe("parameters", () => {
     expect(complaint(parameter, value)).toBe(`invalid argument 0: ${message}`);
   });
 
-  it("name the field that is wrong", () => {
+  it("that are objects name the invalid field in the error", () => {
     const parameter = record("TransactionArgs", { from: address });
     expect(complaint(parameter, { from: "12" })).toContain(
       "hex string without 0x prefix into Go struct field TransactionArgs.from of type common.Address",

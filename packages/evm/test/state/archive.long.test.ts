@@ -103,7 +103,7 @@ describe.each(["in memory", "on disk", "behind a queue"])("an archive %s", (wher
     ]);
   });
 
-  it("starts over after a version without archive support has written to the store", async () => {
+  it("can be enabled again after a release without archive support has written to the store", async () => {
     const { backend, chain, storeWith, grow, expectFrom } = await open(4);
     const store = storeWith(ALL);
     grow(store, 20);

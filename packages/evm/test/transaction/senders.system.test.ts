@@ -50,7 +50,7 @@ describe("senders of a block", () => {
     expect(asked).toHaveLength(40);
   });
 
-  it("are reported if a signature is invalid", () => {
+  it("can't be recovered from an invalid signature, and the error names the transaction", () => {
     const forged = decodeTransaction(
       Uint8Array.from(Buffer.from(Buffer.from(make(1).encoded).toString("hex").slice(0, -64) + "f".repeat(64), "hex")),
     );

@@ -23,7 +23,7 @@ describe("transactions signed by another library", () => {
     expect(toHex(transaction.sender)).toBe(sender);
   });
 
-  it.each(rows)("of type $name come out the same when signed here", ({ raw }) => {
+  it.each(rows)("of type $name encode to the same bytes when this package signs them", ({ raw }) => {
     expect(toHex(signTransaction(decodeTransaction(fromHex(raw)), key).encoded)).toBe(raw);
   });
 

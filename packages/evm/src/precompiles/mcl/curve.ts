@@ -3,14 +3,12 @@ import type { Bytes } from "../../types.ts";
 import { type GroupShape, MclGroup, readScalar } from "./group.ts";
 import { FIELD_SIZE, type MclModule, SCALAR_SIZE, TARGET_SIZE } from "./module.ts";
 
-/**
- * Operations of a pairing curve, on the input format of the precompiles. They return undefined if the input is refused.
- */
+/** Operations on the precompiles' input format. They return undefined for invalid input. */
 interface PairingCurve {
   /** Adds two points of any order. */
   addG1(input: Bytes): Bytes | undefined;
   addG2(input: Bytes): Bytes | undefined;
-  /** Multiplies points with scalars and adds the results. */
+  /** Multi-scalar multiplication. */
   sumG1(input: Bytes): Bytes | undefined;
   sumG2(input: Bytes): Bytes | undefined;
   /** Whether the product of all pairings is 1. */
@@ -39,11 +37,11 @@ export class MclCurve implements PairingCurve {
     const pair = g1.encodedSize + g2.encodedSize;
     const count = input.length / pair;
     const at = this.#copyIn(input, (g1.size + g2.size) * count + TARGET_SIZE);
-    const [firsts, seconds] = [at.free, at.free + g1.size * count];
-    const target = seconds + g2.size * count;
+    const [pointsG1, pointsG2] = [at.free, at.free + g1.size * count];
+    const target = pointsG2 + g2.size * count;
     let used = 0;
     for (let i = 0; i < count; i++) {
-      const [a, b] = [firsts + used * g1.size, seconds + used * g2.size];
+      const [a, b] = [pointsG1 + used * g1.size, pointsG2 + used * g2.size];
       const start = i * pair;
       const first = this.#readInSubgroup(g1, a, at.input + start, input.subarray(start));
       const second = this.#readInSubgroup(
@@ -57,7 +55,7 @@ export class MclCurve implements PairingCurve {
       if (first === "point" && second === "point") used++;
     }
     if (used === 0) return true;
-    this.#module.call("_millerLoopVec", target, firsts, seconds, used);
+    this.#module.call("_millerLoopVec", target, pointsG1, pointsG2, used);
     this.#module.call("_finalExp", target, target);
     return this.#module.call("GT_isOne", target) === 1;
   }

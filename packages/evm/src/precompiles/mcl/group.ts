@@ -20,7 +20,6 @@ const functions = ["add", "clear", "isValid", "isValidOrder", "isZero", "mul", "
 /** The result of reading a point: it is not on the curve, it is infinity, or it is another point. */
 export type PointReadResult = "none" | "infinity" | "point";
 
-/** Converts points of a group between mcl's memory and Ethereum's format. */
 export class MclGroup {
   /** The size of a point in mcl's memory. */
   readonly size: number;
@@ -33,7 +32,7 @@ export class MclGroup {
   readonly #one: Bytes;
   readonly #setNumber: Call;
   readonly #getNumber: Call;
-  readonly #own: Readonly<Record<(typeof functions)[number], Call>>;
+  readonly #functions: Readonly<Record<(typeof functions)[number], Call>>;
 
   constructor(module: MclModule, shape: GroupShape) {
     this.#module = module;
@@ -44,10 +43,9 @@ export class MclGroup {
     this.encodedSize = 2 * shape.parts.length * shape.numberSize;
     this.#setNumber = module.named("Fp_setBigEndianMod");
     this.#getNumber = module.named("Fp_getLittleEndian");
-    this.#own = Object.fromEntries(functions.map((name) => [name, module.named(`${shape.name}_${name}`)])) as Record<
-      (typeof functions)[number],
-      Call
-    >;
+    this.#functions = Object.fromEntries(
+      functions.map((name) => [name, module.named(`${shape.name}_${name}`)]),
+    ) as Record<(typeof functions)[number], Call>;
     const at = module.room(FIELD_SIZE);
     module.call("Fp_setInt32", at, 1);
     this.#one = module.bytes.slice(at, at + FIELD_SIZE);
@@ -69,28 +67,28 @@ export class MclGroup {
       this.#setNumber(to + pointer, from + i * numberSize, numberSize);
     }
     if (isInfinity) {
-      this.#own.clear(to);
+      this.#functions.clear(to);
       return "infinity";
     }
     const { bytes } = this.#module;
     bytes.fill(0, to + 2 * coordinate, to + this.size);
     bytes.set(this.#one, to + 2 * coordinate);
-    return this.#own.isValid(to) === 1 ? "point" : "none";
+    return this.#functions.isValid(to) === 1 ? "point" : "none";
   }
 
   isInSubgroup(at: number): boolean {
-    return !this.#shape.hasCofactor || this.#own.isValidOrder(at) === 1;
+    return !this.#shape.hasCofactor || this.#functions.isValidOrder(at) === 1;
   }
 
   add(to: number, a: number, b: number): void {
-    this.#own.add(to, a, b);
+    this.#functions.add(to, a, b);
   }
 
   /** Multiplies `count` points with scalars and adds the results. None of the points may be infinity. */
   sum(to: number, points: number, scalars: number, count: number): void {
-    if (count === 0) this.#own.clear(to);
-    else if (count === 1) this.#own.mul(to, points, scalars);
-    else this.#own.mulVec(to, points, scalars, count);
+    if (count === 0) this.#functions.clear(to);
+    else if (count === 1) this.#functions.mul(to, points, scalars);
+    else this.#functions.mulVec(to, points, scalars, count);
   }
 
   /**
@@ -100,8 +98,8 @@ export class MclGroup {
   write(at: number, scratch: number): Bytes {
     const { parts, numberSize } = this.#shape;
     const encoded = new Uint8Array(this.encodedSize);
-    if (this.#own.isZero(at) === 1) return encoded;
-    this.#own.normalize(at, at);
+    if (this.#functions.isZero(at) === 1) return encoded;
+    this.#functions.normalize(at, at);
     for (let i = 0; i < 2 * parts.length; i++) {
       const pointer = Math.floor(i / parts.length) * parts.length + (parts[i % parts.length] as number);
       const length = this.#getNumber(scratch, FIELD_SIZE, at + pointer * FIELD_SIZE);

@@ -40,20 +40,20 @@ export class MclKzg {
     const module = this.#module;
     const at = module.room(64 + 5 * g1Size + 2 * g2Size + 2 * SCALAR_SIZE + TARGET_SIZE);
     const committed = at + 64;
-    const [firsts, points] = [committed + g1Size, committed + 3 * g1Size];
-    const seconds = points + 2 * g1Size;
-    const scalars = seconds + 2 * g2Size;
+    const [pairingG1, points] = [committed + g1Size, committed + 3 * g1Size];
+    const pairingG2 = points + 2 * g1Size;
+    const scalars = pairingG2 + 2 * g2Size;
     const target = scalars + 2 * SCALAR_SIZE;
     const quotient = points + g1Size;
     if (!this.#read(committed, commitment, at) || !this.#read(quotient, proof, at)) return false;
     module.bytes.set(this.#constants.subarray(0, g1Size), points);
-    module.bytes.set(this.#constants.subarray(g1Size), seconds);
+    module.bytes.set(this.#constants.subarray(g1Size), pairingG2);
     module.bytes.set(y, at);
     readScalar(module, scalars, at);
     module.call("Fr_neg", scalars, scalars);
     module.bytes.set(z, at);
     readScalar(module, scalars + SCALAR_SIZE, at);
-    const [left, right] = [firsts, firsts + g1Size];
+    const [left, right] = [pairingG1, pairingG1 + g1Size];
     const isQuotientZero = module.call("G1_isZero", quotient) === 1;
     module.bytes.copyWithin(right, quotient, quotient + g1Size);
     module.call("G1_mulVec", left, points, scalars, isQuotientZero ? 1 : 2);
@@ -62,7 +62,7 @@ export class MclKzg {
     const isLeftZero = module.call("G1_isZero", left) === 1;
     // A pairing with infinity is 1, so the equation holds only if both sides have infinity.
     if (isLeftZero || isQuotientZero) return isLeftZero && isQuotientZero;
-    module.call("_millerLoopVec", target, firsts, seconds, 2);
+    module.call("_millerLoopVec", target, pairingG1, pairingG2, 2);
     module.call("_finalExp", target, target);
     return module.call("GT_isOne", target) === 1;
   }
@@ -75,8 +75,8 @@ export class MclKzg {
     const module = this.#module;
     const count = points.length;
     const at = module.room(96 + (count + 2) * g1Size + 2 * g2Size + count * SCALAR_SIZE + TARGET_SIZE);
-    const [firsts, seconds] = [at + 96, at + 96 + 2 * g1Size];
-    const read = seconds + 2 * g2Size;
+    const [pairingG1, pairingG2] = [at + 96, at + 96 + 2 * g1Size];
+    const read = pairingG2 + 2 * g2Size;
     const scalars = read + count * g1Size;
     const target = scalars + count * SCALAR_SIZE;
     const used: number[] = [];
@@ -91,16 +91,16 @@ export class MclKzg {
         module.bytes.set(weights.subarray(index * SCALAR_SIZE, (index + 1) * SCALAR_SIZE), at);
         readScalar(module, scalars + j * SCALAR_SIZE, at);
       }
-      const sum = firsts + i * g1Size;
+      const sum = pairingG1 + i * g1Size;
       module.call("G1_mulVec", sum, read, scalars, used.length);
       module.call("G1_normalize", sum, sum);
     }
-    const areZero = [0, 1].map((i) => module.call("G1_isZero", firsts + i * g1Size) === 1);
+    const areZero = [0, 1].map((i) => module.call("G1_isZero", pairingG1 + i * g1Size) === 1);
     if (areZero.includes(true)) return !areZero.includes(false);
     module.bytes.set(power64G2, at);
-    module.call("G2_deserialize", seconds, at, power64G2.length);
-    module.bytes.set(this.#constants.subarray(g1Size, g1Size + g2Size), seconds + g2Size);
-    module.call("_millerLoopVec", target, firsts, seconds, 2);
+    module.call("G2_deserialize", pairingG2, at, power64G2.length);
+    module.bytes.set(this.#constants.subarray(g1Size, g1Size + g2Size), pairingG2 + g2Size);
+    module.call("_millerLoopVec", target, pairingG1, pairingG2, 2);
     module.call("_finalExp", target, target);
     return module.call("GT_isOne", target) === 1;
   }

@@ -15,7 +15,7 @@ type Calls = Readonly<Record<string, Call>>;
 export const curveIds = { bn254: 4, bls12381: 5, p256: 107 } as const;
 /** The compile-time parameters of the package, which mcl requires: six words per coordinate and four per scalar. */
 const COMPILED_FOR = 46;
-/** What the package gives the module at first. It grows by itself. */
+/** The npm package's initial memory size. The memory grows on demand. */
 const INITIAL_PAGES = 32;
 /** Selects the maps of RFC 9380, and the point format of Ethereum's consensus layer. */
 const STANDARD_MAP = 5;
@@ -60,7 +60,7 @@ export class MclModule {
     return this.#calls[`mclBn${name}`] as Call;
   }
 
-  /** Returns the address of this many bytes. They may be used until the next call. */
+  /** Returns the address of a scratch buffer of `size` bytes, which is valid until the next call. */
   room(size: number): number {
     if (size > this.#scratchSize) {
       if (this.#scratch !== 0) (this.#calls.free as Call)(this.#scratch);

@@ -68,9 +68,9 @@ export async function resend(
   const signer = signerOf(context);
   if (given.nonce === undefined) throw failed("missing transaction nonce in transaction spec");
   const { sender, ...old } = await completeForSigning(context, given);
-  const wanted = toHex(signingHash(old));
+  const oldHash = toHex(signingHash(old));
   const { pending, queued } = await context.backend.pool.content(sender);
-  if (![...pending, ...queued].some((waiting) => toHex(signingHash(waiting)) === wanted))
+  if (![...pending, ...queued].some((waiting) => toHex(signingHash(waiting)) === oldHash))
     throw failed(`transaction ${toHex(unsignedTransaction(old, sender).hash)} not found`);
   const price = gasPrice ? { maxFeePerGas: gasPrice, maxPriorityFeePerGas: gasPrice } : {};
   const next = { ...old, ...price, ...(gasLimit && { gasLimit }), sender };

@@ -29,8 +29,8 @@ const storageOpcodes: ReadonlySet<number> = new Set([0x54, 0x55]);
 const MAX_ROUNDS = 20;
 
 /**
- * Lists everything that the call accesses and would pay more for the first time. A list changes the gas that contracts
- * see, and may therefore change what they do. So the call is repeated until the list stays the same.
+ * Lists the cold accounts and slots that the call accesses. A list changes the gas that contracts see, and may
+ * therefore change what they do. So the call is repeated until the list stays the same.
  */
 export function createAccessList(
   caller: CallExecutor,

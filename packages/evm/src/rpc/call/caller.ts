@@ -35,14 +35,14 @@ export interface PreparedCall {
   run(gasLimit: bigint, changes?: Partial<Message>, tracer?: Tracer): TransactionResult;
 }
 
-/** Executes calls that nobody signed and that change nothing. Owns this thread's machine. */
+/** Owns this thread's EVM instance. */
 export class CallExecutor {
   readonly machine: Machine;
   readonly precompiles: MovablePrecompiles;
   readonly #chain: ChainReader;
   readonly #limits: Pick<RpcLimits, "gasCap" | "evmTimeoutMs">;
   /** The last requested block, with and without fees. */
-  #known: { readonly header: Header; readonly priced: BlockContext; readonly free: BlockContext } | undefined;
+  #lastBlock: { readonly header: Header; readonly priced: BlockContext; readonly free: BlockContext } | undefined;
 
   constructor(backend: Pick<Backend, "chain" | "machine">, limits: Pick<RpcLimits, "gasCap" | "evmTimeoutMs">) {
     this.precompiles = movablePrecompiles(backend.machine);
@@ -99,10 +99,10 @@ export class CallExecutor {
   }
 
   #environmentsOf(header: Header, overrides: BlockOverrides | undefined) {
-    if (!overrides && this.#known?.header === header) return this.#known;
+    if (!overrides && this.#lastBlock?.header === header) return this.#lastBlock;
     const priced = overrideEnvironment(environmentOf(this.#chain, header), overrides);
     const known = { header, priced, free: { ...priced, baseFee: 0n, blobBaseFee: 0n } };
-    if (!overrides) this.#known = known;
+    if (!overrides) this.#lastBlock = known;
     return known;
   }
 

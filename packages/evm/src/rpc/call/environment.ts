@@ -26,10 +26,10 @@ export function environmentOf(chain: Ancestry, header: Header): BlockContext {
 }
 
 /** Looks up hashes by following the parents, so that it also works outside of the canonical chain. */
-function hashesBefore(chain: Ancestry, { number, parentHash }: Header): (wanted: bigint) => Hash {
+function hashesBefore(chain: Ancestry, { number, parentHash }: Header): (blockNumber: bigint) => Hash {
   const known: Hash[] = [parentHash];
-  return (wanted) => {
-    const distance = Number(number - 1n - wanted);
+  return (blockNumber) => {
+    const distance = Number(number - 1n - blockNumber);
     while (known.length <= distance) {
       const parent = chain.header(known[known.length - 1]!)?.parentHash;
       if (parent === undefined) return zeroHash;

@@ -1,7 +1,7 @@
 import { toHex } from "../../bytes/hex.ts";
 import type { AccountChange, StateChanges, StateReader } from "../../types.ts";
 
-/** Returns the state after these changes. Meant for few changes on top of a large state. */
+/** Returns a reader that overlays `changes` on the state `below`, without copying that state. */
 export function overlayState(below: StateReader, changes: StateChanges): StateReader {
   if (changes.accounts.length === 0 && changes.codes.length === 0) return below;
   const accounts = new Map(changes.accounts.map((change) => [toHex(change.address), withSlots(change)]));

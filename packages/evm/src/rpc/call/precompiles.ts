@@ -1,3 +1,4 @@
+/** Implements the state override `movePrecompileToAddress` of `eth_call` and `eth_simulateV1`. */
 import { toHex } from "../../bytes/hex.ts";
 import { toChecksumAddress } from "../../crypto/address.ts";
 import type { MachineOptions } from "../../execute/machine.ts";
@@ -7,7 +8,6 @@ import type { StateOverrides } from "./overrides.ts";
 
 type Precompiles = ReadonlyMap<string, Precompile>;
 
-/** The precompiles of a machine, which calls may move to other addresses. */
 export interface MovablePrecompiles {
   readonly options: MachineOptions;
   /** Applies overrides until the next call of this method. An overridden account is no longer a precompile. */

@@ -28,7 +28,7 @@ interface Filter {
   readonly kind: FilterKind;
   /** Only for log filters. */
   readonly test: LogTest | undefined;
-  /** How far the owner has read the log of hashes. Logs are read from their blocks only when the owner polls. */
+  /** The client's position in the `HashLog`. Event logs are read from their blocks only when the client polls. */
   position: number;
   usedAt: number;
 }
@@ -70,9 +70,7 @@ export class Filters {
     return this.#filters.delete(id);
   }
 
-  /**
-   * Returns everything since the last call. Logs of blocks that left the chain are returned again, marked as removed.
-   */
+  /** Returns the changes since the last poll. Logs of reorged blocks are returned again, marked as removed. */
   changes(id: string): readonly unknown[] {
     const filter = this.#get(id);
     const { kind, test, position } = filter;
@@ -143,7 +141,7 @@ export class Filters {
       this.#blocks.add(event.connected);
     }
     if (this.#filters.size > 0) return;
-    for (const hashLog of [this.#pending, this.#blocks]) hashLog.forgetBefore(hashLog.end);
+    for (const hashLog of [this.#pending, this.#blocks]) hashLog.dropBefore(hashLog.end);
   }
 }
 

@@ -27,7 +27,7 @@ export class HashLog {
   add(hashes: readonly Hash[], isRemoved = false): void {
     for (const hash of hashes) this.#items.push({ hash, isRemoved });
     // Drop a tenth at once, because the remaining items must be moved each time.
-    if (this.#items.length > this.#capacity) this.forgetBefore(this.end - Math.floor(this.#capacity * 0.9));
+    if (this.#items.length > this.#capacity) this.dropBefore(this.end - Math.floor(this.#capacity * 0.9));
   }
 
   /** Returns the items from this position on. Undefined if some of them were already dropped. */
@@ -35,7 +35,7 @@ export class HashLog {
     return position < this.#first ? undefined : this.#items.slice(position - this.#first);
   }
 
-  forgetBefore(position: number): void {
+  dropBefore(position: number): void {
     const count = position - this.#first;
     if (count <= 0) return;
     this.#items = this.#items.slice(count);

@@ -5,9 +5,9 @@ type Subscribe = Backend["subscribe"];
 const CHECK_MS = 5_000;
 
 /**
- * Tells listeners repeatedly when this node falls behind. A node that has lost contact to the others still has clients,
- * and their subscriptions would become silent. The event is repeated because clients may connect to the same node again
- * until the load balancer avoids it.
+ * Adds a `behind` event every `CHECK_MS` while `lag` returns a reason. Otherwise the subscribers of a partitioned node
+ * would just hear nothing. The event repeats because clients may reconnect to the same node until the load balancer
+ * drops it.
  */
 export const withLagEvents =
   (subscribe: Subscribe, lag: () => string | undefined): Subscribe =>

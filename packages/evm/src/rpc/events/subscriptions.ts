@@ -14,7 +14,7 @@ import type { SubscriptionSource } from "./sources.ts";
  */
 const MAX_WAITING_EVENTS = 1_000;
 
-/** Each source reads every block, so it counts like ten values even if it names none. */
+/** A source's cost against `MAX_WATCHED_VALUES`: its addresses and topics, but at least 10, as it reads every block. */
 const weightOf = ({ values = 0 }: SubscriptionSource): number => Math.max(values, 10);
 
 interface Subscriber {
@@ -31,8 +31,8 @@ class Feed {
   readonly #unsubscribe: () => void;
   /** Processes events one after the other, so that results stay in order even if some must be loaded. */
   #last: Promise<void> = Promise.resolve();
-  #seen = 0;
-  #done = 0;
+  #receivedCount = 0;
+  #processedCount = 0;
 
   constructor(source: SubscriptionSource, subscribe: Backend["subscribe"]) {
     this.weight = weightOf(source);
@@ -41,7 +41,7 @@ class Feed {
   }
 
   add(id: string, client: Client): void {
-    this.members.set(id, { client, from: this.#seen });
+    this.members.set(id, { client, from: this.#receivedCount });
   }
 
   close(): void {
@@ -58,8 +58,8 @@ class Feed {
       this.#disconnectAll(`${event.reason}: connect again, to another node`);
       return;
     }
-    const number = this.#seen++;
-    if (this.#seen - this.#done > MAX_WAITING_EVENTS) {
+    const number = this.#receivedCount++;
+    if (this.#receivedCount - this.#processedCount > MAX_WAITING_EVENTS) {
       this.#disconnectAll("news come faster than they can be sent: connect again");
       return;
     }
@@ -79,7 +79,7 @@ class Feed {
       // Disconnect the subscribers, because they could not notice a missing event.
       .catch(() => this.#disconnectAll("an event could not be read: connect again"))
       .finally(() => {
-        this.#done++;
+        this.#processedCount++;
       });
   }
 }
@@ -91,7 +91,7 @@ export class Subscriptions {
   readonly #feeds = new Map<string, Feed>();
   /** For each client, the keys of its subscriptions by id. */
   readonly #clients = new Map<Client, Map<string, string>>();
-  #values = 0;
+  #totalWeight = 0;
 
   constructor(backend: Pick<Backend, "subscribe">, limits: Pick<RpcLimits, "subscriptionCap">) {
     this.#backend = backend;
@@ -99,26 +99,26 @@ export class Subscriptions {
   }
 
   add(client: Client, source: SubscriptionSource): string {
-    const own = this.#subscriptionsOf(client);
-    if (own.size >= this.#cap) throw failed(`too many subscriptions: at most ${this.#cap} on one connection`);
+    const keysById = this.#subscriptionsOf(client);
+    if (keysById.size >= this.#cap) throw failed(`too many subscriptions: at most ${this.#cap} on one connection`);
     const feed = this.#feeds.get(source.key) ?? this.#open(source);
     this.#feeds.set(source.key, feed);
     const id = newId();
     feed.add(id, client);
-    own.set(id, source.key);
+    keysById.set(id, source.key);
     return id;
   }
 
   remove(client: Client, id: string): boolean {
-    const own = this.#clients.get(client);
-    const key = own?.get(id);
+    const keysById = this.#clients.get(client);
+    const key = keysById?.get(id);
     if (key === undefined) return false;
-    own?.delete(id);
+    keysById?.delete(id);
     const feed = this.#feeds.get(key);
     feed?.members.delete(id);
     if (feed?.members.size === 0) {
       feed.close();
-      this.#values -= feed.weight;
+      this.#totalWeight -= feed.weight;
       this.#feeds.delete(key);
     }
     return true;
@@ -131,16 +131,16 @@ export class Subscriptions {
   #subscriptionsOf(client: Client): Map<string, string> {
     const known = this.#clients.get(client);
     if (known) return known;
-    const own = new Map<string, string>();
-    this.#clients.set(client, own);
+    const keysById = new Map<string, string>();
+    this.#clients.set(client, keysById);
     client.onClose(() => this.#drop(client));
-    return own;
+    return keysById;
   }
 
   #open(source: SubscriptionSource): Feed {
-    if (this.#values + weightOf(source) > MAX_WATCHED_VALUES)
+    if (this.#totalWeight + weightOf(source) > MAX_WATCHED_VALUES)
       throw busy(`all subscriptions together may name ${MAX_WATCHED_VALUES} addresses and topics`);
-    this.#values += weightOf(source);
+    this.#totalWeight += weightOf(source);
     return new Feed(source, (listener) => this.#backend.subscribe(listener));
   }
 

@@ -31,12 +31,12 @@ async function blockOf({ chain, backend }: Context, id: BlockId): Promise<Locate
   return { hash: hashHeader(block.header), value: block };
 }
 
-/** Returns null instead of an error if there is no such block. */
-const ofBlock =
-  <T>(show: (found: Located<Block>, context: Context) => T) =>
+/** Makes a handler that formats the requested block, or returns null if there is no such block. */
+const blockHandler =
+  <T>(format: (found: Located<Block>, context: Context) => T) =>
   async (context: Context, id: BlockId): Promise<T | null> => {
     const found = await blockOf(context, id);
-    return found ? show(found, context) : null;
+    return found ? format(found, context) : null;
   };
 
 const getBlock = async (context: Context, id: BlockId, isFull = false) => {
@@ -51,8 +51,8 @@ const getHeader = async (context: Context, id: BlockId) => {
   const found: Located<Header> | undefined = findHeader(context.chain, id);
   return found ? formatHeader(found.value, found.hash) : null;
 };
-const transactionCount = ofBlock(({ value }) => toQuantity(value.transactions.length));
-const uncleCount = ofBlock(({ value }) => toQuantity(value.ommers.length));
+const transactionCount = blockHandler(({ value }) => toQuantity(value.transactions.length));
+const uncleCount = blockHandler(({ value }) => toQuantity(value.ommers.length));
 
 const transactionAt = async (context: Context, id: BlockId, index: bigint) => {
   const found = await blockOf(context, id);

@@ -40,8 +40,8 @@ function traceWholeBlock(context: Context, found: Located<Block>, config: TraceC
 }
 
 /** Returns the state's root after each transaction of a block. */
-function intermediateRoots(context: Context, wanted: Hash): readonly string[] {
-  const found = requireBlock(context, { hash: wanted, requireCanonical: false });
+function intermediateRoots(context: Context, blockHash: Hash): readonly string[] {
+  const found = requireBlock(context, { hash: blockHash, requireCanonical: false });
   const { chain, caller } = context;
   const replayer = { chain, machine: caller.machine, deadline: caller.deadline() };
   beginReplay(replayer, parentState(context, found), found.value);
@@ -69,14 +69,14 @@ export const debugMethods: Methods = {
       return toHex(encoded);
     });
   }),
-  debug_getRawTransaction: method([hash], async ({ chain, backend }, wanted) => {
-    const position = chain.position(wanted);
+  debug_getRawTransaction: method([hash], async ({ chain, backend }, txHash) => {
+    const position = chain.position(txHash);
     const mined = position && chain.block(position.block)?.transactions[position.index];
-    const transaction = mined ?? (await backend.pool.transaction(wanted));
+    const transaction = mined ?? (await backend.pool.transaction(txHash));
     return transaction ? toHex(transaction.encoded) : "0x";
   }),
-  debug_traceTransaction: method([hash, optional(traceConfig)], (context, wanted, config) => {
-    const position = context.chain.position(wanted);
+  debug_traceTransaction: method([hash, optional(traceConfig)], (context, txHash, config) => {
+    const position = context.chain.position(txHash);
     if (!position) throw failed("transaction not found");
     const found = requireBlock(context, { hash: position.block, requireCanonical: false });
     const parent = parentState(context, found);
@@ -86,8 +86,8 @@ export const debugMethods: Methods = {
   debug_traceBlockByNumber: method([blockNumber, optional(traceConfig)], (context, id, config) =>
     traceWholeBlock(context, requireBlock(context, id), config),
   ),
-  debug_traceBlockByHash: method([hash, optional(traceConfig)], (context, wanted, config) =>
-    traceWholeBlock(context, requireBlock(context, { hash: wanted, requireCanonical: false }), config),
+  debug_traceBlockByHash: method([hash, optional(traceConfig)], (context, blockHash, config) =>
+    traceWholeBlock(context, requireBlock(context, { hash: blockHash, requireCanonical: false }), config),
   ),
   debug_intermediateRoots: method([hash, optional(traceConfig)], intermediateRoots),
   debug_traceCall: method(

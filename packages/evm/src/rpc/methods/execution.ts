@@ -38,8 +38,8 @@ export const executionMethods: Methods = {
       };
     },
   ),
-  eth_simulateV1: method([simulation, optional(blockId)], async (context, wanted, id) => {
+  eth_simulateV1: method([simulation, optional(blockId)], async (context, request, id) => {
     if (!context.limits.hasSimulate) throw new RpcError(codes.methodNotFound, "eth_simulateV1 is switched off here");
-    return simulate(context, await blockStateOrPending(context, id), wanted);
+    return simulate(context, await blockStateOrPending(context, id), request);
   }),
 };

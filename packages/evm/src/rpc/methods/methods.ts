@@ -45,8 +45,8 @@ export const isServed = (api: ReadonlySet<string> | undefined, name: string): bo
   api === undefined || api.has(name.slice(0, name.indexOf("_")));
 
 /**
- * Methods that may be slow or large. They change nothing and know no client, so any thread can answer them, also a
- * second time. Each ends with `OverLimitError` at the limits of its context.
+ * Methods that may be slow or large. They are read-only and keep no client state, so they can be retried on another
+ * thread. Each ends with `OverLimitError` at the limits of its context.
  */
 export const queryMethods: ReadonlySet<string> = new Set([
   ...Object.keys({ ...executionMethods, ...debugMethods }),
@@ -57,26 +57,26 @@ export const queryMethods: ReadonlySet<string> = new Set([
 const tables = new WeakMap<Backend, ReadonlyMap<string, Method>>();
 
 function tableOf(backend: Backend): ReadonlyMap<string, Method> {
-  const table = tables.get(backend) ?? new Map([...Object.entries(methods), ...ownMethods(backend)]);
+  const table = tables.get(backend) ?? new Map([...Object.entries(methods), ...customMethods(backend)]);
   tables.set(backend, table);
   return table;
 }
 
-/** The methods that the chain adds, on this thread or on its own. */
-function ownMethods({ extension, methods: own = {} }: Backend): readonly (readonly [string, Method])[] {
+/** The chain's custom methods: local ones run on this thread, remote ones on the chain's. */
+function customMethods({ extension, methods: localMethods = {} }: Backend): readonly (readonly [string, Method])[] {
   // These methods may use methods that clients can't call, for example from other namespaces.
   const call =
     (context: Context) =>
     async (method: string, ...parameters: readonly unknown[]) =>
       callMethod(context, undefined, method, parameters);
-  const here = Object.entries(own).map(
+  const local = Object.entries(localMethods).map(
     ([name, run]) =>
       [name, (context, params) => run(asList(params), call(context))] as const satisfies [string, Method],
   );
-  const there = (extension?.methods ?? []).map(
+  const remote = (extension?.methods ?? []).map(
     (name) => [name, (_, params) => extension?.call(name, asList(params))] as const satisfies [string, Method],
   );
-  return [...there, ...here];
+  return [...remote, ...local];
 }
 
 const asList = (params: unknown): readonly unknown[] => (Array.isArray(params) ? params : []);

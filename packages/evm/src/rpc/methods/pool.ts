@@ -30,15 +30,13 @@ const summary: Format = ({ to, value, gasLimit, maxFeePerGas }) =>
 
 const full: Format = (transaction) => formatTransaction(transaction);
 
-/** About as many characters as a transaction has in JSON beside its data, and as its summary has. */
+/** The approximate JSON size of a transaction without its data, and of its summary. */
 const TRANSACTION_BYTES = 600;
 const SUMMARY_BYTES = 150;
 
 const fullBytes = ({ encoded }: Transaction): number => TRANSACTION_BYTES + 2 * encoded.length;
 
-/**
- * Returns all waiting transactions, or those of one sender. Throws `OverLimitError` if they don't fit into an answer.
- */
+/** Returns the pool's transactions, or one sender's. Throws `OverLimitError` if the response would be too large. */
 export async function contentOf({ backend: { pool }, limits }: Context, sender?: Address, bytesOf = fullBytes) {
   const advice = "ask for one sender with txpool_contentFrom, or for summaries with txpool_inspect";
   if (!sender) {
@@ -52,7 +50,6 @@ export async function contentOf({ backend: { pool }, limits }: Context, sender?:
   return content;
 }
 
-/** Methods for waiting transactions. */
 export const poolMethods: Methods = {
   txpool_status: method([], async ({ backend }) => {
     const { pending, queued } = await backend.pool.status();

@@ -33,13 +33,13 @@ export const stateMethods: Methods = {
   eth_getStorageAt: method([address, text, optional(blockId)], (context, account, name, id) =>
     withBlockState(context, id, ({ state }) => wordAt(state, account, readStorageKey(name).key)),
   ),
-  eth_getStorageValues: method([dictionary(address, list(hash)), optional(blockId)], async (context, wanted, id) => {
-    const slots = wanted.reduce((sum, [, keys]) => sum + keys.length, 0);
+  eth_getStorageValues: method([dictionary(address, list(hash)), optional(blockId)], async (context, requested, id) => {
+    const slots = requested.reduce((sum, [, keys]) => sum + keys.length, 0);
     if (slots > MAX_STORAGE_SLOTS) throw new RpcError(codes.limitExceeded, `too many slots (max ${MAX_STORAGE_SLOTS})`);
     if (slots === 0) throw invalidParameters("empty request");
     const { state } = await blockStateOrPending(context, id);
     return Object.fromEntries(
-      wanted.map(([account, keys]) => [toHex(account), keys.map((key) => wordAt(state, account, key))]),
+      requested.map(([account, keys]) => [toHex(account), keys.map((key) => wordAt(state, account, key))]),
     );
   }),
   eth_getProof: method([address, list(text), optional(blockId)], (context, account, names, id = latest) => {

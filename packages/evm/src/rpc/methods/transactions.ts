@@ -25,16 +25,16 @@ function findWithBlock({ chain }: Context, transactionHash: Hash) {
   return position && block && transaction ? { ...position, value: block, transaction } : undefined;
 }
 
-/** Returns a transaction of the chain with its block, or one that waits. */
-async function findAnywhere(context: Context, wanted: Hash) {
-  const mined = findWithBlock(context, wanted);
-  const waiting = mined ? undefined : await context.backend.pool.transaction(wanted);
+/** Looks for a transaction on the chain, and then in the pool. */
+async function findAnywhere(context: Context, txHash: Hash) {
+  const mined = findWithBlock(context, txHash);
+  const waiting = mined ? undefined : await context.backend.pool.transaction(txHash);
   // It may have been mined while the pool was asked.
-  return waiting ? { transaction: waiting } : (mined ?? findWithBlock(context, wanted));
+  return waiting ? { transaction: waiting } : (mined ?? findWithBlock(context, txHash));
 }
 
-function receiptOf(context: Context, wanted: Hash) {
-  const found = findWithBlock(context, wanted);
+function receiptOf(context: Context, txHash: Hash) {
+  const found = findWithBlock(context, txHash);
   if (!found) return null;
   const receipts = context.chain.receipts(found.block);
   if (!receipts) throw failed("receipts of this block are not available");
@@ -42,9 +42,7 @@ function receiptOf(context: Context, wanted: Hash) {
   return formatReceipt(receiptContext(context.chain, found.value, found.block, receipts), found.index);
 }
 
-/**
- * Checks and sends a transaction. All slow checks run on this thread, because the chain's thread has blocks to make.
- */
+/** Validates and submits a transaction. The slow checks run here, to keep them off the chain's thread. */
 function send({ backend, chain, limits }: Context, raw: Bytes): Promise<Hash> {
   const transaction = decodeTransaction(raw);
   requireAffordable(transaction, limits.txFeeCap);
@@ -73,8 +71,8 @@ const DEFAULT_WAIT_MS = 20_000n;
 const MAX_WAIT_MS = 60_000n;
 
 /** Sends a transaction and returns its receipt (EIP-7966). */
-async function sendAndWait(context: Context, raw: Bytes, wantedMs = 0n): Promise<Json> {
-  const waitMs = Number(wantedMs === 0n ? DEFAULT_WAIT_MS : wantedMs < MAX_WAIT_MS ? wantedMs : MAX_WAIT_MS);
+async function sendAndWait(context: Context, raw: Bytes, timeoutMs = 0n): Promise<Json> {
+  const waitMs = Number(timeoutMs === 0n ? DEFAULT_WAIT_MS : timeoutMs < MAX_WAIT_MS ? timeoutMs : MAX_WAIT_MS);
   const hash = await send(context, raw);
   return new Promise((resolve, reject) => {
     const end = () => {
@@ -105,19 +103,19 @@ async function sendAndWait(context: Context, raw: Bytes, wantedMs = 0n): Promise
 
 /** Methods to find transactions by hash and to send new ones. */
 export const transactionMethods: Methods = {
-  eth_getTransactionByHash: method([hash], async (context, wanted) => {
-    const found = await findAnywhere(context, wanted);
+  eth_getTransactionByHash: method([hash], async (context, txHash) => {
+    const found = await findAnywhere(context, txHash);
     if (!found) return null;
     if (!("block" in found)) return formatTransaction(found.transaction);
     return formatTransaction(found.transaction, { header: found.value.header, hash: found.block, index: found.index });
   }),
-  eth_getRawTransactionByHash: method([hash], async (context, wanted) => {
-    const found = await findAnywhere(context, wanted);
+  eth_getRawTransactionByHash: method([hash], async (context, txHash) => {
+    const found = await findAnywhere(context, txHash);
     return found ? toHex(found.transaction.encoded) : "0x";
   }),
   eth_getTransactionReceipt: method([hash], receiptOf),
   /** Cosmos chains with an EVM have this method. */
-  eth_getTransactionLogs: method([hash], (context, wanted) => receiptOf(context, wanted)?.logs ?? null),
+  eth_getTransactionLogs: method([hash], (context, txHash) => receiptOf(context, txHash)?.logs ?? null),
   eth_sendRawTransaction: method([bytes], async (context, raw) => toHex(await send(context, raw))),
   eth_sendRawTransactionSync: method([bytes, optional(uint64OrNumber)], sendAndWait),
   /** Mezod has this method. It returns the pending transactions of all accounts. */

@@ -1,8 +1,8 @@
 /**
- * Decides where a query runs. Most are short, and handing them to another thread would cost more than answering them.
- * So each is first tried on the thread that serves the clients, with little time and memory. One that needs more starts
- * again on the query thread, with the full limits. There it delays no payment and no small read, only one of them has
- * memory at a time, and if it ends the thread, no connection, filter or subscription is lost.
+ * Decides on which thread a query (a read-only method that may be slow or large) runs. Most are cheaper than a
+ * hand-off, so each is first tried on the server's thread with low limits on time and size. If it exceeds them, it is
+ * rerun on the query thread with the full limits. That thread runs one query at a time, so slow queries delay no other
+ * requests, and a crash there loses no connection, filter or subscription.
  */
 import type { MachineOptions } from "../../execute/machine.ts";
 import type { Precompile } from "../../types.ts";
@@ -14,10 +14,10 @@ import { callMethod } from "../methods/methods.ts";
 import { SlowCallQueue } from "../slow-call-queue.ts";
 import { QueryThread } from "./thread.ts";
 
-const SHORT_MS = 50;
-const SHORT_BYTES = 4 << 20;
-/** A precompile can't be interrupted. The slowest take about `SHORT_MS` for this much gas. */
-const SHORT_PRECOMPILE_GAS = 1_000_000n;
+const INLINE_TIMEOUT_MS = 50;
+const INLINE_MAX_BYTES = 4 << 20;
+/** A precompile can't be interrupted. The slowest take about `INLINE_TIMEOUT_MS` for this much gas. */
+const INLINE_PRECOMPILE_GAS = 1_000_000n;
 
 export class Queries {
   readonly #slowCalls = new SlowCallQueue();
@@ -32,19 +32,19 @@ export class Queries {
 
   /** Returns or throws what the method does, or a promise of it. `isGone` tells whether the client has disconnected. */
   answer(method: string, params: unknown, isGone: () => boolean = () => false): unknown {
-    const handOver = async (error: unknown) => {
+    const retryOnThread = async (error: unknown) => {
       if (!this.#thread || !(error instanceof OverLimitError)) throw error;
       const answer = await this.#thread.ask(method, params, isGone);
-      // The answer may tell of a block that this thread has not heard of yet.
+      // The answer may refer to a block that this thread does not see yet.
       this.#context.backend.refresh?.();
       return answer;
     };
     return this.#slowCalls.take(() => {
       try {
         const result = callMethod(this.#context, undefined, method, params);
-        return result instanceof Promise ? result.catch(handOver) : result;
+        return result instanceof Promise ? result.catch(retryOnThread) : result;
       } catch (error) {
-        return handOver(error);
+        return retryOnThread(error);
       }
     }, isGone);
   }
@@ -58,37 +58,37 @@ function withLowerLimits(context: Context): Context {
   const { chain, backend, limits: full } = context;
   const limits: RpcLimits = {
     ...full,
-    evmTimeoutMs: Math.min(full.evmTimeoutMs || SHORT_MS, SHORT_MS),
-    traceTimeoutMs: Math.min(full.traceTimeoutMs || SHORT_MS, SHORT_MS),
-    maxAnswerBytes: Math.min(full.maxAnswerBytes, SHORT_BYTES),
+    evmTimeoutMs: Math.min(full.evmTimeoutMs || INLINE_TIMEOUT_MS, INLINE_TIMEOUT_MS),
+    traceTimeoutMs: Math.min(full.traceTimeoutMs || INLINE_TIMEOUT_MS, INLINE_TIMEOUT_MS),
+    maxAnswerBytes: Math.min(full.maxAnswerBytes, INLINE_MAX_BYTES),
   };
   return {
     ...context,
     limits,
-    caller: new CallExecutor({ chain, machine: withShortPrecompiles(backend.machine) }, limits),
+    caller: new CallExecutor({ chain, machine: withCappedPrecompiles(backend.machine) }, limits),
   };
 }
 
-function withShortPrecompiles(options: MachineOptions): MachineOptions {
+function withCappedPrecompiles(options: MachineOptions): MachineOptions {
   // The machine tells by the identity of the map whether the precompiles have changed.
   const known = new WeakMap<object, ReadonlyMap<string, Precompile>>();
   return {
     ...options,
     precompiles: (rules) => {
       const all = options.precompiles(rules);
-      const short = known.get(all) ?? new Map([...all].map(([address, run]) => [address, shortPrecompile(run)]));
-      known.set(all, short);
-      return short;
+      const capped = known.get(all) ?? new Map([...all].map(([address, run]) => [address, cappedPrecompile(run)]));
+      known.set(all, capped);
+      return capped;
     },
   };
 }
 
 /** Precompiles compare their price with the gas before they work, so one that fails with less gas has cost nothing. */
-const shortPrecompile =
+const cappedPrecompile =
   (run: Precompile): Precompile =>
   (input, gas) => {
-    if (gas <= SHORT_PRECOMPILE_GAS) return run(input, gas);
-    const result = run(input, SHORT_PRECOMPILE_GAS);
+    if (gas <= INLINE_PRECOMPILE_GAS) return run(input, gas);
+    const result = run(input, INLINE_PRECOMPILE_GAS);
     if (result === undefined) throw new OverLimitError(codes.timeout, "a precompile may need more time");
     return result;
   };

@@ -29,7 +29,7 @@ export interface Query {
 /** `text` is the result in JSON. */
 export type QueryAnswer = { readonly text: string } | { readonly error: ReturnType<typeof errorBody> };
 
-/** Answers queries one at a time, on a thread that starts when it is needed, also after a query has ended it. */
+/** Runs queries one at a time on a worker thread, which is started on demand and restarted after a crash. */
 export class QueryThread {
   readonly #source: BackendSource;
   readonly #limits: RpcLimits;

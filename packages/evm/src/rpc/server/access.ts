@@ -9,8 +9,8 @@ import { type GuardedRequest, hostOf, originRule, quote } from "@coracle/base/re
 
 export interface AccessOptions {
   /**
-   * The host names of this server, apart from IP addresses. `*` allows any. Default: `localhost`. Without this check, a
-   * page's owner could point a name of their own at this server.
+   * The host names of this server, apart from IP addresses. `*` allows any. Default: `localhost`. The check prevents
+   * DNS rebinding.
    */
   readonly hosts?: readonly string[] | undefined;
   /**
@@ -36,12 +36,12 @@ export function createAccess({ hosts = ["localhost"], origins = [], guard }: Acc
   const names = new Set(hosts.map(hostOf));
   const isListed = originRule(origins);
   const isOwnName = (name: string) => names.has("*") || names.has(name) || isIP(name) !== 0;
-  /** The last accepted host. Caching it saves work, because clients send the same one again and again. */
-  let known: string | undefined;
+  /** Cached, because clients send the same host with every request. */
+  let lastAcceptedHost: string | undefined;
   const isForeign = (host: string): boolean => {
-    if (host === known) return false;
+    if (host === lastAcceptedHost) return false;
     if (!isOwnName(hostOf(host))) return true;
-    known = host;
+    lastAcceptedHost = host;
     return false;
   };
   const isAllowedOrigin = (origin: string) => isListed(origin) || isLocal(origin);

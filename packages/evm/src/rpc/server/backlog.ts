@@ -4,9 +4,8 @@ interface BacklogEntry {
 }
 
 /**
- * Limits the memory for data of all clients: answers that they have not read, and requests that are still arriving.
- * Most of this data is needed only for a moment. So if there is too much, the clients whose data has waited the longest
- * are disconnected.
+ * Limits the bytes that are buffered for all clients together: unread responses and unanswered requests. Above the
+ * limit, the clients with the oldest buffers are disconnected.
  */
 export class Backlog {
   readonly #maxBytes: number;
@@ -32,13 +31,13 @@ export class Backlog {
     this.#bytes += bytes;
     for (const oldest of this.#waiting) {
       if (this.#bytes <= this.#maxBytes) break;
-      this.#forget(oldest);
+      this.#release(oldest);
       oldest.cutOff();
     }
-    return () => this.#forget(entry);
+    return () => this.#release(entry);
   }
 
-  #forget(entry: BacklogEntry): void {
+  #release(entry: BacklogEntry): void {
     if (this.#waiting.delete(entry)) this.#bytes -= entry.bytes;
   }
 }

@@ -1,6 +1,4 @@
-/**
- * The token that execution clients require on their authenticated port: a JWT with HS256 that is valid for one minute.
- */
+/** JWT authentication as in Ethereum's Engine API: HS256, with `iat` within a minute of the current time. */
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { RequestGuard } from "./access.ts";
 
@@ -21,15 +19,16 @@ function faultOf(authorization: string | undefined, secret: Uint8Array, now: num
   const expected = createHmac("sha256", secret).update(`${header}.${claims}`).digest();
   const given = Buffer.from(signature, "base64url");
   const isSigned = given.length === expected.length && timingSafeEqual(given, expected);
-  if (!isSigned || read(header)?.alg !== "HS256") return "token is not signed with HS256 and this server's secret";
-  const { iat, exp } = read(claims) ?? {};
+  if (!isSigned || decodePart(header)?.alg !== "HS256")
+    return "token is not signed with HS256 and this server's secret";
+  const { iat, exp } = decodePart(claims) ?? {};
   if (typeof exp === "number" && exp < now) return "token is expired";
   if (typeof iat !== "number") return "missing issued-at";
   if (now - iat > MAX_SECONDS) return "stale token";
   return iat - now > MAX_SECONDS ? "future token" : undefined;
 }
 
-function read(part: string): Readonly<Record<string, unknown>> | undefined {
+function decodePart(part: string): Readonly<Record<string, unknown>> | undefined {
   try {
     const value: unknown = JSON.parse(Buffer.from(part, "base64url").toString("utf8"));
     return typeof value === "object" && value !== null ? (value as Record<string, unknown>) : undefined;

@@ -56,7 +56,7 @@ export function createDispatch<C>(
 
   const answerBatch = async (
     batch: readonly unknown[],
-    share: MemoryReservation,
+    reservation: MemoryReservation,
     client: C | undefined,
     isGone: () => boolean,
   ) => {
@@ -79,20 +79,25 @@ export function createDispatch<C>(
         size += answer.length;
         if (size > limits.batchResponseMaxSize) return join([...answers, ...unanswered(batch.slice(i - 1), tooLarge)]);
         answers.push(answer);
-        hasRoom = share.add(answer.length);
+        hasRoom = reservation.add(answer.length);
       }
     }
     return answers.length === 0 ? undefined : join(answers);
   };
 
   const refuse = (error: unknown) => errorText(null, errorBody(error));
-  const answerBody = (body: Uint8Array, share: MemoryReservation, client: C | undefined, isGone: () => boolean) => {
+  const answerBody = (
+    body: Uint8Array,
+    reservation: MemoryReservation,
+    client: C | undefined,
+    isGone: () => boolean,
+  ) => {
     try {
-      const hasRoom = share.add(measureMessage(body));
+      const hasRoom = reservation.add(measureMessage(body));
       const value = parseMessage(body);
       if (!Array.isArray(value))
         return hasRoom ? answerOne(value, client, isGone) : errorText(idOf(value), errorBody(overloaded));
-      return hasRoom ? answerBatch(value, share, client, isGone).catch(refuse) : refuseBatch(value, overloaded);
+      return hasRoom ? answerBatch(value, reservation, client, isGone).catch(refuse) : refuseBatch(value, overloaded);
     } catch (error) {
       return refuse(error);
     }
@@ -100,10 +105,10 @@ export function createDispatch<C>(
 
   const dispatch: Dispatch<C> = (body, client, isGone = () => false) => {
     if (requestMemory.isCongested) return turn().then(() => (isGone() ? undefined : dispatch(body, client, isGone)));
-    const share = requestMemory.open();
-    const answer = answerBody(body, share, client, isGone);
-    if (answer instanceof Promise) answer.then(share.close, share.close);
-    else share.close();
+    const reservation = requestMemory.open();
+    const answer = answerBody(body, reservation, client, isGone);
+    if (answer instanceof Promise) answer.then(reservation.close, reservation.close);
+    else reservation.close();
     return answer;
   };
   return dispatch;
@@ -118,7 +123,7 @@ function countConcurrent(batch: readonly unknown[], start: number): number {
   while (count < MAX_CONCURRENT && readRequest(batch[start + count])?.method === "eth_sendRawTransaction") count++;
   return count || 1;
 }
-/** Amounts to some milliseconds of work on this thread. Larger groups need fewer messages to the chain's thread. */
+/** The maximum number of transactions sent together: a few milliseconds of work, and one message to the chain. */
 const MAX_CONCURRENT = 100;
 
 const join = (answers: readonly string[]): string => `[${answers.join(",")}]`;

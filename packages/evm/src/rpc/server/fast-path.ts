@@ -1,8 +1,8 @@
 /**
  * A fast path for small HTTP requests that arrive in one piece. They are answered directly on the socket, because
  * Node.js's HTTP server takes longer for a request than most methods do. Accepts only the simplest form of requests, so
- * that nothing can be interpreted in two ways. Any other request goes to Node.js's server together with its connection,
- * which then stays there.
+ * that nothing can be interpreted in two ways. On any other request, the connection is handed to Node.js's server for
+ * good.
  */
 import type { IncomingHttpHeaders, Server } from "node:http";
 import type { Socket } from "node:net";
@@ -21,17 +21,17 @@ export interface FastPathOptions {
 
 /** Takes over new connections of the server. The returned function closes those that are still handled here. */
 export function serveFastPath(server: Server, dispatch: Dispatch<never>, options: FastPathOptions): () => void {
-  const [leave] = server.listeners("connection") as [(this: Server, socket: Socket) => void];
+  const [nodeListener] = server.listeners("connection") as [(this: Server, socket: Socket) => void];
   const sockets = new Set<Socket>();
-  const own = { ...options, requests: new SimpleRequestParser(options.limits.maxBodyBytes) };
-  server.off("connection", leave);
+  const serveOptions = { ...options, requests: new SimpleRequestParser(options.limits.maxBodyBytes) };
+  server.off("connection", nodeListener);
   server.on("connection", (socket: Socket) => {
     sockets.add(socket);
-    serve(socket, dispatch, own, (read) => {
+    serve(socket, dispatch, serveOptions, (unread) => {
       sockets.delete(socket);
-      if (!read) return;
-      socket.pause().unshift(read);
-      leave.call(server, socket);
+      if (!unread) return;
+      socket.pause().unshift(unread);
+      nodeListener.call(server, socket);
       socket.resume();
     });
   });
@@ -48,18 +48,18 @@ function serve(
   socket: Socket,
   dispatch: Dispatch<never>,
   { access, backlog, height, limits, requests }: FastPathOptions & { readonly requests: SimpleRequestParser },
-  leave: (read?: Buffer) => void,
+  leave: (unread?: Buffer) => void,
 ): void {
   const { httpTimeoutMs, httpIdleTimeoutMs } = limits;
   const keepAlive = `Connection: keep-alive\r\nKeep-Alive: timeout=${Math.floor(httpIdleTimeoutMs / 1000)}\r\n\r\n`;
-  const early: Buffer[] = [];
+  const pipelined: Buffer[] = [];
   let isBusy = false;
   let isFirst = true;
   const isGone = () => !socket.writable;
 
-  const take = (chunk: Buffer): void => {
+  const onData = (chunk: Buffer): void => {
     if (isBusy) {
-      early.push(chunk);
+      pipelined.push(chunk);
       socket.pause();
       return;
     }
@@ -71,34 +71,34 @@ function serve(
     if (isFirst) socket.setTimeout(httpIdleTimeoutMs);
     isFirst = false;
     isBusy = true;
-    const answered = height?.();
+    const blockHeight = height?.();
     const text = dispatch(request.body, undefined, isGone);
-    if (text instanceof Promise) text.then((text) => answer(text, answered)).catch(destroy);
-    else answer(text, answered);
+    if (text instanceof Promise) text.then((text) => answer(text, blockHeight)).catch(destroy);
+    else answer(text, blockHeight);
   };
-  const answer = (text = "", answered: bigint | undefined): void => {
+  const answer = (text = "", blockHeight: bigint | undefined): void => {
     isBusy = false;
     if (!socket.writable) return;
     const size = Buffer.byteLength(text);
-    const heightLine = answered === undefined ? "" : `${HEIGHT}: ${answered}\r\n`;
+    const heightLine = blockHeight === undefined ? "" : `${HEIGHT}: ${blockHeight}\r\n`;
     const head = `HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: ${size}\r\n${heightLine}Date: ${dateNow()}\r\n`;
     // If all characters are ASCII, both encodings give the same bytes, and latin1 is faster.
     socket.write(head + keepAlive + text, size === text.length ? "latin1" : "utf8");
     // Usually the operating system has already taken everything by now. If not, an empty write tells when it has.
     if (socket.writableLength > 0) socket.write("", backlog.add(size, destroy));
-    if (early.length > 0) handOver(Buffer.concat(early));
+    if (pipelined.length > 0) handOver(Buffer.concat(pipelined));
   };
   const destroy = () => socket.destroy();
   const end = () => socket.end();
   const closed = () => leave();
-  const handOver = (read: Buffer): void => {
-    socket.off("data", take).off("end", end).off("timeout", destroy).off("error", destroy).off("close", closed);
+  const handOver = (unread: Buffer): void => {
+    socket.off("data", onData).off("end", end).off("timeout", destroy).off("error", destroy).off("close", closed);
     socket.setTimeout(0);
-    leave(read);
+    leave(unread);
   };
   // The time that Node.js's server allows for a request's head.
   socket.setTimeout(httpTimeoutMs);
-  socket.on("data", take).on("end", end).on("timeout", destroy).on("error", destroy).on("close", closed);
+  socket.on("data", onData).on("end", end).on("timeout", destroy).on("error", destroy).on("close", closed);
 }
 
 interface SimpleRequest {
@@ -111,7 +111,7 @@ const START = "POST / HTTP/1.1\r\n";
 const HEAD_END = "\r\n\r\n";
 const HEADER_FORM = /^([a-z][a-z0-9-]*): ?([\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?)$/i;
 /** Headers that change how a request is read or how its connection is used, or that come from a web page. */
-const special = ["transfer-encoding", "upgrade", "expect", "trailer", "te", "origin"] as const;
+const unsupportedHeaders = ["transfer-encoding", "upgrade", "expect", "trailer", "te", "origin"] as const;
 
 /** Node.js's own server accepts 16 KiB. */
 const MAX_HEAD_BYTES = 8_192;
@@ -136,13 +136,13 @@ class SimpleRequestParser {
     const end = chunk.indexOf(HEAD_END);
     if (end < 0 || end > MAX_HEAD_BYTES) return undefined;
     const text = chunk.toString("latin1", 0, end);
-    const head = this.#heads.get(text) ?? this.#keep(text, readHead(text, this.#maxBodyBytes));
+    const head = this.#heads.get(text) ?? this.#cache(text, readHead(text, this.#maxBodyBytes));
     const bodyAt = end + HEAD_END.length;
     if (head?.length !== chunk.length - bodyAt) return undefined;
     return { method: "POST", headers: head.headers, body: chunk.subarray(bodyAt) };
   }
 
-  #keep(text: string, head: Head | undefined): Head | undefined {
+  #cache(text: string, head: Head | undefined): Head | undefined {
     if (!head) return undefined;
     if (this.#heads.size >= MAX_HEADS) this.#heads.clear();
     this.#heads.set(text, head);
@@ -163,7 +163,7 @@ function readHead(head: string, maxBodyBytes: number): Head | undefined {
   }
   const { host, connection = "keep-alive", "content-length": length = "" } = headers;
   if (host === undefined || connection.toLowerCase() !== "keep-alive") return undefined;
-  if (!/^\d{1,9}$/.test(length) || special.some((name) => headers[name] !== undefined)) return undefined;
+  if (!/^\d{1,9}$/.test(length) || unsupportedHeaders.some((name) => headers[name] !== undefined)) return undefined;
   return refusalOf({ method: "POST", headers }, maxBodyBytes) ? undefined : { headers, length: Number(length) };
 }
 

@@ -41,13 +41,13 @@ async function answer(
     response.writeHead(request.method === "OPTIONS" ? 204 : 200, cors).end();
     return;
   }
-  // A request counts until it is answered, because many may wait for their turn.
-  const arrived: (() => void)[] = [];
-  const keep = (bytes: number) => arrived.push(backlog.add(bytes, () => response.destroy()));
+  // The body counts in the backlog until the request is answered, because many requests may be queued.
+  const releases: (() => void)[] = [];
+  const countBytes = (bytes: number) => releases.push(backlog.add(bytes, () => response.destroy()));
   try {
-    const body = await readBody(request, maxBodyBytes, keep);
+    const body = await readBody(request, maxBodyBytes, countBytes);
     if (body === undefined) return refuse(response, 413, tooLarge(maxBodyBytes), cors);
-    const answered = height?.();
+    const blockHeight = height?.();
     const text = (await dispatch(body, undefined, () => response.destroyed)) ?? "";
     if (response.destroyed) return;
     const bytes = Buffer.byteLength(text);
@@ -55,7 +55,7 @@ async function answer(
       ...cors,
       "content-type": "application/json",
       "content-length": bytes,
-      ...(answered !== undefined && { [HEIGHT]: `${answered}` }),
+      ...(blockHeight !== undefined && { [HEIGHT]: `${blockHeight}` }),
     });
     response.once(
       "close",
@@ -63,7 +63,7 @@ async function answer(
     );
     response.end(text);
   } finally {
-    for (const forget of arrived) forget();
+    for (const release of releases) release();
   }
 }
 
@@ -92,7 +92,7 @@ function refuse(response: ServerResponse, status: number, message: string, heade
 function readBody(
   request: IncomingMessage,
   maxBytes: number,
-  keep: (bytes: number) => void,
+  countBytes: (bytes: number) => void,
 ): Promise<Uint8Array | undefined> {
   const chunks: Uint8Array[] = [];
   let size = 0;
@@ -105,7 +105,7 @@ function readBody(
         return resolve(undefined);
       }
       chunks.push(chunk);
-      keep(chunk.length);
+      countBytes(chunk.length);
     });
     request.once("end", () => resolve(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks)));
     request.once("error", reject);

@@ -1,6 +1,6 @@
-/** A request of this size is always admitted, so that large ones can't keep payments and small reads out. */
+/** Requests up to this size are always admitted, so that large ones can't starve them. */
 const SMALL_BYTES = 64 << 10;
-/** How many bytes of large answers are made in one turn of the event loop before further requests wait. */
+/** The maximum bytes of large responses per turn of the event loop. Beyond it, requests are deferred. */
 const TURN_BYTES = 16 << 20;
 
 /**
@@ -35,18 +35,17 @@ export class RequestMemory {
     this.#turnBytes += bytes;
   }
 
-  /** Begins to count for one request. */
   open(): MemoryReservation {
-    let own = 0;
+    let reservedBytes = 0;
     return {
       add: (bytes) => {
-        own += bytes;
+        reservedBytes += bytes;
         this.#bytes += bytes;
-        return own <= SMALL_BYTES || this.#bytes <= this.#maxBytes;
+        return reservedBytes <= SMALL_BYTES || this.#bytes <= this.#maxBytes;
       },
       close: () => {
-        this.#bytes -= own;
-        own = 0;
+        this.#bytes -= reservedBytes;
+        reservedBytes = 0;
       },
     };
   }

@@ -36,7 +36,7 @@ export function serveSocket(
       isAnswering = true;
       const text = await dispatch(next.body, client, () => socket.readyState !== socket.OPEN);
       isAnswering = false;
-      next.forget();
+      next.release();
       if (socket.readyState !== socket.OPEN) break;
       if (text !== undefined) await sendAndFlush(socket, backlog, text);
     }
@@ -53,8 +53,8 @@ export function serveSocket(
 
 interface QueuedRequest {
   readonly body: Buffer;
-  /** To be called when the request is answered. */
-  readonly forget: () => void;
+  /** Removes the request from the backlog. */
+  readonly release: () => void;
 }
 
 /**
@@ -71,13 +71,13 @@ class RequestQueue {
     this.#socket = socket;
     this.#backlog = backlog;
     socket.once("close", () => {
-      for (let next = this.take(); next !== undefined; next = this.take()) next.forget();
+      for (let next = this.take(); next !== undefined; next = this.take()) next.release();
     });
   }
 
   add(body: Buffer): void {
-    const forget = this.#backlog.add(body.length, () => this.#socket.terminate());
-    this.#waiting.push({ body, forget });
+    const release = this.#backlog.add(body.length, () => this.#socket.terminate());
+    this.#waiting.push({ body, release });
     this.#bytes += body.length;
     if (this.#isFull) this.#socket.pause();
   }
@@ -101,10 +101,10 @@ class RequestQueue {
  */
 const sendAndFlush = (socket: WebSocket, backlog: Backlog, text: string): Promise<void> =>
   new Promise((resolve) => {
-    const forget = backlog.add(text.length, () => socket.terminate());
+    const release = backlog.add(text.length, () => socket.terminate());
     const end = () => {
       socket.off("close", end);
-      forget();
+      release();
       resolve();
     };
     socket.once("close", end);

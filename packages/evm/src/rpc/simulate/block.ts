@@ -52,7 +52,7 @@ export interface SimulatedBlockResult {
  */
 export function executeBlock(
   settings: Settings,
-  { calls: wanted = [], blockOverrides }: SimulatedBlock,
+  { calls: givenCalls = [], blockOverrides }: SimulatedBlock,
   { header, rules, context }: { readonly header: Header; readonly rules: ChainRules; readonly context: BlockContext },
   rootOf: (changes: StateChanges) => Hash,
 ): SimulatedBlockResult {
@@ -61,7 +61,7 @@ export function executeBlock(
   const logs = new SimulatedLogs(settings.withTransfers);
   const [transactions, calls, receipts]: [Transaction[], SimulatedCall[], Receipt[]] = [[], [], []];
   let gasUsed = 0n;
-  for (const given of wanted) {
+  for (const given of givenCalls) {
     const { transaction, isCapped } = complete(settings, given, context, context.gasLimit - gasUsed);
     const result = transact(settings, transaction, logs);
     gasUsed += result.gasUsed;
@@ -95,10 +95,10 @@ export function executeBlock(
 const systemOf = ({ caller: { machine }, deadline }: Settings) => ({
   startCalls: machine.startCalls ?? [],
   account: (address: Address) => machine.account(address),
-  systemCall: (to: Address, data: Bytes) => inTime(deadline, () => machine.systemCall(to, data, deadline)),
+  systemCall: (to: Address, data: Bytes) => withDeadline(deadline, () => machine.systemCall(to, data, deadline)),
 });
 
-function inTime(deadline: Deadline, execute: () => TransactionResult): TransactionResult {
+function withDeadline(deadline: Deadline, execute: () => TransactionResult): TransactionResult {
   if (deadline.shouldAbort()) throw deadline.error();
   try {
     return execute();
@@ -107,7 +107,7 @@ function inTime(deadline: Deadline, execute: () => TransactionResult): Transacti
   }
 }
 
-/** The output of a failed call appears as data and again as a reason, in which JSON writes a byte as up to six. */
+/** Estimates a call's JSON size. Failed output appears twice: in hex, and as text with up to 6 characters per byte. */
 const callBytes = ({ result: { output, error }, logs }: SimulatedCall): number =>
   logs.reduce((sum, { log }) => sum + logBytes(log), (error === undefined ? 2 : 8) * output.length);
 
@@ -140,7 +140,7 @@ function transact(settings: Settings, transaction: Transaction, tracer: Simulate
   const unchecked = { code: true, nonce: !isValidated, fee: !isValidated };
   try {
     const { shouldAbort } = deadline;
-    return inTime(deadline, () => caller.machine.transact(transaction, { tracer, unchecked, shouldAbort }));
+    return withDeadline(deadline, () => caller.machine.transact(transaction, { tracer, unchecked, shouldAbort }));
   } catch (error) {
     throw error instanceof InvalidTransaction ? refusal(error, transaction.gasLimit) : error;
   }

@@ -42,11 +42,11 @@ export function planBlocks({ blockStateCalls: given = [] }: Simulation, base: He
   const planned: PlannedBlock[] = [];
   let [number, timestamp] = [base.number, base.timestamp];
   for (const block of given) {
-    const wanted = block.blockOverrides?.number ?? number + 1n;
-    if (wanted <= number)
-      throw new RpcError(codes.blockNumber, `block numbers must be in order: ${wanted} <= ${number}`);
-    if (wanted - base.number > MAX_BLOCKS) throw tooMany("too many blocks");
-    for (number++; number < wanted; number++) {
+    const targetNumber = block.blockOverrides?.number ?? number + 1n;
+    if (targetNumber <= number)
+      throw new RpcError(codes.blockNumber, `block numbers must be in order: ${targetNumber} <= ${number}`);
+    if (targetNumber - base.number > MAX_BLOCKS) throw tooMany("too many blocks");
+    for (number++; number < targetNumber; number++) {
       timestamp += INTERVAL;
       planned.push({ number, timestamp });
     }

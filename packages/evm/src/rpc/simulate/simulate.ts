@@ -15,15 +15,15 @@ import { executeBlock, type Settings, type SimulatedBlockResult, type SimulatedC
 import { draftHeader } from "./header.ts";
 import { planBlocks, type Simulation } from "./plan.ts";
 
-/** Answers `eth_simulateV1`: builds blocks on `base` from calls that nobody signed. Stores nothing. */
-export function simulate(context: Context, base: StoredBlockState, wanted: Simulation): readonly Json[] {
+/** Answers `eth_simulateV1`: builds blocks on `base` from unsigned calls. Stores nothing. */
+export function simulate(context: Context, base: StoredBlockState, request: Simulation): readonly Json[] {
   const { chain, caller } = context;
   const settings: Settings = {
     caller,
     chainId: chain.chainId,
     depositContract: chain.forks.depositContract === undefined ? undefined : fromHex(chain.forks.depositContract),
-    isValidated: wanted.validation === true,
-    withTransfers: wanted.traceTransfers === true,
+    isValidated: request.validation === true,
+    withTransfers: request.traceTransfers === true,
     deadline: caller.deadline(),
     budget: new ResponseBudget(context.limits, "simulate fewer calls at once"),
     gasBudget: caller.capGas(undefined),
@@ -38,7 +38,7 @@ export function simulate(context: Context, base: StoredBlockState, wanted: Simul
   let state = chain.draft(base.parent, { accounts: [], codes: [] });
   let parent = base.header;
   try {
-    return planBlocks(wanted, base.header).map((planned) => {
+    return planBlocks(request, base.header).map((planned) => {
       const { header, rules } = draftHeader(chain, parent, planned, settings.isValidated);
       const { blobBaseFee } = planned.blockOverrides ?? {};
       const block = overrideEnvironment(
@@ -55,7 +55,7 @@ export function simulate(context: Context, base: StoredBlockState, wanted: Simul
       });
       parent = executed.block.header;
       simulated.set(toHex(hashHeader(parent)), parent);
-      return format(executed, wanted.returnFullTransactions === true);
+      return format(executed, request.returnFullTransactions === true);
     });
   } finally {
     caller.precompiles.move([], chain.forks.rulesOf(base.header));

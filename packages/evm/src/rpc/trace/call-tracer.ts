@@ -18,9 +18,9 @@ interface Frame {
   readonly logIndex: number;
 }
 
-/** About as many characters as a call has in JSON beside its input and output. */
+/** The approximate JSON size of a call without its input and output. */
 const FRAME_BYTES = 200;
-/** JSON writes a control character in a reason as six. */
+/** JSON escapes a control character in a revert reason as six characters. */
 const ESCAPE_BYTES = 6;
 const LOG_GAS_PER_BYTE = 8;
 
@@ -94,7 +94,7 @@ export function logOf(step: Step): Log | undefined {
   const count = opcode - opcodes.log0;
   if (stackSize < count + 2) return undefined;
   const [offset, size] = [Number(step.stack(0)), Number(step.stack(1))];
-  // The instruction will fail, so its size is only a claim.
+  // The instruction will run out of gas, so don't allocate the size that it asks for.
   if (size > 1 << 25 || size * LOG_GAS_PER_BYTE > step.gas) return undefined;
   // Memory grows only when the instruction runs, so bytes beyond its current end are 0.
   const data = new Uint8Array(size);

@@ -6,9 +6,7 @@ import { anything, boolean, record, text, uint64 } from "../parameters.ts";
 /** For each transaction. `RpcLimits.traceTimeoutMs` limits the whole request. */
 const DEFAULT_TIMEOUT_MS = 5_000;
 
-/**
- * The last parameter of `debug_trace*`. The options of the default tracer are on the same level as the general ones.
- */
+/** The last parameter of `debug_trace*`. The default tracer's options are not nested in `tracerConfig`. */
 export const traceConfig = record("TraceConfig", {
   tracer: text,
   tracerConfig: anything,

@@ -53,7 +53,7 @@ const addressPositions: ReadonlyMap<number, number> = new Map([
   [opcodes.selfdestruct, 0],
 ]);
 
-/** About as many characters as an account without its code, and a slot, have in JSON. */
+/** The approximate JSON size of an account without its code, and of a slot. */
 const ACCOUNT_BYTES = 180;
 const SLOT_BYTES = 140;
 

@@ -9,7 +9,6 @@ import type { Deadline } from "../call/deadline.ts";
 import { environmentOf } from "../call/environment.ts";
 import { failed } from "../errors.ts";
 
-/** What is needed to execute transactions again. */
 export interface ReplayContext {
   readonly chain: ChainReader;
   readonly machine: Machine;

@@ -30,7 +30,6 @@ export const beginTracing = ({
   budget: new ResponseBudget(limits, "trace one transaction at a time, with onlyTopCall, disableStack or a limit"),
 });
 
-/** The context in which a transaction is traced. */
 export interface TraceContext {
   readonly rules: ForkRules;
   readonly coinbase: Address;

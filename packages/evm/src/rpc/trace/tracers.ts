@@ -32,7 +32,7 @@ export interface TraceRecorder extends Tracer {
   result(outcome: TransactionResult): string;
 }
 
-/** A recorder spends from `budget` whatever it keeps, before it keeps it. */
+/** A recorder must charge its output to `budget` before it buffers it. */
 export type TracerFactory = (
   transaction: TracedTransaction,
   config: Readonly<Record<string, unknown>>,
