@@ -1,6 +1,6 @@
 /**
- * Implements `coracle backup whitewater` and `coracle restore whitewater`. A member writes or reads the copy, and the
- * data goes through the Kubernetes API server.
+ * Implements `coracle backup whitewater` and `coracle restore whitewater`. They run `whitewater snapshot` in a member's
+ * pod, and stream the file through the Kubernetes API server.
  */
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";

@@ -69,7 +69,7 @@ interface Status {
 
 type Credentials = Pick<Target, "ca" | "session">;
 
-/** One session for each drill, because signing in takes long on purpose. */
+/** One session for each drill, because each login costs a bcrypt check. */
 const credentials = new WeakMap<Access, Promise<Credentials>>();
 
 function credentialsOf(access: Access): Promise<Credentials> {
@@ -124,14 +124,18 @@ async function whyNotSettled(access: Access, pods: number): Promise<string | und
   const rafts = all.flatMap((status) => status?.raft ?? []);
   const leader = rafts.filter(({ role }) => role === "leader").sort((a, b) => b.term - a.term)[0];
   if (!leader) return "a leader to answer";
-  return rafts.map((raft) => missingOf(raft, leader, found)).find((reason) => reason !== undefined);
+  return rafts.map((raft) => whyNotRecovered(raft, leader, found)).find((reason) => reason !== undefined);
 }
 
 /**
- * Returns what a member still needs; undefined if nothing. If it is one of the first members it must be a voter, and it
- * must have applied what was committed a moment ago.
+ * Returns why a member has not recovered yet, or undefined. It must be a voter if its ordinal is below `MAX_VOTERS`, be
+ * within `LAG_ENTRIES` of the commit index, and be in contact with the leader.
  */
-function missingOf({ id, appliedIndex }: RaftStatus, leader: RaftStatus, found: readonly Member[]): string | undefined {
+function whyNotRecovered(
+  { id, appliedIndex }: RaftStatus,
+  leader: RaftStatus,
+  found: readonly Member[],
+): string | undefined {
   const member = leader.members.find((each) => each.id === id);
   if (!member || !found.some(({ name }) => name === member.name)) return `${id} to be a member`;
   const ordinal = Number(/\d+$/.exec(member.name)?.[0] ?? 0);
@@ -162,8 +166,8 @@ class RoamingClient implements DrillClient<RegisterInput, RegisterOutput> {
     } catch (error) {
       if (input.op === "get" && systemCode(error) === "not-found") return { kind: "done", output: null };
       this.#turn++;
-      const isUndone = DEFINITE_FAILURES.has(systemCode(error) ?? "");
-      return { kind: isUndone ? "refused" : "unknown", reason: messageOf(error) };
+      const hadNoEffect = DEFINITE_FAILURES.has(systemCode(error) ?? "");
+      return { kind: hadNoEffect ? "refused" : "unknown", reason: messageOf(error) };
     }
   }
 

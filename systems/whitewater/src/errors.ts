@@ -1,10 +1,7 @@
 import type { RaftErrorCode } from "@coracle/raft";
 import type { Refusal } from "./refusals.ts";
 
-/**
- * `Refusal` has etcd's errors, and `RaftErrorCode` what a member's log refuses. Clients also get these codes from a
- * server's answer.
- */
+/** All error codes: etcd's (`Refusal`), Raft's, and our own. Servers send them to clients of the HTTP API. */
 export type WhitewaterErrorCode =
   | Refusal
   | RaftErrorCode

@@ -7,7 +7,7 @@ import { runProgram } from "@coracle/pod/program";
 /** Exit codes: 0 done, 1 not found or refused, 2 wrong usage or settings, 3 no server reached. */
 const EXIT_CODES = { unreachable: 3, usage: 2, config: 2 };
 
-/** Without arguments, this is a server: the manifests of the whitewater guide start the image that way. */
+/** In a pod, no arguments means `server`, because existing manifests start the image that way. */
 const isServerCommand = ([first]: readonly string[]): boolean =>
   first === "server" || (first === undefined && process.env.POD_NAME !== undefined);
 

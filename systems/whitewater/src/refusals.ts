@@ -55,7 +55,7 @@ export const refusals = {
     "etcdserver: can only promote a learner member which is in sync with leader",
   ],
   "request-too-large": [grpc.invalid, "etcdserver: request is too large"],
-  // etcd runs out of memory in the next cases, so it has no messages for them.
+  // In the following cases etcd runs out of memory, so it has no messages for them.
   "answer-too-large": [grpc.exhausted, "whitewater: the answer is too large; ask for less at once, with a limit"],
   "answer-left-out": [
     grpc.unknown,

@@ -8,7 +8,7 @@ const dir = tempDir(beforeEach, afterEach);
 
 it.each([
   ["speak TLS, also without a secret", "true", false],
-  ["speak plainly with MEMBERS_TLS=false", "false", true],
+  ["speak plaintext with MEMBERS_TLS=false", "false", true],
 ])(
   "members, seen through a relay that records their traffic, %s",
   async (_, tls, isReadable) => {

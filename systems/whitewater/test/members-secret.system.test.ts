@@ -73,7 +73,7 @@ it("when peer authentication is optional, a member does not require it but can s
   }
 });
 
-it("a member with an old disk requires proof by the time that the file which records it appears", async () => {
+it("a member with an old disk enforces peer authentication before its marker file appears", async () => {
   await mkdir(join(dir, "a", "raft"), { recursive: true });
   const { peerAuth, isClosed } = await admissionOf(emptySecret(), "a");
   expect(isClosed).toBe(false);
@@ -84,7 +84,7 @@ it("a member with an old disk requires proof by the time that the file which rec
   expect(isRequired).toBe(true);
 });
 
-it("a member that can't record that proof is required tries again at the next check", async () => {
+it("a member that can't write the marker file for peer authentication retries at the next check", async () => {
   await mkdir(join(dir, "a", "raft"), { recursive: true });
   const { peerAuth } = await admissionOf(emptySecret(), "a");
   await rm(join(dir, "a"), { recursive: true });

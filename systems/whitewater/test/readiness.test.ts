@@ -40,7 +40,7 @@ it("a learner that is to vote is not ready until its promotion is committed", ()
   expect(reasonFor(learner, false)).toBeUndefined();
 });
 
-it("a learner that the leader does not promote is ready, as while MAX_VOTERS is being raised", () => {
+it("a learner that is never promoted becomes ready after a timeout, so that MAX_VOTERS can be raised", () => {
   let [now, change]: [number, Partial<RaftStatus>] = [0, { committed: { members: [], removed: [] } }];
   const check = readiness({
     member: () => ({ raft: { status: () => status(change) } }),

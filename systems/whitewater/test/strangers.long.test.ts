@@ -77,7 +77,7 @@ it("members that get a secret later keep working, and refuse outsiders once all 
   for (const said of await stranger()) expect(said).toMatch(/refused this one: .*have not proven/);
 }, 180_000);
 
-it("a member with a new disk joins members that have no secret only while proof is optional", async () => {
+it("a member with a new disk joins members that have no secret only while peer authentication is optional", async () => {
   const env: Record<string, string> = {};
   group = new ProcessGroup({ dir: join(dir, "group"), env });
   await group.startAll();

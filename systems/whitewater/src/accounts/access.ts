@@ -34,8 +34,8 @@ export class PermissionChecker {
   }
 
   /**
-   * Requires the role root. The revision does not matter here, so that one token is good for several changes of users
-   * in a row.
+   * Requires the role root. The token's auth revision is not checked, so that one token can make several changes of
+   * users in a row.
    */
   requireRoot(): void {
     if (!this.#accounts.isEnabled) return;

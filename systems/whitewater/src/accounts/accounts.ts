@@ -24,16 +24,13 @@ export class Accounts {
   readonly roles = new Map<string, Role>();
   #cache: PermissionCache | undefined;
 
-  /**
-   * The rights that follow from all of it. Each change makes a new object, so anyone who kept the old one can see that
-   * it is outdated.
-   */
+  /** The users' effective permissions. Each change makes a new object, so holders of the old one can detect it. */
   get permissions(): PermissionCache {
     this.#cache ??= new PermissionCache(this);
     return this.#cache;
   }
 
-  /** About how much memory they take. */
+  /** Approximate memory of all users and roles. */
   get sizeBytes(): number {
     let bytes = 0;
     for (const { name, roles } of this.users.values())
@@ -51,7 +48,7 @@ export class Accounts {
     this.#cache = undefined;
   }
 
-  /** Whether there is nothing here that earlier versions of whitewater would not understand. */
+  /** Whether users and roles were never used, so that versions of whitewater without them can read this state. */
   get isUntouched(): boolean {
     return this.revision === FIRST_REVISION && !this.isEnabled && this.users.size + this.roles.size === 0;
   }

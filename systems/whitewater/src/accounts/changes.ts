@@ -27,19 +27,16 @@ type Change<N extends Name> = (
   events: AccountEvents,
 ) => void;
 
-/**
- * Limit for users and roles together, and for the permissions of one role, because all of them are in memory and in
- * every snapshot.
- */
+/** Limits on users plus roles, and on one role's permissions: all are in memory and in every snapshot. */
 const MAX_RECORDS = 100_000;
 const MAX_PERMISSIONS = 10_000;
 
 export const accountAppliers: { readonly [N in Name]: Change<N> } = {
   authEnable({ accounts }, _, events) {
     if (accounts.isEnabled) return;
-    const first = accounts.users.get(ROOT);
-    if (first === undefined) throw new Refused("root-user-not-exist");
-    if (!first.roles.includes(ROOT)) throw new Refused("root-role-not-exist");
+    const rootUser = accounts.users.get(ROOT);
+    if (rootUser === undefined) throw new Refused("root-user-not-exist");
+    if (!rootUser.roles.includes(ROOT)) throw new Refused("root-role-not-exist");
     accounts.isEnabled = true;
     accounts.invalidatePermissions();
     events.permissionsChanged();
@@ -107,8 +104,9 @@ export const accountAppliers: { readonly [N in Name]: Change<N> } = {
     const { keyPermission: before } = roleOf(accounts, name);
     const at = before.findIndex((each) => isSameRange(each, perm));
     if (at < 0 && before.length >= MAX_PERMISSIONS) throw new Refused("no-space");
-    const has = at < 0 ? [...before, perm].sort((a, b) => compareBytewise(a.key, b.key)) : before.with(at, perm);
-    accounts.roles.set(name, { name, keyPermission: has });
+    const permissions =
+      at < 0 ? [...before, perm].sort((a, b) => compareBytewise(a.key, b.key)) : before.with(at, perm);
+    accounts.roles.set(name, { name, keyPermission: permissions });
     changed(accounts, events);
   },
   roleRevokePermission({ accounts }, { role, key, rangeEnd }, events) {
@@ -130,9 +128,7 @@ function checkRoom({ users, roles }: Accounts): void {
   if (users.size + roles.size >= MAX_RECORDS) throw new Refused("no-space");
 }
 
-/**
- * Copy the password's hash: the decoded one is a view of the log's memory, and would keep all of it from being freed.
- */
+/** Copies the password hash: the decoded one is a view of a log buffer, and would keep it from being freed. */
 const putUser = ({ users }: Accounts, user: User): void =>
   void users.set(user.name, { ...user, password: Buffer.from(user.password) });
 
@@ -157,7 +153,5 @@ const isRange = ({ key, rangeEnd, permType }: Permission): boolean =>
 type Range = Pick<Permission, "key" | "rangeEnd">;
 const isSameRange = (a: Range, b: Range): boolean => a.key === b.key && a.rangeEnd === b.rangeEnd;
 
-/**
- * Compares text like Go, by bytes. Keys have one character per byte, so for them this is the same as comparing strings.
- */
+/** Compares text by bytes, as Go does. For keys (one character per byte) this equals string comparison. */
 export const compareBytewise = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));

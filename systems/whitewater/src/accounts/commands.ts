@@ -18,7 +18,7 @@ const signIn = message("whitewater.SignIn", { name: text(1), token: bytes(2), re
 const userAdd = message("whitewater.UserAdd", { name: text(1), password: bytes(2), noPassword: bool(3) });
 const userPassword = message("whitewater.UserPassword", { name: text(1), password: bytes(2) });
 
-/** Never reuse a number. 32 is taken by signed commands. */
+/** Each command's type byte in the log, and its message. Never reuse a number. 32 is `SIGNED_NUMBER`. */
 export const accountCommands = {
   authEnable: [33, authEnableRequest],
   authDisable: [34, authDisableRequest],
@@ -34,6 +34,7 @@ export const accountCommands = {
   roleRevokePermission: [44, roleRevokePermissionRequest],
 } as const;
 
+/** "Signed" means wrapped with the sender's user name and auth revision. No cryptography is involved. */
 const SIGNED_NUMBER = 32;
 const signed = message("whitewater.Signed", { user: text(1), revision: int(2), command: bytes(3) });
 

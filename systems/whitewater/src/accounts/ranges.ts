@@ -31,10 +31,7 @@ export class KeyRangeSet {
       this.#spans[this.#spans.length - 1] = { begin: last.begin, end: span.end };
   }
 
-  /**
-   * Whether the set contains every key of `span`. As in etcd, an empty range counts as contained if its first key would
-   * be.
-   */
+  /** Whether the set contains the whole interval. As in etcd, an empty one counts if its first key would. */
   covers({ begin, end }: KeyInterval): boolean {
     const found = this.#lastUpTo(begin);
     if (found === undefined) return false;

@@ -43,10 +43,7 @@ export class Administration {
     return this.#options.change(name, request, this.#options.guard, signal);
   }
 
-  /**
-   * Without a password, the user can only sign in with a client certificate that has the user's name as its common
-   * name.
-   */
+  /** Without a password, the user can only sign in with a client certificate whose common name is `name`. */
   async addUser(name: string, password: string | undefined, signal?: AbortSignal): Promise<void> {
     if (name === "") throw refuse("user-empty");
     const hashed = password === undefined ? undefined : await this.#options.passwords.hash(password);

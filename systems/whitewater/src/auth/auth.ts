@@ -1,10 +1,10 @@
 /**
- * Authentication and authorization. Users and roles are part of the replicated state. This module finds out who the
- * caller is, and gives each caller the store and the administration that it may use.
+ * Authentication and authorization: identifies the caller, and returns the key-value and user administration services
+ * wrapped in that caller's permission checks. Users and roles are part of the replicated state.
  *
- * A member decides by what it knows. Before it refuses anything, it catches up and checks again. What it lets through
- * to the log is checked there once more. So a member that is behind neither refuses anyone wrongly nor makes a
- * forbidden change.
+ * Permissions are checked against this member's local state. Before a request is refused, the member catches up through
+ * a read barrier and checks again. Writes are checked once more when they are applied from the Raft log. So a lagging
+ * member neither refuses anyone wrongly nor makes a forbidden change.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Raft } from "@coracle/raft";
@@ -39,15 +39,13 @@ export interface AuthOptions {
   readonly tokenTtlMs?: number;
   /** Default 10, as in etcd. */
   readonly bcryptCost?: number;
-  /**
-   * Rejects if a member would not understand users. Called before the first change of them. Default: all members do.
-   */
+  /** Called before the first change of users or roles. Rejects if a member's version lacks them. Default: no check. */
   readonly checkMembers?: (signal?: AbortSignal) => Promise<void>;
   /** Called when someone gives a wrong password, with the user's name and the caller's address. */
   readonly onWrongPassword?: (user: string, address: string) => void;
   /** Monotonic. */
   readonly nowMs?: () => number;
-  /** How to wait when attempts to guess passwords are slowed down. */
+  /** The sleep function of the login throttle. */
   readonly wait?: (ms: number) => Promise<unknown>;
 }
 
@@ -71,7 +69,7 @@ export interface Auth {
 }
 
 const permissionChecks = { open: undefined, content: undefined, user: requireUser, root: requireRoot } as const;
-const ADDITIONS: ReadonlySet<string> = new Set(["userAdd", "userGrantRole", "roleAdd", "roleGrantPermission"]);
+const GROWING_COMMANDS: ReadonlySet<string> = new Set(["userAdd", "userGrantRole", "roleAdd", "roleGrantPermission"]);
 const MAX_CACHED_CALLERS = 10_000;
 const DEFAULT_TTL_MS = 300_000;
 const DEFAULT_COST = 10;
@@ -83,7 +81,7 @@ export function createAuth(options: AuthOptions): Auth {
 
   const change: AdministrationOptions["change"] = async (name, request, guard, signal) => {
     if (store.accounts.isUntouched) await checkMembers(signal);
-    if (ADDITIONS.has(name) && store.accounts.sizeBytes > MAX_ACCOUNTS_BYTES) throw refuse("accounts-too-large");
+    if (GROWING_COMMANDS.has(name) && store.accounts.sizeBytes > MAX_ACCOUNTS_BYTES) throw refuse("accounts-too-large");
     const { authInfo } = guard;
     const command = encodeCommand(name, request);
     const result = await raft

@@ -18,22 +18,19 @@ import {
 import { type CallerGuard, rethrow } from "./guard.ts";
 import type { GuardedWatches } from "./watches.ts";
 
-/** How often a write is tried again if rights change while it is on its way. */
+/** Maximum number of attempts for a write, if permissions change between its proposal and its application. */
 const MAX_ATTEMPTS = 10;
 
-/**
- * Checks first whether the request is valid, then whether it is allowed. As in etcd, anyone is told what is wrong with
- * an invalid request.
- */
+/** Validates the request before authorizing it. As in etcd, any caller is told why a request is invalid. */
 const checkRequest = <T>(check: (request: T) => void, authorize: PermissionCheck<T>): PermissionCheck<T> =>
   function* (access, leases, request) {
     check(request);
     yield* authorize(access, leases, request);
   };
-const ranges = checkRequest(checkRange, authorizeRange);
-const puts = checkRequest(checkPut, authorizePut);
-const deletions = checkRequest(checkDelete, authorizeDelete);
-const txns: PermissionCheck<TxnRequest> = function* (access, leases, request) {
+const rangeCheck = checkRequest(checkRange, authorizeRange);
+const putCheck = checkRequest(checkPut, authorizePut);
+const deleteCheck = checkRequest(checkDelete, authorizeDelete);
+const txnCheck: PermissionCheck<TxnRequest> = function* (access, leases, request) {
   yield* checkTxn(request);
   yield* authorizeTxn(access, leases, request);
 };
@@ -58,7 +55,7 @@ export function callerKv(kv: Kv, guard: CallerGuard, watches: GuardedWatches): K
     return answer;
   }
 
-  /** The log decides whether a write is allowed. Checking here, too, keeps refused writes out of the log. */
+  /** The final check happens when the write is applied. Checking here too keeps refused writes out of the log. */
   async function write<Q, A>(
     authorize: PermissionCheck<Q>,
     request: Q,
@@ -86,23 +83,23 @@ export function callerKv(kv: Kv, guard: CallerGuard, watches: GuardedWatches): K
 
   return {
     ...kv,
-    range(draft, signal, given) {
-      const { request, encoded } = completeRequest(rangeRequest, draft, given);
-      return read(ranges, request, () => kv.range(request, signal, encoded), signal);
+    range(draft, signal, received) {
+      const { request, encoded } = completeRequest(rangeRequest, draft, received);
+      return read(rangeCheck, request, () => kv.range(request, signal, encoded), signal);
     },
-    rangePart: (request, signal) => read(ranges, request, () => kv.rangePart(request, signal), signal),
-    put(draft, signal, given) {
-      const { request, encoded } = completeRequest(putRequest, draft, given);
-      return write(puts, request, (authInfo) => kv.put(request, signal, encoded, authInfo), signal);
+    rangePart: (request, signal) => read(rangeCheck, request, () => kv.rangePart(request, signal), signal),
+    put(draft, signal, received) {
+      const { request, encoded } = completeRequest(putRequest, draft, received);
+      return write(putCheck, request, (authInfo) => kv.put(request, signal, encoded, authInfo), signal);
     },
-    deleteRange(draft, signal, given) {
-      const { request, encoded } = completeRequest(deleteRangeRequest, draft, given);
-      return write(deletions, request, (authInfo) => kv.deleteRange(request, signal, encoded, authInfo), signal);
+    deleteRange(draft, signal, received) {
+      const { request, encoded } = completeRequest(deleteRangeRequest, draft, received);
+      return write(deleteCheck, request, (authInfo) => kv.deleteRange(request, signal, encoded, authInfo), signal);
     },
-    txn(draft, signal, given) {
-      const { request, encoded } = completeRequest(txnRequest, draft, given);
-      if (isReadOnly(request)) return read(txns, request, () => kv.txn(request, signal, encoded), signal);
-      return write(txns, request, (authInfo) => kv.txn(request, signal, encoded, authInfo), signal);
+    txn(draft, signal, received) {
+      const { request, encoded } = completeRequest(txnRequest, draft, received);
+      if (isReadOnly(request)) return read(txnCheck, request, () => kv.txn(request, signal, encoded), signal);
+      return write(txnCheck, request, (authInfo) => kv.txn(request, signal, encoded, authInfo), signal);
     },
     leaseGrant: (request, signal) =>
       write(requireUser, request, (authInfo) => kv.leaseGrant(request, signal, authInfo), signal),
@@ -142,9 +139,9 @@ export function callerKv(kv: Kv, guard: CallerGuard, watches: GuardedWatches): K
 function completeRequest<T>(
   type: Message<T>,
   draft: Draft<NoInfer<T>>,
-  given?: Uint8Array,
+  received?: Uint8Array,
 ): { request: T; encoded: Uint8Array } {
-  if (given !== undefined) return { request: draft as T, encoded: given };
+  if (received !== undefined) return { request: draft as T, encoded: received };
   const encoded = type.encode(draft);
   return { request: type.decode(encoded), encoded };
 }

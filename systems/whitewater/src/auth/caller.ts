@@ -11,9 +11,7 @@ export interface Caller {
 /** What is known about a connection before any call. */
 export type ClientConnection = Omit<Caller, "token">;
 
-/**
- * Reads the token the way etcd's clients send it: in `token`, or in `authorization` with or without the word Bearer.
- */
+/** Reads the token as etcd's clients send it: in `token`, or in `authorization` with or without `Bearer`. */
 export function tokenIn(header: (name: string) => string | undefined): string | undefined {
   return (header("token") ?? header("authorization"))?.replace(/^Bearer /, "");
 }

@@ -63,9 +63,7 @@ export class CallerGuard {
     }
   }
 
-  /**
-   * Whether to try again: nothing was done, because rights changed while the request was on its way through the log.
-   */
+  /** Whether to retry: the request was not applied, because permissions changed after it was proposed. */
   shouldRetry(error: unknown): boolean {
     const isOld = error instanceof WhitewaterError && error.code === "auth-old-revision";
     return isOld && this.#identity !== undefined && this.#identity.revision === undefined;

@@ -1,7 +1,4 @@
-/**
- * Slows down attempts to guess passwords. After a wrong password, further attempts from the same address for the same
- * user must wait longer each time.
- */
+/** Slows down password guessing, with exponential backoff for each pair of client address and user name. */
 import { refuse } from "../refusals.ts";
 
 export interface LoginThrottleOptions {
@@ -20,7 +17,7 @@ const FIRST_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 5000;
 /** An attempt that would have to wait longer is refused. */
 const MAX_WAIT_MS = 10_000;
-const FORGOTTEN_AFTER_MS = 600_000;
+const RESET_AFTER_MS = 600_000;
 const MAX_KEYS = 10_000;
 
 export class LoginThrottle {
@@ -36,7 +33,7 @@ export class LoginThrottle {
     const failed = this.#failures.get(key);
     if (failed === undefined) return;
     const now = this.#options.nowMs();
-    if (now > failed.nextMs + FORGOTTEN_AFTER_MS) return void this.#failures.delete(key);
+    if (now > failed.nextMs + RESET_AFTER_MS) return void this.#failures.delete(key);
     const waitMs = Math.max(0, failed.nextMs - now);
     if (waitMs > MAX_WAIT_MS) throw refuse("too-many-requests");
     failed.nextMs = now + waitMs + pauseMs(failed.count);

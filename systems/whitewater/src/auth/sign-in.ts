@@ -18,7 +18,7 @@ export interface SignInDependencies {
   readonly onWrongPassword: (user: string, address: string) => void;
 }
 
-/** How often to try again if users change while someone signs in. */
+/** Maximum number of attempts if users change while someone signs in. */
 const MAX_ATTEMPTS = 10;
 
 export class SignIn {

@@ -13,9 +13,7 @@ export interface SimpleTokensOptions {
   readonly store: Pick<Store, "applied" | "subscribeToAccounts">;
   readonly signIn: (request: Draft<Request<"signIn">>, signal?: AbortSignal) => Promise<unknown>;
   readonly ttlMs: number;
-  /**
-   * Last entry of the log when the member started. Entries up to there are applied again, but their tokens are too old.
-   */
+  /** The last log index at startup. Entries up to it are replayed, but their tokens are not accepted again. */
   readonly startIndex: number;
   /** Monotonic. */
   readonly nowMs: () => number;

@@ -1,6 +1,4 @@
-/**
- * Ends each watch when its caller loses the right to read the watched keys. etcd checks that only when a watch begins.
- */
+/** Ends a watch when its caller loses read permission for its keys. etcd checks only when a watch begins. */
 import type { Kv, Watcher, WatchOptions, WatchSink } from "../kv/types.ts";
 import { Refused } from "../refused.ts";
 import type { CallerGuard } from "./guard.ts";

@@ -8,7 +8,7 @@
  * bucket follows right after them. All numbers are little-endian.
  */
 
-/** Each page begins with its number, its kind, the number of its elements, and how many more pages it covers. */
+/** A page header has the page's number, its kind, its element count, and its overflow page count (`more`). */
 export const HEADER_BYTES = 16;
 /**
  * Header of an element. In a branch: where the key is, and the child's page. In a leaf: the kind, and where key and
@@ -49,7 +49,7 @@ export function encodeMeta(number: 0 | 1, meta: Meta): Buffer {
   writeNumber(body, meta.freelist, 32);
   writeNumber(body, meta.pages, 40);
   writeNumber(body, meta.transaction, 48);
-  body.writeBigUInt64LE(sumOf(body), SUMMED_BYTES);
+  body.writeBigUInt64LE(checksumOf(body), SUMMED_BYTES);
   return page;
 }
 
@@ -58,7 +58,7 @@ export function decodeMeta(page: Buffer): Meta | undefined {
   if (page.length < META_BYTES) return undefined;
   const body = page.subarray(HEADER_BYTES, META_BYTES);
   if (body.readUInt32LE(0) !== MAGIC || body.readUInt32LE(4) !== VERSION) return undefined;
-  if (body.readBigUInt64LE(SUMMED_BYTES) !== sumOf(body)) return undefined;
+  if (body.readBigUInt64LE(SUMMED_BYTES) !== checksumOf(body)) return undefined;
   const pageBytes = body.readUInt32LE(8);
   if (pageBytes < MIN_PAGE || pageBytes > MAX_PAGE_BYTES) return undefined;
   return {
@@ -91,19 +91,19 @@ export const readHeader = (page: Buffer): Header => ({
   more: page.readUInt32LE(12),
 });
 
-const UPPER = 2 ** 32;
+const TWO_POW_32 = 2 ** 32;
 
 export function writeNumber(into: Buffer, value: number, at: number): void {
-  into.writeUInt32LE(value % UPPER, at);
-  into.writeUInt32LE(Math.floor(value / UPPER), at + 4);
+  into.writeUInt32LE(value % TWO_POW_32, at);
+  into.writeUInt32LE(Math.floor(value / TWO_POW_32), at + 4);
 }
 
 /** Reads a number of 64 bits. It is rounded above 2^53, but no page number is that large. */
 export const readNumber = (from: Buffer, at: number): number =>
-  from.readUInt32LE(at) + from.readUInt32LE(at + 4) * UPPER;
+  from.readUInt32LE(at) + from.readUInt32LE(at + 4) * TWO_POW_32;
 
 /** The 64-bit FNV-1a checksum. */
-function sumOf(body: Buffer): bigint {
+function checksumOf(body: Buffer): bigint {
   let sum = 0xcbf29ce484222325n;
   for (const byte of body.subarray(0, SUMMED_BYTES)) sum = BigInt.asUintN(64, (sum ^ BigInt(byte)) * 0x100000001b3n);
   return sum;

@@ -38,10 +38,7 @@ const MAX_DEPTH = 32;
 
 const damaged = (why: string): WhitewaterError => new WhitewaterError("corrupt", `the database is damaged: ${why}`);
 
-/**
- * Returns the valid meta page with the newer transaction; undefined if there is none, which means that this is not a
- * bbolt file.
- */
+/** Returns the valid meta page with the newer transaction; undefined if this is not a bbolt file. */
 export function readMeta(read: ReadAt): Meta | undefined {
   const first = decodeMeta(read(0, META_BYTES));
   // If the first meta page is torn, the length of a page is unknown, so try all possible ones.

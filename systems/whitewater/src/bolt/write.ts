@@ -1,7 +1,7 @@
 /**
- * Writes a bbolt file from front to back. The first page names the last one, so the content is read twice: first only
- * to measure it, then to write it. A page is written once it is full. For each bucket, only one open page per level of
- * its tree is in memory.
+ * Writes a bbolt file from front to back. The meta pages at the front point to the root page at the end, so the content
+ * is read twice: first only to measure it, then to write it. A page is written once it is full. For each bucket, only
+ * one open page per level of its tree is in memory.
  */
 import { WhitewaterError } from "../errors.ts";
 import {
@@ -42,9 +42,7 @@ const FREELIST_PAGE = 2;
 const FIRST_PAGE = 3;
 /** A bucket that needs no more than this is stored inside the leaf that names it. */
 const MAX_INLINE_BYTES = PAGE_BYTES / 4;
-/**
- * The share of a page that may stay empty. Without this limit, values of half a page would double the size of the file.
- */
+/** Maximum unused fraction of a page. Without it, values of half a page would double the file's size. */
 const MAX_EMPTY = 1 / 8;
 /** bbolt expects at least two children in each branch. */
 const MIN_CHILDREN = 2;
@@ -149,33 +147,34 @@ const elementSize = ({ key, valueBytes }: Element): number => ELEMENT_BYTES + ke
 const sizeOf = (elements: readonly Element[]): number =>
   elements.reduce((sum, element) => sum + elementSize(element), HEADER_BYTES);
 
-/** Elements that wait to be put on a page. Keeps those of a full page until there are enough for the next one. */
+/** Collects elements into pages. Holds a full page back until `MIN_CHILDREN` elements are left for the next. */
 class PageFiller {
   #elements: Element[] = [];
   #bytes = HEADER_BYTES;
   /** How many of them fill a page; undefined as long as they don't. */
-  #full: number | undefined;
+  #fullPageLength: number | undefined;
 
   /** Returns the elements of a full page once enough are left for another one. */
   add(element: Element): Element[] | undefined {
     const { length } = this.#elements;
     const size = elementSize(element);
-    if (this.#full === undefined && length >= MIN_CHILDREN && isFilled(this.#bytes, size)) {
-      this.#full = length;
+    if (this.#fullPageLength === undefined && length >= MIN_CHILDREN && isFilled(this.#bytes, size)) {
+      this.#fullPageLength = length;
       this.#bytes = HEADER_BYTES;
     }
     this.#bytes += size;
     this.#elements.push(element);
-    if (this.#full === undefined || this.#elements.length < this.#full + MIN_CHILDREN) return undefined;
-    const page = this.#elements.splice(0, this.#full);
-    this.#full = undefined;
+    if (this.#fullPageLength === undefined || this.#elements.length < this.#fullPageLength + MIN_CHILDREN)
+      return undefined;
+    const page = this.#elements.splice(0, this.#fullPageLength);
+    this.#fullPageLength = undefined;
     return page;
   }
 
   /** Returns what is left at the end: the elements of one page, or of two pages with equal numbers. */
   rest(): Element[][] {
     const elements = this.#elements;
-    const full = this.#full;
+    const full = this.#fullPageLength;
     const half = elements.length >>> 1;
     return full === undefined || half < MIN_CHILDREN ? [elements] : [elements.slice(0, half), elements.slice(half)];
   }

@@ -1,6 +1,6 @@
 /**
- * Reads a copy of a store from a file without holding it in memory. The file may be a snapshot by etcd, a plain copy of
- * etcd's database, or a copy in the format of earlier versions of whitewater.
+ * Streams the content of a backup file. The file may be a snapshot by etcd, a plain copy of etcd's database, or a
+ * backup in the format of earlier versions of whitewater.
  */
 import { createHash } from "node:crypto";
 import { closeSync, createReadStream, openSync, readSync } from "node:fs";
@@ -12,7 +12,7 @@ import type { Draft } from "../proto/message.ts";
 import { type BackupPart, backupPart } from "../store/backup-restore.ts";
 import { framesOf } from "../store/frames.ts";
 
-/** The last bytes of the file are the hash of everything before them, which consists of whole sectors. */
+/** A snapshot ends with the SHA-256 of everything before it, which is a whole number of sectors. */
 const SUM_BYTES = 32;
 const SECTOR_BYTES = 512;
 
@@ -58,8 +58,8 @@ export async function* contentOf(file: string): AsyncGenerator<Draft<BackupPart>
 }
 
 /**
- * Encodes the content in parts of at most `partBytes`. A revision that is longer becomes a part of its own. An empty
- * piece means that everything before it must be sent at once.
+ * Encodes the content in upload parts of at most `partBytes`. A longer revision becomes a part of its own. An empty
+ * item in `content` flushes the current part.
  */
 export async function* partsOf(
   content: AsyncIterable<Draft<BackupPart>>,

@@ -29,11 +29,8 @@ export interface HttpRequest {
 
 export type { HttpResponse };
 
-/**
- * Whether the request may be repeated at another endpoint after it was sent. Otherwise nobody knows whether it took
- * effect.
- */
-const isSafe = ({ method = "GET", isRepeatable = method === "GET" }: HttpRequest): boolean => isRepeatable;
+/** Whether the request is idempotent, and so may be retried at another endpoint after a timeout. */
+const isIdempotent = ({ method = "GET", isRepeatable = method === "GET" }: HttpRequest): boolean => isRepeatable;
 
 /**
  * Rejects with `unreachable` if no endpoint can be reached, with `timeout` if no answer came, and otherwise with the
@@ -51,7 +48,8 @@ export async function sendRequest(target: Target, request: HttpRequest): Promise
       failure = refusal;
     } catch (error) {
       failure = error;
-      const mayRepeat = systemCode(error) === "unreachable" || (isSafe(request) && systemCode(error) === "timeout");
+      const mayRepeat =
+        systemCode(error) === "unreachable" || (isIdempotent(request) && systemCode(error) === "timeout");
       if (!mayRepeat && systemCode(error) !== "not-formed") throw error;
     }
   }
@@ -77,7 +75,7 @@ export async function readResponse(endpoint: string, response: IncomingMessage):
   return { status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(chunks) };
 }
 
-/** For endless answers: the caller reads `response`. */
+/** Sends a request, signing in if necessary, and resolves with the unread response, so that it can be streamed. */
 export async function open(target: Target, endpoint: string, request: HttpRequest): Promise<IncomingMessage> {
   const { session } = target;
   if (session === undefined) return send(target, endpoint, request);

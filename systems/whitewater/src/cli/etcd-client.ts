@@ -1,4 +1,4 @@
-/** Calls a running etcd, in order to copy its data. */
+/** A minimal gRPC client for etcd, used to migrate its data. */
 import { readFileSync } from "node:fs";
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, type IncomingHttpHeaders } from "node:http2";
 import { messageOf, WhitewaterError } from "../errors.ts";
@@ -8,7 +8,7 @@ import type { Draft, Message } from "../proto/message.ts";
 export interface EtcdSource {
   /** `http://host:port` or `https://host:port`. */
   readonly url: string;
-  /** Longest silence that is accepted. */
+  /** Idle timeout of a call. */
   readonly timeoutMs: number;
   readonly caFile?: string | undefined;
   /** This client's certificate and key, if etcd requires them. */
@@ -132,21 +132,21 @@ function framed(message: Buffer): Buffer {
 
 async function* messagesIn(call: ClientHttp2Stream): AsyncGenerator<Buffer, void, void> {
   let chunks: Buffer[] = [];
-  let [length, wanted] = [0, PREFIX_BYTES];
+  let [length, neededBytes] = [0, PREFIX_BYTES];
   for await (const chunk of call) {
     chunks.push(chunk as Buffer);
     length += (chunk as Buffer).length;
     // Join the chunks only once the message is complete: a long one arrives in very many of them.
-    while (length >= wanted) {
+    while (length >= neededBytes) {
       const bytes = Buffer.concat(chunks);
-      wanted = PREFIX_BYTES + bytes.readUInt32BE(1);
-      if (bytes[0] !== 0 || wanted > MAX_BYTES) throw new WhitewaterError("malformed", "it is not etcd's");
+      neededBytes = PREFIX_BYTES + bytes.readUInt32BE(1);
+      if (bytes[0] !== 0 || neededBytes > MAX_BYTES) throw new WhitewaterError("malformed", "it is not etcd's");
       chunks = [bytes];
-      if (length < wanted) break;
-      yield bytes.subarray(PREFIX_BYTES, wanted);
-      chunks = [bytes.subarray(wanted)];
-      length -= wanted;
-      wanted = PREFIX_BYTES;
+      if (length < neededBytes) break;
+      yield bytes.subarray(PREFIX_BYTES, neededBytes);
+      chunks = [bytes.subarray(neededBytes)];
+      length -= neededBytes;
+      neededBytes = PREFIX_BYTES;
     }
   }
   if (length > 0) throw new WhitewaterError("malformed", "it ends within a message");
@@ -155,10 +155,10 @@ async function* messagesIn(call: ClientHttp2Stream): AsyncGenerator<Buffer, void
 /** Returns the headers that contain gRPC's status. They come after the answer, or before it if the answer is empty. */
 function statusOf(call: ClientHttp2Stream): () => IncomingHttpHeaders {
   let status: IncomingHttpHeaders = {};
-  const note = (headers: IncomingHttpHeaders): void => {
+  const mergeHeaders = (headers: IncomingHttpHeaders): void => {
     status = { ...status, ...headers };
   };
-  call.on("response", note).on("trailers", note);
+  call.on("response", mergeHeaders).on("trailers", mergeHeaders);
   return () => status;
 }
 

@@ -1,4 +1,4 @@
-/** Reads what a running etcd contains, and then the changes that follow. */
+/** The source side of a live migration: fetches a snapshot of a running etcd, and then watches it for changes. */
 import { WhitewaterError } from "../errors.ts";
 import { rangeRequest, rangeResponse } from "../proto/kv.ts";
 import {
@@ -35,7 +35,7 @@ export async function* snapshotOf(source: EtcdSource): AsyncGenerator<Buffer, vo
 
 export interface FollowOptions {
   readonly source: EtcdSource;
-  /** The revision that the copy already has. */
+  /** The revision of the snapshot that was already sent. */
   readonly revision: number;
   readonly leases: ReadonlySet<bigint>;
   /** Whether all writers have stopped, so that etcd's present revision is the last one. */
@@ -43,13 +43,12 @@ export interface FollowOptions {
 }
 
 const TICK_MS = 100;
-/** How long to send nothing at most: the members give up a restore whose client is silent for a minute. */
-const SILENCE_MS = 20_000;
+/** Maximum time between flushes, because the members abort a restore whose client is idle for a minute. */
+const KEEPALIVE_MS = 20_000;
 
 /**
- * Yields every change after the copy, until writers have stopped and no change is missing. An empty part means that
- * everything before it must be sent at once. Rejects with `refused` if etcd has compacted changes that are still
- * needed.
+ * Yields every change after the snapshot, until writers have stopped and no change is missing. An empty part asks for a
+ * flush. Rejects with `refused` if etcd has compacted changes that are still needed.
  */
 export async function* changesAfter(followed: FollowOptions): AsyncGenerator<Draft<BackupPart>, void, void> {
   const client = new EtcdClient(followed.source);
@@ -66,16 +65,16 @@ export async function* changesAfter(followed: FollowOptions): AsyncGenerator<Dra
 export async function* watchChanges(
   client: Pick<EtcdClient, "answers" | "answer" | "signIn">,
   { revision: from, isOver }: Pick<FollowOptions, "revision" | "isOver">,
-  silenceMs = SILENCE_MS,
+  keepaliveMs = KEEPALIVE_MS,
 ): AsyncGenerator<Draft<BackupPart>, number, void> {
-  const next = nextMessage(client, from + 1);
+  const next = openWatch(client, from + 1);
   let last: RevisionPosition = { modRevision: from, sub: 0 };
-  let sent = { revision: from, atMs: performance.now() };
-  let goal = Number.POSITIVE_INFINITY;
-  for (let isComplete = true; last.modRevision < goal || !isComplete; ) {
-    if (goal === Number.POSITIVE_INFINITY && isOver()) {
+  let lastFlush = { revision: from, atMs: performance.now() };
+  let finalRevision = Number.POSITIVE_INFINITY;
+  for (let isComplete = true; last.modRevision < finalRevision || !isComplete; ) {
+    if (finalRevision === Number.POSITIVE_INFINITY && isOver()) {
       await client.signIn();
-      goal = await revisionOf(client);
+      finalRevision = await revisionOf(client);
     }
     const answer = await next();
     for (const each of answer?.events ?? []) {
@@ -84,18 +83,18 @@ export async function* watchChanges(
       last = version;
     }
     isComplete = answer === undefined ? isComplete : !answer.fragment;
-    const isIdle = answer === undefined && last.modRevision > sent.revision;
-    if (!isIdle && performance.now() - sent.atMs < silenceMs) continue;
+    const isIdle = answer === undefined && last.modRevision > lastFlush.revision;
+    if (!isIdle && performance.now() - lastFlush.atMs < keepaliveMs) continue;
     yield {};
-    sent = { revision: last.modRevision, atMs: performance.now() };
+    lastFlush = { revision: last.modRevision, atMs: performance.now() };
   }
   return last.modRevision;
 }
 
 type WatchResponse = ReturnType<typeof watchResponse.decode>;
 
-/** Returns the next message of a watch; undefined if none comes for a moment. */
-function nextMessage(
+/** Watches all keys. The returned function resolves with the next response, or undefined after `TICK_MS`. */
+function openWatch(
   client: Pick<EtcdClient, "answers">,
   startRevision: number,
 ): () => Promise<WatchResponse | undefined> {
@@ -118,9 +117,7 @@ function nextMessage(
 
 type RevisionPosition = Pick<VersionRow, "modRevision" | "sub">;
 
-/**
- * Converts an event. etcd sends the changes of one revision in their order, so counting them gives each one's place.
- */
+/** Converts a watch event. etcd sends a revision's changes in order, so counting them gives the sub-revision. */
 function versionOf({ type, kv }: ReturnType<typeof event.decode>, last: RevisionPosition): VersionRow {
   if (kv === undefined) throw new WhitewaterError("refused", "etcd reported a change without its key.");
   const sub = kv.modRevision === last.modRevision ? last.sub + 1 : 0;

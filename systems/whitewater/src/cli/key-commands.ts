@@ -80,12 +80,12 @@ interface KeyCommand {
 }
 
 const PREFIX = ["--prefix", "all keys that begin so"] as const;
-const IF = [
+const IF_REVISION = [
   "--if-revision <n>",
   "only if the key's last change was at this revision; 0 means only if the key does not exist",
 ] as const;
 
-const rows: readonly KeyCommand[] = [
+const keyCommands: readonly KeyCommand[] = [
   {
     usage: "get <key>",
     summary: "print a key's value",
@@ -103,7 +103,7 @@ const rows: readonly KeyCommand[] = [
   {
     usage: "put <key> [value]",
     summary: "write a key; without a value, reads it from standard input",
-    options: [IF, ["--lease <id>", "to go with this lease"]],
+    options: [IF_REVISION, ["--lease <id>", "to go with this lease"]],
     examples: [
       "whitewater put config/colour blue",
       "whitewater put logo < logo.png",
@@ -114,7 +114,7 @@ const rows: readonly KeyCommand[] = [
   {
     usage: "del <key>",
     summary: "delete a key",
-    options: [PREFIX, IF],
+    options: [PREFIX, IF_REVISION],
     examples: ["whitewater del config/colour", "whitewater del config/ --prefix"],
     run: del,
   },
@@ -128,7 +128,7 @@ const rows: readonly KeyCommand[] = [
 ];
 
 export function addKeyCommands(program: Command, globals: () => GlobalOptions): void {
-  for (const { usage, summary, options, examples, run } of rows) {
+  for (const { usage, summary, options, examples, run } of keyCommands) {
     const command = program.command(usage).description(summary);
     for (const [flags, description] of options) command.option(flags, description);
     command.addHelpText("after", `\nExamples:\n${examples.map((line) => `  ${line}`).join("\n")}`);

@@ -4,7 +4,7 @@ import type { EtcdSource } from "./etcd-client.ts";
 import { changesAfter } from "./etcd-source.ts";
 import type { ChangeFollower } from "./restore.ts";
 
-/** After the copy, adds what is written at `source`, until a line or the end of `input` arrives. */
+/** After the snapshot, streams later writes at `source`, until the user presses Enter or `input` ends. */
 export function followUntilEnter(source: EtcdSource, input: Readable): ChangeFollower {
   let isOver = false;
   const end = (): void => {
@@ -22,20 +22,20 @@ export function followUntilEnter(source: EtcdSource, input: Readable): ChangeFol
   );
 }
 
-/** `copied` is called once all of the file has been sent. */
-export const followChanges = (source: EtcdSource, isOver: () => boolean, copied: () => void): ChangeFollower =>
+/** Yields the snapshot's content, calls `onSnapshotSent`, and then yields etcd's later changes until `isOver`. */
+export const followChanges = (source: EtcdSource, isOver: () => boolean, onSnapshotSent: () => void): ChangeFollower =>
   async function* (file) {
     const leases = new Set<bigint>();
     let revision = 0;
-    let head = {};
+    let snapshotTotals = {};
     for await (const piece of file) {
       for (const { id = 0n } of piece.leases ?? []) leases.add(id);
       revision = piece.totals?.revision ?? revision;
-      head = piece.totals ?? head;
+      snapshotTotals = piece.totals ?? snapshotTotals;
       yield piece;
     }
     yield {};
-    copied();
+    onSnapshotSent();
     for await (const piece of changesAfter({ source, revision, leases, isOver }))
-      yield piece.totals === undefined ? piece : { ...piece, totals: { ...head, ...piece.totals } };
+      yield piece.totals === undefined ? piece : { ...piece, totals: { ...snapshotTotals, ...piece.totals } };
   };

@@ -1,7 +1,7 @@
 /**
- * Restores a copy into a running cluster. The parts are sent to any member that answers, and take effect only with the
- * last step. Until then nothing has changed, and the last step may be repeated until a member reports its outcome. So
- * the user can always be told what was done.
+ * Restores a backup into a running cluster. The file is uploaded in parts, to any member that answers, and takes effect
+ * atomically with a final commit request. That request is idempotent, and is retried until a member reports its
+ * outcome, so the user can be told whether the data was replaced.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { crc32 } from "node:zlib";
@@ -13,17 +13,14 @@ import { type HttpRequest, requestJson, sendRequest, type Target } from "./clien
 
 export interface RestoreResult {
   readonly keys: number;
-  /** The revision at which the copy was made. */
+  /** The revision at which the backup was made. */
   readonly revision: number;
 }
 
 /** Larger parts would hold up heartbeats. Only a single larger value makes a larger part. */
 const PART_BYTES = 1 << 20;
 const PAUSE_MS = 200;
-/**
- * Temporary errors, for example while there is no leader or while a member restarts. The request is repeated until its
- * time is over.
- */
+/** Errors on which a request is retried until its timeout, such as during an election or a restart. */
 const TRANSIENT_CODES: ReadonlySet<string | undefined> = new Set<WhitewaterErrorCode | undefined>([
   "unreachable",
   "timeout",
@@ -37,7 +34,7 @@ const TRANSIENT_CODES: ReadonlySet<string | undefined> = new Set<WhitewaterError
   "too-many-requests",
 ]);
 
-/** Adds to the content of the file, for a store that is still being written to. */
+/** For live migration: passes the file's content through, and appends the changes made at the source since. */
 export type ChangeFollower = (file: AsyncIterable<Draft<BackupPart>>) => AsyncIterable<Draft<BackupPart>>;
 
 /**
@@ -141,7 +138,7 @@ async function finish(
   }
 }
 
-/** Sends requests that may be repeated, until each has an answer. */
+/** Sends idempotent requests, and retries them on transient errors. */
 class RetryingClient {
   /** Whether an attempt at the current request may have taken effect although no answer came. */
   wasLost = false;

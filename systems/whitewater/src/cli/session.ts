@@ -1,4 +1,4 @@
-/** Signs in if the servers require it: at the first server that is asked. The token is then sent to all of them. */
+/** The command line's login: gets a token from the first server that it talks to, and reuses it for all of them. */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline/promises";
@@ -16,7 +16,7 @@ export class Session {
   #typedPassword: Promise<string> | undefined;
   #token: Promise<string | undefined> | undefined;
   /** The token that `#token` resolved with. */
-  #current: string | undefined;
+  #resolvedToken: string | undefined;
 
   constructor(user: string, password: () => Promise<string>) {
     this.#user = user;
@@ -27,7 +27,7 @@ export class Session {
   token(authenticate: Authenticate): Promise<string | undefined> {
     this.#token ??= this.#signIn(authenticate).then(
       (token) => {
-        this.#current = token;
+        this.#resolvedToken = token;
         return token;
       },
       (error: unknown) => {
@@ -40,9 +40,9 @@ export class Session {
 
   /** Call this if a token was refused: the next call gets a new one. Many requests may have used the same one. */
   renew(refused: string | undefined): void {
-    if (refused !== this.#current) return;
+    if (refused !== this.#resolvedToken) return;
     this.#token = undefined;
-    this.#current = undefined;
+    this.#resolvedToken = undefined;
   }
 
   async #signIn(authenticate: Authenticate): Promise<string | undefined> {

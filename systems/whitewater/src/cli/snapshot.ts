@@ -1,4 +1,4 @@
-/** Saves a copy of the store to a file. */
+/** Downloads a snapshot of the store to a file. */
 import { createWriteStream } from "node:fs";
 import { rm, stat } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
@@ -17,7 +17,7 @@ export interface SavedSnapshot {
 
 export const snapshotPath = (format: BackupFormat): string => `/v1/snapshot?format=${format}`;
 
-/** Replaces `file` only once the copy is complete. */
+/** Replaces `file` only once the download is complete. */
 export async function save(target: Target, file: string, format: BackupFormat = "etcd"): Promise<SavedSnapshot> {
   const part = `${file}.part`;
   let failure: unknown;

@@ -12,8 +12,8 @@ import { type ChangeFollower, type RestoreResult, restore } from "./restore.ts";
 import { snapshotPath } from "./snapshot.ts";
 
 /**
- * Writes the copy to `output`. The reader must check the checksum at the end, as `restore` does. Rejects if no member
- * can be reached, or if the copy ended early.
+ * Writes a snapshot to `output`. The reader must check the checksum at the end, as `restore` does. Rejects if no member
+ * can be reached, or if the download ended early.
  */
 export async function saveTo(target: Target, output: Writable, format: BackupFormat = "etcd"): Promise<void> {
   let failure: unknown;
@@ -28,7 +28,7 @@ export async function saveTo(target: Target, output: Writable, format: BackupFor
 }
 
 /**
- * Restores a copy from `input`. It is kept in a temporary file first, because it is read twice and must be complete.
+ * Restores a backup from `input`. It is kept in a temporary file first, because it is read twice and must be complete.
  * `sizeBytes` says how much to read if the end of the input can't be detected, as for a command in a pod.
  */
 export async function restoreFrom(

@@ -11,7 +11,7 @@ export interface WatchLine extends KeyLine {
   readonly revision?: number;
 }
 
-/** Yields each line once, until no endpoint answers. `pathFrom` gives the request for a first revision. */
+/** Yields each line once, until no endpoint answers. `pathFrom` builds the request path for a start revision. */
 export async function* watchEvents(
   target: Target,
   pathFrom: (revision: string | undefined) => string,

@@ -1,6 +1,4 @@
-/**
- * Writes the store as an etcd database, which `etcdctl snapshot restore` and `etcdutl` of etcd 3.4 and later accept.
- */
+/** Writes the store as an etcd database (bbolt), which the restore tools of etcd 3.4 and later accept. */
 import { roleRecord, userRecord } from "../accounts/records.ts";
 import { type BucketItem, boltFile, type NestedBucket, pair } from "../bolt/write.ts";
 import { alarmMember } from "../proto/maintenance.ts";
@@ -40,8 +38,8 @@ function content(captured: CapturedState): readonly BucketItem[] {
     bucket(buckets.meta, () => meta(captured)),
     bucket(buckets.alarm, () => alarms(captured)),
     bucket(buckets.auth, () => auth(captured)),
-    bucket(buckets.authUsers, () => named(captured.accounts.users, userRecord)),
-    bucket(buckets.authRoles, () => named(captured.accounts.roles, roleRecord)),
+    bucket(buckets.authUsers, () => recordsByName(captured.accounts.users, userRecord)),
+    bucket(buckets.authRoles, () => recordsByName(captured.accounts.roles, roleRecord)),
   ];
   const empty = Object.values(buckets).filter((name) => !filled.some(({ key }) => key === name));
   return inOrder([...filled, ...empty.map((name) => bucket(name, () => []))]);
@@ -63,16 +61,23 @@ function* revisions(captured: CapturedState): Generator<BucketItem, void, void> 
 
 /** Computes the length of `encodeRow(version)` without encoding it. */
 function sizeOf(version: KeyVersion): number {
-  const size = sized(version.key.length);
+  const size = bytesFieldSize(version.key.length);
   if (version.isTombstone) return size;
   const { createRevision, modRevision, version: count, lease, length } = version;
-  return size + number(createRevision) + number(modRevision) + number(count) + sized(length) + identifier(lease);
+  return (
+    size +
+    intFieldSize(createRevision) +
+    intFieldSize(modRevision) +
+    intFieldSize(count) +
+    bytesFieldSize(length) +
+    idFieldSize(lease)
+  );
 }
 
-const sized = (length: number): number => (length === 0 ? 0 : 1 + varintSize(length) + length);
-const number = (value: number): number => (value === 0 ? 0 : 1 + varintSize(value));
+const bytesFieldSize = (length: number): number => (length === 0 ? 0 : 1 + varintSize(length) + length);
+const intFieldSize = (value: number): number => (value === 0 ? 0 : 1 + varintSize(value));
 
-function identifier(value: bigint): number {
+function idFieldSize(value: bigint): number {
   if (value === 0n) return 0;
   const bits = BigInt.asUintN(64, value);
   // Splits the number after five groups of seven bits, so that both halves are exact as numbers.
@@ -103,13 +108,10 @@ function auth({ accounts: { accounts } }: CapturedState): BucketItem[] {
   return [pair(names.authEnabled, Buffer.of(accounts.isEnabled ? 1 : 0)), pair(names.authRevision, revision)];
 }
 
-const named = <T extends { readonly name: string }>(all: readonly T[], record: Message<T>): BucketItem[] =>
+const recordsByName = <T extends { readonly name: string }>(all: readonly T[], record: Message<T>): BucketItem[] =>
   inOrder(all.map((one) => pair(Buffer.from(one.name), record.encode(one as Draft<T>))));
 
-/**
- * A restore sets the position in the log for the new cluster. If the file contains no term, etcd 3.6 treats it as one
- * from etcd 3.4.
- */
+/** Index and term are placeholders, which a restore overwrites. etcd 3.6 takes a file without a term for 3.4's. */
 function meta({ compactRevision }: CapturedState): BucketItem[] {
   const first = Buffer.from("0000000000000001", "hex");
   const items = [pair(names.consistentIndex, first), pair(names.term, first)];

@@ -21,14 +21,14 @@ export function createAuthInterceptor(
   context: MemberContext,
   methodsOf: (context: EtcdContext) => Methods,
 ): AuthInterceptor {
-  const made = new WeakMap<CallerServices, Methods>();
+  const methodsByCaller = new WeakMap<CallerServices, Methods>();
 
   const methodsFor = (services: CallerServices): Methods => {
-    const known = made.get(services);
+    const known = methodsByCaller.get(services);
     if (known !== undefined) return known;
     const { kv, administration } = services;
     const methods = methodsOf({ ...context, kv, administration });
-    made.set(services, methods);
+    methodsByCaller.set(services, methods);
     return methods;
   };
 
@@ -60,6 +60,9 @@ export function createAuthInterceptor(
     const method = services.then((entered) => methodsFor(entered).get(path));
     return path === WATCH_PATH ? method.catch(refusingWatch) : method;
   };
-  const named = [AUTHENTICATE_PATH, authenticate({ address: "", token: undefined, commonName: undefined })] as const;
-  return { admit, methods: new Map([...methodsFor(auth.anonymous), named]) };
+  const authenticateEntry = [
+    AUTHENTICATE_PATH,
+    authenticate({ address: "", token: undefined, commonName: undefined }),
+  ] as const;
+  return { admit, methods: new Map([...methodsFor(auth.anonymous), authenticateEntry]) };
 }

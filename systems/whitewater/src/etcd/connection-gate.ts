@@ -1,9 +1,8 @@
 /**
- * Lets new connections wait while a member that was started again catches up. A gRPC client that knows several members
- * counts a connection as ready only once the server has greeted it. So meanwhile it uses the others, instead of waiting
- * for answers from this one. etcd opens its port only then, for the same reason.
+ * Holds new connections while a restarted member catches up. A gRPC client treats a connection as ready only after the
+ * server's HTTP/2 preface, so meanwhile it uses other members. etcd delays opening its port for the same reason.
  *
- * HTTP/1 has no greeting. Its clients are disconnected as soon as they ask, so that they try another member at once.
+ * HTTP/1 has no preface. Its clients are disconnected on their first request, so that they try another member at once.
  */
 import type { Socket } from "node:net";
 

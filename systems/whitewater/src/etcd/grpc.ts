@@ -15,7 +15,6 @@ interface MethodTypes {
   readonly answer: Message<unknown>;
 }
 
-/** The client that waits for an answer. */
 export interface CallContext {
   /** Aborts when the client no longer waits. */
   signal(): AbortSignal;

@@ -10,7 +10,7 @@ export class LargeResponse {
   readonly type: Message<unknown>;
   /** Usually one. */
   readonly messages: LazyList<object>;
-  /** Its lists refer to the store's revisions, which can't be freed while they do. */
+  /** Keeps the store from freeing the revisions that the response's lists refer to. */
   readonly pinRevisions: Kv["pinRevisions"];
   /** Memory that it takes besides those revisions. */
   readonly keptBytes: number;
@@ -41,5 +41,7 @@ export class LargeResponse {
 /** Up to these sizes, an answer is encoded at once. */
 export const MAX_SMALL_ROWS = 1024;
 export const MAX_SMALL_BYTES = 2 * 1024 * 1024;
-/** A row is only a reference. It counts as more, because references are in the heap, which is scarcer than buffers. */
+/**
+ * Memory charged per key-value pair. Each is only a reference, but that is in the heap, which is scarcer than buffers.
+ */
 const ROW_BYTES = 32;

@@ -11,7 +11,7 @@ import { runInSlices, STEP_KEYS, type Steps } from "../store/steps.ts";
 export interface ResponseSink {
   /** Returns false if nothing more should be written until `ResponseQueue.drained`. */
   write(bytes: Buffer): boolean;
-  /** Reports that this many more bytes wait here, or fewer if negative. */
+  /** Charges queued bytes to the client's memory budget, or releases them if negative. */
   keep(bytes: number): void;
   /** Called when all is written, after an `add` that returned false. */
   drained(): void;
@@ -24,7 +24,7 @@ interface Job {
   readonly release: () => void;
 }
 
-/** Encoding this many bytes of a response takes about as long as reading one key. */
+/** The scheduler (`steps.ts`) measures work in keys read. Encoding this many bytes costs about as much as one. */
 const BYTES_PER_KEY = 16;
 
 export class ResponseQueue {

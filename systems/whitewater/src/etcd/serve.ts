@@ -1,4 +1,4 @@
-/** The server for etcd's clients. */
+/** The server on etcd's client port: accepts connections, and routes them to gRPC or to the JSON gateway. */
 import { createServer, type Server, type Socket } from "node:net";
 import {
   createSecureContext,
@@ -65,10 +65,7 @@ export interface ServeEtcdOptions {
    * elections.
    */
   readonly leaderlessMs?: number;
-  /**
-   * Keeps web pages away from what is served over HTTP. Default: refuses pages of other servers, and host names in
-   * public DNS.
-   */
+  /** Checks Host and Origin of HTTP requests. Default: refuses other origins, and host names in public DNS. */
   readonly guard?: RequestGuard;
   /** Counts calls. */
   readonly callStats?: CallStats;

@@ -1,4 +1,7 @@
-/** How the thread that says "busy" connects to other members (`RaftOptions.busyConnect`). */
+/**
+ * Connects to peers from Raft's worker thread, which tells them that this member is alive while its event loop is
+ * blocked (`RaftOptions.busyConnect`).
+ */
 
 import type { Duplex } from "node:stream";
 import { joinHostPort } from "@coracle/base/address";

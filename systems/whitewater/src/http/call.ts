@@ -39,10 +39,7 @@ export async function readBody(request: IncomingMessage, maxBytes: number): Prom
   return Buffer.concat(chunks);
 }
 
-/**
- * Several times the size of the largest question that a member asks. This much JSON is parsed in a moment, whatever it
- * contains.
- */
+/** Limit for JSON bodies: several times the largest membership request, and small enough to parse quickly. */
 export const JSON_BYTES = 16_384;
 
 export async function jsonBody(call: RouteRequest): Promise<Readonly<Record<string, unknown>>> {

@@ -21,7 +21,7 @@ export interface HttpContext {
   /** Why this pod is not a member yet. */
   waitsFor(): string;
   answer(question: BootstrapRequest): Promise<PodReport>;
-  /** How questions and answers between members prove that they come from a member; default: no proof is needed. */
+  /** How membership requests and replies prove that they come from a member; default: no proof is needed. */
   readonly macs?: MessageMacs | undefined;
   /** The peers that discovery has found. */
   peers(): readonly { readonly name: string; readonly address: string }[];

@@ -1,4 +1,4 @@
-/** Connects to other members: asks a question about membership, or opens a connection for Raft. */
+/** Connects to other members over HTTP: sends a membership request, or upgrades a connection to Raft's protocol. */
 import { Agent, type ClientRequest, request as httpRequest, type RequestOptions } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { Duplex } from "node:stream";
@@ -33,7 +33,7 @@ function open(address: string, tls: TlsFiles | undefined, options: RequestOption
  * `AbortSignal.timeout` combined with another signal may be collected as garbage before it fires. And a connection to
  * an address that no longer exists may never fail by itself.
  */
-function limit(request: ClientRequest, address: string, ms: number): () => void {
+function setDeadline(request: ClientRequest, address: string, ms: number): () => void {
   const late = (): void =>
     void request.destroy(new WhitewaterError("unreachable", `${address}: no answer in ${ms} ms`));
   const timer = setTimeout(late, ms);
@@ -43,10 +43,7 @@ function limit(request: ClientRequest, address: string, ms: number): () => void 
 const unreachable = (address: string, cause: unknown): WhitewaterError =>
   new WhitewaterError("unreachable", `${address}: ${messageOf(cause)}`, { cause });
 
-/**
- * Asks a member a question about membership. Rejects with `unreachable` or `malformed`. An answer without the MAC of a
- * member is ignored.
- */
+/** Sends a membership request. Rejects with `unreachable` (also if the reply's MAC is invalid) or `malformed`. */
 export async function askMembership(
   address: string,
   question: BootstrapRequest,
@@ -63,7 +60,7 @@ export async function askMembership(
       ...macHeader(macs.make("asker", body)),
     };
     const request = open(address, tls, { method: "POST", path: PEER_PATH, headers, signal });
-    request.once("close", limit(request, address, REQUEST_TIMEOUT_MS));
+    request.once("close", setDeadline(request, address, REQUEST_TIMEOUT_MS));
     request.on("error", fail);
     request.on("response", (response) => {
       let received = "";
@@ -91,8 +88,8 @@ export function dialRaft(address: string, tls: TlsFiles | undefined, signal: Abo
     const fail = (error: unknown): void => reject(unreachable(address, error));
     const headers = { connection: "Upgrade", upgrade: RAFT_PROTOCOL };
     const request = open(address, tls, { path: RAFT_PATH, headers, signal });
-    const unlimit = limit(request, address, DIAL_MS);
-    request.once("close", unlimit);
+    const clearDeadline = setDeadline(request, address, DIAL_MS);
+    request.once("close", clearDeadline);
     request.on("error", fail);
     request.on("response", (response) => {
       response.resume();
@@ -100,7 +97,7 @@ export function dialRaft(address: string, tls: TlsFiles | undefined, signal: Abo
       fail(new WhitewaterError("unreachable", `it answered ${response.statusCode}`));
     });
     request.on("upgrade", (_, socket, head) => {
-      unlimit();
+      clearDeadline();
       if (head.length > 0) socket.unshift(head);
       resolve(socket);
     });

@@ -12,10 +12,10 @@ import { badRequest, flag, keyInPath, type RouteRequest, refuseUnknownParameters
 import { json, type RouteResponse } from "./response.ts";
 import { grouped } from "./row-groups.ts";
 
-const RANGE = ["prefix", "end", "encoding"] as const;
-const GET = [...RANGE, "limit", "revision", "keys", "count", "stale", "raw", "redirect"] as const;
-const PUT = ["encoding", "if-revision", "lease", "redirect"] as const;
-const DELETE = [...RANGE, "if-revision", "redirect"] as const;
+const RANGE_PARAMETERS = ["prefix", "end", "encoding"] as const;
+const GET_PARAMETERS = [...RANGE_PARAMETERS, "limit", "revision", "keys", "count", "stale", "raw", "redirect"] as const;
+const PUT_PARAMETERS = ["encoding", "if-revision", "lease", "redirect"] as const;
+const DELETE_PARAMETERS = [...RANGE_PARAMETERS, "if-revision", "redirect"] as const;
 const DEFAULT_LIMIT = 1000;
 
 type Encoding = "text" | "base64";
@@ -52,7 +52,7 @@ function rangeOf(call: RouteRequest): Range & { readonly isMany: boolean } {
 
 export async function getKey(kv: Kv, call: RouteRequest): Promise<RouteResponse> {
   const { query, signal } = call;
-  refuseUnknownParameters(query, GET);
+  refuseUnknownParameters(query, GET_PARAMETERS);
   const { key, rangeEnd, isMany } = rangeOf(call);
   const limit = wholeNumber(query, "limit") ?? DEFAULT_LIMIT;
   const result = await kv.range(
@@ -98,7 +98,7 @@ async function* listJson(result: RangeResult, encoding: Encoding): AsyncGenerato
 }
 
 export async function putKey(kv: Kv, call: RouteRequest): Promise<RouteResponse> {
-  refuseUnknownParameters(call.query, PUT);
+  refuseUnknownParameters(call.query, PUT_PARAMETERS);
   const isBase64 = encodingOf(call) === "base64";
   const key = keyInPath(call.rest, isBase64);
   if (key === "") throw badRequest("The path names no key.");
@@ -111,7 +111,7 @@ export async function putKey(kv: Kv, call: RouteRequest): Promise<RouteResponse>
 }
 
 export async function deleteKey(kv: Kv, call: RouteRequest): Promise<RouteResponse> {
-  refuseUnknownParameters(call.query, DELETE);
+  refuseUnknownParameters(call.query, DELETE_PARAMETERS);
   const { key, rangeEnd, isMany } = rangeOf(call);
   const condition = wholeNumber(call.query, "if-revision");
   if (condition !== undefined && isMany) throw badRequest("?if-revision takes one key, not a range.");
@@ -156,10 +156,10 @@ export function keyValueJson({ key, value, lease, ...each }: KeyValue, encoding:
   const { createRevision, modRevision, version } = each;
   const bytes = bytesOfKey(key);
   const isText = encoding === "text" && isUtf8(bytes) && isUtf8(value);
-  const word = (part: Uint8Array): string => Buffer.from(part).toString(isText ? "utf8" : "base64");
+  const encode = (part: Uint8Array): string => Buffer.from(part).toString(isText ? "utf8" : "base64");
   return {
-    key: word(bytes),
-    value: word(value),
+    key: encode(bytes),
+    value: encode(value),
     createRevision,
     modRevision,
     version,

@@ -1,4 +1,4 @@
-/** Restores a copy over HTTP: begin, send the parts, finish. Nothing is visible before the last step. */
+/** The HTTP routes that restore a backup: begin, upload parts, finish. Nothing is visible before `finish`. */
 import type { Raft } from "@coracle/raft";
 import { WhitewaterError } from "../errors.ts";
 import { featureReplies, membersWithoutFeature } from "../membership/features.ts";

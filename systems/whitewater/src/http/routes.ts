@@ -27,7 +27,7 @@ export interface Route {
 
 type MemberHandler = (member: RunningMember, call: RouteRequest) => Promise<RouteResponse> | RouteResponse;
 
-/** For routes that need a member which takes part. */
+/** Refuses the request until this pod has joined a cluster. */
 const withMember =
   (run: MemberHandler): Route["run"] =>
   (context, call) => {
@@ -37,7 +37,7 @@ const withMember =
   };
 
 /** With `?redirect`, a client of a follower is sent to the leader. Without it, any member handles the request. */
-const byLeader =
+const withRedirect =
   (run: MemberHandler): Route["run"] =>
   (context, call) => {
     const wanted = call.query.get("redirect");
@@ -83,9 +83,9 @@ const askMembership = async (context: HttpContext, call: RouteRequest): Promise<
 };
 
 export const routes: readonly Route[] = [
-  { method: "GET", path: "/v1/kv/*", access: "content", run: byLeader(({ kv }, call) => getKey(kv, call)) },
-  { method: "PUT", path: "/v1/kv/*", access: "content", run: byLeader(({ kv }, call) => putKey(kv, call)) },
-  { method: "DELETE", path: "/v1/kv/*", access: "content", run: byLeader(({ kv }, call) => deleteKey(kv, call)) },
+  { method: "GET", path: "/v1/kv/*", access: "content", run: withRedirect(({ kv }, call) => getKey(kv, call)) },
+  { method: "PUT", path: "/v1/kv/*", access: "content", run: withRedirect(({ kv }, call) => putKey(kv, call)) },
+  { method: "DELETE", path: "/v1/kv/*", access: "content", run: withRedirect(({ kv }, call) => deleteKey(kv, call)) },
   {
     method: "GET",
     path: "/v1/watch/*",

@@ -1,11 +1,11 @@
-/** Turns long lists of keys into text piece by piece, between other work. */
+/** Splits a long list of key-value pairs into small groups, so that serializing it doesn't block the event loop. */
 import type { KeyValue } from "../kv/types.ts";
 import type { LazyList } from "../proto/chunked.ts";
 import { STEP_KEYS } from "../store/steps.ts";
 
 const PIECE_BYTES = 256 * 1024;
 
-/** Yields the items in groups that are quickly written. A group is empty if all of its items were left out. */
+/** Undefined items (filtered out) are skipped but count as work, so a group may be empty. */
 export function* grouped<T>(list: LazyList<T>, rowOf: (item: T) => KeyValue): Generator<T[], void, void> {
   let group: T[] = [];
   let [seen, bytes] = [0, 0];

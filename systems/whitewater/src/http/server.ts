@@ -1,6 +1,6 @@
 /**
  * One listener for clients, probes and members. Members switch to Raft's protocol on it, so that a single port is
- * enough for everything, as in the manifests of the whitewater guide.
+ * enough for everything.
  */
 import { createServer, type IncomingMessage, type Server, type ServerOptions, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
@@ -78,7 +78,7 @@ class Listener implements HttpServer {
       connectionsCheckingInterval: Math.min(CHECK_MS, limits.requestMs),
       maxHeaderSize: MAX_HEAD_BYTES,
     };
-    this.#server = tls ? this.#secured(tls, http) : createServer(http);
+    this.#server = tls ? this.#createTlsServer(tls, http) : createServer(http);
     this.#server.maxConnections = limits.maxConnections;
     this.#server.on("request", (request, response) => void this.#handle(request, response));
     this.#server.on("upgrade", (request, socket, head) => this.#upgrade(request, socket, head));
@@ -86,7 +86,7 @@ class Listener implements HttpServer {
   }
 
   /** Clients need no certificate. The paths for members check whether there is one. */
-  #secured(tls: TlsFiles, http: ServerOptions): Server {
+  #createTlsServer(tls: TlsFiles, http: ServerOptions): Server {
     const server = createTlsServer({ ...http, ...readTls(tls), requestCert: true, rejectUnauthorized: false });
     this.#unfollow = followTls(tls, this.#options.logger, (renewed) => server.setSecureContext(renewed));
     return server;
@@ -128,7 +128,7 @@ class Listener implements HttpServer {
     const [path = ""] = (request.url ?? "/").split("?", 1);
     const { context, limits, logger } = this.#options;
     if (HEALTH.test(path)) return context.health.handle(request, response);
-    const refused = this.#refusedPage(request, path);
+    const refused = this.#checkOrigin(request, path);
     if (refused) return this.#refuse(request, response, refused);
     const found = findRoute(request.method ?? "", path);
     if (!("route" in found)) return this.#refuse(request, response, found);
@@ -181,7 +181,7 @@ class Listener implements HttpServer {
     if (!request.readableEnded) request.resume();
   }
 
-  #refusedPage(request: IncomingMessage, path: string): RouteResponse | undefined {
+  #checkOrigin(request: IncomingMessage, path: string): RouteResponse | undefined {
     // Members may use any host name that their discovery shows. Browsers send an origin with every POST and upgrade,
     // and members never do.
     if (path === PEER_PATH || path === RAFT_PATH)
@@ -208,7 +208,7 @@ class Listener implements HttpServer {
     const refusal =
       request.url !== RAFT_PATH || request.headers.upgrade !== RAFT_PROTOCOL
         ? "404 Not Found"
-        : !this.#isPeer(socket) || this.#refusedPage(request, RAFT_PATH) !== undefined
+        : !this.#isPeer(socket) || this.#checkOrigin(request, RAFT_PATH) !== undefined
           ? "403 Forbidden"
           : member === undefined || this.#isStopping
             ? "503 Service Unavailable"

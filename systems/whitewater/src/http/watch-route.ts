@@ -51,13 +51,13 @@ async function* lines(
     waiting.push([[last]].values());
     wake();
   };
-  const drop = (): void => {
+  const abortSlowReader = (): void => {
     watcher.cancel();
     waiting.length = 0;
     finish({ type: "refused", message: refusals["answer-dropped"][1] });
   };
   const push = (events: LazyList<WatchEvent>): boolean => {
-    release ??= kv.pinRevisions(drop);
+    release ??= kv.pinRevisions(abortSlowReader);
     waiting.push(objectsOf(events, line));
     wake();
     return waiting.length < MAX_WAITING;

@@ -1,4 +1,4 @@
-/** Checks requests for errors that don't depend on the state. The errors and their order are the same as in etcd. */
+/** Validates requests without looking at the store. The errors and their order are the same as in etcd. */
 import {
   type PutRequest,
   type RangeRequest,
@@ -54,7 +54,7 @@ function checkOp({ requestRange, requestPut, requestDeleteRange, requestTxn }: R
   return 1;
 }
 
-/** This many comparisons of keys take about as long as reading one from the store. */
+/** Generators yield their work in keys read (`steps.ts`). This many key comparisons cost as much as one read. */
 const COMPARISONS_PER_KEY = 32;
 
 interface Range {

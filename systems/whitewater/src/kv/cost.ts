@@ -1,4 +1,4 @@
-/** Estimates the most that a write can add to the store's size and memory, before it is proposed to Raft. */
+/** Computes an upper bound on what a write adds to the store's size and memory, before it is proposed to Raft. */
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../proto/kv.ts";
 import {
   BUCKET_BYTES,
@@ -12,7 +12,7 @@ import type { Store } from "../store/types.ts";
 
 export type KeyRange = Pick<DeleteRangeRequest, "key" | "rangeEnd">;
 
-/** The footprint is that of what the write adds, without its deletions. */
+/** `heapBytes` and `bufferBytes` count only what the write adds. Its deletions are listed separately. */
 export interface WriteCost extends Footprint {
   /** Bytes that count towards the quota. */
   sizeBytes: number;
@@ -70,7 +70,7 @@ export function costOfTxn(store: Lookup, { success, failure }: TxnRequest, cost 
   return cost;
 }
 
-/** Keys that a transaction may look at, beyond all keys twice. Later writes wait for it on every member. */
+/** A transaction may scan the whole store twice, plus this many keys. It blocks later writes on every member. */
 const MAX_SCANNED_KEYS = 32_000_000;
 
 export function scansTooMuch(store: Pick<Store, "span">, request: TxnRequest): boolean {

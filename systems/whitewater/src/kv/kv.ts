@@ -34,7 +34,7 @@ export interface KvOptions {
   readonly maxRequestBytes?: number;
   /** Default 2 GiB; 0 means no limit. */
   readonly quotaBytes?: number;
-  /** Default: what follows from this process's limits. */
+  /** Default: derived from this process's memory limits. */
   readonly memory?: MemoryLimits;
   /** Called with the reason when this member raises the alarm NOSPACE. */
   readonly onFull?: (reason: string) => void;
@@ -83,7 +83,7 @@ export function createKv(options: KvOptions): Kv {
       );
     },
     hash: (revision) =>
-      reading(async () => {
+      withClientErrors(async () => {
         const { revision: current, compactRevision } = store;
         return { hash: await store.hash(revision), revision: current, compactRevision };
       }),
@@ -121,37 +121,37 @@ function rangesOf({
 }: KvDependencies): Pick<Kv, "range" | "rangePart" | "put" | "deleteRange" | "txn"> {
   return {
     async range(draft, signal, encoded) {
-      const request = complete(rangeRequest, draft, encoded);
+      const request = withDefaults(rangeRequest, draft, encoded);
       checkRange(request);
       if (!request.serializable) await proposer.barrier(signal);
-      return reading(() => store.range(request));
+      return withClientErrors(() => store.range(request));
     },
     async rangePart(request, signal) {
       checkRange(request);
       if (!request.serializable) await proposer.barrier(signal);
-      return reading(() => store.rangePart(request));
+      return withClientErrors(() => store.rangePart(request));
     },
     async put(draft, signal, encoded, authInfo) {
-      const request = complete(putRequest, draft, encoded);
+      const request = withDefaults(putRequest, draft, encoded);
       checkPut(request);
       return quota.admit(costOfPut(store, request), () =>
         proposer.propose("put", request, { signal, authInfo }, encoded),
       );
     },
     async deleteRange(draft, signal, encoded, authInfo) {
-      const request = complete(deleteRangeRequest, draft, encoded);
+      const request = withDefaults(deleteRangeRequest, draft, encoded);
       checkDelete(request);
       const cost = costOfDeletion(request);
       return quota.admit(cost, () => proposer.propose("deleteRange", request, { signal, authInfo }, encoded));
     },
     async txn(draft, signal, encoded, authInfo) {
-      const request = complete(txnRequest, draft, encoded);
+      const request = withDefaults(txnRequest, draft, encoded);
       const checking = runInSlices(checkTxn(request));
       if (checking instanceof Promise) await checking;
       if (scansTooMuch(store, request)) throw refuse("txn-too-wide");
       if (isReadOnly(request)) {
         if (!isSerializable(request)) await proposer.barrier(signal);
-        return reading(() => store.readTxn(request));
+        return withClientErrors(() => store.readTxn(request));
       }
       const command = encoded === undefined ? encodeCommand("txn", request) : wrapCommand("txn", encoded);
       return quota.admit(costOfTxn(store, request), () => proposer.submit<"txn">(command, { signal, authInfo }));
@@ -196,10 +196,10 @@ function leasesOf(
 }
 
 /** Returns the request with every field. A decoded request already has them. */
-const complete = <T>(type: Message<T>, draft: Draft<NoInfer<T>>, encoded?: Uint8Array): T =>
+const withDefaults = <T>(type: Message<T>, draft: Draft<NoInfer<T>>, encoded?: Uint8Array): T =>
   encoded === undefined ? type.decode(type.encode(draft)) : (draft as T);
 
-async function reading<T>(read: () => T | Promise<T>): Promise<T> {
+async function withClientErrors<T>(read: () => T | Promise<T>): Promise<T> {
   try {
     return await read();
   } catch (error) {

@@ -3,13 +3,11 @@
  * renewal. So a new leader can continue where the last one stopped. Only the leader acts on the deadlines, by proposing
  * to expire leases.
  *
- * A deadline is never too early. Members apply a renewal only after it was made. Time in which nobody could renew is
- * added. And the proposal says how many renewals it knows of, so that a renewal which was logged first wins. Clocks are
- * monotonic.
+ * A lease never expires early: the TTL counts from when the renewal is applied, time without a leader is added, and an
+ * expiry carries the lease's renewal count, so it is ignored if another renewal was logged first. Clocks are monotonic.
  *
  * Clients may be connected to a leader that is frozen, and notice that long after another one was elected. So a new
- * leader gives every lease its full time again, as etcd does, but never more than a client needs to find another
- * member.
+ * leader gives every lease its full time again, as etcd does, but at most `MAX_EXTENSION_MS`, plus `GRACE_MS`.
  */
 import type { Lease } from "../store/leases.ts";
 
@@ -19,19 +17,19 @@ export interface LeaseClockOptions {
   /** Changes with each election; undefined while there is no leader. */
   readonly leaderTerm: () => string | undefined;
   readonly find: (id: bigint) => Lease | undefined;
-  /** For how many deleted keys there is memory. A lease with more keys waits until there is. */
+  /** How many keys can be deleted within the memory limit now. A lease with more keys expires later. */
   readonly maxKeys: () => number;
   readonly expire: (leases: readonly { readonly id: bigint; readonly renewals: number }[]) => Promise<unknown>;
 }
 
-/** Changed in place, because looking up each of very many leases after an election would cause the next one. */
+/** Mutated in place: a map lookup for each of very many leases could block long enough to cause another election. */
 interface Deadline {
   readonly id: bigint;
   readonly ttlMs: number;
   atMs: number;
 }
 
-const MAX_AT_ONCE = 1000;
+const MAX_LEASES_PER_PROPOSAL = 1000;
 const MAX_EXTENSION_MS = 60_000;
 /**
  * Additional time, because clients of a frozen member need longer than their lease's TTL. etcd adds its election
@@ -86,7 +84,7 @@ export class LeaseClock {
     this.#isExpiring = true;
     this.#options
       .expire(expired)
-      // Refused or undecided: the leases are still overdue at the next tick.
+      // If the proposal fails or times out, the next tick tries again.
       .catch(() => undefined)
       .finally(() => {
         this.#isExpiring = false;
@@ -114,7 +112,7 @@ export class LeaseClock {
       if (lease === undefined || lease.keys.size > keysLeft) continue;
       keysLeft -= lease.keys.size;
       expired.push({ id, renewals: lease.renewals });
-      if (expired.length >= MAX_AT_ONCE) break;
+      if (expired.length >= MAX_LEASES_PER_PROPOSAL) break;
     }
     return expired;
   }

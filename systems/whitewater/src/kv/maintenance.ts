@@ -1,4 +1,4 @@
-/** What a member does without being asked: it expires leases, compacts old history, and gives up abandoned restores. */
+/** A member's background tasks: it expires leases, compacts old history, and aborts abandoned restores. */
 import type { Store } from "../store/types.ts";
 import { LeaseClock } from "./lease-clock.ts";
 import type { Proposer } from "./proposer.ts";
@@ -76,7 +76,7 @@ export class Maintenance {
     const { store, proposer, nowMs } = this.#options;
     const revision = this.#retention?.outdated(nowMs(), store.revision);
     if (revision === undefined || revision <= store.compactRevision || !proposer.isLeader) return;
-    // Refused or undecided: a later revision will soon be old enough.
+    // If the proposal fails or times out, a later compaction covers this revision too.
     proposer.propose("compact", { revision }).catch(() => undefined);
   }
 }

@@ -17,11 +17,11 @@ export interface MemoryLimits {
   /** Writes are refused once the store takes this much. */
   readonly store: Memory;
   /**
-   * What it may take for a while: with the records of deleted keys until they are compacted, with a copy that is being
-   * restored, and with old revisions that a client still reads.
+   * Limit for temporary usage: the store plus tombstones awaiting compaction, a backup being restored, and old
+   * revisions that a client still reads.
    */
   readonly peak: Memory;
-  /** Heap that the writes on their way from this member to the log may add. */
+  /** Heap that this member's proposed but not yet applied writes may add. */
   readonly pendingHeapBytes: number;
   readonly log: Partial<RaftLimits>;
   /** For incomplete requests and unread answers. */
@@ -71,7 +71,7 @@ export function memoryLimits({ heapBytes, totalBytes }: Memory = processMemory()
   };
 }
 
-/** Above 1 if `footprint` does not fit. */
+/** The fraction of `limit` that a footprint uses, in heap or in total, whichever is higher. */
 export const shareOf = ({ heapBytes, bufferBytes }: Footprint, limit: Memory): number =>
   Math.max(heapBytes / limit.heapBytes, (heapBytes + bufferBytes) / limit.totalBytes);
 

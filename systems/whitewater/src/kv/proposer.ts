@@ -19,7 +19,7 @@ export const ALARMS = { noSpace: 1, activate: 1, deactivate: 2 } as const;
 
 export interface ProposeOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Whose rights the log checks. */
+  /** The sender, whose permissions are checked when the command is applied. */
   readonly authInfo?: AuthInfo | undefined;
   /** Default: the limit for clients' requests. */
   readonly maxBytes?: number | undefined;

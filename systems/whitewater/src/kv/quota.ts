@@ -23,11 +23,11 @@ export interface QuotaOptions {
   readonly onFull: (reason: string) => void;
 }
 
-/** A deleted key's record, and its place in the answer. */
+/** Heap per deleted key: its tombstone, and its entry in the response. */
 const DELETION_BYTES = VERSION_BYTES + 8;
 /** Right after a compaction this many keys may always be deleted, so that no store is too full to be emptied. */
 const MIN_DELETABLE_KEYS = 10_000;
-const COUNT = { ...rangeRequest.decode(new Uint8Array()), countOnly: true };
+const COUNT_REQUEST = { ...rangeRequest.decode(new Uint8Array()), countOnly: true };
 
 export class Quota {
   readonly #options: QuotaOptions;
@@ -41,10 +41,10 @@ export class Quota {
   }
 
   get memoryShare(): number {
-    return shareOf(this.#charged(), this.#options.memory.store);
+    return shareOf(this.#chargedFootprint(), this.#options.memory.store);
   }
 
-  /** For how many more deleted keys there is memory until the next compaction. */
+  /** How many more keys can be deleted before the next compaction, given that each tombstone takes memory. */
   get deletableKeys(): number {
     const { store, memory } = this.#options;
     const { peak } = memory;
@@ -60,22 +60,22 @@ export class Quota {
     let { deletedKeys } = cost;
     if (cost.deletedRanges.length > 0) deletedKeys += await this.#keysIn(cost);
     if (deletedKeys > 0 && deletedKeys > this.deletableKeys) await this.#refuseIfStillTooMany(deletedKeys);
-    const before = heapUnderWay(this.#pending);
-    const more = heapUnderWay(cost);
+    const before = inFlightHeapBytes(this.#pending);
+    const more = inFlightHeapBytes(cost);
     if (before > 0 && more > 0 && before + more > this.#options.memory.pendingHeapBytes)
       throw refuse("too-many-requests");
     // Deletions that are on their way can't delete more keys than there are, however much they overlap.
     if (deletedKeys > 0)
       deletedKeys = Math.max(0, Math.min(deletedKeys, this.#options.store.liveKeys - this.#pending.deletedKeys));
-    this.#count(cost, deletedKeys, 1);
+    this.#adjustPending(cost, deletedKeys, 1);
     try {
       return await write();
     } finally {
-      this.#count(cost, deletedKeys, -1);
+      this.#adjustPending(cost, deletedKeys, -1);
     }
   }
 
-  /** Throws WhitewaterError `no-space` if the copy that is being restored may not grow any more. */
+  /** Throws WhitewaterError `no-space` if the backup that is being restored may not grow any more. */
   checkRestore(): void {
     const { store, memory } = this.#options;
     if (shareOf(store.stagedRestore?.keys ?? NO_FOOTPRINT, memory.store) > 1)
@@ -87,12 +87,12 @@ export class Quota {
       );
   }
 
-  /** Call this when a put or a lease was applied, whichever member took it. */
+  /** Call this when a put or a lease grant was applied, whichever member proposed it. */
   grew(): void {
     this.#hasGrown = true;
   }
 
-  /** Raises the alarm for writes that other members took: they may have more memory, or be of an earlier version. */
+  /** Raises NOSPACE if writes accepted by other members filled this one. They may have more memory, or be older. */
   tick(): void {
     const { store, proposer, onFull } = this.#options;
     if (!this.#hasGrown || store.isReclaiming || this.#raising !== undefined) return;
@@ -106,11 +106,11 @@ export class Quota {
       onFull(this.#memoryShortage());
       await this.#proposeAlarm();
     };
-    // Refused or undecided: the next tick tries again.
-    this.#raiseBy(raise).catch(() => this.grew());
+    // If the proposal fails or times out, the next tick tries again.
+    this.#raiseOnce(raise).catch(() => this.grew());
   }
 
-  #count({ sizeBytes, heapBytes, bufferBytes, ops }: WriteCost, deletedKeys: number, sign: 1 | -1): void {
+  #adjustPending({ sizeBytes, heapBytes, bufferBytes, ops }: WriteCost, deletedKeys: number, sign: 1 | -1): void {
     const pending = this.#pending;
     pending.sizeBytes += sign * sizeBytes;
     pending.heapBytes += sign * heapBytes;
@@ -123,7 +123,7 @@ export class Quota {
    * What counts against the store's limit. Some tombstones are free: a compaction keeps those of its own revision, so a
    * store that was emptied could otherwise never take the write that makes the next revision.
    */
-  #charged(): Footprint {
+  #chargedFootprint(): Footprint {
     const { store, memory } = this.#options;
     const { heapBytes, bufferBytes } = store.footprint;
     const freeBytes = Math.min(store.tombstones * VERSION_BYTES, memory.store.heapBytes / 4);
@@ -142,7 +142,7 @@ export class Quota {
       return `the store has reached its quota of ${mib(quotaBytes)} MiB (QUOTA_MIB)`;
     const added = plus(this.#pending, cost);
     const fits =
-      shareOf(plus(this.#charged(), added), memory.store) <= 1 &&
+      shareOf(plus(this.#chargedFootprint(), added), memory.store) <= 1 &&
       (store.stagedRestore === undefined || shareOf(plus(this.#withStagedRestore(), added), memory.peak) <= 1);
     return fits ? undefined : this.#memoryShortage();
   }
@@ -162,7 +162,7 @@ export class Quota {
     const reason = this.#shortage(cost);
     if (reason === undefined) return;
     if (!this.#isAlarmed())
-      await this.#raiseBy(() => {
+      await this.#raiseOnce(() => {
         this.#options.onFull(reason);
         return this.#proposeAlarm();
       });
@@ -176,13 +176,14 @@ export class Quota {
       throw refuse("deletion-too-large", {}, `at most ${this.deletableKeys} now`);
   }
 
-  /** The most keys that the ranges hold. They are only counted if it matters, in a store that is too full. */
+  /** Upper bound on the keys in the deleted ranges. Counts them only if deleting all keys would not fit. */
   async #keysIn({ deletedRanges, deletedKeys }: WriteCost): Promise<number> {
     const { store } = this.#options;
     if (store.liveKeys + deletedKeys <= this.deletableKeys + this.#pending.deletedKeys) return store.liveKeys;
     await this.#options.proposer.barrier();
     let keys = 0;
-    for (const { key, rangeEnd } of deletedRanges) keys += (await store.range({ ...COUNT, key, rangeEnd })).count;
+    for (const { key, rangeEnd } of deletedRanges)
+      keys += (await store.range({ ...COUNT_REQUEST, key, rangeEnd })).count;
     return keys;
   }
 
@@ -190,8 +191,8 @@ export class Quota {
     return this.#options.store.alarms().some(({ alarm }) => alarm === ALARMS.noSpace);
   }
 
-  /** Writes that are refused together share one entry in the log. */
-  #raiseBy(raise: () => Promise<unknown>): Promise<unknown> {
+  /** Runs `raise` unless it is already running, so that concurrent refusals propose only one alarm. */
+  #raiseOnce(raise: () => Promise<unknown>): Promise<unknown> {
     this.#raising ??= raise().finally(() => {
       this.#raising = undefined;
     });
@@ -204,8 +205,9 @@ export class Quota {
   }
 }
 
-/** An operation as an object, and its result. */
+/** Heap for one decoded operation and its result. */
 const OP_BYTES = 256;
-const heapUnderWay = ({ heapBytes, ops }: Pick<WriteCost, "heapBytes" | "ops">): number => heapBytes + ops * OP_BYTES;
+const inFlightHeapBytes = ({ heapBytes, ops }: Pick<WriteCost, "heapBytes" | "ops">): number =>
+  heapBytes + ops * OP_BYTES;
 
 const mib = (bytes: number): number => Math.round(bytes / 1024 / 1024);

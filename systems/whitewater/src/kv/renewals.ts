@@ -1,8 +1,8 @@
-/** Collects renewals of leases. Those that are requested while a proposal is under way share the next one. */
+/** Batches lease renewals: those that arrive while a Raft proposal is in flight share the next proposal. */
 
 type Renew = (ids: readonly bigint[]) => Promise<ReadonlyMap<bigint, number>>;
 
-const MAX_AT_ONCE = 4096;
+const MAX_BATCH_SIZE = 4096;
 
 interface Batch {
   readonly ids: Set<bigint>;
@@ -22,7 +22,7 @@ export class RenewalBatcher {
 
   /** Resolves with the lease's TTL; 0 if there is no such lease. */
   async add(id: bigint): Promise<number> {
-    if ((this.#waiting.at(-1)?.ids.size ?? MAX_AT_ONCE) >= MAX_AT_ONCE) this.#waiting.push(this.#batch());
+    if ((this.#waiting.at(-1)?.ids.size ?? MAX_BATCH_SIZE) >= MAX_BATCH_SIZE) this.#waiting.push(this.#batch());
     const { ids, result } = this.#waiting.at(-1)!;
     ids.add(id);
     if (!this.#isBusy) this.#run();

@@ -10,7 +10,7 @@ import { type Memory, shareOf } from "./memory.ts";
 import type { Kv } from "./types.ts";
 
 interface Pin {
-  /** What the store had freed when it began. */
+  /** The store's total of freed memory when the pin was taken. */
   readonly freed: Footprint;
   readonly drop: () => void;
 }

@@ -1,6 +1,6 @@
 /**
- * Replaces the whole store with an upload, which is sent through the log in parts. It is given up if its client stops
- * sending.
+ * Proposes the steps of a restore to Raft: begin, each uploaded part, finish. The leader aborts a restore whose client
+ * stops sending. `store/staged-restore.ts` applies the steps.
  */
 import { randomBytes } from "node:crypto";
 import { WhitewaterError } from "../errors.ts";
@@ -21,16 +21,15 @@ export interface StagedRestoreOptions {
   readonly nowMs: () => number;
 }
 
-/** A client that sends nothing for this long counts as dead. */
-const SILENCE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 /** Additional bytes for a part, so that the largest value that could be written can also be restored. */
 const SPARE_BYTES = 1024;
 
 export function createStagedRestores(options: StagedRestoreOptions): StagedRestores & { tick(): void } {
   const { store, proposer, quota, maxRequestBytes, quotaBytes, nowMs } = options;
   const partBytes = maxRequestBytes + SPARE_BYTES;
-  let seen = "";
-  let seenMs = 0;
+  let lastProgress = "";
+  let lastProgressMs = 0;
 
   function check({ body }: Part): void {
     if (body.length > partBytes) throw refuse("request-too-large");
@@ -58,10 +57,10 @@ export function createStagedRestores(options: StagedRestoreOptions): StagedResto
     },
     tick() {
       const { id = "", parts = 0 } = store.stagedRestore ?? {};
-      if (seen !== `${id}/${parts}`) [seen, seenMs] = [`${id}/${parts}`, nowMs()];
-      if (id === "" || nowMs() - seenMs < SILENCE_MS || !proposer.isLeader) return;
-      seenMs = nowMs();
-      // Refused or undecided: try again after the same time.
+      if (lastProgress !== `${id}/${parts}`) [lastProgress, lastProgressMs] = [`${id}/${parts}`, nowMs()];
+      if (id === "" || nowMs() - lastProgressMs < IDLE_TIMEOUT_MS || !proposer.isLeader) return;
+      lastProgressMs = nowMs();
+      // If the proposal fails or times out, it is retried after another `IDLE_TIMEOUT_MS`.
       proposer.propose("restoreDrop", { id, parts }).catch(() => undefined);
     },
   };

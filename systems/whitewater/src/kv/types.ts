@@ -80,7 +80,7 @@ export interface KvStatus {
   /** Bytes that count towards the quota: keys, values, and 64 bytes for each revision kept. */
   readonly sizeBytes: number;
   readonly quotaBytes: number;
-  /** How much the store takes of the memory that it may have. At 1, writes are refused as at the quota. */
+  /** The fraction of its memory limit that the store uses. At 1, writes are refused as at the quota. */
   readonly memoryShare: number;
 }
 
@@ -105,9 +105,9 @@ export interface StagedRestores {
 
 /**
  * Requests have the same fields as in etcd, and each may be left out. Keys are strings with one character per byte
- * (`keyOf` makes them from text). Rejects only with WhitewaterError, whose codes are the rows of `refusals`;
- * RaftError's `indeterminate` becomes the code `timeout`. `authInfo` is the sender of a request, whose rights the log checks
- * once authentication is on.
+ * (`keyOf` makes them from text). Rejects only with WhitewaterError, whose codes are the keys of `refusals`;
+ * RaftError's `indeterminate` becomes the code `timeout`. `authInfo` is the sender of a request, whose rights the log
+ * checks once authentication is on.
  */
 export interface Kv {
   /** Linearizable unless `serializable`. */
@@ -162,8 +162,8 @@ export interface Kv {
   snapshot(format?: BackupFormat): Backup;
   readonly restores: StagedRestores & { /** Call `tick` a few times a second. */ tick(): void };
   /**
-   * Call this while you keep a long answer for a client, and the returned function when you are done. If `drop` is
-   * called before, the store needs the memory of old revisions, and you must let go of the answer.
+   * Pins old revisions while a large response is being sent; the returned function unpins them. `drop` is called if the
+   * store needs that memory first, and must abort the response.
    */
   readonly pinRevisions: (drop: () => void) => () => void;
   /** Resolves once the memory of compacted revisions is free. */

@@ -6,7 +6,7 @@ import { type Ballot, type BootstrapAction, compareBallots, type DiskRecord, typ
 
 /** Returns the same object if nothing changes. */
 export function applyAction(record: DiskRecord, action: BootstrapAction): DiskRecord {
-  // Invariant 3: a disk that belongs to a cluster does not change, and its report names that cluster.
+  // Invariant 3 of `types.ts`: a disk that belongs to a cluster does not change, and its report names that cluster.
   if (record.cluster) return record;
   if (action.kind === "prepare" && compareBallots(action.ballot, record.promised) > 0)
     return { ...record, promised: action.ballot };

@@ -33,7 +33,7 @@ export interface BootstrapOptions {
   /** Rejects if nobody answers at this address in time. */
   readonly ask: (address: string, question: BootstrapRequest, signal: AbortSignal) => Promise<PodReport>;
   readonly clusterIdOf: (seats: readonly MemberIdentity[]) => string;
-  /** Removes the log and the data of a member that the cluster has removed. */
+  /** Wipes the log and the data, after the cluster has removed this member. */
   readonly empty: () => Promise<void>;
   readonly logger: Logger;
   /** Called with the reason why this pod has to wait, for the readiness probe. */
@@ -48,7 +48,7 @@ export async function bootstrap(options: BootstrapOptions, signal: AbortSignal):
   const { memberRecord } = options;
   await checkRejoin(options, signal);
   let action: BootstrapAction = { kind: "standing" };
-  let waits = "";
+  let lastReason = "";
   for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(pauseMs * 1.5, MAX_PAUSE_MS)) {
     const record = memberRecord.record;
     const reports = await round(options, action, signal);
@@ -68,8 +68,8 @@ export async function bootstrap(options: BootstrapOptions, signal: AbortSignal):
     if (step.kind === "sit") await memberRecord.recordCluster(step.roster);
     if (step.kind === "renew") await memberRecord.renew();
     const reason = reasonOf(step.kind === "wait" ? step.reason : step.kind === "ask" ? step.ask.kind : step.kind);
-    if (reason !== waits) options.logger.info("no seat yet", { step: reason });
-    waits = reason;
+    if (reason !== lastReason) options.logger.info("no seat yet", { step: reason });
+    lastReason = reason;
     options.waits(reason);
     // Don't pause between the steps of forming a cluster, because the other pods wait for them.
     if (step.kind === "wait" || (isRepeated && action.kind === "join")) await delay(pauseMs, undefined, { signal });
@@ -122,9 +122,7 @@ async function waitForContacts({ locations }: BootstrapOptions, signal: AbortSig
     await delay(PAUSE_MS, undefined, { signal });
 }
 
-/**
- * Asks everyone the same question at the same time, including this pod. The result contains only those that answered.
- */
+/** Sends one request to all known pods in parallel, including this one. Returns the replies by pod name. */
 async function round(
   options: BootstrapOptions,
   action: BootstrapAction,
@@ -134,8 +132,8 @@ async function round(
   const reports = new Map<string, PodReport>();
   const names = new Map(first.flatMap((name) => locations.addressesOf(name).map((address) => [address, name])));
   const askOne = async (address: string): Promise<void> => {
-    // Only the answer shows for sure which pod is at an address. So promises are asked only of addresses whose pod is
-    // known.
+    // Only the reply proves which pod is at an address. So Paxos requests go only to addresses known to be a founding
+    // pod's.
     const { at } = locations.self;
     const question = {
       from: memberRecord.identity,

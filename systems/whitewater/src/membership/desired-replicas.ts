@@ -1,4 +1,4 @@
-/** Finds out which pods the StatefulSet wants, if this pod may read it. Then scaling down needs no grace period. */
+/** Watches the StatefulSet's replica count, if RBAC allows it. Scaled-down members can then be removed at once. */
 import { isKubeError, type KubeClient, resources } from "@coracle/kube";
 import type { Logger } from "@coracle/pod";
 
@@ -36,7 +36,7 @@ export function watchDesiredReplicas(
   const stopping = new AbortController();
   let replicas: number | undefined;
   let start: number | undefined;
-  const note = (found: StatefulSet | undefined): number | undefined => {
+  const update = (found: StatefulSet | undefined): number | undefined => {
     replicas = found && (found.spec?.replicas ?? 1);
     // If the set was deleted, its pods keep their ordinals.
     if (found) start = found.spec?.ordinals?.start ?? 0;
@@ -56,8 +56,8 @@ export function watchDesiredReplicas(
       },
     });
     for await (const event of events) {
-      if (event.type === "replaced") note(event.objects[0]);
-      else note(event.type === "deleted" ? undefined : event.object);
+      if (event.type === "replaced") update(event.objects[0]);
+      else update(event.type === "deleted" ? undefined : event.object);
     }
   };
   void watch().catch((error: unknown) => {
@@ -71,7 +71,7 @@ export function watchDesiredReplicas(
       const read = kube.get(resources.statefulSets, set, { namespace, signal });
       // If that fails, use the last known number. The worst that can happen is that a pod stays a member although it is
       // scaled away.
-      return read.then(note).catch(() => replicas);
+      return read.then(update).catch(() => replicas);
     },
     stop: () => stopping.abort(),
   };

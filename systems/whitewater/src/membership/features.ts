@@ -4,10 +4,7 @@
  */
 import type { Raft } from "@coracle/raft";
 
-/**
- * Feature detection: the requests that members send each other, with the replies of this version. An earlier version
- * replies with another text, or an empty one.
- */
+/** Each probe that members send each other, with this version's reply. Older versions reply differently. */
 export const featureReplies = { "knows-restore": "copies with alarms", "knows-users": "yes" } as const;
 export type FeatureProbe = keyof typeof featureReplies;
 

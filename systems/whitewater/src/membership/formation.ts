@@ -34,12 +34,9 @@ export interface FormationView {
 export type Step =
   /** Record that this disk belongs to the cluster, then start. */
   | { readonly kind: "sit"; readonly roster: InitialCluster }
-  /**
-   * The cluster admitted this disk, and removed it again before it started. The disk is empty, so it can take a new id
-   * at once.
-   */
+  /** The cluster removed this disk's member before it started. The disk is empty, so it just takes a new id. */
   | { readonly kind: "renew" }
-  /** Ask everyone this question next. */
+  /** Send this request to all pods in the next round. */
   | { readonly kind: "ask"; readonly ask: BootstrapAction }
   | { readonly kind: "wait"; readonly reason: string };
 
@@ -78,16 +75,15 @@ function joinCluster(view: FormationView, roster: InitialCluster, statuses: Read
   const isRemoved = statuses.has("removed");
   const isMember = statuses.has("member") || hasMember(roster, self.id);
   if (!isMember && !isRemoved) return { kind: "ask", ask: { kind: "join" } };
-  // Invariant 4: an answer from before this disk's last promise may come from a disk that no longer exists.
+  // Invariant 4 of `types.ts`: an answer from before this disk's last promise may come from a disk that no longer
+  // exists.
   if (asked.record !== record) return wait("asks again after its own promise");
   if (mayStillForm(view, roster)) return wait(`has accepted another cluster, ${record.accepted?.roster.clusterId}`);
   if (isRemoved) return { kind: "renew" };
   return { kind: "sit", roster: { clusterId: roster.clusterId, seats: roster.seats } };
 }
 
-/**
- * Whether the proposer could still form the initial cluster that this disk accepted, although there is another cluster.
- */
+/** Whether the proposal that this disk accepted could still become a cluster, although another one exists. */
 function mayStillForm({ record: { accepted }, reports }: FormationView, { clusterId }: InitialCluster): boolean {
   if (!accepted || accepted.roster.clusterId === clusterId) return false;
   const proposer = [...reports.values()].find(({ self }) => self.id === accepted.ballot.disk);

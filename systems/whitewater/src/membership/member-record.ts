@@ -69,7 +69,7 @@ export class MemberRecord {
     return this.report(from.id);
   }
 
-  /** Answers a question on behalf of this pod's own disk. It asks itself whatever it asks others. */
+  /** Applies a bootstrap request to this pod's own record. A proposer is also one of its own acceptors. */
   ask(action: BootstrapAction): Promise<void> {
     return this.#change((record) => applyAction(record, action));
   }

@@ -1,6 +1,6 @@
 /**
  * Decides the leader's next step towards the members that the StatefulSet wants. There is only one change at a time,
- * and only if a majority of the resulting voters is there now.
+ * and only if a majority of the resulting voters is active.
  *
  * A missing pod is not removed right away. A StatefulSet scales down from the top, so a pod counts as scaled away only
  * if all pods with higher ordinals are missing as well, and only after a grace period. If the Kubernetes API tells the
@@ -39,7 +39,7 @@ export function nextAction(view: ReconcileView): Action | undefined {
   return replaceLostDisk(view) ?? removeScaledDown(view) ?? moveAddress(view) ?? promote(view) ?? admit(view);
 }
 
-/** Whether all members are there, and nobody waits to join or to become a voter. */
+/** Whether all members are active, and nobody waits to join or to become a voter. */
 export const isClusterComplete = (view: ReconcileView): boolean =>
   view.joinRequests.length === 0 &&
   view.members.every(
@@ -50,7 +50,7 @@ export const isClusterComplete = (view: ReconcileView): boolean =>
 
 const isVoter = ({ isLearner }: Member): boolean => !isLearner;
 
-/** Whether, without this member, a majority of the remaining voters is there now. */
+/** Whether, without this member, a majority of the remaining voters is active. */
 function keepsQuorum({ members, self, isActive }: ReconcileView, without: string): boolean {
   const voters = members.filter((member) => isVoter(member) && member.id !== without);
   const active = voters.filter(({ id }) => id === self || isActive(id));

@@ -1,6 +1,4 @@
-/**
- * Parses the membership protocol's requests, replies and stored records. Every field is checked, and sizes are limited.
- */
+/** Parses and validates the membership protocol's requests, replies and stored records, with size limits. */
 import { WhitewaterError } from "../errors.ts";
 import type {
   Ballot,
@@ -44,7 +42,7 @@ function list<T>(value: unknown, what: string, parse: (item: unknown) => T): rea
     : bad(`${what} is not a short list`);
 }
 
-/** Older versions leave this out. */
+/** `at` is a pod's address by IP. Older versions leave it out. */
 const atOf = (at: unknown): Pick<PodLocation, "at"> => (at === undefined ? {} : { at: address(at, "at") });
 
 /** A host name, or an IPv6 address in brackets, with its port. */
@@ -76,7 +74,7 @@ const vote = (value: unknown): Vote => {
   return { ballot: ballot(fields.ballot), roster: roster(fields.roster) };
 };
 
-const asks: Readonly<Record<string, (fields: Fields) => BootstrapAction>> = {
+const actionParsers: Readonly<Record<string, (fields: Fields) => BootstrapAction>> = {
   standing: () => ({ kind: "standing" }),
   join: () => ({ kind: "join" }),
   prepare: (fields) => ({ kind: "prepare", ballot: ballot(fields.ballot) }),
@@ -88,7 +86,7 @@ const asks: Readonly<Record<string, (fields: Fields) => BootstrapAction>> = {
 export function parseBootstrapRequest(value: unknown): BootstrapRequest {
   const { from, at, ask: action } = fieldsOf(value, "question");
   const fields = fieldsOf(action, "ask");
-  const parse = asks[text(fields.kind, "kind")];
+  const parse = actionParsers[text(fields.kind, "kind")];
   return { from: parseMemberIdentity(from), ...atOf(at), ask: parse ? parse(fields) : bad("an unknown question") };
 }
 

@@ -76,7 +76,7 @@ export class Reconciler {
     return this.#stepping;
   }
 
-  /** For the leader: whether every pod that was replaced is back, and votes if it is to. */
+  /** On the leader: whether all members are active, and none waits to join or to be promoted. */
   isClusterComplete(): boolean {
     return isClusterComplete(this.#view(this.#options.raft.status()));
   }
@@ -91,7 +91,7 @@ export class Reconciler {
   #view(status: RaftStatus): ReconcileView {
     const { discovery, wanted, now, ordinalOf, graceMs, maxVoters } = this.#options;
     this.#absentSince = this.#absence(status, discovery);
-    this.#forget(status.members);
+    this.#pruneJoinRequests(status.members);
     const progress = new Map(status.progress.map((each) => [each.id, each]));
     return {
       now: now(),
@@ -113,7 +113,7 @@ export class Reconciler {
    * scaled away and then wanted again, it comes back with a new disk. The request of its old disk can never be granted
    * again, but would be tried first.
    */
-  #forget(members: readonly Member[]): void {
+  #pruneJoinRequests(members: readonly Member[]): void {
     const isGranted = ({ id, name, address }: MemberIdentity): boolean =>
       members.some((member) => member.id === id && member.name === name && member.address === address);
     const now = this.#options.now();
@@ -127,14 +127,14 @@ export class Reconciler {
    */
   #absence({ members, role }: RaftStatus, discovery: ReconcilerOptions["discovery"]) {
     if (role !== "leader" || discovery.staleMs() > FRESH_MS) return new Map<string, number>();
-    const known = discovery.source === "file" ? members.filter(({ id }) => this.#isHeard(id)) : [];
+    const known = discovery.source === "file" ? members.filter(({ id }) => this.#isActive(id)) : [];
     const { trustsListing = () => true } = this.#options;
     const listed = discovery.peers().map(({ id }) => id);
     const discovered = new Set([...listed.filter((name) => trustsListing(name)), ...known.map(({ name }) => name)]);
     return trackAbsence(this.#absentSince, members, discovered, this.#options.now());
   }
 
-  #isHeard(id: string): boolean {
+  #isActive(id: string): boolean {
     const { progress } = this.#options.raft.status();
     return progress.some((each) => each.id === id && each.isActive);
   }

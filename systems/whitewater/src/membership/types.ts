@@ -2,7 +2,7 @@
  * How the pods of a StatefulSet become exactly one cluster, and how its membership follows the set from then on.
  *
  * Every disk gets an id when it is created, and a member's id is its disk's id. So a lost disk becomes a new member,
- * and a membership that was promised to one disk can never be taken by another. The first cluster is agreed on as in
+ * and no disk can take over the membership or the votes of another one. The first cluster is agreed on as in
  * Paxos, but by all of the first N disks instead of a majority. Each one promises, each one accepts the first members,
  * and each writes that down before it answers. A disk that comes later finds the record on some other disk, unless all
  * N were lost together. Once a cluster exists, nobody forms another one: a disk that is no member asks to join it.

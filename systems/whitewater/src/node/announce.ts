@@ -3,7 +3,7 @@ import type { Discovery, Logger } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
 import { peerLines } from "./peers.ts";
 
-/** Prints the first answer of discovery, in the form that the whitewater guide shows. */
+/** Prints the first answer of discovery, in the format of `peerLines`. */
 export async function announcePeers(discovery: Discovery): Promise<void> {
   for await (const peers of discovery) {
     process.stdout.write(`${peerLines(discovery.source, peers)}\n`);

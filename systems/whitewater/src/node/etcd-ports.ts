@@ -1,7 +1,7 @@
 /**
  * Finds out on which port each member serves etcd's clients. In Kubernetes all members use the same one. On a single
  * machine they can't, and clients such as Patroni use the addresses in the list of members. So members ask each other,
- * once at first and then now and again.
+ * at startup and then every minute.
  */
 import type { Raft } from "@coracle/raft";
 

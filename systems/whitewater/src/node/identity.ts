@@ -16,7 +16,7 @@ export interface OwnPod {
   readonly address: string;
   /** The same address by IP; undefined if another address is advertised, because this one may not be reachable. */
   readonly at: string | undefined;
-  /** An address at which any member answers. */
+  /** The address of a Service that leads to any member, for finding peers without DNS. */
   readonly rendezvous: string | undefined;
   /** The pods that form the first cluster, lowest ordinal first. Outside a StatefulSet, only this pod. */
   readonly first: readonly string[];

@@ -1,13 +1,13 @@
-/** What a pod waits for before it stops: its removal if it is scaled away, and the other pods if nobody else does. */
+/**
+ * Delays a pod's shutdown: until it has been removed from Raft if it is scaled down, and until the other members are
+ * back if no readiness probe paces a rolling restart.
+ */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
 import type { DesiredReplicas } from "../membership/desired-replicas.ts";
 
-/**
- * Longest wait for the removal. The leader usually removes the member within moments, and otherwise later, once it is
- * gone.
- */
+/** Timeout for the removal. If it expires, the leader removes the member after the pod is gone. */
 const LEAVE_MS = 15_000;
 const POLL_MS = 50;
 
@@ -60,11 +60,11 @@ export async function waitForOthers(
   signal: AbortSignal,
 ) {
   const startMs = nowMs();
-  for (let ledMs = startMs; !signal.aborted && nowMs() - startMs < WAIT_FOR_MEMBERS_MS; await pause()) {
+  for (let leaderSeenMs = startMs; !signal.aborted && nowMs() - startMs < WAIT_FOR_MEMBERS_MS; await pause()) {
     const answer = await isClusterComplete();
     if (answer === true) return;
-    if (answer === false) ledMs = nowMs();
-    else if (nowMs() - ledMs >= LEADERLESS_MS) return;
+    if (answer === false) leaderSeenMs = nowMs();
+    else if (nowMs() - leaderSeenMs >= LEADERLESS_MS) return;
   }
   logger.warn("stops although another member is missing; give the pods a readiness probe, so that restarts wait");
 }

@@ -75,7 +75,7 @@ const JOIN_TIMEOUT_MS = 400;
 /** The method's name on the wire, which earlier versions use too. */
 const JOIN_REQUEST = "wish";
 const IS_CLUSTER_COMPLETE = "is-whole";
-/** How long etcd's clients use other members at most while this one catches up. */
+/** Maximum time for which connections of etcd's clients are held while this member catches up. */
 const CATCH_UP_MS = 60_000;
 
 export const raftDir = (dataDir: string): string => join(dataDir, "raft");
@@ -139,7 +139,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
       `${clientTls ? "https" : "http"}://${hostOf(address)}:${ports.of(id) ?? ownPort}`,
     ],
     ...options.web,
-    // Without a leader, or if its disk is full, it answers after a while all the same, so that its data can be saved.
+    // After the timeout it serves even without a leader, so that its data can still be backed up.
     ready: raft.readBarrier(AbortSignal.timeout(CATCH_UP_MS)).catch(() => undefined),
     onFault: (error) => logger.error("an etcd call failed unexpectedly", { error }),
     clientCertAuth: settings.clientCertAuth,
@@ -171,7 +171,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
   };
 }
 
-/** The parts of the member that requests of other members reach. They exist by the time that a request comes. */
+/** Getters for what peers' requests need. These objects are created later, but before the first request. */
 interface PeerRequestTargets {
   readonly raft: () => Raft;
   readonly reconciler: () => Reconciler;
@@ -212,8 +212,8 @@ const raftOptions = (
 const hostOf = (address: string): string => address.slice(0, address.lastIndexOf(":"));
 
 /**
- * Refuses if any member does not know users. A member that does not answer may be of any version, and an entry in the
- * log can't be taken back.
+ * Refuses unless every member's version supports users and roles. A member that does not answer may be of any version,
+ * and a log entry can't be taken back.
  */
 async function checkUsersKnown(raft: Raft): Promise<void> {
   const outdated = await membersWithoutFeature(raft, "knows-users");

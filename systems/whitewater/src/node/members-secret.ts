@@ -1,6 +1,6 @@
 /**
- * The secrets by which members know each other. They come from a file, and from a Kubernetes Secret that the first pod
- * fills in. Both count: while pods are replaced, some may know only one of the two.
+ * The shared secrets with which members authenticate each other. They come from a file, and from a Kubernetes Secret
+ * that the first pod fills in. Both are accepted: during a rollout, some pods may know only one.
  */
 import type { KubeClient } from "@coracle/kube";
 import { followSharedSecret, type Logger } from "@coracle/pod";
@@ -26,9 +26,9 @@ export interface MembersSecretOptions {
   readonly logger: Logger;
 }
 
-/** A member may prove itself with this many, see `WireProof`. */
+/** Maximum number of secrets that are valid at once; see `WireProof`. */
 const MAX_SECRETS = 4;
-/** Members must start while the Kubernetes API is away. */
+/** Members must start while the Kubernetes API is unavailable. */
 const MAX_WAIT_MS = 3000;
 
 /** Returns undefined if neither a file nor a Kubernetes Secret is named. */
@@ -54,7 +54,7 @@ export function membersSecret({
   };
 }
 
-/** A mistake in the Secret is in the mounted file, too. It must not separate members that know the last valid one. */
+/** Ignores an invalid file if `isOptional`: a bad edit of the mounted Secret must not split a running cluster. */
 function inFile(file: string | undefined, isOptional: boolean): readonly string[] {
   if (file === undefined) return [];
   try {

@@ -1,10 +1,10 @@
 /**
- * Decides who may use Raft with this member if the members share a secret. A secret can be added while the cluster
- * runs: members without proof are let in until this member has seen a proof from each. From then on, a file next to the
- * data records that proof is required, for good. A new disk requires proof from the start.
+ * Authenticates peers by their proof that they know the members' shared secret. A secret can be added to a running
+ * cluster: peers without proof are accepted until every member has given one. From then on, a marker file in the data
+ * folder makes proof mandatory. A new disk requires proof from the start.
  *
- * So a new disk can't join members that have no secret yet, and members without one can't come back later. If they
- * must, the operator makes proof optional for the moment.
+ * So a new disk can't join members that have no secret yet, and members without one can't come back later, unless the
+ * operator sets MEMBERS_PROOF=optional for a while.
  */
 
 import { existsSync } from "node:fs";
@@ -62,7 +62,7 @@ export class PeerAuth {
     dialled: (member, isProven) => void this.#proven.set(member, isProven),
   };
 
-  /** Proofs for questions about membership and their answers, which use HTTP. */
+  /** HMACs for membership requests and replies, which use HTTP. */
   readonly macs: MessageMacs = {
     make: (by, ...parts) => {
       const secrets = this.#options.secret.values();

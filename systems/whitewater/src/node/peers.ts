@@ -1,4 +1,4 @@
-/** Starts discovery as the settings choose it, and formats its answer in the form that the whitewater guide shows. */
+/** Starts peer discovery (by DNS, the Kubernetes API or a file) from the settings, and formats its result. */
 import type { KubeClient } from "@coracle/kube";
 import { type Discovery, discover, type Logger, type Peer } from "@coracle/pod";
 import { addressOf } from "../membership/pod-locations.ts";
@@ -31,10 +31,7 @@ export function startDiscovery(
   return discover({ env, port, logger, ...(kube && { kube }), ...(onQuestion && { onQuestion }) });
 }
 
-/**
- * As in the whitewater guide, peers from the Kubernetes API are printed one per line, and peers from DNS or a file as
- * one list.
- */
+/** Peers from the Kubernetes API are printed one per line, and peers from DNS or a file as one list. */
 export function peerLines(source: Discovery["source"], peers: readonly Peer[]): string {
   if (source !== "api") return `Peers: [${peers.map((peer) => JSON.stringify(addressOf(peer))).join(", ")}]`;
   return ["Peers:", ...peers.map(({ id, host }) => `  ${id} (${host})`)].join("\n");

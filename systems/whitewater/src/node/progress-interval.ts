@@ -1,6 +1,4 @@
-/**
- * The interval of watch progress notifications. As in etcd: at least 100 ms, and 0 means the default of ten minutes.
- */
+/** The interval of watch progress notifications. As in etcd: at least 100 ms, and 0 means ten minutes. */
 const MIN_INTERVAL_MS = 100;
 const DEFAULT_MS = 600_000;
 

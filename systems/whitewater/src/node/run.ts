@@ -58,7 +58,7 @@ export async function runServer(argv: readonly string[]): Promise<PodRuntime> {
   return new Server(settings, self, logger).run();
 }
 
-/** Everything that lasts as long as the process. A member may begin anew meanwhile. */
+/** What the process sets up before it has joined a cluster. */
 interface ProcessResources extends Pick<MemberOptions, "host" | "tls" | "peerAuth" | "locations" | "disk"> {
   readonly forClients: Pick<MemberOptions, "clientTls" | "tokens">;
   readonly health: HealthServer;
@@ -76,7 +76,7 @@ class Server {
   #http: HttpServer | undefined;
   #member: WhitewaterMember | undefined;
   #waitsFor = "starts";
-  #wanted: DesiredReplicas = unknownReplicas;
+  #desiredReplicas: DesiredReplicas = unknownReplicas;
   #probedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(settings: ServerSettings, self: OwnPod, logger: Logger) {
@@ -100,7 +100,7 @@ class Server {
           stop: () => this.#http?.stop(),
         },
         { name: "discovery", stop: () => resources.discovery?.stop() },
-        { name: "wanted", stop: () => this.#wanted.stop() },
+        { name: "wanted", stop: () => this.#desiredReplicas.stop() },
         {
           name: "member",
           start: (pod) =>
@@ -125,7 +125,7 @@ class Server {
     const source = discovery ?? NO_DISCOVERY;
     if (discovery) void announcePeers(discovery);
     if (watched && self.set !== undefined)
-      this.#wanted = watchDesiredReplicas(watched, self.set, self.namespace, logger);
+      this.#desiredReplicas = watchDesiredReplicas(watched, self.set, self.namespace, logger);
     const locations = new PodLocations(self, () => source.peers(), self.rendezvous);
     await privateFolder(dataDir);
     const memberRecord = await MemberRecord.open({
@@ -214,7 +214,7 @@ class Server {
       identity,
       roster,
       settings: this.#settings,
-      wanted: this.#wanted,
+      wanted: this.#desiredReplicas,
       relativeOrdinalOf: (name) => this.#relativeOrdinalOf(name),
       web: { guard, metrics: () => health.metrics.metrics(), callStats: metrics.callStats },
       logger: this.#logger,
@@ -231,7 +231,7 @@ class Server {
   }
 
   #bootstrapOptions({ memberRecord, locations, source, tls, peerAuth }: ProcessResources): BootstrapOptions {
-    const first = (): readonly string[] => this.#first();
+    const first = (): readonly string[] => this.#foundingPods();
     return {
       memberRecord,
       locations,
@@ -240,7 +240,7 @@ class Server {
       get first() {
         return first();
       },
-      others: () => this.#others(source),
+      others: () => this.#otherPods(source),
       ask: (address, question, within) => askMembership(address, question, tls, within, peerAuth?.macs),
       clusterIdOf,
       empty: () => rm(raftDir(this.#settings.dataDir), { recursive: true, force: true }),
@@ -279,10 +279,10 @@ class Server {
    * All pods that discovery finds now, besides the first ones. A file may be outdated, so never wait for pods that are
    * only listed there.
    */
-  #others(discovery: Pick<Discovery, "peers" | "source">): readonly string[] {
+  #otherPods(discovery: Pick<Discovery, "peers" | "source">): readonly string[] {
     if (discovery.source === "file") return [];
     const { name } = this.#self;
-    const first = this.#first();
+    const first = this.#foundingPods();
     return discovery
       .peers()
       .filter(({ id, terminating }) => terminating !== true && id !== name && !first.includes(id))
@@ -313,7 +313,7 @@ class Server {
   }
 
   #isScaledDown(): boolean {
-    const [ordinal, replicas] = [this.#relativeOrdinalOf(this.#self.name), this.#wanted.replicas()];
+    const [ordinal, replicas] = [this.#relativeOrdinalOf(this.#self.name), this.#desiredReplicas.replicas()];
     return ordinal !== undefined && replicas !== undefined && (ordinal >= replicas || ordinal < 0);
   }
 
@@ -322,20 +322,20 @@ class Server {
     return ordinal !== undefined && ordinal < this.#settings.maxVoters;
   }
 
-  #start(): number {
-    return this.#wanted.start() ?? this.#settings.firstOrdinal;
+  #firstOrdinal(): number {
+    return this.#desiredReplicas.start() ?? this.#settings.firstOrdinal;
   }
 
   /** The pods that form the first cluster. */
-  #first(): readonly string[] {
+  #foundingPods(): readonly string[] {
     const { set, first } = this.#self;
-    return set === undefined ? first : podsFrom(set, this.#start(), first.length);
+    return set === undefined ? first : podsFrom(set, this.#firstOrdinal(), first.length);
   }
 
   /** A pod's ordinal, counted from the first one that the set wants. */
   #relativeOrdinalOf(name: string): number | undefined {
     const ordinal = ordinalIn(this.#self.set)(name);
-    return ordinal === undefined ? undefined : ordinal - this.#start();
+    return ordinal === undefined ? undefined : ordinal - this.#firstOrdinal();
   }
 
   /**
@@ -357,7 +357,7 @@ class Server {
     await leaveIfScaledDown(
       member.raft,
       () => this.#relativeOrdinalOf(this.#self.name),
-      this.#wanted,
+      this.#desiredReplicas,
       this.#logger,
       signal,
     );

@@ -20,35 +20,34 @@ export type LazyDraft<T> = T extends Uint8Array | string | number | bigint | boo
     ? LazyList<LazyDraft<U>>
     : { readonly [K in keyof T]?: LazyDraft<T[K]> | undefined };
 
-/** Empty pieces are places to pause at. */
+/** Encoded chunks. An empty one (`PAUSE`) only lets the caller yield to the event loop. */
 export type Chunks = Generator<Buffer, void, void>;
 export const PAUSE: Buffer = Buffer.alloc(0);
 
 type Type = Message<unknown>;
 type Values = Readonly<Record<string, unknown>>;
 
-/** A piece ends with the item that reaches one of these. */
+/** A chunk ends once it has this many items or bytes. */
 const PIECE_ITEMS = 256;
 const PIECE_BYTES = 256 * 1024;
 
-/** A message that has been measured. */
 export interface MeasuredMessage {
   readonly sizeBytes: number;
   pieces(): Chunks;
 }
 
-/** Yields only pauses. */
+/** Computes the encoded size, and returns it with a generator of the chunks. Yields only `PAUSE` meanwhile. */
 export function* measure(type: Type, draft: object): Generator<Buffer, MeasuredMessage, void> {
-  const { flat, long } = split(type, draft as Values);
-  const head = type.encode(flat);
+  const { plainValues, listFields } = split(type, draft as Values);
+  const head = type.encode(plainValues);
   const parts: (() => Chunks)[] = [];
   let sizeBytes = head.length;
-  for (const [row, list] of long) {
-    const inner = row.of?.();
+  for (const [field, list] of listFields) {
+    const inner = field.of?.();
     if (inner !== undefined && hasLists(inner))
       for (const item of list) {
         const nested = yield* measure(inner, item as object);
-        const front = prefixOf(row, nested.sizeBytes);
+        const front = prefixOf(field, nested.sizeBytes);
         sizeBytes += front.length + nested.sizeBytes;
         parts.push(function* () {
           yield front;
@@ -56,13 +55,15 @@ export function* measure(type: Type, draft: object): Generator<Buffer, MeasuredM
         });
       }
     else {
-      for (const group of groupsOf(type, row, list)) {
+      for (const group of groupsOf(type, field, list)) {
         sizeBytes += group.sizeBytes;
         yield PAUSE;
       }
       parts.push(function* () {
-        for (const { items } of groupsOf(type, row, list))
-          yield inner === keyValue ? encodeRows(row.number, items as KeyValue[]) : type.encode({ [row.name]: items });
+        for (const { items } of groupsOf(type, field, list))
+          yield inner === keyValue
+            ? encodeRows(field.number, items as KeyValue[])
+            : type.encode({ [field.name]: items });
       });
     }
   }
@@ -75,29 +76,29 @@ export function* measure(type: Type, draft: object): Generator<Buffer, MeasuredM
   };
 }
 
-/** The same text as `toJson` gives, but for the order of the fields. */
+/** The same JSON as `toJson` gives, except for the order of the fields. */
 export function* jsonChunks(type: Type, draft: object): Chunks {
-  const { flat, long } = split(type, draft as Values);
-  const head = JSON.stringify(toJson(type, flat)).slice(0, -1);
+  const { plainValues, listFields } = split(type, draft as Values);
+  const head = JSON.stringify(toJson(type, plainValues)).slice(0, -1);
   yield Buffer.from(head);
   let comma = head === "{" ? "" : ",";
-  for (const [row, list] of long) {
-    const opening = `${comma}"${row.documented}":${row.isRepeated ? "[" : ""}`;
-    if (!(yield* jsonItems(type, row, list, opening))) continue;
-    if (row.isRepeated) yield Buffer.from("]");
+  for (const [field, list] of listFields) {
+    const opening = `${comma}"${field.documented}":${field.isRepeated ? "[" : ""}`;
+    if (!(yield* jsonItems(type, field, list, opening))) continue;
+    if (field.isRepeated) yield Buffer.from("]");
     comma = ",";
   }
   yield Buffer.from("}");
 }
 
-/** Returns whether there were any. If not, even `opening` is left out. */
+/** Yields `opening` and the items as JSON. Returns false, and omits `opening`, if there are no items. */
 function* jsonItems(
   type: Type,
-  row: FieldEntry,
+  field: FieldEntry,
   list: LazyList<unknown>,
   opening: string,
 ): Generator<Buffer, boolean, void> {
-  const inner = row.of?.();
+  const inner = field.of?.();
   let before = opening;
   if (inner !== undefined && hasLists(inner))
     for (const item of list) {
@@ -106,8 +107,8 @@ function* jsonItems(
       before = ",";
     }
   else
-    for (const { items } of groupsOf(type, row, list)) {
-      const written = toJson(type, { [row.name]: items })[row.documented];
+    for (const { items } of groupsOf(type, field, list)) {
+      const written = toJson(type, { [field.name]: items })[field.documented];
       yield written === undefined ? PAUSE : Buffer.from(before + JSON.stringify(written).slice(1, -1));
       if (written !== undefined) before = ",";
     }
@@ -116,29 +117,29 @@ function* jsonItems(
 
 /** Separates the fields that are lists or may contain one. A single message counts as a list of one. */
 function split(type: Type, values: Values) {
-  const flat: Record<string, unknown> = {};
-  const long: (readonly [FieldEntry, LazyList<unknown>])[] = [];
-  for (const row of type.rows) {
-    const value = row && values[row.name];
-    if (row === undefined || value === undefined) continue;
-    if (row.isRepeated) long.push([row, value as LazyList<unknown>]);
-    else if (row.of !== undefined && hasLists(row.of())) long.push([row, [value]]);
-    else flat[row.name] = value;
+  const plainValues: Record<string, unknown> = {};
+  const listFields: (readonly [FieldEntry, LazyList<unknown>])[] = [];
+  for (const field of type.rows) {
+    const value = field && values[field.name];
+    if (field === undefined || value === undefined) continue;
+    if (field.isRepeated) listFields.push([field, value as LazyList<unknown>]);
+    else if (field.of !== undefined && hasLists(field.of())) listFields.push([field, [value]]);
+    else plainValues[field.name] = value;
   }
-  return { flat, long };
+  return { plainValues, listFields };
 }
 
 const hasLists = ({ ordered }: Type): boolean =>
-  ordered.some((row) => row.isRepeated) || ordered.some((row) => row.of !== undefined && hasLists(row.of()));
+  ordered.some((field) => field.isRepeated) || ordered.some((field) => field.of !== undefined && hasLists(field.of()));
 
 /** A group is empty if all of its items were left out. */
-function* groupsOf(type: Type, row: FieldEntry, list: LazyList<unknown>) {
+function* groupsOf(type: Type, field: FieldEntry, list: LazyList<unknown>) {
   let group = { items: [] as unknown[], sizeBytes: 0 };
   let seen = 0;
   for (const item of list) {
     if (item !== undefined) {
       group.items.push(item);
-      group.sizeBytes += sizeOfField(type, row, item);
+      group.sizeBytes += sizeOfField(type, field, item);
     }
     if (++seen < PIECE_ITEMS && group.sizeBytes < PIECE_BYTES) continue;
     yield group;
@@ -149,17 +150,17 @@ function* groupsOf(type: Type, row: FieldEntry, list: LazyList<unknown>) {
 }
 
 /** The size of one value with its tag. Only scalars are encoded to find it, so no key's value is copied. */
-function sizeOfField(type: Type, row: FieldEntry, value: unknown): number {
-  const inner = row.of?.();
-  if (inner === undefined) return type.encode({ [row.name]: row.isRepeated ? [value] : value }).length;
+function sizeOfField(type: Type, field: FieldEntry, value: unknown): number {
+  const inner = field.of?.();
+  if (inner === undefined) return type.encode({ [field.name]: field.isRepeated ? [value] : value }).length;
   const size = inner === keyValue ? sizeOfRow(value as KeyValue) : sizeOfMessage(inner, value as Values);
-  return varintSize(row.number * 8) + varintSize(size) + size;
+  return varintSize(field.number * 8) + varintSize(size) + size;
 }
 
 const sizeOfMessage = (type: Type, values: Values): number =>
-  type.ordered.reduce((sum, row) => {
-    const value = values[row.name];
-    return value === undefined || value === row.absent ? sum : sum + sizeOfField(type, row, value);
+  type.ordered.reduce((sum, field) => {
+    const value = values[field.name];
+    return value === undefined || value === field.absent ? sum : sum + sizeOfField(type, field, value);
   }, 0);
 
 /** The tag and the length that stand before a nested message. */

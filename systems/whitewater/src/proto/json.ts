@@ -9,94 +9,95 @@ type Values = Readonly<Record<string, unknown>>;
 
 export function toJson(type: Message<unknown>, values: Values): Record<string, unknown> {
   const made: Record<string, unknown> = {};
-  for (const row of type.rows) {
-    const value = row && values[row.name];
-    if (row === undefined || value === undefined || isDefault(row, value)) continue;
-    made[row.documented] = row.isRepeated ? (value as unknown[]).map((one) => written(row, one)) : written(row, value);
+  for (const field of type.rows) {
+    const value = field && values[field.name];
+    if (field === undefined || value === undefined || isDefault(field, value)) continue;
+    made[field.documented] = field.isRepeated
+      ? (value as unknown[]).map((one) => valueToJson(field, one))
+      : valueToJson(field, value);
   }
   return made;
 }
 
-const isDefault = (row: FieldEntry, value: unknown): boolean =>
-  value === row.absent || ((typeof value === "string" || Array.isArray(value) || isBytes(value)) && value.length === 0);
+const isDefault = (field: FieldEntry, value: unknown): boolean =>
+  value === field.absent ||
+  ((typeof value === "string" || Array.isArray(value) || isBytes(value)) && value.length === 0);
 
 const isBytes = (value: unknown): value is Uint8Array => value instanceof Uint8Array;
 
-function written(row: FieldEntry, value: unknown): unknown {
-  if (row.of !== undefined) return toJson(row.of(), value as Values);
-  if (row.kind === "key") return Buffer.from(value as string, "latin1").toString("base64");
+function valueToJson(field: FieldEntry, value: unknown): unknown {
+  if (field.of !== undefined) return toJson(field.of(), value as Values);
+  if (field.kind === "key") return Buffer.from(value as string, "latin1").toString("base64");
   if (isBytes(value)) return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
-  if (row.values !== undefined) return row.values[value as number] ?? value;
-  return row.kind === "text" || row.kind === "bool" || row.isShort === true ? value : String(value);
+  if (field.values !== undefined) return field.values[value as number] ?? value;
+  return field.kind === "text" || field.kind === "bool" || field.isShort === true ? value : String(value);
 }
 
 const bad = ({ documented }: FieldEntry, expected: string): WhitewaterError =>
   new WhitewaterError("bad-json", `whitewater: "${documented}" must be ${expected}`);
 
 /** Fields by each of the two names that JSON may use: `range_end` and `rangeEnd`. */
-const known = new WeakMap<Message<unknown>, ReadonlyMap<string, FieldEntry>>();
+const fieldsByJsonName = new WeakMap<Message<unknown>, ReadonlyMap<string, FieldEntry>>();
 
 function namesOf(type: Message<unknown>): ReadonlyMap<string, FieldEntry> {
-  const before = known.get(type);
+  const before = fieldsByJsonName.get(type);
   if (before !== undefined) return before;
   const camel = (name: string): string => name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
   const names = new Map(
-    type.ordered.flatMap((row) => [row.documented, camel(row.documented)].map((name) => [name, row] as const)),
+    type.ordered.flatMap((field) => [field.documented, camel(field.documented)].map((name) => [name, field] as const)),
   );
-  known.set(type, names);
+  fieldsByJsonName.set(type, names);
   return names;
 }
 
-/**
- * Converts JSON to values that can be encoded as `type`. Unknown fields are skipped. Throws WhitewaterError `bad-json`.
- */
+/** Converts JSON to values to encode as `type`. Skips unknown fields. Throws WhitewaterError `bad-json`. */
 export function fromJson(type: Message<unknown>, json: unknown): Record<string, unknown> {
   if (typeof json !== "object" || json === null || Array.isArray(json))
     throw new WhitewaterError("bad-json", `whitewater: an object is expected for ${type.name}`);
   const names = namesOf(type);
   const made: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(json)) {
-    const row = names.get(name);
-    if (row === undefined || value === null) continue;
-    if (!row.isRepeated) made[row.name] = read(row, value);
-    else if (Array.isArray(value)) made[row.name] = value.map((one) => read(row, one));
-    else throw bad(row, "a list");
+    const field = names.get(name);
+    if (field === undefined || value === null) continue;
+    if (!field.isRepeated) made[field.name] = valueFromJson(field, value);
+    else if (Array.isArray(value)) made[field.name] = value.map((one) => valueFromJson(field, one));
+    else throw bad(field, "a list");
   }
   return made;
 }
 
-function read(row: FieldEntry, value: unknown): unknown {
-  if (row.of !== undefined) return fromJson(row.of(), value);
-  switch (row.kind) {
+function valueFromJson(field: FieldEntry, value: unknown): unknown {
+  if (field.of !== undefined) return fromJson(field.of(), value);
+  switch (field.kind) {
     case "bool":
-      if (typeof value !== "boolean") throw bad(row, "true or false");
+      if (typeof value !== "boolean") throw bad(field, "true or false");
       return value;
     case "text":
-      if (typeof value !== "string") throw bad(row, "text");
+      if (typeof value !== "string") throw bad(field, "text");
       return value;
     case "key":
-      return readBytes(row, value).toString("latin1");
+      return readBytes(field, value).toString("latin1");
     case "bytes":
-      return readBytes(row, value);
+      return readBytes(field, value);
     default:
-      return readInteger(row, value);
+      return readInteger(field, value);
   }
 }
 
 /** Accepts both base64 alphabets, with and without padding. */
-function readBytes(row: FieldEntry, value: unknown): Buffer {
-  if (typeof value !== "string" || !/^[\w+/-]*={0,2}$/.test(value)) throw bad(row, "bytes in base64");
+function readBytes(field: FieldEntry, value: unknown): Buffer {
+  if (typeof value !== "string" || !/^[\w+/-]*={0,2}$/.test(value)) throw bad(field, "bytes in base64");
   return Buffer.from(value, "base64");
 }
 
 const [min, max] = [-(2n ** 63n), 2n ** 64n - 1n];
 
-function readInteger(row: FieldEntry, value: unknown): number | bigint {
-  const named = row.values?.indexOf(String(value)) ?? -1;
+function readInteger(field: FieldEntry, value: unknown): number | bigint {
+  const named = field.values?.indexOf(String(value)) ?? -1;
   if (named >= 0) return named;
   const isWhole = typeof value === "string" ? /^-?\d{1,20}$/.test(value) : Number.isSafeInteger(value);
   const whole = isWhole ? BigInt(value as string | number) : undefined;
   if (whole === undefined || whole < min || whole > max)
-    throw bad(row, row.values === undefined ? "a whole number" : `one of ${row.values.join(", ")}`);
-  return row.kind === "int" ? Number(whole) : whole;
+    throw bad(field, field.values === undefined ? "a whole number" : `one of ${field.values.join(", ")}`);
+  return field.kind === "int" ? Number(whole) : whole;
 }

@@ -1,6 +1,4 @@
-/**
- * Decodes Protocol Buffers from untrusted bytes. Every length is checked against the available bytes before it is used.
- */
+/** Decodes Protocol Buffers from untrusted bytes. Every length is checked against the input before it is used. */
 import { WhitewaterError } from "../errors.ts";
 import { refuse } from "../refusals.ts";
 import type { FieldEntry, Message } from "./message.ts";
@@ -28,32 +26,32 @@ export class Reader {
   message(type: Message<unknown>, end: number, depth: number): Record<string, unknown> {
     if (depth > MAX_DEPTH) throw malformed("nested too deep");
     if (--this.#messagesLeft < 0) throw refuse("too-many-ops");
-    const made = type.make();
+    const decoded = type.make();
     while (this.#at < end) {
       const tag = this.#varint(end);
-      const row = type.rows[tag >>> 3];
+      const field = type.rows[tag >>> 3];
       const wire = tag & 7;
-      if (row === undefined) this.#skip(wire, end);
-      else if (wire === wireOf[row.kind]) this.#field(made, row, end, depth);
-      else if (wire === 2 && row.isRepeated) this.#packed(made, row, end);
-      else throw malformed(`field ${row.name} of ${type.name} has another type`);
+      if (field === undefined) this.#skip(wire, end);
+      else if (wire === wireOf[field.kind]) this.#field(decoded, field, end, depth);
+      else if (wire === 2 && field.isRepeated) this.#packed(decoded, field, end);
+      else throw malformed(`field ${field.name} of ${type.name} has another type`);
     }
-    return made;
+    return decoded;
   }
 
-  #field(made: Record<string, unknown>, row: FieldEntry, end: number, depth: number): void {
-    const value = this.#value(row, end, depth);
-    if (row.isRepeated) (made[row.name] as unknown[]).push(value);
-    else made[row.name] = value;
+  #field(decoded: Record<string, unknown>, field: FieldEntry, end: number, depth: number): void {
+    const value = this.#value(field, end, depth);
+    if (field.isRepeated) (decoded[field.name] as unknown[]).push(value);
+    else decoded[field.name] = value;
   }
 
-  #packed(made: Record<string, unknown>, row: FieldEntry, end: number): void {
+  #packed(decoded: Record<string, unknown>, field: FieldEntry, end: number): void {
     const stop = this.#length(end);
-    while (this.#at < stop) (made[row.name] as unknown[]).push(this.#value(row, stop, 0));
+    while (this.#at < stop) (decoded[field.name] as unknown[]).push(this.#value(field, stop, 0));
   }
 
-  #value(row: FieldEntry, end: number, depth: number): unknown {
-    switch (row.kind) {
+  #value(field: FieldEntry, end: number, depth: number): unknown {
+    switch (field.kind) {
       case "int":
         return this.#varint(end);
       case "bool":
@@ -63,16 +61,16 @@ export class Reader {
       case "uid":
         return BigInt.asUintN(64, this.#bigVarint(end));
       default:
-        return this.#sized(row, this.#length(end), depth);
+        return this.#sized(field, this.#length(end), depth);
     }
   }
 
-  #sized(row: FieldEntry, stop: number, depth: number): unknown {
+  #sized(field: FieldEntry, stop: number, depth: number): unknown {
     const start = this.#at;
-    if (row.of !== undefined) return this.message(row.of(), stop, depth + 1);
+    if (field.of !== undefined) return this.message(field.of(), stop, depth + 1);
     this.#at = stop;
-    if (row.kind === "key") return this.#input.toString("latin1", start, stop);
-    if (row.kind === "text") return this.#input.toString("utf8", start, stop);
+    if (field.kind === "key") return this.#input.toString("latin1", start, stop);
+    if (field.kind === "text") return this.#input.toString("utf8", start, stop);
     return this.#input.subarray(start, stop);
   }
 

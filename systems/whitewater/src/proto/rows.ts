@@ -1,7 +1,6 @@
 /**
- * Encodes long lists of keys, which are most of what a server sends. The result is that of `encode` of the message with
- * the list. It takes half the time, because the length is known before anything is written, and nothing is copied
- * twice.
+ * A fast path for encoding lists of `KeyValue` (rows), which are most of what a server sends. It gives the same bytes
+ * as the general encoder in half the time, because it computes the length first and copies nothing twice.
  */
 import type { KeyValue } from "./kv.ts";
 import { varintOf } from "./writer.ts";

@@ -8,8 +8,8 @@ import type { FieldEntry, Message } from "./message.ts";
  * Remembers encoded ids. Those of the cluster and the member are in every answer, and arithmetic on bigints would cost
  * more than everything else in it.
  */
-const recent = new Map<bigint, Uint8Array>();
-const MAX_RECENT = 256;
+const encodedIds = new Map<bigint, Uint8Array>();
+const MAX_ENCODED_IDS = 256;
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -31,53 +31,53 @@ export class Writer {
   }
 
   message(type: Message<unknown>, values: Values): void {
-    for (const row of type.ordered) {
-      const value = values[row.name];
+    for (const field of type.ordered) {
+      const value = values[field.name];
       if (value === undefined) continue;
-      if (row.isRepeated) this.#list(row, value as readonly unknown[]);
-      else this.#field(row, value);
+      if (field.isRepeated) this.#list(field, value as readonly unknown[]);
+      else this.#field(field, value);
     }
   }
 
-  #list(row: FieldEntry, values: readonly unknown[]): void {
+  #list(field: FieldEntry, values: readonly unknown[]): void {
     if (values.length === 0) return;
-    if (row.kind === "int") this.#packed(row, values as readonly number[]);
-    else for (let index = values.length - 1; index >= 0; index--) this.#value(row, values[index]);
+    if (field.kind === "int") this.#packed(field, values as readonly number[]);
+    else for (let index = values.length - 1; index >= 0; index--) this.#value(field, values[index]);
   }
 
-  #packed(row: FieldEntry, values: readonly number[]): void {
+  #packed(field: FieldEntry, values: readonly number[]): void {
     const stop = this.#fromEnd();
     for (let index = values.length - 1; index >= 0; index--) this.#int(values[index]!);
     this.#int(this.#fromEnd() - stop);
-    this.#int(row.number * 8 + 2);
+    this.#int(field.number * 8 + 2);
   }
 
   /** Does not write a scalar that has its default value. */
-  #field(row: FieldEntry, value: unknown): void {
-    if (row.kind === "message") this.#value(row, value);
-    else if (row.kind === "bytes" || row.kind === "key" || row.kind === "text") {
-      if ((value as string | Uint8Array).length > 0) this.#value(row, value);
-    } else if (value !== row.absent) this.#value(row, value);
+  #field(field: FieldEntry, value: unknown): void {
+    if (field.kind === "message") this.#value(field, value);
+    else if (field.kind === "bytes" || field.kind === "key" || field.kind === "text") {
+      if ((value as string | Uint8Array).length > 0) this.#value(field, value);
+    } else if (value !== field.absent) this.#value(field, value);
   }
 
-  #value(row: FieldEntry, value: unknown): void {
+  #value(field: FieldEntry, value: unknown): void {
     const stop = this.#fromEnd();
-    if (row.kind === "int") this.#int(value as number);
-    else if (row.kind === "bool") this.#int(value === true ? 1 : 0);
-    else if (row.kind === "id" || row.kind === "uid") this.#bigint(value as bigint);
+    if (field.kind === "int") this.#int(value as number);
+    else if (field.kind === "bool") this.#int(value === true ? 1 : 0);
+    else if (field.kind === "id" || field.kind === "uid") this.#bigint(value as bigint);
     else {
-      this.#content(row, value);
+      this.#content(field, value);
       this.#int(this.#fromEnd() - stop);
-      this.#int(row.number * 8 + 2);
+      this.#int(field.number * 8 + 2);
       return;
     }
-    this.#int(row.number * 8);
+    this.#int(field.number * 8);
   }
 
-  #content(row: FieldEntry, value: unknown): void {
-    if (row.kind === "bytes") this.#bytes(value as Uint8Array);
-    else if (row.kind === "message") this.message(row.of!(), value as Values);
-    else this.#string(value as string, row.kind === "key" ? "latin1" : "utf8");
+  #content(field: FieldEntry, value: unknown): void {
+    if (field.kind === "bytes") this.#bytes(value as Uint8Array);
+    else if (field.kind === "message") this.message(field.of!(), value as Values);
+    else this.#string(value as string, field.kind === "key" ? "latin1" : "utf8");
   }
 
   #fromEnd(): number {
@@ -85,14 +85,14 @@ export class Writer {
   }
 
   #bytes(value: Uint8Array): void {
-    this.#room(value.length);
+    this.#ensureRoom(value.length);
     this.#at -= value.length;
     this.#scratch.set(value, this.#at);
   }
 
   #string(value: string, encoding: "latin1" | "utf8"): void {
     const size = encoding === "latin1" ? value.length : Buffer.byteLength(value);
-    this.#room(size);
+    this.#ensureRoom(size);
     this.#at -= size;
     this.#scratch.write(value, this.#at, size, encoding);
   }
@@ -105,7 +105,7 @@ export class Writer {
   #varint(value: number): void {
     let size = 1;
     for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) size++;
-    this.#room(size);
+    this.#ensureRoom(size);
     this.#at -= size;
     let at = this.#at;
     let rest = value;
@@ -117,7 +117,7 @@ export class Writer {
     this.#bytes(varintOf(value));
   }
 
-  #room(size: number): void {
+  #ensureRoom(size: number): void {
     if (this.#at >= size) return;
     const used = this.#fromEnd();
     const grown = Buffer.allocUnsafe(Math.max(this.#scratch.length * 2, used + size + MIN_BUFFER_BYTES));
@@ -129,11 +129,11 @@ export class Writer {
 
 /** An id as it is written after its tag. */
 export function varintOf(value: bigint): Uint8Array {
-  const known = recent.get(value);
+  const known = encodedIds.get(value);
   if (known !== undefined) return known;
   const made = encodeVarint(value);
-  if (recent.size >= MAX_RECENT) recent.clear();
-  recent.set(value, made);
+  if (encodedIds.size >= MAX_ENCODED_IDS) encodedIds.clear();
+  encodedIds.set(value, made);
   return made;
 }
 

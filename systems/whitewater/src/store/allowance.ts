@@ -5,7 +5,7 @@
 import type { KeyValue } from "../proto/kv.ts";
 import { STEP_KEYS } from "./steps.ts";
 
-/** The rows of a short list are copies, those of a long one references. */
+/** Memory per key-value pair (row). Short results hold copies of the pairs, long ones references into the store. */
 const COPY_BYTES = 200;
 const REFERENCE_BYTES = 12;
 const MIN_BYTES = 16 * 1024 * 1024;
@@ -18,7 +18,7 @@ export class RowAllowance {
     this.#leftBytes = MIN_BYTES + 2 * keys * REFERENCE_BYTES;
   }
 
-  /** Whether the rows may be kept. A single one always may. */
+  /** Charges the rows to the allowance. Returns false if they don't fit. A single row always fits. */
   take({ length }: readonly KeyValue[]): boolean {
     if (length <= 1) return true;
     const bytes = length * (length > STEP_KEYS ? REFERENCE_BYTES : COPY_BYTES);

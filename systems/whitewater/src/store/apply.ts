@@ -1,4 +1,7 @@
-/** Performs the commands of the log. The result depends only on the state and the command. */
+/**
+ * Applies the commands of the Raft log to the state, deterministically. Long commands are generators (`Steps`), which
+ * yield the number of keys touched, so that they can be spread over event-loop turns.
+ */
 
 import { type AccountEvents, accountAppliers } from "../accounts/changes.ts";
 import { accountCommands, splitAuthInfo } from "../accounts/commands.ts";
@@ -56,7 +59,7 @@ type Appliers = {
 };
 
 const ACTIVATE = 1;
-const now = (state: State): Header => ({ revision: state.keys.revision });
+const currentHeader = (state: State): Header => ({ revision: state.keys.revision });
 
 const appliers: Appliers = {
   put(state, request) {
@@ -73,7 +76,7 @@ const appliers: Appliers = {
     if (revision <= state.keys.compactRevision) throw new Refused("compacted");
     if (revision > state.keys.revision) throw new Refused("future-revision");
     state.keys.compactRevision = revision;
-    return now(state);
+    return currentHeader(state);
   },
   leaseGrant(state, { id, ttl }, events) {
     if (hasAlarm(state, NO_SPACE)) throw new Refused("no-space");
@@ -81,7 +84,7 @@ const appliers: Appliers = {
     if (id === 0n) throw new Refused("lease-not-found");
     if (state.leases.get(id) !== undefined) throw new Refused("lease-exists");
     events.granted(state.leases.grant(id, ttl));
-    return { header: now(state), id, ttl };
+    return { header: currentHeader(state), id, ttl };
   },
   *leaseRevoke(state, { id }, events) {
     const lease = state.leases.get(id);
@@ -126,15 +129,12 @@ const appliers: Appliers = {
   ...accountAppliers,
 };
 
-/**
- * Commands that are still performed if the store is reported as corrupt. They must not change anything that someone may
- * want to examine.
- */
+/** Commands allowed under the CORRUPT alarm. They change no keys, so that the damage can be examined. */
 const allowedWhileCorrupt: ReadonlySet<string> = new Set(["leaseRenew", "alarm", ...Object.keys(accountCommands)]);
 
 /**
- * Deletes the keys of all these leases in one revision, in order for each lease. Leases can't be read at an earlier
- * revision. So they are removed last, when nothing can come between that and the end of the revision.
+ * Deletes the keys of these leases in one revision, sorted per lease. Leases are not versioned, so they are removed
+ * last, after the final pause: no reader may see a lease gone while its keys still exist.
  */
 function* revoke(state: State, leases: readonly Lease[], events: LeaseEvents): Steps<Header> {
   for (const lease of leases) {
@@ -173,9 +173,9 @@ export function applyCommand(state: State, command: Uint8Array, events: Events, 
     if (hasAlarm(state, CORRUPT) && !allowedWhileCorrupt.has(name)) return new Refused("corrupt");
     const request = type.decode(body.subarray(1));
     const applier = appliers[name] as (...all: [State, unknown, Events, RowAllowance]) => unknown;
-    const first = state.accounts.isEnabled ? authorizeCommand(state, signed, name, request) : undefined;
-    const outcome = first
-      ? after(first, () => applier(state, request, events, allowance))
+    const authorization = state.accounts.isEnabled ? authorizeCommand(state, signed, name, request) : undefined;
+    const outcome = authorization
+      ? runAfter(authorization, () => applier(state, request, events, allowance))
       : applier(state, request, events, allowance);
     return isSteps(outcome) ? unlessRefused(outcome) : outcome;
   } catch (error) {
@@ -183,8 +183,8 @@ export function applyCommand(state: State, command: Uint8Array, events: Events, 
   }
 }
 
-function* after(first: Steps<void>, run: () => unknown): Steps<unknown> {
-  yield* first;
+function* runAfter(authorization: Steps<void>, run: () => unknown): Steps<unknown> {
+  yield* authorization;
   const outcome = run();
   return isSteps(outcome) ? yield* outcome : outcome;
 }

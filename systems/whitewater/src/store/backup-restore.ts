@@ -2,9 +2,9 @@
  * Restores a backup with all its metadata: revisions, versions, the history since the last compaction, leases, users
  * and roles. So clients of the original store can continue with it, as after etcd's own restore.
  *
- * Clients of this store must not mistake the new history for the old one. So if this store had changes, everything up
- * to the next revision that they wait for is compacted. Their watches are then told to read again, and the new revision
- * is higher than any that they have seen.
+ * Clients of this store must not mistake the new history for the old one. So if this store was ever written to, the
+ * revision and the compact revision are raised to at least its old revision plus 2. Watches wait for the old revision
+ * plus 1, so they fail as compacted, and their clients read again.
  */
 import { type AccountRows, accountFields, hasRootUser } from "../accounts/snapshot-rows.ts";
 import { many, one } from "../proto/fields.ts";
@@ -17,7 +17,7 @@ import { type LeaseRow, leaseRow, type Totals, totals, type VersionRow, versionR
 import type { Alarm } from "./results.ts";
 import { BYTES_PER_KEY, STEP_KEYS, type Steps } from "./steps.ts";
 
-/** What a copy contains besides its keys. */
+/** What a backup contains besides its keys. */
 export interface BackupMetadata extends AccountRows {
   /** May come in any part. */
   readonly totals: Totals | undefined;
@@ -30,7 +30,7 @@ export interface BackupPart extends BackupMetadata {
   readonly versions: readonly VersionRow[];
 }
 
-/** The content of one part. Its field numbers differ from the one that `rows` uses. */
+/** One uploaded part. It avoids field number 1, which the older format (`rows` in `staged-restore.ts`) uses. */
 export const backupPart: Message<BackupPart> = message("whitewater.CopyPart", {
   leases: many(2, () => leaseRow),
   alarms: many(3, () => alarmMember),
@@ -83,13 +83,13 @@ function checkOrder(keys: Keyspace, versions: readonly VersionRow[]): void {
 }
 
 export function* loadAll(keys: Keyspace, versions: readonly VersionRow[]): Steps<void> {
-  let done = 0;
+  let workInKeys = 0;
   for (const row of versions) {
     keys.load(row);
-    done += 1 + row.value.length / BYTES_PER_KEY;
-    if (done < STEP_KEYS) continue;
-    yield done;
-    done = 0;
+    workInKeys += 1 + row.value.length / BYTES_PER_KEY;
+    if (workInKeys < STEP_KEYS) continue;
+    yield workInKeys;
+    workInKeys = 0;
   }
 }
 
@@ -105,9 +105,9 @@ export function* prepareRestoredKeys(
   const { revision, hasBeenCompacted } = known;
   const compactRevision = hasBeenCompacted ? known.compactRevision : NEVER_COMPACTED;
   if ((keys.history.last?.modRevision ?? 0) > revision || compactRevision > revision) throw new Refused("malformed");
-  const min = before === FIRST_REVISION ? NEVER_COMPACTED : before + 2;
-  keys.revision = Math.max(revision, FIRST_REVISION, min);
-  keys.compactRevision = Math.max(compactRevision, min);
+  const minRevision = before === FIRST_REVISION ? NEVER_COMPACTED : before + 2;
+  keys.revision = Math.max(revision, FIRST_REVISION, minRevision);
+  keys.compactRevision = Math.max(compactRevision, minRevision);
   const keysByLease = new Map<bigint, Set<string>>();
   for (const { found, scanned } of keys.pieces("", "\0", keys.revision)) {
     for (const { key, lease } of found) if (lease !== 0n) addLeaseKey(keysByLease, lease, key);

@@ -4,16 +4,16 @@ import type { Keyspace } from "./keyspace.ts";
 import { BYTES_PER_KEY, type Steps } from "./steps.ts";
 import type { KeyVersion } from "./version.ts";
 
-type Side = KeyVersion | undefined;
+type StoredKey = KeyVersion | undefined;
 const order = <T extends number | bigint>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** How the key's state compares with the requested value. A missing key counts as having only zeros. */
-const targets: Readonly<Record<(typeof compareTargets)[number], (side: Side, comparison: Compare) => number>> = {
-  version: (side, comparison) => order(side?.version ?? 0, comparison.version),
-  create: (side, comparison) => order(side?.createRevision ?? 0, comparison.createRevision),
-  mod: (side, comparison) => order(side?.modRevision ?? 0, comparison.modRevision),
-  value: (side, comparison) => (side === undefined ? 0 : side.value.compare(comparison.value)),
-  lease: (side, comparison) => order(side?.lease ?? 0n, comparison.lease),
+const targets: Readonly<Record<(typeof compareTargets)[number], (stored: StoredKey, comparison: Compare) => number>> = {
+  version: (stored, comparison) => order(stored?.version ?? 0, comparison.version),
+  create: (stored, comparison) => order(stored?.createRevision ?? 0, comparison.createRevision),
+  mod: (stored, comparison) => order(stored?.modRevision ?? 0, comparison.modRevision),
+  value: (stored, comparison) => (stored === undefined ? 0 : stored.value.compare(comparison.value)),
+  lease: (stored, comparison) => order(stored?.lease ?? 0n, comparison.lease),
 };
 
 const results: Readonly<Record<(typeof compareResults)[number], (order: number) => boolean>> = {
@@ -29,19 +29,19 @@ const results: Readonly<Record<(typeof compareResults)[number], (order: number) 
  */
 export function* comparisonHolds(keys: Keyspace, comparison: Compare, revision: number): Steps<boolean> {
   if (comparison.rangeEnd === "") return holdsFor(keys.get(comparison.key, revision), comparison);
-  let isAny = false;
+  let hasKeys = false;
   for (const { found, scanned } of keys.pieces(comparison.key, comparison.rangeEnd, revision)) {
-    isAny ||= found.length > 0;
-    const isAll = found.every((version) => holdsFor(version, comparison));
+    hasKeys ||= found.length > 0;
+    const allHold = found.every((version) => holdsFor(version, comparison));
     yield 1 + scanned + (found.length * comparison.value.length) / BYTES_PER_KEY;
-    if (!isAll) return false;
+    if (!allHold) return false;
   }
-  return isAny || holdsFor(undefined, comparison);
+  return hasKeys || holdsFor(undefined, comparison);
 }
 
-function holdsFor(side: Side, comparison: Compare): boolean {
+function holdsFor(stored: StoredKey, comparison: Compare): boolean {
   const target = compareTargets[comparison.target];
   const result = compareResults[comparison.result];
   if (target === undefined || result === undefined) return true;
-  return (side !== undefined || target !== "value") && results[result](targets[target](side, comparison));
+  return (stored !== undefined || target !== "value") && results[result](targets[target](stored, comparison));
 }

@@ -13,9 +13,9 @@ export interface Footprint {
 
 /** A `KeyVersion`, and its place in the history. A deletion takes no more than this. */
 export const VERSION_BYTES = 124;
-/** A key's string without its characters, its slot, and its place in the order. */
+/** A key's string header, and its entries in the hash index and in the sorted index. */
 const KEY_BYTES = 44;
-/** The buckets of a key in the index, right after that has grown. */
+/** A key's share of the hash index, at its lowest load factor. */
 export const BUCKET_BYTES = 32;
 /** A lease's id in a revision, and the key's place in that lease. */
 const ATTACHMENT_BYTES = 64;
@@ -29,7 +29,7 @@ export const heapOfKey = (key: string): number => KEY_BYTES + key.length;
 export const heapOfVersion = (valueBytes: number, lease: bigint): number =>
   VERSION_BYTES + (valueBytes > MAX_SHARED ? BUFFER_BYTES : 0) + (lease === 0n ? 0 : ATTACHMENT_BYTES);
 
-/** Includes the unused end of a slab, which is half a value on average. */
+/** Includes the unused end of a slab (a buffer shared by small values), which is half a value on average. */
 export const buffersOfValue = (valueBytes: number): number =>
   valueBytes > MAX_SHARED ? valueBytes : valueBytes + ((valueBytes * valueBytes) >>> 17);
 

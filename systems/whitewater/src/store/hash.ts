@@ -9,25 +9,25 @@ import { BYTES_PER_KEY, STEP_KEYS, type Steps } from "./steps.ts";
 
 export function* hashOf(keyspace: Keyspace, revision: number): Steps<number> {
   const { compactRevision } = keyspace;
-  // Capture it before the first pause, in which a compaction may free a part of it.
+  // Capture the history before the first pause, during which a compaction may free part of it.
   const blocks = keyspace.history.capture();
-  // Of what was compacted, etcd hashes only keys that still exist at `revision`. If there are none, it leaves nothing
-  // out that the compaction has left.
-  const until = (yield* hasKeys(keyspace, revision)) ? revision : compactRevision;
+  // Of the versions up to `compactRevision`, etcd hashes only those still current at `revision`. If no key exists at
+  // `revision`, it hashes all that survived the compaction.
+  const aliveAt = (yield* hasKeys(keyspace, revision)) ? revision : compactRevision;
   let sum = crc32c(buckets.key);
-  let done = 0;
+  let workInKeys = 0;
   for (const block of blocks) {
     for (const version of block) {
       const { modRevision, sub, isTombstone } = version;
       if (modRevision > revision) return sum;
-      if (modRevision > compactRevision || version.isAliveAt(until)) {
+      if (modRevision > compactRevision || version.isAliveAt(aliveAt)) {
         const key = encodeRevision({ revision: modRevision, sub, isTombstone });
         sum = crc32c(encodeRow(version), crc32c(key, sum));
       }
-      done += 1 + version.sizeBytes / BYTES_PER_KEY;
-      if (done < STEP_KEYS) continue;
-      yield done;
-      done = 0;
+      workInKeys += 1 + version.sizeBytes / BYTES_PER_KEY;
+      if (workInKeys < STEP_KEYS) continue;
+      yield workInKeys;
+      workInKeys = 0;
     }
   }
   return sum;

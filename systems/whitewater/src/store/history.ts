@@ -1,7 +1,7 @@
 /**
- * All revisions that are kept, in order. Watches that start in the past read them, and snapshots copy them. Blocks only
- * grow at the end. When old revisions are freed, blocks are replaced instead of changed, so that readers are not
- * disturbed.
+ * All key versions that are not compacted yet, in revision order, stored in blocks. Watches that start in the past read
+ * them, and snapshots copy them. Blocks are append-only; compaction replaces them instead of changing them, so that
+ * readers are not disturbed.
  */
 import { MAX_SHARED } from "./slabs.ts";
 import { BYTES_PER_KEY, type Steps } from "./steps.ts";
@@ -10,7 +10,7 @@ import type { KeyVersion } from "./version.ts";
 const BLOCK_LENGTH = 1024;
 /** Bytes that are read at once for a watch that catches up. */
 const MAX_BYTES = 4 * 1024 * 1024;
-/** A block's values are moved together once the gaps between them exceed this share of their size. */
+/** A block's values are defragmented once the freed space between them exceeds this fraction of their size. */
 const MAX_GAPS = 1 / 8;
 
 export type Block = readonly KeyVersion[];
@@ -25,7 +25,7 @@ export interface Changes {
 
 export class History {
   #blocks: KeyVersion[][] = [];
-  /** Bytes of slabs that freed revisions have left between a block's values. */
+  /** For each block, the bytes that dropped values have left unused in its slabs (shared value buffers). */
   readonly #gaps = new WeakMap<Block, number>();
 
   push(version: KeyVersion): void {
@@ -56,7 +56,7 @@ export class History {
         if (version.modRevision > last) return { found, isComplete: true };
         const isFull = found.length >= limit || size > MAX_BYTES;
         if (isFull && found.at(-1)!.modRevision !== version.modRevision) return { found, isComplete: false };
-        if (version.sub >= maxOfRevision) return this.#before(version.modRevision, found);
+        if (version.sub >= maxOfRevision) return this.#stopBeforeLarge(version.modRevision, found);
         found.push(version);
         size += version.sizeBytes;
       }
@@ -64,7 +64,7 @@ export class History {
     return { found, isComplete: true };
   }
 
-  #before(revision: number, found: readonly KeyVersion[]): Changes {
+  #stopBeforeLarge(revision: number, found: readonly KeyVersion[]): Changes {
     const blocks = this.#blocks.slice(this.#blockOf(revision), this.#blockOf(revision + 1) + 1);
     const earlier = found.filter(({ modRevision }) => modRevision < revision);
     return { found: earlier, isComplete: false, large: { revision, blocks } };
@@ -119,9 +119,7 @@ export class History {
     return at - 1;
   }
 
-  /**
-   * The last block that begins before `revision`, because the changes of one revision may be spread over two blocks.
-   */
+  /** The last block that begins before `revision`, because a revision's changes may span blocks. */
   #blockOf(revision: number): number {
     let low = 0;
     let high = this.#blocks.length;

@@ -1,4 +1,4 @@
-/** The versioned keys, which etcd calls MVCC, without time, disk or network. */
+/** The multi-version key space (etcd's MVCC store), in memory: each key's versions, indexed by key and by revision. */
 import { noBytes } from "../proto/fields.ts";
 import type { KeyValue } from "../proto/kv.ts";
 import { BUCKET_BYTES, buffersOfValue, type Footprint, heapOfKey, heapOfVersion } from "./footprint.ts";
@@ -13,7 +13,7 @@ import { KeyVersion } from "./version.ts";
 export const FIRST_REVISION = 1;
 export const NEVER_COMPACTED = -1;
 
-/** A part of a range: those of the next keys that exist, and how many keys were looked at. */
+/** One step of a range scan: the keys found, and how many were examined (including deleted ones). */
 export interface RangeChunk {
   readonly found: readonly KeyVersion[];
   readonly scanned: number;
@@ -29,7 +29,7 @@ export class Keyspace implements Footprint {
   sizeBytes = 0;
   heapBytes = 0;
   bufferBytes = 0;
-  /** Everything that `reclaim` has taken off the two figures above. */
+  /** Everything that `reclaim` has taken off `heapBytes` and `bufferBytes`. */
   readonly freed = { heapBytes: 0, bufferBytes: 0 };
   readonly history = new History();
   readonly #index = new KeyIndex();
@@ -112,8 +112,8 @@ export class Keyspace implements Footprint {
   }
 
   /**
-   * Ends the transaction in which this whole keyspace was made. All its keys get `revision`, and history begins after
-   * that. Runs in steps, because nobody reads this keyspace yet.
+   * For a restore of keys without revisions: commits all keys at `revision`, and compacts at the one after it. May
+   * pause between steps, because nobody reads this keyspace yet.
    */
   *moveTo(revision: number): Steps<void> {
     for (const block of this.history.capture()) {
@@ -135,9 +135,7 @@ export class Keyspace implements Footprint {
     return this.#link(slot, loaded);
   }
 
-  /**
-   * Frees memory, one block of history at each step. Readers at the compacted revision or later notice no difference.
-   */
+  /** Frees compacted versions, one block per step. Readers at the compact revision or later see no difference. */
   reclaim(): Steps<void> {
     return this.history.reclaim(
       this.compactRevision,

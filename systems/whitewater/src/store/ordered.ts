@@ -1,7 +1,7 @@
 /**
- * Keys in order: a sorted array of runs, each with the slots of at most `RUN_LENGTH` keys. Finding a key takes two binary
- * searches, and inserting one moves part of a short array. For any number of keys that fits into memory, this is faster
- * than a balanced tree with its pointers, and walking is as fast as in an array.
+ * The sorted index of keys, like a B-tree of two levels: a sorted array of runs, each with the slots (ids in
+ * `KeyIndex`) of at most `RUN_LENGTH` keys. Finding a key takes two binary searches, and inserting one moves part of a
+ * short array. For any number of keys that fits into memory, this is faster than a balanced tree with its pointers.
  */
 import type { KeyIndex } from "./key-index.ts";
 import type { KeyVersion } from "./version.ts";
@@ -10,7 +10,7 @@ const RUN_LENGTH = 512;
 
 export class OrderedKeys {
   readonly #runs: number[][] = [];
-  /** For each run but the first, a key that is above all keys of the run before, and not above any of its own. */
+  /** Separator keys: `#starts[i]` is greater than all keys of run `i`, and at most the first key of run `i + 1`. */
   readonly #starts: string[] = [];
   readonly #index: Pick<KeyIndex, "at">;
 

@@ -1,4 +1,4 @@
-/** Range reads: which of the visible keys are wanted, in which order, and how many. */
+/** etcd's Range: scans, filters, sorts and limits keys. The generators yield the number of keys scanned. */
 
 import { noBytes } from "../proto/fields.ts";
 import { type KeyValue, type RangeRequest, sortTargets } from "../proto/kv.ts";
@@ -16,20 +16,20 @@ export function* range(keyspace: Keyspace, request: RangeRequest, current: numbe
   checkRevision(keyspace, request.revision, current);
   const revision = request.revision > 0 ? request.revision : current;
   const header = { revision: current };
-  const wanted = collector(request);
+  const matches = collector(request);
   if (request.rangeEnd === "") {
     const version = keyspace.get(request.key, revision);
-    if (version !== undefined) wanted.visit(version);
+    if (version !== undefined) matches.visit(version);
   } else
     for (const { found, scanned } of keyspace.pieces(request.key, request.rangeEnd, revision)) {
-      for (const version of found) wanted.visit(version);
+      for (const version of found) matches.visit(version);
       yield scanned;
     }
-  if (request.countOnly) return { header, kvs: [], more: false, count: wanted.count() };
-  const found = isKeyOrder(request) ? wanted.found : yield* inOrder(wanted.found, request);
+  if (request.countOnly) return { header, kvs: [], more: false, count: matches.count() };
+  const found = isKeyOrder(request) ? matches.found : yield* inOrder(matches.found, request);
   const more = request.limit > 0 && found.length > request.limit;
   const kept = more ? found.slice(0, request.limit) : found;
-  const count = wanted.count();
+  const count = matches.count();
   if (kept.length <= STEP_KEYS) return { header, kvs: kept.map(request.keysOnly ? withoutValue : rowOf), more, count };
   // A copy of each row would take more memory than the store needs for it.
   return { header, kvs: kept, more, count, hidesValues: request.keysOnly };

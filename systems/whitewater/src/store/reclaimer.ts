@@ -1,4 +1,4 @@
-/** Frees memory in the background, a few blocks of history in each turn of the event loop. */
+/** Frees compacted revisions in the background, a few blocks of history in each turn of the event loop. */
 import type { State } from "./state.ts";
 import { runInSlices, type Steps } from "./steps.ts";
 
@@ -6,7 +6,7 @@ export class Reclaimer {
   readonly #state: () => State;
   #done: Promise<void> | void = undefined;
   #isRunning = false;
-  #isWanted = false;
+  #needsPass = false;
 
   constructor(state: () => State) {
     this.#state = state;
@@ -17,7 +17,7 @@ export class Reclaimer {
   }
 
   start(): void {
-    this.#isWanted = true;
+    this.#needsPass = true;
     if (this.#isRunning) return;
     this.#isRunning = true;
     this.#done = runInSlices(this.#passes());
@@ -28,12 +28,12 @@ export class Reclaimer {
   }
 
   *#passes(): Steps<void> {
-    while (this.#isWanted) {
-      this.#isWanted = false;
+    while (this.#needsPass) {
+      this.#needsPass = false;
       const { keys } = this.#state();
       for (const touched of keys.reclaim()) {
         yield touched;
-        if (this.#isWanted || this.#state().keys !== keys) break;
+        if (this.#needsPass || this.#state().keys !== keys) break;
       }
     }
     this.#isRunning = false;

@@ -5,7 +5,7 @@
 import type { KeyVersion } from "./version.ts";
 
 const SLAB_BYTES = 64 * 1024;
-/** A longer value gets memory of its own. */
+/** Maximum size in bytes of a value in a shared slab. A longer one gets its own buffer. */
 export const MAX_SHARED = 8 * 1024;
 
 export class Slabs {

@@ -1,6 +1,6 @@
 /**
- * Writes and reads the state as a stream. Writes may continue during a copy: revisions never change, and newer ones are
- * left out.
+ * Serializes the state to a snapshot stream, and reads it back. Writes may continue meanwhile: revisions never change,
+ * and newer ones are left out.
  *
  * A snapshot also contains a staged restore that is under way (staged-restore.ts), so that a member which starts from
  * the snapshot can apply the remaining parts of that restore.
@@ -20,7 +20,7 @@ import type { KeyVersion } from "./version.ts";
 const CHUNK_BYTES = 256 * 1024;
 const KEYS_PER_FRAME = 64;
 
-/** Everything that a copy needs, captured at one moment. */
+/** Everything that a snapshot or backup needs, captured at one moment. */
 export interface CapturedState {
   readonly revision: number;
   readonly compactRevision: number;

@@ -3,8 +3,8 @@
  * effect in one step. Each part and each step goes through the log, so that all members have the same content even if
  * the leader or the client fails in between.
  *
- * A copy keeps its revisions and leases (`backup-restore.ts`). Earlier clients send only keys and values. These get one
- * new revision, and the one after it is compacted, so that watches are told to read again.
+ * A backup keeps its revisions and leases (`backup-restore.ts`). Clients of earlier versions send only keys and values.
+ * These get one new revision, and the one after it is compacted, so that watches are told to read again.
  */
 import { crc32 } from "node:zlib";
 import type { AccountEvents } from "../accounts/changes.ts";
@@ -94,13 +94,13 @@ function* addRows(keys: Keyspace, body: Uint8Array): Steps<{ readonly rowCount: 
 }
 
 export function* fill(keys: Keyspace, content: readonly Row[]): Steps<void> {
-  let done = 0;
+  let workInKeys = 0;
   for (const { key, value } of content) {
     keys.put(key, value, 0n);
-    done += 1 + value.length / BYTES_PER_KEY;
-    if (done < STEP_KEYS) continue;
-    yield done;
-    done = 0;
+    workInKeys += 1 + value.length / BYTES_PER_KEY;
+    if (workInKeys < STEP_KEYS) continue;
+    yield workInKeys;
+    workInKeys = 0;
   }
 }
 

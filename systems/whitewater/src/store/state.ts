@@ -26,10 +26,7 @@ export const emptyState = (): State => ({
 
 export const alarmKey = ({ memberId, alarm }: Alarm): string => `${alarm}/${memberId}`;
 
-/**
- * Kinds of alarms. Under the first one, keys and leases can only be removed. Under the second one, nothing changes at
- * all.
- */
+/** etcd's alarms. Under NOSPACE, keys and leases can't be added. Under CORRUPT, keys can't change at all. */
 export const NO_SPACE = 1;
 export const CORRUPT = 2;
 

@@ -8,7 +8,7 @@
 /** Yields now and then the number of keys that it has touched since the last time. */
 export type Steps<T> = Generator<number, T, void>;
 
-/** Most keys that one step may touch. */
+/** Maximum number of keys that one step may touch. */
 export const STEP_KEYS = 256;
 /** This many bytes count as one key. */
 export const BYTES_PER_KEY = 4096;
@@ -25,7 +25,7 @@ interface Job {
 
 /**
  * The log's commands come first, because everyone waits for them. Reads keep what they have found until they are done,
- * so only a few run at the same time. All others take turns.
+ * so only a few run at the same time. All other jobs run round-robin.
  */
 const queues: Readonly<Record<"log" | "read" | "other", Job[]>> = { log: [], read: [], other: [] };
 const READS_AT_ONCE = 8;
@@ -74,15 +74,15 @@ function schedule(): void {
   setImmediate(() => {
     isScheduled = false;
     const { log, read, other } = queues;
-    turnOf(log);
-    turnOf(read, READS_AT_ONCE);
-    turnOf(other);
+    advanceQueue(log);
+    advanceQueue(read, READS_AT_ONCE);
+    advanceQueue(other);
     if (log.length + read.length + other.length > 0) schedule();
   });
 }
 
-/** Runs the first `atOnce` jobs in turn. Those behind them wait until one is done. */
-function turnOf(queue: Job[], atOnce = Number.POSITIVE_INFINITY): void {
+/** Advances the first job, and requeues it so that the first `atOnce` jobs run round-robin while the rest wait. */
+function advanceQueue(queue: Job[], atOnce = Number.POSITIVE_INFINITY): void {
   const job = queue.shift();
   if (job === undefined) return;
   job.onTurn?.();

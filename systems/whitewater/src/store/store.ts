@@ -1,4 +1,4 @@
-/** The replicated state as Raft's state machine. It applies, copies and restores, and informs its listeners. */
+/** Raft's state machine: applies log entries, serves reads, writes and loads snapshots, and notifies listeners. */
 import type { Entry } from "@coracle/raft";
 import type { AccountEvents } from "../accounts/changes.ts";
 import type { RangeRequest, TxnRequest } from "../proto/kv.ts";
@@ -49,7 +49,7 @@ class ReplicatedStore implements Store {
   #state: State = emptyState();
   #applied = 0;
   #applying: Promise<unknown> | undefined;
-  /** Set while a snapshot is loaded for which the keys had to make room. */
+  /** Set while a snapshot is being loaded after the old keys were freed to make room for it. */
   #loading: Promise<unknown> | undefined;
   /** The memory of keyspaces that were replaced, with all that was freed in them. */
   #retiredFootprint = NO_FOOTPRINT;
@@ -219,7 +219,7 @@ class ReplicatedStore implements Store {
     return this.#state;
   }
 
-  /** Keeps the revisions, because answers report them. */
+  /** Frees all keys before a snapshot is loaded. Keeps the revision numbers, because responses report them. */
   #makeRoomFor(loading: Promise<unknown>): void {
     const { keys } = this.#state;
     const empty = Object.assign(new Keyspace(), { revision: keys.revision, compactRevision: keys.compactRevision });
@@ -279,9 +279,7 @@ class ReplicatedStore implements Store {
     return runInSlices(this.#reading(read), "read");
   }
 
-  /**
-   * Runs a read of one revision. If a compaction removes that revision before the read is done, the read starts again.
-   */
+  /** Runs a read at one revision, and restarts it if a compaction happens before it is done. */
   *#reading<T>(read: (keys: Keyspace) => Steps<T>): Steps<T> {
     for (;;) {
       const { keys } = this.#loaded;

@@ -1,4 +1,4 @@
-/** What the store offers besides being Raft's state machine. */
+/** The interface of the store: Raft's state machine, plus reads, statistics and subscriptions. */
 import type { StateMachine } from "@coracle/raft";
 import type { Accounts } from "../accounts/accounts.ts";
 import type { AccountEvents } from "../accounts/changes.ts";
@@ -33,7 +33,7 @@ export interface Store extends StateMachine {
   readonly sizeBytes: number;
   /** The memory that keys and leases take, without `stagedRestore`. */
   readonly footprint: Footprint;
-  /** All memory that was ever given up. Whoever still refers to old revisions may keep some of it in use. */
+  /** The total of all memory ever freed. Readers that still refer to old revisions may keep some of it in use. */
   readonly freed: Footprint;
   /** Whether `settled` would wait. */
   readonly isReclaiming: boolean;
@@ -62,15 +62,11 @@ export interface Store extends StateMachine {
   alarms(): readonly Alarm[];
   /** The present users and roles. This is another object after a snapshot was restored. */
   readonly accounts: Accounts;
-  /**
-   * The follower is called while an entry is being applied, when `applied()` is still the index of the previous one.
-   */
+  /** The listener is called while an entry is being applied, when `applied()` is still the previous index. */
   subscribeToAccounts(listener: AccountEvents): () => void;
-  /** 0 means now. */
+  /** etcd's `HashKV` at `revision`; 0 means the current one. */
   hash(revision: number): number | Promise<number>;
-  /**
-   * Resolves when no command is half done. Needed because leases and their keys can't be read at an earlier revision.
-   */
+  /** Resolves when no command is half applied. Leases are not versioned, so their readers must wait for this. */
   waitForApply(): Promise<void>;
   subscribe(listener: StoreListener): () => void;
   /** After a compaction, the memory of old revisions is freed in small steps. Resolves when that is done. */

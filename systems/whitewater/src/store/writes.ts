@@ -59,39 +59,39 @@ export function* deleteRange(state: State, { key, rangeEnd, prevKv }: DeleteRang
 }
 
 /** The branch that each transaction takes, including nested ones. All of them are decided before anything changes. */
-type Path = ReadonlyMap<TxnRequest, boolean>;
+type Branches = ReadonlyMap<TxnRequest, boolean>;
 
 /**
- * For a transaction that only reads, `at` is the revision to read. Others see what they have changed so far. They make
- * all their changes even if their answer exceeds the allowance.
+ * For a transaction that only reads, `at` is the revision to read. A writing transaction sees its own changes, and
+ * makes all of them even if its response exceeds `allowance`, the memory limit for responses.
  */
 export function* txn(state: State, request: TxnRequest, allowance: RowAllowance, at?: number): Steps<TxnResult> {
-  const path = new Map<TxnRequest, boolean>();
-  yield* decide(state.keys, request, at ?? state.keys.revision, path);
-  check(state, request, path);
-  const execution = { state, path, allowance, now: () => at ?? state.keys.openRevision, isTooLarge: false };
+  const branches = new Map<TxnRequest, boolean>();
+  yield* decide(state.keys, request, at ?? state.keys.revision, branches);
+  check(state, request, branches);
+  const execution = { state, branches, allowance, now: () => at ?? state.keys.openRevision, isTooLarge: false };
   const result = yield* execute(execution, request);
   if (execution.isTooLarge) throw new Refused(at === undefined ? "answer-left-out" : "answer-too-large");
   return result;
 }
 
-const branch = (request: TxnRequest, path: Path): readonly RequestOp[] =>
-  path.get(request) === true ? request.success : request.failure;
+const branch = (request: TxnRequest, branches: Branches): readonly RequestOp[] =>
+  branches.get(request) === true ? request.success : request.failure;
 
-function* decide(keys: Keyspace, request: TxnRequest, at: number, path: Map<TxnRequest, boolean>): Steps<void> {
+function* decide(keys: Keyspace, request: TxnRequest, at: number, branches: Map<TxnRequest, boolean>): Steps<void> {
   let isTrue = true;
   for (const compare of request.compare) isTrue &&= yield* comparisonHolds(keys, compare, at);
-  path.set(request, isTrue);
+  branches.set(request, isTrue);
   if (request.compare.length > 1) yield request.compare.length;
-  for (const { requestTxn } of branch(request, path))
-    if (requestTxn !== undefined) yield* decide(keys, requestTxn, at, path);
+  for (const { requestTxn } of branch(request, branches))
+    if (requestTxn !== undefined) yield* decide(keys, requestTxn, at, branches);
 }
 
 /** The operations that will be performed, with those of nested transactions in their place. */
-function* selectedOps(request: TxnRequest, path: Path): Generator<RequestOp> {
-  for (const op of branch(request, path)) {
+function* selectedOps(request: TxnRequest, branches: Branches): Generator<RequestOp> {
+  for (const op of branch(request, branches)) {
     if (op.requestTxn === undefined) yield op;
-    else yield* selectedOps(op.requestTxn, path);
+    else yield* selectedOps(op.requestTxn, branches);
   }
 }
 
@@ -99,9 +99,9 @@ function* selectedOps(request: TxnRequest, path: Path): Generator<RequestOp> {
  * If several things are wrong, reports the same one as etcd. In a transaction, etcd checks a put's key before its
  * lease; outside of one, the lease comes first.
  */
-function check(state: State, request: TxnRequest, path: Path): void {
+function check(state: State, request: TxnRequest, branches: Branches): void {
   let deletedFrom: string | undefined;
-  for (const { requestPut, requestDeleteRange: deletion } of selectedOps(request, path)) {
+  for (const { requestPut, requestDeleteRange: deletion } of selectedOps(request, branches)) {
     if (deletion?.rangeEnd === "\0" && (deletedFrom === undefined || deletion.key < deletedFrom))
       deletedFrom = deletion.key;
     if (requestPut === undefined) continue;
@@ -109,7 +109,7 @@ function check(state: State, request: TxnRequest, path: Path): void {
     checkLease(state, requestPut);
     checkNotDeleted(requestPut, deletedFrom);
   }
-  for (const { requestRange } of selectedOps(request, path))
+  for (const { requestRange } of selectedOps(request, branches))
     if (requestRange !== undefined) checkRevision(state.keys, requestRange.revision, state.keys.revision);
 }
 
@@ -124,7 +124,7 @@ function checkNotDeleted({ key, ignoreValue, ignoreLease }: PutRequest, deletedF
 
 interface Execution {
   readonly state: State;
-  readonly path: Path;
+  readonly branches: Branches;
   /** The revision for reads. */
   readonly now: () => number;
   readonly allowance: RowAllowance;
@@ -132,18 +132,18 @@ interface Execution {
 }
 
 function* execute(execution: Execution, request: TxnRequest): Steps<TxnResult> {
-  const { path, now } = execution;
+  const { branches, now } = execution;
   const responses: OpResult[] = [];
-  let done = 0;
-  for (const op of branch(request, path)) {
+  let workInKeys = 0;
+  for (const op of branch(request, branches)) {
     responses.push(yield* perform(execution, op));
-    done += 1 + copiedBytes(execution.state, op) / BYTES_PER_KEY;
-    if (done < STEP_KEYS) continue;
-    yield done;
-    done = 0;
+    workInKeys += 1 + copiedBytes(execution.state, op) / BYTES_PER_KEY;
+    if (workInKeys < STEP_KEYS) continue;
+    yield workInKeys;
+    workInKeys = 0;
   }
-  yield done;
-  return { header: { revision: now() }, succeeded: path.get(request) === true, responses };
+  yield workInKeys;
+  return { header: { revision: now() }, succeeded: branches.get(request) === true, responses };
 }
 
 /** A put that keeps its value is short, but copies that value all the same. */

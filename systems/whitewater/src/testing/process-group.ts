@@ -138,9 +138,9 @@ export class ProcessGroup implements AsyncDisposable {
     return statusAt(this.endpoints);
   }
 
-  /** Resolves with the first answer that satisfies `isSo`. Rejects with what the members wrote. */
-  until(isSo: (answer: ClusterAnswer) => boolean, timeoutMs?: number): Promise<ClusterAnswer> {
-    return this.#poll(() => this.status(), isSo, timeoutMs);
+  /** Resolves with the first answer that satisfies `isExpected`. Rejects with what the members wrote. */
+  until(isExpected: (answer: ClusterAnswer) => boolean, timeoutMs?: number): Promise<ClusterAnswer> {
+    return this.#poll(() => this.status(), isExpected, timeoutMs);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -149,13 +149,13 @@ export class ProcessGroup implements AsyncDisposable {
 
   async #poll(
     ask: () => Promise<ClusterAnswer>,
-    isSo: (answer: ClusterAnswer) => boolean,
+    isExpected: (answer: ClusterAnswer) => boolean,
     timeoutMs = 60_000,
   ): Promise<ClusterAnswer> {
     const deadline = performance.now() + timeoutMs;
     for (;;) {
       const answer = await ask().catch(() => undefined);
-      if (answer && isSo(answer)) return answer;
+      if (answer && isExpected(answer)) return answer;
       if (performance.now() > deadline) throw new WhitewaterError("timeout", this.#described(answer));
       await new Promise((resolve) => setTimeout(resolve, 50));
     }

@@ -28,7 +28,7 @@ describe("a bbolt file", () => {
     }
   });
 
-  it("grows by levels of branches that have two children at least", () => {
+  it("has several levels of branch pages when large, each page with at least two children", () => {
     for (const count of [61, 200, 8000, 20_000]) {
       const entries = Array.from({ length: count }, (_, at) => [String(at).padStart(17, "0"), "value".repeat(8)]);
       const file = written(sorted(entries));
@@ -55,7 +55,7 @@ describe("a bbolt file", () => {
     expect(() => opened(file)).toThrow("no valid meta page");
   });
 
-  it("is refused when pages lead back to themselves, or it is cut off", () => {
+  it("is refused if its pages form a cycle, or if it is truncated", () => {
     const entries = Array.from({ length: 200 }, (_, at) => [String(at).padStart(17, "0"), "value".repeat(8)]);
     const file = written(sorted(entries));
     expect(() => opened(file.subarray(0, -1))).toThrow("cut off");

@@ -122,7 +122,7 @@ describe.skipIf(etcdctl === undefined)("etcdctl", () => {
     await ok(`member remove ${/Member +(\w+) added/.exec(added)![1]}`);
   });
 
-  it("saves snapshots, and finds no fault in them", async () => {
+  it("saves snapshots that pass its integrity check", async () => {
     await ok("put saved yes");
     const file = join(dir, "backup.db");
     await ok(`snapshot save ${file}`);

@@ -210,7 +210,7 @@ describe.skipIf(etcd === undefined)("compared with a real etcd", () => {
     await sameHash();
   });
 
-  it("sizes, counts and oddities are refused identically", async () => {
+  it("oversized requests and other edge cases are answered identically", async () => {
     const big = Buffer.alloc(1.6 * 1024 * 1024);
     await both("KV/Put", { key: bytes("big"), value: big });
     await both("KV/Put", { key: bytes("big"), value: Buffer.alloc(3 * 1024 * 1024) });

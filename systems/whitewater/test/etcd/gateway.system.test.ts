@@ -127,7 +127,7 @@ describe("the gateway", () => {
     expect(await post("/v3/lease/revoke", '{"ID":7587862094407049487}')).not.toHaveProperty("error");
   });
 
-  it("answers below the prefixes of earlier versions too", async () => {
+  it("also serves the path prefixes of earlier etcd versions", async () => {
     for (const prefix of ["/v3", "/v3beta", "/v3alpha"])
       expect(await say(ours.port, `${prefix}/kv/range`, `{"key":"${b64("a")}"}`)).toMatchObject({ status: 200 });
     expect(await say(ours.port, "/v4/kv/range", "{}")).toMatchObject({ status: 405 });
@@ -176,7 +176,7 @@ describe("the gateway", () => {
     expect(await post("/v3/kv/range", { key: b64("h2") })).toMatchObject({ kvs: [{ value: b64("yes") }] });
   });
 
-  it("refuses what is not a request, in grpc-gateway's shape", async () => {
+  it("refuses malformed requests with errors in grpc-gateway's format", async () => {
     const refused = async (body: string) => {
       const { status, text } = await say(ours.port, "/v3/kv/range", body);
       const { error, message, code } = JSON.parse(text);
@@ -198,7 +198,7 @@ describe("the gateway", () => {
     expect(await say(ours.port, "/v3/kv/range")).toMatchObject({ status: 501 });
   });
 
-  it("survives any body", async () => {
+  it("keeps serving after random request bodies", async () => {
     const json = fc.json({ maxDepth: 4 });
     const mutated = fc
       .tuple(json, fc.nat(200), fc.string({ maxLength: 5 }))

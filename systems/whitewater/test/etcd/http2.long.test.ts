@@ -142,7 +142,7 @@ describe("Node's own HTTP/2 client", () => {
 });
 
 describe("large answers", () => {
-  it("come through windows far smaller than they are", async () => {
+  it("arrive intact through flow-control windows far smaller than the response", async () => {
     for (let at = 0; at < 40; at++)
       await client.answer("KV/Put", { key: Buffer.from(`big/${at}`), value: Buffer.alloc(200_000, at) });
     const { kvs } = await client.answer<{ kvs: { value: Buffer }[] }>("KV/Range", {
@@ -153,7 +153,7 @@ describe("large answers", () => {
     expect(kvs.every(({ value }) => value.length === 200_000 && value.every((byte) => byte === value[0]))).toBe(true);
   });
 
-  it("never exceed the connection's window, whatever the call's is", async () => {
+  it("never exceed the connection's flow-control window, even if the stream's is larger", async () => {
     await client.answer("KV/Put", { key: Buffer.from("wide"), value: Buffer.alloc(200_000) });
     const wideCalls = frame(4, 0, 0, Buffer.from([0, 4, 0x7f, 0xff, 0xff, 0xff]));
     const ask = frame(0, 1, 1, Buffer.from([0, 0, 0, 0, 6, 0x0a, 4, ...Buffer.from("wide")]));
@@ -194,7 +194,7 @@ describe("large answers", () => {
     stream.cancel();
   });
 
-  it("of a watch are cut into fragments where that is asked for", () => {
+  it("of a watch are split into fragments if the client sets `fragment`", () => {
     const events = Array.from({ length: 10 }, (_, at) => ({ kv: { key: `${at}`, value: Buffer.alloc(400) } }));
     const parts = Array.from(fragmentsOf(events, 1200), (part) => part?.events ?? []);
     expect(parts.map((part) => part.length)).toEqual([2, 2, 2, 2, 2]);

@@ -76,7 +76,7 @@ describe("keys", () => {
     expect(Buffer.from(await raw.arrayBuffer())).toEqual(value);
   });
 
-  it("are written only under the condition that is given", async () => {
+  it("are written only if `if-revision` matches", async () => {
     const { body } = await call("PUT", "/v1/kv/lock?if-revision=0", "me");
     expect(await call("PUT", "/v1/kv/lock?if-revision=0", "you")).toMatchObject({
       status: 409,

@@ -163,7 +163,7 @@ describe("lease renewals", () => {
     expect(new Set(ttls)).toEqual(new Set([5]));
   });
 
-  it("that fail reject those that asked, and the next continue", async () => {
+  it("in a failed proposal are rejected, and later renewals still succeed", async () => {
     let fails = true;
     const renewals = new RenewalBatcher(async (ids) => {
       if (fails) throw new TypeError("no leader");

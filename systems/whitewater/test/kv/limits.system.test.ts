@@ -62,7 +62,7 @@ describe("the key-value service", () => {
     expect(store.history(1, 100_000).found.length).toBe(10);
   });
 
-  it("hashes identically whatever has been reclaimed", async () => {
+  it("gives the same hash whether or not compacted revisions have been freed yet", async () => {
     const one = localKv();
     const kvs = [one.kv, localKv().kv];
     for (const kv of kvs) {

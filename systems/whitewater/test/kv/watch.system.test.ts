@@ -48,7 +48,7 @@ describe("very many watches, or very many changes", () => {
   const many = 6000;
   const mostAtOnce = FIRST_KEYS + TURN_KEYS;
 
-  it("on one key are notified over several event-loop turns, each of every change in order", async () => {
+  it("many watches of one key are notified over several event-loop turns, and each gets all changes in order", async () => {
     const { kv } = localKv();
     const readers = Array.from({ length: many }, () => new Reader(kv, { key: "a" }));
     const toldOf = (): number => readers.reduce((sum, { seen }) => sum + seen.length, 0);
@@ -72,7 +72,7 @@ describe("very many watches, or very many changes", () => {
     expect([late.story, last.story.at(-1)]).toEqual([["put a@4"], "put a@4"]);
   });
 
-  it("that lag far behind catch up over several event-loop turns", async () => {
+  it("watches that lag far behind catch up over several event-loop turns", async () => {
     const { kv } = localKv();
     for (let at = 0; at < 500; at++) await kv.put({ key: "a" });
     const readers = Array.from({ length: 100 }, () => new Reader(kv, { key: "a", startRevision: 1 }));
@@ -87,7 +87,7 @@ describe("very many watches, or very many changes", () => {
     expect(max).toBeLessThanOrEqual(mostAtOnce + 500);
   });
 
-  it("of one revision reach a watch as one batch, before those of the next", async () => {
+  it("the changes of one revision reach a watch as one batch, before those of the next", async () => {
     const { kv, store } = localKv();
     const puts = Array.from({ length: many }, (_, at) => ({ key: `k${String(at).padStart(5, "0")}` }));
     for (const put of puts) await kv.put(put);
@@ -182,7 +182,7 @@ describe("a watch", () => {
     for (const batch of revisions) expect(batch.length % 120).toBe(0);
   });
 
-  it("whose reader is slow for longer than history lasts ends with the compaction", async () => {
+  it("ends as compacted if its slow reader falls behind a compaction", async () => {
     const { kv } = localKv();
     const reader = new Reader(kv, { key: "a" });
     reader.accepts = false;

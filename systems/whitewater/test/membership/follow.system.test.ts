@@ -57,7 +57,7 @@ describe("growing", () => {
     expect(nextAction(view({ joinRequests: [seat(3)], wanted: 3 }))).toBeUndefined();
   });
 
-  it("rejects a pod of another StatefulSet with the same labels, and nobody where there are no sets", () => {
+  it("rejects a pod of another StatefulSet with the same labels, but admits any name outside a StatefulSet", () => {
     const joinRequests = [{ id: "x", name: "blue-0", address: "blue-0:8090" }];
     expect(nextAction(view({ joinRequests, ordinalOf: ordinalIn("w") }))).toBeUndefined();
     expect(change(view({ joinRequests, ordinalOf: ordinalIn(undefined) }))).toMatchObject({ kind: "add-learner" });

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { MemberRecord } from "../../src/membership/member-record.ts";
 import { PodLocations } from "../../src/membership/pod-locations.ts";
 
-it("a pod answers only once its promise, its vote or its cluster is in its file", async () => {
+it("a pod persists its Paxos promise, vote or cluster before it answers a bootstrap request", async () => {
   const dir = await mkdtemp(join(tmpdir(), "whitewater-record-"));
   onTestFinished(() => rm(dir, { recursive: true }));
   const self = { name: "pod-0", address: "pod-0:2380" };

@@ -90,7 +90,7 @@ it("a join request that was refused is retried after the others", async () => {
   expect(names()).toEqual(["d0", "d1", "d2", "d4?"]);
 });
 
-it("removes a silent pod that only an old file lists, but none of the first members", async () => {
+it("removes an unresponsive pod that only a stale peers file lists, unless it is a founding member", async () => {
   let nowMs = 0;
   const peers = [0, 1, 2, 3].map((n) => ({ id: `w-${n}` })) as never;
   const { reconciler, names, silent } = leader({

@@ -38,7 +38,7 @@ describe.each<[string, Message<unknown>, object]>([
 ] as never)("a message of %s, encoded in chunks", (_, type, draft) => {
   const whole = type.encode(draft);
 
-  it("is as long as measured, and the same as encoded at once", () => {
+  it("has the measured length, and the same content as when encoded at once", () => {
     const measuring = measure(type, draft);
     let step = measuring.next();
     while (step.done !== true) step = measuring.next();
@@ -48,7 +48,7 @@ describe.each<[string, Message<unknown>, object]>([
     expect(type.encode(type.decode(Buffer.concat(pieces)) as object).equals(whole)).toBe(true);
   });
 
-  it("has the same JSON", () => {
+  it("has the same JSON as when encoded at once", () => {
     const text = Buffer.concat([...jsonChunks(type, draft)]).toString();
     expect(JSON.parse(text)).toEqual(toJson(type, type.decode(whole) as Record<string, unknown>));
   });

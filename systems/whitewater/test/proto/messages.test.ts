@@ -127,7 +127,7 @@ describe("the codec", () => {
     expect(kv.putRequest.decode(kv.putRequest.encode({ key: "b" })).key).toBe("b");
   });
 
-  it("answers any bytes with a message or a clear error", () => {
+  it("decodes random bytes to a message or throws a typed error", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.constantFrom(...tables), (bytes, table) => {
         try {
@@ -140,7 +140,7 @@ describe("the codec", () => {
     );
   });
 
-  it("refuses transactions nested without end", () => {
+  it("refuses transactions that are nested too deeply", () => {
     let bytes = kv.txnRequest.encode({});
     for (let depth = 0; depth < 200; depth++) {
       const inner = kv.requestOp.encode({ requestTxn: {} });

@@ -58,7 +58,7 @@ it("live values don't pin slabs whose other values were freed by many small comp
   expect(realBytes).toBeLessThan(store.footprint.bufferBytes * 1.5);
 });
 
-it("the index of keys grows in small parts, since each is copied without a pause", () => {
+it("the key index resizes one small table at a time, so that no resize blocks for long", () => {
   const index = new KeyIndex();
   let [bytes, largestStep] = [process.memoryUsage().arrayBuffers, 0];
   for (let at = 0; at < 70_000; at++) {

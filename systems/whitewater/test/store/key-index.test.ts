@@ -6,7 +6,7 @@ import { sorted } from "../../src/store/sort.ts";
 import { runInSlices } from "../../src/store/steps.ts";
 import type { KeyVersion } from "../../src/store/version.ts";
 
-it("the index finds what a Map finds, while keys come and go", () => {
+it("the key index agrees with a Map under inserts and removals", () => {
   const random = new Random(1);
   const index = new KeyIndex();
   const twin = new Map<string, KeyVersion>();
@@ -22,7 +22,7 @@ it("the index finds what a Map finds, while keys come and go", () => {
   expect(wrong).toBe(0);
 });
 
-it("the keys stay in order while whole runs of them come and go", () => {
+it("the sorted index stays in order while whole ranges of keys are inserted and removed", () => {
   const random = new Random(2);
   const index = new KeyIndex();
   const ordered = new OrderedKeys(index);

@@ -108,7 +108,7 @@ describe("a staged restore", () => {
     expect(await compacted).toBe(3);
   });
 
-  it("is given up a minute after its client's last part, and not before", async () => {
+  it("is aborted a minute after its client's last part, and not before", async () => {
     let now = 0;
     const { kv, store } = localKv({ nowMs: () => now });
     const begun = await kv.restores.begin();
@@ -124,7 +124,7 @@ describe("a staged restore", () => {
     expect(store.stagedRestore).toBeUndefined();
   });
 
-  it("takes every value that can be written, and no more than the quota", async () => {
+  it("accepts values of the maximum size, and refuses a backup above the quota", async () => {
     const maxRequestBytes = 1.5 * 1024 * 1024;
     const { kv } = localKv({ quotaBytes: 4 * 1024 * 1024 });
     const value = Buffer.alloc(maxRequestBytes - 7);

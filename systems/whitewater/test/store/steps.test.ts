@@ -131,7 +131,7 @@ it("listeners are notified of applied changes before a long command continues", 
 });
 
 describe("a read of very many keys", () => {
-  it("is of one revision, whatever is written meanwhile", async () => {
+  it("sees a single revision despite concurrent writes", async () => {
     const { store, apply } = filled();
     const { revision } = store;
     const reading = store.range(everything);

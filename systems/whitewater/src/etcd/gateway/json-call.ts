@@ -1,6 +1,4 @@
-/**
- * A call of etcd's API as JSON. The services treat it like any other call, so all checks and limits apply here, too.
- */
+/** Adapts a JSON request over HTTP to a gRPC call, so that the services apply the same checks and limits. */
 
 import { fromJson } from "../../proto/json.ts";
 import { grpc, refusals } from "../../refusals.ts";
@@ -13,11 +11,8 @@ import { JsonSplitter } from "./json-splitter.ts";
 import { errorJson, httpStatusFor, jsonChunksOf, messageJson, streamErrorJson } from "./responses.ts";
 
 const type = { "content-type": "application/json" };
-/**
- * Memory that an answer needs as JSON, relative to its size as a message. Both exist at the same time, and base64 is
- * longer.
- */
-const GROWTH = 3;
+/** Memory for a JSON response, as a multiple of its protobuf size: both exist at once, and base64 is longer. */
+const JSON_MEMORY_FACTOR = 3;
 
 export class JsonCall implements ServerCall, ExchangeHandler {
   readonly path: string;
@@ -26,10 +21,10 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   outcome: number = grpc.canceled;
   readonly #exchange: Exchange;
   readonly #method: Method;
-  readonly #values: JsonSplitter;
+  readonly #splitter: JsonSplitter;
   readonly #isUnary: boolean;
   readonly #onFault: (error: unknown) => void;
-  #hasAsked = false;
+  #hasRequest = false;
   #hasBegun = false;
   #isOver = false;
   /** Made with the first long answer. */
@@ -47,7 +42,7 @@ export class JsonCall implements ServerCall, ExchangeHandler {
     this.#method = method;
     this.#onFault = onFault;
     this.headers = exchange.headers;
-    this.#values = new JsonSplitter(maxBytes);
+    this.#splitter = new JsonSplitter(maxBytes);
     this.#isUnary = !("open" in method);
   }
 
@@ -58,7 +53,7 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   data(bytes: Buffer): void {
     if (this.#isOver) return;
     this.#orRefuse(() => {
-      for (const value of this.#values.push(bytes)) this.#ask(value);
+      for (const value of this.#splitter.push(bytes)) this.#deliverRequest(value);
     });
   }
 
@@ -66,17 +61,17 @@ export class JsonCall implements ServerCall, ExchangeHandler {
    * If a method takes one request but several arrive, the first one counts, as in etcd's gateway. No request at all
    * counts as an empty one.
    */
-  #ask(value: unknown): void {
-    if ((this.#isUnary && this.#hasAsked) || this.#isOver) return;
-    this.#hasAsked = true;
+  #deliverRequest(value: unknown): void {
+    if ((this.#isUnary && this.#hasRequest) || this.#isOver) return;
+    this.#hasRequest = true;
     this.handler?.message(this.#method.request.encode(fromJson(this.#method.request, value)));
   }
 
   ended(): void {
     if (this.#isOver) return;
     this.#orRefuse(() => {
-      this.#values.finish();
-      if (!this.#hasAsked && this.#isUnary) this.#ask({});
+      this.#splitter.finish();
+      if (!this.#hasRequest && this.#isUnary) this.#deliverRequest({});
       this.handler?.ended();
     });
   }
@@ -134,7 +129,7 @@ export class JsonCall implements ServerCall, ExchangeHandler {
     if (this.isClosed) return;
     try {
       this.#exchange.beginWork();
-      this.#exchange.reserve(GROWTH * message.length);
+      this.#exchange.reserve(JSON_MEMORY_FACTOR * message.length);
     } catch {
       this.#exchange.endWork();
       this.end(...refusals["answers-unread"]);

@@ -29,13 +29,13 @@ export class JsonSplitter {
   readonly #buffered = new GrowingBuffer();
   #depth = 0;
   /** Objects and lists in the current value. */
-  #opened = 0;
-  #isText = false;
+  #containerCount = 0;
+  #isInString = false;
   #isEscaped = false;
   /** Where the current number began; undefined outside of numbers. */
-  #number: number | undefined;
+  #numberStart: number | undefined;
   #isInteger = true;
-  #longs: Span[] = [];
+  #longIntegers: Span[] = [];
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
@@ -70,10 +70,10 @@ export class JsonSplitter {
 
   /** `index` is the position of the byte in the value. Returns whether the value ends with it. */
   #read(byte: number, index: number): boolean {
-    if (this.#isText) {
+    if (this.#isInString) {
       if (this.#isEscaped) this.#isEscaped = false;
       else if (byte === backslash) this.#isEscaped = true;
-      else if (byte === quote) this.#isText = false;
+      else if (byte === quote) this.#isInString = false;
       return false;
     }
     if (this.#depth === 0 && !opens.has(byte)) {
@@ -81,7 +81,7 @@ export class JsonSplitter {
       throw badJson("an object is expected");
     }
     this.#readNumber(byte, index);
-    if (byte === quote) this.#isText = true;
+    if (byte === quote) this.#isInString = true;
     else if (opens.has(byte)) this.#open();
     else if (closes.has(byte)) return --this.#depth === 0;
     if (this.#depth > MAX_DEPTH) throw badJson("it is nested too deep");
@@ -89,26 +89,27 @@ export class JsonSplitter {
   }
 
   #open(): void {
-    this.#opened = this.#depth++ === 0 ? 1 : this.#opened + 1;
-    if (this.#opened > MAX_MESSAGES) throw refuse("too-many-ops");
+    this.#containerCount = this.#depth++ === 0 ? 1 : this.#containerCount + 1;
+    if (this.#containerCount > MAX_MESSAGES) throw refuse("too-many-ops");
   }
 
   #readNumber(byte: number, index: number): void {
     const isDigit = byte >= zero && byte <= nine;
-    if (this.#number === undefined) {
+    if (this.#numberStart === undefined) {
       if (!isDigit && byte !== minus) return;
-      this.#number = index;
+      this.#numberStart = index;
       this.#isInteger = true;
     } else if (fractional.has(byte)) this.#isInteger = false;
     else if (!isDigit && byte !== minus) {
-      if (this.#isInteger && index - this.#number >= LONG_DIGITS) this.#longs.push([this.#number, index]);
-      this.#number = undefined;
+      if (this.#isInteger && index - this.#numberStart >= LONG_DIGITS)
+        this.#longIntegers.push([this.#numberStart, index]);
+      this.#numberStart = undefined;
     }
   }
 
   #parse(): unknown {
-    const longs = this.#longs;
-    this.#longs = [];
+    const longs = this.#longIntegers;
+    this.#longIntegers = [];
     const bytes = this.#buffered.take();
     let text = longs.length === 0 ? bytes.toString() : "";
     let from = 0;

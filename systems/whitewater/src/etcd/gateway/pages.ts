@@ -20,7 +20,7 @@ const json = (value: object, status = 200): Page => ({
 });
 const plain = (text: string, status = 200): Page => ({ status, type: "text/plain; charset=utf-8", text });
 
-const reads =
+const readCheck =
   (serializable: boolean): Check =>
   ({ kv }) =>
     kv.range({ key: "\0", keysOnly: true, limit: 1, serializable }, AbortSignal.timeout(READ_MS)).then(
@@ -36,8 +36,8 @@ const isIntact: Check = async ({ kv }) => {
 
 /** The checks of etcd's probes, by the names that `exclude` and paths such as `/readyz/linearizable_read` use. */
 const probes: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
-  "/livez": { serializable_read: reads(true) },
-  "/readyz": { data_corruption: isIntact, serializable_read: reads(true), linearizable_read: reads(false) },
+  "/livez": { serializable_read: readCheck(true) },
+  "/readyz": { data_corruption: isIntact, serializable_read: readCheck(true), linearizable_read: readCheck(false) },
 };
 
 async function probe(checks: readonly (readonly [string, Check])[], context: MemberContext, isVerbose: boolean) {
@@ -59,7 +59,7 @@ async function health(context: MemberContext, query: URLSearchParams): Promise<P
     alarm !== undefined
       ? `ALARM ${alarm}`
       : hasLeader
-        ? await reads(serializable)(context).then((failed) => (failed === undefined ? "" : `RANGE ERROR:${failed}`))
+        ? await readCheck(serializable)(context).then((failed) => (failed === undefined ? "" : `RANGE ERROR:${failed}`))
         : "RAFT NO LEADER";
   return json({ health: String(reason === ""), reason }, reason === "" ? 200 : 503);
 }

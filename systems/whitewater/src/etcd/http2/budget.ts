@@ -1,7 +1,7 @@
 /**
  * Limits the memory buffered for clients: incomplete messages, unread responses, and a fixed cost for each call. All
- * connections share one budget, and each may hold as much as it leaves to all others. So a single client gets half of
- * it. Several greedy ones get less each, and never everything, so a client that needs little is still served.
+ * connections share one budget, and a connection may grow only while its usage stays within the budget's remaining free
+ * space. So one client gets at most half, the next half of the rest, and there is always room for a small client.
  */
 export class MemoryBudget {
   usedBytes = 0;
@@ -12,7 +12,7 @@ export class MemoryBudget {
   }
 }
 
-/** One connection's share. Whoever keeps bytes must give them back, even after the connection has ended. */
+/** One connection's usage. Bytes charged with `keep` must be released, even after the connection has ended. */
 export class ConnectionBudget {
   usedBytes = 0;
   readonly #budget: MemoryBudget;

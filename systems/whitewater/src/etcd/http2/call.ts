@@ -1,6 +1,4 @@
-/**
- * One gRPC call: messages in both directions, and a status at the end.
- */
+/** One gRPC call on an HTTP/2 stream: length-prefixed messages in both directions, and a status in the trailers. */
 
 import { type Chunks, measure, PAUSE } from "../../proto/chunked.ts";
 import { refusals, refuse } from "../../refusals.ts";
@@ -25,7 +23,7 @@ export class Call extends Stream<CallHandler> {
   readonly #buffered = new GrowingBuffer();
   /** Bytes needed before anything can be decoded: a prefix, or the message that it announced. */
   #needed = PREFIX_BYTES;
-  /** Made with the first long message. */
+  /** Created for the first large response. */
   #responseQueue: ResponseQueue | undefined;
 
   get path(): string {
@@ -55,10 +53,7 @@ export class Call extends Stream<CallHandler> {
     this.end(...refusals["answers-unread"]);
   }
 
-  /**
-   * `bytes` holds what was needed. Reads a message's length from it, or passes a message on. Returns the bytes that
-   * follow.
-   */
+  /** Consumes a length prefix or a whole message, for which `bytes` is long enough. Returns the remaining bytes. */
   #take(bytes: Buffer): Buffer {
     if (this.#needed === PREFIX_BYTES) {
       const length = bytes.readUInt32BE(1);

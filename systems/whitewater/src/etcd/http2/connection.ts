@@ -3,7 +3,7 @@
  *
  * Written for speed, because Node's own module takes more time per call than the store, Raft and the disk together.
  * There is no object per frame, a unary answer is one buffer, and all answers of a turn are sent with one write. There
- * are limits on what a client can make us keep (`ConnectionBudget`), and on how much useless work it can cause
+ * are limits on the memory buffered for a client (`ConnectionBudget`), and on how much useless work it can cause
  * (`ControlFrameLimiter`).
  */
 import type { Duplex } from "node:stream";
@@ -53,10 +53,10 @@ export class Connection implements StreamConnection, LimitedConnection {
   /** Bytes of messages, in both directions. */
   transferredBytes = 0;
   readonly #socket: Duplex;
-  readonly #open: RequestHandlers;
+  readonly #handlers: RequestHandlers;
   readonly #calls = new Map<number, Stream>();
   /** Calls that have data to send, but no window left on the connection. */
-  readonly #waiting = new Set<Stream>();
+  readonly #waitingForWindow = new Set<Stream>();
   readonly #hpack = new HpackDecoder();
   readonly #blocks: HeaderBlocks;
   readonly #writeBatcher: WriteBatcher;
@@ -68,7 +68,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   /** Number of calls that were cancelled while work on them was under way. */
   #lingering = 0;
   /** Whether a call was told to wait until there is room. */
-  #hasWaiting = false;
+  #hasBlockedCalls = false;
   #rest: Buffer | undefined;
   #hasPreface = false;
   readonly #idleTimer: NodeJS.Timeout;
@@ -78,7 +78,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   constructor(socket: Duplex, limits: Http2Limits, budget: MemoryBudget, open: RequestHandlers) {
     this.#socket = socket;
     this.limits = limits;
-    this.#open = open;
+    this.#handlers = open;
     this.#blocks = new HeaderBlocks(limits.maxHeaderBytes);
     this.#budget = new ConnectionBudget(budget);
     const keep = (bytes: number): void => this.keep(bytes);
@@ -91,7 +91,7 @@ export class Connection implements StreamConnection, LimitedConnection {
 
   get isCongested(): boolean {
     const isCongested = this.#writeBatcher.unsentBytes > this.limits.maxQueuedBytes;
-    this.#hasWaiting ||= isCongested;
+    this.#hasBlockedCalls ||= isCongested;
     return isCongested;
   }
 
@@ -123,7 +123,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     this.#controlFrames.earn();
     for (const part of parts) {
       this.transferredBytes += part.length;
-      this.#open.callStats.sentBytes += part.length;
+      this.#handlers.callStats.sentBytes += part.length;
       this.#writeBatcher.push(part);
     }
   }
@@ -142,14 +142,14 @@ export class Connection implements StreamConnection, LimitedConnection {
 
   finished(call: Stream): void {
     this.#calls.delete(call.id);
-    this.#waiting.delete(call);
+    this.#waitingForWindow.delete(call);
     // The call was answered before all of its request arrived. Tell the client that it need not send the rest.
     if (!call.isEndedByClient) this.write(numberFrame(frameType.reset, call.id, http2Error.none));
     this.#endIfIdle();
   }
 
   waitForWindow(call: Stream): void {
-    this.#waiting.add(call);
+    this.#waitingForWindow.add(call);
   }
 
   #endIfIdle(): void {
@@ -159,8 +159,8 @@ export class Connection implements StreamConnection, LimitedConnection {
   }
 
   #onDrained(): void {
-    if (!this.#hasWaiting) return;
-    this.#hasWaiting = false;
+    if (!this.#hasBlockedCalls) return;
+    this.#hasBlockedCalls = false;
     for (const call of [...this.#calls.values()]) call.pump();
   }
 
@@ -170,7 +170,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     this.#writeBatcher.close();
     for (const call of [...this.#calls.values()]) call.abandon();
     this.#calls.clear();
-    this.#waiting.clear();
+    this.#waitingForWindow.clear();
   }
 
   #receive(chunk: Buffer): void {
@@ -232,7 +232,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     if (call?.isEndedByClient === true) throw new ConnectionError(http2Error.streamClosed);
     const content = unpadded(flags, payload);
     this.transferredBytes += content.length;
-    this.#open.callStats.receivedBytes += content.length;
+    this.#handlers.callStats.receivedBytes += content.length;
     if (content.length > 0) call?.receive(content);
     else if (!endsStream(flags)) this.#controlFrames.spend();
     this.#acknowledge(call, payload.length);
@@ -286,12 +286,12 @@ export class Connection implements StreamConnection, LimitedConnection {
     if (isGrpc(headers)) {
       const call = new Call(id, headers, this, this.#initialWindow);
       this.#register(call, isEndedByClient);
-      this.#open.call(call);
+      this.#handlers.call(call);
       return call;
     }
     const exchange = new WebStream(id, headers, this, this.#initialWindow);
     this.#register(exchange, isEndedByClient);
-    this.#open.web(exchange);
+    this.#handlers.web(exchange);
     return exchange;
   }
 
@@ -313,9 +313,9 @@ export class Connection implements StreamConnection, LimitedConnection {
     if (this.sendWindow > MAX_WINDOW) throw new ConnectionError(http2Error.flowControl);
     // Stop when the window is used up. Each call costs more than the client's frame, which may widen the window by only
     // one byte. Stop too when nothing can be sent: each call would begin to wait again, and this loop would never end.
-    for (const call of this.#waiting) {
+    for (const call of this.#waitingForWindow) {
       if (this.sendWindow <= 0 || this.isCongested) return;
-      this.#waiting.delete(call);
+      this.#waitingForWindow.delete(call);
       call.pump();
     }
   }
@@ -336,7 +336,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     if (call?.hasAnswered !== true) this.#controlFrames.spend();
     if (call === undefined) return;
     this.#calls.delete(stream);
-    this.#waiting.delete(call);
+    this.#waitingForWindow.delete(call);
     call.abandon();
     this.#endIfIdle();
   }

@@ -24,7 +24,7 @@ export interface Exchange {
   endWork(): void;
   /** Throws WhitewaterError `answers-unread` if too much is already kept for this client. */
   reserve(bytes: number): void;
-  /** Reports that this many more bytes wait for the client, or fewer if negative. */
+  /** Charges bytes to the client's memory budget, or releases them if negative. */
   keep(bytes: number): void;
   /** Call this once, before anything is written. */
   begin(status: number, headers: HttpHeaders): void;

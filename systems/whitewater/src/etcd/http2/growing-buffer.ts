@@ -1,6 +1,4 @@
-/**
- * A growing buffer for bytes that arrive in chunks. A list of tiny chunks would take far more memory than its content.
- */
+/** A growing buffer for bytes that arrive in chunks. A list of tiny chunks would take far more memory. */
 const nothing = Buffer.alloc(0);
 
 export class GrowingBuffer {

@@ -20,9 +20,9 @@ export interface StreamConnection {
   /** Call this when the stream no longer needs the connection. */
   finished(stream: Stream): void;
   waitForWindow(stream: Stream): void;
-  /** Reports that this many more bytes are kept for the client, or fewer if negative. */
+  /** Charges bytes to the client's memory budget, or releases them if negative. */
   keep(bytes: number): void;
-  /** Reports one more call, or one less, on which work continues although its client no longer waits. */
+  /** Adjusts the count of cancelled calls that are still being processed. */
   linger(calls: 1 | -1): void;
 }
 
@@ -103,7 +103,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     this.connection.keep(bytes);
   }
 
-  /** Reports that this many more bytes wait for the client elsewhere, or fewer if negative. */
+  /** Charges bytes buffered outside this stream to the client's memory budget, or releases them if negative. */
   keep(bytes: number): void {
     this.connection.keep(bytes);
   }

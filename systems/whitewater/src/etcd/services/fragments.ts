@@ -1,4 +1,4 @@
-/** Splits the events of one answer into parts that are small enough for the client. A single event is never split. */
+/** Splits a watch response's events into fragments under a size limit. A single event is never split. */
 import type { LazyList } from "../../proto/chunked.ts";
 import { STEP_KEYS } from "../../store/steps.ts";
 
@@ -7,13 +7,13 @@ interface SizedEvent {
   readonly prevKv?: { readonly key?: string; readonly value?: Uint8Array } | undefined;
 }
 
-/** Most bytes that the numbers, tags and lengths of an event take, besides its keys and values. */
+/** Upper bound on an event's encoded size besides its keys and values. */
 const OVERHEAD_BYTES = 128;
 
 export const sizeOfEvent = ({ kv, prevKv }: SizedEvent): number =>
   [kv, prevKv].reduce((sum, one) => sum + (one?.key?.length ?? 0) + (one?.value?.length ?? 0), OVERHEAD_BYTES);
 
-/** `fragment` says that another part follows. */
+/** `fragment` is true if another part follows. Yields undefined now and then, so that the caller can pause. */
 export function* fragmentsOf<T extends SizedEvent>(events: LazyList<T>, maxBytes: number) {
   let part: T[] = [];
   let [size, seen] = [0, 0];

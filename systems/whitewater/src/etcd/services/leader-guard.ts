@@ -1,7 +1,4 @@
-/**
- * If a member loses its leader, streams on it would stay silent forever. Clients can ask for such streams to be ended
- * instead.
- */
+/** Implements etcd's `WithRequireLeader`: ends a stream if the member has no leader, instead of leaving it silent. */
 import { refuse } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
 import { refuseCall, type Streaming } from "../grpc.ts";

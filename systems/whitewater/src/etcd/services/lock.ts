@@ -1,6 +1,4 @@
-/**
- * v3lockpb.Lock, for clients that don't want to implement locks themselves: the server waits until the lock is free.
- */
+/** etcd's gRPC lock service (v3lockpb.Lock). `Lock` blocks until the caller is first in the lock's queue. */
 
 import { lockRequest, lockResponse, unlockRequest, unlockResponse } from "../../proto/concurrency.ts";
 import { noBytes } from "../../proto/fields.ts";

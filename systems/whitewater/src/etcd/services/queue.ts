@@ -20,24 +20,24 @@ export interface QueueEntry {
 /** Lifetime of the lease that is created for a participant without one, as in etcd. */
 const LEASE_SECONDS = 60;
 
-const created = compareTargets.indexOf("create");
+const CREATE_REVISION_TARGET = compareTargets.indexOf("create");
 const oldestFirst = { sortTarget: sortTargets.indexOf("create"), sortOrder: sortOrders.indexOf("ascend"), limit: 1 };
 const newestFirst = { ...oldestFirst, sortOrder: sortOrders.indexOf("descend") };
 
 export const prefixOf = (name: string): string => `${name}/`;
-const below = (prefix: string) => ({ key: prefix, rangeEnd: prefixEnd(prefix) });
+const prefixRange = (prefix: string) => ({ key: prefix, rangeEnd: prefixEnd(prefix) });
 
 /** Joins the queue. A participant that is already in it with the same lease keeps its place. */
 export async function joinQueue(
   kv: Kv,
   name: string,
-  wanted: bigint,
+  leaseId: bigint,
   value: Uint8Array,
 ): Promise<QueueEntry & { before?: KeyValue }> {
-  const lease = wanted === 0n ? (await kv.leaseGrant({ ttl: LEASE_SECONDS })).id : wanted;
+  const lease = leaseId === 0n ? (await kv.leaseGrant({ ttl: LEASE_SECONDS })).id : leaseId;
   const key = `${prefixOf(name)}${lease.toString(16)}`;
   const { header, succeeded, responses } = await kv.txn({
-    compare: [{ key, target: created, createRevision: 0 }],
+    compare: [{ key, target: CREATE_REVISION_TARGET, createRevision: 0 }],
     success: [{ requestPut: { key, value, lease } }],
     failure: [{ requestRange: { key } }],
   });
@@ -52,7 +52,7 @@ export async function waitUntilFirst(
   { key, revision }: QueueEntry,
   signal: AbortSignal,
 ): Promise<void> {
-  const older = { ...below(prefixOf(name)), ...newestFirst, maxCreateRevision: revision - 1 };
+  const older = { ...prefixRange(prefixOf(name)), ...newestFirst, maxCreateRevision: revision - 1 };
   try {
     for (;;) {
       const { kvs, header } = await kv.range(older, signal);
@@ -69,7 +69,7 @@ export async function waitUntilFirst(
 
 /** Returns the first key in the queue. */
 export async function firstInQueue(kv: Kv, name: string, signal?: AbortSignal) {
-  const { kvs, header } = await kv.range({ ...below(prefixOf(name)), ...oldestFirst }, signal);
+  const { kvs, header } = await kv.range({ ...prefixRange(prefixOf(name)), ...oldestFirst }, signal);
   return { holder: kvs[0], header };
 }
 
@@ -80,7 +80,7 @@ export async function changeIfOwner(
   value?: Uint8Array,
 ) {
   const op = value === undefined ? { requestDeleteRange: { key } } : { requestPut: { key, value, lease } };
-  return kv.txn({ compare: [{ key, target: created, createRevision: rev }], success: [op] });
+  return kv.txn({ compare: [{ key, target: CREATE_REVISION_TARGET, createRevision: rev }], success: [op] });
 }
 
 /** Resolves with the first event from `startRevision` on for which `isWanted` returns true. */

@@ -1,4 +1,4 @@
-/** Encodes answers that contain keys: short ones at once, long ones as they are sent. */
+/** Encodes responses with key-value pairs (rows): small ones at once, large ones in chunks while they are sent. */
 import { rowsOf } from "../../kv/rows.ts";
 import type { KeyValue } from "../../kv/types.ts";
 import type { LazyDraft } from "../../proto/chunked.ts";

@@ -14,21 +14,21 @@ export const serverStream = <Q, A>(
 ): Streaming =>
   streaming(request, answer, (call) => {
     const controller = new AbortController();
-    let asked: Buffer = noBytes;
-    let room = (): void => {};
+    let requestBytes: Buffer = noBytes;
+    let resumeSending = (): void => {};
     const send = async (): Promise<void> => {
-      for await (const message of run(request.decode(asked), controller.signal)) {
+      for await (const message of run(request.decode(requestBytes), controller.signal)) {
         if (controller.signal.aborted) return;
         const hasRoom = call.send(message);
         if (!hasRoom)
           await new Promise<void>((resolve) => {
-            room = resolve;
+            resumeSending = resolve;
           });
       }
     };
     return {
       message(body) {
-        asked = body;
+        requestBytes = body;
       },
       ended() {
         send().then(
@@ -38,10 +38,10 @@ export const serverStream = <Q, A>(
           },
         );
       },
-      drained: () => room(),
+      drained: () => resumeSending(),
       closed() {
         controller.abort();
-        room();
+        resumeSending();
       },
     };
   });

@@ -38,8 +38,8 @@ class WatchStream implements CallHandler {
   /** Ids of watches that ended because of a compaction. As in etcd, each stays taken until the client cancels it. */
   readonly #compacted = new Set<bigint>();
   #nextId = 0n;
-  #progress: NodeJS.Timeout | undefined;
-  #asked: NodeJS.Timeout | undefined;
+  #progressTimer: NodeJS.Timeout | undefined;
+  #progressRetry: NodeJS.Timeout | undefined;
 
   constructor(context: EtcdContext, call: ServerCall, shared: SharedEvents) {
     this.#context = context;
@@ -52,7 +52,7 @@ class WatchStream implements CallHandler {
       const { createRequest, cancelRequest, progressRequest } = watchRequest.decode(body);
       if (createRequest !== undefined) this.#create(createRequest);
       else if (cancelRequest !== undefined) this.#cancel(cancelRequest.watchId);
-      else if (progressRequest !== undefined) this.#notifyAll();
+      else if (progressRequest !== undefined) this.#sendStreamProgress();
     } catch (error) {
       if (!(error instanceof WhitewaterError)) throw error;
       this.#call.end(grpc.internal, error.message);
@@ -67,8 +67,8 @@ class WatchStream implements CallHandler {
   }
 
   closed(): void {
-    clearInterval(this.#progress);
-    clearTimeout(this.#asked);
+    clearInterval(this.#progressTimer);
+    clearTimeout(this.#progressRetry);
     for (const { watcher } of this.#watches.values()) watcher.cancel();
     this.#watches.clear();
   }
@@ -86,7 +86,7 @@ class WatchStream implements CallHandler {
     const watchId = request.watchId === 0n ? this.#freshId() : request.watchId;
     this.#send({ watchId, created: true });
     this.#watches.set(watchId, this.#begin(watchId, request));
-    if (request.progressNotify) this.#progress ??= this.#startProgress();
+    if (request.progressNotify) this.#progressTimer ??= this.#startProgress();
   }
 
   #refusalOf(request: CreateRequest): string | undefined {
@@ -161,7 +161,7 @@ class WatchStream implements CallHandler {
     return this.#call.sendLong(LargeResponse.of(watchResponse, messages, kv, 0));
   }
 
-  /** Also notes that events are sent. */
+  /** The fields of a response besides its events. Also sets `hasSent`, which skips the next progress report. */
   #headOf(watchId: bigint, revision: number) {
     const open = this.#watches.get(watchId);
     if (open !== undefined) open.hasSent = true;
@@ -177,14 +177,14 @@ class WatchStream implements CallHandler {
   }
 
   /** Reports progress for the whole stream, once every watch is up to date. Several requests are answered together. */
-  #notifyAll(): void {
-    if (this.#asked !== undefined) return;
+  #sendStreamProgress(): void {
+    if (this.#progressRetry !== undefined) return;
     const isCurrent = [...this.#watches.values()].every(({ watcher }) => watcher.isCurrent());
     if (isCurrent) this.#send({ watchId: NO_WATCH });
     else
-      this.#asked = setTimeout(() => {
-        this.#asked = undefined;
-        this.#notifyAll();
+      this.#progressRetry = setTimeout(() => {
+        this.#progressRetry = undefined;
+        this.#sendStreamProgress();
       }, PROGRESS_RETRY_MS);
   }
 

@@ -28,8 +28,8 @@ export class WatchesByKey {
 
   remove(watch: WatchState): void {
     this.#others.delete(watch);
-    if (watch.isSingle) leave(this.#single, watch);
-    else if (leave(this.#prefixes, watch)) this.#forget(watch.key.length);
+    if (watch.isSingle) removeFromGroup(this.#single, watch);
+    else if (removeFromGroup(this.#prefixes, watch)) this.#releasePrefixLength(watch.key.length);
   }
 
   /** Returns how many prefixes and ranges it had to try. */
@@ -43,7 +43,7 @@ export class WatchesByKey {
     return this.#lengths.size + this.#others.size;
   }
 
-  #forget(length: number): void {
+  #releasePrefixLength(length: number): void {
     const left = (this.#lengths.get(length) ?? 0) - 1;
     if (left > 0) this.#lengths.set(length, left);
     else this.#lengths.delete(length);
@@ -61,7 +61,7 @@ function group(groups: Map<string, Set<WatchState>>, key: string): Set<WatchStat
 }
 
 /** Returns true if that was the last watch of the key. */
-function leave(groups: Map<string, Set<WatchState>>, watch: WatchState): boolean {
+function removeFromGroup(groups: Map<string, Set<WatchState>>, watch: WatchState): boolean {
   const known = groups.get(watch.key);
   if (known === undefined || !known.delete(watch) || known.size > 0) return false;
   groups.delete(watch.key);

@@ -1,7 +1,7 @@
 /**
  * All watches of this member. Watches that are up to date are told of changes as they are applied. Those that start in
  * the past, or whose reader was slow, read the store's history in limited steps until they are up to date. Nothing is
- * queued for a slow reader: the history is the queue.
+ * buffered for a slow reader. The generators yield the work done, in keys, to the scheduler of `steps.ts`.
  */
 import type { LazyList } from "../../proto/chunked.ts";
 import type { Changes } from "../../store/history.ts";
@@ -15,7 +15,7 @@ import { Change, WatchState } from "./watch-state.ts";
 
 /** How many changes are read for one watch before the next one gets its turn. */
 const HISTORY_PER_STEP = 1000;
-/** Events that are collected for all watches from one batch of changes. Further watches read it from the history. */
+/** Maximum events buffered for all watches from one batch. Beyond it, watches catch up from the history. */
 const MAX_COLLECTED = 1_000_000;
 /** Checking this many ranges takes about as long as reading one key. */
 const TRIES_PER_KEY = 32;
@@ -28,7 +28,7 @@ export class WatchHub {
   readonly #current = new WatchesByKey();
   readonly #behind = new Set<WatchState>();
   #isCatchingUp = false;
-  #large: WeakRef<LargeRevision> | undefined;
+  #lastLargeRevision: WeakRef<LargeRevision> | undefined;
   #keyBytes = 0;
   /** Changes that some watches have not been told of yet. */
   readonly #pendingNotifications: (readonly KeyVersion[])[] = [];
@@ -138,11 +138,11 @@ export class WatchHub {
     yield 1 + found.length + bytesOf(events) / BYTES_PER_KEY;
   }
 
-  /** The watch stays behind, and goes on after that revision. */
+  /** Sends one revision with very many changes. The watch stays `behind`, and continues with the next revision. */
   *#sendLarge(watch: WatchState, { revision, blocks }: NonNullable<Changes["large"]>): Steps<void> {
-    const known = this.#large?.deref();
+    const known = this.#lastLargeRevision?.deref();
     const large = known?.revision === revision ? known : yield* LargeRevision.of(revision, blocks);
-    this.#large = new WeakRef(large);
+    this.#lastLargeRevision = new WeakRef(large);
     const { sink } = watch;
     const events = large.eventsFor(watch, this.#store.compactRevision);
     // A sink with `manyEvents` reads the list itself, so it is enough to check that the list is not empty.
@@ -170,15 +170,15 @@ export class WatchHub {
 
   *#notify(versions: readonly KeyVersion[]): Steps<void> {
     const touched = new Set<WatchState>();
-    let done = 0;
-    let room = versions.length > LARGE_CHANGES ? 0 : MAX_COLLECTED;
+    let workInKeys = 0;
+    let eventsLeft = versions.length > LARGE_CHANGES ? 0 : MAX_COLLECTED;
     for (const version of versions) {
       const change = new Change(version, version.previous, this.#store.compactRevision);
       const tries = this.#current.visit(version.key, (watch) => {
-        done++;
+        workInKeys++;
         const event = version.modRevision < watch.next ? undefined : watch.eventOf(change);
         if (event === undefined) return;
-        if (room-- > 0) {
+        if (eventsLeft-- > 0) {
           watch.collected.push(event);
           touched.add(watch);
         } else {
@@ -187,10 +187,10 @@ export class WatchHub {
           this.#markBehind(watch);
         }
       });
-      done += 1 + tries / TRIES_PER_KEY;
-      if (done < STEP_KEYS) continue;
-      yield done;
-      done = 0;
+      workInKeys += 1 + tries / TRIES_PER_KEY;
+      if (workInKeys < STEP_KEYS) continue;
+      yield workInKeys;
+      workInKeys = 0;
     }
     const next = versions.at(-1)!.modRevision + 1;
     for (const watch of touched) {
@@ -200,10 +200,10 @@ export class WatchHub {
         watch.next = next;
         this.#send(watch, events);
       }
-      done += Math.max(1, events.length) + bytesOf(events) / BYTES_PER_KEY;
-      if (done < STEP_KEYS) continue;
-      yield done;
-      done = 0;
+      workInKeys += Math.max(1, events.length) + bytesOf(events) / BYTES_PER_KEY;
+      if (workInKeys < STEP_KEYS) continue;
+      yield workInKeys;
+      workInKeys = 0;
     }
   }
 }
