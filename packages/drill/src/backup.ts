@@ -1,6 +1,6 @@
 /**
- * What a system provides for `coracle backup` and `coracle restore`, and the steps that all such modules take. The
- * system's package.json names the module (`coracle.backup`).
+ * The interface that a system implements for `coracle backup` and `coracle restore`, and helpers for implementing it.
+ * The system's package.json names the module (`coracle.backup`).
  */
 import { createWriteStream } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
@@ -31,7 +31,7 @@ export interface BackupContext {
   say(line: string): void;
 }
 
-/** `--json` prints all of it, and otherwise only `text` is printed. */
+/** `--json` prints the whole object; without it, only `text` is printed. */
 export interface BackupResult {
   readonly text: string;
 }

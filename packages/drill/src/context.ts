@@ -28,15 +28,15 @@ export interface DrillContext {
   ): { readonly host: string; readonly port: number };
 }
 
-/** A context together with the members found there. */
+/** A context with the members' addresses and Secrets. */
 export interface FaultContext extends DrillContext {
   readonly access: Access;
 }
 
 export interface ScenarioContext extends Pick<DrillContext, "kube" | "namespace" | "exec" | "reach"> {
   /**
-   * Folder on this machine with what it made for the system, such as keys. It does not exist for a system that others
-   * started.
+   * Local folder with the files that `coracle up` generated for the system, such as keys. Absent if the system was
+   * installed in another way.
    */
   readonly ownFolder: string;
   /** How long a fault that does not end by itself stays in force. */
@@ -46,8 +46,9 @@ export interface ScenarioContext extends Pick<DrillContext, "kube" | "namespace"
   /** All pods of the system, except those that are stopping. */
   pods(): Promise<readonly Pod[]>;
   /**
-   * Calls `condition` again and again until it returns true. Rejects with `not-settled` and the reason if that takes too
-   * long. `condition` may reject with `unreachable(member)`; if it does so to the end, the drill has no verdict.
+   * Calls `condition` again and again until it returns true. Rejects with `not-settled` and the reason if that takes
+   * too long. `condition` may reject with `unreachable(member)`; if it still does at the timeout, the drill is
+   * inconclusive.
    */
   waitFor(what: string, condition: () => boolean | Promise<boolean>): Promise<void>;
   pause(forMs: number): Promise<void>;

@@ -33,11 +33,11 @@ export interface DrillOptions {
   readonly faults: readonly FaultName[];
   readonly seed: number;
   readonly clients: number;
-  /** Shares of the plug-in's operations; if empty, the plug-in's own shares are used. */
+  /** Relative weights of the operations, by name; if empty, the plug-in's defaults. */
   readonly mix: Readonly<Record<string, number>>;
-  /** Limit for each wait. */
+  /** Timeout of each wait. */
   readonly timeoutMs: number;
-  /** Limit for the system to serve before the first fault, once its pods are ready. Default: `timeoutMs`. */
+  /** How long the system may take to serve once its pods are ready, before the first fault. Default: `timeoutMs`. */
   readonly startTimeoutMs?: number;
   /** How long a fault that does not end by itself stays in force. */
   readonly holdMs: number;
@@ -54,8 +54,7 @@ export interface DrillOptions {
 const prefixOf = (startedAt: string, seed: number): string => `drill:${Date.parse(startedAt).toString(36)}:${seed}`;
 
 /**
- * Rejects with DrillError or KubeError if the drill can't be finished. A broken promise does not reject, but is in the
- * report.
+ * Rejects with DrillError or KubeError if the drill can't be finished. Violated guarantees are listed in the report.
  */
 export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   if (options.faults.includes("heavy") && !options.plugin.heavy)

@@ -1,6 +1,6 @@
 /**
- * Runs the faults of a drill, one after the other. Each is injected, watched until the system has recovered, undone,
- * and reported.
+ * Runs the faults of a drill (a fault-injection test) one by one: injects each, undoes it, waits until the system has
+ * recovered, and records the downtime.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "@coracle/sim";
@@ -17,7 +17,6 @@ import type { TermTracker } from "./terms.ts";
 import { longestGap, writesContinue } from "./verdict.ts";
 import { type PendingReason, waitUntilNone } from "./wait.ts";
 
-/** The options that a run of faults uses. */
 export type FaultRunOptions = Pick<
   DrillOptions,
   | "plugin"
@@ -32,11 +31,9 @@ export type FaultRunOptions = Pick<
   | "report"
 >;
 
-/**
- * QUIET_MS is the quiet time before the first fault and after the last. HOLD_MS is how long a fault that takes the
- * leader away stays in force after another member leads.
- */
+/** Fault-free time before the first fault and after the last. */
 const QUIET_MS = 1000;
+/** How long a fault that forces a failover stays in force after the new leader's first write. */
 const HOLD_MS = 500;
 const POLL_MS = 25;
 
@@ -48,11 +45,11 @@ export class FaultRun {
   readonly #reports: FaultReport[] = [];
   readonly #skipped: SkippedFault[] = [];
   /** Number of pods when the system was last settled. */
-  #size = 0;
+  #podCount = 0;
   /** Tells the user what happens, under the title of the current fault. */
   #log: (line: string) => void;
-  /** Reports on the fault that is in force. */
-  #current: (() => FaultReport) | undefined;
+  /** Returns a provisional report on the fault that is in force. */
+  #currentReport: (() => FaultReport) | undefined;
 
   constructor(
     options: FaultRunOptions,
@@ -90,19 +87,19 @@ export class FaultRun {
     });
   }
 
-  /** Waits until every member is ready and holds everything, and one of them leads. */
+  /** Waits until the system has settled: all members are ready and caught up, and one of them leads. */
   async #waitUntilSettled(timeoutMs?: number): Promise<void> {
     const members = this.#members;
     await this.#wait(async () => {
       const pods = members.pods();
-      const missing = missingReadyPods(pods, this.#size);
+      const missing = missingReadyPods(pods, this.#podCount);
       if (missing !== undefined) return missing;
-      // The plug-in may check the leader. So its answer counts only if that was known before.
-      const before = this.#terms.missing();
+      // The plug-in may probe the leader, so its answer counts only if the leader was known before it was asked.
+      const leaderPending = this.#terms.missing();
       const unsettled = await this.#options.plugin.unsettled(members, pods.length);
-      return before ?? unsettled ?? this.#terms.missing();
+      return leaderPending ?? unsettled ?? this.#terms.missing();
     }, timeoutMs);
-    this.#size = members.pods().length;
+    this.#podCount = members.pods().length;
   }
 
   get reports(): readonly FaultReport[] {
@@ -111,7 +108,7 @@ export class FaultRun {
 
   /** The reports until now, including that on a fault that is in force. */
   soFar(): readonly FaultReport[] {
-    return this.#current ? [...this.#reports, this.#current()] : this.#reports;
+    return this.#currentReport ? [...this.#reports, this.#currentReport()] : this.#reports;
   }
 
   get skipped(): readonly SkippedFault[] {
@@ -119,16 +116,16 @@ export class FaultRun {
   }
 
   async #runFault(name: FaultName, report: (line: string) => void): Promise<void> {
-    const before = this.#terms.newest();
-    const input = this.#inputOf(before, report);
+    const termBefore = this.#terms.newest();
+    const input = this.#inputOf(termBefore, report);
     const atMs = this.#recorder.now();
     let injection: Injection;
-    this.#current = () => this.#reportOf(name, input, { how: "" }, atMs, before);
+    this.#currentReport = () => this.#reportOf(name, input, { how: "" }, atMs, termBefore);
     try {
-      injection = await this.#injectAndHeal(name, input, before, report);
+      injection = await this.#injectAndHeal(name, input, termBefore, report);
     } catch (error) {
       if (!isDrillError(error, "impossible")) throw error;
-      this.#current = undefined;
+      this.#currentReport = undefined;
       this.#skipped.push({ fault: name, reason: error.message });
       report(skippedText("it", error.message));
       return this.#waitUntilSettled();
@@ -136,9 +133,9 @@ export class FaultRun {
     const healedAt = this.#recorder.now();
     await this.#waitUntilSettled();
     // Members that look settled may still refuse writes, and a leader may have stepped down at the last moment.
-    await this.#wait(() => this.#missingWrite(Math.max(healedAt, this.#terms.after(before)?.atMs ?? 0)));
-    const done = this.#reportOf(name, input, injection, atMs, before);
-    this.#current = undefined;
+    await this.#wait(() => this.#missingWrite(Math.max(healedAt, this.#terms.after(termBefore)?.atMs ?? 0)));
+    const done = this.#reportOf(name, input, injection, atMs, termBefore);
+    this.#currentReport = undefined;
     this.#reports.push(done);
     report(`${done.newLeader ?? "no other"} leads; ${Math.round(done.downtimeMs)} ms without a write`);
   }
@@ -147,7 +144,7 @@ export class FaultRun {
   async #injectAndHeal(
     name: FaultName,
     input: FaultInput,
-    before: number,
+    termBefore: number,
     report: (line: string) => void,
   ): Promise<Injection> {
     const injection = await faults[name].inject(input);
@@ -155,7 +152,7 @@ export class FaultRun {
     const since = this.#recorder.now();
     try {
       if (faults[name].endsTerm)
-        await this.#waitForElection(input, before, () => injection.isCut && this.#checkPartition(since));
+        await this.#waitForElection(input, termBefore, () => injection.isCut && this.#checkPartition(since));
       await injection.completed?.();
       if (injection.heal) await this.#pause(injection.lasts ? this.#options.holdMs : HOLD_MS);
     } finally {
@@ -172,7 +169,7 @@ export class FaultRun {
       );
   }
 
-  #inputOf(before: number, log: FaultInput["log"]): FaultInput {
+  #inputOf(termBefore: number, log: FaultInput["log"]): FaultInput {
     const { site: context, plugin, holdMs, timeoutMs, shardCounts } = this.#options;
     const name = this.#terms.leader();
     const leader = this.#members.members().find((member) => member.name === name);
@@ -193,7 +190,7 @@ export class FaultRun {
       wait: (missing) => this.#wait(missing),
       shardCounts,
       pods: () => this.#members.pods(),
-      newLeaders: () => this.#leadersAfter(before),
+      newLeaders: () => this.#leadersAfter(termBefore),
       log,
     };
   }
@@ -203,9 +200,15 @@ export class FaultRun {
     return term ? [term.holder, ...this.#leadersAfter(term.transitions)] : [];
   }
 
-  #reportOf(fault: FaultName, { leader }: FaultInput, injection: Injection, atMs: number, before: number): FaultReport {
+  #reportOf(
+    fault: FaultName,
+    { leader }: FaultInput,
+    injection: Injection,
+    atMs: number,
+    termBefore: number,
+  ): FaultReport {
     const { failureTimes, writeTimes } = this.#recorder;
-    const term = this.#terms.after(before);
+    const term = this.#terms.after(termBefore);
     const since = (time: number | undefined): number | undefined => (time === undefined ? undefined : time - atMs);
     const until = this.#recorder.now();
     const firstFailure = failureTimes.find((time) => time >= atMs);
@@ -227,16 +230,16 @@ export class FaultRun {
   }
 
   /**
-   * Waits for a write in the next term. A leader that is back before anybody has missed it may go on without an
+   * Waits for a write in the next term. A leader that restarts before the election timeout may go on without an
    * election, so a write after its restart counts too.
    */
-  #waitForElection({ pod, leader, plugin }: FaultInput, before: number, check: () => void): Promise<void> {
+  #waitForElection({ pod, leader, plugin }: FaultInput, termBefore: number, check: () => void): Promise<void> {
     let restartedAt: number | undefined;
     return this.#wait(() => {
       check();
       if (hasRestarted({ pod, container: plugin.container }, this.#members.pod(leader.name)))
         restartedAt ??= this.#recorder.now();
-      const since = this.#terms.after(before)?.atMs ?? restartedAt;
+      const since = this.#terms.after(termBefore)?.atMs ?? restartedAt;
       return since === undefined ? `another member to lead in place of ${leader.name}` : this.#missingWrite(since);
     });
   }

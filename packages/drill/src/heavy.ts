@@ -8,7 +8,7 @@ import { type PeakMemory, samplePeakMemory } from "./peak-memory.ts";
 export interface HeavyRequest {
   /** What it is, with its size, such as "KEYS over 1,000,000 keys". */
   readonly name: string;
-  /** Waits for the answer however long it takes. Rejects if there is none, or if it is not what the request is due. */
+  /** Waits for the answer however long it takes. Rejects if there is none, or if it is wrong. */
   send(): Promise<unknown>;
 }
 

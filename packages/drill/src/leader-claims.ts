@@ -3,11 +3,11 @@
  * claiming to lead until it learns of its successor, and a frozen one says nothing new, so the newest claim wins.
  */
 export class LeaderClaims {
-  /** In the order in which they began to claim. */
+  /** The members that claim to lead, oldest claim first. */
   readonly #claimants = new Set<string>();
   readonly #answered = new Set<string>();
 
-  /** Notes a member's answer. One that gives none keeps its last. */
+  /** Records a member's answer. A member that does not answer keeps its previous state. */
   note(member: string, isClaiming: boolean): void {
     this.#answered.add(member);
     if (isClaiming) this.#claimants.add(member);

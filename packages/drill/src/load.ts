@@ -6,9 +6,7 @@ import { createNames } from "./names.ts";
 import type { Access, DrillPlugin, OperationKind, Outcome } from "./plugin.ts";
 import type { HistoryRecorder } from "./recorder.ts";
 
-/**
- * Pause between a client's operations. It leaves the machine some time, and keeps histories short enough to be checked.
- */
+/** Think time between a client's operations. It leaves CPU time to the system, and keeps histories checkable. */
 const THINK_MS = 4;
 /** Pause after a failure. */
 const RETRY_MS = 25;
@@ -20,7 +18,7 @@ export interface LoadOptions<State, In, Out> {
   readonly recorder: HistoryRecorder<In, Out>;
   readonly random: Random;
   readonly clients: number;
-  /** Shares of the operations, by name. */
+  /** Relative weights of the operations, by name. */
   readonly mix: Readonly<Record<string, number>>;
   readonly prefix: string;
   readonly signal?: AbortSignal | undefined;
@@ -36,11 +34,11 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
   const names = createNames(prefix, random.fork());
   const pick = operationPicker(plugin.operations, options.mix);
   let isStopping = false;
-  const run = async (id: string, own: Random): Promise<void> => {
+  const run = async (id: string, clientRandom: Random): Promise<void> => {
     const client = plugin.connect(options.access);
     while (!isStopping) {
-      const { plan, isWrite } = pick(own);
-      const { key, input } = plan(names, own);
+      const { plan, isWrite } = pick(clientRandom);
+      const { key, input } = plan(names, clientRandom);
       const calledAt = recorder.now();
       const outcome = await client.perform(key, input);
       recorder.note({ client: id, key, input, calledAt }, isWrite, outcome);
@@ -57,10 +55,7 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
   };
 }
 
-/**
- * Returns a function that draws operations by their shares. Throws `bad-plan` for an operation that the system does not
- * have, and for a mix without writes.
- */
+/** Returns a weighted random picker. Throws `bad-plan` for an unknown operation, and for a mix without writes. */
 export function operationPicker<In>(
   operations: Readonly<Record<string, OperationKind<In>>>,
   mix: Readonly<Record<string, number>>,

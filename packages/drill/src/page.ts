@@ -1,4 +1,4 @@
-/** Writes a report as one HTML file that needs no other files: the plot, the faults, and the verdict. */
+/** Renders a drill's report as a self-contained HTML page: the plot, the faults, and the verdict. */
 
 import type { FaultReport } from "./faults/types.ts";
 import { plot } from "./plot.ts";

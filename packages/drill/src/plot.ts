@@ -46,7 +46,7 @@ ${points
   .map(({ atMs }) => tick(scale, atMs, widthMs, "fail"))
   .join("")}
 ${[...losses].map((atMs) => tick(scale, atMs, widthMs, "lost")).join("")}
-${faults.map((fault) => mark(scale, fault, named.has(fault))).join("\n")}
+${faults.map((fault) => faultMarker(scale, fault, named.has(fault))).join("\n")}
 </svg></div>
 <p class="legend"><span><i style="background:var(--write)"></i>writes per second</span><span><i style="background:var(--read)"></i>reads per second</span><span><i style="background:var(--fail)"></i>failed operations</span><span><i style="background:var(--fault)"></i>fault, to the first write after it</span>${lostKey}</p>`;
 }
@@ -101,9 +101,7 @@ function tick(scale: Scale, atMs: number, widthMs: number, kind: "fail" | "lost"
 
 type Fault = DrillReport["faults"][number];
 
-/**
- * The faults whose names fit. Names that would overlap the previous one are left out, and only shown under the pointer.
- */
+/** The faults that get a label. One that would overlap the previous label only gets a tooltip. */
 function faultsWithLabelSpace(scale: Scale, faults: readonly Fault[]): ReadonlySet<Fault> {
   const named = new Set<Fault>();
   let takenTo = 0;
@@ -117,7 +115,7 @@ function faultsWithLabelSpace(scale: Scale, faults: readonly Fault[]): ReadonlyS
   return named;
 }
 
-function mark(scale: Scale, { atMs, fault, firstWriteMs = 0 }: Fault, isNamed: boolean): string {
+function faultMarker(scale: Scale, { atMs, fault, firstWriteMs = 0 }: Fault, isNamed: boolean): string {
   const [x, end] = [scale.x(atMs), scale.x(atMs + firstWriteMs)];
   const height = SIZE.height - SIZE.bottom - SIZE.top;
   const name = isNamed ? `<text x="${x}" y="${SIZE.top - 8}" text-anchor="middle">${fault}</text>` : "";

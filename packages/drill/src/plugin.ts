@@ -32,7 +32,7 @@ export interface Access {
 }
 
 export type Outcome<Out> =
-  /** `shard` has answered. Faults hit the leader of shard 0, so only its writes show how long they took. */
+  /** `shard` has answered. Faults hit the leader of shard 0, so downtime is measured on that shard's writes. */
   | { readonly kind: "done"; readonly output: Out; readonly shard?: number | undefined }
   /** The operation certainly has no effect, now or later. */
   | { readonly kind: "refused"; readonly reason: string }
@@ -58,7 +58,7 @@ export interface Names {
 
 export interface OperationKind<In> {
   readonly isWrite: boolean;
-  /** Its share if the user does not specify any. */
+  /** Its default relative weight in the mix of operations. */
   readonly weight: number;
   plan(names: Names, random: Random): { readonly key: string; readonly input: In };
 }
@@ -90,7 +90,7 @@ export interface HeavyWork {
 /** What the fault `reshard` needs. All keys begin with `prefix`. */
 export interface ShardsPlugin {
   readonly rule: ShardsRule;
-  /** Writes many keys. The function that it returns reads and deletes them, and resolves with what was wrong. */
+  /** Writes many keys. The returned function verifies and deletes them, and resolves with a problem, if any. */
   fill(access: Access, prefix: string): Promise<() => Promise<string | undefined>>;
   /** Asks every primary again and again to increment the same counters. Returns the function that ends this. */
   count(access: Access, prefix: string, note: (increment: Increment) => void): () => Promise<void>;
@@ -113,12 +113,14 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
    * acknowledged write, if only the read at the end can't be explained.
    */
   lostWrites?(history: readonly Operation<In, Out>[]): readonly { write: Operation<In, Out>; found: unknown }[];
-  /** A client that reads back at the end should wait for slow answers: a key that it can't read is a broken promise. */
+  /**
+   * A client that reads back at the end should wait for slow answers: a key that it can't read counts as a violation.
+   */
   connect(access: Access, purpose?: "read-back"): DrillClient<In, Out>;
   /** Returns the process id of a member's server, as seen inside its pod. Real clusters need it for signals. */
   processId?(access: Access, member: Member): Promise<number | undefined>;
   /**
-   * Returns why the system is not ready for the next fault; undefined if all `members` hold everything. Rejects with
+   * Returns why the system is not ready for the next fault; undefined if all `members` have caught up. Rejects with
    * `unreachable(member)` if it can't tell because a member gives no answer.
    */
   unsettled(access: Access, members: number): Promise<string | undefined>;

@@ -1,4 +1,4 @@
-/** Reports the progress of a running drill. */
+/** Reports the progress of a running drill (a fault-injection test) to a callback, for live displays. */
 import type { FaultRun } from "./fault-run.ts";
 import type { FaultReport } from "./faults/types.ts";
 import type { HistoryRecorder, TimeSlice } from "./recorder.ts";
@@ -7,7 +7,7 @@ import type { TermTracker } from "./terms.ts";
 export interface DrillProgress {
   /** Milliseconds since the start of the drill. */
   readonly atMs: number;
-  /** The slices since the last call. The last one is not complete, and comes again with the next call. */
+  /** Operation counts per 100 ms since the last call. The last slice is incomplete, and is sent again next time. */
   readonly slices: readonly TimeSlice[];
   /** All faults so far. The last one may still be in force. */
   readonly faults: readonly FaultReport[];
@@ -24,10 +24,10 @@ export function followProgress(
   terms: TermTracker,
 ): () => void {
   if (!notify) return () => {};
-  let next = 0;
+  let nextSlice = 0;
   const report = (): void => {
-    const slices = recorder.slices(next);
-    next += slices.length - 1;
+    const slices = recorder.slices(nextSlice);
+    nextSlice += slices.length - 1;
     notify({ atMs: recorder.now(), slices, faults: run.soFar(), leader: terms.leader() });
   };
   const timer = setInterval(report, PERIOD_MS);

@@ -2,11 +2,11 @@ import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 /**
- * Returns what is missing until `wanted` pods are ready. Pods are counted because a deleted pod is, for a moment,
- * neither listed nor replaced. Without that, the next fault would come while the system lacks a member.
+ * Returns the reason to wait until `expectedPods` pods are ready; undefined once they are. The count matters because a
+ * deleted pod is briefly absent from the list, and the next fault must not start while a member is missing.
  */
-export function missingReadyPods(pods: readonly Pod[], wanted: number): string | undefined {
-  if (pods.length < wanted) return `${wanted - pods.length} of ${wanted} pods to come back`;
-  const one = pods.find((pod) => !isPodReady(pod) || pod.metadata?.deletionTimestamp !== undefined);
-  return one && `${one.metadata?.name} to be ready`;
+export function missingReadyPods(pods: readonly Pod[], expectedPods: number): string | undefined {
+  if (pods.length < expectedPods) return `${expectedPods - pods.length} of ${expectedPods} pods to come back`;
+  const unready = pods.find((pod) => !isPodReady(pod) || pod.metadata?.deletionTimestamp !== undefined);
+  return unready && `${unready.metadata?.name} to be ready`;
 }

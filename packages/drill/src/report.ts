@@ -1,6 +1,6 @@
 /**
- * The result of a drill, which is written as JSON and shown as a page and in the terminal. Times are milliseconds;
- * `atMs` counts from the start of the drill.
+ * The result of a drill (a fault-injection test), which is written as JSON and shown as a page and in the terminal.
+ * Times are milliseconds; `atMs` counts from the start of the drill.
  */
 import type { Operation } from "@coracle/sim";
 import type { FaultName } from "./faults/faults.ts";
@@ -49,16 +49,16 @@ export interface DrillReport {
   readonly unread: readonly string[];
   readonly isLinearizable: boolean;
   /**
-   * The shortest wrong beginning of a key's history, if there is one. In JSON, `returnedAt` is null for a call that
-   * never returned.
+   * The shortest non-linearizable prefix of any key's history; empty if there is none. In JSON, `returnedAt` is null
+   * for a call that never returned.
    */
   readonly badHistory: readonly Operation<unknown, unknown>[];
   readonly slices: readonly TimeSlice[];
   /** Why the drill ended before its last fault, if it did. Keys were not read back then. */
   readonly gaveUp?: string;
-  /** Why the drill could not tell whether the promises held, if it could not. */
+  /** Set if the drill was inconclusive, with the reason. */
   readonly noVerdict?: string;
-  /** The promises that were broken, as sentences. The system has passed if there are none, and no `noVerdict`. */
+  /** The violated guarantees, as sentences. The system has passed if there are none, and no `noVerdict`. */
   readonly broken: readonly string[];
 }
 
@@ -86,7 +86,7 @@ export const unreachableMessage = (waited: string): string =>
 
 export const skippedText = (fault: string, reason: string): string => `${fault} can't take effect here: ${reason}`;
 
-/** Names the kills whose victim was back in time to lead again. A short downtime would otherwise pass for a failover. */
+/** Names the kills after which the same member led again, so that their short downtime isn't taken for a failover. */
 export function withoutFailover({ faults }: Pick<DrillReport, "faults">): string[] {
   const same = faults.filter(
     ({ fault, target, newLeader = target }) => (fault === "kill" || fault === "kill-pod") && newLeader === target,

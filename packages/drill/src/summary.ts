@@ -1,4 +1,4 @@
-/** Formats a report as lines for the terminal. */
+/** Formats a drill's report as lines for the terminal. */
 import { columns } from "@coracle/base/cli";
 import type { FaultReport } from "./faults/types.ts";
 import { peakMemoryText } from "./peak-memory.ts";
@@ -69,7 +69,7 @@ export function lostCells({ faults }: DrillReport, { key, input, acknowledgedAtM
   return [key, JSON.stringify(input), when, JSON.stringify(found)];
 }
 
-/** So many of the first lost writes are shown, and as many of the last. */
+/** The number of lost writes shown from the start of the list, and again from its end. */
 const LOST_SHOWN = 3;
 
 function lostLines(report: DrillReport): string[] {
@@ -80,10 +80,10 @@ function lostLines(report: DrillReport): string[] {
   return ["", columns([LOST_HEAD.map((title) => title.toUpperCase()), ...rows])];
 }
 
-/** The end of a wrong history is what can't be explained. */
+/** Only the last lines of a non-linearizable history are shown, because the violation is at its end. */
 const MAX_HISTORY_LINES = 30;
 
-/** The wrong history, one operation per line, in the order of the calls. */
+/** The non-linearizable history, one operation per line, in the order of the calls. */
 export function historyLines({ badHistory }: Pick<DrillReport, "badHistory">): string[] {
   if (badHistory.length === 0) return [];
   const lines = badHistory

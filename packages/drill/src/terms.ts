@@ -1,4 +1,7 @@
-/** Follows who leads, as the Lease or the members report it, and notes when each term was seen to begin. */
+/**
+ * Tracks the leader of the system under test, and records when each term (one leader's time in office) began. The
+ * source is a Kubernetes Lease, term numbers that the members report, or each member's claim to lead.
+ */
 import { setTimeout as delay } from "node:timers/promises";
 import { type KubeWatch, resources } from "@coracle/kube";
 import type { Lease } from "kubernetes-types/coordination/v1.js";
@@ -29,7 +32,7 @@ export interface TermTracker {
   stop(): void;
 }
 
-/** What the sources of leaders write to. */
+/** The observed terms. The `follow…` functions below fill it, one for each kind of source. */
 class TermLog implements TermTracker {
   readonly #terms: Term[] = [];
   readonly #now: () => number;
@@ -111,9 +114,9 @@ export async function findLeader(
 const POLL_MS = 25;
 
 /** A former leader may not know yet that it was replaced, so only a newer term counts. */
-async function followNumbered(log: TermLog, call: () => Promise<Leader | undefined>): Promise<void> {
+async function followNumbered(log: TermLog, query: () => Promise<Leader | undefined>): Promise<void> {
   const check = async (): Promise<void> => {
-    const found = await call().catch(() => undefined);
+    const found = await query().catch(() => undefined);
     if (found && found.term > log.newest()) log.begin(found.name, found.term);
   };
   await check();
@@ -127,7 +130,7 @@ async function followLease(log: TermLog, context: DrillContext, name: string, ac
   });
   log.signal.addEventListener("abort", () => watch.stop());
   let last = "";
-  const see = ({ spec }: Lease): void => {
+  const onLease = ({ spec }: Lease): void => {
     // client-go's holders are the pod's name, an underscore and a random id.
     const [holder] = (spec?.holderIdentity ?? "").split("_");
     // Not every program counts transitions.
@@ -141,21 +144,21 @@ async function followLease(log: TermLog, context: DrillContext, name: string, ac
     access.members().some((member) => member.name === log.holder)
       ? undefined
       : `a member to hold the Lease ${name}${log.holder ? ` in place of ${log.holder}` : ""}`;
-  await new Promise<void>((resolve) => void follow(watch, see, resolve));
+  await new Promise<void>((resolve) => void follow(watch, onLease, resolve));
 }
 
-async function follow(watch: KubeWatch<Lease>, see: (lease: Lease) => void, onKnown: () => void): Promise<void> {
+async function follow(watch: KubeWatch<Lease>, onLease: (lease: Lease) => void, onKnown: () => void): Promise<void> {
   for await (const event of watch) {
     if (event.type === "replaced") {
-      for (const lease of event.objects) see(lease);
+      for (const lease of event.objects) onLease(lease);
       onKnown();
-    } else if (event.type !== "deleted") see(event.object);
+    } else if (event.type !== "deleted") onLease(event.object);
   }
 }
 
 interface LeaderQuery {
-  /** What a leader does, in words that follow "a member". */
-  readonly sign: string;
+  /** For messages: how a leader is recognized, in words that follow "waiting for a member". */
+  readonly description: string;
   readonly everyMs: number;
   /** Rejects if the member gives no answer. */
   isLeader(member: Member): Promise<boolean>;
@@ -170,7 +173,8 @@ function leaderQueryOf(
   container: string,
   members: Members,
 ): LeaderQuery {
-  if ("ask" in rule) return { sign: "to say that it leads", everyMs: 100, isLeader: (each) => rule.ask(members, each) };
+  if ("ask" in rule)
+    return { description: "to say that it leads", everyMs: 100, isLeader: (each) => rule.ask(members, each) };
   if ("command" in rule) {
     const isLeader = async ({ name }: Member) => {
       const { code, output } = await context.exec(name, container, rule.command);
@@ -178,45 +182,49 @@ function leaderQueryOf(
       // Container runtimes put a long chain of their own causes first.
       throw new DrillError("bad-plan", `it could not be run: ${output.split("exec: ").at(-1)?.trim() || code}`);
     };
-    return { sign: `in which \`${rule.command.join(" ")}\` exits with 0`, everyMs: 250, isLeader };
+    return { description: `in which \`${rule.command.join(" ")}\` exits with 0`, everyMs: 250, isLeader };
   }
   const [key = "", value] = rule.label.split("=");
   const isLeader = async ({ name }: Member) => {
     const found = members.pod(name)?.metadata?.labels?.[key];
     return value === undefined ? found !== undefined : found === value;
   };
-  return { sign: `to have the label ${rule.label}`, everyMs: POLL_MS, isLeader };
+  return { description: `to have the label ${rule.label}`, everyMs: POLL_MS, isLeader };
 }
 
 /** How long the first answers are awaited. A frozen member gives none. */
 const FIRST_ANSWERS_MS = 3000;
 
 /** Asks each member by itself, so that one that hangs does not delay the news from the others. */
-async function followClaims(log: TermLog, access: Access, { sign, everyMs, isLeader }: LeaderQuery): Promise<void> {
+async function followClaims(
+  log: TermLog,
+  access: Access,
+  { description, everyMs, isLeader }: LeaderQuery,
+): Promise<void> {
   const claims = new LeaderClaims();
-  const asked = new Set<string>();
+  const inFlight = new Set<string>();
   let failure = "";
-  const note = (name: string, isClaiming: boolean): void => {
+  const recordClaim = (name: string, isClaiming: boolean): void => {
     claims.note(name, isClaiming);
     if (claims.leader === undefined) log.holder = undefined;
     else if (claims.leader !== log.holder) log.begin(claims.leader);
   };
-  const call = async (member: Member): Promise<void> => {
-    asked.add(member.name);
+  const query = async (member: Member): Promise<void> => {
+    inFlight.add(member.name);
     const answer = await isLeader(member).catch((error: unknown) => {
       failure = ` (${member.name}: ${reasonOf(error)})`;
     });
-    asked.delete(member.name);
-    if (answer !== undefined) note(member.name, answer);
+    inFlight.delete(member.name);
+    if (answer !== undefined) recordClaim(member.name, answer);
   };
   const check = (): Promise<unknown> => {
     const all = access.members();
-    for (const name of claims.all) if (!all.some((member) => member.name === name)) note(name, false);
-    return Promise.all(all.filter(({ name }) => !asked.has(name)).map(call));
+    for (const name of claims.all) if (!all.some((member) => member.name === name)) recordClaim(name, false);
+    return Promise.all(all.filter(({ name }) => !inFlight.has(name)).map(query));
   };
   log.leads = (member) => claims.answerOf(member);
   log.missing = () => {
-    if (claims.all.length === 0) return `a member ${sign}${failure}`;
+    if (claims.all.length === 0) return `a member ${description}${failure}`;
     return claims.all.length > 1 ? `only one of ${claims.all.join(", ")} to lead` : undefined;
   };
   await Promise.race([check(), delay(FIRST_ANSWERS_MS, undefined, { ref: false })]);

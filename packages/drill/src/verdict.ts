@@ -8,14 +8,12 @@ import type { DrillPlugin } from "./plugin.ts";
 import type { LostWrite } from "./report.ts";
 
 export interface HistoryVerdict<In = unknown, Out = unknown> {
-  /**
-   * Keys that have lost an acknowledged write: the value read at the end can't result from the acknowledged operations.
-   */
+  /** Keys that have lost an acknowledged write: no order of the operations explains their final value. */
   readonly lost: readonly string[];
   /** Those writes, in the order in which they were acknowledged. */
   readonly lostWrites: readonly LostWrite[];
   readonly isLinearizable: boolean;
-  /** The shortest wrong beginning of any key's history. */
+  /** The shortest non-linearizable prefix of any key's history. */
   readonly badHistory: readonly Operation<In, Out>[];
 }
 
@@ -42,7 +40,7 @@ export function checkHistory<State, In, Out>(
   return { lost, lostWrites, isLinearizable: badHistory.length === 0, badHistory };
 }
 
-/** If the history is wrong earlier, a stale read can't be told from a loss. */
+/** Reports `write` as lost if only the final read breaks linearizability. An earlier break may be a stale read. */
 function lostAtEnd<State, In, Out>(
   operations: readonly Operation<In, Out>[],
   model: Model<State, In, Out>,

@@ -1,13 +1,11 @@
-/**
- * Makes a pod for restoring data. It has a stopped member's volume, settings and program, but does nothing by itself.
- */
+/** Builds an idle pod with a stopped member's volume, settings and image, in which restore commands can run. */
 import { nameOf } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
 import { DrillError } from "./errors.ts";
 
 /** Ends by itself after a day, in case nobody deletes it. */
-const WAIT = ["node", "-e", "setTimeout(() => {}, 86_400_000)"];
+const IDLE_COMMAND = ["node", "-e", "setTimeout(() => {}, 86_400_000)"];
 
 /** `app` is the pod's label. With the members' label, Services and the StatefulSet would take it for a member. */
 export function volumePodOf(set: StatefulSet, app: string, ordinal = 0): Pod {
@@ -24,7 +22,7 @@ export function volumePodOf(set: StatefulSet, app: string, ordinal = 0): Pod {
     spec: {
       ...spec,
       restartPolicy: "Never",
-      containers: [{ ...rest, command: WAIT }],
+      containers: [{ ...rest, command: IDLE_COMMAND }],
       volumes: [...(spec.volumes ?? []), volume],
     },
   };

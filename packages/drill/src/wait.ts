@@ -6,7 +6,7 @@ export interface WaitLimits {
   readonly timeoutMs: number;
   readonly pollMs: number;
   readonly signal?: AbortSignal | undefined;
-  /** Told every few seconds what a long wait is for. */
+  /** Called every few seconds with what is still awaited. */
   readonly log?: (line: string) => void;
 }
 
@@ -16,8 +16,8 @@ export type PendingReason = () => string | undefined | Promise<string | undefine
 const LOG_EVERY_MS = 5000;
 
 /**
- * Calls `missing` until nothing is. It may reject with `unreachable`, and is then called again. When the time is over,
- * its last result decides: the wait rejects with that error, or with `not-settled`.
+ * Polls `missing` until it returns undefined, and retries if it rejects with `unreachable`. On a timeout, rejects with
+ * `unreachable` if the last attempt did, and otherwise with `not-settled`.
  */
 export async function waitUntilNone(
   missing: PendingReason,
@@ -45,7 +45,7 @@ export async function waitUntilNone(
   }
 }
 
-/** For waits: a member that Kubernetes calls ready gave the drill no answer. That says nothing about its promises. */
+/** The error for a member that is ready in Kubernetes but does not answer. It makes a drill inconclusive. */
 export const unreachable = (member: string, cause?: unknown): DrillError =>
   new DrillError("unreachable", `an answer of ${member}${cause === undefined ? "" : ` (${reasonOf(cause)})`}`, {
     cause,

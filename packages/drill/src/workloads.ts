@@ -70,8 +70,8 @@ export function isRolledOut({ metadata, spec, status }: StatefulSet | Deployment
 const claims = resources.persistentVolumeClaims;
 
 /**
- * Deletes a pod's claims; they go once the pod has. `renewed` waits for the new ones. Rejects with `impossible` if the
- * pod has none, or no StatefulSet would make them again.
+ * Deletes a pod's PersistentVolumeClaims, which disappear once the pod is gone. `renewed` waits for the new ones.
+ * Rejects with `impossible` if the pod has none, or no StatefulSet would make them again.
  */
 export async function deleteClaims(
   { kube, namespace, waitFor }: WorkloadContext,

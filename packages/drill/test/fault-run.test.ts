@@ -67,7 +67,7 @@ describe.concurrent("a fault's report", () => {
     expect(report?.firstWriteMs).toBeGreaterThan(report?.electedMs as number);
   });
 
-  it("is not made if writes stop under the fault and never come back", async () => {
+  it("is not produced if writes never resume after the fault", async () => {
     await expect(reportsOf({ underFault: ({ write }) => write(), timeoutMs: 100 })).rejects.toThrow(
       "in vain for a write to be acknowledged",
     );

@@ -124,7 +124,7 @@ describe("a history with a thousand failed writes", () => {
   const failed = (input: (n: number) => ServiceInput) =>
     Array.from({ length: 1000 }, (_, n) => op(input(n), undefined, 10 + n));
 
-  it("of a store may show one of them, but not lose an acknowledged one", () => {
+  it("is valid for a store if a failed write is read, but not if an acknowledged one is lost", () => {
     const first = op({ op: "set", value: "first" }, "OK", 0);
     const history = [first, ...failed((n) => ({ op: "set", value: `v${n}` }))];
     const verdictFor = (last: string | null) =>
@@ -133,7 +133,7 @@ describe("a history with a thousand failed writes", () => {
     expect(verdictFor(null).lostWrites).toEqual([{ key: "k", input: first.input, acknowledgedAtMs: 1, found: null }]);
   });
 
-  it("of a counter may count any number of them, but no more, and never go back", () => {
+  it("is valid for a counter if it rises by at most that many, and never decreases", () => {
     const history = [op({ op: "add" }, 6, 0), op({ op: "add" }, 7, 2), ...failed(() => ({ op: "add" }))];
     const verdictFor = (last: number) => checkHistory([...history, op({ op: "get" }, last, 5000)], counter, new Map());
     expect([7, 500, 1007, 1008].map((last) => verdictFor(last).isLinearizable)).toEqual([true, true, true, false]);

@@ -17,14 +17,17 @@ const inContainer = (script: string, command: readonly string[] = []) =>
 const hasNamespaces = inContainer("command -v prlimit").status === 0;
 if (!hasNamespaces) console.warn("the tests of signals are skipped: they need user namespaces, unshare and prlimit");
 
-it.runIf(hasNamespaces)("kills a container's first process, which no signal from inside can", () => {
-  const { stdout, status, error } = inContainer(
-    'trap "echo TERM" TERM; kill -s KILL 1; echo alive; "$@"; while :; do :; done',
-    signalCommand(podOf({}), "KILL", 1),
-  );
-  expect([stdout, error]).toEqual(["alive\n", undefined]);
-  expect(status).not.toBe(0);
-});
+it.runIf(hasNamespaces)(
+  "kills a container's PID 1, although that ignores signals sent from inside the container",
+  () => {
+    const { stdout, status, error } = inContainer(
+      'trap "echo TERM" TERM; kill -s KILL 1; echo alive; "$@"; while :; do :; done',
+      signalCommand(podOf({}), "KILL", 1),
+    );
+    expect([stdout, error]).toEqual(["alive\n", undefined]);
+    expect(status).not.toBe(0);
+  },
+);
 
 it.runIf(hasNamespaces)("kills the processes of its own container in a shared namespace, and no others", () => {
   // The first process stands for the sandbox, and the first sleep for a sidecar.

@@ -1,7 +1,6 @@
 /**
- * Faults that only the embedded cluster can inject (`faults.coracle.dev/v1`). On any other cluster they are skipped,
- * and the report says so. Each stays in force for the drill's hold time, under load, and is then removed. Meanwhile,
- * the system must not lose anything.
+ * Faults that only the embedded cluster (Coracle's in-process Kubernetes) can inject, as `Fault` objects of
+ * `faults.coracle.dev/v1`. Other clusters skip them. Each stays in force for `holdMs` under load, and is then removed.
  */
 import { randomUUID } from "node:crypto";
 import { isKubeError, type KubeClient, resource } from "@coracle/kube";
@@ -143,7 +142,6 @@ function waitUntilActive(kube: KubeClient, name: string): Promise<void> {
 
 type InjectedName = keyof typeof EMBEDDED_FAULTS;
 
-/** The names of these faults. */
 export const injectedNames = Object.keys(EMBEDDED_FAULTS) as readonly InjectedName[];
 
 /** What one of these faults injects, without the pods that it affects: scenarios choose those themselves. */

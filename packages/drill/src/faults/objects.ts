@@ -49,7 +49,7 @@ const restart: Fault = {
   },
 };
 
-/** `sizes` returns the numbers of replicas on the way. In the end, there are as many as before. */
+/** A fault that scales through the replica counts from `sizes`, and then back to the original count. */
 const resizing = (summary: string, sizes: (before: number) => readonly number[]): Fault => ({
   endsTerm: false,
   summary,
@@ -69,13 +69,12 @@ const resizing = (summary: string, sizes: (before: number) => readonly number[])
   },
 });
 
-const MORE = 2;
-/** A resize goes down to this many replicas if there were more. */
-const FEW = 3;
+const EXTRA_REPLICAS = 2;
+const SCALE_DOWN_REPLICAS = 3;
 
-const scale = resizing("two replicas more, then as many as before", (before) => [before + MORE]);
+const scale = resizing("two replicas more, then as many as before", (before) => [before + EXTRA_REPLICAS]);
 const resize = resizing("two replicas more, then down to three at once, then as many as before", (before) =>
-  before > FEW ? [before + MORE, FEW] : [before + MORE],
+  before > SCALE_DOWN_REPLICAS ? [before + EXTRA_REPLICAS, SCALE_DOWN_REPLICAS] : [before + EXTRA_REPLICAS],
 );
 
 export const objectFaults = { delete: deletePod, outage, wipe, restart, scale, resize };

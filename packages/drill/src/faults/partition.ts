@@ -6,7 +6,8 @@
  * Traffic from the node itself (probes, port-forwards) passes on every cluster. So clients on a forwarded port still
  * reach the isolated leader, which is the harder case. Some network plug-ins don't close connections that are already
  * open. The leader then keeps its followers, and nothing fails over. The drill notices that because writes continue,
- * and says so. A cut that need not end a term shows nothing of the kind, so a probe checks it.
+ * and says so. A partition that forces no failover gives no such sign, so it is verified with a test connection from
+ * another pod.
  */
 import { resource } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
@@ -36,10 +37,7 @@ interface PartitionPlan {
   readonly allowed: (pods: readonly string[]) => PolicyRules;
 }
 
-/**
- * The leader, and as many others as leave a majority on the other side: of three members only the leader, of five one
- * more.
- */
+/** The largest minority that includes the leader: one member of three, two of five. */
 function minority({ context, leader }: FaultInput): readonly string[] {
   const others = context.access
     .members()
@@ -52,7 +50,7 @@ const selectorOf = (pods: readonly string[]): LabelSelector => ({
   matchExpressions: [{ key: POD_NAME, operator: "In", values: [...pods] }],
 });
 
-const CUTS = {
+const PARTITIONS = {
   partition: {
     endsTerm: true,
     summary: "the leader cut off from members and API by NetworkPolicy until another leads, then healed",
@@ -80,7 +78,7 @@ const faultOf = ({ summary, endsTerm, pods, allowed }: PartitionPlan): Fault => 
   summary,
   async inject(input) {
     const cut = pods(input);
-    // A failover is proof enough, and the probe would add to the times that are measured.
+    // A failover proves that the partition works, and a test connection would add to the measured times.
     const heal = await (endsTerm ? restrict : cutOff)(input.context, cut, [input.pod], allowed(cut));
     const kind = endsTerm ? { isCut: true as const } : { lasts: true as const };
     return { how: `${cut.join(", ")} isolated by NetworkPolicy`, heal, ...kind };
@@ -88,9 +86,10 @@ const faultOf = ({ summary, endsTerm, pods, allowed }: PartitionPlan): Fault => 
 });
 
 /**
- * Restricts the named pods to what is `allowed`. `similarPods` are selected by the same policies. Returns the function
- * that undoes this. Rejects with `impossible` if policies can't cut these pods off. With `exec`, it also checks that
- * another pod can no longer connect, unless this is the embedded cluster, which says itself what it enforces.
+ * Restricts the named pods to what is `allowed`. Existing policies that select any of `similarPods` are changed to
+ * exclude them. Returns the function that undoes this. Rejects with `impossible` if policies can't cut these pods off.
+ * With `exec`, it also checks that another pod can no longer connect, unless this is the embedded cluster, which says
+ * itself what it enforces.
  */
 export async function cutOff(
   context: PolicyContext | ProbeContext,
@@ -154,9 +153,9 @@ export const onlyEachOtherPolicy = (names: readonly string[]): PolicyRules => ({
 });
 
 export const partitionFaults = {
-  partition: faultOf(CUTS.partition),
-  minority: faultOf(CUTS.minority),
-  "one-way": faultOf(CUTS["one-way"]),
+  partition: faultOf(PARTITIONS.partition),
+  minority: faultOf(PARTITIONS.minority),
+  "one-way": faultOf(PARTITIONS["one-way"]),
 };
 
 const isolationOf = (spec: NetworkPolicySpec): NetworkPolicy => ({

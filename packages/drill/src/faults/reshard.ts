@@ -1,6 +1,6 @@
 /**
- * Changes the number of shards under load, and in the end changes it back. While slots move, the primaries of sources
- * and targets and the coordinator are killed, paused and cut off.
+ * The fault `reshard`: changes the number of shards under load, and then changes it back. While hash slots migrate, it
+ * "attacks" (kills, pauses or partitions) the primary of the source, the target or the coordinating shard.
  */
 import { randomUUID } from "node:crypto";
 import { DrillError, isDrillError } from "../errors.ts";
@@ -18,12 +18,12 @@ const ROLES = ["source", "target", "coordinator"] as const;
 
 type ShardFault = { readonly role: (typeof ROLES)[number]; readonly verb: keyof typeof ATTACKS };
 
-/** Every attack on every role, in an order in which three in a row differ in both. */
-const ROUND: readonly ShardFault[] = [0, 1, 2].flatMap((shift) =>
+/** All nine pairs of attack and role, ordered so that each group of three has every role and every attack. */
+const ATTACK_ORDER: readonly ShardFault[] = [0, 1, 2].flatMap((shift) =>
   ROLES.map((role, n) => ({ role, verb: Object.keys(ATTACKS)[(n + shift) % 3] as ShardFault["verb"] })),
 );
 
-/** Each attack makes a move begin again, so without a limit none would end. */
+/** Each attack restarts the slot migration, so without a limit it would never finish. */
 const ATTACKS_PER_STEP = 3;
 /** How long a shard's only member stays paused or cut off. */
 const SOLE_MEMBER_HOLD_MS = 2000;
@@ -57,8 +57,8 @@ class Resharding {
   readonly #plugin: ShardsPlugin;
   readonly #increments: Increment[] = [];
   /** The attacks that are still to come, the next first. */
-  readonly #queue = [...ROUND];
-  readonly #done: (ShardFault & Handover)[] = [];
+  readonly #queue = [...ATTACK_ORDER];
+  readonly #finishedAttacks: (ShardFault & Handover)[] = [];
   #lostKeys: string | undefined;
 
   constructor(input: FaultInput, plugin: ShardsPlugin) {
@@ -70,7 +70,7 @@ class Resharding {
     const { context, plugin, pods, wait, log } = this.#input;
     const prefix = `drill:reshard:${randomUUID().slice(0, 8)}:`;
     log("writing keys, so that moves take time");
-    const takeBack = await this.#plugin.fill(context.access, prefix);
+    const verifyAndDeleteKeys = await this.#plugin.fill(context.access, prefix);
     const stopCounting = this.#plugin.count(context.access, prefix, (each) => this.#increments.push(each));
     try {
       for (const shards of steps) await this.#step(shards);
@@ -82,14 +82,15 @@ class Resharding {
     }
     // The last attack may have come after the last move, so that nothing has waited for its victim yet.
     await wait(() => plugin.unsettled(context.access, pods().length));
-    this.#lostKeys = await takeBack();
+    this.#lostKeys = await verifyAndDeleteKeys();
   }
 
   findings() {
     const { broken, handovers } = checkOwners(this.#increments);
-    const isDisturbed = ({ from, to }: Handover) => this.#done.some((attack) => attack.from < to && attack.to > from);
+    const isDisturbed = ({ from, to }: Handover) =>
+      this.#finishedAttacks.some((attack) => attack.from < to && attack.to > from);
     const counters = new Set(this.#increments.map(({ key }) => key)).size;
-    const attacks = this.#done.map(({ role, verb }) => `${role} ${verb}`).join(", ");
+    const attacks = this.#finishedAttacks.map(({ role, verb }) => `${role} ${verb}`).join(", ");
     const usualMs = percentile(
       this.#increments.map(({ calledAt, returnedAt }) => returnedAt - calledAt),
       0.5,
@@ -158,7 +159,7 @@ class Resharding {
       await waitFor(`a successor of ${primary}`, () => hasSuccessor() || performance.now() > until);
     } finally {
       await heal?.();
-      this.#done.push({ ...attack, from, to: performance.now() });
+      this.#finishedAttacks.push({ ...attack, from, to: performance.now() });
     }
   }
 
@@ -175,7 +176,7 @@ interface ShardFaultTarget {
   readonly isAlone: boolean;
 }
 
-/** The first attack for which a shard with all its members takes part in a move now. */
+/** The first queued attack whose victim shard has a role in a running migration, and has all its members ready. */
 export function choose(
   queue: readonly ShardFault[],
   { moves, shards, layout }: ShardsReport,

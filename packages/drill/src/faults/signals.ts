@@ -28,8 +28,8 @@ const FIRST_PROCESS = 1;
 /** The command that sends the signal is killed together with its container. */
 const KILLED = 137;
 
-/** The processes of this container are those that have its mounts. */
-const ALL_OF_CONTAINER = `for p in /proc/[0-9]*; do
+/** Shell script that sends the signal `$0` to all other processes in this container's mount namespace. */
+const SIGNAL_ALL_SCRIPT = `for p in /proc/[0-9]*; do
   n=\${p#/proc/}
   if [ "$n" != $$ ] && [ "$p/ns/mnt" -ef /proc/$$/ns/mnt ] && kill -s "$0" "$n"; then hit=1; fi
 done
@@ -38,9 +38,9 @@ done
 /** The command that sends the signal inside the container; undefined if none can. */
 export function signalCommand({ spec }: Pod, signal: Signal, pid: number | undefined): readonly string[] | undefined {
   if (pid !== undefined && pid !== FIRST_PROCESS) return ["node", "-e", `process.kill(${pid}, "SIG${signal}")`];
-  // The first process is the node's own.
+  // With the host's PID namespace, PID 1 is the node's init process.
   if (spec?.hostPID) return undefined;
-  if (spec?.shareProcessNamespace) return ["sh", "-c", ALL_OF_CONTAINER, signal];
+  if (spec?.shareProcessNamespace) return ["sh", "-c", SIGNAL_ALL_SCRIPT, signal];
   return signal === "KILL" ? ["prlimit", `--pid=${FIRST_PROCESS}`, "--cpu=0"] : undefined;
 }
 
@@ -61,9 +61,9 @@ async function send(context: SignalContext, target: Target, signal: Signal, pid:
 export async function killProgram(context: SignalContext, target: Target): Promise<void> {
   if (!(await canInject(context))) return send(context, target, "KILL", await target.processId?.());
   const spec = { kind: "kill", namespace: context.namespace, pods: [nameOf(target)], container: target.container };
-  const forget = await injectFault(context, "kill", spec, undefined);
-  // It would stay listed for a minute.
-  await forget();
+  const deleteFault = await injectFault(context, "kill", spec, undefined);
+  // Otherwise the finished Fault object would stay listed for a minute.
+  await deleteFault();
 }
 
 /** Sends SIGSTOP, and returns the function that sends SIGCONT. Rejects like `killProgram`. */

@@ -15,14 +15,14 @@ export interface FaultInput {
   readonly pod: Pod;
   /** How long a fault that does not end by itself stays in force. */
   readonly holdMs: number;
-  /** The limit of each wait. */
+  /** Timeout of each wait. */
   readonly timeoutMs: number;
   /**
    * Calls `condition` again and again until it returns true. Rejects with `not-settled` and the reason if that takes too
    * long.
    */
   waitFor(what: string, condition: () => boolean | Promise<boolean>): Promise<void>;
-  /** The same, for a wait whose reason changes. */
+  /** Like `waitFor`, but polls `missing` until it returns no more reason to wait. */
   wait(missing: PendingReason): Promise<void>;
   /** The numbers of shards that the fault `reshard` goes through, if the user chose them. */
   readonly shardCounts?: readonly number[] | undefined;
@@ -39,9 +39,7 @@ export interface Injection {
   readonly how: string;
   /** Undoes the fault; undefined if there is nothing to undo. Always called, even if the drill is aborted. */
   readonly heal?: () => Promise<void>;
-  /**
-   * Set if the fault cuts the leader off from the others. If writes continue all the same, the network did not do that.
-   */
+  /** Set if the fault partitions the leader. If writes still continue, the network does not enforce the partition. */
   readonly isCut?: true;
   /** Set if the fault does not end by itself. It then stays in force for the drill's hold time. */
   readonly lasts?: true;
@@ -52,7 +50,7 @@ export interface Injection {
 }
 
 export interface Fault {
-  /** Whether it takes the leader away, so that another member must be elected. */
+  /** Whether the fault forces a failover, which ends the leader's term. */
   readonly endsTerm: boolean;
   readonly summary: string;
   /** Rejects with `impossible` if the cluster does not allow it; nothing was changed then. */
@@ -74,7 +72,7 @@ export interface FaultReport {
   readonly newLeader: string | undefined;
   /** The longest time without an acknowledged write around the fault. */
   readonly downtimeMs: number;
-  /** Time from the injection until every member held everything again, and a write was acknowledged. */
+  /** Time from the injection until every member had caught up, and a write was acknowledged. */
   readonly recoveredMs: number;
   /** The requests of the fault `heavy`. */
   readonly requests?: readonly HeavyResult[];
@@ -82,6 +80,6 @@ export interface FaultReport {
   readonly peakMemoryBytes?: PeakMemory;
   /** What else the fault has measured, as sentences. */
   readonly notes?: readonly string[];
-  /** Broken promises that hold only under this fault, as sentences. */
+  /** Violations of guarantees that are specific to this fault, as sentences. */
   readonly broken?: readonly string[];
 }

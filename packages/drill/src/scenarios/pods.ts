@@ -82,8 +82,8 @@ async function crashWriting(context: ScenarioContext, pod: Pod): Promise<void> {
 export type PodFault = (context: ScenarioContext, pod: Pod) => Promise<void>;
 
 /**
- * The scenarios that end one pod, by name. `whose` says which, as in "the leader's". `scenarioOf` chooses the pod, calls
- * `fault`, and judges.
+ * The scenarios that kill or delete one pod, by name. `whose` describes the pod in summaries, as in "the leader's".
+ * `scenarioOf` builds a scenario that chooses the pod, calls `fault`, and checks the outcome.
  */
 export const podScenarios = <S>(whose: string, scenarioOf: (summary: string, fault: PodFault) => S) => ({
   kill: scenarioOf(`SIGKILL to ${whose} process: it starts again on the same disk`, crashPod),

@@ -23,25 +23,25 @@ export interface ScenarioOptions {
 }
 
 const POLL_MS = 250;
-const IN_THE_END = "in the end";
+const FINAL_CHECK_NAME = "in the end";
 
 /**
- * Rejects with DrillError or KubeError if a scenario can't be run. A broken promise does not reject, but is in the
- * report. The same applies to a system that does not settle; later scenarios are then not run.
+ * Rejects with DrillError or KubeError if a scenario can't be run. Violated guarantees are listed in the report. So is
+ * a system that does not recover in time; later scenarios are then not run.
  */
 export async function runScenarios(options: ScenarioOptions): Promise<ScenarioReport> {
   const { system, cluster, plugin, scenarios, seed } = options;
   const startedAt = new Date().toISOString();
   const random = new Random(seed);
   const results: ScenarioResult[] = [];
-  const run = async (scenario: string, judge: () => Promise<ScenarioVerdict>): Promise<boolean> => {
+  const run = async (scenario: string, runScenario: () => Promise<ScenarioVerdict>): Promise<boolean> => {
     const begun = performance.now();
-    const { gaveUp = false, ...verdict } = await runOrSkip(judge);
+    const { gaveUp = false, ...verdict } = await runOrSkip(runScenario);
     results.push({ scenario, durationMs: Math.round(performance.now() - begun), ...verdict });
     return !gaveUp;
   };
-  const around = contextOf(options, random, options.report);
-  const shared = await plugin.begin?.(around);
+  const outerContext = contextOf(options, random, options.report);
+  const shared = await plugin.begin?.(outerContext);
   let isOver = false;
   try {
     for (const [n, name] of scenarios.entries()) {
@@ -55,16 +55,19 @@ export async function runScenarios(options: ScenarioOptions): Promise<ScenarioRe
     isOver = true;
   } finally {
     // If a scenario has failed, ignore errors of `end`: the user must see why the scenario failed.
-    const ending = plugin.end && run(IN_THE_END, () => plugin.end?.(around, shared) as Promise<ScenarioVerdict>);
+    const ending =
+      plugin.end && run(FINAL_CHECK_NAME, () => plugin.end?.(outerContext, shared) as Promise<ScenarioVerdict>);
     await (isOver ? ending : ending?.catch(() => undefined));
   }
   const broken = results.flatMap(({ scenario, broken: promises }) => promises.map((text) => `${scenario}: ${text}`));
-  const isNothingShown = results.every(({ scenario, skipped }) => skipped !== undefined || scenario === IN_THE_END);
+  const isNothingShown = results.every(
+    ({ scenario, skipped }) => skipped !== undefined || scenario === FINAL_CHECK_NAME,
+  );
   const noVerdict = results.find((each) => each.noVerdict)?.noVerdict ?? (isNothingShown ? NOTHING_SHOWN : undefined);
   return { system, cluster, startedAt, seed, results, broken, ...(noVerdict !== undefined && { noVerdict }) };
 }
 
-/** If this cluster does not support a scenario, that is not a broken promise: the report says that it was skipped. */
+/** If this cluster does not support a scenario, that is not a violation: the report says that it was skipped. */
 async function runOrSkip(
   run: () => Promise<ScenarioVerdict>,
 ): Promise<ScenarioVerdict & { readonly gaveUp?: boolean }> {

@@ -1,4 +1,4 @@
-/** Steps that the scenarios of several systems take: faults that last, and waiting for members. */
+/** Building blocks for fault scenarios: faults that last until they are healed, and waits for members to recover. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ScenarioContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
@@ -57,8 +57,8 @@ export async function blocksDuring(
 }
 
 /**
- * Waits until `missing` returns undefined, and resolves with the milliseconds that this took. Until then it returns what
- * is wrong, which the error names.
+ * Polls `missing`, which describes what has not recovered yet, until it returns undefined. Resolves with the elapsed
+ * milliseconds. On a timeout, the error includes the last description.
  */
 export async function measureRecovery(
   context: ScenarioContext,
@@ -86,7 +86,7 @@ export interface RpcMember {
   call<T>(method: string, ...params: readonly unknown[]): Promise<T | undefined>;
 }
 
-/** For use in a wait, which asks again if the member gives no answer. */
+/** Turns a missing answer into `unreachable`, on which `waitFor` retries. */
 const answerOf = <T>({ name, call }: RpcMember, method: string, params: readonly unknown[]) =>
   call<T>(method, ...params).catch((error: unknown) => Promise.reject(unreachable(name, error)));
 
@@ -97,7 +97,7 @@ export async function findLaggingMember(members: readonly RpcMember[], height: n
   return late && `${late.name} has not reached block ${height}`;
 }
 
-/** The member for checks: it is asked until it answers, because no answer is not a wrong answer. */
+/** Wraps a member so that calls are retried until it answers: a timeout must not count as a wrong answer. */
 export const withRetries = (context: ScenarioContext, member: RpcMember) => ({
   name: member.name,
   async ask<T>(method: string, ...params: readonly unknown[]): Promise<T | undefined> {

@@ -8,7 +8,7 @@ import type { ScenarioContext } from "../context.ts";
 export interface ScenarioVerdict {
   /** What was done and measured, for people to read. */
   readonly facts: Readonly<Record<string, string | number>>;
-  /** The promises that were broken; empty if all is well. */
+  /** The violated guarantees; empty if all is well. */
   readonly broken: readonly string[];
   /** Why it was not run, if this cluster does not support it. */
   readonly skipped?: string;
@@ -49,9 +49,9 @@ export interface ScenarioReport {
   readonly startedAt: string;
   readonly seed: number;
   readonly results: readonly ScenarioResult[];
-  /** Why the drill could not tell whether the promises held, if it could not. */
+  /** Set if the drill was inconclusive, with the reason. */
   readonly noVerdict?: string;
-  /** The broken promises of all scenarios, each with the scenario's name before it. */
+  /** The violated guarantees of all scenarios, each with the scenario's name before it. */
   readonly broken: readonly string[];
 }
 

@@ -41,7 +41,7 @@ export interface ProtocolSettings {
 export interface Protocol {
   /** The usual port. */
   readonly port?: number;
-  /** Set if followers promise the same as the leader. Clients then use all members. */
+  /** Set if followers give the same consistency as the leader. Clients then use all members. */
   readonly isServedByAll?: true;
   open(settings: ProtocolSettings): Connection;
 }

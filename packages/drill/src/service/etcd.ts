@@ -1,4 +1,4 @@
-/** etcd's protocol: Range, Put and Status over gRPC. Field numbers are those of etcd's `rpc.proto` and `kv.proto`. */
+/** A minimal etcd client: Range, Put and Status over gRPC. Field numbers are from `rpc.proto` and `kv.proto`. */
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2";
 import { DrillError } from "../errors.ts";
 import type { Connection, Protocol, ServiceTarget } from "./client.ts";
@@ -28,7 +28,7 @@ class EtcdConnection implements Connection {
 
   close = () => this.#session?.destroy();
 
-  /** `texts` are the request's first fields. Each is shorter than 128 bytes, so its length takes one. */
+  /** `texts` become the request's fields 1, 2 and so on. Each is under 128 bytes, so its length fits in one byte. */
   async #call({ url }: ServiceTarget, method: string, ...texts: readonly string[]): Promise<Buffer> {
     // Errors of the session also end its streams.
     this.#session ??= connect(url).on("error", () => {});

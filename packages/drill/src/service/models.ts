@@ -2,8 +2,8 @@
  * Models for the linearizability check of a user's service: a key-value store or a counter.
  *
  * The drill can't know which of a foreign service's errors mean that nothing was done, so every failed write may have
- * taken effect. An outage makes thousands of them, and the checker would try each subset. Both models therefore bring
- * the history into a form that allows the same results, but leaves nothing to try.
+ * taken effect. An outage makes thousands of them, and the checker would try each subset. So `simplify` rewrites the
+ * history into an equivalent one that needs no such search.
  */
 import type { DrillPlugin, OperationKind } from "../plugin.ts";
 import { type RegisterInput, type RegisterOutput, registers } from "../register.ts";
@@ -29,8 +29,8 @@ export const store: ServiceModel = {
   },
 };
 
-/** `value` is undefined until the first answer. `unknown` additions have failed, and may still count. */
-interface Count {
+/** A counter's state. `value` is undefined until the first answer. `unknown` failed increments may still apply. */
+interface CounterState {
   readonly value: number | undefined;
   readonly unknown: number;
 }
@@ -46,30 +46,33 @@ export const counter: ServiceModel = {
   operations: { read: counting("get"), write: counting("add") },
   model: {
     initial: { value: undefined, unknown: 0 },
-    step({ value, unknown }: Count, { op }, output) {
+    step({ value, unknown }: CounterState, { op }, output) {
       if (typeof output !== "number") return { state: { value, unknown: unknown + Number(op === "add") } };
-      const taken = value === undefined ? 0 : output - value - Number(op === "add");
-      return taken >= 0 && taken <= unknown ? { state: { value: output, unknown: unknown - taken } } : undefined;
+      const appliedUnknown = value === undefined ? 0 : output - value - Number(op === "add");
+      return appliedUnknown >= 0 && appliedUnknown <= unknown
+        ? { state: { value: output, unknown: unknown - appliedUnknown } }
+        : undefined;
     },
-    print: ({ value, unknown }: Count) => `${value}+${unknown}`,
+    print: ({ value, unknown }: CounterState) => `${value}+${unknown}`,
   },
-  // A failed addition is available from its call on. Those that end at once can't be reordered with each other.
+  // A failed increment may apply at any time after its call, which `unknown` models. So treat it as returning at once:
+  // the checker then has only one order to try.
   simplify: (history) =>
     history.map((each) => (each.returnedAt < Infinity ? each : { ...each, returnedAt: each.calledAt })),
-  // An addition is lost if the counter was below its result afterwards.
+  // An increment is lost if a later operation found the counter below that increment's result.
   lostWrites(history) {
     const answered = history.filter(({ output }) => typeof output === "number");
     const byCall = answered.toSorted((a, b) => a.calledAt - b.calledAt);
-    let min = Infinity;
+    let lowestLaterValue = Infinity;
     const lost = answered
       .filter(({ input }) => input.op === "add")
       .sort((a, b) => b.returnedAt - a.returnedAt)
       .flatMap((write) => {
         for (let next = byCall.at(-1); next && next.calledAt > write.returnedAt; next = byCall.at(-1)) {
-          min = Math.min(min, Number(next.output) - Number(next.input.op === "add"));
+          lowestLaterValue = Math.min(lowestLaterValue, Number(next.output) - Number(next.input.op === "add"));
           byCall.pop();
         }
-        return min < Number(write.output) ? [{ write, found: min }] : [];
+        return lowestLaterValue < Number(write.output) ? [{ write, found: lowestLaterValue }] : [];
       });
     return lost.reverse();
   },

@@ -1,4 +1,4 @@
-/** Redis' protocol: GET, SET and INFO on one connection. Client libraries would reconnect and repeat commands. */
+/** A minimal Redis client: GET, SET and INFO on one connection. Libraries would reconnect and repeat commands. */
 import { connect, type Socket } from "node:net";
 import { DrillError } from "../errors.ts";
 import type { Connection, Protocol, ProtocolSettings, ServiceTarget } from "./client.ts";

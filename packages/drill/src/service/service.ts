@@ -27,9 +27,9 @@ export interface ServiceOptions extends ProtocolSettings, Pick<DrillPlugin, "por
  */
 const SHORT_TIMEOUT_MS = 1000;
 const LONG_TIMEOUT_MS = 20_000;
-/** With a slow service, the short timeout is so many times as long as a read without load. */
-const SHORT_TIMEOUT_READS = 3;
-/** For the drill's own questions. A forwarded port may take seconds to open. */
+/** For a slow service, the short timeout is raised to this multiple of its idle read latency. */
+const READ_LATENCY_FACTOR = 3;
+/** Timeout of leader and health checks. A forwarded port may take seconds to open. */
 const PROBE_TIMEOUT_MS = 5000;
 
 /** Throws `bad-plan` if the client lacks a function, or nothing says who leads. */
@@ -37,17 +37,17 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
   const { client, port, container } = options;
   // A module serves all connections, so a `close` of its own is not called.
   const protocol: Protocol = typeof client === "string" ? protocols[client] : { open: () => functionsOf(client) };
-  const can = protocol.open(options);
-  if (!can.read || !(can.write ?? can.add))
+  const capabilities = protocol.open(options);
+  if (!capabilities.read || !(capabilities.write ?? capabilities.add))
     throw new DrillError("bad-plan", "The drill's module must export read and write, or read and add for a counter.");
   const sessionWith = (access: Access, member: Member) => new Session(protocol.open(options), access, member);
-  const once = async <T>(access: Access, member: Member, work: (session: Session) => Promise<T>): Promise<T> => {
+  const withSession = async <T>(access: Access, member: Member, work: (session: Session) => Promise<T>): Promise<T> => {
     const session = sessionWith(access, member);
     return work(session).finally(() => session.close());
   };
-  const call = (access: Access, member: Member) =>
-    once(access, member, (session) => session.isLeader(PROBE_TIMEOUT_MS));
-  const leader = options.leader ?? (can.isLeader && { ask: call });
+  const askIsLeader = (access: Access, member: Member) =>
+    withSession(access, member, (session) => session.isLeader(PROBE_TIMEOUT_MS));
+  const leader = options.leader ?? (capabilities.isLeader && { ask: askIsLeader });
   if (!leader)
     throw new DrillError(
       "bad-plan",
@@ -59,20 +59,20 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
     port,
     container,
     leader,
-    ...(can.write ? store : counter),
+    ...(capabilities.write ? store : counter),
     connect(access, purpose) {
       const number = clients++;
       const waitsLong = purpose === "read-back" || number % 2 === 1;
-      const timeoutMs = waitsLong ? LONG_TIMEOUT_MS : Math.max(SHORT_TIMEOUT_MS, SHORT_TIMEOUT_READS * readMs);
+      const timeoutMs = waitsLong ? LONG_TIMEOUT_MS : Math.max(SHORT_TIMEOUT_MS, READ_LATENCY_FACTOR * readMs);
       return clientOf(protocol, access, { number, timeoutMs }, (member) => sessionWith(access, member));
     },
     async unsettled(access, members) {
       if (access.members().length < members) return `${members} members to have an address`;
       for (const member of access.members()) {
-        const missing = await once(access, member, async (session) => {
-          const lack = await session.missing(member.name === access.leader?.());
+        const missing = await withSession(access, member, async (session) => {
+          const reason = await session.missing(member.name === access.leader?.());
           readMs = session.readMs ?? readMs;
-          return lack;
+          return reason;
         });
         if (missing !== undefined) return missing;
       }
@@ -109,7 +109,7 @@ function clientOf(
     const member = isServedByAll ? all[turn++ % all.length] : all.find(({ name }) => name === access.leader?.());
     if (!member) throw new DrillError("not-settled", "nobody leads");
     session = sessionWith(member);
-    // It may have come back as a replica, whose old values would break no promise.
+    // The member may have restarted as a replica, which is allowed to return stale values.
     if (isServedByAll || (await session.isLeader(timeoutMs))) return session;
     throw new DrillError("not-settled", `${member.name} does not lead`);
   };
@@ -142,14 +142,14 @@ class Session {
 
   /** True if the client can't tell. */
   isLeader(timeoutMs: number): Promise<boolean> {
-    return this.#within(timeoutMs, async (target) =>
+    return this.#withTimeout(timeoutMs, async (target) =>
       this.#connection.isLeader ? this.#connection.isLeader(target) : true,
     );
   }
 
   perform(key: string, input: ServiceInput, timeoutMs: number): Promise<RegisterOutput> {
     const connection = this.#connection;
-    return this.#within(timeoutMs, async (target) => {
+    return this.#withTimeout(timeoutMs, async (target) => {
       if (input.op === "set") {
         await connection.write?.(target, key, input.value);
         return "OK";
@@ -162,13 +162,13 @@ class Session {
   }
 
   /**
-   * What the member lacks for the next fault. The leader must return what was just written: so a mistake in the settings
-   * or the module shows before any fault, and not as lost writes.
+   * Returns why the member is not ready for the next fault, or undefined. The leader must read back a test write, so
+   * that a misconfiguration shows up before any fault, and not as lost writes.
    */
   async missing(isLeader: boolean): Promise<string | undefined> {
     const { name } = this.#target;
     try {
-      const isInSync = await this.#within(PROBE_TIMEOUT_MS, async (target) => this.#connection.isInSync?.(target));
+      const isInSync = await this.#withTimeout(PROBE_TIMEOUT_MS, async (target) => this.#connection.isInSync?.(target));
       if (isInSync === false) return `${name} to catch up`;
       if (isLeader) await this.#probe();
       return undefined;
@@ -198,7 +198,7 @@ class Session {
     if (after !== "probe") throw new DrillError("bad-plan", `"probe" was written, and read as ${excerpt(after)}`);
   }
 
-  #within<T>(timeoutMs: number, call: (target: ServiceTarget) => Promise<T>): Promise<T> {
+  #withTimeout<T>(timeoutMs: number, call: (target: ServiceTarget) => Promise<T>): Promise<T> {
     const end = new AbortController();
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {

@@ -1,6 +1,6 @@
 /**
- * Checks that a slot never has two owners. Every primary is asked all the time to increment the same counters, whether
- * it owns their slots or not. If two served one, they would both hand out some number, or an older one. Pure.
+ * Checks that a hash slot never has two owners. During the test, every primary is continually asked to increment the
+ * same counters. Two owners would show up as a duplicate value, or as a value that goes backwards.
  */
 
 /** An acknowledged increment. Times are those of `performance.now()`. */
@@ -12,7 +12,7 @@ export interface Increment {
   readonly returnedAt: number;
 }
 
-/** A counter's way from one shard to another. No write to it can have waited for longer than from `from` to `to`. */
+/** A counter's move to another shard. The time from `from` to `to` is an upper bound on how long writes paused. */
 export interface Handover {
   readonly from: number;
   readonly to: number;

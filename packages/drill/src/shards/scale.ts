@@ -1,7 +1,7 @@
 /**
  * Changes the number of shards as an operator would: updates the setting, scales the pods, and waits until the hash
  * slots have moved. Each step is idempotent, so this can be interrupted at any point and run again. The members migrate
- * the slots themselves, and go on without it.
+ * the slots themselves, so a migration continues even if this is interrupted.
  */
 import { type KubeClient, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
@@ -15,7 +15,7 @@ export interface ScaleContext {
   readonly namespace: string;
   readonly statefulSet: string;
   pods(): readonly Pod[] | Promise<readonly Pod[]>;
-  /** Calls `missing` until nothing is, or rejects. */
+  /** Polls `missing` until it returns no more reason to wait. Rejects on a timeout. */
   wait(missing: PendingReason): Promise<void>;
 }
 
@@ -52,7 +52,7 @@ export async function scaleShards(
   // Pods that were scaled away too early must come back, or their slots could never move.
   await workload.scaleTo(Math.max(workload.replicas, replicas, before.minReplicas));
   await context.wait(() => laggingMember(context, rule, members, shards));
-  await slotsMoved(context, rule, (report) => unfinished(report, shards, replicas));
+  await waitForSlotMigration(context, rule, (report) => unfinished(report, shards, replicas));
   await workload.scaleTo(replicas);
   await waitFor(
     `the pods above ${statefulSet}-${replicas - 1} to end`,
@@ -85,7 +85,7 @@ export function membersPerShardOf(rule: ShardsRule, facts: SizeFacts): number {
   );
 }
 
-/** What is missing until the shards above `shards` may go. */
+/** Returns what to wait for before surplus shards can be removed; undefined once resharding is complete. */
 export function unfinished(report: ShardsReport, shards: number, replicas: number): string | undefined {
   const { layout, isBalanced, minReplicas, slotsLeft, moves, problems } = report;
   if (layout?.shards === shards && isBalanced && minReplicas === replicas) return undefined;
@@ -98,8 +98,8 @@ export function unfinished(report: ShardsReport, shards: number, replicas: numbe
   return `${slotsLeft} slots to move${ways}${why}`;
 }
 
-/** Moving may take any time. So each wait ends, and with it its limit, when fewer slots are left than ever before. */
-async function slotsMoved(
+/** Waits until the slots have moved. That may take any time, so the timeout restarts whenever there is progress. */
+async function waitForSlotMigration(
   context: ScaleContext,
   rule: ShardsRule,
   missing: (report: ShardsReport) => string | undefined,
@@ -113,7 +113,7 @@ async function slotsMoved(
   }
 }
 
-/** Waits for a report of the coordinator in which nothing is missing. */
+/** Waits for a report of the coordinator (shard 0's primary) for which `missing` returns undefined. */
 async function reportWhen(
   context: ScaleContext,
   rule: ShardsRule,
