@@ -1,4 +1,4 @@
-/** Applies the objects of a deployment with server-side apply, one after the other. */
+/** Applies a system's Kubernetes objects with server-side apply, one after the other. */
 
 import { setTimeout as delay } from "node:timers/promises";
 import { isKubeError } from "@coracle/kube";
@@ -90,17 +90,17 @@ async function apply(
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 /** All annotations of an object together can have at most 256 KiB. */
-const MAX_NOTE_LENGTH = 200_000;
+const MAX_ANNOTATION_LENGTH = 200_000;
 
 /**
  * Adds the annotation from which a later `kubectl apply` learns the previous configuration. Without it, kubectl warns
  * about every object.
  */
 export function withLastApplied(object: Manifest): Manifest {
-  const note = JSON.stringify(object);
-  if (note.length > MAX_NOTE_LENGTH) return object;
+  const annotation = JSON.stringify(object);
+  if (annotation.length > MAX_ANNOTATION_LENGTH) return object;
   const { annotations, ...metadata } = object.metadata;
-  return { ...object, metadata: { ...metadata, annotations: { ...annotations, [LAST_APPLIED]: `${note}\n` } } };
+  return { ...object, metadata: { ...metadata, annotations: { ...annotations, [LAST_APPLIED]: `${annotation}\n` } } };
 }
 
 function resourcePath(resource: DeployedObject["resource"], namespace: string, name: string): string {

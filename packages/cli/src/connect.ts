@@ -60,8 +60,8 @@ async function userConfig(context: string): Promise<KubeConfig> {
   const { KubeConfig } = await import("@kubernetes/client-node");
   const config = new KubeConfig();
   config.loadFromDefault();
-  // In a prepared shell, KUBECONFIG only contains the embedded cluster. So another context must be in the user's own
-  // kubeconfig.
+  // After `eval "$(coracle env)"`, KUBECONFIG only contains the embedded cluster. So another context must be in the
+  // user's own kubeconfig.
   if (
     isPrepared(coracleHome()) &&
     !config.getContexts().some(({ name }) => name === context) &&

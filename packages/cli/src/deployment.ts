@@ -1,6 +1,6 @@
 /**
- * One system on one cluster: its objects in the order in which they are applied, and the resource that serves each of
- * them.
+ * A system's Kubernetes objects on one cluster, in the order in which they are applied, each with its API resource.
+ * "Deployment" here means this whole set, not Kubernetes' kind.
  */
 
 import { type KubeClient, type Resource, resources } from "@coracle/kube";

@@ -1,12 +1,13 @@
 /**
  * A JSON Lines file in which a running drill (a fault-injection run) reports its progress, so that the dashboard can
- * show it. Each line has the rows that have changed. The file of a system's last drill is kept until the next one.
+ * show it. Each line is an object with the keys that have changed (see `dashboard/protocol.ts`). The file of a system's
+ * last drill is kept until the next one.
  */
 import { appendFileSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { identityOf } from "@coracle/cluster/identity";
 import type { DrillProgress } from "@coracle/drill";
-import type { Counts, DrillRow, MarkRow } from "./dashboard/protocol.ts";
+import type { Counts, DrillFaultRow, DrillRow } from "./dashboard/protocol.ts";
 import { type RowChanges, Rows } from "./dashboard/rows.ts";
 
 const SLICES_PER_SECOND = 10;
@@ -16,7 +17,7 @@ export class DrillRecord {
   readonly #rows = new Rows();
   readonly #counts: Counts[] = [];
   #drill: DrillRow;
-  #marks = 0;
+  #faultCount = 0;
 
   constructor(file: string, title: string) {
     this.#file = file;
@@ -44,14 +45,14 @@ export class DrillRecord {
     const changes: Record<string, unknown> = {};
     for (const second of seconds)
       changes[`second/${second}`] = this.#counts.slice(second * SLICES_PER_SECOND, (second + 1) * SLICES_PER_SECOND);
-    for (const [n, fault] of faults.entries()) changes[`mark/${n}`] = markOf(fault);
+    for (const [n, fault] of faults.entries()) changes[`mark/${n}`] = faultRowOf(fault);
     // A fault that could not be injected is no longer among them.
-    for (let n = faults.length; n < this.#marks; n++) changes[`mark/${n}`] = null;
-    this.#marks = faults.length;
+    for (let n = faults.length; n < this.#faultCount; n++) changes[`mark/${n}`] = null;
+    this.#faultCount = faults.length;
     this.#write(changes);
   }
 
-  /** `broken` are the promises that were broken. Undefined if there is no verdict, for the reason in `text`. */
+  /** `broken` are the violated guarantees. Undefined if there is no verdict, for the reason in `text`. */
   end(broken: readonly string[] | undefined, text: string): void {
     this.#notify({ state: broken === undefined ? "ended" : broken.length === 0 ? "held" : "broken", text });
   }
@@ -67,7 +68,7 @@ export class DrillRecord {
   }
 }
 
-function markOf(fault: DrillProgress["faults"][number]): MarkRow {
+function faultRowOf(fault: DrillProgress["faults"][number]): DrillFaultRow {
   const { fault: name, target, atMs, detectedMs, electedMs, firstWriteMs, newLeader, downtimeMs } = fault;
   return {
     fault: name,

@@ -16,14 +16,14 @@ export function parametersOf(kind: string): Parameters {
 export function readSettings(kind: string, words: readonly string[]): Record<string, unknown> {
   const parameters = parametersOf(kind);
   const pairs = words.map((word): [string, unknown] => {
-    const mark = word.indexOf("=");
-    const name = mark < 0 ? word : word.slice(0, mark);
+    const equalsAt = word.indexOf("=");
+    const name = equalsAt < 0 ? word : word.slice(0, equalsAt);
     const parameter = Object.hasOwn(parameters, name) ? parameters[name] : undefined;
-    if (mark < 0 || parameter === undefined)
+    if (equalsAt < 0 || parameter === undefined)
       throw usageError(
         `${word} is not a setting of ${kind}, which takes ${Object.keys(parameters).join(", ")}, each as name=value. See: coracle fault kinds ${kind}`,
       );
-    const given = word.slice(mark + 1);
+    const given = word.slice(equalsAt + 1);
     const value = parameter.parse(given);
     if (!parameter.accepts(value)) throw usageError(`${name} takes ${parameter.takes}, not ${given}.`);
     return [name, value];

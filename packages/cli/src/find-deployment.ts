@@ -1,6 +1,6 @@
 /**
- * A system as it runs, which is not always as its manifests say: Helm may have installed it in another namespace, and
- * numbered members such as mezo's validators come and go.
+ * Finds a system's objects as they run, which may differ from its manifests: Helm may have installed it in another
+ * namespace, and numbered StatefulSets such as mezo's validators come and go.
  */
 
 import { type KubeClient, resources } from "@coracle/kube";
@@ -15,7 +15,7 @@ import type { System } from "./systems.ts";
 export async function findDeployment(kube: KubeClient, system: System): Promise<SystemDeployment> {
   const planned = await planDeployment(kube, system);
   const [first] = ofKind(planned, "StatefulSet");
-  // A user's own manifests mean what they say.
+  // A user's own manifests are taken as they are, without a search.
   if (!first || system.bin === undefined) return planned;
   const search = async (namespace: string) =>
     (await statefulSetsIn(kube, namespace)).filter((set) => planned.items.some((item) => isInstanceOf(item, set)));

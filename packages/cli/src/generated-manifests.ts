@@ -1,7 +1,4 @@
-/**
- * Objects that can't be in a manifest because they differ for each installation, such as keys and everything derived
- * from them.
- */
+/** Creates the Kubernetes objects that differ per installation, such as keys, and so can't be in a manifest. */
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";

@@ -1,7 +1,4 @@
-/**
- * Commands that are shown to the user. Each can be copied as it is: it works in the same shell and folder, and for the
- * same cluster.
- */
+/** Builds the command lines that are suggested to the user, so that they work when pasted into the same shell. */
 import { realpathSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
@@ -66,8 +63,8 @@ export function kubectlCommand({ home, context }: ClusterRef, env: Variables = p
 }
 
 /**
- * In a prepared shell, KUBECONFIG has the embedded cluster with the names that guides give to it. Any other context is
- * in the user's own file.
+ * The KUBECONFIG in which `context` is found. After `coracle env`, the variable has only the embedded cluster and its
+ * aliases, such as `minikube`. Any other context is in the user's own file.
  */
 function filesWith(context: string, { contextsFile }: Home, { KUBECONFIG = "" }: Variables): string {
   if (context === EMBEDDED_CONTEXT) return KUBECONFIG;

@@ -1,4 +1,4 @@
-/** Creates the folder that contains all files of the command. */
+/** Creates `$CORACLE_HOME`, the folder with all files of the `coracle` command. */
 import { fchmodSync, mkdirSync, openSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { CliError } from "./errors.ts";

@@ -9,8 +9,8 @@ export interface Home {
   readonly clusterDir: string;
   readonly kubeconfig: string;
   /**
-   * The names that guides give to the cluster, as contexts. The cluster and the user are in the kubeconfig itself. kubectl
-   * keeps its current context here if this file comes first in KUBECONFIG.
+   * A second kubeconfig with only context aliases for the cluster, such as `minikube`. kubectl keeps its current
+   * context here if this file comes first in KUBECONFIG.
    */
   readonly contextsFile: string;
   /** The record of the process that runs the cluster. */

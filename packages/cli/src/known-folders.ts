@@ -1,4 +1,4 @@
-/** The folders of manifests that commands were used on, so that `status` and the dashboard show them without being told. */
+/** Remembers the folders of manifests that the user has run commands on, for `status` and the dashboard. */
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";

@@ -2,7 +2,7 @@
 import { packageVersion } from "@coracle/base/cli";
 import { Command } from "commander";
 import { commands } from "./commands/commands.ts";
-import type { CommandRow, OptionValues } from "./commands/types.ts";
+import type { CommandDefinition, OptionValues } from "./commands/types.ts";
 import { coracleHome } from "./home.ts";
 import { createOutput } from "./output.ts";
 
@@ -18,14 +18,12 @@ export function createProgram(): Command {
     .version(packageVersion("../package.json", import.meta.url), "-V, --version", "print the version")
     .showHelpAfterError("(coracle --help lists the commands)")
     .addHelpText("after", "\nStart here:\n  coracle up kvstore");
-  for (const row of commands) addCommand(parentOf(program, row), row);
+  for (const definition of commands) addCommand(parentOf(program, definition), definition);
   return program;
 }
 
-/**
- * The parent of a command: `cluster start` belongs to the group `cluster`, which is created when it is first needed.
- */
-function parentOf(program: Command, { usage }: CommandRow): Command {
+/** The parent of a command: `cluster start` belongs to the group `cluster`, which is created on first use. */
+function parentOf(program: Command, { usage }: CommandDefinition): Command {
   const [first = "", second] = usage.split(" ");
   if (second === undefined || /^[<[]/.test(second)) return program;
   return (
@@ -40,14 +38,14 @@ function parentOf(program: Command, { usage }: CommandRow): Command {
 const joinValues = (value: string, before: string | undefined): string =>
   before === undefined ? value : `${before},${value}`;
 
-function addCommand(parent: Command, row: CommandRow): void {
-  const words = parent.parent ? row.usage.split(" ").slice(1).join(" ") : row.usage;
-  const command = parent.command(words).description(row.summary);
-  for (const { flags, description, isList } of row.options ?? [])
+function addCommand(parent: Command, definition: CommandDefinition): void {
+  const words = parent.parent ? definition.usage.split(" ").slice(1).join(" ") : definition.usage;
+  const command = parent.command(words).description(definition.summary);
+  for (const { flags, description, isList } of definition.options ?? [])
     if (isList) command.option(flags, description, joinValues);
     else command.option(flags, description);
-  if (row.json) command.option("--json", "print the result as JSON");
-  command.addHelpText("after", `\nExamples:\n${row.examples.map((example) => `  ${example}`).join("\n")}`);
+  if (definition.json) command.option("--json", "print the result as JSON");
+  command.addHelpText("after", `\nExamples:\n${definition.examples.map((example) => `  ${example}`).join("\n")}`);
   command.action(async (...call: unknown[]) => {
     const options = command.opts<OptionValues>();
     const args = call
@@ -55,6 +53,6 @@ function addCommand(parent: Command, row: CommandRow): void {
       .flat()
       .filter((arg): arg is string => typeof arg === "string");
     const context = options.context as string | undefined;
-    await row.run({ home: coracleHome(), context, options, output: createOutput(options.json === true) }, args);
+    await definition.run({ home: coracleHome(), context, options, output: createOutput(options.json === true) }, args);
   });
 }

@@ -13,28 +13,28 @@ const SETTLE_MS = 200;
 const POLL_MS = 500;
 
 /**
- * `note` gets what the user should know about the file, or undefined if everything in it applies, whenever that
+ * `onWarning` gets what the user should know about the file, or undefined if everything in it applies, whenever that
  * changes. Returns the stop function.
  */
 export function watchSettings(
   path: string,
-  first: ClusterOptions,
+  initial: ClusterOptions,
   cluster: Pick<Cluster, "mapImages">,
-  note: (text: string | undefined) => void,
+  onWarning: (text: string | undefined) => void,
 ): () => void {
   let timer: NodeJS.Timeout | undefined;
-  let lastNote: string | undefined;
+  let lastWarning: string | undefined;
   const apply = async () => {
-    const text = await applySettings(path, first, cluster);
-    if (text !== lastNote) note(text);
-    lastNote = text;
+    const text = await applySettings(path, initial, cluster);
+    if (text !== lastWarning) onWarning(text);
+    lastWarning = text;
   };
   const changed = () => {
     clearTimeout(timer);
     timer = setTimeout(() => void apply(), SETTLE_MS).unref();
   };
   const unwatch = watchOrPoll(path, changed);
-  changed(); // the file may have changed since `first` was read
+  changed(); // the file may have changed since `initial` was read
   return () => {
     clearTimeout(timer);
     unwatch();
@@ -55,19 +55,19 @@ function watchOrPoll(path: string, changed: () => void): () => void {
   }
 }
 
-async function applySettings(path: string, first: ClusterOptions, cluster: Pick<Cluster, "mapImages">) {
+async function applySettings(path: string, initial: ClusterOptions, cluster: Pick<Cluster, "mapImages">) {
   try {
     const { images = {}, ...rest } = await readClusterConfig(path);
     cluster.mapImages(images);
-    const waiting = changedSettings(first, rest);
+    const waiting = changedSettings(initial, rest);
     return waiting.length > 0 ? `changes of ${waiting.join(", ")} apply after the next start` : undefined;
   } catch (error) {
     return `not applied: ${(error as Error).message}`;
   }
 }
 
-/** The names of settings other than `images` that differ. Exported for tests. */
-const changedSettings = (first: ClusterOptions, now: ClusterOptions): string[] =>
-  [...new Set([...Object.keys(first), ...Object.keys(now)])]
+/** The names of settings other than `images` that differ. */
+const changedSettings = (initial: ClusterOptions, now: ClusterOptions): string[] =>
+  [...new Set([...Object.keys(initial), ...Object.keys(now)])]
     .filter((name) => name !== "images")
-    .filter((name) => !isDeepStrictEqual(first[name as keyof ClusterOptions], now[name as keyof ClusterOptions]));
+    .filter((name) => !isDeepStrictEqual(initial[name as keyof ClusterOptions], now[name as keyof ClusterOptions]));

@@ -1,4 +1,4 @@
-/** The shards of a system in `status` and `up`. */
+/** Formats a system's shards for `coracle status`, and keeps `coracle up` from scaling shards away. */
 
 import { readShards, type ShardsReport, shardOfPod } from "@coracle/drill/shards";
 import { resources } from "@coracle/kube";
@@ -19,7 +19,7 @@ export async function shardsOf(
   return { ...report, problems: [...report.problems, ...crowdedShards(pods)] };
 }
 
-/** The scheduler spreads the pods, but does not know their shards. */
+/** Warns of shards whose members all run on one node. The scheduler spreads pods, but does not know shards. */
 export function crowdedShards(pods: readonly Pod[]): string[] {
   const nodesOf = (some: readonly Pod[]) => new Set(some.flatMap(({ spec }) => spec?.nodeName ?? []));
   if (nodesOf(pods).size < 2) return [];
@@ -70,14 +70,14 @@ export async function withShards(deployment: SystemDeployment): Promise<SystemDe
   const settings = { ...running?.data, ...(planned as ConfigMap | undefined)?.data };
   const members = recorded["coracle.dev/members-per-shard"] ?? settings.MEMBERS_PER_SHARD ?? defaultMembersPerShard;
   // A Lease that was made anew lacks the number until all shards have reported. The pods that run are kept meanwhile.
-  const present = async () =>
+  const currentReplicas = async () =>
     (await kube.get(resources.statefulSets, set.object.metadata.name, options).catch(ifFound))?.spec?.replicas;
   const isSharded = recorded["coracle.dev/shards"] !== undefined;
-  const needed = Math.max(
-    Number(recorded["coracle.dev/min-replicas"] ?? (isSharded && (await present()))) || 0,
+  const minReplicas = Math.max(
+    Number(recorded["coracle.dev/min-replicas"] ?? (isSharded && (await currentReplicas()))) || 0,
     Number(settings.SHARDS) <= system.shards.maxShards ? Number(settings.SHARDS) * Number(members) || 0 : 0,
   );
-  if (needed === 0) return deployment;
-  const object = { ...set.object, spec: { ...(set.object as StatefulSet).spec, replicas: needed } } as Manifest;
+  if (minReplicas === 0) return deployment;
+  const object = { ...set.object, spec: { ...(set.object as StatefulSet).spec, replicas: minReplicas } } as Manifest;
   return { ...deployment, items: items.map((item) => (item === set ? { ...item, object } : item)) };
 }

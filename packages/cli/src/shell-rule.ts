@@ -1,4 +1,4 @@
-/** How a system's own command finds the system in a shell that `coracle env` prepared. */
+/** How a system's own client, such as `kvstore`, finds its servers after `eval "$(coracle env)"`. */
 export type ShellRule = {
   readonly namespace: string;
   /**

@@ -80,8 +80,8 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   const bridge = worstBridgeHealth(pods);
   const needsLeader = role && (switchover || pods.some((pod) => "service" in role && pod.role !== ""));
   const hasLeader = needsLeader ? pods.some((pod) => isLeader(role, pod.role)) : undefined;
-  // The hints for a prepared shell require the embedded cluster. If they contain an address, the cluster must also have
-  // been able to open it.
+  // The `tryNext` hints require the embedded cluster. If they contain an address, the cluster must also have been able
+  // to open it.
   const isReachable = addresses.length > 0 || !tryNext.some((line) => /\{(host|url)\}/.test(line));
   const hints = pods.length === 0 ? [] : clusterRef.context === undefined && isReachable ? tryNext : tryElsewhere;
   return {

@@ -33,7 +33,7 @@ export interface System {
    * the system's address.
    */
   readonly tryElsewhere: readonly string[];
-  /** How the system's own command finds the system in a prepared shell. */
+  /** How the system's own command finds its servers after `coracle env`. */
   readonly shell?: ShellRule;
   /** The file of the system's own command. */
   readonly bin?: string;

@@ -1,4 +1,4 @@
-/** Waits until a deployment is serving, and reports what is still missing. Gives up early if waiting is pointless. */
+/** Waits until a system's objects are ready, and reports what is missing. Fails early if a pod can't start. */
 
 import { setTimeout as delay } from "node:timers/promises";
 import { resources } from "@coracle/kube";
@@ -60,9 +60,7 @@ const optionalPart = (deployment: SystemDeployment): SystemDeployment => ({
   items: deployment.items.filter(({ object }) => optionalNote(object) !== undefined),
 });
 
-/**
- * Returns when everything is ready. If waiting is pointless or the time is over, calls `giveUp` with the reason first.
- */
+/** Returns when everything is ready. On a timeout or a fatal problem, calls `giveUp` with the reason instead. */
 async function waitFor(
   deployment: SystemDeployment,
   deadline: number,

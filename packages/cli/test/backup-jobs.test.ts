@@ -6,7 +6,7 @@ import type { System } from "../src/systems.ts";
 it.each([
   [{}, ["backup", "/backup"]],
   [{ allowMissingSlots: true }, ["backup", "/backup", "--allow-missing-slots"]],
-])("gives the backup job the CronJob's arguments, and those for %o", async (options, args) => {
+])("the backup job gets the CronJob's arguments, plus the flags for the options %o", async (options, args) => {
   const template = { spec: { containers: [{ args: ["backup", "/backup"] }] } };
   const kube = {
     get: async () => ({ spec: { jobTemplate: { spec: { template } } } }),

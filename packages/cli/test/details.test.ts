@@ -17,7 +17,7 @@ async function ask(raw) {
   return { details: [...details], commands: config.mock.calls.length };
 }
 
-it("details come through the API server's proxy without a command, even if the pod is not ready", async () => {
+it("a pod's status details come through the API server's proxy without a command, even if the pod is not ready", async () => {
   expect(await ask(async ({ path }) => ({ path }))).toEqual({
     details: [["node-0", { path: "/api/v1/namespaces/shop/pods/node-0:9595/proxy/status" }]],
     commands: 0,
@@ -28,7 +28,7 @@ it.each([
   ["is not run if the pod has no such page", 404, 0],
   ["is run if the user may not use the proxy", 403, 1],
   ["is run if the API server can't reach the pod", 503, 1],
-])("the command %s", async (_, status, commands) => {
+])("the fallback command for pod details %s", async (_, status, commands) => {
   const error = new KubeError("unavailable", "refused", { status });
   expect(await ask(() => Promise.reject(error))).toEqual({ details: [], commands });
 });

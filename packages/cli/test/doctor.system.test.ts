@@ -96,7 +96,7 @@ it.each(["coracle/mezo:0.1.0", "blockchain-node:latest", "docker.io/starkgiwook/
 );
 
 it.each(["whitewater:1", "coracle/kvstore:0.1.0", "registry.example/coracle/mezo:0.1.0", "redis:7-alpine"])(
-  "doctor accepts the image %s, which the nodes have or which comes from its owner",
+  "doctor accepts the image %s, which is on the nodes or in its publisher's registry",
   (image) => expect(applyRules(clusterRules, { ...good, systems: running(image) })).toEqual([]),
 );
 

@@ -12,7 +12,7 @@ const objects = [
   object("Service", "headless", { clusterIP: "None", ports: [{ port: 80 }] }),
 ];
 
-it("names the ports that this user may not open, and the remedy", () => {
+it("warns of privileged ports in manifests that this user may not listen on, with the fix", () => {
   expect(lowPorts(objects, 1024)).toMatchObject([
     {
       what: "this user may not listen on ports below 1024: 80 of deployment/web, 80 of pod/lone, 443 of service/web",

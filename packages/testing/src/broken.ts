@@ -1,7 +1,4 @@
-/**
- * Loads a module whose sources have a deliberate fault, for tests which prove that a simulation finds such faults. The
- * product itself has no code for this.
- */
+/** Mutation testing: loads a module with a deliberate bug patched into its sources, to prove that a test finds it. */
 import { randomUUID } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { join, relative } from "node:path";
@@ -9,7 +6,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { rolldown } from "rolldown";
 import { root } from "./sources.ts";
 
-/** Here the packages that a module imports can be found. */
+/** Mutated bundles are written here, from where their imports resolve. */
 const CACHE = join(root, "node_modules/.cache/coracle");
 
 /** Replaces `from` by `to` in a source file. `from` must occur exactly once. */

@@ -3,7 +3,7 @@
  *
  * A port that the system chose and that was closed again may be taken at once by any other listener on port 0, or by an
  * outgoing connection. So these come from below the range that systems choose from, each of Vitest's workers has a
- * block of its own, and a worker goes round its block before it names a port again.
+ * block of its own, and a worker cycles through its block before it reuses a port.
  */
 import { randomInt } from "node:crypto";
 import { createServer } from "node:net";
@@ -13,7 +13,7 @@ const BLOCK_SIZE = 1_000;
 const BLOCKS = 8;
 
 const block = FIRST_PORT + BLOCK_SIZE * (Number(process.env.VITEST_POOL_ID ?? 0) % BLOCKS);
-/** Another run on this machine has the same blocks, and most likely is elsewhere in them. */
+/** A random start, because another test run on this machine uses the same blocks. */
 let next = randomInt(BLOCK_SIZE);
 
 /** A port on which nobody listens at 127.0.0.1. */

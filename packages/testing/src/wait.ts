@@ -58,7 +58,7 @@ async function repeat<T>(
   }
 }
 
-/** A cheap question is asked often. One that starts processes is asked ever less, so as not to slow what it awaits. */
+/** Polls cheap checks often. Backs off for slow ones, such as those that start processes, to leave CPU time. */
 const pauseMs = (askingMs: number, waitedMs: number): number =>
   Math.max(MIN_PAUSE_MS, askingMs, Math.min(5 * askingMs, waitedMs / 4, MAX_PAUSE_MS));
 

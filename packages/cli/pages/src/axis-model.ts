@@ -1,12 +1,12 @@
 /** Computes the dashboard's chart of a drill (a fault-injection run): operations and faults on one time axis. Pure. */
-import type { Counts, MarkRow } from "../../src/dashboard/protocol.ts";
+import type { Counts, DrillFaultRow } from "../../src/dashboard/protocol.ts";
 
 export interface Size {
   readonly width: number;
   readonly height: number;
   /** Room for names on the left. */
   readonly left: number;
-  /** Room for the marks above the plot. */
+  /** Room above the plot for the markers: dots for each fault, its detection, the election and the first write. */
   readonly top: number;
   /** Room for the times below it. */
   readonly bottom: number;
@@ -18,7 +18,7 @@ export interface Tick {
 }
 
 export interface Mark {
-  /** The line of the marks to which it belongs: fault, noticed, elected, first write. */
+  /** The marker's lane above the plot, as an index into `markLines`. */
   readonly line: number;
   readonly x: number;
   /** Only for faults. */
@@ -45,11 +45,12 @@ const SLICE_MS = 100;
 const MIN_MS = 20_000;
 const PIXELS_PER_POINT = 2;
 const PIXELS_PER_TIME = 70;
-const steps = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600];
+/** Possible distances between ticks of the time axis, in seconds. */
+const tickSeconds = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600];
 
 export function geometryOf(
   seconds: readonly (readonly [string, readonly Counts[]])[],
-  faults: readonly MarkRow[],
+  faults: readonly DrillFaultRow[],
   size: Size,
   isFinished = false,
 ): ChartGeometry {
@@ -59,7 +60,7 @@ export function geometryOf(
   const width = size.width - size.left;
   const bottom = size.height - size.bottom;
   const x = (ms: number): number => round(size.left + ((ms - startMs) / lengthMs) * width);
-  const points = joined(slices, Math.max(1, Math.ceil(lengthMs / SLICE_MS / (width / PIXELS_PER_POINT))));
+  const points = downsample(slices, Math.max(1, Math.ceil(lengthMs / SLICE_MS / (width / PIXELS_PER_POINT))));
   const highest = roundUp(Math.max(1, ...points.map(({ reads, writes }) => reads + writes)));
   const y = (perSecond: number): number => round(bottom - (perSecond / highest) * (bottom - size.top));
   const xOf = ({ fromMs, toMs }: Point): number => x(startMs + (fromMs + toMs) / 2);
@@ -83,7 +84,7 @@ export function geometryOf(
 }
 
 function marksOf(
-  { fault, target, atMs, detectedMs, electedMs, firstWriteMs }: MarkRow,
+  { fault, target, atMs, detectedMs, electedMs, firstWriteMs }: DrillFaultRow,
   x: (ms: number) => number,
 ): Mark[] {
   const later = [detectedMs, electedMs, firstWriteMs].flatMap((ms, n) =>
@@ -102,7 +103,7 @@ interface Point {
 }
 
 /** Joins neighbouring slices, so that there are no more points than the screen can show. */
-function joined(slices: readonly Counts[], step: number): Point[] {
+function downsample(slices: readonly Counts[], step: number): Point[] {
   const points: Point[] = [];
   for (let at = 0; at < slices.length; at += step) {
     const part = slices.slice(at, at + step);
@@ -126,7 +127,7 @@ function roundUp(value: number): number {
 }
 
 function timesOf(startMs: number, lengthMs: number, width: number): number[] {
-  const step = (steps.find((each) => (each * 1_000 * width) / lengthMs >= PIXELS_PER_TIME) ?? 7_200) * 1_000;
+  const step = (tickSeconds.find((each) => (each * 1_000 * width) / lengthMs >= PIXELS_PER_TIME) ?? 7_200) * 1_000;
   const first = Math.ceil(startMs / step) * step;
   // The last time would be cut off at the edge.
   return Array.from({ length: Math.ceil((startMs + lengthMs - first) / step) }, (_, n) => first + n * step);

@@ -1,11 +1,11 @@
 /** Draws the chart of a drill (a fault-injection run) that `axis-model.ts` computes. */
-import type { Counts, MarkRow } from "../../src/dashboard/protocol.ts";
+import type { Counts, DrillFaultRow } from "../../src/dashboard/protocol.ts";
 import { type ChartGeometry, geometryOf, markLines, type Size } from "./axis-model.ts";
 import { type Component, h, svg } from "./dom.ts";
 
 export interface AxisValue {
   readonly seconds: readonly (readonly [string, readonly Counts[]])[];
-  readonly faults: readonly MarkRow[];
+  readonly faults: readonly DrillFaultRow[];
   readonly isFinished: boolean;
 }
 

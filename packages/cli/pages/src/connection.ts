@@ -1,12 +1,12 @@
-/** The connection to the server: a stream of changes, and calls. */
+/** The page's connection to the dashboard server: a stream of state changes, and POST requests. */
 import type { Message } from "../../src/dashboard/protocol.ts";
 
 const RETRY_MS = 1_000;
 const STORAGE_KEY = "coracle-key";
 
 /**
- * The key is in the address that the command prints, after the `#`. It is kept for this tab only, and removed from the
- * address, so that it does not end up in the browser's history.
+ * The access token is in the URL that `coracle dashboard` prints, after the `#`. It is kept for this tab only, and
+ * removed from the address, so that it does not end up in the browser's history.
  */
 export function takeKey(): string {
   const given = location.hash.slice(1);
@@ -67,7 +67,7 @@ export class Connection {
         this.#listener.begun();
         for await (const line of linesOf(answer)) this.#listener.message(JSON.parse(line) as Message);
       } catch {
-        // The server has ended, or this page wants something else.
+        // The server has ended, or the page has switched to another view.
       }
       if (signal.aborted) return;
       this.#listener.lost("This page has lost its server. If it stays away, coracle dashboard prints a new address.");

@@ -1,5 +1,5 @@
 /** The dashboard's panel for a drill (a fault-injection run): the choice of fault, the chart, and the verdict. */
-import type { DrillChoice, DrillRow, MarkRow } from "../../src/dashboard/protocol.ts";
+import type { DrillChoice, DrillFaultRow, DrillRow } from "../../src/dashboard/protocol.ts";
 import { axis } from "./axis.ts";
 import { command } from "./copy.ts";
 import { attribute, type Component, h, KeyedList, text } from "./dom.ts";
@@ -17,24 +17,30 @@ const EXPLANATION =
 
 export function drill(calls: DrillCalls): Component<State> {
   const select = h("select", { "aria-label": "Fault", change: () => showChoice() });
-  const words = command();
+  const commandLine = command();
   const summary = h("p", { class: "muted" });
   const error = h("p", { class: "error", role: "alert" });
   const button = h("button", { type: "button", class: "primary", click: () => void press() });
   const verdict = h("p", { class: "verdict", role: "status" });
   const about = h("p", { class: "muted" });
-  const time = axis();
-  const legend = h("p", { class: "legend" }, key("writes"), key("reads"), key("failure", "failed"));
+  const chart = axis();
+  const legend = h(
+    "p",
+    { class: "legend" },
+    legendItem("writes"),
+    legendItem("reads"),
+    legendItem("failure", "failed"),
+  );
   const { element: table, show: showTable } = faultTable();
-  const picture = h("div", {}, legend, time.element, table);
+  const picture = h("div", {}, legend, chart.element, table);
   let choice: DrillChoice | undefined;
   let isRunning = false;
 
   const showChoice = (): void => {
     const fault = choice?.faults.find(({ name }) => name === select.value);
-    // The rest is about special cases.
+    // Show only the summary's first clause; the rest is about special cases.
     text(summary, fault ? `${capital(fault.summary.split(";", 1)[0] ?? "")}.` : "");
-    words.show(fillTemplate(choice?.command ?? "", { fault: select.value }));
+    commandLine.show(fillTemplate(choice?.command ?? "", { fault: select.value }));
   };
   const press = async (): Promise<void> => {
     button.disabled = true;
@@ -47,7 +53,7 @@ export function drill(calls: DrillCalls): Component<State> {
     "section",
     { class: "drill" },
     h("header", {}, h("h2", {}, "Drill"), controls),
-    ...[summary, words.element, error, h("div", {}, verdict, about), picture],
+    ...[summary, commandLine.element, error, h("div", {}, verdict, about), picture],
   );
   return {
     element,
@@ -70,7 +76,7 @@ export function drill(calls: DrillCalls): Component<State> {
       const faults = state.many("mark").map(([, mark]) => mark);
       const seconds = state.many("second");
       picture.hidden = seconds.length === 0;
-      time.show({ seconds, faults, isFinished: !isRunning });
+      chart.show({ seconds, faults, isFinished: !isRunning });
       showTable(faults);
     },
   };
@@ -82,9 +88,9 @@ const timeOf = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeSty
 const aboutText = ({ title, startedAt }: DrillRow): string =>
   `${title.replaceAll(",", ", ")}; begun ${timeOf.format(new Date(startedAt))}`;
 
-const key = (name: string, label = name): HTMLElement => h("span", { class: name }, label);
+const legendItem = (name: string, label = name): HTMLElement => h("span", { class: name }, label);
 
-const columns: readonly (readonly [string, (mark: MarkRow) => string])[] = [
+const columns: readonly (readonly [string, (mark: DrillFaultRow) => string])[] = [
   ["Fault", ({ fault, target }) => `${fault} ${target}`],
   ["Noticed", ({ detectedMs }) => duration(detectedMs)],
   ["Elected", ({ electedMs, newLeader }) => (newLeader ? `${newLeader}, ${duration(electedMs)}` : "–")],
@@ -92,10 +98,10 @@ const columns: readonly (readonly [string, (mark: MarkRow) => string])[] = [
   ["Longest pause", ({ downtimeMs }) => duration(downtimeMs)],
 ];
 
-/** The same as the marks of the axis, in numbers. */
-function faultTable(): { readonly element: HTMLElement; show(faults: readonly MarkRow[]): void } {
+/** The times of each fault, as a table below the chart. */
+function faultTable(): { readonly element: HTMLElement; show(faults: readonly DrillFaultRow[]): void } {
   const body = h("tbody");
-  const rows = new KeyedList<MarkRow>(body, () => {
+  const rows = new KeyedList<DrillFaultRow>(body, () => {
     const cells = columns.map(([name]) => h("td", { "data-name": name }));
     return {
       element: h("tr", {}, ...cells),

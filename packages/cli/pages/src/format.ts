@@ -4,7 +4,7 @@
 export const fillTemplate = (template: string, values: Readonly<Record<string, string>>): string =>
   template.replace(/\{(\w+)\}/g, (whole, name: string) => values[name] ?? whole);
 
-/** A duration with two or three digits that mean something. */
+/** Formats a duration with about three significant digits. */
 export function duration(ms: number | undefined): string {
   if (ms === undefined) return "–";
   if (ms < 1_000) return `${Math.round(ms)} ms`;

@@ -1,4 +1,4 @@
-/** Everything that the server has sent: the newest row of each key, and the newest lines. */
+/** The page's copy of the server's state: the latest value (row) of each key, and the newest log lines. */
 import type { FeedLine, ManyRows, Message, SingleRows } from "../../src/dashboard/protocol.ts";
 
 const KEPT_LINES = 400;
@@ -35,7 +35,7 @@ export class State {
     return this.#rows.get(key) as SingleRows[K] | undefined;
   }
 
-  /** The rows of a kind with the rest of their keys, in the order of these. */
+  /** The rows whose keys are `KIND/ID`, as pairs of id and value, sorted by id. */
   many<K extends keyof ManyRows>(kind: K): readonly (readonly [string, ManyRows[K]])[] {
     const start = `${kind}/`;
     return [...this.#rows]

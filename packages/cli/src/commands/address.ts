@@ -5,8 +5,8 @@ import { openAddress } from "../listeners.ts";
 import type { CommandContext } from "./types.ts";
 
 /**
- * `coracle address`: prints where this machine reaches an address of the cluster. That is the same address on Linux,
- * and a port of 127.0.0.1 where that is the only loopback address.
+ * `coracle address`: prints how to reach a pod's or Service's address from this machine. On Linux that is the address
+ * itself. On machines whose only loopback address is 127.0.0.1, it is a port there.
  */
 export async function address({ home, output }: CommandContext, [given = ""]: readonly string[]): Promise<void> {
   const [, host = "", digits] = /^(.*):(\d{1,5})$/.exec(given) ?? [];

@@ -1,7 +1,4 @@
-/**
- * Backups for systems that create their own. They are folders on this machine, and the data goes through the API
- * server.
- */
+/** Backup and restore through a system's own `BackupModule`. Each backup is a folder on this machine. */
 import { readdir } from "node:fs/promises";
 import { basename, isAbsolute, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";

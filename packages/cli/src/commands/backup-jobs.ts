@@ -17,7 +17,7 @@ import type { OptionValues } from "./types.ts";
 const cronJobs = resource<CronJob>("batch/v1", "cronjobs");
 const jobs = resource<Job>("batch/v1", "jobs");
 const POLL_MS = 200;
-/** The log of a running job is read at every so many polls. */
+/** A running job's log is read once per this many polls. */
 const POLLS_PER_READ = 10;
 /** A job's lines that say how far it has got. They are shown while it runs, and are no part of its result. */
 const PROGRESS = /^progress: (.*)\n?/gm;

@@ -1,4 +1,4 @@
-/** `backup` and `restore`: they find the system, and hand it to its way of making backups. */
+/** `coracle backup` and `restore`: delegate to the system's backup module, or to a Job made from its CronJob. */
 
 import type { BackupContext, BackupResult } from "@coracle/drill";
 import { isConfirmed } from "../confirm.ts";

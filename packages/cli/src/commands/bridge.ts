@@ -1,4 +1,4 @@
-/** `audit` and `transfer` run the system's own commands in a pod, from where both chains can be reached. */
+/** `coracle audit` and `transfer` inspect a token bridge, by running the system's own command in one of its pods. */
 import { PassThrough } from "node:stream";
 import { type AuditReport, auditText, type Transfer, transferText } from "@coracle/bridge";
 import { connect, officialConfig } from "../connect.ts";

@@ -1,5 +1,5 @@
-/** All commands. To add one, add a row here and a function. The functions are only loaded when they run. */
-import type { CommandOption, CommandRow } from "./types.ts";
+/** The table of all `coracle` commands. Each one's implementation is only imported when it runs. */
+import type { CommandDefinition, CommandOption } from "./types.ts";
 
 const context: CommandOption = {
   flags: "--context <name>",
@@ -14,7 +14,7 @@ const variant: CommandOption = {
 const FAULTS = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard; \
 on the embedded cluster also api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow`;
 
-export const commands: readonly CommandRow[] = [
+export const commands: readonly CommandDefinition[] = [
   {
     usage: "up <system>",
     summary: "apply a system (or a file or folder of manifests), and wait until it serves",

@@ -1,4 +1,4 @@
-/** Reports what will not work here before anything is applied, and what to change. */
+/** `coracle doctor`: checks the machine or cluster before anything is applied, and says what to fix. */
 
 import type { Service } from "kubernetes-types/core/v1.js";
 import { connect } from "../connect.ts";

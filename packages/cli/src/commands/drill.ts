@@ -45,14 +45,14 @@ const STOP_SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
 /**
  * Injects faults under load, or runs the system's own scenarios. Writes a report, and sets the exit code to 1 if a
- * promise was broken, or to 3 if there is no verdict.
+ * guarantee was violated, or to 3 if the drill was inconclusive.
  */
 export async function drill(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
   const { home, context, options, output } = call;
   const system = await findSystem(name);
   const plugin = await drillPluginOf(system);
   // Wrong options are refused before anything else happens, so that the record of the last drill stays.
-  const run = isScenarioPlugin(plugin) ? scenarioDrill(plugin, options) : loadDrill(plugin, options);
+  const run = isScenarioPlugin(plugin) ? scenarioDrill(plugin, options) : drillUnderLoad(plugin, options);
   using kube = await connect(call);
   const abort = new AbortController();
   const interrupt = (): void => abort.abort();
@@ -75,7 +75,7 @@ export async function drill(call: CommandContext, [name = ""]: readonly string[]
   } catch (error) {
     record.end(undefined, (error as Error).message);
     if (isDrillError(error, "unreachable")) throw new CliError(error.message, { exitCode: NO_VERDICT });
-    // After the first fault, a wait in vain is in the report instead.
+    // This timeout came before the first fault. Later ones end up in the report instead.
     if (isDrillError(error, "not-settled") && system.folder !== undefined && !isScenarioPlugin(plugin))
       throw new CliError(`${error.message}\n${startupAdvice(system)}`);
     throw error;
@@ -110,7 +110,7 @@ interface DrillResult {
 
 type DrillRunner = (drillRun: DrillRun) => Promise<DrillResult>;
 
-function loadDrill(plugin: DrillPlugin, options: OptionValues): DrillRunner {
+function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner {
   const settings = drillSettings(options);
   return async (drillRun) => {
     const { site, system, cluster, signal, record } = drillRun;

@@ -1,4 +1,4 @@
-/** A row of the command table: how the command is called, its help, and the function that it runs. */
+/** The definition of a `coracle` command: its usage, its help, and the function that it runs. */
 import type { ClusterRef } from "../hints.ts";
 import type { Output } from "../output.ts";
 
@@ -17,7 +17,7 @@ export interface CommandOption {
 
 export type OptionValues = Readonly<Record<string, string | boolean | undefined>>;
 
-export interface CommandRow {
+export interface CommandDefinition {
   /** The words of the command and its arguments, such as `cluster start` or `up <system>`. */
   readonly usage: string;
   readonly summary: string;

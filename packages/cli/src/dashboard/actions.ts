@@ -1,4 +1,4 @@
-/** What a person can do to a pod from its card, and the same as a command to copy. To add an action, add a row. */
+/** The faults that the buttons on a pod's card in the dashboard inject, each with its equivalent command line. */
 import type { FaultKind } from "@coracle/cluster/faults";
 import { type ClusterRef, coracleCommand, kubectlCommand } from "../hints.ts";
 import type { ActionRow } from "./protocol.ts";
@@ -8,9 +8,9 @@ export interface Action {
   readonly title: string;
   /** What happens to the pod, as a sentence. */
   readonly effect: string;
-  /** What the pod is meanwhile. */
+  /** The pod's state while the fault is active, as its card shows it. */
   readonly state: string;
-  /** Whether it lasts until its time is over. */
+  /** Whether the fault has a duration, as opposed to a one-off such as a kill. */
   readonly lasts: boolean;
   /** The fault of the embedded cluster, and its settings apart from the pod. */
   readonly kind: FaultKind;

@@ -1,4 +1,4 @@
-/** The state behind all pages: the cluster, its groups of pods, and what people do to them. */
+/** The dashboard's backend: groups the cluster's pods for the open pages, and runs their faults and drills. */
 import type { Writable } from "node:stream";
 import { isPodReady, type KubeClient, resources } from "@coracle/kube";
 import { connect, officialConfig } from "../connect.ts";

@@ -57,7 +57,7 @@ export class DrillRecordWatcher {
     this.#publish(changes);
   }
 
-  /** Another drill has begun. Its rows replace all others. */
+  /** A new drill has replaced the file. Returns changes that delete all keys of the previous one. */
   #reset(inode: number): Record<string, unknown> {
     const gone = Object.fromEntries([...this.#keys].map((key) => [key, null]));
     this.#keys.clear();

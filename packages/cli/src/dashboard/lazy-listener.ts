@@ -1,6 +1,6 @@
 /**
- * The dashboard's address while the embedded cluster runs. It costs nothing until somebody opens it. Only then a process
- * starts that serves the page, and it ends some time after the last page was closed.
+ * Socket activation for the dashboard: listens on its port while the embedded cluster runs, and starts the server
+ * process on the first connection. That process exits some time after the last page was closed.
  */
 
 import { type ChildProcess, fork } from "node:child_process";

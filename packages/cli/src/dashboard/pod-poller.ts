@@ -7,7 +7,7 @@ import { rolesOf } from "../roles.ts";
 import { shardsOf } from "../shards.ts";
 import type { PodReports } from "./cards.ts";
 
-/** Asking costs the pods CPU time. So the pauses are much longer than the questions take. */
+/** Polling costs the pods CPU time, so the pause is this multiple of the last poll's duration. */
 const PAUSE_FACTOR = 15;
 const MIN_MS = 2_000;
 const MAX_MS = 30_000;

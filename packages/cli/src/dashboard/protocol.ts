@@ -1,4 +1,7 @@
-/** What the dashboard's server and its pages send to each other. Only types, because the pages import them too. */
+/**
+ * The types that the dashboard's server streams to its pages. The state is a map from keys to JSON values, called rows,
+ * and only changed rows are sent. Only types belong here, because the pages import this file too.
+ */
 
 /** One line of the stream that a page reads. */
 export interface Message {
@@ -24,7 +27,7 @@ export interface SingleRows {
 export interface ManyRows {
   readonly pod: PodRow;
   readonly fault: FaultRow;
-  readonly mark: MarkRow;
+  readonly mark: DrillFaultRow;
   /** The operations of one second of the drill, in tenths. The key ends with the number of the second. */
   readonly second: readonly Counts[];
 }
@@ -66,9 +69,9 @@ export interface ActionRow {
   readonly id: string;
   readonly title: string;
   readonly effect: string;
-  /** Whether it lasts until its time is over. Otherwise it has no duration. */
+  /** Whether the fault has a duration, as opposed to a one-off such as a kill. */
   readonly lasts: boolean;
-  /** The same as a command, with the placeholders {namespace}, {pod} and {seconds}. */
+  /** The equivalent command line, with the placeholders {namespace}, {pod} and {seconds}. */
   readonly command: string;
 }
 
@@ -85,7 +88,7 @@ export interface FaultRow {
 export interface DrillChoice {
   /** The faults that a drill of this system can inject. The first one is the usual one. */
   readonly faults: readonly { readonly name: string; readonly summary: string }[];
-  /** The same as a command, with the placeholder {fault}. */
+  /** The equivalent command line, with the placeholder {fault}. */
   readonly command: string;
 }
 
@@ -104,7 +107,7 @@ export interface DrillRow {
 export type Counts = readonly [number, number, number];
 
 /** A fault of the drill. Times are in milliseconds: `atMs` since the start of the drill, the others since the fault. */
-export interface MarkRow {
+export interface DrillFaultRow {
   readonly fault: string;
   readonly target: string;
   readonly atMs: number;

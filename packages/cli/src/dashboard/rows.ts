@@ -1,6 +1,6 @@
 /**
- * A state as rows by key. Only rows that have changed are passed on, so two hundred quiet pods cost nothing. Running
- * drills write such rows to a file, and pages get them over HTTP.
+ * A map from keys to JSON values (rows) that filters out updates which change nothing, so two hundred quiet pods cost
+ * nothing. Running drills write the changes to a file, and dashboard pages get them over HTTP.
  */
 
 /** New values by key. Null removes a row. */

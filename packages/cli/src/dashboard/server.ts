@@ -17,13 +17,13 @@ export type DashboardApi = Pick<Dashboard, "show" | "act" | "endFault" | "startD
 
 type Body = Readonly<Record<string, unknown>>;
 
-/** Without a name, a path of the API means all objects of a kind. */
+/** Refuses an empty name, with which a Kubernetes API path would address all objects of a kind. */
 function nameIn(value: unknown): string {
   if (typeof value === "string" && value !== "") return value;
   throw new CliError("The request does not name one.");
 }
 
-/** What pages can ask for. Each row gets the request's body and resolves with the answer. */
+/** The POST handlers by path. Each gets the request's body and resolves with the response. */
 const calls: Readonly<Record<string, (dashboard: DashboardApi, body: Body) => unknown>> = {
   "/api/faults": async (dashboard, { action, namespace, pod, seconds }) => ({
     name: await dashboard.act(String(action), nameIn(namespace), nameIn(pod), Number(seconds)),
@@ -51,7 +51,7 @@ export class DashboardServer {
     this.#server.maxConnections = MAX_CONNECTIONS;
   }
 
-  /** Resolves with the address to open. It contains the key, after the `#` that browsers don't send. */
+  /** Resolves with the address to open. The token is in its fragment, which browsers don't send. */
   async listen(): Promise<string> {
     await once(this.#server.listen(0, "127.0.0.1"), "listening");
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/#${this.#token}`;

@@ -41,9 +41,9 @@ export class View {
   #pages = 0;
   #hasPublishedEarlier = false;
   #pods: readonly Pod[] = [];
-  #wanted = 0;
+  #desiredPods = 0;
   #reports: PodReports = { roles: new Map(), details: new Map() };
-  #keys: readonly string[] = [];
+  #publishedKeys: readonly string[] = [];
 
   constructor({ group, state, clusterRef, logKube, ...access }: ViewOptions) {
     this.group = group;
@@ -93,7 +93,7 @@ export class View {
   /** Call this when something has changed on the cluster. */
   update(pods: readonly Pod[], groups: readonly GroupRow[]): void {
     this.#pods = pods;
-    this.#wanted = groups.find(({ id }) => id === this.group.id)?.pods ?? 0;
+    this.#desiredPods = groups.find(({ id }) => id === this.group.id)?.pods ?? 0;
     this.#feed.put({ view: this.group.id, groups });
     this.#logs.follow(pods);
     this.#poller?.pollSoon();
@@ -130,19 +130,24 @@ export class View {
   async #show(): Promise<void> {
     const { deployment } = this.group;
     const system = deployment?.system;
-    // Labels are known at once. Other roles are those that the pods told last.
+    // Roles from labels are always current. Other roles come from the last poll of the pods.
     const isLabel = system?.role !== undefined && "label" in system.role;
     const roles = deployment && isLabel ? await rolesOf(deployment, this.#pods, this.#clusterRef) : this.#reports.roles;
     const pods = this.#pods.map((pod) => podRow(pod, system, { ...this.#reports, roles }, this.#state.cuts));
     const faults = this.#state.faults.map((fault) => faultRow(reportOf(fault))).filter((row) => row !== undefined);
     const { problem } = this.#state;
     const hasReports = isLabel || this.#reports.roles.size > 0;
-    const health = healthOf(pods, this.#wanted, hasReports && system?.role?.leader !== undefined, this.#reports.shards);
+    const health = healthOf(
+      pods,
+      this.#desiredPods,
+      hasReports && system?.role?.leader !== undefined,
+      this.#reports.shards,
+    );
     const rows: Record<string, unknown> = { health: problem ? { state: "ill", text: problem } : health };
     for (const pod of pods) rows[`pod/${pod.namespace}/${pod.name}`] = pod;
     for (const fault of faults) rows[`fault/${fault.name}`] = fault;
-    const gone = this.#keys.filter((key) => !(key in rows)).map((key) => [key, null] as const);
-    this.#keys = Object.keys(rows);
+    const gone = this.#publishedKeys.filter((key) => !(key in rows)).map((key) => [key, null] as const);
+    this.#publishedKeys = Object.keys(rows);
     this.#feed.put({ ...rows, ...Object.fromEntries(gone) });
   }
 }

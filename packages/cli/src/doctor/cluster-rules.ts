@@ -1,7 +1,4 @@
-/**
- * Finds what a cluster lacks for the systems that should run on it. Each row checks one thing. If the user may not read
- * the necessary facts, it reports nothing.
- */
+/** The cluster checks of `coracle doctor`. A rule reports nothing if the user may not read the facts it needs. */
 
 import type { KubeObject } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
@@ -15,9 +12,7 @@ import { workloadRules } from "./workload-rules.ts";
 /** The first version that has everything the manifests use, such as `unhealthyPodEvictionPolicy`. */
 const MIN_MINOR_VERSION = 26;
 const ARCHITECTURES = ["amd64", "arm64"];
-/**
- * Match the names of network plug-ins that enforce policies, and of programs that assign addresses to load balancers.
- */
+/** Match the names of network plug-ins that enforce policies, and of load balancer controllers. */
 const ENFORCERS = /calico|canal|cilium|antrea|weave-net|kube-router|ovn|azure-npm|aws-node|netd|romana/;
 const BALANCERS = /metallb|svclb|kube-vip|cloud-controller|load-balancer-controller|cilium-operator|purelb|openelb/;
 

@@ -11,7 +11,7 @@ import type { Finding } from "./types.ts";
 
 const CAP_NET_BIND_SERVICE = 1n << 10n;
 
-/** The lowest port on which the cluster's process may listen. With a single address, ports are only names. */
+/** The lowest port on which the cluster's process may listen. 0 in single-address mode, which remaps all ports. */
 export async function lowestPortOf({ pid, isSingleAddress }: Pick<DaemonRecord, "pid" | "isSingleAddress">) {
   const read = (file: string) => readFile(file, "latin1").catch(() => "");
   const capabilities = /^CapEff:\s+(\w+)$/m.exec(await read(`/proc/${pid}/status`))?.[1];

@@ -1,21 +1,21 @@
 /**
- * The manifests name the systems' images without a registry, as they are called where they were built. A node that
- * lacks such an image pulls it from Docker Hub, where these names are not the user's. Whoever owns them there would get
- * the pods' secrets and volumes.
+ * Warns of images that would be pulled from Docker Hub by mistake. The manifests name locally built images without a
+ * registry, so a node that lacks one pulls it from there. Whoever owns that name would get the pods' secrets and
+ * volumes.
  */
 import type { DeployedObject } from "../deployment.ts";
 import { podSpecOf } from "./pod-spec.ts";
 import type { Finding, NodeFacts } from "./types.ts";
 
-/** The repositories of our manifests, with those that mojave's had before. */
+/** The image names in our manifests, including mojave's former ones. */
 const SHIPPED = /^(coracle\/[^/]+|(starkgiwook|1sixtech)\/mojave-[^/]+|(whitewater|blockchain-node)([:@].*)?)$/;
 
 /** A kubelet lists only this many of its images, the largest. */
 const MAX_LISTED_IMAGES = 50;
 
 /**
- * Finds each such image, and each that may not be pulled, that a node lacks which takes pods. It is a fault if no node
- * has it for certain. `nodes` is undefined if the user may not read them.
+ * Reports images that a schedulable node lacks, if they are ours or have `imagePullPolicy: Never`. The level is `fault`
+ * if certainly no node has the image. `nodes` is undefined if the user may not read them.
  */
 export function publicImages(items: readonly DeployedObject[], nodes: readonly NodeFacts[] | undefined): Finding[] {
   const containers = items

@@ -26,12 +26,12 @@ export async function missingRights(
     for (const verb of VERBS)
       rights.set(`${verb} ${resource.plural}${namespace && ` in ${namespace}`}`, { verb, resource, namespace });
   const missing: string[] = [];
-  const left = [...rights];
-  const call = async (): Promise<void> => {
-    for (let next = left.shift(); next; next = left.shift())
+  const queue = [...rights];
+  const worker = async (): Promise<void> => {
+    for (let next = queue.shift(); next; next = queue.shift())
       if (!(await isAllowed(kube, next[1]))) missing.push(next[0]);
   };
-  await Promise.all(Array.from({ length: CONCURRENCY }, call));
+  await Promise.all(Array.from({ length: CONCURRENCY }, worker));
   return missing.sort();
 }
 

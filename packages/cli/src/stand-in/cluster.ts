@@ -1,6 +1,4 @@
-/**
- * Starts and deletes the embedded cluster for the stand-ins, Coracle's imitations of `minikube`, `kind` and `gcloud`.
- */
+/** Starts and deletes the embedded cluster for Coracle's imitations of `minikube`, `kind` and `gcloud`. */
 import { existsSync } from "node:fs";
 import { deleteCluster, ensureDaemon } from "../daemon-control.ts";
 import type { DaemonRecord } from "../daemon-record.ts";
@@ -18,19 +16,19 @@ export async function startWithContext(
   context: string,
   nodes?: number,
 ): Promise<DaemonRecord> {
-  const isMadeByGuide = !existsSync(home.clusterDir);
+  const isNewCluster = !existsSync(home.clusterDir);
   const { started, ...record } = await ensureDaemon(home, nodes === undefined ? {} : { nodes });
   if (!started && nodes !== undefined && nodes !== record.nodes.length)
     note(`the cluster runs already, with ${record.nodes.length} nodes`);
-  await addContextName(home, context, isMadeByGuide);
+  await addContextName(home, context, isNewCluster);
   return record;
 }
 
 const ADVICE = "To delete the embedded cluster: coracle cluster delete --yes";
 
 /**
- * Deletes the cluster if guides call it by this name only. Otherwise its objects may belong to another guide, or to
- * whoever started it without one. Returns what was done.
+ * Deletes the cluster if `context` is its only kubectl context name. Otherwise removes just the name, because the
+ * cluster is also in use as another tool's, or as Coracle's own. Returns what was done.
  */
 export async function deleteWithContext(
   { home }: Invocation,

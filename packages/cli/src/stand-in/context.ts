@@ -1,4 +1,4 @@
-/** Adds kubectl contexts under the names that guides expect, such as `minikube`, for the embedded cluster. */
+/** Adds kubectl contexts under the names that tutorials expect, such as `minikube`, for the embedded cluster. */
 import { readFile, writeFile } from "node:fs/promises";
 import { EMBEDDED_CONTEXT } from "../hints.ts";
 import type { Home } from "../home.ts";
@@ -25,12 +25,12 @@ export const namesOf = async (home: Home): Promise<readonly string[]> =>
   (await contextsIn(home)).map(({ name }) => name);
 
 /**
- * Makes kubectl call the embedded cluster by this name. Its other names stay, and so does its usual one unless a guide
- * made the cluster.
+ * Adds a context name for the embedded cluster, and makes it current. Other names stay. The name `coracle` is added
+ * too, unless an imitated tool has just created the cluster.
  */
-export async function addContextName(home: Home, name: string, isMadeByGuide = false): Promise<void> {
+export async function addContextName(home: Home, name: string, isNewCluster = false): Promise<void> {
   const contexts = await contextsIn(home);
-  const names = new Set([...(contexts.length > 0 || isMadeByGuide ? [] : [EMBEDDED_CONTEXT]), name]);
+  const names = new Set([...(contexts.length > 0 || isNewCluster ? [] : [EMBEDDED_CONTEXT]), name]);
   const added = [...names]
     .filter((each) => !contexts.some((known) => known.name === each))
     .map((each) => ({ name: each, context: { cluster: EMBEDDED_CONTEXT, user: EMBEDDED_CONTEXT } }));

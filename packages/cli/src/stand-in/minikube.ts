@@ -20,7 +20,7 @@ const MISSING = 85;
 
 const text = { type: "string" } as const;
 
-/** minikube calls the context like the profile. */
+/** minikube names the context after the profile. */
 const contextOf = ({ options }: Invocation): string => String(options.profile ?? "minikube");
 
 async function start(call: Invocation): Promise<string> {
@@ -37,7 +37,7 @@ async function start(call: Invocation): Promise<string> {
   return `Done! The cluster runs at ${url}, and kubectl uses it as "${context}".`;
 }
 
-/** With `--all`, every name counts that no other guide gave. */
+/** With `--all`, deletes every context name except those of kind, gcloud and Coracle itself. */
 const remove = (call: Invocation): Promise<string> =>
   deleteWithContext(
     call,

@@ -1,4 +1,4 @@
-/** Describes a stand-in, Coracle's imitation of a tool such as `minikube`: its options, and a row for each command. */
+/** Describes a stand-in, Coracle's imitation of a tool such as `minikube`: its options, and its commands. */
 import type { ParseArgsConfig } from "node:util";
 import type { Home } from "../home.ts";
 

@@ -1,7 +1,7 @@
 /**
- * The systems' commands, such as `kvstore`, in a shell that `coracle env` prepared. Each call finds the
- * system that is running on the shell's cluster, then runs the system's own command. By default, that command would
- * connect to 127.0.0.1, where another program may be listening.
+ * The wrapper that `coracle env` puts on the PATH for each system's client, such as `kvstore`. It looks up the system's
+ * address on the embedded cluster, and then runs the real client. By default, that would connect to 127.0.0.1, where
+ * another program may be listening.
  */
 import { basename } from "node:path";
 import { pathToFileURL } from "node:url";

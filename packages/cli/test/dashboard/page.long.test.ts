@@ -45,7 +45,7 @@ describe.skipIf(!executablePath)("the dashboard page", () => {
     await expect.poll(() => crowned.allTextContents()).toEqual(["store-1"]);
   });
 
-  it("injects a fault by keyboard, for the time that is set, and shows the same as a command", async () => {
+  it("injects a fault by keyboard for the chosen duration, and shows the equivalent command", async () => {
     const { calls, channel } = await open(rowsOf(podRow("store-0")));
     await page.getByRole("button", { name: "store-0", exact: true }).press("Enter");
     await page.keyboard.press("ArrowRight");
@@ -59,7 +59,7 @@ describe.skipIf(!executablePath)("the dashboard page", () => {
     await expect.poll(() => calls).toHaveLength(2);
   });
 
-  it("shows names, reasons and logs as text, whatever is in them", async () => {
+  it("shows HTML in names, reasons and logs as plain text", async () => {
     const html = "<img src=x onerror=alert(1)>";
     const { channel } = await open(rowsOf(podRow("store-0", { ready: false, why: html, role: html })));
     channel.publish({ at: new Date().toISOString(), from: html, text: html, kind: "log" });

@@ -161,7 +161,7 @@ it("metrics are read by name, with their labels", () => {
   ]);
 });
 
-it("only rows that have changed are sent to the dashboard's pages", () => {
+it("only state entries that have changed are sent to the dashboard's pages", () => {
   const rows = new Rows();
   expect(rows.take({ a: [1], b: 2 })).toEqual({ a: [1], b: 2 });
   expect(rows.take({ a: [1], b: 3, c: null })).toEqual({ b: 3 });

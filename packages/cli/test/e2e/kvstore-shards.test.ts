@@ -45,13 +45,13 @@ describe.runIf(program("kubectl") && program("redis-cli"))("kvstore", () => {
     expect(await eventually(() => redis("get a"))).toBe("before");
   });
 
-  it("can be guarded against manifests with too few replicas", async () => {
+  it("refuses too few replicas for its shards once scale-guard.yaml is applied", async () => {
     await kubectl("apply -f systems/kvstore/scale-guard.yaml");
     const refused = await coracle.sh(`kubectl -n kvstore patch sts kvstore -p '{"spec":{"replicas":1}}'`);
     expect(refused.stderr).toContain("need 2 replicas");
   });
 
-  it("shrinks, and grows onto the drained disk, under load and faults", async () => {
+  it("removes a shard and adds it again on its old disk, under load and faults", async () => {
     const report = await coracle.ok("coracle drill kvstore --fault reshard --shards 1 --clients 2");
     expect(report).toContain("Every promise held.");
     expect(report).toContain(" 0 contradictions");

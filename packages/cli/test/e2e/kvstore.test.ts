@@ -127,7 +127,7 @@ describe.runIf(kubectl)("failover", () => {
 });
 
 describe("coracle down kvstore", () => {
-  it("ends the pods and keeps the data, then finds it again", async () => {
+  it("stops the pods and keeps the data, which the next coracle up serves again", async () => {
     await coracle.ok(`kvstore --host ${await balancer()} put kept data`);
     await coracle.ok("coracle down kvstore");
     expect(JSON.parse(await coracle.ok("coracle status --json"))).toEqual([]);

@@ -95,7 +95,7 @@ describe.runIf(kubectl)("coracle up mezo", () => {
   );
 
   it.runIf(libraryLoader)(
-    "moves subscribers to another validator when theirs is lost, but not when a different one is",
+    "moves a subscriber to another validator only if the one that it is connected to is lost",
     () => loseValidatorsOfSubscribers(coracle, libraryLoader!),
     2 * TIMEOUT_MS,
   );

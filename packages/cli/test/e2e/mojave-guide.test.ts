@@ -40,7 +40,7 @@ describe.runIf(required)("the guide of mojave", () => {
   );
 
   it(
-    "restores a backup, without what came after it",
+    "restores a backup, which discards later changes",
     async () => {
       const saved: { readonly height: number } = JSON.parse(await coracle.ok("coracle backup mojave --json"));
       await coracle.ok(`${LEADER}\nkubectl exec -n 1sixtech $leader -- mojave-sequencer pay ${WALLET} 10`);

@@ -117,7 +117,7 @@ describe("coracle up, with Jobs and single pods", () => {
   });
 });
 
-it("coracle up applies a definition together with objects of its kind", async () => {
+it("coracle up applies a CustomResourceDefinition together with objects of its kind", async () => {
   const text = `apiVersion: library.example/v1
 kind: Shelf
 metadata: {name: poetry}

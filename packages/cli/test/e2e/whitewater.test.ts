@@ -145,14 +145,14 @@ describe.runIf(kubectl)("discovery by DNS", () => {
     expect(await pods.get("kept", 2)).toBe("here");
   });
 
-  it("switches over by command", async () => {
+  it("changes its leader with coracle switchover", async () => {
     const to = (await pods.members()).find(({ name, role }) => role === "follower" && /-[012]$/.test(name))?.name;
     const moved = JSON.parse(await coracle.ok(`coracle switchover whitewater --to ${to} --json`));
     expect(moved).toMatchObject({ to });
     expect(await leader()).toBe(to);
   });
 
-  it("is backed up and restored by command", async () => {
+  it("is backed up and restored with coracle backup and restore", async () => {
     await pods.put("before", "there");
     expect(JSON.parse(await coracle.ok("coracle backup whitewater --json")).keys).toBeGreaterThan(0);
     await pods.put("after", "there");
@@ -174,7 +174,7 @@ describe.runIf(kubectl)("discovery by the Kubernetes API", () => {
     await drill(["api-away", "api-hang", "api-gone", "watch-drop"], 2);
   }, 500_000);
 
-  it("removes members that are scaled down at once, down to one, and takes them in again with their old disks", async () => {
+  it("removes members that are scaled down at once, down to one, and readmits them with their old disks", async () => {
     await pods.put("kept", "here");
     await scale(2);
     await pods.voting(0, 1);
