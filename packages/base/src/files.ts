@@ -10,8 +10,8 @@ export interface ReplaceOptions {
   /** Before the umask. Default: only the owner may read and write. */
   readonly mode?: number;
   /**
-   * Where the content is written first, in the same folder. What a crash left there is removed. Calls in one thread take
-   * turns; others need drafts of their own. Default: the path with `.new` added.
+   * Where the content is written first, in the same folder. What a crash left there is removed. Calls in one thread are
+   * serialized; other threads need their own path. Default: the path with `.new` added.
    */
   readonly draft?: string;
   /** If false, an existing file stays as it is, and the call rejects with EEXIST. Default: true. */

@@ -17,9 +17,7 @@ export interface ProposalContext {
    * against them.
    */
   readonly extensions: readonly VoteExtension[];
-  /**
-   * All validators that could vote for the previous block, so that the application can calculate shares of the power.
-   */
+  /** All validators that could vote for the previous block, for calculating shares of the voting power. */
   readonly voters: readonly Validator[];
 }
 

@@ -50,7 +50,7 @@ describe("a block", () => {
     ["the longest payload", blockWith({ payload: new Uint8Array(10) })],
     ["another commit of the last block", blockWith({ lastCommit: commitOf(9, chain.hash, [2, 3, 4]) })],
     ["a signed extension in its commit", blockWith({ lastCommit: withExtension("bWU=") })],
-    ["the most evidence", blockWith({ evidence: offences(MAX_EVIDENCE) })],
+    ["the maximum amount of evidence", blockWith({ evidence: offences(MAX_EVIDENCE) })],
     ["the oldest and the newest evidence", blockWith({ evidence: [5, 10].map((height) => evidenceOf(1, { height })) })],
   ])("may have %s", (_, right) => {
     expect(blockProblem(rules, chain, right)).toBeUndefined();
@@ -89,7 +89,7 @@ describe("a block", () => {
     ["votes of two heights", [evidenceOf(1, {}, { height: 8 })]],
     ["votes of two types", [evidenceOf(1, {}, { type: "prevote" })]],
     ["votes of two validators", [{ ...evidenceOf(1), second: evidenceOf(2).second }]],
-    ["a stranger's votes", [evidenceOf(5)]],
+    ["a non-validator's votes", [evidenceOf(5)]],
     ["a forged first vote", [{ ...evidenceOf(1), first: voteOf(1, { signature: "forged" }) }]],
     ["a forged second vote", [evidenceOf(1, {}, { signature: "forged" })]],
     ["votes that are too old", [evidenceOf(1, { height: 4 })]],

@@ -38,7 +38,7 @@ describe.each<[string, Vote["type"], (votes: readonly Vote[]) => boolean]>([
 
   it.each([
     ["a second vote of one validator", voteOf(1, type)],
-    ["a stranger's vote", voteOf(5, type)],
+    ["a non-validator's vote", voteOf(5, type)],
     ["a vote with another validator's signature", { ...voteOf(4, type), validator: keyOf(3) }],
     ["a vote of the other type", voteOf(3, type === "prevote" ? "precommit" : "prevote")],
     ["a vote for another block", voteOf(3, type, { hash: "other" })],

@@ -69,10 +69,13 @@ describe("consensus messages", () => {
   });
 
   it.each([
-    ["a text with a line break, which could move what is signed", { type: "vote", vote: { ...vote, hash: "a\nb" } }],
-    ["a number that is none", { type: "ask-decided", height: "4" }],
+    [
+      "a text with a line break, which could shift the signed fields",
+      { type: "vote", vote: { ...vote, hash: "a\nb" } },
+    ],
+    ["a string in place of a number", { type: "ask-decided", height: "4" }],
     ["too many votes", { type: "proposal", proposal: {}, block, proof: Array(1001).fill(vote) }],
-    ["a name of all objects", { type: "constructor" }],
+    ["a type that is a property of Object.prototype", { type: "constructor" }],
   ])("are refused with %s", (_, message) => {
     expect(() => decodeMessage(encodeMessage(message as never))).toThrow(expect.objectContaining({ code: "protocol" }));
   });

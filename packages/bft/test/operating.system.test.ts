@@ -96,7 +96,7 @@ describe("a round without a block", () => {
     ["no proposal came in time", undefined, votes(4, undefined), votes(4, undefined), 0],
     ["too few accepted the proposal in time", "x", [...votes(2, "x"), ...votes(4).slice(2)], [], 0],
     ["too few saw in time that the proposal was accepted", "x", votes(3, "x"), votes(2, "x"), 1],
-  ])("has a reason: %s", (reason, proposal, prevotes, precommits, silent) => {
+  ])("is given the reason: %s", (reason, proposal, prevotes, precommits, silent) => {
     const past = { round: 1, proposer: keys[0], proposal, prevotes, precommits };
     const state = { height: 7, round: 2, step: "propose", proposer: keys[1], rounds: [past] };
     const failure = failedRound(state, 1, set);

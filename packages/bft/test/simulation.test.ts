@@ -29,7 +29,7 @@ function expectKept(seed: number, { problems, faults }: RunResult): void {
   expect(problems, `replay: ${replay}\n${faults.join("\n")}`).toEqual([]);
 }
 
-describe("simulated consensus keeps its promises under faults and Byzantine validators", () => {
+describe("simulated consensus stays safe and live under faults and Byzantine validators", () => {
   it("for every seed", { timeout: 3_600_000 }, () => {
     let halted = 0;
     const sum = { heights: 0, rounds: 0, evidence: 0, dishonest: 0 };
@@ -75,7 +75,7 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the consensus co
       ],
     ],
     [
-      "is content with half of the power",
+      "accepts half of the voting power as a quorum",
       1,
       [
         change(
@@ -86,7 +86,7 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the consensus co
       ],
     ],
     [
-      "believes what peers call decided",
+      "accepts a peer's decided block without checking its commit",
       1,
       [
         change(

@@ -46,9 +46,9 @@ describe("a validator set update", () => {
   });
 
   it.each([
-    ["nobody left", [a, b].map((publicKey) => ({ publicKey, power: 0 }))],
+    ["removing all validators", [a, b].map((publicKey) => ({ publicKey, power: 0 }))],
     ["a negative power", [{ publicKey: a, power: -1 }]],
-    ["a key that is none", [{ publicKey: "a", power: 1 }]],
+    ["a malformed key", [{ publicKey: "a", power: 1 }]],
     ["a key twice", [a, a].map((publicKey) => ({ publicKey, power: 1 }))],
     ["too much power", [{ publicKey: a, power: 2 ** 40 }]],
   ])("refuses %s", (_, updates) => {

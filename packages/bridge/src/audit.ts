@@ -1,6 +1,6 @@
 /**
- * Compares what two chains say about a bridge. The audit of a running system and the simulator both use it, so both
- * check the same invariants: the bridge is solvent, and no transfer is completed twice.
+ * Reconciles a bridge's transfers and balances on its two chains. The audit of a running system and the simulator both
+ * use it, so both check the same invariants: the bridge is solvent, and no transfer is completed twice.
  */
 import type { Direction } from "./transfer.ts";
 
@@ -64,9 +64,7 @@ export interface AuditReport {
   readonly owed: string;
   readonly shortfall: string;
   readonly differences: readonly Difference[];
-  /**
-   * What could not be read, such as pruned blocks, as words that follow "Not checked:". `isClean` is about the rest.
-   */
+  /** What could not be read, such as pruned blocks, as text to follow "Not checked:". `isClean` covers the rest. */
   readonly unchecked?: readonly string[];
 }
 

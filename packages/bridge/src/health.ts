@@ -2,22 +2,27 @@ import type { Transfer } from "./transfer.ts";
 
 /** A bridge's health as one node sees it, without querying others. It is plain JSON. */
 export interface BridgeHealth {
-  /** The number of transfers that have not ended. */
+  /** The number of transfers that are still pending. */
   readonly waiting: number;
   /** The oldest of them. */
   readonly oldest?: Transfer;
-  /** A line about stuck transfers that anybody can cause. They are no problem, and don't count as waiting. */
+  /**
+   * A summary of stuck transfers that any user can cause. They are no fault of the bridge, and don't count as waiting.
+   */
   readonly stuck?: string;
-  /** What the bridge lacks on the outer chain, in 1e-18 BTC, as a decimal number. Undefined if it was not checked. */
+  /**
+   * The deficit of the bridge's reserves on the outer chain (L1), in 1e-18 BTC, as a decimal number. Undefined if it
+   * was not checked.
+   */
   readonly shortfall?: string;
   /** Why transfers don't go on, and what to do. Empty if nothing is known to be wrong. */
   readonly problems: readonly string[];
 }
 
-type GaugeRow = readonly [help: string, value: (health: BridgeHealth, nowMs: number) => number];
+type GaugeDefinition = readonly [help: string, value: (health: BridgeHealth, nowMs: number) => number];
 
-/** The metrics of every bridge. A system puts its own name before theirs. */
-export const bridgeGauges: Readonly<Record<string, GaugeRow>> = {
+/** The metrics of every bridge. Each system prefixes the names with its own. */
+export const bridgeGauges: Readonly<Record<string, GaugeDefinition>> = {
   bridge_waiting_transfers: ["Deposits and withdrawals that have not ended", ({ waiting }) => waiting],
   bridge_oldest_transfer_seconds: [
     "Age of the oldest transfer that has not ended; 0 if there is none",

@@ -1,6 +1,6 @@
 /**
  * What the bridges of mezo and mojave share. A bridge moves coins between an outer chain (Ethereum, Bitcoin) and an
- * inner one, and keeps two laws:
+ * inner one, and keeps two invariants:
  *
  * 1. **It is solvent.** What it holds outside covers what circulates inside, and what it owes.
  * 2. **Every transfer ends**, once: credited, paid or returned. None waits behind another that can't end.
@@ -11,7 +11,7 @@
  * if (!report.isClean) process.exitCode = 1;
  * ```
  *
- * `@coracle/bridge/simulation` checks both laws under faults.
+ * `@coracle/bridge/simulation` checks both invariants under faults.
  */
 export { type AuditReport, audit, type ChainsSnapshot, type Difference, type Entry, type Payout } from "./audit.ts";
 export { type BridgeHealth, bridgeGauges } from "./health.ts";

@@ -13,7 +13,7 @@ export function btc(amount: bigint | string): string {
   return `${digits.slice(0, -DECIMALS)}${fraction && `.${fraction}`} BTC`;
 }
 
-/** Users choose the recipient, so it may contain what a terminal would obey. */
+/** Users choose the recipient, so it may contain terminal escape codes. */
 const printable = (text: string): string =>
   text.replace(/\p{C}/gu, (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`);
 

@@ -1,10 +1,12 @@
-/** A deposit goes from the outer chain to the inner one, and a withdrawal the other way. */
+/**
+ * A deposit goes from the outer chain (L1) to the inner one, which mints coins for it, and a withdrawal the other way.
+ */
 export type Direction = "deposit" | "withdrawal";
 
 export type TransferState =
   /** It is on the chain where it began, and not final there yet. */
   | "confirming"
-  /** It is the bridge's turn. */
+  /** It is final on its source chain, and waits for the bridge. */
   | "waiting"
   /** The payout of a withdrawal was sent to the outer chain, and is not final there yet. */
   | "sent"

@@ -12,7 +12,7 @@ const HELP = `Runs the simulation of lease-log with many seeds, and prints the s
   node packages/lease-log/bin/simulate.mjs [--seeds N] [--kind NAME]... [--from SEED] [--seconds N] [--threads N]
 
   --seeds N     runs of each kind (default: 10000)
-  --kind NAME   what happens in them (default: "one after another": each primary is lost as soon as it leads)
+  --kind NAME   what happens in them (default: "repeated failovers": each primary is lost as soon as it leads)
   --from SEED   the first seed (default: 1)
   --seconds N   begin no more runs after that time
   --threads N   default: one for each core`;
@@ -24,7 +24,7 @@ const { values } = parseArgs({
   options: {
     help: { type: "boolean" },
     seeds: { type: "string", default: "10000" },
-    kind: { type: "string", multiple: true, default: ["one after another"] },
+    kind: { type: "string", multiple: true, default: ["repeated failovers"] },
     from: { type: "string", default: "1" },
     seconds: { type: "string", default: "Infinity" },
     threads: { type: "string", default: String(availableParallelism()) },

@@ -8,7 +8,6 @@ import type { Position } from "./types.ts";
 export interface BeginLogOptions {
   /** The folder that `openReplicatedLog` will be given. It must not hold a log yet. */
   readonly dir: string;
-  /** Id of the member that this disk belongs to. */
   readonly id: string;
   /** The last entry that the state machine has applied. */
   readonly at: Position;
@@ -16,7 +15,7 @@ export interface BeginLogOptions {
 
 /**
  * Lets this member lead a new group once there is no Lease. Members with an empty disk then copy from it. Members with
- * other data belong to a different group for good. Rejects with `invalid-options` if the folder already holds a log.
+ * other data are refused as another cluster's. Rejects with `invalid-options` if the folder already holds a log.
  */
 export async function beginLog({ dir, id, at }: BeginLogOptions): Promise<void> {
   const storage = await Storage.open(dir, DEFAULT_LIMITS, () => undefined);

@@ -53,10 +53,7 @@ export interface LogTiming {
   readonly replicaTimeoutMs: number;
   /** The same for a replica whose connection is refused or broken; default 250 ms. */
   readonly downTimeoutMs: number;
-  /**
-   * An in-sync replica that answers, but makes no progress for this long while writes wait for it, is removed; default
-   * 5 s.
-   */
+  /** An in-sync replica that answers, but stalls writes for this long, is removed; default 5 s. */
   readonly slowReplicaMs: number;
   /**
    * How long a member may be busy, with its event loop blocked, before it is replaced or removed from the set. Also how
@@ -135,8 +132,8 @@ export interface ReplicatedLogOptions {
   /** The Lease annotation that holds the in-sync set; default `coracle.dev/in-sync`. */
   readonly annotation?: string | undefined;
   /**
-   * Whether the system refuses writes because a disk of its own is full. Asked at each tick: a primary that stays full
-   * hands over to an in-sync replica that is not. The log notices by itself when its own disk is full.
+   * Whether the application refuses writes because a disk of its own is full. Asked at each tick: a primary that stays
+   * full hands over to an in-sync replica that is not. The log notices by itself when its own disk is full.
    */
   readonly isFull?: (() => boolean) | undefined;
   /**
@@ -150,8 +147,8 @@ export interface ReplicatedLogOptions {
    */
   readonly hasRoomFor?: ((sizeBytes: number) => boolean) | undefined;
   /**
-   * The commands that the state machine knows, as a number that grows with them; default 0. Replicas tell the primary,
-   * so that it can refuse a command that would stop one of them.
+   * The version of the state machine's command set; default 0. Replicas tell the primary, so that it can refuse a
+   * command that one of them can't apply.
    */
   readonly commandsVersion?: number | undefined;
   /** Without this, every entry is applied as soon as it is committed. A primary always does that. */

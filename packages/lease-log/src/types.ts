@@ -1,4 +1,4 @@
-/** The contract of the replicated log: what a system supplies, and what it gets. */
+/** The contract of the replicated log: what an application supplies, and what it gets. */
 import type { LeaseLogError } from "./errors.ts";
 
 /** Position of an entry. Epochs come from the Lease, indexes are dense from 1. Ordered by epoch, then index. */
@@ -48,8 +48,9 @@ export interface StateMachine {
 }
 
 /**
- * Keeps a replica's event loop free while it works out what a long entry does. Preparing changes no state, and `apply`
- * must have the same result without it: the log may apply an entry unprepared, even while `prepare` is under way.
+ * Precomputes ("prepares") the effect of an entry that is slow to apply ("long"), off a replica's event loop. Preparing
+ * changes no state, and `apply` must have the same result without it: the log may apply an entry unprepared, even while
+ * `prepare` is under way.
  */
 export interface LongEntryPreparer {
   /** Asked for every entry, so it must be cheap. */
@@ -74,8 +75,8 @@ export interface ObservedLease {
   readonly holder: string | undefined;
   readonly epoch: number;
   /**
-   * Grows with every write of the Lease within an epoch. It shows when an older copy was put in the Lease's place.
-   * Leave it out where that can't happen.
+   * Grows with every write of the Lease within an epoch. It reveals a Lease that was rolled back. Leave it out where
+   * that can't happen.
    */
   readonly renewal?: number | undefined;
   readonly annotations: Readonly<Record<string, string>>;
@@ -91,14 +92,14 @@ export interface EarlyTakeoverRules {
   /** Whether the Lease, as it was just read, may be taken from its holder now. `candidacy` is still asked, too. */
   mayTake(record: ObservedLease): boolean;
   /**
-   * Asked by a holder that finds an older copy in the Lease's place: whether nobody can have taken the Lease since the
-   * holder sent its last write, `sinceMs` ago.
+   * Asked by a holder that finds the Lease rolled back: whether nobody can have taken the Lease since the holder sent
+   * its last write, `sinceMs` ago.
    */
   isUndisputed(sinceMs: number): boolean;
 }
 
 /**
- * Who decides on leadership. `@coracle/pod`'s Election satisfies it; the simulator has its own. The election asks
+ * The leader election. `@coracle/pod`'s Election satisfies it; the simulator has its own. The election asks
  * `ReplicatedLog.candidacy(record)` before it takes the Lease and writes the annotations that come back in the same
  * PUT.
  */
@@ -111,9 +112,7 @@ export interface LeaderElection {
   annotate(
     change: (annotations: Readonly<Record<string, string>>) => Readonly<Record<string, string | null>>,
   ): Promise<ObservedLease>;
-  /**
-   * Looks at the Lease now, and follows these rules from then on. An election without this method has no fast failover.
-   */
+  /** Reads the Lease now, and follows these rules from then on. Fast failover requires this method. */
   takeEarly?(rules: EarlyTakeoverRules): void;
   subscribe(
     listener: (state: { readonly observed: ObservedLease | undefined; readonly term: LeaderTerm | undefined }) => void,
@@ -141,9 +140,7 @@ export interface LogStatus {
     readonly durableIndex: number;
     /** Whether its disk is full. */
     readonly isFull: boolean;
-    /**
-     * Its `ReplicatedLogOptions.commandsVersion`; 0 if it was never heard or is of a version that does not report it.
-     */
+    /** Its `ReplicatedLogOptions.commandsVersion`; 0 if it has not reported one. */
     readonly commandsVersion: number;
     readonly lagEntries: number;
     readonly lagBytes: number;
@@ -159,9 +156,7 @@ export interface LogStatus {
 }
 
 export interface ProposeOptions {
-  /**
-   * The caller has already collected the proposals of this turn of the event loop, so the log need not wait for more.
-   */
+  /** The caller has already batched this event loop turn's proposals, so the log need not wait for more. */
   readonly isGathered?: boolean;
 }
 

@@ -72,11 +72,11 @@ describe("with an in-sync set in the Lease", () => {
   });
 
   it.each<[string, ObservedLease, Case, RegExp]>([
-    ["who is not named", record(["b", "c"]), {}, /not in sync/],
+    ["that is not in the in-sync set", record(["b", "c"]), {}, /not in sync/],
     ["whose disk is empty", record(["a", "b"]), { meta: BLANK }, /disk is empty/],
     ["whose disk is incomplete", record(["a", "b"]), { meta: { ...META, isComplete: false } }, /not hold all/],
     ["whose disk is another cluster's", record(["a"], { dataId: "E" }), {}, /another cluster/],
-  ])("a member may not become candidate %s", (_, observed, more, why) => {
+  ])("a member %s may not become candidate", (_, observed, more, why) => {
     expect(ask(observed, more)).toMatchObject(abstains(why));
   });
 
@@ -105,9 +105,9 @@ describe("without an in-sync set in the Lease", () => {
   });
 
   it.each<[string, Record<string, StatusReport>, RegExp]>([
-    ["a member does not answer", {}, /b, which was in sync, does not answer/],
-    ["a member has lost its data", { b: report({ isComplete: false }) }, /has lost its data/],
-    ["a member holds more", { b: report({ last: { epoch: 5, index: 3 } }) }, /b holds more/],
+    ["an in-sync peer does not answer", {}, /b, which was in sync, does not answer/],
+    ["an in-sync peer has lost its data", { b: report({ isComplete: false }) }, /has lost its data/],
+    ["a peer has more entries", { b: report({ last: { epoch: 5, index: 3 } }) }, /b holds more/],
     [
       "a member knows a newer set that leaves this node out",
       { b: report({ inSync: setOf(5, ["b"]) }) },
@@ -128,7 +128,7 @@ describe("without an in-sync set in the Lease", () => {
     expect(ask(undefined, { reports })).toMatchObject(abstains(why));
   });
 
-  it("after the operator writes off a member, all others must answer first: it may have added one", () => {
+  it("after the operator writes off a lost member, an election waits for all peers, since any may be in sync", () => {
     const without = (ids: string) => ({ holder: undefined, epoch: 0, annotations: { "in-sync-without": ids } });
     const peers = ["a", "b", "c"];
     expect(ask(without("b"), { peers })).toMatchObject(abstains(/c, which may have been in sync.*-without=b,c/));
@@ -170,8 +170,8 @@ describe("a Lease that was rolled back to an older state", () => {
   const seen = { lease: { epoch: 4, renewal: 7 } };
 
   it.each<[string, Partial<Meta>, Record<string, StatusReport>]>([
-    ["this disk has seen a newer state", seen, {}],
-    ["this disk has seen a newer epoch", { epochSeen: 5 }, {}],
+    ["this node has persisted a later renewal", seen, {}],
+    ["this node has persisted a newer epoch", { epochSeen: 5 }, {}],
     ["another's disk has seen a newer state", {}, { c: report(seen) }],
     ["another's disk, of an earlier version, has seen a newer epoch", {}, { c: report({ epochSeen: 5 }) }],
   ])("is not trusted when %s", (_, meta, reports) => {
@@ -212,7 +212,7 @@ describe("a Lease that was rolled back to an older state", () => {
     expect(node.core.candidacy(leaseAt(6), node.now)).toEqual({ epochAbove: 4, annotations: rebuilt });
   });
 
-  it("voids the primary's earlier heartbeats as proof of being in sync when it changes again", () => {
+  it("twice is not taken by a member that was last confirmed as in sync between the two rollbacks", () => {
     const { node, now } = putBack();
     node.heartbeat("b", 4, { echo: now });
     node.now += 100;

@@ -30,8 +30,8 @@ function compactionOf() {
 }
 
 it.each([
-  ["is short of room", 2 ** 21, false],
-  ["is too full for the writes that would make the log longer", 2 ** 19, true],
+  ["is low on space", 2 ** 21, false],
+  ["is full", 2 ** 19, true],
 ])(
   "compaction on a disk that %s appends an empty entry and drops all entries before it",
   async (_, sizeBytes, isFull) => {
@@ -89,7 +89,7 @@ it("compaction drops the newest applied entry too if no other entry fits on the 
   expect(storage.firstIndex).toBe(6);
 });
 
-it("compaction keeps the log pinned for a snapshot transfer after another at the same index has ended", async () => {
+it("compaction keeps the log for a snapshot transfer, even after another transfer at that index ends", async () => {
   const dropped: number[] = [];
   let index = 5;
   const storage = {

@@ -1,6 +1,6 @@
 /** Tests what a replica accepts, acknowledges and promises, case by case. */
 import { describe, expect, it } from "vitest";
-import { durableIn } from "../src/driver/appender.ts";
+import { durableInputOf } from "../src/driver/appender.ts";
 import { recordOf, Stepper } from "./support/core.ts";
 
 const PREV = { epoch: 4, index: 10 };
@@ -50,7 +50,7 @@ describe("another cluster's primary", () => {
   });
 
   it.each<[string, (node: Stepper) => void]>([
-    ["the own cluster's primary is heard", (node) => node.probe("c", 5)],
+    ["its own cluster's primary is heard", (node) => node.probe("c", 5)],
     [
       "the Lease names the own data",
       (node) => node.step({ type: "election", observed: recordOf(5, ["a", "c"], "c"), termEpoch: undefined }),
@@ -81,16 +81,16 @@ describe("entries", () => {
     expect(acks(node.step({ type: "durable", index: 11 }))).toMatchObject([{ matched: 11 }]);
   });
 
-  it("that were truncated are not acknowledged because of an fsync notice queued before the truncation", () => {
+  it("that were truncated are not acknowledged because of an fsync completion queued before the truncation", () => {
     const node = new Stepper({ applied: 8 });
     const log = { durableIndex: 10 };
-    const queued = durableIn(log);
+    const queued = durableInputOf(log);
     node.probe("b", 6);
     node.append("b", 6, { epoch: 4, index: 9 }, 2, 11);
     log.durableIndex = 9;
     expect(acks(node.step(queued)).map(({ matched }) => matched)).not.toContain(10);
     log.durableIndex = 11;
-    expect(acks(node.step(durableIn(log)))).toMatchObject([{ matched: 11 }]);
+    expect(acks(node.step(durableInputOf(log)))).toMatchObject([{ matched: 11 }]);
   });
 
   it("are still acknowledged in the newer replication session when an older session's probe arrives late", () => {
@@ -124,7 +124,7 @@ describe("entries", () => {
 
   it.each([
     ["of another epoch", { epoch: 3, index: 10 }],
-    ["that is missing here", { epoch: 4, index: 12 }],
+    ["that the replica lacks", { epoch: 4, index: 12 }],
   ])("are not appended after a previous entry %s", (_, prev) => {
     const node = new Stepper();
     node.probe("b", 6);
@@ -213,7 +213,7 @@ describe("failsafe mode", () => {
     for (const end = node.now + ms; node.now < end; node.step({ type: "tick" })) node.now += 50;
   }
 
-  it("a member that confirms the primary leaves the Lease alone for the requested time, unless released", () => {
+  it("a member that confirms the primary does not take the Lease for the requested time, unless it is released", () => {
     const node = new Stepper();
     node.probe("b", 6);
     const batch = node.heartbeat("b", 6, { until: 77 });

@@ -43,7 +43,7 @@ describe("a replica with a full disk", () => {
 
   it.each([
     ["it is in sync", { members: ["a", "b"] }],
-    ["it has room", { isFull: false }],
+    ["the disk has free space again", { isFull: false }],
   ])("does not ask for a snapshot while %s", (_, given) => {
     const { node, asked } = behind(given);
     asked();

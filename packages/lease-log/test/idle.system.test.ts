@@ -21,7 +21,7 @@ describe("a replica", () => {
     expect(tickDelayOf(node)).toBe(0);
   });
 
-  it("ticks at the normal rate once it has won a term that its own promise delays", () => {
+  it("ticks at the normal rate once it has won a term but must wait out its promise to the old primary", () => {
     const node = new Stepper({ applied: 10, config: { fastFailover: true } });
     node.probe("b", 5);
     node.heartbeat("b", 5, { until: node.now + 800 });
@@ -88,7 +88,7 @@ describe("a primary", () => {
   ])("ticks at the normal rate if %s", (_, change) => expect(tickDelayOf(Object.assign(leading(), change))).toBe(0));
 });
 
-it("the tick timer cuts an idle interval short on a proposal or a report, and ends on stop", () => {
+it("the tick timer cuts an idle interval short on a proposal or a peer's status report, and ends on stop", () => {
   const [proposal, heartbeat, report] = [
     { type: "propose", count: 1 },
     { type: "message", from: "b", message: { type: "heartbeat" } },

@@ -44,13 +44,13 @@ describe("a commit", () => {
   it("of an older epoch's entries waits for the first entry of the current epoch", () => {
     const node = leading();
     for (const id of ["b", "c"]) expect(node.ack(id, 5, 10).applyTo).toBeUndefined();
-    expect(node.core.hasOpened).toBe(false);
+    expect(node.core.isEpochCommitted).toBe(false);
   });
 
   it("needs minInSync members in the in-sync set", () => {
     const node = leading(["a"], { config: { minInSync: 2 } });
     for (const id of ["b", "c"]) node.ack(id, 5, 11);
-    expect(node.core.hasOpened).toBe(false);
+    expect(node.core.isEpochCommitted).toBe(false);
   });
 
   it("ignores acknowledgements of another epoch, of an older session, or beyond the end of the log", () => {
@@ -190,7 +190,7 @@ describe("a primary's leadership", () => {
     expect(node.core.isLeading).toBe(false);
   });
 
-  it("is sent to all replicas for confirmation with each heartbeat, for the length of a term", () => {
+  it("is to be confirmed by all replicas: each heartbeat asks them not to take the Lease for one term", () => {
     const node = opened();
     node.now += 1000;
     const asked = node
@@ -216,10 +216,10 @@ describe("a primary's leadership", () => {
   });
 
   it.each<[string, number, Parameters<typeof recordOf>[1], ConstructorParameters<typeof Stepper>[0]]>([
-    ["of an epoch that was seen here", 4, ["a"], {}],
-    ["that does not name it", 5, ["b"], {}],
-    ["of other data", 5, ["a"], { meta: { dataId: "E" } }],
-    ["when its disk lacks some", 5, ["a"], { meta: { isComplete: false } }],
+    ["whose epoch this node has already seen", 4, ["a"], {}],
+    ["whose in-sync set excludes this node", 5, ["b"], {}],
+    ["with another cluster id", 5, ["a"], { meta: { dataId: "E" } }],
+    ["while this node's disk is incomplete", 5, ["a"], { meta: { isComplete: false } }],
   ])("is not assumed from a Lease %s", (_, epoch, members, given) => {
     const node = new Stepper(given);
     node.lead(epoch, members);
@@ -236,7 +236,7 @@ describe("a replica", () => {
     expect(node.state("b", 5, 8).feeds).toMatchObject([{ to: "b", after: { epoch: 4, index: 8 }, through: 11 }]);
   });
 
-  it("does not count as having received what was sent in an older session", () => {
+  it("is not counted as having received entries that were sent in an older replication session", () => {
     const node = opened(["a", "b"]);
     node.step({ type: "peer-up", id: "b" });
     expect(node.state("b", 5, 11, { session: 2 }).feeds).toHaveLength(1);
@@ -284,7 +284,7 @@ describe("the log after a snapshot", () => {
     expect(node.core.neededAfter).toBe(Infinity);
   });
 
-  it("is not kept for a replica that falls twice as far behind, or did not take the snapshot", () => {
+  it("is not kept for a replica that falls twice as far behind, or did not install the snapshot", () => {
     const node = copied();
     node.step({ type: "propose", count: 100 });
     expect(node.core.neededAfter).toBe(11);
@@ -310,8 +310,8 @@ it("the primary's status shows each replica's commandsVersion, or 0 if the repli
 });
 
 it.each([
-  ["counts while it is in sync", ["a", "b", "c"], 1],
-  ["does not count if it can't take over", ["a", "b"], 3],
+  ["limits the group's version while the replica is in sync", ["a", "b", "c"], 1],
+  ["is ignored if the replica is not in sync", ["a", "b"], 3],
 ])("the commands version of a replica that has lost its connection %s", (_, members, lowest) => {
   const node = new Stepper();
   node.lead(5, members);
@@ -368,7 +368,7 @@ describe("the in-sync set", () => {
     expect(node.step({ type: "recorded", version, isWritten: true }).applyTo).toBe(12);
   });
 
-  it("is rewritten with a higher version after an unconfirmed write, and commits wait for both sets", () => {
+  it("is rewritten if a Lease update's outcome is unknown, and commits still wait for the removed member", () => {
     const { node, version } = shrinking();
     const { applyTo, record } = node.step({ type: "recorded", version, isWritten: false });
     expect(applyTo).toBeUndefined();
@@ -393,7 +393,7 @@ describe("the in-sync set", () => {
     expect(see({})).toEqual({ epoch: 5, version: version + 2, members });
   });
 
-  it("adds a member that has every commit, and waits for it even before the record is written", () => {
+  it("adds a member that has every commit, and waits for it even before the Lease is updated", () => {
     const node = new Stepper();
     node.lead(5, ["a"]);
     node.step({ type: "durable", index: 11 });

@@ -32,7 +32,7 @@ interface Preparation {
 const ALL = ["before", "long", "after"];
 
 it.each(["resolve", "reject"] as const)(
-  "a replica acknowledges entries while it prepares a long one, and applies them on %s",
+  "a replica acknowledges entries while it precomputes a slow one, and applies them when that promise %ss",
   async (end) => {
     const { primary, replica, calls } = await preparing();
     expect([primary.machine.list, replica.machine.list, calls.length]).toEqual([ALL, ["before"], 1]);
@@ -42,7 +42,7 @@ it.each(["resolve", "reject"] as const)(
   },
 );
 
-it("a replica's staleMs grows while it prepares a long entry", async () => {
+it("a replica's staleMs grows while it precomputes a slow entry", async () => {
   const { replica, calls } = await preparing();
   expect(replica.log.status().applied).toEqual(replica.machine.applied());
   const since = runningMs();
@@ -52,7 +52,7 @@ it("a replica's staleMs grows while it prepares a long entry", async () => {
   await until(() => replica.log.status().staleMs < 195, "a fresh replica");
 });
 
-it("a replica that prepares a long entry applies all entries, once each, before it becomes primary", async () => {
+it("a replica that is precomputing a slow entry applies each entry once before it becomes primary", async () => {
   const { primary, replica, calls } = await preparing();
   let seen: readonly string[] = [];
   replica.log.subscribe(({ role }) => {
@@ -66,7 +66,7 @@ it("a replica that prepares a long entry applies all entries, once each, before 
   expect(replica.machine.list).toEqual([...ALL, "next"]);
 });
 
-it("a replica that is behind by maxBusyMs and another long entry acknowledges nothing until it catches up", async () => {
+it("a replica stops acknowledging once a slow entry has waited for maxBusyMs and a second one is queued", async () => {
   const { primary, replica, calls, cancel } = await preparing({ timing: { maxBusyMs: 300, slowReplicaMs: 600_000 } });
   const since = runningMs();
   await until(() => runningMs() - since > 400, "that time to pass");
@@ -81,7 +81,7 @@ it("a replica that is behind by maxBusyMs and another long entry acknowledges no
   expect(replica.machine.list).toEqual(ALL);
 });
 
-it("a replica cancels a long entry's preparation once more than cacheBytes are queued after it", async () => {
+it("a replica stops precomputing a slow entry once more than cacheBytes are queued after it", async () => {
   const { primary, replica, cancel } = await preparing({
     timing: { maxBusyMs: 600_000 },
     limits: { cacheBytes: 1 << 20 },
@@ -94,7 +94,7 @@ it("a replica cancels a long entry's preparation once more than cacheBytes are q
   expect(cancel).toHaveBeenCalledOnce();
 });
 
-it("a stopped replica applies nothing when a long entry's preparation finishes", async () => {
+it("a stopped replica applies nothing when a slow entry's precomputation finishes", async () => {
   const { replica, calls } = await preparing();
   await group.crash(replica.id);
   calls[0]?.resolve();

@@ -30,10 +30,10 @@ describe("a meta file", () => {
   const whole = { version: 1, freshDataId: "fresh", epochSeen: 3, isComplete: true };
   it.each([
     ["nothing", ""],
-    ["half of one", JSON.stringify(whole).slice(0, 40)],
-    ["one of a version to come", JSON.stringify({ ...whole, version: 2 })],
-    ["one without an epoch", JSON.stringify({ ...whole, epochSeen: undefined })],
-    ["one without a name for its data", JSON.stringify({ ...whole, freshDataId: undefined })],
+    ["truncated JSON", JSON.stringify(whole).slice(0, 40)],
+    ["a newer format version", JSON.stringify({ ...whole, version: 2 })],
+    ["no epoch", JSON.stringify({ ...whole, epochSeen: undefined })],
+    ["no freshDataId", JSON.stringify({ ...whole, freshDataId: undefined })],
   ])("that holds %s is refused", async (_, text) => {
     await writeFile(path, JSON.stringify(whole));
     expect(await readMeta(path)).toMatchObject({ freshDataId: "fresh", epochSeen: 3, isComplete: true });

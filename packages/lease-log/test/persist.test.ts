@@ -26,7 +26,7 @@ describe.each([
     return { disk, events };
   }
 
-  it("is durable before the rest of its batch, and any later batch, is performed", async () => {
+  it("is durable before the other effects of its protocol step, and those of later steps, are performed", async () => {
     const { disk, events } = start();
     await turn();
     expect(events).toEqual([]);
@@ -35,7 +35,7 @@ describe.each([
     expect(events).toEqual(["first", "second"]);
   });
 
-  it("that fails lets nothing more be performed", async () => {
+  it("that fails is reported, and no further effects are performed", async () => {
     const { disk, events } = start();
     disk.fail(new RangeError("the disk is broken"));
     await turn();

@@ -40,7 +40,7 @@ const confirms = (batch: ReturnType<Stepper["step"]>) =>
   batch.sends.flatMap(({ message }) => (message.type === "ack" ? [message.confirms] : []));
 
 describe("a replica whose primary is silent", () => {
-  it("may take the Lease early once its promise expires, and drops the primary from the in-sync set", () => {
+  it("may take the Lease early once its promise not to has expired, and drops the primary from the in-sync set", () => {
     const node = follower();
     const lease = promised(["a", "b", "c"]);
     pass(node, PROMISE_MS - 1);
@@ -67,10 +67,10 @@ describe("a replica whose primary is silent", () => {
   });
 
   it.each<[string, ObservedLease]>([
-    ["that does not say that all have promised", recordOf(5, ["a", "b"], "b")],
-    ["that an earlier epoch has left", { ...promised(["a", "b"]), epoch: 6 }],
+    ["that does not record the replicas' promises not to take it", recordOf(5, ["a", "b"], "b")],
+    ["whose in-sync set dates from an earlier epoch", { ...promised(["a", "b"]), epoch: 6 }],
     ["of a primary that it has not followed", promised(["a", "b"], { holder: "c" })],
-    ["that does not name it", promised(["b", "c"])],
+    ["whose in-sync set excludes this replica", promised(["b", "c"])],
     ["that was released", promised(["a", "b"], { holder: undefined })],
   ])("waits for the expiry of a Lease %s", (_, lease) => {
     const node = follower();
@@ -115,7 +115,7 @@ describe("a replica whose primary is silent", () => {
     expect(isReplacedAfter(1000)).toBe(true);
   });
 
-  it("holds back for a while where another member still hears the primary", () => {
+  it("delays its takeover while another member still hears the primary", () => {
     const node = follower();
     const report = { type: "report", dataId: "D", epochSeen: 5, isComplete: true, isLeading: false } as const;
     const hear = () => node.receive("c", { ...report, last: { epoch: 4, index: 10 }, inSync: undefined, heardMs: 50 });
@@ -214,7 +214,7 @@ describe("a primary with fast failover", () => {
   }
   const canRead = (node: Stepper) => node.core.canRead({ now: node.now, termLeftMs: node.termLeftMs }, 11);
 
-  it("records that all replicas promised not to take the Lease; a lapse then only pauses reads", () => {
+  it("records that all replicas promised not to take the Lease; an expired promise then only pauses reads", () => {
     const node = primary(true);
     const { record } = node.step({ type: "tick" });
     expect(record).toEqual({ ...setOf(5, ["a", "b"], 1), isPromised: true });
@@ -228,7 +228,7 @@ describe("a primary with fast failover", () => {
     expect(canRead(node)).toBe(true);
   });
 
-  it("bases reads on its Lease term while a replica is too busy to renew its promise", () => {
+  it("bases reads on its Lease term while a replica is too busy to renew its promise not to take the Lease", () => {
     const node = primary(true);
     node.step({ type: "tick" });
     node.step({ type: "recorded", version: 1, isWritten: true });

@@ -61,7 +61,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
   it.each<[string, Mutation[], number?]>([
     ["commits without waiting for the others", [change("leader.ts", 'node.config.mode === "sync"', "false")]],
     [
-      "lets anyone lead",
+      "lets an out-of-sync member lead",
       [
         change("candidacy.ts", "!record.members.includes(config.id)", "false"),
         change("leader.ts", "!record?.members.includes(config.id)", "false"),
@@ -78,15 +78,15 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
       ],
     ],
     [
-      "leads with half of the data",
+      "leads with an incomplete disk",
       [
         change("candidacy.ts", "if (!meta.isComplete) return", "if (false) return"),
-        change("leader.ts", "!isFirst && !meta.isComplete", "false"),
+        change("leader.ts", "!isBootstrap && !meta.isComplete", "false"),
       ],
       2500,
     ],
     [
-      "reads without authority",
+      "serves reads after its term has ended",
       [
         change("leader.ts", "if (at.termLeftMs > 0 && node.termEpoch === leading.epoch) return true;", "return true;"),
         change("leader.ts", "if (!hasAuthority(step, leading)) return false;", "return true;"),
@@ -106,7 +106,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
     timeout: 120_000,
   }, async () => {
     const impatient = await load([
-      change("failover-timeout.ts", "const isForgotten = now - silence.at > REMEMBERED_MS", "const isForgotten = true"),
+      change("failover-timeout.ts", "const isExpired = now - silence.at > HISTORY_MS", "const isExpired = true"),
     ]);
     const failovers = (simulate: typeof run) =>
       Array.from({ length: 8 }, (_, i) => simulate({ seed: 1 + i, ...STUTTERING }).failovers).reduce((a, b) => a + b);
@@ -131,7 +131,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
     ],
     ["goes on leading with a disk that hangs", change("leader.ts", "if (successor)", "if (false)")],
     ["waits for ever for a replica whose disk hangs", change("in-sync.ts", "!isDelayingWrites(step, replica)", "true")],
-  ])("long work: %s", { timeout: 120_000 }, async (_, brokenBy) => {
+  ])("with blocked event loops or disks: %s", { timeout: 120_000 }, async (_, brokenBy) => {
     const broken = await load([brokenBy]);
     const found = Array.from({ length: 300 }, (_, i) => 1 + i).find(
       (seed) => broken.run({ ...LONG_WORK, seed }).problems.length > 0,
@@ -143,14 +143,24 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
 
   it.each<[string, Omit<RunOptions, "seed">, Mutation, RegExp]>([
     [
-      "leads after a member was given up, before all others have answered",
+      "leads after a member was written off, before all others have answered",
       LOST_MEMBER,
       change("candidacy.ts", "if (silent !== undefined)", "if (false)"),
       /lacks .* acknowledged/,
     ],
-    ["never gives a member up", LOST_MEMBER, change("candidacy.ts", "members.filter(counts)", "members"), /no primary/],
-    ["leads while it prepares an entry", LONG_ENTRIES, inApplier("|| this.#core.isLeading ", ""), /is behind/],
-    ["forgets the entries behind a long one", LONG_ENTRIES, inApplier("to <= this.#applied", "to > 0"), /ends at/],
+    [
+      "never writes off a lost member",
+      LOST_MEMBER,
+      change("candidacy.ts", "members.filter(isRequired)", "members"),
+      /no primary/,
+    ],
+    [
+      "leads while it still precomputes a slow entry",
+      LONG_ENTRIES,
+      inApplier("|| this.#core.isLeading ", ""),
+      /is behind/,
+    ],
+    ["drops the entries queued behind a slow one", LONG_ENTRIES, inApplier("to <= this.#applied", "to > 0"), /ends at/],
   ])("%s", { timeout: 120_000 }, async (_, options, brokenBy, problem) => {
     const broken = await load([brokenBy]);
     const found = Array.from({ length: 300 }, (_, i) => 1 + i).find((seed) =>
@@ -165,33 +175,43 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
    */
   it.each<[string, RunOptions, string, string]>([
     [
-      "reads rest on promises once the record says that all have promised",
+      "serves reads without the replicas' promises not to take the Lease",
       { seed: 10, ...FAST },
       "return recorded.isPromised === true || mayBeWritten;",
       "return false;",
     ],
     [
-      "a promise is counted on for less than it lasts",
+      "relies on a replica's promise without a margin for clock drift",
       { seed: 317, ...DISPUTED },
       "until: isAsked ? now + countedMs",
       "until: isAsked ? now + forMs",
     ],
-    ["who has promised takes no Lease", { seed: 576, ...DISPUTED }, "isFreed ? 0 : promise.until - now", "0"],
-    ["who has promised begins no term that it won late", { seed: 144, ...DISPUTED }, "at.now < promise.until", "false"],
     [
-      "a released Lease frees from the promises of its epoch alone",
+      "takes the Lease despite its promise not to",
+      { seed: 576, ...DISPUTED },
+      "isFreed ? 0 : promise.until - now",
+      "0",
+    ],
+    [
+      "begins a term while still bound by its promise to the old primary",
+      { seed: 144, ...DISPUTED },
+      "at.now < promise.until",
+      "false",
+    ],
+    [
+      "drops its promise when the Lease of another epoch is released",
       { seed: 518, ...DISPUTED },
       "(!config.fastFailover || observed.epoch === promise.epoch)",
       "true",
     ],
     [
-      "an older copy of the Lease is replaced only if nobody can have taken it",
+      "overwrites a rolled-back Lease that another member may have taken",
       { seed: 2282, ...FAST },
       "if (!needsPromises(leading)) return true;",
       "return true;",
     ],
     [
-      "the Lease is taken early only where the record allows it",
+      "takes the Lease early although its annotation does not allow that",
       { seed: 557, ...MIXED },
       "return record.isPromised === true && record.epoch === observed.epoch;",
       "return true;",

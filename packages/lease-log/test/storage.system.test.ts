@@ -56,7 +56,7 @@ describe("a first boot", () => {
 
   it.each([
     ["a log", 2, NOWHERE],
-    ["a state", 0, { epoch: 1, index: 2 }],
+    ["state machine data", 0, { epoch: 1, index: 2 }],
   ])("is refused as corrupt if %s exists without a meta file, and writes nothing", async (_, entries, applied) => {
     await writeLog(1, Array.from({ length: entries }, () => entry(1)).flat());
     await expect(start(applied)).rejects.toMatchObject({ code: "corrupt" });
@@ -67,9 +67,9 @@ describe("a first boot", () => {
 describe("recovery of a log that is consistent with the state machine", () => {
   const THREE = [...entry(4), ...entry(4), ...entry(6)];
   it.each([
-    { name: "whole", first: 1, records: THREE, applied: NOWHERE, base: NOWHERE, last: 3, cached: [1, 2, 3] },
+    { name: "not applied yet", first: 1, records: THREE, applied: NOWHERE, base: NOWHERE, last: 3, cached: [1, 2, 3] },
     {
-      name: "applied in part",
+      name: "partly applied",
       first: 1,
       records: THREE,
       applied: { epoch: 4, index: 1 },
@@ -78,7 +78,7 @@ describe("recovery of a log that is consistent with the state machine", () => {
       cached: [2, 3],
     },
     {
-      name: "applied as a whole",
+      name: "fully applied",
       first: 1,
       records: THREE,
       applied: { epoch: 6, index: 3 },
@@ -87,7 +87,7 @@ describe("recovery of a log that is consistent with the state machine", () => {
       cached: [],
     },
     {
-      name: "behind a snapshot of one entry",
+      name: "preceded by a snapshot at index 1",
       first: 1,
       records: [encodeBase({ epoch: 3, index: 1 }), ...THREE],
       applied: { epoch: 3, index: 1 },
@@ -96,7 +96,7 @@ describe("recovery of a log that is consistent with the state machine", () => {
       cached: [2, 3, 4],
     },
     {
-      name: "behind a snapshot",
+      name: "preceded by a snapshot",
       first: 10,
       records: [encodeBase({ epoch: 4, index: 10 }), ...THREE],
       applied: { epoch: 4, index: 10 },
@@ -105,7 +105,7 @@ describe("recovery of a log that is consistent with the state machine", () => {
       cached: [11, 12, 13],
     },
     {
-      name: "shortened: its first entry is the base",
+      name: "compacted, with its first entry as the base",
       first: 10,
       records: THREE,
       applied: { epoch: 4, index: 11 },
@@ -114,7 +114,7 @@ describe("recovery of a log that is consistent with the state machine", () => {
       cached: [12],
     },
     {
-      name: "cut on a full disk: the state is the base",
+      name: "compacted on a full disk, and begins right after the applied index",
       first: 10,
       records: THREE,
       applied: { epoch: 4, index: 9 },
@@ -141,7 +141,7 @@ describe("recovery of a log that is consistent with the state machine", () => {
   });
 });
 
-it("recovery keeps a disk complete whose log was cut to nothing when it was full", async () => {
+it("recovery does not mark a disk incomplete whose log was compacted to nothing while the disk was full", async () => {
   await writeMeta(metaPath(), META);
   await writeLog(10, []);
   const applied = { epoch: 4, index: 9 };
@@ -156,13 +156,18 @@ describe("recovery of a log that is inconsistent with the state machine", () => 
   });
 
   it.each([
-    { name: "lost, with the state", first: 1, records: [], applied: NOWHERE },
-    { name: "lost, but for the state", first: 1, records: [], applied: { epoch: 4, index: 3 } },
-    { name: "shorter than the state", first: 1, records: entry(4), applied: { epoch: 4, index: 2 } },
-    { name: "of another epoch than the state", first: 1, records: entry(4), applied: { epoch: 3, index: 1 } },
-    { name: "beginning behind the state", first: 10, records: entry(4), applied: { epoch: 4, index: 8 } },
+    { name: "lost together with the state machine's data", first: 1, records: [], applied: NOWHERE },
+    { name: "lost while the state machine has data", first: 1, records: [], applied: { epoch: 4, index: 3 } },
+    { name: "shorter than the applied index", first: 1, records: entry(4), applied: { epoch: 4, index: 2 } },
+    { name: "of another epoch at the applied index", first: 1, records: entry(4), applied: { epoch: 3, index: 1 } },
     {
-      name: "beginning with a snapshot that the state lacks",
+      name: "missing the entries right after the applied index",
+      first: 10,
+      records: entry(4),
+      applied: { epoch: 4, index: 8 },
+    },
+    {
+      name: "based on a snapshot that the state machine lacks",
       first: 10,
       records: [encodeBase({ epoch: 4, index: 10 })],
       applied: { epoch: 4, index: 9 },

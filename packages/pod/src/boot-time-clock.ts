@@ -21,16 +21,16 @@ const MIN_JUMP_MS = 50;
 export function bootTimeClock({ monotonicMs, wallMs, uptimeMs }: TimeSources): () => number {
   // Take the largest of three readings: if the process loses its CPU between reading the two clocks, the difference is
   // too small.
-  const uptimeLead = (): number => Math.max(...[1, 2, 3].map(() => uptimeMs() - monotonicMs()));
-  const leadAtStart = uptimeLead();
-  let wallLead = wallMs() - monotonicMs();
+  const uptimeOffset = (): number => Math.max(...[1, 2, 3].map(() => uptimeMs() - monotonicMs()));
+  const uptimeOffsetAtStart = uptimeOffset();
+  let lastWallOffset = wallMs() - monotonicMs();
   let suspendedMs = 0;
   return () => {
     const now = monotonicMs();
-    const lead = wallMs() - now;
-    if (Math.abs(lead - wallLead) <= MIN_JUMP_MS) return now + suspendedMs;
-    wallLead = lead;
-    const uptimeGapMs = uptimeLead() - leadAtStart;
+    const wallOffset = wallMs() - now;
+    if (Math.abs(wallOffset - lastWallOffset) <= MIN_JUMP_MS) return now + suspendedMs;
+    lastWallOffset = wallOffset;
+    const uptimeGapMs = uptimeOffset() - uptimeOffsetAtStart;
     if (uptimeGapMs - suspendedMs > MIN_JUMP_MS) suspendedMs = uptimeGapMs;
     return monotonicMs() + suspendedMs;
   };

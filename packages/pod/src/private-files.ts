@@ -1,4 +1,4 @@
-/** Data, backups and keys are only for the user who runs the program, not for everyone on the machine. */
+/** File permissions that keep data, backups and keys private to the user who runs the program. */
 import { chmod, mkdir, stat } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
@@ -17,9 +17,9 @@ export function setPrivateUmask(env: Environment = process.env): void {
 }
 
 /**
- * Creates the folder, or closes one that others could read; without access to it, nobody reaches anything below it.
- * Leaves folders alone that belong to another user or are shared on purpose: volumes in Kubernetes, the home folder,
- * the root, folders like `/tmp`.
+ * Creates the folder, or removes other users' access to an existing one; without access to it, nobody reaches anything
+ * below it. Leaves folders alone that belong to another user or are shared on purpose: volumes in Kubernetes, the home
+ * folder, the root, folders like `/tmp`.
  */
 export async function privateFolder(path: string, env: Environment = process.env): Promise<void> {
   const made = await mkdir(path, { recursive: true, mode: env.KUBERNETES_SERVICE_HOST ? 0o770 : 0o700 });
@@ -31,7 +31,7 @@ export async function privateFolder(path: string, env: Environment = process.env
   if (isOwn && (mode & STICKY_BIT) === 0 && (mode & 0o077) !== 0) await chmod(full, mode & 0o700);
 }
 
-/** A user that the system does not list has none, unless HOME is set. Some clusters run pods as such users. */
+/** A user without a passwd entry has no home folder, unless HOME is set. Some clusters run pods as such users. */
 function homeFolder(): string | undefined {
   try {
     return homedir();

@@ -1,6 +1,6 @@
 /**
- * The frame of a command-line program: file permissions, exit codes, and what it prints when it fails. Loads little,
- * because pods start often and people wait for every command.
+ * The entry point wrapper of a command-line program: file permissions, exit codes, and what it prints when it fails.
+ * Loads little, because pods start often and people wait for every command.
  */
 import { endWithReader, outliveReader } from "./output.ts";
 import { setPrivateUmask } from "./private-files.ts";

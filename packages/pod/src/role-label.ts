@@ -17,13 +17,16 @@ export interface RoleLabelOptions {
   /** Name of the label; default "role". */
   readonly label?: string;
   /**
-   * Selects the pods of the group. The leader removes its word from other pods that still have it. A pod on a lost node
-   * keeps its labels, and a Service would send half of all new connections there. RBAC: `list` on pods.
+   * Selects the pods of the group. The leader removes the leader's label value from other pods that still have it. A
+   * pod on a lost node keeps its labels, and a Service would send half of all new connections there. RBAC: `list` on
+   * pods.
    */
   readonly among?: string | undefined;
   /** For several groups that `among` can't tell apart: whether a pod belongs to this one. */
   readonly isInGroup?: (pod: string) => boolean;
-  /** Another word for a leader that should get no clients yet. Call `refresh` after `isIdle` may have changed. */
+  /**
+   * Another label value for a leader that should get no clients yet. Call `refresh` after `isIdle` may have changed.
+   */
   readonly idle?: { readonly word: string; isIdle(): boolean };
   readonly logger?: Logger;
 }
@@ -41,7 +44,7 @@ export function keepRoleLabel(options: RoleLabelOptions): { refresh(): void; sto
 
 const STOP_TIMEOUT_MS = 2_000;
 /**
- * How often the leader checks the labels. If two pods lead in quick succession, each may remove the other's word, and
+ * How often the leader checks the labels. If two pods lead in quick succession, each may remove the other's label, and
  * the one that still leads corrects that here.
  */
 const POLL_MS = 10_000;
@@ -52,10 +55,10 @@ class RoleLabel {
   readonly #stopping = new AbortController();
   #unsubscribe: () => void = () => undefined;
   #isLeading = false;
-  #wanted: string | null = null;
+  #desiredValue: string | null = null;
   /** The value that the API server last acknowledged; undefined if unknown. */
-  #written: string | null | undefined;
-  #isSettling = false;
+  #writtenValue: string | null | undefined;
+  #isWriting = false;
   #work: Promise<void> = Promise.resolve();
   #interrupt = new AbortController();
   #timer: NodeJS.Timeout | undefined;
@@ -68,7 +71,7 @@ class RoleLabel {
   start(): void {
     this.#unsubscribe = this.#options.election.subscribe(({ term }) => {
       this.#isLeading = term !== undefined;
-      this.#want(this.#word());
+      this.#setDesired(this.#currentValue());
     });
     if (this.#options.among === undefined) return;
     this.#timer = setInterval(() => this.#reconcile(), POLL_MS);
@@ -76,10 +79,10 @@ class RoleLabel {
   }
 
   refresh(): void {
-    if (this.#isLeading && this.#word() !== this.#wanted) this.#want(this.#word());
+    if (this.#isLeading && this.#currentValue() !== this.#desiredValue) this.#setDesired(this.#currentValue());
   }
 
-  #word(): string | null {
+  #currentValue(): string | null {
     const { word, idle, followerWord = null } = this.#options;
     if (!this.#isLeading) return followerWord;
     return idle?.isIdle() ? idle.word : word;
@@ -87,9 +90,9 @@ class RoleLabel {
 
   /** While this pod leads, writes the label again, which also checks the other pods. */
   #reconcile(): void {
-    if (!this.#isLeading || this.#isSettling) return;
-    this.#written = undefined;
-    this.#work = this.#settle();
+    if (!this.#isLeading || this.#isWriting) return;
+    this.#writtenValue = undefined;
+    this.#work = this.#writeUntilDone();
   }
 
   async stop(): Promise<void> {
@@ -97,41 +100,39 @@ class RoleLabel {
     this.#isLeading = false;
     clearInterval(this.#timer);
     const timer = setTimeout(() => this.#stopping.abort(), STOP_TIMEOUT_MS);
-    this.#want(null);
+    this.#setDesired(null);
     await this.#work;
     clearTimeout(timer);
     this.#stopping.abort();
   }
 
-  #want(value: string | null): void {
-    this.#wanted = value;
+  #setDesired(value: string | null): void {
+    this.#desiredValue = value;
     this.#interrupt.abort();
-    if (!this.#isSettling) this.#work = this.#settle();
+    if (!this.#isWriting) this.#work = this.#writeUntilDone();
   }
 
-  /**
-   * Writes until the label has the wanted value. If the wanted value changes, the pause between attempts is cut short.
-   */
-  async #settle(): Promise<void> {
+  /** Retries with backoff until the label has the desired value. A new desired value cuts the backoff short. */
+  async #writeUntilDone(): Promise<void> {
     const backoff = new Backoff({ minMs: 100, maxMs: 5_000 });
-    this.#isSettling = true;
-    while (this.#written !== this.#wanted && !this.#stopping.signal.aborted) {
+    this.#isWriting = true;
+    while (this.#writtenValue !== this.#desiredValue && !this.#stopping.signal.aborted) {
       this.#interrupt = new AbortController();
       const waitMs = await this.#attempt(backoff);
       if (waitMs > 0) await pause(waitMs, AbortSignal.any([this.#interrupt.signal, this.#stopping.signal]));
     }
-    this.#isSettling = false;
+    this.#isWriting = false;
   }
 
   /** Makes one attempt. Returns how long to wait before the next. */
   async #attempt(backoff: Backoff): Promise<number> {
-    const value = this.#wanted;
+    const value = this.#desiredValue;
     try {
       await this.#write(value);
-      this.#written = value;
+      this.#writtenValue = value;
       return 0;
     } catch (error) {
-      this.#written = undefined;
+      this.#writtenValue = undefined;
       const waitMs = Math.round(backoff.next());
       this.#logger.warn("the role label can't be written; retrying", { reason: messageOf(error), waitMs });
       return waitMs;
@@ -148,7 +149,7 @@ class RoleLabel {
       timeoutMs: 3_000,
     });
     this.#logger.debug("role label written", { [label]: value });
-    if (this.#isLeading && value === this.#wanted) await this.#unlabelOthers();
+    if (this.#isLeading && value === this.#desiredValue) await this.#unlabelOthers();
   }
 
   async #unlabelOthers(): Promise<void> {
@@ -159,7 +160,7 @@ class RoleLabel {
     const { items } = await kube.list(resources.pods, { ...access, labelSelector: `${among},${leaders}` });
     for (const { metadata = {} } of items) {
       if (metadata.name === identity.name || !this.#isLeading || isInGroup?.(metadata.name ?? "") === false) continue;
-      // Include the version that was read: if that pod has begun to lead since, the patch fails and it keeps its word.
+      // Include the version that was read: if that pod has begun to lead since, the patch fails and it keeps its label.
       const patch = { metadata: { resourceVersion: metadata.resourceVersion, labels: { [label]: followerWord } } };
       await kube.patch(resources.pods, metadata.name as string, patch, access).catch((error: unknown) => {
         if (!(error instanceof KubeError && ["conflict", "not-found"].includes(error.code))) throw error;

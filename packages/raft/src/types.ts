@@ -46,9 +46,7 @@ export interface StateMachine {
   snapshot(): { readonly index: number; readonly chunks: AsyncIterable<Uint8Array> };
   /** Replaces the whole state. */
   restore(index: number, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  /**
-   * Called when the members changed: in log order, before entries after the change are applied, and after `restore`.
-   */
+  /** Called when the members change: in log order, before later entries are applied, and after `restore`. */
   membersChanged?(members: readonly Member[], index: number): void;
 }
 

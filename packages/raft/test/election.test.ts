@@ -231,7 +231,7 @@ describe("members that notice the leader's death at the same moment", () => {
     return group;
   }
 
-  it("elect one of them at once, whoever is heard first", () => {
+  it("elect one of them without a split vote, whichever request arrives first", () => {
     for (const isReversed of [false, true]) {
       const group = asking();
       if (isReversed) group.mail.reverse();
@@ -252,7 +252,7 @@ describe("members that notice the leader's death at the same moment", () => {
     expect([group.get("c").isLeading, group.get("b").leader]).toEqual([true, "c"]);
   });
 
-  it("elect the only one that reaches a majority soon, although another has a higher id", () => {
+  it("soon elect the only one that can reach a majority, although another has a higher id", () => {
     const group = new Cores("abcde");
     group.elect("a");
     for (const id of "ab") group.cores.delete(id);

@@ -65,7 +65,7 @@ describe("thesis 4.1: one change at a time", () => {
     expect(group.get("a").committedMembership).toMatchObject({ removed: ["b"] });
   });
 
-  it("a second is refused until the first is committed", () => {
+  it("a second change is refused until the first is committed", () => {
     const group = withLearner();
     change(group, { kind: "remove", id: "b" });
     expect(change(group, { kind: "remove", id: "c" }).refused?.code).toBe("busy");
@@ -105,7 +105,7 @@ describe("thesis 4.1: one change at a time", () => {
 });
 
 describe("guards against the loss of the quorum", () => {
-  it("refuse a removal that would leave too few that can be reached", () => {
+  it("refuse a removal that would leave too few reachable voters", () => {
     const group = new Cores("abc");
     group.elect("a");
     group.step("a", { type: "peer-down", id: "b" });
@@ -127,10 +127,13 @@ describe("guards against the loss of the quorum", () => {
   });
 
   it.each<[string, MemberChange]>([
-    ["the last voter", { kind: "remove", id: "a" }],
-    ["a stranger's promotion", { kind: "promote", id: "z" }],
+    ["the removal of the last voter", { kind: "remove", id: "a" }],
+    ["the promotion of a non-member", { kind: "promote", id: "z" }],
     ["another's name", { kind: "add-learner", member: { id: "z", name: "a", address: "h:2" } }],
-    ["a member again, elsewhere", { kind: "add-learner", member: { id: "a", name: "a", address: "h:2" } }],
+    [
+      "adding an existing member with another address",
+      { kind: "add-learner", member: { id: "a", name: "a", address: "h:2" } },
+    ],
   ])("refuse %s", (_, wish) => {
     const group = new Cores("a");
     group.elect("a");
@@ -160,7 +163,7 @@ describe("thesis 4.2.2: removal", () => {
     expect([...group.cores.values()].filter((core) => core.isLeading)).toHaveLength(1);
   });
 
-  it("a removed member hears of it, is told again when it comes back, and may not return", () => {
+  it("a removed member learns of its removal, is told again when it reconnects, and can't be added again", () => {
     const group = new Cores("abc");
     group.elect("a");
     change(group, { kind: "remove", id: "c" });

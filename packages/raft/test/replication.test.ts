@@ -26,11 +26,11 @@ describe("5.3: log replication", () => {
 
   it.each([
     ["lacks entries", [1, 1, 1, 4, 4, 5, 5, 6, 6]],
-    ["lacks more", [1, 1, 1, 4]],
-    ["has more of the same term", [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6]],
-    ["has more of a later term", [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7]],
-    ["has and lacks", [1, 1, 1, 4, 4, 4, 4]],
-    ["has much of other terms", [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3]],
+    ["lacks several terms", [1, 1, 1, 4]],
+    ["has extra entries of the same term", [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6]],
+    ["has extra entries of a later term", [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7]],
+    ["has both extra and missing entries", [1, 1, 1, 4, 4, 4, 4]],
+    ["has conflicting entries of several terms", [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3]],
   ])("figure 7: a follower that %s converges to the leader's log", (_, terms) => {
     const group = new Cores("abc");
     group.add("a", logOf(1, 1, 1, 4, 4, 5, 5, 6, 6, 6), 7);
@@ -274,7 +274,7 @@ describe("8: reads (ReadIndex, thesis 6.4)", () => {
     expect(group.get("a").state.leading?.round).toBe(2);
   });
 
-  it("are not served by a deposed leader, and are bounded", () => {
+  it("are not served by a deposed leader, and only a limited number may wait", () => {
     const group = new Cores("abc");
     group.elect("a");
     for (const id of [1, 2, 3]) group.step("a", { type: "read", id });

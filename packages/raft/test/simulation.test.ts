@@ -17,7 +17,7 @@ function expectKept(seed: number, { problems, faults }: RunResult): void {
   expect(problems, `replay: ${replay}\n${faults.join("\n")}`).toEqual([]);
 }
 
-describe("Raft's promises hold under simulated faults", () => {
+describe("Raft's guarantees hold under simulated faults", () => {
   it("for every seed", { timeout: 3_600_000 }, () => {
     const sum = { acknowledged: 0, reads: 0, terms: 0, memberships: 0, snapshots: 0 };
     for (const seed of seeds) {

@@ -49,7 +49,7 @@ it("members that apply the same entries write their snapshots at different times
   expect(await placesOf(() => draws.shift() ?? 0, 300)).toEqual([80, 180, 270]);
 });
 
-it("a large snapshot goes to the disk piece by piece", async () => {
+it("a large snapshot is synced incrementally while it is written", async () => {
   const chunk = Buffer.alloc(1 << 20);
   async function* chunks() {
     for (let i = 0; i < 20; i++) yield chunk;

@@ -81,7 +81,7 @@ describe.each(PARTS)("a leader whose %s hangs", (part) => {
       expect(scene.elections).toBe(1);
     }));
 
-  it.each([1, 3])("stays if the same part hangs on all %i members", (size) =>
+  it.each([1, 3])("stays leader if all %i members hang in the same way", (size) =>
     play({ size }, (scene) => {
       for (const node of scene.nodes) node.hang(part);
       scene.pass(DEADLINE_MS);
@@ -101,7 +101,7 @@ describe("a leader stays", () => {
       expect(scene.elections).toBe(0);
     }));
 
-  it("if all members take longer than the limit for each step, and finish them at different times", () =>
+  it("if all members take longer than maxStallTicks for each apply, and finish at different times", () =>
     play({ size: 3, maxStallTicks: 40 }, (scene) => {
       for (const node of scene.nodes) node.hang("apply");
       scene.pass(1500);

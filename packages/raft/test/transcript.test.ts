@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { Cores } from "./support/cores.ts";
 
-it("an election, a write and a read among three", () => {
+it("three members exchange the expected messages for an election, a write and a read", () => {
   const group = new Cores("abc");
   group.tick("a", 10);
   group.settle();
@@ -39,7 +39,7 @@ it("an election, a write and a read among three", () => {
   `);
 });
 
-it("a failover: what the old leader wrote alone is replaced", () => {
+it("after a failover, the old leader's unreplicated entries are overwritten", () => {
   const group = new Cores("abc");
   group.elect("a");
   group.transcript.length = 0;

@@ -33,8 +33,8 @@ export interface Model<State, In, Out> {
 export type Verdict<In, Out> =
   | { readonly isLinearizable: true }
   /**
-   * `operations` are those of one key, up to the first return that can't be explained. This is the shortest wrong
-   * beginning of the history.
+   * `operations` are those of one key, up to the first return that can't be explained. This is the shortest failing
+   * prefix of the history.
    */
   | { readonly isLinearizable: false; readonly key: string; readonly operations: readonly Operation<In, Out>[] };
 
@@ -60,10 +60,7 @@ export function operationsByKey<In, Out>(history: readonly Operation<In, Out>[])
   return groups;
 }
 
-/**
- * Finds the first wrong beginning by bisection. That works because every beginning of a linearizable history is
- * linearizable.
- */
+/** Finds the shortest failing prefix by bisection: every prefix of a linearizable history is linearizable. */
 function shortestBadPrefix<State, In, Out>(operations: readonly Operation<In, Out>[], model: Model<State, In, Out>) {
   const ends = operations
     .map((operation) => operation.returnedAt)
@@ -105,7 +102,7 @@ function hasLinearization<State, In, Out>(
   model: Model<State, In, Out>,
 ): boolean {
   const head = listOf(operations);
-  const taken = new Uint32Array(Math.ceil(operations.length / 32));
+  const linearized = new Uint32Array(Math.ceil(operations.length / 32));
   const seen = new Set<string>();
   const stack: { readonly event: Event<In, Out>; readonly state: State }[] = [];
   let { initial: state } = model;
@@ -113,10 +110,10 @@ function hasLinearization<State, In, Out>(
   let event = head.next;
   while (waiting > 0) {
     const stepped = event?.isCall ? model.step(state, event.operation.input, event.operation.output) : undefined;
-    if (event && stepped && isNew(taken, event.id, model.print(stepped.state), seen)) {
+    if (event && stepped && isNew(linearized, event.id, model.print(stepped.state), seen)) {
       stack.push({ event, state });
       state = stepped.state;
-      flip(taken, event.id);
+      flip(linearized, event.id);
       if (event.end) waiting--;
       lift(event);
       event = head.next;
@@ -126,7 +123,7 @@ function hasLinearization<State, In, Out>(
       const last = stack.pop();
       if (!last) return false;
       state = last.state;
-      flip(taken, last.event.id);
+      flip(linearized, last.event.id);
       if (last.event.end) waiting++;
       unlift(last.event);
       event = last.event.next;
@@ -186,28 +183,28 @@ function relink<In, Out>(event: Event<In, Out>): void {
   if (event.next) event.next.previous = event;
 }
 
-function flip(taken: Uint32Array, id: number): void {
-  taken[id >> 5] = (taken[id >> 5] as number) ^ (1 << (id & 31));
+function flip(linearized: Uint32Array, id: number): void {
+  linearized[id >> 5] = (linearized[id >> 5] as number) ^ (1 << (id & 31));
 }
 
 /**
- * Names the set of chosen operations. In a long history, most are either all taken or not reached yet, so only the
- * words in between are written.
+ * A cache key for the bitset of linearized operations. In a long history, most of its words are all ones or all zeros,
+ * so only the words in between are written.
  */
-function nameOf(taken: Uint32Array): string {
+function bitsetKey(linearized: Uint32Array): string {
   let from = 0;
-  while (taken[from] === 0xffffffff) from++;
-  let to = taken.length;
-  while (to > from && taken[to - 1] === 0) to--;
+  while (linearized[from] === 0xffffffff) from++;
+  let to = linearized.length;
+  while (to > from && linearized[to - 1] === 0) to--;
   let name = `${from}`;
-  for (let at = from; at < to; at++) name += `,${taken[at]}`;
+  for (let at = from; at < to; at++) name += `,${linearized[at]}`;
   return name;
 }
 
-function isNew(taken: Uint32Array, id: number, state: string, seen: Set<string>): boolean {
-  flip(taken, id);
-  const name = `${nameOf(taken)}|${state}`;
-  flip(taken, id);
+function isNew(linearized: Uint32Array, id: number, state: string, seen: Set<string>): boolean {
+  flip(linearized, id);
+  const name = `${bitsetKey(linearized)}|${state}`;
+  flip(linearized, id);
   if (seen.has(name)) return false;
   seen.add(name);
   return true;

@@ -12,12 +12,9 @@ export interface NetworkFaults {
   readonly maxDelayMs: number;
 }
 
-/**
- * What is remembered of each link for `replay`: this many of the last sessions, and this many of the first messages of
- * each.
- */
-const SESSIONS = 256;
-const MESSAGES = 64;
+/** `replay` keeps each link's last sessions, and the first messages of each. */
+const MAX_SESSIONS = 256;
+const MAX_SESSION_MESSAGES = 64;
 
 type Session = (() => void)[];
 
@@ -75,10 +72,10 @@ export class Network {
     const sessions = this.#sessions.get(name) ?? [];
     const session = sessions.at(-1);
     if (!isOpening) {
-      if (session && session.length < MESSAGES) session.push(deliver);
+      if (session && session.length < MAX_SESSION_MESSAGES) session.push(deliver);
       return;
     }
-    if (sessions.push([deliver]) > SESSIONS) sessions.shift();
+    if (sessions.push([deliver]) > MAX_SESSIONS) sessions.shift();
     this.#sessions.set(name, sessions);
   }
 

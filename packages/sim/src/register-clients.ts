@@ -4,7 +4,7 @@ import type { Random } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 const KEYS = ["x", "y", "z"];
-const READS = 0.4;
+const READ_PROBABILITY = 0.4;
 
 /** A write. Each has its own id. */
 export interface RegisterWrite {
@@ -44,7 +44,7 @@ export class RegisterClients<Target> {
   readonly #options: RegisterClientsOptions;
   #nextId = 1;
   #isOver = false;
-  #open = 0;
+  #pendingRequests = 0;
 
   constructor(scheduler: Scheduler, random: Random, service: RegisterService<Target>, options: RegisterClientsOptions) {
     this.#scheduler = scheduler;
@@ -63,7 +63,7 @@ export class RegisterClients<Target> {
 
   /** Whether every request so far was answered or given up, so that the history is complete. */
   get isIdle(): boolean {
-    return this.#open === 0;
+    return this.#pendingRequests === 0;
   }
 
   /** Runs one client, which does one operation after the other. */
@@ -71,26 +71,26 @@ export class RegisterClients<Target> {
     const random = this.#random.fork();
     const { pauseMs, staysWithGood } = this.#options;
     let target: Target | undefined;
-    const again = (isGood: boolean): void => {
-      if (!isGood || !staysWithGood) target = undefined;
+    const scheduleNext = (hasSucceeded: boolean): void => {
+      if (!hasSucceeded || !staysWithGood) target = undefined;
       this.#scheduler.after(random.between(1, pauseMs), next);
     };
     const next = (): void => {
       if (this.#isOver) return;
       const targets = this.#service.targets();
-      if (targets.length === 0) again(false);
+      if (targets.length === 0) scheduleNext(false);
       else {
-        const isRead = random.chance(READS);
+        const isRead = random.chance(READ_PROBABILITY);
         target ??= random.pick(targets);
         const key = random.pick(KEYS);
-        if (isRead) this.#read(name, target, key, again);
-        else this.#write(name, target, key, again);
+        if (isRead) this.#read(name, target, key, scheduleNext);
+        else this.#write(name, target, key, scheduleNext);
       }
     };
     next();
   }
 
-  #write(client: string, target: Target, key: string, again: (isGood: boolean) => void): void {
+  #write(client: string, target: Target, key: string, scheduleNext: (hasSucceeded: boolean) => void): void {
     const id = this.#nextId++;
     const value = `v${id}`;
     const calledAt = this.#scheduler.now;
@@ -102,12 +102,12 @@ export class RegisterClients<Target> {
         const seen = { returnedAt: isOk ? this.#scheduler.now : Infinity, output: isOk ? "ok" : undefined };
         if (outcome !== "refused")
           this.history.push({ client, key, input: { type: "write", value }, calledAt, ...seen });
-        again(isOk);
+        scheduleNext(isOk);
       },
     );
   }
 
-  #read(client: string, target: Target, key: string, again: (isGood: boolean) => void): void {
+  #read(client: string, target: Target, key: string, scheduleNext: (hasSucceeded: boolean) => void): void {
     const calledAt = this.#scheduler.now;
     this.#call<{ readonly value: string | undefined }>(
       (answer) => this.#service.read(target, key, (value) => answer({ value })),
@@ -115,7 +115,7 @@ export class RegisterClients<Target> {
         const returnedAt = this.#scheduler.now;
         if (result)
           this.history.push({ client, key, input: { type: "read" }, calledAt, returnedAt, output: result.value });
-        again(result !== undefined);
+        scheduleNext(result !== undefined);
       },
     );
   }
@@ -123,15 +123,15 @@ export class RegisterClients<Target> {
   /** Sends a request over a client's own connection. The result is undefined if no answer comes. */
   #call<R>(request: (answer: (result: R) => void) => void, done: (result: R | undefined) => void): void {
     let isDone = false;
-    this.#open++;
+    this.#pendingRequests++;
     const finish = (result: R | undefined): void => {
       if (isDone) return;
       isDone = true;
-      this.#open--;
-      giveUp();
+      this.#pendingRequests--;
+      cancelTimeout();
       done(result);
     };
-    const giveUp = this.#scheduler.after(this.#options.timeoutMs, () => finish(undefined));
+    const cancelTimeout = this.#scheduler.after(this.#options.timeoutMs, () => finish(undefined));
     this.#scheduler.after(this.#random.between(0.1, 5), () =>
       request((result) => this.#scheduler.after(this.#random.between(0.1, 5), () => finish(result))),
     );

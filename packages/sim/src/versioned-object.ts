@@ -1,6 +1,4 @@
-/**
- * One object of an API server, with read and compare-and-swap. The API may be away, answer late, or lose its answer.
- */
+/** One object of a simulated API server, with read and compare-and-swap. Calls may fail, be late or lose answers. */
 import type { Random } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 

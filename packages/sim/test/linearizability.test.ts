@@ -21,11 +21,14 @@ const read = (output: string | undefined, calledAt: number, returnedAt: number, 
 });
 const check = (history: readonly Op[]) => checkLinearizable(history, registerModel);
 
-describe("histories known to be good", () => {
+describe("the checker accepts a linearizable history:", () => {
   it.each<[string, Op[]]>([
     ["empty", []],
-    ["in sequence", [write("1", 0, 1), read("1", 2, 3)]],
-    ["a read that overlaps a write sees either", [write("1", 0, 10), read(undefined, 1, 2), read("1", 3, 4)]],
+    ["a read after a write", [write("1", 0, 1), read("1", 2, 3)]],
+    [
+      "a read that overlaps a write sees the old or the new value",
+      [write("1", 0, 10), read(undefined, 1, 2), read("1", 3, 4)],
+    ],
     ["a write that never returned took effect", [write("1", 0, Infinity), read("1", 5, 6)]],
     [
       "a write that never returned took no effect",
@@ -35,7 +38,7 @@ describe("histories known to be good", () => {
       "a write that never returned took effect late",
       [write("1", 0, Infinity), write("2", 1, 2), read("2", 3, 4), read("1", 5, 6)],
     ],
-    ["keys are apart", [write("1", 0, 1, "x"), read(undefined, 2, 3, "y")]],
+    ["different keys are independent", [write("1", 0, 1, "x"), read(undefined, 2, 3, "y")]],
     [
       "two writes at once, in the order that reads show",
       [write("1", 0, 10), write("2", 0, 10), read("2", 11, 12), read("2", 13, 14)],
@@ -45,19 +48,19 @@ describe("histories known to be good", () => {
   });
 });
 
-describe("histories known to be bad", () => {
+describe("non-linearizable histories are rejected:", () => {
   it.each<[string, Op[]]>([
     ["a lost write", [write("1", 0, 1), read(undefined, 2, 3)]],
     ["a stale read", [write("1", 0, 1), write("2", 2, 3), read("1", 4, 5)]],
-    ["a value from nowhere", [read("9", 0, 1)]],
-    ["back in time", [write("1", 0, 10), read("1", 1, 2), read(undefined, 3, 4)]],
+    ["a read of a value that was never written", [read("9", 0, 1)]],
+    ["a read of an older value after a newer one", [write("1", 0, 10), read("1", 1, 2), read(undefined, 3, 4)]],
     ["two orders of the same two writes", [write("1", 0, 5), write("2", 0, 5), read("1", 6, 7), read("2", 8, 9)]],
     ["a lost write comes back", [write("1", 0, Infinity), write("2", 1, 2), read("1", 3, 4), read("2", 5, 6)]],
   ])("%s", (_, history) => {
     expect(check(history).isLinearizable).toBe(false);
   });
 
-  it("are reported by their shortest failing prefix", () => {
+  it("the verdict has the shortest failing prefix", () => {
     const history = [
       write("1", 0, 1),
       read(undefined, 2, 3),

@@ -4,7 +4,7 @@ import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { WalError } from "./errors.ts";
 import { RECORD_HEADER_BYTES, readHeader, readIndex, verifyRecord, writeIndex } from "./record.ts";
-import { MARK_EVERY_BYTES, type Mark, scanSegment } from "./scan.ts";
+import { INDEX_INTERVAL_BYTES, type IndexEntry, scanSegment } from "./scan.ts";
 
 const magic = Buffer.from("CORACLE1", "latin1");
 const SEGMENT_HEADER_BYTES = 16;
@@ -19,12 +19,12 @@ const CREATE = constants.O_RDWR | constants.O_CREAT | constants.O_TRUNC | DURABL
 const OPEN = constants.O_RDWR | DURABLE_WRITES;
 
 /**
- * How far the file is filled with zeros ahead of the records: as many bytes as the segment already holds, within these
- * limits. A write into space that the file already has does not change the file system's metadata. So making it durable
- * needs no entry in the journal, which all files share.
+ * Preallocation: how far the file is zero-filled ahead of the records. It is as many bytes as the segment already
+ * holds, within these limits. A write into space that the file already has does not change the file system's metadata.
+ * So making it durable needs no entry in the journal, which all files share.
  */
-const AHEAD_MIN_BYTES = 4096;
-const AHEAD_MAX_BYTES = 256 << 10;
+const PREALLOCATE_MIN_BYTES = 4096;
+const PREALLOCATE_MAX_BYTES = 256 << 10;
 /**
  * Zeros at the end that no record may take. On a full disk, the log can only get shorter by beginning a new segment, and
  * this is the room for its header: at least one whole block of the file system.
@@ -42,12 +42,14 @@ export class Segment {
   /** Index of the next record. */
   nextIndex: number;
   readonly #file: FileHandle;
-  #marks: Mark[];
+  #sparseIndex: IndexEntry[];
   /** Size of the file. Everything after the records is zeros. */
   #fileBytes: number;
   /** Bytes of zeros to keep after the records at all times. */
   readonly #reserveBytes: number;
-  /** False until `scan` has found the marks and the end of a segment that was opened without reading it. */
+  /**
+   * False until `scan` has built the sparse index and found the end of a segment that was opened without reading it.
+   */
   #isScanned = true;
   #scanning: Promise<void> | undefined;
 
@@ -57,7 +59,7 @@ export class Segment {
     firstIndex: number,
     nextIndex: number,
     end: number,
-    marks: Mark[],
+    sparseIndex: IndexEntry[],
     fileBytes: number,
     reserveBytes: number,
   ) {
@@ -66,7 +68,7 @@ export class Segment {
     this.firstIndex = firstIndex;
     this.nextIndex = nextIndex;
     this.end = end;
-    this.#marks = marks;
+    this.#sparseIndex = sparseIndex;
     this.#fileBytes = fileBytes;
     this.#reserveBytes = reserveBytes;
   }
@@ -124,11 +126,11 @@ export class Segment {
   /** Does once what `openUnscanned` has left out. Rejects with `corrupt`. */
   async scan(): Promise<void> {
     if (this.#isScanned) return;
-    this.#scanning ??= this.#window(0, this.end).then((bytes) => {
-      const { nextIndex, end, marks, tail } = scanSegment(bytes, SEGMENT_HEADER_BYTES, this.firstIndex);
+    this.#scanning ??= this.#readAt(0, this.end).then((bytes) => {
+      const { nextIndex, end, sparseIndex, tail } = scanSegment(bytes, SEGMENT_HEADER_BYTES, this.firstIndex);
       if (tail !== "clean" || nextIndex !== this.nextIndex)
         throw corrupt(this.path, end, `record ${nextIndex} is unreadable, or a segment file is missing after it`);
-      [this.end, this.#marks, this.#isScanned] = [end, marks, true];
+      [this.end, this.#sparseIndex, this.#isScanned] = [end, sparseIndex, true];
     });
     await this.#scanning;
   }
@@ -155,7 +157,7 @@ export class Segment {
       await file.sync();
     }
     const fileBytes = scan.tail === "torn" ? scan.end : bytes.length;
-    return new Segment(file, path, firstIndex, scan.nextIndex, scan.end, scan.marks, fileBytes, reserveBytes);
+    return new Segment(file, path, firstIndex, scan.nextIndex, scan.end, scan.sparseIndex, fileBytes, reserveBytes);
   }
 
   /**
@@ -165,7 +167,7 @@ export class Segment {
   async append(records: readonly Buffer[]): Promise<void> {
     const batch = records.length === 1 ? (records[0] as Buffer) : Buffer.concat(records);
     const end = this.end + batch.length;
-    if (end + this.#reserveBytes + SPARE_BYTES > this.#fileBytes) await this.#extend(end);
+    if (end + this.#reserveBytes + SPARE_BYTES > this.#fileBytes) await this.#preallocate(end);
     await this.#writeAll(batch, this.end);
     if (DURABLE_WRITES === 0) await this.#file.datasync();
     for (const record of records) this.#advance(record.length);
@@ -175,9 +177,9 @@ export class Segment {
    * Fills the file with zeros ahead of the records, for speed and for the reserve. If the disk is too full for all of
    * that, it rejects only if records up to `needed` would not fit.
    */
-  async #extend(needed: number): Promise<void> {
+  async #preallocate(needed: number): Promise<void> {
     const from = this.#fileBytes;
-    const aheadBytes = Math.min(Math.max(needed, AHEAD_MIN_BYTES), AHEAD_MAX_BYTES);
+    const aheadBytes = Math.min(Math.max(needed, PREALLOCATE_MIN_BYTES), PREALLOCATE_MAX_BYTES);
     const to = needed + this.#reserveBytes + SPARE_BYTES + aheadBytes;
     this.#fileBytes = to;
     await this.#writeAll(Buffer.alloc(to - from), from).catch(async (error: unknown) => {
@@ -189,7 +191,7 @@ export class Segment {
 
   /** Allocates the reserve, or as much of it as there is space for, before the first record needs it. */
   async reserve(): Promise<void> {
-    if (this.#reserveBytes > 0) await this.#extend(this.end);
+    if (this.#reserveBytes > 0) await this.#preallocate(this.end);
   }
 
   /** Gives back the space after the records, with whatever a failed append left there; resolves once that is durable. */
@@ -204,9 +206,7 @@ export class Segment {
     while (written < bytes.length) written += await this.#write(bytes, written, position + written);
   }
 
-  /**
-   * Writes with a callback, because the promises of `FileHandle` cost noticeable time at thousands of writes a second.
-   */
+  /** Uses a callback, because the promises of `FileHandle` cost noticeable time at thousands of writes a second. */
   #write(bytes: Buffer, from: number, position: number): Promise<number> {
     return new Promise((resolve, reject) => {
       write(this.#file.fd, bytes, from, bytes.length - from, position, (error, count) => {
@@ -223,9 +223,9 @@ export class Segment {
   async read(from: number, maxBytes: number): Promise<Uint8Array[]> {
     if (!this.#isScanned) await this.scan();
     const start = await this.#offsetOf(from);
-    let window = await this.#window(start, maxBytes + RECORD_HEADER_BYTES);
+    let window = await this.#readAt(start, maxBytes + RECORD_HEADER_BYTES);
     const firstBytes = RECORD_HEADER_BYTES + (readHeader(window, 0)?.length ?? 0);
-    if (firstBytes > window.length) window = await this.#window(start, firstBytes);
+    if (firstBytes > window.length) window = await this.#readAt(start, firstBytes);
     const payloads: Uint8Array[] = [];
     for (let at = 0; from + payloads.length < this.nextIndex; ) {
       const end = at + RECORD_HEADER_BYTES + (readHeader(window, at)?.length ?? window.length);
@@ -242,7 +242,7 @@ export class Segment {
   async truncateAfter(index: number): Promise<void> {
     this.end = await this.#offsetOf(index + 1);
     this.nextIndex = index + 1;
-    this.#marks = this.#marks.filter((mark) => mark.index <= index);
+    this.#sparseIndex = this.#sparseIndex.filter((entry) => entry.index <= index);
     await this.trim();
   }
 
@@ -250,43 +250,43 @@ export class Segment {
     return this.#file.close();
   }
 
-  /** The nearest remembered record start at or before `index`. */
-  #before(index: number): Mark {
+  /** The nearest entry of the sparse index at or before `index`. */
+  #indexEntryBefore(index: number): IndexEntry {
     let low = 0;
-    let high = this.#marks.length;
+    let high = this.#sparseIndex.length;
     while (low < high) {
       const middle = (low + high) >> 1;
-      if ((this.#marks[middle] as Mark).index <= index) low = middle + 1;
+      if ((this.#sparseIndex[middle] as IndexEntry).index <= index) low = middle + 1;
       else high = middle;
     }
-    return this.#marks[low - 1] ?? { index: this.firstIndex, offset: SEGMENT_HEADER_BYTES };
+    return this.#sparseIndex[low - 1] ?? { index: this.firstIndex, offset: SEGMENT_HEADER_BYTES };
   }
 
   /**
-   * Finds where a record starts. Marks are close enough together that one window after the nearest mark always contains
+   * Finds where a record starts. The sparse index is dense enough that one read after the nearest entry always contains
    * it.
    */
   async #offsetOf(index: number): Promise<number> {
     if (index === this.nextIndex) return this.end;
-    const mark = this.#before(index);
-    const window = await this.#window(mark.offset, MARK_EVERY_BYTES + RECORD_HEADER_BYTES);
+    const entry = this.#indexEntryBefore(index);
+    const window = await this.#readAt(entry.offset, INDEX_INTERVAL_BYTES + RECORD_HEADER_BYTES);
     let at = 0;
-    for (let passed = mark.index; passed < index; passed++) {
+    for (let passed = entry.index; passed < index; passed++) {
       const header = readHeader(window, at);
-      if (!header) throw corrupt(this.path, mark.offset + at, `record ${passed} is unreadable`);
+      if (!header) throw corrupt(this.path, entry.offset + at, `record ${passed} is unreadable`);
       at += RECORD_HEADER_BYTES + header.length;
     }
-    return mark.offset + at;
+    return entry.offset + at;
   }
 
   #advance(recordBytes: number): void {
-    if (this.end - (this.#marks.at(-1)?.offset ?? -MARK_EVERY_BYTES) >= MARK_EVERY_BYTES)
-      this.#marks.push({ index: this.nextIndex, offset: this.end });
+    if (this.end - (this.#sparseIndex.at(-1)?.offset ?? -INDEX_INTERVAL_BYTES) >= INDEX_INTERVAL_BYTES)
+      this.#sparseIndex.push({ index: this.nextIndex, offset: this.end });
     this.end += recordBytes;
     this.nextIndex += 1;
   }
 
-  async #window(offset: number, size: number): Promise<Buffer> {
+  async #readAt(offset: number, size: number): Promise<Buffer> {
     const buffer = Buffer.allocUnsafe(Math.min(size, this.end - offset));
     const { bytesRead } = await this.#file.read(buffer, 0, buffer.length, offset);
     return buffer.subarray(0, bytesRead);

@@ -137,7 +137,7 @@ class SegmentedWal implements Wal {
   }
 
   async read(from: number, maxBytes: number): Promise<Uint8Array[]> {
-    this.#check();
+    this.#throwIfFailed();
     if (from < this.firstIndex)
       throw new WalError(
         "compacted",
@@ -191,14 +191,14 @@ class SegmentedWal implements Wal {
     }
   }
 
-  #check(): void {
+  #throwIfFailed(): void {
     if (this.#failure) throw this.#failure;
   }
 
-  #enqueue(operation: Omit<Operation, "resolve" | "reject">, move?: () => void): Promise<void> {
+  #enqueue(operation: Omit<Operation, "resolve" | "reject">, updateIndexes?: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#check();
-      move?.();
+      this.#throwIfFailed();
+      updateIndexes?.();
       this.#queue.push({ ...operation, resolve, reject });
       this.#draining ??= this.#drain();
     });
@@ -222,7 +222,7 @@ class SegmentedWal implements Wal {
 
   async #runBatch(batch: Operation[]): Promise<void> {
     try {
-      this.#check();
+      this.#throwIfFailed();
       const run = batch[0]?.run;
       await (run ? run() : this.#commitWithRetries(batch));
       for (const operation of batch) operation.resolve();

@@ -43,7 +43,7 @@ it("a missing segment is found when its records are read", async () => {
 
 it.each([
   ["a truncation", 2, async () => {}],
-  ["a crash in the creation of the next one", 4, () => writeFile(files[4], "")],
+  ["a crash while the next segment was created", 4, () => writeFile(files[4], "")],
 ])("appends continue in an old segment after %s", async (_, kept, prepare) => {
   await prepare();
   wal = await open(1 << 20);

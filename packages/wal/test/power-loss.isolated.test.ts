@@ -52,7 +52,7 @@ async function expectWithin(image: Image, { first, records, least: min }: Bounds
 }
 
 describe("power loss", () => {
-  it.each([1, 2, 3])("at any moment of appends, truncations, drops and restarts (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("during any operation loses no acknowledged record (seed %i)", async (seed) => {
     const random = new Random(seed);
     disk.watch(dir);
     let wal = await openWal({ dir, segmentBytes: 150 });
@@ -88,7 +88,7 @@ describe("power loss", () => {
     await wal.close();
   });
 
-  it("does not bring back a torn tail's bytes behind what overwrote them", async () => {
+  it("does not resurrect a torn tail after new records have overwritten its beginning", async () => {
     const first = await openWal({ dir });
     await first.append([Buffer.from("kept")]);
     await first.append(["lost 1", "lost 2", "lost 3"].map((text) => Buffer.from(text)));
@@ -146,7 +146,7 @@ describe("a write", () => {
     await wal.close();
   });
 
-  it("that waits for disk space leaves nothing of itself in a segment that is ended meanwhile", async () => {
+  it("that waits for disk space leaves no partial record in a segment that is rolled meanwhile", async () => {
     disk.watch(dir);
     const wal = await openWal({ dir, retryMs: 1 });
     await wal.append([Buffer.from("old")]);

@@ -204,7 +204,7 @@ describe("recovery", () => {
     await again.close();
   });
 
-  it("refuses a missing segment and a damaged earlier one, naming file and place", async () => {
+  it("refuses a missing segment and a damaged earlier one, naming file and offset", async () => {
     const wal = await open({ segmentBytes: 60 });
     for (let i = 1; i <= 9; i++) await wal.append([text(`record ${i}`)]);
     await wal.close();
@@ -220,7 +220,7 @@ describe("recovery", () => {
     await expect(open()).rejects.toThrow(/a segment file is missing/);
   });
 
-  it("equals a plain array under any sequence of operations and reopens", async () => {
+  it("leaves the log equal to an in-memory array after any sequence of operations and reopens", async () => {
     const operation = fc.oneof(
       { weight: 6, arbitrary: fc.record({ op: fc.constant("append" as const), n: fc.integer({ min: 1, max: 4 }) }) },
       { weight: 2, arbitrary: fc.record({ op: fc.constant("truncate" as const), n: fc.nat(12) }) },

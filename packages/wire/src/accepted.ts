@@ -1,6 +1,6 @@
 /**
- * Keeps the sockets that others opened. Anyone can open one, so sockets that have not finished the handshake have their
- * own limits in number and time, and can't keep members out.
+ * Tracks inbound sockets. Anyone can open one, so sockets that have not finished the handshake have their own limits in
+ * number and time, and can't keep members out.
  */
 import type { Duplex } from "node:stream";
 import type { WireLimits } from "./options.ts";
@@ -21,7 +21,7 @@ export class AcceptedSockets {
   add(socket: Duplex): void {
     const [oldest] = this.#handshaking.keys();
     if (oldest && this.#handshaking.size >= this.#limits.maxHandshakes) {
-      this.#forget(oldest);
+      this.#endHandshake(oldest);
       oldest.destroy();
     }
     this.#handshaking.set(
@@ -29,7 +29,7 @@ export class AcceptedSockets {
       setTimeout(() => socket.destroy(), this.#limits.handshakeMs),
     );
     socket.once("close", () => {
-      this.#forget(socket);
+      this.#endHandshake(socket);
       this.#peers.delete(socket);
     });
   }
@@ -39,7 +39,7 @@ export class AcceptedSockets {
    * then destroyed.
    */
   markAsPeer(socket: Duplex): boolean {
-    this.#forget(socket);
+    this.#endHandshake(socket);
     if (this.#peers.size >= this.#limits.maxConnections) {
       socket.destroy();
       return false;
@@ -48,7 +48,7 @@ export class AcceptedSockets {
     return true;
   }
 
-  #forget(socket: Duplex): void {
+  #endHandshake(socket: Duplex): void {
     clearTimeout(this.#handshaking.get(socket));
     this.#handshaking.delete(socket);
   }

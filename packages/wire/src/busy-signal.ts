@@ -1,10 +1,9 @@
 /**
  * Tells peers that this process is busy, not dead, while long work blocks its event loop.
  *
- * The loop notes in shared memory when it will turn next. A thread of its own sleeps until then, and only if the loop
- * is late does it connect to the peers and say so (`busy-thread.ts`). It connects like any peer, to the same port and
- * with the same proof, so whatever stops or cuts off the process silences the thread too, and an idle process sends
- * nothing more than without it.
+ * The main thread writes the time of its next tick to shared memory. A worker thread (`busy-thread.ts`) sleeps until
+ * then, and signals the peers only if that tick is late. It connects like any peer, to the same port and with the same
+ * authentication, so whatever stops or cuts off the process silences it too. An idle process sends nothing.
  */
 
 import { Worker } from "node:worker_threads";
@@ -13,7 +12,7 @@ import { WireError } from "./errors.ts";
 import type { WireBusy, WireOptions, WirePeer } from "./options.ts";
 
 const THREAD = compiledUrl("./busy-thread.js", import.meta.url);
-/** Secrets come from a function, which another thread can't call. So it is told of changes this often. */
+/** Secrets come from a function, which another thread can't call. So changes are posted to it this often. */
 const REFRESH_MS = 2000;
 
 /** The thread's own id is the endpoint's with this at its end. No pod's name has a slash. */
@@ -25,7 +24,7 @@ export const sharedNow = (): bigint => process.hrtime.bigint() / 1_000_000n;
 export interface BusyThreadData extends Pick<WireOptions, "protocol" | "cluster" | "id" | "tls"> {
   readonly busy: WireBusy;
   readonly hasProof: boolean;
-  /** One element: when the event loop is to turn next, by `sharedNow`. */
+  /** One element: when the main thread's next tick is due, by `sharedNow`. */
   readonly dueAt: BigInt64Array;
 }
 

@@ -10,7 +10,7 @@ const LINGER_MS = 5000;
 const NOTHING = new Uint8Array(0);
 
 const { protocol, cluster, id, tls, busy, hasProof, dueAt } = workerData as BusyThreadData;
-let known: BusyThreadUpdate = { peers: [], secrets: [], isRequired: true };
+let config: BusyThreadUpdate = { peers: [], secrets: [], isRequired: true };
 let signalledAt = Number.NEGATIVE_INFINITY;
 
 const endpoint = createEndpoint({
@@ -20,7 +20,7 @@ const endpoint = createEndpoint({
   listen: false,
   connect: busy.connect && (await loadConnect(busy.connect)),
   tls,
-  proof: hasProof ? { secrets: () => known.secrets, isRequired: () => known.isRequired } : undefined,
+  proof: hasProof ? { secrets: () => config.secrets, isRequired: () => config.isRequired } : undefined,
   // A peer that is busy itself accepts no connection, and must hear of this one soon after it is done.
   limits: { handshakeMs: busy.maxMs, retryMinMs: busy.everyMs, retryMaxMs: busy.everyMs },
   handlers: { up: (peer) => void (isBusy() && signal(peer)) },
@@ -38,7 +38,7 @@ function isBusy(): boolean {
   return ms >= busy.everyMs && ms < busy.maxMs;
 }
 
-/** A request, because earlier versions refuse one that they don't know, but close the connection on such a message. */
+/** Sent as a request: earlier versions refuse an unknown request, but close the connection on an unknown message. */
 function signal(peer: string): void {
   endpoint.request(peer, "busy", NOTHING, { timeoutMs: busy.maxMs }).catch(() => {});
 }
@@ -46,14 +46,14 @@ function signal(peer: string): void {
 function check(): void {
   if (isBusy()) {
     signalledAt = performance.now();
-    endpoint.setPeers(known.peers);
-    for (const peer of known.peers) signal(peer.id);
+    endpoint.setPeers(config.peers);
+    for (const peer of config.peers) signal(peer.id);
   } else if (performance.now() - signalledAt > LINGER_MS) endpoint.setPeers([]);
   const untilLateMs = busy.everyMs - lateMs();
   setTimeout(check, untilLateMs > 0 ? untilLateMs : busy.everyMs);
 }
 
 parentPort?.on("message", (update: BusyThreadUpdate) => {
-  known = update;
+  config = update;
 });
 check();

@@ -1,8 +1,8 @@
 /**
  * TLS between members without a certificate authority. Each process makes its own certificate, and nobody checks it:
- * the proof in the handshake shows who the other side is. That proof also protects the channel, because it covers a
- * value that only the two ends of one TLS connection know (RFC 9266). An attacker between two members would have a
- * separate connection with each, so a proof from one would not be valid on the other.
+ * the proof in the handshake shows who the other side is. That proof also protects the channel, because it covers the
+ * channel binding (RFC 9266), which only the two ends of one TLS connection know. An attacker between two members would
+ * have a separate connection with each, so a proof from one would not be valid on the other.
  */
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -16,8 +16,8 @@ export interface Channel {
   /** Bytes that were already read from the socket. */
   readonly head?: Uint8Array | undefined;
   /**
-   * Whether this side supports TLS without files. If the channel is plain all the same, the other side must be one that
-   * does not support it.
+   * Whether this side supports TLS with self-signed certificates. If the channel is plaintext anyway, the other side
+   * must be one that does not support it.
    */
   readonly speaksTls: boolean;
   /** A value that is unique to this TLS connection; undefined on a plain channel. */
@@ -38,10 +38,10 @@ let context: SecureContext | undefined;
  */
 function ownContext(): SecureContext {
   if (context) return context;
-  const made = makeCertificate();
+  const credentials = makeCertificate();
   context = createSecureContext({
-    ...made,
-    ca: made.cert,
+    ...credentials,
+    ca: credentials.cert,
     minVersion: "TLSv1.3",
     ciphers: "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256",
     ecdhCurve: "X25519",
@@ -63,7 +63,7 @@ const ignore = (): void => {};
  * not called, and `AcceptedSockets` closes the socket.
  */
 export function acceptChannel(socket: Duplex, head: Uint8Array | undefined, open: (channel: Channel) => void): void {
-  const take = (first: Uint8Array): void => {
+  const onFirstBytes = (first: Uint8Array): void => {
     if (first[0] !== TLS_HANDSHAKE) {
       open({ socket, head: first, speaksTls: true });
       return;
@@ -76,8 +76,8 @@ export function acceptChannel(socket: Duplex, head: Uint8Array | undefined, open
     server.once("secure", () => open(secured(server)));
   };
   socket.on("error", ignore);
-  if (head && head.length > 0) take(head);
-  else socket.once("data", take);
+  if (head && head.length > 0) onFirstBytes(head);
+  else socket.once("data", onFirstBytes);
 }
 
 /** Whether OpenSSL complains about what the other side sent. A lost connection is no such error. */

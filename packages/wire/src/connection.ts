@@ -1,6 +1,4 @@
-/**
- * One connection after its handshake: messages, requests and streams, multiplexed. Either side may start any of them.
- */
+/** One connection after its handshake. It multiplexes messages, requests and streams, started by either side. */
 import type { Duplex } from "node:stream";
 import { messageOf } from "@coracle/base";
 import { deferred } from "./deferred.ts";
@@ -30,7 +28,7 @@ export class Connection {
   readonly #serving = new Map<number, AbortController>();
   readonly #outgoing = new Map<number, OutgoingStream>();
   readonly #incoming = new Map<number, { stream: IncomingStream; abort: AbortController }>();
-  readonly #table: Readonly<Record<number, (channel: number, payload: Buffer) => void>> = {
+  readonly #frameHandlers: Readonly<Record<number, (channel: number, payload: Buffer) => void>> = {
     [FrameType.message]: (_, payload) => this.#handlers.message?.(this.peer, payload),
     [FrameType.ping]: () => this.#write(FrameType.pong, 0, []),
     [FrameType.pong]: () => {},
@@ -80,15 +78,13 @@ export class Connection {
     return true;
   }
 
-  /**
-   * Rejects with WireError `overloaded`, `timeout`, `aborted`, `remote`, or `unreachable` if the connection ends first.
-   */
+  /** Rejects with WireError `overloaded`, `timeout`, `aborted`, `remote`, or `unreachable` (connection closed). */
   async request(method: string, payload: Uint8Array, timeoutMs: number, signal?: AbortSignal): Promise<Buffer> {
     signal?.throwIfAborted();
     if (this.#isClosed) throw new WireError("unreachable", `the connection to ${this.peer} is closed`);
     if (this.#requests.size >= this.#limits.maxRequests)
       throw new WireError("overloaded", `too many requests to ${this.peer}`);
-    const channel = this.#takeChannel();
+    const channel = this.#allocateChannel();
     const name = Buffer.from(method);
     const { promise, resolve, reject } = deferred<Buffer>();
     this.#requests.set(channel, { resolve, reject });
@@ -121,7 +117,7 @@ export class Connection {
     if (this.#isClosed) throw new WireError("unreachable", `the connection to ${this.peer} is closed`);
     if (this.#outgoing.size >= this.#limits.maxStreams)
       throw new WireError("overloaded", `too many streams to ${this.peer}`);
-    const channel = this.#takeChannel();
+    const channel = this.#allocateChannel();
     const stream = new OutgoingStream(this.#limits.streamWindowBytes);
     this.#outgoing.set(channel, stream);
     this.#write(FrameType.streamOpen, channel, [header]);
@@ -158,7 +154,7 @@ export class Connection {
   /** Handles a frame from the peer. Throws WireError `protocol` if it is invalid. */
   take(frame: Frame): void {
     if (this.#isClosed) return;
-    const handle = this.#table[frame.type];
+    const handle = this.#frameHandlers[frame.type];
     if (!handle) throw new WireError("protocol", `an unknown frame type ${frame.type}`);
     handle(frame.channel, frame.payload);
   }
@@ -231,7 +227,7 @@ export class Connection {
     incoming?.abort.abort(reason);
   }
 
-  #takeChannel(): number {
+  #allocateChannel(): number {
     const channel = this.#nextChannel;
     this.#nextChannel = channel === 0xffffffff ? 1 : channel + 1;
     return channel;

@@ -1,7 +1,4 @@
-/**
- * Keeps a connection to one peer. The address is resolved for each attempt, and the pauses between attempts grow and
- * are jittered.
- */
+/** Keeps a connection to one peer. Reconnects with jittered exponential backoff, resolving the address each time. */
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect as connectTls, TLSSocket } from "node:tls";
@@ -66,7 +63,7 @@ export class Dialer {
   #dial(): void {
     clearTimeout(this.#retry);
     this.#retry = undefined;
-    this.#open(this.#begin()).then(this.#run, this.#failed);
+    this.#open(this.#startAttempt()).then(this.#run, this.#failed);
   }
 
   /**
@@ -84,7 +81,7 @@ export class Dialer {
    * Starts the time limit for making a connection, which is as long as that for a handshake. Don't use
    * `AbortSignal.any` with a timeout here: Node 20 may collect it as garbage before it fires.
    */
-  #begin(): AbortSignal {
+  #startAttempt(): AbortSignal {
     const attempt = new AbortController();
     this.#attempt = attempt;
     const giveUp = (): void => attempt.abort(new WireError("unreachable", "no connection was made in time"));

@@ -60,9 +60,9 @@ export interface RequestOptions {
   readonly signal?: AbortSignal;
 }
 
-const REFUSALS_MS = 60_000;
+const REFUSAL_REPORT_INTERVAL_MS = 60_000;
 
-/** Whether this is not a peer, but the thread that says when one is busy. */
+/** Whether this is not a peer, but a peer's busy-signal thread (`busy-signal.ts`). */
 const isBusySignal = (id: string): boolean => id.endsWith(BUSY_SUFFIX);
 
 export function createEndpoint(options: WireOptions): WireEndpoint {
@@ -262,7 +262,7 @@ class Endpoint implements WireEndpoint {
   #reportRefusal(address: string | undefined, reason: Error): void {
     const now = performance.now();
     if (!(reason instanceof WireError) || reason.code !== "refused") return;
-    if (this.#isStopped || now - this.#refusalReportedAt < REFUSALS_MS) return;
+    if (this.#isStopped || now - this.#refusalReportedAt < REFUSAL_REPORT_INTERVAL_MS) return;
     this.#refusalReportedAt = now;
     this.#options.handlers.refused?.(address, reason);
   }

@@ -38,11 +38,11 @@ export interface Frame {
 }
 
 const FRAME_HEADER_BYTES = 9;
-const AFTER_LENGTH = 5;
+const TYPE_AND_CHANNEL_BYTES = 5;
 
 export function frameHeader(type: FrameType, channel: number, payloadBytes: number): Buffer {
   const header = Buffer.allocUnsafe(FRAME_HEADER_BYTES);
-  header.writeUInt32BE(AFTER_LENGTH + payloadBytes, 0);
+  header.writeUInt32BE(TYPE_AND_CHANNEL_BYTES + payloadBytes, 0);
   header[4] = type;
   header.writeUInt32BE(channel, 5);
   return header;
@@ -65,9 +65,9 @@ export class FrameParser {
     this.#maxFrameBytes = maxFrameBytes;
   }
 
-  /** Passes each complete frame to `take`. Throws WireError `protocol`; the parser can't be used after that. */
-  push(chunk: Buffer, take: (frame: Frame) => void): void {
-    let at = this.#partial ? this.#fill(chunk, take) : 0;
+  /** Passes each complete frame to `onFrame`. Throws WireError `protocol`; the parser can't be used after that. */
+  push(chunk: Buffer, onFrame: (frame: Frame) => void): void {
+    let at = this.#partial ? this.#continuePartial(chunk, onFrame) : 0;
     let data = chunk;
     if (this.#rest.length > 0) {
       data = Buffer.concat([this.#rest, chunk]);
@@ -77,10 +77,10 @@ export class FrameParser {
     while (data.length - at >= 4) {
       const end = at + 4 + this.#checkedLength(data.readUInt32BE(at));
       if (end > data.length) {
-        this.#begin(data.subarray(at), end - at);
+        this.#beginPartial(data.subarray(at), end - at);
         return;
       }
-      take(decode(data.subarray(at + 4, end)));
+      onFrame(decode(data.subarray(at + 4, end)));
       at = end;
     }
     if (at < data.length) this.#rest = Buffer.from(data.subarray(at));
@@ -88,29 +88,29 @@ export class FrameParser {
 
   #checkedLength(length: number): number {
     const max = this.#maxFrameBytes();
-    if (length < AFTER_LENGTH) throw new WireError("protocol", `a frame of ${length} bytes is too short`);
+    if (length < TYPE_AND_CHANNEL_BYTES) throw new WireError("protocol", `a frame of ${length} bytes is too short`);
     if (length > max) throw new WireError("protocol", `a frame of ${length} bytes is longer than the limit of ${max}`);
     return length;
   }
 
-  #begin(start: Buffer, frameBytes: number): void {
+  #beginPartial(start: Buffer, frameBytes: number): void {
     this.#partial = Buffer.allocUnsafe(frameBytes);
     this.#filled = start.copy(this.#partial);
   }
 
   /** Adds bytes to the unfinished frame. Returns how many bytes of the chunk it took. */
-  #fill(chunk: Buffer, take: (frame: Frame) => void): number {
+  #continuePartial(chunk: Buffer, onFrame: (frame: Frame) => void): number {
     const partial = this.#partial as Buffer;
     const taken = chunk.copy(partial, this.#filled);
     this.#filled += taken;
     if (this.#filled === partial.length) {
       this.#partial = undefined;
-      take(decode(partial.subarray(4)));
+      onFrame(decode(partial.subarray(4)));
     }
     return taken;
   }
 }
 
 function decode(body: Buffer): Frame {
-  return { type: body[0] as number, channel: body.readUInt32BE(1), payload: body.subarray(AFTER_LENGTH) };
+  return { type: body[0] as number, channel: body.readUInt32BE(1), payload: body.subarray(TYPE_AND_CHANNEL_BYTES) };
 }

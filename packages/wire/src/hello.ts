@@ -16,8 +16,8 @@ export interface Hello {
    */
   readonly nonce?: string | undefined;
   /**
-   * Whether the sender supports TLS without files. If both sides do but the channel is plain, someone in between has
-   * prevented TLS, so they refuse it.
+   * Whether the sender supports TLS with self-signed certificates. If both sides do but the channel is plain, someone
+   * in between has prevented TLS, so they refuse it.
    */
   readonly tls?: boolean | undefined;
 }

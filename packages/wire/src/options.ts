@@ -53,12 +53,12 @@ export interface WireIdentity {
 
 /**
  * Lets peers tell a busy process from a dead one. While the event loop is later than `WireEndpoint.expectTurn`
- * announced, a thread of its own tells the peers so. Those that have this option too keep their connections open.
+ * announced, a worker thread tells the peers so. Those that have this option too keep their connections open.
  */
 export interface WireBusy {
   /** The loop counts as busy once it is this late, and peers are told this often. */
   readonly everyMs: number;
-  /** A loop that is later than this hangs, and peers are told no more. */
+  /** A loop that is later than this hangs, and the signal stops. */
   readonly maxMs: number;
   /** Needed with `WireOptions.connect`, because another thread can't call that function. */
   readonly connect?: WireConnectModule | undefined;
@@ -183,7 +183,7 @@ export interface WireOptions {
   readonly random?: (() => number) | undefined;
 }
 
-/** Whether this side supports TLS without files. */
+/** Whether this side supports TLS with self-signed certificates (`channel.ts`). */
 export const speaksTls = ({ tls, proof }: Pick<WireOptions, "tls" | "proof">): boolean =>
   proof !== undefined && tls === undefined;
 

@@ -78,9 +78,10 @@ const signedBytesOf = (side: Side, transcript: readonly Buffer[]): Buffer =>
   ]);
 
 /**
- * Seals data that is sent outside of a connection, for example over HTTP. The seal shows that `transcript` comes from someone
- * who knows one of the secrets. `by` prevents a question from being used as an answer. The seal does not show when it
- * was made, and anyone who has seen it can repeat it. So use it only for data that does no harm when it arrives twice.
+ * Returns an HMAC (a "seal") for data sent outside of a connection, for example over HTTP. It shows that `transcript`
+ * comes from someone who knows one of the secrets. `by` prevents a request from being replayed as a response. The seal
+ * does not show when it was made, and anyone who has seen it can repeat it. So use it only for data that does no harm
+ * when it arrives twice.
  */
 export function sealAs(by: "asker" | "answerer", secrets: readonly string[], transcript: readonly string[]): string {
   return proveAs(by, secrets, transcript.map(toBuffer)).toString("base64");

@@ -1,7 +1,4 @@
-/**
- * Runs a socket from its first byte on: the handshake, then a Connection. Watches for silence, and closes once, with
- * one reason.
- */
+/** Runs one socket: the handshake, then a Connection. Enforces the idle timeout, and reports the close once. */
 import { Socket } from "node:net";
 import type { Channel } from "./channel.ts";
 import { Connection } from "./connection.ts";
@@ -61,7 +58,7 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
     clearTimeout(deadline);
     context.opened(connection, isProven);
   };
-  const take = (frame: Frame) => {
+  const onFrame = (frame: Frame) => {
     // Ignore frames after a refusal: they could open a connection that already counts as closed.
     if (reason) return;
     if (frame.type === FrameType.refuse) finish(refusedBy(connection?.peer ?? expected, frame.payload));
@@ -82,7 +79,7 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
   const onData = (chunk: Buffer) => {
     if (reason) return;
     heardAt = performance.now();
-    attempt(() => parser.push(chunk, take));
+    attempt(() => parser.push(chunk, onFrame));
   };
 
   const deadline = setTimeout(

@@ -198,8 +198,12 @@ describe("a man in the middle", () => {
   }
 
   it.each([
-    ["passing on what they say plainly", (text: string) => text, /both speak TLS, but something between them/],
-    ["hiding that they can", (text: string) => text.replace(',"tls":true', ""), /has a different secret/],
+    ["relaying their handshake unencrypted", (text: string) => text, /both speak TLS, but something between them/],
+    [
+      "stripping the TLS flag from their hellos",
+      (text: string) => text.replace(',"tls":true', ""),
+      /has a different secret/,
+    ],
   ])("can't downgrade them to plain text by %s", async (_, change, reason) => {
     const [a, b] = [await member("a"), await member("b")];
     lead(a, "b", await downgrade(b, change));

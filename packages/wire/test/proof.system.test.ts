@@ -82,8 +82,8 @@ describe("authentication by a key per peer", () => {
 describe("the handshake", () => {
   it.each([
     ["the same secret", knows(OLD), knows(OLD)],
-    ["the dialler has the new one beside the old", knows(NEW, OLD), knows(OLD)],
-    ["the acceptor has the new one beside the old", knows(NEW), knows(OLD, NEW)],
+    ["the dialler has both the new and the old secret", knows(NEW, OLD), knows(OLD)],
+    ["the acceptor has both the new and the old secret", knows(NEW), knows(OLD, NEW)],
   ])("authenticates both sides: %s", (_, a, b) => {
     const { known, sent } = shake(a, b);
     expect(known).toEqual({ a: { id: "b", isProven: true }, b: { id: "a", isProven: true } });
@@ -95,7 +95,7 @@ describe("the handshake", () => {
     ["another secret", knows(NEW), knows(OLD), /other side has a different secret/],
     ["no secret at the dialler", undefined, knows(OLD), /not proven/],
     ["no secret at the acceptor", knows(OLD), undefined, /not proven/],
-    ["no secret yet at a member that wants one", knows(), knows(), /not proven/],
+    ["members that require a secret but have none yet", knows(), knows(), /not proven/],
   ])("refuses %s", (_, a, b, message) => {
     expect(() => shake(a, b)).toThrow(message);
   });

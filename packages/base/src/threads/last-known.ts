@@ -1,16 +1,16 @@
-/** An idle thread answers much sooner, and a client that waits this long has still been answered quickly. */
+/** How long to wait for a fresh value. An idle thread answers much sooner, and clients hardly notice the delay. */
 const MAX_WAIT_MS = 50;
 
-/** A value of another thread: the present one if that thread answers in time, and otherwise the last that it sent. */
+/** Reads a value from another thread, and falls back to the last known one if that thread is too busy to answer. */
 export class LastKnown<T extends object> {
-  readonly #ask: () => Promise<T>;
-  /** Shared by all readers until the thread has answered, so that questions don't pile up while it is busy. */
+  readonly #request: () => Promise<T>;
+  /** Shared by all readers until the thread has answered, so that requests don't pile up while it is busy. */
   #reading: Promise<T> | undefined;
-  /** Set it to what the thread sends unasked. If it sends nothing, an answer could be very old, so readers wait. */
+  /** The fallback. Set it to each value that the thread pushes. Until one is set, readers wait for the answer. */
   value: T | undefined;
 
   constructor(ask: () => Promise<T>) {
-    this.#ask = ask;
+    this.#request = ask;
   }
 
   read(): Promise<T> {
@@ -20,11 +20,11 @@ export class LastKnown<T extends object> {
         clearTimeout(timer);
         this.#reading = undefined;
       };
-      const take = (value: T) => {
+      const onAnswer = (value: T) => {
         this.value &&= value;
         resolve(value);
       };
-      this.#ask().finally(end).then(take, reject);
+      this.#request().finally(end).then(onAnswer, reject);
     });
     return this.#reading;
   }

@@ -25,7 +25,7 @@ export interface Supervision<Ready> {
   readonly maxSilenceMs?: number;
 }
 
-/** A thread that has served for this long did not die early. */
+/** A thread that dies within this time of becoming ready counts towards `earlyDeaths` (a crash loop). */
 const STEADY_MS = 10_000;
 
 /** Resolves once the first thread is ready. If that one fails, rejects with the reason, and starts no other. */

@@ -15,7 +15,7 @@ export type ValidationConfig = Pick<
   "chainId" | "crypto" | "maxPayloadBytes" | "maxExtensionBytes" | "evidenceHeights"
 >;
 
-/** The limit for one block. Further evidence waits for the next block. */
+/** Maximum number of evidence items in one block. Further evidence waits for the next block. */
 export const MAX_EVIDENCE = 16;
 
 export const isSigned = ({ chainId, crypto }: ValidationConfig, vote: Vote): boolean =>
@@ -136,9 +136,14 @@ function hasLastCommit(rules: ValidationConfig, chain: ChainState, commit: Commi
 }
 
 function hasValidEvidence(rules: ValidationConfig, chain: ChainState, evidence: readonly Evidence[]): boolean {
-  const isNew = new Set(evidence.map(evidenceKey)).size === evidence.length;
+  const hasNoDuplicates = new Set(evidence.map(evidenceKey)).size === evidence.length;
   const isShort = evidence.every((it) => evidenceText(it).length < 2000 && !it.first.extension && !it.second.extension);
-  return isNew && isShort && evidence.length <= MAX_EVIDENCE && evidence.every((it) => isEvidence(rules, chain, it));
+  return (
+    hasNoDuplicates &&
+    isShort &&
+    evidence.length <= MAX_EVIDENCE &&
+    evidence.every((it) => isEvidence(rules, chain, it))
+  );
 }
 
 /** Whether a block's time is close to `now`. Without this check a proposer could set the chain's clock. */

@@ -117,7 +117,7 @@ export class Core {
     return this.#node.signed;
   }
 
-  /** False while the validator only watches; see `signer.ts`. */
+  /** False while double-signing protection holds this validator back; see `signer.ts`. */
   get maySign(): boolean {
     return this.#node.signingState === "sure";
   }

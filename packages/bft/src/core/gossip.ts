@@ -14,7 +14,7 @@ import type { VoteSet } from "./votes.ts";
 
 type MessageOf<Type extends Message["type"]> = Extract<Message, { readonly type: Type }>;
 
-/** How many decided blocks of later heights may wait for their turn. */
+/** Maximum number of decided blocks of later heights that are buffered during catch-up. */
 export const MAX_FETCHED = 64;
 const MAX_FETCHED_BYTES = 32 << 20;
 /** If an answer has not come after this many ticks, another peer is asked. */
@@ -33,10 +33,15 @@ const HANDLERS: { readonly [Type in Message["type"]]: (step: Step, message: Mess
   },
 };
 
-const ANSWERED: ReadonlySet<Message["type"]> = new Set(["status", "ask-proposal", "ask-block", "ask-decided"]);
+const RATE_LIMITED_TYPES: ReadonlySet<Message["type"]> = new Set([
+  "status",
+  "ask-proposal",
+  "ask-block",
+  "ask-decided",
+]);
 
 export function onMessage(step: Step, from: string, message: Message): void {
-  if (ANSWERED.has(message.type)) {
+  if (RATE_LIMITED_TYPES.has(message.type)) {
     // An answer can be far longer than its question, so each peer gets one answer per type and tick.
     const question = `${message.type} ${from}`;
     if (step.node.answered.has(question)) return;
@@ -48,7 +53,7 @@ export function onMessage(step: Step, from: string, message: Message): void {
 function onVote(step: Step, vote: Vote, from: string): void {
   const { node } = step;
   if (vote.round < 0) return;
-  if (vote.height === heightOf(node) + 1) keepEarlyVote(node, from, vote);
+  if (vote.height === heightOf(node) + 1) bufferNextHeightVote(node, from, vote);
   else if (vote.height === node.chain.height) onLatePrecommit(step, vote);
   if (vote.height !== heightOf(node) || powerOf(node.chain.validators, vote.validator) === 0) return;
   const isNewestRound = vote.round > (node.newestRounds.get(vote.validator) ?? -1);
@@ -91,7 +96,7 @@ function addEvidence({ node, out }: Step, { first, second }: Evidence): void {
   out.evidence.push(evidence);
 }
 
-function keepEarlyVote(node: Node, from: string, vote: Vote): void {
+function bufferNextHeightVote(node: Node, from: string, vote: Vote): void {
   const name = `${vote.type} ${vote.validator}`;
   const isWanted = vote.round === 0 && !node.early.has(name) && powerOf(node.chain.validators, vote.validator) > 0;
   if (isWanted && isSigned(node.config, vote))
@@ -102,7 +107,7 @@ function keepEarlyVote(node: Node, from: string, vote: Vote): void {
  * Keeps the next height's first proposal, if it comes from the proposer expected when this height does not change the
  * validators.
  */
-function keepEarlyProposal(node: Node, from: string, message: MessageOf<"proposal">): void {
+function bufferNextHeightProposal(node: Node, from: string, message: MessageOf<"proposal">): void {
   const { config, rotation, early } = node;
   const { proposal, block } = message;
   if (early.has("proposal") || proposal.round !== 0 || block.payload.length > config.maxPayloadBytes) return;
@@ -115,7 +120,7 @@ function onProposal(step: Step, message: MessageOf<"proposal">, from: string): v
   const { node, now } = step;
   const { proposal, block, proof } = message;
   const { height, round, validRound, hash, signature } = proposal;
-  if (height === heightOf(node) + 1) keepEarlyProposal(node, from, message);
+  if (height === heightOf(node) + 1) bufferNextHeightProposal(node, from, message);
   const isInTime = height === heightOf(node) && round >= Math.max(0, node.round) && round <= node.round + 1;
   if (!isInTime || node.proposals.has(round) || node.step === "commit") return;
   const { config, rotation, chain } = node;
@@ -219,9 +224,7 @@ function fetch(step: Step, end: number, from: string): void {
   if (height < end && height < heightOf(node) + MAX_FETCHED / 2) request(step, from, { type: "ask-decided", height });
 }
 
-/**
- * Sends the votes that the peer lacks in its round. If this node's round is later, sends the votes of that round too.
- */
+/** Sends the votes that the peer lacks in its round, and those of this node's round if that is later. */
 function sendMissing(step: Step, status: Status, to: string): void {
   const { node } = step;
   const { validators } = node.chain;
@@ -237,13 +240,10 @@ function sendMissing(step: Step, status: Status, to: string): void {
   for (const vote of [...missing, ...ahead]) send(step, { type: "vote", vote }, to);
 }
 
-/**
- * Returns the votes of validators that have no 1 in `heard`. Peers send this several times a second, and mostly lack
- * nothing.
- */
-function missingOf(votes: VoteSet, heard: string, validators: ValidatorSet): readonly Vote[] {
-  if (votes.all.length === 0 || votes.bitArray(validators) === heard) return [];
-  const lacks = new Set(validators.members.filter((_, i) => heard[i] !== "1").map(({ publicKey }) => publicKey));
+/** Returns the votes missing from a peer's bit array. It arrives several times a second, and mostly lacks none. */
+function missingOf(votes: VoteSet, peerBits: string, validators: ValidatorSet): readonly Vote[] {
+  if (votes.all.length === 0 || votes.bitArray(validators) === peerBits) return [];
+  const lacks = new Set(validators.members.filter((_, i) => peerBits[i] !== "1").map(({ publicKey }) => publicKey));
   return votes.all.filter(({ validator }) => lacks.has(validator));
 }
 
@@ -262,10 +262,10 @@ function request(step: Step, to: string, message: MessageOf<"ask-proposal" | "as
 }
 
 function onAskProposal(step: Step, { height, round }: MessageOf<"ask-proposal">, from: string): void {
-  const taken = step.node.proposals.get(round);
-  const block = taken && step.node.candidates.get(taken.proposal.hash)?.block;
+  const received = step.node.proposals.get(round);
+  const block = received && step.node.candidates.get(received.proposal.hash)?.block;
   if (block && height === heightOf(step.node))
-    send(step, { type: "proposal", proposal: taken.proposal, block, proof: taken.proof }, from);
+    send(step, { type: "proposal", proposal: received.proposal, block, proof: received.proof }, from);
 }
 
 function onAskBlock(step: Step, { height, hash }: MessageOf<"ask-block">, from: string): void {

@@ -62,19 +62,17 @@ export interface Node {
 
   signed: SignState | undefined;
   ownVotes: readonly Vote[];
-  /** Whether this validator may sign or must watch first; see `signer.ts`. */
+  /** `sure`: may sign. `listening`: is syncing after a start. `doubtful`: its sign state may be stale (`signer.ts`). */
   signingState: "sure" | "listening" | "doubtful";
   /** Whether this node takes part in rounds. It does not while it listens after a start. */
   hasBegun: boolean;
-  /** The heights or ticks for which this validator has been watching. */
+  /** Progress towards signing again: ticks while `listening`, heights while `doubtful`. */
   watched: number;
   /** What peers reported about their heights since the last tick. */
   heard: "level" | "ahead" | undefined;
   refusalReportedAt: number;
 
-  /**
-   * Evidence that is not in a block yet, and the heights at which offences were recorded in blocks. Both by `evidenceKey`.
-   */
+  /** Pending evidence, and the heights at which evidence was committed. Both by `evidenceKey`. */
   readonly evidence: Map<string, Evidence>;
   readonly committedEvidence: Map<string, number>;
   /**
@@ -89,6 +87,7 @@ export interface Node {
   readonly answered: Set<string>;
   /** The tick at which this height began. */
   heightSince: number;
+  /** The last request for a proposal or block, so that it is not repeated before it times out. */
   asked: { readonly what: string; readonly to: string; readonly tick: number } | undefined;
 }
 

@@ -13,7 +13,7 @@ import { hasOneThird } from "./validators.ts";
 type Rule = (step: Step) => boolean;
 
 export function advance(step: Step): void {
-  // While it listens, a validator only follows what others decide.
+  // While it syncs after a start (`signer.ts`), a validator only follows what others decide.
   const rules = step.node.signingState === "listening" ? [decide] : RULES;
   while (step.node.step !== "commit" && rules.some((rule) => rule(step)));
 }
@@ -52,16 +52,16 @@ function startRound(step: Step, round: number): void {
   // block, this node fetches that block.
   for (const old of node.rounds.keys()) if (old < round - 1) node.rounds.delete(old);
   for (const old of node.proposals.keys()) if (old < round - 1) node.proposals.delete(old);
-  forgetBlocks(step);
+  pruneBlocks(step);
   scheduleTimeout(step, "propose");
   if (node.config.key?.publicKey === node.rotation.proposerOf(round)) propose(step);
 }
 
 /**
- * Forgets blocks of past rounds: a height can take thousands of rounds, each with its own block. If one is needed after
+ * Drops blocks of past rounds: a height can take thousands of rounds, each with its own block. If one is needed after
  * all, it is fetched again.
  */
-function forgetBlocks({ node }: Step): void {
+function pruneBlocks({ node }: Step): void {
   const kept = new Set([...node.proposals.values()].map(({ proposal }) => proposal.hash));
   for (const hash of node.candidates.keys())
     if (!kept.has(hash) && hash !== node.valid?.hash && hash !== node.locked?.hash) node.candidates.delete(hash);
@@ -159,15 +159,15 @@ const processProposal: Rule = ({ node, out }) => {
 /** Lines 22 and 28. A block that does not fit the chain is not in `candidates`, so this node votes for no block. */
 const prevote: Rule = (step) => {
   const { node } = step;
-  const taken = node.proposals.get(node.round);
-  if (node.step !== "propose" || !taken) return false;
-  const { hash, validRound } = taken.proposal;
+  const received = node.proposals.get(node.round);
+  if (node.step !== "propose" || !received) return false;
+  const { hash, validRound } = received.proposal;
   const verdict = node.candidates.get(hash)?.verdict ?? "refused";
   if (validRound === -1 && (verdict === "asked" || verdict === "not asked")) return false;
   const isFree = !node.locked || node.locked.hash === hash;
   const isAcceptable =
     validRound === -1
-      ? verdict === "accepted" && taken.isTimely && isFree
+      ? verdict === "accepted" && received.isTimely && isFree
       : node.candidates.has(hash) && (isFree || (node.locked?.round ?? -1) <= validRound);
   node.step = "prevote";
   castVote(step, "prevote", isAcceptable ? hash : undefined);

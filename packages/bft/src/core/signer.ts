@@ -2,14 +2,14 @@
  * Keeps a validator from signing twice. Two different votes at one (height, round, step) are proof of fraud, whatever
  * the reason was.
  *
- * The sign state prevents this as long as it is the newest. It is not the newest after the disk was lost or restored
- * from a backup while the key was used elsewhere. So a validator may have to wait:
+ * The sign state (the last message signed, kept on disk) prevents this unless it is stale. It is stale after the disk
+ * was lost or restored from a backup while the key was used elsewhere. So a validator may have to wait:
  * - `listening`, after every start: until it has heard from peers for some ticks, and none is ahead. Peers send it what
  *   it lacks, which includes its own later votes.
  * - `doubtful`, once a signature of this key turns up that the sign state does not know. Such signatures can be at most
  *   one height beyond the last decided block. Once two more heights are decided by votes that this node heard, without
  *   its own among them, nothing that it signs can contradict an earlier signature. If the chain can't go on without
- *   this validator, a person has to vouch for it (`allow-signing`).
+ *   this validator, an operator has to allow it to sign (`allow-signing`).
  */
 
 import { heightOf, type Node, type Step, send, votesOf } from "./node.ts";
@@ -85,8 +85,8 @@ export function onOwnVote(node: Node, vote: Vote): void {
   if (node.ownVotes.some((own) => own.signature === vote.signature)) return;
   const position = { ...vote, step: STEPS[vote.type] };
   const order = node.signed ? comparePositions(position, node.signed) : 1;
-  const isOther = order === 0 && node.signed?.signature !== vote.signature;
-  if (order > 0 || isOther) markSignStateDoubtful(node);
+  const isConflicting = order === 0 && node.signed?.signature !== vote.signature;
+  if (order > 0 || isConflicting) markSignStateDoubtful(node);
 }
 
 const watchedHeights = ({ config }: Pick<Node, "config">): number =>
@@ -117,8 +117,8 @@ function reportSignStateAhead({ node, out }: Step, height: number): void {
 /** `isLive`: the block was decided by votes that this node heard, and not fetched afterwards. */
 export function onDecided(node: Node, commit: Commit, isLive: boolean): void {
   const { key } = node.config;
-  const isOwnThere = commit.signatures.some(({ validator }) => validator === key?.publicKey);
-  if (isOwnThere && (node.signed?.height ?? -1) < commit.height) markSignStateDoubtful(node);
+  const hasOwnSignature = commit.signatures.some(({ validator }) => validator === key?.publicKey);
+  if (hasOwnSignature && (node.signed?.height ?? -1) < commit.height) markSignStateDoubtful(node);
   else if (isLive && node.signingState === "doubtful" && ++node.watched >= watchedHeights(node))
     node.signingState = "sure";
 }
@@ -151,7 +151,7 @@ export function countListeningTick(node: Node): void {
  */
 export function castMissedNilVotes(step: Step): void {
   const { node } = step;
-  const passed = { pause: 0, propose: 0, commit: 0, prevote: 1, precommit: 2 }[node.step];
-  for (const type of (["prevote", "precommit"] as const).slice(0, passed))
+  const missedSteps = { pause: 0, propose: 0, commit: 0, prevote: 1, precommit: 2 }[node.step];
+  for (const type of (["prevote", "precommit"] as const).slice(0, missedSteps))
     if (!node.ownVotes.some((vote) => vote.round === node.round && vote.type === type)) castVote(step, type, undefined);
 }

@@ -69,9 +69,7 @@ export interface Block {
   readonly payload: Uint8Array;
 }
 
-/**
- * `validRound` is -1, or the round whose prevotes showed that the block is acceptable. Those prevotes are in `proof`.
- */
+/** `validRound` is -1, or the round in which the block got two thirds of the prevotes; those are sent as `proof`. */
 export interface Proposal {
   readonly height: number;
   readonly round: number;
@@ -139,9 +137,7 @@ export interface HeightState {
   }[];
 }
 
-/**
- * The last message that was signed. Invariant: (height, round, step) only grows, and there is only one text for each.
- */
+/** The last message signed. Invariant: (height, round, step) only grows, and each has only one text. */
 export interface SignState {
   readonly height: number;
   readonly round: number;
@@ -186,9 +182,7 @@ export interface CoreConfig {
   readonly timeouts: Readonly<
     Record<"propose" | "prevote" | "precommit", { readonly baseMs: number; readonly growthMs: number }>
   >;
-  /**
-   * The pause between a block and the next height's first round, in which late precommits still get into the commit.
-   */
+  /** The pause before the next height's first round, in which late precommits still get into the commit. */
   readonly pauseMs: number;
   /** How far clocks may differ, and how long a proposal may take to arrive. The latter grows by a tenth each round. */
   readonly clockPrecisionMs: number;
@@ -200,9 +194,7 @@ export interface CoreConfig {
   readonly evidenceHeights: number;
   /** The next height begins at once when every validator has signed the last block. */
   readonly skipsPause?: boolean | undefined;
-  /**
-   * The number of heights that a validator watches before it signs, if its key has signed one of that many last blocks.
-   */
+  /** The number of heights that a validator sits out if its key signed one of that many last blocks. */
   readonly watchedHeights?: number | undefined;
 }
 

@@ -1,6 +1,4 @@
-/**
- * Stores decided blocks by height, each with its commit and the chain's state before it. The log's indexes are heights.
- */
+/** Stores decided blocks in a WAL indexed by height, each with its commit and the chain's state before it. */
 import { join } from "node:path";
 import { openWal, type Wal } from "@coracle/wal";
 import type { StoredBlock } from "../types.ts";

@@ -1,9 +1,9 @@
 /**
- * Remembers which blocks the nodes that took a snapshot here still need. A node that joins needs every block after its
- * snapshot. If those were dropped while it copies and catches up, it could never go on.
+ * Keeps blocks from being pruned while a state-syncing peer needs them. It needs every block after the snapshot that it
+ * fetched here, and could never catch up if those were pruned meanwhile.
  */
 
-/** The most blocks that are kept for joining nodes, beyond `retainedBlocks`. */
+/** Maximum number of blocks kept for joining nodes, beyond `retainedBlocks`. */
 export const MAX_HELD_BLOCKS = 100_000;
 /** A node that has its snapshot and asks for no block for this long has left, or fetches them elsewhere. */
 export const IDLE_MS = 10 * 60_000;
@@ -23,7 +23,7 @@ export class JoiningNodes {
 
   /** Keeps the blocks from `height` on while `send` runs, and afterwards if it has succeeded. */
   async sending(peer: string, height: number, send: () => Promise<void>): Promise<void> {
-    this.#forgetIdle();
+    this.#dropIdle();
     const joiner = { height, untilMs: Number.POSITIVE_INFINITY };
     this.#byPeer.set(peer, joiner);
     try {
@@ -43,14 +43,14 @@ export class JoiningNodes {
     joiner.untilMs = Math.max(joiner.untilMs, this.#nowMs() + IDLE_MS);
   }
 
-  /** The first block to keep, if it would be `retained` without joining nodes. */
-  firstKept(retained: number): number {
-    this.#forgetIdle();
+  /** The first block to keep, given that it would be `firstRetained` without joining nodes. */
+  firstKept(firstRetained: number): number {
+    this.#dropIdle();
     const needed = Array.from(this.#byPeer.values(), ({ height }) => height);
-    return Math.min(retained, ...needed.filter((height) => retained - height <= MAX_HELD_BLOCKS));
+    return Math.min(firstRetained, ...needed.filter((height) => firstRetained - height <= MAX_HELD_BLOCKS));
   }
 
-  #forgetIdle(): void {
+  #dropIdle(): void {
     const now = this.#nowMs();
     for (const [peer, { untilMs }] of this.#byPeer) if (untilMs < now) this.#byPeer.delete(peer);
   }

@@ -23,14 +23,12 @@ export interface BftStatus {
   /** Round and step of the height that is being decided. */
   readonly round: number;
   readonly step: string;
-  /** False while a validator whose sign state may be outdated watches the chain. */
+  /** False while a validator holds back its votes because its last-signed state may be stale. */
   readonly maySign: boolean;
   readonly peers: readonly string[];
   /** The height of the last block that each peer reports. Anybody may connect and report anything. */
   readonly peerHeights: ReadonlyMap<string, number>;
-  /**
-   * No peer is connected and their addresses refuse connections. So the peers are down, and this node is not cut off.
-   */
+  /** No peer is connected, and all refuse connections. So the peers are down, and this node is not cut off. */
   readonly arePeersDown: boolean;
   /** Height of the oldest block that this node still has. */
   readonly firstHeight: number;
@@ -80,13 +78,10 @@ export interface NodeDependencies {
   readonly unlock: () => Promise<void>;
 }
 
-/**
- * The number of messages that may wait for their turn. Further ones are dropped, and requested again when they are
- * needed.
- */
+/** Maximum number of queued messages. Further ones are dropped, and requested again when needed. */
 const MAX_WAITING = 10_000;
 const MAX_WAITING_BYTES = 64 << 20;
-/** The size of the decided blocks in one answer to a peer. It would drop those beyond `MAX_FETCHED`. */
+/** Maximum size of the decided blocks in one answer. The peer would drop any beyond `MAX_FETCHED` blocks. */
 const SERVED_BYTES = 4 << 20;
 const FULL_DISK_RETRY_MS = 250;
 
@@ -117,14 +112,14 @@ export class BftNode implements Bft {
     });
     const { settings, store } = deps;
     const snapshots = new SnapshotSource(settings.application, store, (...it) => this.#peers.stream(...it));
-    const take = (from: string, message: Message, sizeBytes: number) => {
+    const onMessage = (from: string, message: Message, sizeBytes: number) => {
       if (this.#inputs.length >= MAX_WAITING || this.#waitingBytes > MAX_WAITING_BYTES) return;
       this.#waitingBytes += sizeBytes;
       if (isOfHeight(message, deps.core.chain.height + 1)) this.wake();
       this.#enqueue({ type: "message", from, message });
     };
     this.#timers = new Timers(settings, (timer) => this.#enqueue({ type: "timeout", timer }));
-    this.#peers = new Peers(settings, take, (...it) => snapshots.answer(...it));
+    this.#peers = new Peers(settings, onMessage, (...it) => snapshots.answer(...it));
   }
 
   get port(): number {

@@ -1,6 +1,4 @@
-/**
- * Connections to other nodes. This node keeps connecting to those in `peers`, and accepts any node that proves its id.
- */
+/** Connections to other nodes: dials those in `peers`, and accepts any node that proves its id. */
 import { createEndpoint, type WireEndpoint, WireError, type WirePeer } from "@coracle/wire";
 import type { Message } from "../core/types.ts";
 import { BftError } from "../errors.ts";
@@ -20,14 +18,14 @@ export class Peers {
   readonly #connected = new Map<string, number>();
   /** Peers in `#dialled` whose address refused the last connection. */
   readonly #down = new Set<string>();
-  readonly #batcher = new BroadcastBatcher((bundle) => {
-    for (const peer of this.connected) this.#endpoint.request(peer, BROADCAST, bundle).catch(() => {});
+  readonly #batcher = new BroadcastBatcher((batch) => {
+    for (const peer of this.connected) this.#endpoint.request(peer, BROADCAST, batch).catch(() => {});
   });
 
   constructor(
     { genesis, nodeKey, listen, tls, peers = [], logger, application, connections }: Settings,
-    take: (from: string, message: Message, sizeBytes: number) => void,
-    answer: (from: string, method: string, payload: Buffer) => Promise<Uint8Array>,
+    onMessage: (from: string, message: Message, sizeBytes: number) => void,
+    onRequest: (from: string, method: string, payload: Buffer) => Promise<Uint8Array>,
   ) {
     const ownId = nodeIdOf(nodeKey.publicKey);
     // Skip this node itself, so that all validators can use the same list.
@@ -44,10 +42,10 @@ export class Peers {
         message: (from, bytes) => {
           const message = decodeMessage(bytes);
           if (message.type === "status") this.#connected.set(from, message.height - 1);
-          take(from, message, bytes.length);
+          onMessage(from, message, bytes.length);
         },
         request: async (from, method, payload) => {
-          if (method !== BROADCAST) return answer(from, method, payload);
+          if (method !== BROADCAST) return onRequest(from, method, payload);
           const receive = application.onBroadcast ?? application.told; // Former name
           await decodeBatch(payload, (item) => receive?.call(application, item));
           return new Uint8Array(0);

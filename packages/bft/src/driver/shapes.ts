@@ -1,6 +1,6 @@
 /**
- * Checks JSON from peers against a shape. Refuses wrong types, long lists and long texts. Drops fields that the shape
- * does not name.
+ * Schema validators ("shapes") for JSON from peers. They refuse wrong types, long lists and long strings, and drop
+ * fields that the shape does not name.
  */
 import { WireError } from "@coracle/wire";
 

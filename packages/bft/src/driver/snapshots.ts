@@ -17,10 +17,7 @@ import type { Application, StoredBlock } from "../types.ts";
 import type { BlockStore } from "./block-store.ts";
 import { pack, unpack } from "./codec.ts";
 
-/**
- * The block after the snapshot, and the previous header, which names the validators that signed the commit in that
- * block.
- */
+/** The proof sent with a snapshot: the next block, and the header before it, which names that block's last signers. */
 export interface SnapshotOffer extends StoredBlock {
   readonly previous: Header;
 }
@@ -115,8 +112,9 @@ export class SnapshotSource {
   }
 
   /**
-   * Answers `anchor` with a block's header and validators, and `proof` with the whole block and its signers. Answers
-   * `snapshot` with a stream and an empty response. Rejects if this node does not have what was asked for.
+   * Answers the method `anchor` with the trusted block's header and validators, and `proof` with the whole block and
+   * its signers. Answers `snapshot` with a stream and an empty response. Rejects if this node does not have what was
+   * asked for.
    */
   async answer(from: string, method: string, payload: Buffer): Promise<Uint8Array> {
     if (method === "anchor") return this.#anchor(Number(payload.toString()));

@@ -55,10 +55,10 @@ async function firstBlock(
   const isPartial = existsSync(markerPath);
   const height = Number((await application.lastHeight?.()) ?? genesis.height);
   // The application may already have committed the first block. It then gets that block again and changes nothing.
-  const isAtBeginning = !isPartial && (height === genesis.height || height === genesis.height + 1);
-  const known = !isPartial && height > genesis.height + 1 ? await client.blockAt(height) : undefined;
-  const found = known ?? (stateSync && application.snapshots && (await client.snapshot()));
-  if (found || (isAtBeginning && !existsSync(markerPath))) return found;
+  const isAtGenesis = !isPartial && (height === genesis.height || height === genesis.height + 1);
+  const matchingBlock = !isPartial && height > genesis.height + 1 ? await client.blockAt(height) : undefined;
+  const found = matchingBlock ?? (stateSync && application.snapshots && (await client.snapshot()));
+  if (found || (isAtGenesis && !existsSync(markerPath))) return found;
   const why =
     isPartial || existsSync(markerPath)
       ? "a snapshot was begun and not finished, so the application's state may be half of one"
@@ -106,14 +106,14 @@ class StateSyncClient {
     call: (endpoint: WireEndpoint, peer: string) => Promise<SnapshotOffer | undefined>,
   ): Promise<SnapshotOffer | undefined> {
     const { peers = [], stateSync, logger } = this.#settings;
-    const wanted = peers.map(parsePeer);
+    const parsedPeers = peers.map(parsePeer);
     const endpoint = this.#endpoint();
-    endpoint.setPeers(wanted);
+    endpoint.setPeers(parsedPeers);
     const timeoutMs = stateSync?.timeoutMs ?? stateSync?.patienceMs ?? TIMEOUT_MS; // Former name
     const end = performance.now() + timeoutMs;
     try {
       while (performance.now() < end) {
-        for (const { id } of wanted) {
+        for (const { id } of parsedPeers) {
           if (!endpoint.isConnected(id)) continue;
           const offer = await call(endpoint, id).catch((error: unknown) =>
             logger.info({ peer: id, reason: String(error) }, "this peer could not help to join"),

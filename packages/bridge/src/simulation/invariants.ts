@@ -21,18 +21,16 @@ export function checkSafety(world: BridgeWorld): readonly string[] {
   ];
 }
 
-/**
- * What must hold once the chains have behaved for a while: all transfers have ended, and the bridge tells the truth.
- */
+/** What must hold some time after the last fault: all transfers have ended, and the bridge reports them correctly. */
 export async function checkEnds(world: BridgeWorld): Promise<readonly string[]> {
   const snapshot = world.snapshot();
   const problems: string[] = [];
-  let hopeless = 0;
+  let unfinishableCount = 0;
   for (const { direction, id, end } of transfersIn(snapshot)) {
     const isHopeless = end === undefined && (world.isHopeless?.(direction, id) ?? false);
     const reported = await world.transfer(direction, id);
     const name = `${direction} ${id}`;
-    if (isHopeless) hopeless++;
+    if (isHopeless) unfinishableCount++;
     if (!end && !isHopeless)
       problems.push(`${name} has not ended: ${reported?.state}, waits for ${reported?.waitsFor}`);
     else if (reported?.state !== (end ?? "stuck"))
@@ -41,9 +39,11 @@ export async function checkEnds(world: BridgeWorld): Promise<readonly string[]> 
   }
   if (problems.length > 0) return problems;
   const { waiting, shortfall } = await world.health();
-  const lacking = audit(snapshot).shortfall;
-  if (waiting > hopeless) problems.push(`the bridge reports ${waiting} waiting transfers, not ${hopeless}`);
-  if (shortfall !== lacking) problems.push(`the bridge reports a shortfall of ${shortfall}, not ${lacking}`);
+  const actualShortfall = audit(snapshot).shortfall;
+  if (waiting > unfinishableCount)
+    problems.push(`the bridge reports ${waiting} waiting transfers, not ${unfinishableCount}`);
+  if (shortfall !== actualShortfall)
+    problems.push(`the bridge reports a shortfall of ${shortfall}, not ${actualShortfall}`);
   return problems;
 }
 

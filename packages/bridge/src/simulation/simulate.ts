@@ -12,7 +12,7 @@ export interface SimulationOptions {
 }
 
 export interface SimulationResult {
-  /** The laws that were broken. Empty if the bridge kept them. */
+  /** The invariants that were violated. Empty if the bridge kept them. */
   readonly problems: readonly string[];
   /** When each fault began and ended. */
   readonly history: readonly string[];

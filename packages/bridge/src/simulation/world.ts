@@ -9,14 +9,17 @@ type Awaitable<Value> = Value | Promise<Value>;
 /** Begins a fault. If the fault lasts, returns the function that ends it. */
 export type BridgeFault = (random: Random) => Awaitable<(() => Awaitable<void>) | undefined>;
 
-/** A transfer that had ended when a fault erased its beginning. No bridge can prevent that, but each must report it. */
+/**
+ * A completed transfer whose source transaction was erased, as by a reorg. No bridge can prevent that, but each must
+ * report it.
+ */
 export interface Loss {
   readonly direction: Direction;
   readonly id: string;
   readonly amount: bigint;
 }
 
-/** A bridge between models of its two chains. It draws all chance from the generators that it is given. */
+/** A bridge between models of its two chains. It draws all randomness from the generators that it is given. */
 export interface BridgeWorld {
   /**
    * By name. Every bridge has to face an outer chain that is `away`, `slow`, `lagging`, `capped`, `forked`, `expensive`

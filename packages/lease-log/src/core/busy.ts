@@ -1,19 +1,18 @@
 /**
  * Failure detection that tells a busy member from a dead one.
  *
- * While long work blocks a member's event loop, a thread of its own says so to the others (the input `busy`). They then
- * wait longer before they replace it or remove it from the in-sync set, but no longer than `maxBusyMs` after they last
- * heard from its event loop. A member that is killed, paused or cut off is silent on both threads, and is not waited
- * for.
+ * While a member's event loop is blocked, its worker thread tells the others (the input `busy`). They then wait longer
+ * before they replace it or remove it from the in-sync set, but no longer than `maxBusyMs` after they last heard from
+ * its event loop. A member that is killed, paused or cut off is silent on both threads, and is not waited for.
  *
- * Safety does not rest on any of this. The signal gives no promise, extends no term and acknowledges no entry: it only
- * puts off steps that are safe at any time. So a signal that is lost, late or false costs time, never data.
+ * Safety does not depend on the signal: it extends no lease and acknowledges no entry. It only delays steps that are
+ * safe at any time, so a lost, late or false signal costs time, never data.
  */
 import type { ObservedLease } from "../types.ts";
 import { listeningSince, RECENT_HEARTBEATS } from "./failover-timeout.ts";
 import type { LeaderState, NodeState, Step } from "./node.ts";
 
-/** In heartbeats: how long one signal keeps replicas from taking the Lease. As long as a promise lasts. */
+/** How long one busy signal keeps replicas from taking the Lease: as long as a promise (promises.ts) lasts. */
 const BUSY_SIGNAL_HEARTBEATS = 10;
 
 interface LastContact {
@@ -21,7 +20,6 @@ interface LastContact {
   readonly busyAt: number;
 }
 
-/** When a member was last known to be alive. */
 export const lastAliveAt = ({ heardAt, busyAt }: LastContact): number => Math.max(heardAt, busyAt);
 
 export function onBusy({ node, at }: Step, from: string): void {
@@ -36,8 +34,8 @@ export function isPrimaryBusy({ following, config, endedEpoch }: NodeState, now:
 }
 
 /**
- * Whether this may be a busy primary's Lease. A short one may have ended, because a busy primary does not renew it. A
- * node that was busy too has not read the signals yet, and listens first.
+ * Whether this may be a busy primary's Lease. A short Lease may have expired, because a busy primary does not renew it.
+ * A node that was itself paused has not read the signals yet, so it waits for them first.
  */
 export function isHeldByBusyPrimary(node: NodeState, observed: ObservedLease | undefined, now: number): boolean {
   const { following, config, endedEpoch } = node;
@@ -60,15 +58,15 @@ export function compensateForPause({ node, at }: Step): void {
   if (node.leading && lostMs > 0) postponeTimeouts(node, node.leading, lostMs, at.now);
 }
 
-/** Promises and the term are not touched: they end by the clock, whatever this process did meanwhile. */
+/** Promises and the Lease's term are not extended: they expire by the clock, even while this process is paused. */
 function postponeTimeouts(node: NodeState, { replicas }: LeaderState, lostMs: number, now: number): void {
-  const later = (time: number): number => Math.min(now, time + lostMs);
-  node.progressAt = later(node.progressAt);
+  const postponed = (time: number): number => Math.min(now, time + lostMs);
+  node.progressAt = postponed(node.progressAt);
   for (const replica of replicas.values()) {
-    replica.heardAt = later(replica.heardAt);
-    replica.busyAt = later(replica.busyAt);
-    replica.probedAt = later(replica.probedAt);
-    replica.progressAt = later(replica.progressAt);
-    replica.advancedAt = later(Math.max(replica.advancedAt, replica.behindSince ?? -Infinity));
+    replica.heardAt = postponed(replica.heardAt);
+    replica.busyAt = postponed(replica.busyAt);
+    replica.probedAt = postponed(replica.probedAt);
+    replica.progressAt = postponed(replica.progressAt);
+    replica.advancedAt = postponed(Math.max(replica.advancedAt, replica.behindSince ?? -Infinity));
   }
 }

@@ -9,35 +9,32 @@ import { isRolledBack, observeLease } from "./lease-rollback.ts";
 import { comparePositions } from "./log-index.ts";
 import type { InSyncSet, StatusReport } from "./messages.ts";
 import type { NodeState } from "./node.ts";
-import { isConfirmed, promiseLeftMs, recordWithoutHolder } from "./promises.ts";
+import { haveAllPromised, promiseLeftMs, recordWithoutHolder } from "./promises.ts";
 import type { StepTime } from "./types.ts";
 
-/** Reports older than this are ignored. Replicas without a primary are asked several times within it. */
-const REPORT_MS = 2000;
+/** Peers' status reports expire after this long. Members without a primary request them several times within it. */
+const REPORT_TTL_MS = 2000;
+
+/** How soon the election should ask again if only a peer's report is missing. Live peers answer quickly. */
+const REPORT_RETRY_MS = 100;
+/** How soon the election should ask again while the primary is busy. */
+const BUSY_RETRY_MS = 500;
 
 /**
- * Peers that are up answer within moments, so if only their answer is missing, the election may ask again this soon.
+ * How long to wait for peers' reports, which may reveal a rolled-back Lease. Skipped if the primary was heard within
+ * `RECENT_MS`. So it only delays a node that has just started or resumed, and only while a peer is silent.
  */
-const ANSWER_MS = 100;
-/** How soon to ask again while the primary is busy. */
-const BUSY_MS = 500;
-
-/**
- * Longer than members that are up need to answer. A primary that was heard within RECENT_MS has itself named this node;
- * later than that, the others have been asked for this long. So only a node that has just started or woken up is
- * delayed, and only while someone is silent.
- */
-const LISTEN_MS = 800;
+const REPORT_WAIT_MS = 800;
 const RECENT_MS = 1500;
 
-/** Decides, and remembers the Lease as it was just read, the consent given, and the reason if this node abstains. */
+/** Also stores the Lease as just read, and when this node agreed to take it (`consent`) or why it abstains. */
 export function decideCandidacy(node: NodeState, observed: ObservedLease | undefined, now: number): Candidacy {
   observeLease(node, observed, now);
   const answer = answerFor(node, observed, now);
   const abstains = "abstain" in answer;
   if (!abstains) {
     node.consent = { epoch: observed?.epoch ?? 0, at: now };
-    // A promise that no longer holds this node back is over, and must not delay the term that follows either.
+    // Expire this node's promise not to take the Lease (promises.ts), so that it doesn't delay the new term either.
     node.promise = { ...node.promise, until: Math.min(node.promise.until, now) };
   }
   node.abstention = abstains ? answer.abstain : undefined;
@@ -49,22 +46,22 @@ function answerFor(node: NodeState, observed: ObservedLease | undefined, now: nu
   const promisedMs = promiseLeftMs(node, observed, now);
   if (promisedMs > 0) return { abstain: "this replica promised the primary to wait", retryMs: promisedMs };
   if (!isOld && isHeldByBusyPrimary(node, observed, now))
-    return { abstain: "the primary may only be busy", retryMs: BUSY_MS };
-  const unready = whyIneligible(node);
-  if (unready !== undefined) return { abstain: unready };
+    return { abstain: "the primary may only be busy", retryMs: BUSY_RETRY_MS };
+  const nodeProblem = whyIneligible(node);
+  if (nodeProblem !== undefined) return { abstain: nodeProblem };
   const record = readRecord(observed, node.config.annotation);
-  const lacking = { observed, why: record ? "the Lease was put back to an older state" : "there is no record" };
-  if (!record) return withoutRecord(node, lacking, now);
-  const believed = { epochAbove: node.meta.epochSeen };
-  if (isOwnBootstrap(node, record)) return believed;
+  const missingRecord = { observed, why: record ? "the Lease was put back to an older state" : "there is no record" };
+  if (!record) return withoutRecord(node, missingRecord, now);
+  const eligible = { epochAbove: node.meta.epochSeen };
+  if (isOwnBootstrap(node, record)) return eligible;
   const diskProblem = whyDiskIneligible(node, record);
   if (diskProblem !== undefined) return { abstain: diskProblem };
-  if (isOld) return withoutRecord(node, lacking, now);
-  const unnamed = whyMemberIneligible(node, record, now);
-  if (unnamed !== undefined) return { abstain: unnamed };
+  if (isOld) return withoutRecord(node, missingRecord, now);
+  const memberProblem = whyMemberIneligible(node, record, now);
+  if (memberProblem !== undefined) return { abstain: memberProblem };
   const unheard = node.config.mode === "sync" ? silentMembers(node, record.members, now) : [];
-  if (unheard.length === 0) return { ...believed, ...takeoverCandidacy(node, observed, record) };
-  return { abstain: `asking ${unheard.join(", ")} whether the Lease is the newest`, retryMs: ANSWER_MS };
+  if (unheard.length === 0) return { ...eligible, ...takeoverCandidacy(node, observed, record) };
+  return { abstain: `asking ${unheard.join(", ")} whether the Lease is the newest`, retryMs: REPORT_RETRY_MS };
 }
 
 function takeoverCandidacy(node: NodeState, observed: ObservedLease | undefined, record: InSyncRecord): Candidacy {
@@ -75,8 +72,8 @@ function takeoverCandidacy(node: NodeState, observed: ObservedLease | undefined,
 /** Members whose disks may know of a newer Lease, and that have not had time to say so. */
 function silentMembers(node: NodeState, members: readonly string[], now: number): readonly string[] {
   const { following, leading, peers, config } = node;
-  const isNamed = leading !== undefined || now - (following?.heardAt ?? -Infinity) < RECENT_MS;
-  if (isNamed || now - node.askingSince >= LISTEN_MS) return [];
+  const hasRecentPrimary = leading !== undefined || now - (following?.heardAt ?? -Infinity) < RECENT_MS;
+  if (hasRecentPrimary || now - node.askingSince >= REPORT_WAIT_MS) return [];
   const reports = recentReports(node, now);
   return [...new Set([...peers, ...members])].filter((id) => id !== config.id && !reports.has(id));
 }
@@ -107,12 +104,12 @@ function whyDiskIneligible(node: NodeState, record: InSyncRecord): string | unde
 function whyMemberIneligible(node: NodeState, record: InSyncRecord, now: number): string | undefined {
   const { config } = node;
   if (!record.members.includes(config.id)) return `not in sync (in sync: ${record.members.join(", ")})`;
-  return config.mode === "async" ? fresherOf(node, record.members, now) : undefined;
+  return config.mode === "async" ? whyPeerIsFresher(node, record.members, now) : undefined;
 }
 
 /**
- * Whether this node wrote the record to start an empty cluster and got no further than the opening entry. Then no write
- * to that data has been acknowledged, whatever this log may hold.
+ * Whether this node wrote the record to start an empty cluster and got no further than its epoch's first entry. Then no
+ * write to that data has been acknowledged, whatever this log may hold.
  */
 export function isOwnBootstrap({ meta, config }: Pick<NodeState, "meta" | "config">, record: InSyncRecord): boolean {
   const isAlone = record.members.length === 1 && record.members[0] === config.id;
@@ -120,7 +117,7 @@ export function isOwnBootstrap({ meta, config }: Pick<NodeState, "meta" | "confi
 }
 
 /** In `async`, members hold different amounts of the log, and the one with the most leads. */
-function fresherOf(node: NodeState, members: readonly string[], now: number): string | undefined {
+function whyPeerIsFresher(node: NodeState, members: readonly string[], now: number): string | undefined {
   for (const [id, report] of recentReports(node, now)) {
     if (members.includes(id) && isFresher(report, node)) return `${id} holds more`;
   }
@@ -137,24 +134,24 @@ function isFresher(report: StatusReport, node: NodeState): boolean {
  *
  * If this disk holds data, find the newest in-sync set that any reachable member knows. All of its members must be
  * reachable, and the one that holds the most leads. Why that is enough: a primary makes each set durable on its own
- * disk before it writes it into the record. So from any old member, a chain of "who could have come after you" leads to
- * the newest set. A gap in the chain shows as a member that does not answer, and then nobody leads.
+ * disk before it writes it into the record. So from any old member, following the stored sets from member to member
+ * leads to the newest set. A gap in the chain shows as a member that does not answer, and then nobody leads.
  */
-function withoutRecord(node: NodeState, lacking: MissingRecord, now: number): Candidacy {
+function withoutRecord(node: NodeState, missingRecord: MissingRecord, now: number): Candidacy {
   const reports = recentReports(node, now);
   const { leading: own, meta } = node;
   // If all members have promised a primary to wait, nobody has taken over from it. This does not hold with fast
   // failover: members may have taken the Lease and promised afterwards.
-  if (own && meta.inSync && !node.config.fastFailover && isConfirmed(own, now))
+  if (own && meta.inSync && !node.config.fastFailover && haveAllPromised(own, now))
     return { epochAbove: epochAbove(node, reports), annotations: rebuiltAnnotations(node, own.dataId, meta.inSync) };
   const lastSet = inSyncSetSinceRecordLost(node);
   if (lastSet)
     return { epochAbove: epochAbove(node, reports), annotations: rebuiltAnnotations(node, meta.dataId ?? "", lastSet) };
   const leading = [...reports].find(([, report]) => report.isLeading);
-  if (leading) return { abstain: `${lacking.why}, but ${leading[0]} is the primary` };
+  if (leading) return { abstain: `${missingRecord.why}, but ${leading[0]} is the primary` };
   return node.meta.dataId === undefined
     ? firstBoot(node, reports, now)
-    : recovery(node, lacking, recentReports(node, now, node.recordLost?.since));
+    : recovery(node, missingRecord, recentReports(node, now, node.recordLost?.since));
 }
 
 /**
@@ -164,13 +161,13 @@ function withoutRecord(node: NodeState, lacking: MissingRecord, now: number): Ca
  */
 function inSyncSetSinceRecordLost({
   following,
-  recordLost: gone,
+  recordLost: lostRecord,
   lease,
   meta,
   config,
 }: NodeState): InSyncSet | undefined {
-  if (config.mode !== "sync" || !following || !gone || !meta.isComplete) return undefined;
-  return following.epoch >= lease.epoch && following.inSyncAt >= gone.since ? following.inSync : undefined;
+  if (config.mode !== "sync" || !following || !lostRecord || !meta.isComplete) return undefined;
+  return following.epoch >= lease.epoch && following.inSyncAt >= lostRecord.since ? following.inSync : undefined;
 }
 
 function firstBoot(node: NodeState, reports: ReadonlyMap<string, StatusReport>, now: number): Candidacy {
@@ -181,7 +178,7 @@ function firstBoot(node: NodeState, reports: ReadonlyMap<string, StatusReport>, 
   if (holder) return { abstain: `this disk is empty, but ${holder[0]} holds data` };
   const silent = node.peers.filter((peer) => peer !== config.id && !reports.has(peer));
   if (silent.length > 0 && now - node.startedAt < config.timing.bootstrapWaitMs) {
-    return { abstain: `waiting for ${silent.join(", ")} to say whether they hold data`, retryMs: ANSWER_MS };
+    return { abstain: `waiting for ${silent.join(", ")} to say whether they hold data`, retryMs: REPORT_RETRY_MS };
   }
   return {
     epochAbove: epochAbove(node, reports),
@@ -195,22 +192,24 @@ function recovery(
   reports: ReadonlyMap<string, StatusReport>,
 ): Candidacy {
   const { meta, config } = node;
-  const givenUpKey = `${config.annotation}-without`;
-  const givenUp = observed?.annotations[givenUpKey]?.split(",") ?? [];
+  const writtenOffKey = `${config.annotation}-without`;
+  const writtenOff = observed?.annotations[writtenOffKey]?.split(",") ?? [];
   if (!meta.isComplete || !meta.inSync) return { abstain: `${why}, and this disk does not hold all the data` };
   const newest = newestKnown(node, reports);
-  // A member that was given up may be back with an empty disk. It still counts if it holds the data after all.
-  const counts = (id: string): boolean => !givenUp.includes(id) || id === config.id || holdsData(node, reports.get(id));
-  const known = { ...newest, members: newest.members.filter(counts) };
-  if (!known.members.includes(config.id))
-    return { abstain: `${why}, and last in sync were ${known.members.join(", ")}` };
+  // A member that the operator wrote off may be back with an empty disk. It still counts if it holds the data after
+  // all.
+  const isRequired = (id: string): boolean =>
+    !writtenOff.includes(id) || id === config.id || holdsData(node, reports.get(id));
+  const requiredSet = { ...newest, members: newest.members.filter(isRequired) };
+  if (!requiredSet.members.includes(config.id))
+    return { abstain: `${why}, and last in sync were ${requiredSet.members.join(", ")}` };
   const remedy = (member: string): string =>
-    `give up what only it may hold: kubectl annotate lease NAME ${givenUpKey}=${[...givenUp, member].join()}`;
+    `give up what only it may hold: kubectl annotate lease NAME ${writtenOffKey}=${[...writtenOff, member].join()}`;
   const waitFor = (member: string, which: string): Candidacy => ({
     abstain: `${why}, and ${member}, which ${which} in sync, does not answer: start it. If its disk is lost for good, ${remedy(member)}`,
-    retryMs: ANSWER_MS,
+    retryMs: REPORT_RETRY_MS,
   });
-  for (const member of known.members) {
+  for (const member of requiredSet.members) {
     if (member === config.id) continue;
     const report = reports.get(member);
     if (!report) return waitFor(member, "was");
@@ -218,17 +217,17 @@ function recovery(
       return { abstain: `${why}, and ${member}, which was in sync, has lost its data: ${remedy(member)}` };
     if (isFresher(report, node)) return { abstain: `${why}, and ${member} holds more` };
   }
-  // A member that is given up leaves a gap in the chain: it may have added others that this disk never heard of. They
-  // know that themselves, so everybody must have answered.
-  const hasGap = known.members.length < newest.members.length;
+  // A member that is written off leaves a gap in the chain: it may have added others that this disk never heard of.
+  // They know that themselves, so everybody must have answered.
+  const hasGap = requiredSet.members.length < newest.members.length;
   const others = hasGap ? [...node.peers, ...(readRecord(observed, config.annotation)?.members ?? [])] : [];
-  const silent = others.find((id) => id !== config.id && !givenUp.includes(id) && !reports.has(id));
+  const silent = others.find((id) => id !== config.id && !writtenOff.includes(id) && !reports.has(id));
   if (silent !== undefined) return waitFor(silent, "may have been");
   return {
     epochAbove: epochAbove(node, reports),
     annotations: {
-      ...rebuiltAnnotations(node, meta.dataId ?? meta.freshDataId, known),
-      ...(givenUp.length > 0 && { [givenUpKey]: null }),
+      ...rebuiltAnnotations(node, meta.dataId ?? meta.freshDataId, requiredSet),
+      ...(writtenOff.length > 0 && { [writtenOffKey]: null }),
     },
   };
 }
@@ -261,7 +260,7 @@ function epochAbove(node: NodeState, reports: ReadonlyMap<string, StatusReport>)
 
 /** Also deletes expired reports, so that nothing is kept about members that left. */
 export function storeReport({ node, at }: ReportStep, from: string, report: StatusReport): void {
-  for (const [id, { at: heardAt }] of node.reports) if (at.now - heardAt > REPORT_MS) node.reports.delete(id);
+  for (const [id, { at: heardAt }] of node.reports) if (at.now - heardAt > REPORT_TTL_MS) node.reports.delete(id);
   node.reports.set(from, { report, at: at.now });
 }
 
@@ -272,6 +271,6 @@ interface ReportStep {
 
 function recentReports(node: NodeState, now: number, since = -Infinity): Map<string, StatusReport> {
   const recent = new Map<string, StatusReport>();
-  for (const [id, { report, at }] of node.reports) if (at >= since && now - at <= REPORT_MS) recent.set(id, report);
+  for (const [id, { report, at }] of node.reports) if (at >= since && now - at <= REPORT_TTL_MS) recent.set(id, report);
   return recent;
 }

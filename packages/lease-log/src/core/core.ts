@@ -7,8 +7,8 @@
  *
  * Where to read on: `inputs.ts` says what each input does, `candidacy.ts` who may take the Lease, `in-sync.ts` how the
  * in-sync set changes, `leader.ts` when an entry is committed, `follower.ts` what a replica accepts, `replicas.ts` how
- * the primary brings a replica up to date, `promises.ts` when reads are answered and when the Lease may be taken early,
- * and `busy.ts` how long a busy member is waited for.
+ * the primary brings a replica up to date, `promises.ts` how replicas promise not to take the Lease (for reads and fast
+ * failover), and `busy.ts` how long a busy member is waited for.
  */
 import type { Candidacy, LogStatus, ObservedLease, Position } from "../types.ts";
 import { compensateForPause } from "./busy.ts";
@@ -24,13 +24,12 @@ import { isConnected, neededAfter } from "./replicas.ts";
 import { type RoleStatus, roleOf, statusOf } from "./status.ts";
 import type { CoreConfig, EffectBatch, Input, RecoveredState, StepTime } from "./types.ts";
 
-/** For questions about the state, which have no effects. Each read asks one, so don't make a new object each time. */
+/** Shared by queries, which have no effects. Each read makes a query, so this saves an allocation per read. */
 const NO_EFFECTS = new EffectCollector();
 
 export class Core {
   readonly #node: NodeState;
 
-  /** `restored` is what the disk holds; see `RecoveredState`. */
   constructor(config: CoreConfig, restored: RecoveredState, now: number) {
     this.#node = {
       config,
@@ -89,7 +88,7 @@ export class Core {
   canRead(at: StepTime, applied: number): boolean {
     const { leading } = this.#node;
     if (applied < this.#node.applied) return false;
-    return leading?.hasOpened === true && isSoleLeader({ node: this.#node, out: NO_EFFECTS, at }, leading);
+    return leading?.isEpochCommitted === true && isSoleLeader({ node: this.#node, out: NO_EFFECTS, at }, leading);
   }
 
   /** Whether this node may act as the primary now. */
@@ -103,7 +102,7 @@ export class Core {
     return mayTakeEarly(this.#node, record, now);
   }
 
-  /** Whether it is time to look at the Lease, because `mayTakeEarly` may now allow taking it. */
+  /** Whether the primary seems dead, so that the Lease should be read and `mayTakeEarly` checked. */
   isPrimarySilent(now: number): boolean {
     return isPrimarySilent(this.#node, now);
   }
@@ -128,8 +127,8 @@ export class Core {
     return this.#node.following?.asOf ?? -Infinity;
   }
 
-  get hasOpened(): boolean {
-    return this.#node.leading?.hasOpened ?? false;
+  get isEpochCommitted(): boolean {
+    return this.#node.leading?.isEpochCommitted ?? false;
   }
 
   /** See `ReplicatedLog.commandsVersion`. */
@@ -191,7 +190,7 @@ export class Core {
     return neededAfter(this.#node);
   }
 
-  /** How long the next tick may wait if no other input than messages comes; 0 if ticks must come as often as they can. */
+  /** How long the next tick may be delayed while only messages arrive; 0 for the normal tick rate. */
   tickDelayMs(at: StepTime): number {
     return tickDelayMs(this.#node, at);
   }

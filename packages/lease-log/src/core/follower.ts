@@ -11,8 +11,8 @@ import { applyCommitted, type FollowerState, type NodeState, type Step, setMeta,
 import { grantPromise } from "./promises.ts";
 
 /**
- * Promise 2 of the README: a member that has seen a newer epoch refuses the older. Promise 6: an empty or half-copied
- * disk feeds nobody; the data id makes sure that only the cluster's own data is accepted.
+ * Handles the probe with which a primary opens a replication session. Refuses an epoch older than one already seen, and
+ * a primary with another cluster's data id (guarantees 2 and 6 of the README).
  */
 export function onProbe(step: Step, from: string, probe: Probe): void {
   const { node, out } = step;
@@ -62,10 +62,7 @@ function follow(leader: string, epoch: number, now: number): FollowerState {
   };
 }
 
-/**
- * A replica with a full disk that has made no progress for this long gives up its data for a copy of the primary's
- * state.
- */
+/** After this long without progress, a replica with a full disk asks for a snapshot to replace its data. */
 const STUCK_MS = 2000;
 
 /**
@@ -74,8 +71,8 @@ const STUCK_MS = 2000;
  * it may hold the last copy of a write.
  */
 function isStuck({ node, at }: Step, following: FollowerState): boolean {
-  const isLeftOut = following.inSync !== undefined && !following.inSync.members.includes(node.config.id);
-  return node.isFull && isLeftOut && following.commit > node.durable && at.now - node.progressAt >= STUCK_MS;
+  const isOutOfSync = following.inSync !== undefined && !following.inSync.members.includes(node.config.id);
+  return node.isFull && isOutOfSync && following.commit > node.durable && at.now - node.progressAt >= STUCK_MS;
 }
 
 function sendState(step: Step, following: FollowerState): void {
@@ -120,19 +117,19 @@ export function onAppend(step: Step, from: string, append: Append): void {
   const following = followerStateFor(step, from, append.epoch);
   // While nothing can be written, new entries would only pile up in memory.
   if (!following || node.isInstalling || isStuck(step, following)) return;
-  const fit = findMatch(node, append);
-  if (fit === "mismatch") {
+  const overlap = findMatch(node, append);
+  if (overlap === "mismatch") {
     sendState(step, following);
     return;
   }
-  if (fit.truncateAfter !== undefined) truncate(step, fit.truncateAfter);
+  if (overlap.truncateAfter !== undefined) truncate(step, overlap.truncateAfter);
   const count = countOf(append.entries);
-  takeEntries(step, append, fit.skip, count);
+  takeEntries(step, append, overlap.skip, count);
   following.matched = Math.max(following.matched, append.prev.index + count);
   learnCommit(step, following, append.commit, append.echo);
   advance(step);
   // New entries are acknowledged by the `durable` input that follows. Acknowledge here only if there were none.
-  if (fit.skip === count) acknowledge(step, 0);
+  if (overlap.skip === count) acknowledge(step, 0);
 }
 
 /**
@@ -155,9 +152,9 @@ function findMatch(
       index++;
       if (index > log.last)
         return isBaseChecked ? { skip: index - 1 - prev.index, truncateAfter: undefined } : "mismatch";
-      const here = log.epochAt(index);
-      if (here === undefined) continue;
-      if (here !== epoch) {
+      const localEpoch = log.epochAt(index);
+      if (localEpoch === undefined) continue;
+      if (localEpoch !== epoch) {
         const canTruncate = isBaseChecked && index - 1 >= node.applied;
         return canTruncate ? { skip: index - 1 - prev.index, truncateAfter: index - 1 } : "mismatch";
       }
@@ -176,11 +173,11 @@ function truncate({ node, out }: Step, after: number): void {
 
 function takeEntries({ node, out }: Step, append: Append, skip: number, count: number): void {
   if (skip === count) return;
-  let passed = 0;
+  let offset = 0;
   for (const run of append.entries) {
-    const fresh = Math.min(run.count, Math.max(0, passed + run.count - skip));
-    if (fresh > 0) node.log.append(run.epoch, fresh);
-    passed += run.count;
+    const newCount = Math.min(run.count, Math.max(0, offset + run.count - skip));
+    if (newCount > 0) node.log.append(run.epoch, newCount);
+    offset += run.count;
   }
   out.append = { epoch: append.epoch, opens: false, skip, count: count - skip };
 }
@@ -198,11 +195,10 @@ export function onHeartbeat(step: Step, from: string, heartbeat: Heartbeat): voi
 }
 
 /**
- * A disk that was behind is complete once it holds what was committed when a primary said so. While the in-sync set has
- * this replica, later commits wait for it; while it does not, this disk can't lead. The commit index of a primary that
- * has not opened its epoch may be behind what was acknowledged before. So the opening entry counts, too: the primary's
- * log up to there holds all of that. What the primary said to an earlier process does not count, since this disk may
- * have been emptied in between.
+ * Stores the heartbeat's in-sync set, and the index at which this disk becomes complete (fit to lead): the primary's
+ * commit index, since later commits wait for this replica while it is in sync. A new primary's commit index may lag
+ * behind acknowledged writes, so the index is at least that of its epoch's first entry. A heartbeat meant for an
+ * earlier process does not count, since this disk may have been wiped in between.
  */
 function learnInSync(step: Step, following: FollowerState, { inSync, commit, openIndex, echo }: Heartbeat): void {
   if (isOwnTimestamp(step, echo)) following.completeAt ??= Math.max(commit, openIndex);
@@ -210,10 +206,10 @@ function learnInSync(step: Step, following: FollowerState, { inSync, commit, ope
   if (!inSync.members.includes(step.node.config.id)) following.inSyncAt = -Infinity;
   else if (isOwnTimestamp(step, echo)) following.inSyncAt = echo;
   setMetaInBackground(step, { inSync: isNewer(inSync, step.node.meta.inSync) ? inSync : step.node.meta.inSync });
-  reviewComplete(step, following);
+  markCompleteIfCaughtUp(step, following);
 }
 
-function reviewComplete(step: Step, following: FollowerState): void {
+function markCompleteIfCaughtUp(step: Step, following: FollowerState): void {
   const { node } = step;
   if (node.meta.isComplete || following.completeAt === undefined || node.isInstalling) return;
   if (Math.min(following.matched, node.durable) >= following.completeAt) setMeta(step, { isComplete: true });
@@ -228,8 +224,8 @@ function isOwnTimestamp({ node, at }: Step, echo: number): boolean {
 }
 
 /**
- * For promise 5 of the README (how old a replica's state is): `echo` is a time of this node's clock that the primary
- * had seen before it sent `commit`.
+ * Also tracks staleness (guarantee 5 of the README): `echo` is a time of this node's clock that the primary had seen
+ * before it sent `commit`.
  */
 function learnCommit(step: Step, following: FollowerState, commit: number, echo: number): void {
   const { durable } = step.node;
@@ -243,7 +239,7 @@ export function advance(step: Step): void {
   const { node } = step;
   const { following } = node;
   if (!following || node.isInstalling) return;
-  reviewComplete(step, following);
+  markCompleteIfCaughtUp(step, following);
   applyCommitted(step, Math.min(following.commit, following.matched, node.durable));
   if (following.next && node.applied >= following.next.commit) {
     following.asOf = Math.max(following.asOf, following.next.at);
@@ -251,7 +247,8 @@ export function advance(step: Step): void {
   }
 }
 
-export function acknowledge({ node, out, at }: Step, confirms: number): void {
+/** `promisedUntil` grants the promise that a heartbeat asked for (promises.ts); 0 grants none. */
+export function acknowledge({ node, out, at }: Step, promisedUntil: number): void {
   const { following } = node;
   if (!following) return;
   const { epoch, session } = following;
@@ -267,7 +264,7 @@ export function acknowledge({ node, out, at }: Step, confirms: number): void {
     isLeaving,
     isFull,
     isComplete,
-    confirms,
+    confirms: promisedUntil,
   });
 }
 
@@ -276,7 +273,7 @@ export function onSnapshotOffered(step: Step, from: string, epoch: number): void
   const { node, out } = step;
   const { following } = node;
   if (following?.leader !== from || following.epoch !== epoch || node.isInstalling) return;
-  // This offer came late: the primary has gone on sending the log since, and may count on what is here.
+  // This snapshot came late: the primary has gone on sending the log since, and may count on what is here.
   if (following.matched > 0) return;
   setMeta(step, { isComplete: false });
   following.matched = 0;

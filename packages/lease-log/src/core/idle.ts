@@ -8,19 +8,18 @@ import type { CoreConfig, StepTime } from "./types.ts";
 type Timing = Pick<CoreConfig["timing"], "heartbeatMs">;
 
 /**
- * While nothing is under way, heartbeats may come half as often, but not less often than this. A replica's data counts
- * as up to two heartbeats old, and users may allow replicas to answer reads only while it is fresh.
+ * An idle primary doubles its heartbeat interval, unless that would exceed this. A replica's data counts as up to two
+ * heartbeats old, and users may allow replicas to answer reads only while it is fresh.
  */
 const MAX_IDLE_HEARTBEAT_MS = 200;
-/** Interval of heartbeats while nothing is under way. */
 export const idleHeartbeatMs = ({ heartbeatMs }: Timing): number =>
   2 * heartbeatMs > MAX_IDLE_HEARTBEAT_MS ? heartbeatMs : 2 * heartbeatMs;
-/** Whoever was heard within this time has missed no heartbeat. */
+/** A member that was heard within this time has missed no heartbeat. */
 export const maxHeartbeatGapMs = (timing: Timing): number => idleHeartbeatMs(timing) + timing.heartbeatMs / 2;
 /** A replica's tick interval, in heartbeats. A gap above `RECENT_HEARTBEATS` would be taken for a process pause. */
 const REPLICA_TICK_HEARTBEATS = 2;
 
-/** How long the next tick may wait; 0 if ticks must come as often as they can. */
+/** How long the next tick may wait; 0 for the normal tick rate. */
 export function tickDelayMs(node: NodeState, at: StepTime): number {
   // A term that was won begins with a tick.
   if (node.isWaitingToLead) return 0;

@@ -3,7 +3,7 @@ import type { ObservedLease, ReplicationMode } from "../types.ts";
 import type { InSyncSet } from "./messages.ts";
 
 export interface InSyncRecord extends InSyncSet {
-  /** Chosen once, when a cluster first starts. */
+  /** The cluster's id. Chosen once, when a cluster first starts. */
   readonly dataId: string;
 }
 
@@ -20,14 +20,16 @@ export function formatRecord(dataId: string, mode: ReplicationMode, set: InSyncS
 }
 
 /** Caches the last parsed record: it is read many times a second, and hardly ever changes. */
-let last: { readonly text: string; readonly record: InSyncRecord | undefined } = { text: "", record: undefined };
+let cached: { readonly text: string; readonly record: InSyncRecord | undefined } = { text: "", record: undefined };
 
-/** Undefined if there is no record or if it is corrupt. In both cases the rule for a lost record applies. */
+/**
+ * Undefined if there is no record or if it is corrupt. In both cases `withoutRecord` in candidacy.ts decides who leads.
+ */
 export function readRecord(record: ObservedLease | undefined, annotation: string): InSyncRecord | undefined {
   const text = record?.annotations[annotation];
   if (text === undefined) return undefined;
-  if (text !== last.text) last = { text, record: parseRecord(text) };
-  return last.record;
+  if (text !== cached.text) cached = { text, record: parseRecord(text) };
+  return cached.record;
 }
 
 function parseRecord(text: string): InSyncRecord | undefined {
@@ -42,10 +44,7 @@ function parseRecord(text: string): InSyncRecord | undefined {
   }
 }
 
-/**
- * Identifies a write of the Lease, ordered by (epoch, renewal). It only grows, unless someone puts an older copy in the
- * Lease's place.
- */
+/** Identifies a write of the Lease, ordered by (epoch, renewal). It only grows, unless the Lease is rolled back. */
 export interface LeaseVersion {
   readonly epoch: number;
   readonly renewal: number;

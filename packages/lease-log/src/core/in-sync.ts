@@ -4,8 +4,8 @@
  *
  * A member is added only after it holds every commit, and commits wait for it from before that write on. A member is
  * removed by a write, and commits stop waiting for it only once the write is acknowledged. While a write is under way,
- * or its outcome is unknown, commits wait for the members of both sets. So the record always names only replicas that
- * hold every commit.
+ * or its outcome is unknown, commits wait for the members of both the old and the new set. So the record always names
+ * only replicas that hold every commit.
  */
 import { lastAliveAt } from "./busy.ts";
 import { RECENT_HEARTBEATS } from "./failover-timeout.ts";
@@ -18,19 +18,18 @@ import { mayRecordPromises, needsPromises } from "./promises.ts";
 /** A replica that lacks no more entries than this may join. Commits then wait for it, about a round trip. */
 const JOIN_LAG_ENTRIES = 4096;
 /** How long commits wait for a joining replica before the primary gives up on it. */
-const JOIN_MS = 1000;
+const JOIN_TIMEOUT_MS = 1000;
 /** How long writes wait for a disk that is known to be full, be it a replica's or the primary's own. */
 export const fullDiskMs = ({ slowReplicaMs }: { readonly slowReplicaMs: number }): number =>
   Math.min(1000, slowReplicaMs);
 
-/** With fast failover, a replica that is silent for this many heartbeats is removed; see `silenceMs`. */
+/** With fast failover, a replica that is silent for this many heartbeats is removed; see `silenceTimeoutMs`. */
 const SILENCE_HEARTBEATS = 7;
 
-/**
- * A replica that makes no progress for this long may not join. If it is joining already, the primary gives up on it.
- */
+/** A replica that makes no progress for this long may not join, and a join under way is aborted. */
 const STUCK_MS = 500;
 
+/** Recomputes `awaited`: the replicas that every commit waits for. */
 export function recomputeAwaited({ node }: Step, leading: LeaderState): void {
   const { recorded, pending, uncertain, joining } = leading;
   const ids = new Set([
@@ -43,14 +42,11 @@ export function recomputeAwaited({ node }: Step, leading: LeaderState): void {
   leading.awaited = [...ids];
 }
 
-/**
- * Looks for a change that is due and begins to write it. Only one change at a time. Without a valid term nothing could
- * be written, so nobody joins either.
- */
+/** Starts a write of the record if the in-sync set must change. One write at a time, and only within a valid term. */
 export function reviewInSync(step: Step, leading: LeaderState): void {
   const { node, at } = step;
   leading.blocked = blockedReason(step, leading);
-  // Nobody can join before the opening entry of a first boot is on this disk.
+  // Nobody can join before a new cluster's first entry is on this disk.
   if (leading.pending || node.meta.dataId === undefined) return;
   if (at.termLeftMs <= 0) {
     stopJoining(step, leading);
@@ -63,16 +59,13 @@ export function reviewInSync(step: Step, leading: LeaderState): void {
   const joined = joinable(step, leading) ?? [];
   const members = [...keepMinimum(step, leading, healthy), ...joined];
   const isPromised = members.length === healthy.length + joined.length && mayRecordPromises(step, leading, members);
-  const isSame = joined.length === 0 && members.length === recorded.members.length;
-  const isKnown = isPromised === (recorded.isPromised ?? false) && !leading.isUncertain;
-  if (isSame && isKnown && !leading.isOverwritten) return;
+  const isSameMembers = joined.length === 0 && members.length === recorded.members.length;
+  const isSamePromiseFlag = isPromised === (recorded.isPromised ?? false) && !leading.mayHaveRecordedPromises;
+  if (isSameMembers && isSamePromiseFlag && !leading.isOverwritten) return;
   writeRecord(step, leading, members, isPromised);
 }
 
-/**
- * Notices when someone has removed the record from the Lease or replaced it with an older one. It is then written
- * again.
- */
+/** Detects that the record was removed from the Lease or rolled back, so that it is written again. */
 export function detectOverwrittenRecord({ node }: Step, leading: LeaderState): void {
   const { observed, config } = node;
   if (observed?.holder !== config.id || observed.epoch !== leading.epoch) return;
@@ -102,11 +95,11 @@ export function onRecorded(step: Step, leading: LeaderState, version: number, is
   if (isWritten) {
     leading.recorded = pending;
     leading.uncertain = [];
-    leading.isUncertain = false;
+    leading.mayHaveRecordedPromises = false;
     setMetaInBackground(step, { inSync: pending });
   } else {
     leading.uncertain = [...new Set([...leading.uncertain, ...pending.members])];
-    leading.isUncertain ||= pending.isPromised === true;
+    leading.mayHaveRecordedPromises ||= pending.isPromised === true;
   }
   recomputeAwaited(step, leading);
 }
@@ -117,11 +110,11 @@ function mayStay(step: Step, leading: LeaderState, member: string): boolean {
   if (!replica || replica.isForeign) return false;
   const { timing } = node.config;
   if (node.config.mode === "async")
-    return !isKnown(replica, at.now, timing.replicaTimeoutMs) || isWithinLag(step, replica);
+    return !isLagKnown(replica, at.now, timing.replicaTimeoutMs) || isWithinLag(step, replica);
   if (replica.isLeaving || replica.state === "snapshot") return false;
   const silentMs = at.now - lastAliveAt(replica);
   const isDown = replica.downSince !== undefined && at.now - replica.downSince >= timing.downTimeoutMs;
-  if (isDown || silentMs >= silenceMs(step, leading, replica)) return false;
+  if (isDown || silentMs >= silenceTimeoutMs(step, leading, replica)) return false;
   return !isDelayingWrites(step, replica);
 }
 
@@ -138,11 +131,11 @@ function isDelayingWrites(
 }
 
 /**
- * With fast failover, a silent replica is removed before its promise runs out, so that reads can go on, too. A primary
- * that hears nobody doesn't do that: it may itself be cut off, and would remove the members that are about to take
- * over.
+ * With fast failover, a silent replica is removed before its promise not to take the Lease (promises.ts) expires, so
+ * that reads don't pause. A primary that hears nobody doesn't do that: it may itself be cut off, and would remove the
+ * members that are about to take over.
  */
-function silenceMs({ node, at }: Step, leading: LeaderState, silent: ReplicaProgress): number {
+function silenceTimeoutMs({ node, at }: Step, leading: LeaderState, silent: ReplicaProgress): number {
   const { fastFailover, timing } = node.config;
   const isHeard = (other: ReplicaProgress) =>
     other !== silent && at.now - lastAliveAt(other) < RECENT_HEARTBEATS * timing.heartbeatMs;
@@ -158,8 +151,7 @@ function isWithinLag({ node }: Step, replica: ReplicaProgress): boolean {
   return replica.state !== "snapshot" && node.log.last - replica.match <= node.config.maxLagEntries;
 }
 
-/** Whether enough is known of a replica to judge its lag. */
-function isKnown(replica: ReplicaProgress, now: number, timeoutMs: number): boolean {
+function isLagKnown(replica: ReplicaProgress, now: number, timeoutMs: number): boolean {
   return replica.state !== "probing" || now - replica.heardAt >= timeoutMs;
 }
 
@@ -182,11 +174,11 @@ function keepMinimum({ node }: Step, leading: LeaderState, healthy: readonly str
 function reviewJoining(step: Step, leading: LeaderState): void {
   const { node, at } = step;
   if (leading.joining) {
-    const isTooLate = at.now - leading.joining.since > JOIN_MS;
-    if (!isTooLate && isCandidate(step, leading, leading.replicas.get(leading.joining.id))) return;
+    const isTooLate = at.now - leading.joining.since > JOIN_TIMEOUT_MS;
+    if (!isTooLate && mayJoin(step, leading, leading.replicas.get(leading.joining.id))) return;
     stopJoining(step, leading);
   }
-  const next = [...leading.replicas.values()].find((replica) => isCandidate(step, leading, replica));
+  const next = [...leading.replicas.values()].find((replica) => mayJoin(step, leading, replica));
   if (!next) return;
   leading.joining = { id: next.id, since: at.now };
   if (node.config.mode === "sync") recomputeAwaited(step, leading);
@@ -198,7 +190,7 @@ function stopJoining(step: Step, leading: LeaderState): void {
   recomputeAwaited(step, leading);
 }
 
-function isCandidate({ node, at }: Step, leading: LeaderState, replica: ReplicaProgress | undefined): boolean {
+function mayJoin({ node, at }: Step, leading: LeaderState, replica: ReplicaProgress | undefined): boolean {
   if (
     replica?.state !== "streaming" ||
     replica.needsCheck ||
@@ -211,7 +203,7 @@ function isCandidate({ node, at }: Step, leading: LeaderState, replica: ReplicaP
   if (at.now - replica.heardAt >= node.config.timing.replicaTimeoutMs || isStuck(replica, at.now)) return false;
   // If reads need promises, they will need this replica's promise, too, unless the write that adds it also withdraws
   // that requirement.
-  const isUnpromised = replica.confirmedUntil <= at.now && !lapsesOften(replica, at.now);
+  const isUnpromised = replica.promisedUntil <= at.now && !lapsesOften(replica, at.now);
   if (isUnpromised && needsPromises(leading)) return false;
   const maxLag = node.config.mode === "sync" ? JOIN_LAG_ENTRIES : node.config.maxLagEntries / 2;
   return node.log.last - replica.match <= maxLag;
@@ -219,7 +211,7 @@ function isCandidate({ node, at }: Step, leading: LeaderState, replica: ReplicaP
 
 /**
  * Whether a replica lacks something and makes no progress on it, for example because its disk is full. Commits wait for
- * a joining replica. If such a replica were chosen again as soon as it was given up, they would wait forever.
+ * a joining replica. If such a replica were chosen again right after its join was aborted, they would wait forever.
  */
 function isStuck({ behindSince, advancedAt }: ReplicaProgress, now: number): boolean {
   return behindSince !== undefined && now - Math.max(behindSince, advancedAt) >= STUCK_MS;
@@ -227,8 +219,8 @@ function isStuck({ behindSince, advancedAt }: ReplicaProgress, now: number): boo
 
 /**
  * Returns the joining replica once it holds every commit. That includes commits of earlier epochs that this primary
- * does not know to be committed yet: its opening entry comes after all of them. In `async`, commits wait for nobody, so
- * a small enough lag suffices.
+ * does not know to be committed yet: its epoch's first entry comes after all of them. In `async`, commits wait for
+ * nobody, so a small enough lag suffices.
  */
 function joinable({ node }: Step, leading: LeaderState): readonly string[] | undefined {
   const { joining } = leading;

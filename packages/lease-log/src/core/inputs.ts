@@ -1,4 +1,4 @@
-/** What the protocol does with each input and each message: a table for either. */
+/** Dispatch tables of the replication protocol: one handler per input, and one per peer message. */
 import type { ObservedLease, Position } from "../types.ts";
 import { onBusy } from "./busy.ts";
 import { isOwnBootstrap, storeReport } from "./candidacy.ts";
@@ -153,22 +153,21 @@ function onTick(step: Step): void {
   if (node.leading) tickLeader(step, node.leading);
   else if (node.isWaitingToLead) beginTerm(step);
   const { timing } = node.config;
-  const quietMs = 2 * timing.heartbeatMs;
+  const reportIntervalMs = 2 * timing.heartbeatMs;
   // A primary without a term asks the others, too: it has to take the Lease again, and may find an older one there.
-  const isAlone = node.leading
+  const needsReports = node.leading
     ? at.termLeftMs <= 0
-    : at.now - (node.following?.heardAt ?? -Infinity) > Math.max(quietMs, maxHeartbeatGapMs(timing));
-  if (isAlone) requestReports(step, quietMs);
+    : at.now - (node.following?.heardAt ?? -Infinity) > Math.max(reportIntervalMs, maxHeartbeatGapMs(timing));
+  if (needsReports) requestReports(step, reportIntervalMs);
 }
 
-/** Takes up a term only once the observed Lease shows it, because the in-sync set is read from the same object. */
+/** Starts a won term only once the observed Lease shows it, because the in-sync set is read from the same object. */
 function onElection(step: Step, observed: ObservedLease | undefined, termEpoch: number | undefined): void {
   const { node } = step;
   node.observed = observed;
   const record = readRecord(observed, node.config.annotation);
   observeLease(node, observed, step.at.now);
-  // A member that is left out may hear nothing more of the Lease. Remember it now, so that an older one is not believed
-  // later.
+  // A member outside the in-sync set may see no later Lease. Persist this version, to detect a rollback later.
   if (record && !record.members.includes(node.config.id)) persistLeaseVersion(step);
   if (record && !isOwnBootstrap(node, record)) node.hasSeenData = true;
   if (record?.dataId !== undefined && record.dataId === node.meta.dataId) node.isForeign = false;
@@ -182,8 +181,8 @@ function beginTerm(step: Step): void {
   const { node } = step;
   const { termEpoch, observed } = node;
   const isNew = termEpoch !== undefined && termEpoch !== node.leading?.epoch;
-  const isShown = observed?.epoch === termEpoch && observed?.holder === node.config.id;
-  const isDue = isNew && isShown && termEpoch > node.meta.epochSeen;
+  const isInLease = observed?.epoch === termEpoch && observed?.holder === node.config.id;
+  const isDue = isNew && isInLease && termEpoch > node.meta.epochSeen;
   node.isWaitingToLead = isDue && isBoundByPromise(step, termEpoch);
   if (isDue && !node.isWaitingToLead) becomeLeader(step, termEpoch);
 }

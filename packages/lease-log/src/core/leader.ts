@@ -4,12 +4,12 @@ import { recomputeAwaited, reviewInSync } from "./in-sync.ts";
 import { readRecord } from "./in-sync-record.ts";
 import type { InSyncSet } from "./messages.ts";
 import { applyCommitted, type LeaderState, type Step, setMeta } from "./node.ts";
-import { isConfirmed, needsPromises } from "./promises.ts";
+import { haveAllPromised, needsPromises } from "./promises.ts";
 import { feed, newReplica, probe, tickReplica } from "./replicas.ts";
 
 /**
- * Begins to lead in a term that was won. The in-sync set is inherited from the same Lease object, and changes only by
- * writes.
+ * Starts a won term by appending the epoch's opening entry (a no-op, as in Raft). The in-sync set is inherited from the
+ * "record", the Lease annotation that stores it.
  */
 export function becomeLeader(step: Step, epoch: number): void {
   const { node, out, at } = step;
@@ -40,10 +40,10 @@ export function becomeLeader(step: Step, epoch: number): void {
     pending: undefined,
     isOverwritten: false,
     uncertain: [],
-    isUncertain: false,
+    mayHaveRecordedPromises: false,
     joining: undefined,
     awaited: [],
-    hasOpened: false,
+    isEpochCommitted: false,
     blocked: undefined,
     handover: undefined,
     termMs: at.termLeftMs,
@@ -66,8 +66,8 @@ export function adoptDataId(step: Step, leading: LeaderState): void {
 }
 
 /**
- * Treats the previous primary as down until it is heard. It was silent for a whole Lease or has released it, and writes
- * should not wait for it once more. If it is healthy, it answers the first probe.
+ * Treats the previous primary as down until it is heard. It was silent for a whole lease duration or has released it,
+ * and writes should not wait for it once more. If it is healthy, it answers the first probe.
  */
 function markFormerPrimaryDown({ at }: Step, leading: LeaderState, former: string | undefined): void {
   const replica = former === undefined ? undefined : leading.replicas.get(former);
@@ -77,11 +77,11 @@ function markFormerPrimaryDown({ at }: Step, leading: LeaderState, former: strin
 /** Checks again now that the term is won: much may have changed since this node agreed to take it. */
 function whyCannotLead({ node }: Step, epoch: number, record: ReturnType<typeof readRecord>): string | undefined {
   const { meta, config } = node;
-  const isFirst = record !== undefined && isOwnBootstrap(node, record);
+  const isBootstrap = record !== undefined && isOwnBootstrap(node, record);
   if (epoch <= meta.epochSeen) return `epoch ${epoch} is not above ${meta.epochSeen}, seen here`;
   if (node.isLeaving || node.isInstalling) return "this node is not ready to lead";
-  if (!isFirst && record?.dataId !== meta.dataId) return "the record is of other data than this disk's";
-  if (!isFirst && !meta.isComplete) return "this disk does not hold all the data";
+  if (!isBootstrap && record?.dataId !== meta.dataId) return "the record is of other data than this disk's";
+  if (!isBootstrap && !meta.isComplete) return "this disk does not hold all the data";
   if (!record?.members.includes(config.id)) return "the record does not name this node";
   return undefined;
 }
@@ -89,10 +89,10 @@ function whyCannotLead({ node }: Step, epoch: number, record: ReturnType<typeof 
 /** Keeps a replica for each known peer and each member that commits wait for, and forgets the others. */
 export function reconcileReplicas(step: Step, leading: LeaderState): void {
   const { node, at } = step;
-  const wanted = new Set([...node.peers, ...leading.awaited]);
-  wanted.delete(node.config.id);
-  for (const id of leading.replicas.keys()) if (!wanted.has(id)) leading.replicas.delete(id);
-  for (const id of wanted) {
+  const replicaIds = new Set([...node.peers, ...leading.awaited]);
+  replicaIds.delete(node.config.id);
+  for (const id of leading.replicas.keys()) if (!replicaIds.has(id)) leading.replicas.delete(id);
+  for (const id of replicaIds) {
     if (leading.replicas.has(id)) continue;
     const replica = newReplica(id, at.now);
     leading.replicas.set(id, replica);
@@ -111,7 +111,7 @@ export function resign({ node, out }: Step, reason: string, handTo?: string): vo
 }
 
 /**
- * Whether this node may still act as the primary. Either its term is valid, or (failsafe, promise 7 of the README)
+ * Whether this node may still act as the primary. Either its term is valid, or (failsafe, guarantee 7 of the README)
  * every other member that the record may name has promised not to take the Lease. A primary that is alone in the record
  * needs nobody's promise. Without a valid term, a primary has no authority once it releases the Lease, or sees that the
  * Lease is gone or another's.
@@ -122,19 +122,20 @@ export function hasAuthority(step: Step, leading: LeaderState): boolean {
   const { observed } = node;
   const isStillHeld = observed?.holder === node.config.id && observed.epoch === leading.epoch;
   if (!node.config.failsafe || !isStillHeld || leading.isReleasingLease) return false;
-  return isConfirmed(leading, at.now) || isAskingAgain(step, leading);
+  return haveAllPromised(leading, at.now) || isInGracePeriod(step, leading);
 }
 
 /**
- * Whether to ask for promises again before giving up. In `sync`, a lapsed promise pauses reads, and writes wait for
- * every member anyway, so waiting is safe: this process may just have got no CPU time. With fast failover promises are
- * short, so the primary gives up only if they stay away for a whole term.
+ * Whether to keep leading for a grace period after the replicas' promises (promises.ts) have expired. In `sync`, a
+ * lapsed promise pauses reads, and writes wait for every member anyway, so waiting is safe: this process may just have
+ * got no CPU time. With fast failover promises are short, so the primary gives up only if they aren't renewed for a
+ * whole term.
  */
-function isAskingAgain({ node, at }: Step, leading: LeaderState): boolean {
+function isInGracePeriod({ node, at }: Step, leading: LeaderState): boolean {
   const { mode, fastFailover, timing } = node.config;
   if (mode !== "sync") return false;
   const timeoutMs = fastFailover ? leading.termMs : timing.replicaTimeoutMs;
-  return at.now - node.awakeSince < timeoutMs || isConfirmed(leading, at.now - timeoutMs);
+  return at.now - node.awakeSince < timeoutMs || haveAllPromised(leading, at.now - timeoutMs);
 }
 
 /** Whether reads are current because nobody else can be leading now. */
@@ -142,7 +143,7 @@ export function isSoleLeader(step: Step, leading: LeaderState): boolean {
   const { at } = step;
   if (!hasAuthority(step, leading)) return false;
   const isTermEnough = at.termLeftMs > 0 && !needsPromises(leading);
-  return isTermEnough || isConfirmed(leading, at.now);
+  return isTermEnough || haveAllPromised(leading, at.now);
 }
 
 /** Runs at the start of each step, so that a primary without authority does nothing more as one. */
@@ -164,7 +165,7 @@ export function advanceCommit(step: Step, leading: LeaderState): void {
     for (const id of leading.awaited) lowest = Math.min(lowest, leading.replicas.get(id)?.match ?? 0);
   }
   if (lowest < leading.openIndex || lowest <= node.commit) return;
-  leading.hasOpened = true;
+  leading.isEpochCommitted = true;
   applyCommitted(step, lowest);
   completeHandover(step, leading);
 }

@@ -3,10 +3,7 @@ import { assert } from "../errors.ts";
 import type { Position } from "../types.ts";
 import type { EpochCount, LogSummary } from "./messages.ts";
 
-/**
- * How many runs a replica reports to the primary. Older runs are left out; the only effect is that a replica 1000
- * epochs behind takes a snapshot.
- */
+/** Maximum number of runs that a replica reports. A replica more epochs behind than this gets a snapshot. */
 const MAX_REPORTED_RUNS = 1000;
 
 interface EpochRun {

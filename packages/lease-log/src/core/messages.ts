@@ -1,6 +1,4 @@
-/**
- * The messages of the replication protocol. They hold only positions and counts: the driver adds the entries' bytes.
- */
+/** The replication protocol's messages. They hold only positions and counts; the driver adds the entries' bytes. */
 import type { Position } from "../types.ts";
 import type { LeaseVersion } from "./in-sync-record.ts";
 
@@ -29,7 +27,9 @@ export interface LogSummary {
   readonly last: number;
 }
 
-/** Primary to replica: begins a session. Only a probe makes a replica take up an epoch, because it names the data. */
+/**
+ * Primary to replica: begins a session. Only a probe makes a replica adopt an epoch, because it has the cluster's id.
+ */
 export interface Probe {
   readonly type: "probe";
   readonly epoch: number;
@@ -59,9 +59,7 @@ export interface StateMessage {
 /** Replica to a node that claims an epoch which the replica can't follow. */
 export interface Refusal {
   readonly type: "refuse";
-  /**
-   * `epoch`: a newer one was seen here; `foreign`: the data here belongs to another cluster; `unprobed`: probe first.
-   */
+  /** `epoch`: a newer one was seen; `foreign`: the data is another cluster's; `unprobed`: probe first. */
   readonly reason: "epoch" | "foreign" | "unprobed";
   readonly epoch: number;
 }
@@ -90,7 +88,7 @@ export interface Ack {
   readonly isFull: boolean;
   /** See `Meta.isComplete`. */
   readonly isComplete: boolean;
-  /** Gives the promise that was asked for with this `until`; 0 gives none. */
+  /** Grants the promise not to take the Lease, by echoing the heartbeat's `confirm.until`; 0 grants none. */
   readonly confirms: number;
 }
 

@@ -20,7 +20,7 @@ export interface ReplicaProgress {
   /** Highest index that is durable on the replica, as acknowledged in this session. */
   match: number;
   isFeeding: boolean;
-  /** Whether an append must be sent even if it is empty, to establish the match. */
+  /** Whether an append must be sent even if it is empty, to check that the logs match. */
   needsCheck: boolean;
   inFlight: { readonly through: number; readonly sizeBytes: number }[];
   inFlightBytes: number;
@@ -41,7 +41,7 @@ export interface ReplicaProgress {
   isFull: boolean;
   isForeign: boolean;
   isComplete: boolean;
-  /** No snapshot is sent before `at`. The pause grows with each snapshot that was not taken. */
+  /** No snapshot is sent before `at`. Exponential backoff for snapshots that the replica did not install. */
   snapshotPause: { readonly ms: number; readonly at: number };
   /**
    * While it catches up after a snapshot: it needs the entries after `after`, and they are kept while it lacks no more
@@ -54,31 +54,31 @@ export interface ReplicaProgress {
   sentCommit: number;
   sentAt: number;
   /** The replica does not take the Lease before this time, on this node's clock. */
-  confirmedUntil: number;
+  promisedUntil: number;
   /** Since when its promises have held without a gap. */
-  confirmedSince: number;
-  /** See `StateMessage`. */
+  promisedSince: number;
   keepsPromises: boolean;
-  /** How often its promise ran out before the next one came, since when that is counted, and the last time. */
+  /** How often its promise has expired before renewal, since when, and the last time: see `promise-lapses.ts`. */
   lapses: { readonly count: number; readonly since: number; readonly lastAt: number };
 }
 
 export interface LeaderState {
   readonly epoch: number;
+  /** Index of the opening entry: the no-op that begins the epoch. */
   readonly openIndex: number;
   readonly since: number;
   readonly dataId: string;
   readonly replicas: Map<string, ReplicaProgress>;
   /** The in-sync set as last written to the Lease successfully. */
   recorded: InSyncSet;
-  /** A write of the record that is under way. */
+  /** The set that is being written to the record, the Lease's in-sync annotation. */
   pending: InSyncSet | undefined;
   /** Whether the Lease shows an older record or none. */
   isOverwritten: boolean;
-  /** Members of writes whose outcome is unknown; they may be in the record. */
+  /** Members named by Lease updates whose outcome is unknown; they may be in the record. */
   uncertain: readonly string[];
-  /** Whether a write with unknown outcome may have put "all have promised" into the record. */
-  isUncertain: boolean;
+  /** Whether a Lease update with unknown outcome may have set `isPromised` in the record. */
+  mayHaveRecordedPromises: boolean;
   /** The replica that is about to be added. Commits already wait for it. */
   joining: { readonly id: string; readonly since: number } | undefined;
   /**
@@ -87,14 +87,12 @@ export interface LeaderState {
    */
   awaited: readonly string[];
   /** Whether the opening entry is committed, so that the state here holds every acknowledged write. */
-  hasOpened: boolean;
+  isEpochCommitted: boolean;
   blocked: string | undefined;
   handover: { readonly to: string; readonly deadline: number } | undefined;
   /** How long a freshly renewed term lasts, as far as seen. */
   termMs: number;
-  /**
-   * Whether the Lease is being released. This node's authority then ends with its term, whatever members have promised.
-   */
+  /** Whether the Lease is being released. Authority then ends with the term, despite the replicas' promises. */
   isReleasingLease: boolean;
 }
 
@@ -159,8 +157,8 @@ export interface NodeState {
   /** Whether this disk is full. The primary is told, and does not hand over to such a replica. */
   isFull: boolean;
   /**
-   * Last time that more of the log became durable, that the disk became full or got room again, or that this disk first
-   * lacked something committed (on a primary: something proposed).
+   * Start of the disk's stall timer. Reset when more of the log becomes durable, when the disk fills or frees up, and
+   * when a disk that had everything gets a new commit (on a primary: a new proposal) to write.
    */
   progressAt: number;
   /**
@@ -219,9 +217,7 @@ export interface Step {
   readonly at: StepTime;
 }
 
-/**
- * Changes the durable meta. The change is on disk before anything else is done. If nothing changes, nothing is written.
- */
+/** Changes the meta file, durably before the step's other effects. Writes nothing if nothing changes. */
 export function setMeta(step: Step, change: Partial<Meta>): void {
   if (!changeMeta(step, change)) return;
   step.out.meta = step.node.meta;

@@ -7,7 +7,7 @@ import type { ReplicaProgress } from "./node.ts";
 
 const WINDOW_MS = 30_000;
 const MAX_LAPSES = 10;
-/** A replica that was busy answers all the heartbeats that have waited, with promises that are over. That is one lapse. */
+/** Lapses this close together count as one: a replica that was busy answers all queued heartbeats too late. */
 const BURST_MS = 250;
 
 export const NO_LAPSES = { count: 0, since: Number.NEGATIVE_INFINITY, lastAt: Number.NEGATIVE_INFINITY };

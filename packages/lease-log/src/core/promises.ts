@@ -19,8 +19,8 @@
  * 3. Releasing the Lease frees members of promises to that very epoch, and of no others. The same applies when that
  *    epoch's primary says that it no longer leads, which it does if the API refuses to release the Lease. The Lease may
  *    then be taken early, too.
- * 4. A primary that finds an older copy in the Lease's place writes its own state again only if nobody can have taken
- *    the Lease meanwhile (`isUndisputed`).
+ * 4. A primary that finds the Lease rolled back rewrites it only if nobody can have taken the Lease meanwhile
+ *    (`isUndisputed`).
  * 5. A member takes a silent primary's Lease early only if this process has followed that primary, in the epoch whose
  *    record says that all have promised. One member that keeps no such promises, for example one of an earlier version,
  *    turns this off for the group.
@@ -35,10 +35,7 @@ import type { LeaderState, NodeState, ReplicaProgress, Step } from "./node.ts";
 import { lapsesOften } from "./promise-lapses.ts";
 import type { CoreConfig } from "./types.ts";
 
-/**
- * A promise is requested for this many times as long as the primary counts on it: clock rates may differ by 10 % either
- * way.
- */
+/** The replica's promise lasts this many times as long as the primary relies on it: clocks may drift by ±10 %. */
 const CLOCK_MARGIN = 1.25;
 /** How many heartbeats a promise lasts with fast failover. */
 const PROMISE_HEARTBEATS = 10;
@@ -47,17 +44,17 @@ const PROMISE_HEARTBEATS = 10;
  * then the primary has removed it from the record.
  */
 const HOLD_BACK_HEARTBEATS = 14;
-/** After this time, an acquisition that was agreed to has either reached the API server or failed. */
-const CONSENT_MS = 60_000;
+/** After this time, this node's attempt to acquire the Lease has either reached the API server or failed. */
+const ACQUIRE_TIMEOUT_MS = 60_000;
 
 /** How long promises last with fast failover; 0 without it: then they last as long as terms do. */
 const promiseMs = ({ fastFailover, timing }: Pick<CoreConfig, "fastFailover" | "timing">): number =>
   fastFailover ? PROMISE_HEARTBEATS * timing.heartbeatMs : 0;
 
 /**
- * What a heartbeat asks for. It asks every time, not only once renewals fail: when the API is seen not to answer, half
- * the time to ask is already gone. Without fast failover a promise lasts as long as a term, so that it tolerates the
- * same delays. A Lease outlasts its holder's term by more than the extra time, so an unused promise costs nothing.
+ * The promise that a heartbeat requests. Every heartbeat does, since asking only once Lease renewals fail would be too
+ * late. Without fast failover a promise lasts as long as a term, so that it tolerates the same delays. The Lease
+ * outlasts the term by more than the clock margin, so an unused promise delays no failover.
  */
 export function promiseRequest(node: NodeState, { termMs }: LeaderState, now: number): Heartbeat["confirm"] {
   const { config } = node;
@@ -68,27 +65,27 @@ export function promiseRequest(node: NodeState, { termMs }: LeaderState, now: nu
 }
 
 /**
- * Promises not to take the Lease, and returns the `until` that confirms it, or 0. Refuses while an acquisition that
- * this node agreed to may be on its way. With fast failover this only avoids a useless acquisition: a node that has
+ * Promises not to take the Lease, and returns the `until` that confirms it, or 0. Refuses while this node's own attempt
+ * to acquire the Lease may be in flight. With fast failover this only avoids a useless acquisition: a node that has
  * promised meanwhile does not begin to lead.
  */
 export function grantPromise({ node, at }: Step, { confirm, epoch }: Heartbeat): number {
   if (confirm.until === 0) return 0;
   const { consent, config } = node;
-  const timeoutMs = config.fastFailover ? confirm.forMs / 2 : CONSENT_MS;
+  const timeoutMs = config.fastFailover ? confirm.forMs / 2 : ACQUIRE_TIMEOUT_MS;
   const mayBeTaking = consent && consent.epoch >= epoch && at.now - consent.at < timeoutMs;
   if (mayBeTaking || node.termEpoch !== undefined) return 0;
   // The primary of a newer epoch was not bound itself when it began, so nobody counts on a promise to an older epoch
   // any more.
-  const isOver = config.fastFailover && epoch > node.promise.epoch;
+  const isOldPromiseVoid = config.fastFailover && epoch > node.promise.epoch;
   const until = at.now + confirm.forMs;
-  node.promise = { epoch, until: isOver ? until : Math.max(node.promise.until, until) };
+  node.promise = { epoch, until: isOldPromiseVoid ? until : Math.max(node.promise.until, until) };
   return confirm.until;
 }
 
 /** Whether every other member that the record may name is now bound by a promise not to take the Lease. */
-export function isConfirmed({ awaited, replicas }: LeaderState, now: number): boolean {
-  return awaited.every((id) => (replicas.get(id)?.confirmedUntil ?? -Infinity) > now);
+export function haveAllPromised({ awaited, replicas }: LeaderState, now: number): boolean {
+  return awaited.every((id) => (replicas.get(id)?.promisedUntil ?? -Infinity) > now);
 }
 
 /** For how many more milliseconds this node must not take the Lease as observed. */
@@ -124,8 +121,8 @@ export function mayTakeEarly(node: NodeState, observed: ObservedLease, now: numb
 }
 
 /**
- * Whether it is time to look at the Lease. Either the primary that this node follows says that it no longer leads, or
- * this node's promise has run out, the primary is silent, and the others don't hear it either.
+ * Whether the primary seems dead. Either the primary that this node follows says that it no longer leads, or this
+ * node's promise has run out, the primary is silent, and the others don't hear it either.
  */
 export function isPrimarySilent(node: NodeState, now: number): boolean {
   const { config, following, promise } = node;
@@ -170,31 +167,30 @@ export function recordWithoutHolder(
 }
 
 /** Whether reads need everyone's promise, since somebody might take the Lease early. */
-export function needsPromises({ recorded, pending, isUncertain }: LeaderState): boolean {
-  const mayBeWritten = pending?.isPromised === true || isUncertain;
+export function needsPromises({ recorded, pending, mayHaveRecordedPromises }: LeaderState): boolean {
+  const mayBeWritten = pending?.isPromised === true || mayHaveRecordedPromises;
   return recorded.isPromised === true || mayBeWritten;
 }
 
 /**
  * Whether nobody can have taken the Lease since the time `since`, at which this primary sent a write of it that was
  * acknowledged. That is certain if all promises have held without a gap since before then: whoever took the Lease must
- * have read that write, and must not have been bound. Only then may the primary replace an older copy with its own
- * state.
+ * have read that write, and must not have been bound. Only then may the primary overwrite a rolled-back Lease.
  */
 export function isUndisputed(leading: LeaderState, since: number, now: number): boolean {
   if (!needsPromises(leading)) return true;
   const { awaited, replicas } = leading;
-  return isConfirmed(leading, now) && awaited.every((id) => (replicas.get(id)?.confirmedSince ?? Infinity) <= since);
+  return haveAllPromised(leading, now) && awaited.every((id) => (replicas.get(id)?.promisedSince ?? Infinity) <= since);
 }
 
 /** Whether the record may say that all have promised. `healthy` are the members that need not be removed. */
 export function mayRecordPromises({ node, at }: Step, leading: LeaderState, healthy: readonly string[]): boolean {
   const { recorded, replicas } = leading;
-  const keeps = (replica: ReplicaProgress | undefined): boolean =>
+  const holdsPromise = (replica: ReplicaProgress | undefined): boolean =>
     replica?.keepsPromises === true &&
     !lapsesOften(replica, at.now) &&
-    // A busy replica stays in the set for long, and can't renew its promise. Reads must not wait for it.
-    (replica.confirmedUntil > at.now || (recorded.isPromised === true && replica.busyAt <= replica.heardAt));
+    // A busy replica may stay in the set for `maxBusyMs`, and can't renew its promise. Reads must not wait for it.
+    (replica.promisedUntil > at.now || (recorded.isPromised === true && replica.busyAt <= replica.heardAt));
   if (!node.config.fastFailover || healthy.length < 2) return false;
-  return healthy.every((id) => id === node.config.id || keeps(replicas.get(id)));
+  return healthy.every((id) => id === node.config.id || holdsPromise(replicas.get(id)));
 }

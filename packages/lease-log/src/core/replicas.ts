@@ -9,16 +9,13 @@ import { type LeaderState, type NodeState, positionAt, type ReplicaProgress, typ
 import { countLapse, NO_LAPSES } from "./promise-lapses.ts";
 import { promiseRequest } from "./promises.ts";
 
-/** How many snapshots are sent at once: each copies the whole state through this process. */
+/** Maximum number of concurrent snapshot transfers: each copies the whole state through this process. */
 const MAX_SNAPSHOTS = 2;
 /** If there is no progress for this long, appends in flight count as lost. */
 const RESEND_MS = 1000;
 /** Timers are not exact. A heartbeat that is almost due would otherwise wait for another tick. */
-const HEARTBEAT_DUE_SHARE = 0.9;
-/**
- * Pauses after a snapshot that was not taken, from `min` on and doubled each time. A replica without room refuses every
- * time.
- */
+const HEARTBEAT_DUE_FRACTION = 0.9;
+/** Exponential backoff after a declined or failed snapshot. A replica without disk space declines every time. */
 const SNAPSHOT_PAUSE_MS = { min: 250, max: 15_000 } as const;
 const NO_PAUSE = { ms: 0, at: Number.NEGATIVE_INFINITY };
 
@@ -51,14 +48,14 @@ export function newReplica(id: string, now: number): ReplicaProgress {
     echo: 0,
     sentCommit: 0,
     sentAt: -Infinity,
-    confirmedUntil: -Infinity,
-    confirmedSince: Infinity,
+    promisedUntil: -Infinity,
+    promisedSince: Infinity,
     keepsPromises: false,
     lapses: NO_LAPSES,
   };
 }
 
-function pauseAfter(lastMs: number, isTaken: boolean, now: number): ReplicaProgress["snapshotPause"] {
+function nextSnapshotBackoff(lastMs: number, isTaken: boolean, now: number): ReplicaProgress["snapshotPause"] {
   if (isTaken) return NO_PAUSE;
   const { min, max } = SNAPSHOT_PAUSE_MS;
   const ms = Math.min(max, Math.max(min, lastMs * 2));
@@ -80,8 +77,8 @@ export function probe({ out, at }: Step, leading: LeaderState, replica: ReplicaP
 }
 
 /**
- * Promise 4 of the README. The replica catches up from the common prefix by log. It gets a snapshot if the log no
- * longer reaches back that far, or if it has applied more than the common prefix.
+ * Handles a replica's answer to a probe (guarantee 4 of the README). It is sent the log after the common prefix. It
+ * gets a snapshot if the log no longer reaches back that far, or if it has applied more than the common prefix.
  */
 export function onState(step: Step, leading: LeaderState, replica: ReplicaProgress, state: StateMessage): void {
   const { node, out, at } = step;
@@ -92,9 +89,9 @@ export function onState(step: Step, leading: LeaderState, replica: ReplicaProgre
   if (state.session !== replica.session || replica.state === "snapshot") return;
   const prefix = node.log.commonPrefix(state.shape);
   // Commits may count on what an in-sync or joining replica holds, so it must keep its data.
-  const isGivenUp = state.wantsSnapshot === true && !leading.awaited.includes(replica.id);
-  if (isGivenUp && at.now < replica.snapshotPause.at) return;
-  if (prefix !== undefined && prefix >= state.applied && !isGivenUp) {
+  const isDiscardingData = state.wantsSnapshot === true && !leading.awaited.includes(replica.id);
+  if (isDiscardingData && at.now < replica.snapshotPause.at) return;
+  if (prefix !== undefined && prefix >= state.applied && !isDiscardingData) {
     replica.state = "streaming";
     replica.next = prefix + 1;
     replica.match = 0;
@@ -106,15 +103,15 @@ export function onState(step: Step, leading: LeaderState, replica: ReplicaProgre
     feed(step, leading, replica);
     return;
   }
-  const busy = [...leading.replicas.values()].filter((other) => other.state === "snapshot").length;
-  if (busy >= MAX_SNAPSHOTS || at.now < replica.snapshotPause.at) return;
+  const sendingCount = [...leading.replicas.values()].filter((other) => other.state === "snapshot").length;
+  if (sendingCount >= MAX_SNAPSHOTS || at.now < replica.snapshotPause.at) return;
   replica.state = "snapshot";
   replica.match = 0;
   replica.catchUp = { after: node.applied, maxLag: Infinity };
   out.snapshots.push({ to: replica.id, session: replica.session, epoch: leading.epoch });
 }
 
-/** Sends what the window allows. Only one feed at a time: the driver then reports how far it got. */
+/** Asks the driver to send the replica its next entries (a "feed") if the window has room. One feed at a time. */
 export function feed({ node, out }: Step, leading: LeaderState, replica: ReplicaProgress): void {
   if (replica.state !== "streaming" || replica.isFeeding) return;
   const isNeeded = replica.needsCheck || replica.next <= node.log.last;
@@ -158,19 +155,20 @@ export function onAck(step: Step, leading: LeaderState, replica: ReplicaProgress
   if (ack.session !== replica.session) {
     // A restarted replica may have taken up an older session because of a late probe. Probe again, or it would wait
     // there forever.
-    const isLost = replica.state === "streaming" && at.now - replica.probedAt > node.config.timing.replicaTimeoutMs;
-    if (isLost) probe(step, leading, replica);
+    const isInOldSession =
+      replica.state === "streaming" && at.now - replica.probedAt > node.config.timing.replicaTimeoutMs;
+    if (isInOldSession) probe(step, leading, replica);
     return false;
   }
   replica.echo = ack.sentAt;
   replica.isComplete = ack.isComplete;
   replica.isFull = ack.isFull;
   if (ack.confirms > 0) {
-    if (replica.confirmedUntil <= at.now) {
-      replica.confirmedSince = at.now;
+    if (replica.promisedUntil <= at.now) {
+      replica.promisedSince = at.now;
       countLapse(replica, at.now);
     }
-    replica.confirmedUntil = Math.max(replica.confirmedUntil, ack.confirms);
+    replica.promisedUntil = Math.max(replica.promisedUntil, ack.confirms);
   }
   if (replica.state !== "streaming") return false;
   const hasProgress = ack.matched > replica.match;
@@ -205,7 +203,8 @@ export function tickReplica(step: Step, leading: LeaderState, replica: ReplicaPr
   if (replica.state === "probing" && at.now - replica.probedAt >= pauseMs) probe(step, leading, replica);
   feed(step, leading, replica);
   const isCaughtUp = replica.match === node.log.last && node.commit === node.log.last;
-  const isDue = at.now - replica.sentAt >= (isCaughtUp ? idleHeartbeatMs(timing) : heartbeatMs) * HEARTBEAT_DUE_SHARE;
+  const isDue =
+    at.now - replica.sentAt >= (isCaughtUp ? idleHeartbeatMs(timing) : heartbeatMs) * HEARTBEAT_DUE_FRACTION;
   if (isDue || (replica.state === "streaming" && replica.sentCommit < node.commit)) heartbeat(step, leading, replica);
 }
 
@@ -251,7 +250,7 @@ export function onSnapshotSent({ node, at }: Step, to: string, session: number, 
   const replica = node.leading?.replicas.get(to);
   if (replica?.state !== "snapshot" || replica.session !== session) return;
   replica.state = "probing";
-  replica.snapshotPause = pauseAfter(replica.snapshotPause.ms, isTaken, at.now);
+  replica.snapshotPause = nextSnapshotBackoff(replica.snapshotPause.ms, isTaken, at.now);
   const after = replica.catchUp?.after ?? node.applied;
   replica.catchUp = isTaken ? { after, maxLag: 2 * (node.log.last - after) } : undefined;
 }

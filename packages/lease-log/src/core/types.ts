@@ -5,7 +5,7 @@ import type { InSyncSet, Message } from "./messages.ts";
 
 /** What a replica keeps durable beside its log. */
 export interface Meta {
-  /** Which cluster's data this is; undefined on an empty disk. Never changes once set. */
+  /** The id of the cluster that this data belongs to; undefined on an empty disk. Never changes once set. */
   readonly dataId: string | undefined;
   /**
    * The data id that this node gives a new cluster if it is the one to start it. It must be durable before it can be in
@@ -16,8 +16,8 @@ export interface Meta {
   /** The highest epoch acknowledged; never goes down. */
   readonly epochSeen: number;
   /**
-   * Whether this disk holds all that it has ever acknowledged. False on an empty disk and while a snapshot is being
-   * installed; the node never leads then.
+   * Whether this disk holds all that this node has ever acknowledged. False on an empty disk and while a snapshot is
+   * being installed; the node never leads then.
    */
   readonly isComplete: boolean;
   /**
@@ -79,9 +79,7 @@ export type Input =
   /** The log is durable up to `index`. */
   | { readonly type: "durable"; readonly index: number }
   | { readonly type: "message"; readonly from: string; readonly message: Message }
-  /**
-   * Answers a feed. Entries up to `through` were sent; if `isSent` is false, none were, because there is no connection.
-   */
+  /** Answers a `FeedRequest`. Entries up to `through` were sent, unless `isSent` is false (no connection). */
   | {
       readonly type: "fed";
       readonly to: string;
@@ -93,7 +91,7 @@ export type Input =
   | { readonly type: "election"; readonly observed: LeaderElection["observed"]; readonly termEpoch: number | undefined }
   /** The Lease was renewed or changed in another way. `shouldPersist` asks to remember it on disk. */
   | { readonly type: "lease"; readonly observed: LeaderElection["observed"]; readonly shouldPersist: boolean }
-  /** The record was written as asked, or (`isWritten` is false) the outcome is unknown. */
+  /** The in-sync set was written to the Lease, or (`isWritten` is false) the outcome is unknown. */
   | { readonly type: "recorded"; readonly version: number; readonly isWritten: boolean }
   | { readonly type: "peers"; readonly ids: readonly string[] }
   | { readonly type: "peer-up"; readonly id: string }
@@ -101,7 +99,7 @@ export type Input =
   /** That member's process runs, but long work blocks its event loop. */
   | { readonly type: "busy"; readonly id: string }
   | { readonly type: "snapshot-sent"; readonly to: string; readonly session: number; readonly isTaken: boolean }
-  /** A primary offers its state. The batch sets `install` if the replica is to take it. */
+  /** A primary has begun to send a snapshot. The batch sets `install` if the replica accepts it. */
   | { readonly type: "snapshot-offered"; readonly from: string; readonly epoch: number }
   /** State machine and log now both stand at `at`, durably; {0,0} if the installation failed and both were emptied. */
   | { readonly type: "installed"; readonly at: Position }
@@ -115,6 +113,7 @@ export type Input =
   /** This node no longer leads that epoch, but the Lease could not be released. */
   | { readonly type: "ended"; readonly epoch: number };
 
+/** Asks the driver to send a replica the entries after `after`. */
 export interface FeedRequest {
   readonly to: string;
   readonly session: number;
@@ -136,10 +135,7 @@ export interface FeedRequest {
  */
 export interface EffectBatch {
   readonly meta: Meta | undefined;
-  /**
-   * The new meta, to be made durable as soon as possible without holding up anything else. Undefined if `meta` is
-   * given.
-   */
+  /** The new meta, to be written without delaying other effects. Undefined if `meta` is given. */
   readonly backgroundMeta: Meta | undefined;
   /** Drop the log's entries after this index. */
   readonly truncateAfter: number | undefined;

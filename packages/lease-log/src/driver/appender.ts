@@ -10,7 +10,6 @@ import type { Storage } from "./storage.ts";
 const EMPTY = new Uint8Array(0);
 
 export interface AppenderHooks {
-  /** More of the log is durable. */
   durable(input: Input): void;
   fail(error: LeaseLogError): void;
 }
@@ -33,7 +32,7 @@ export class Appender {
     const block = this.#blockOf(append, payload);
     if (payload.proposals) this.#proposals.appended(block.first, payload.proposals);
     this.#storage.append(block).then(
-      () => this.#notify(),
+      () => this.#reportDurable(),
       (cause: unknown) =>
         this.#hooks.fail(new LeaseLogError("failed", `the log can't be written: ${String(cause)}`, { cause })),
     );
@@ -56,21 +55,21 @@ export class Appender {
   }
 
   /** Appends that shared a sync become durable together, so they are reported once. */
-  #notify(): void {
+  #reportDurable(): void {
     if (this.#isReporting) return;
     this.#isReporting = true;
     queueMicrotask(() => {
       this.#isReporting = false;
-      this.#hooks.durable(durableIn(this.#storage));
+      this.#hooks.durable(durableInputOf(this.#storage));
     });
   }
 }
 
 /**
- * Reads the index when the core takes the input, not when the input is queued. A truncation may happen in between, and
- * entries written again after it are not durable yet.
+ * Reads the index when the core handles the input, not when the input is queued. A truncation may happen in between,
+ * and entries written again after it are not durable yet.
  */
-export const durableIn = (log: { readonly durableIndex: number }): Input => ({
+export const durableInputOf = (log: { readonly durableIndex: number }): Input => ({
   type: "durable",
   get index() {
     return log.durableIndex;

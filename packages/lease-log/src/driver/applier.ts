@@ -1,13 +1,12 @@
 /**
- * Applies committed entries to the state machine. It does so at once, except that a replica waits while the effect of a
- * slow entry is precomputed on another thread ("prepared", see `LongEntryPreparer`). The core counts such an entry as
- * applied, so it is never truncated, and the state is behind only as it is after a crash. It catches up without waiting
- * before the member leads or takes a snapshot.
+ * Applies committed entries to the state machine, normally at once. The exception is an entry that is slow to apply
+ * ("long", see `LongEntryPreparer`): a replica first computes its effect on another thread ("prepares" it), and later
+ * entries queue behind it. The core counts these as applied, so they are never truncated. The queue is applied
+ * unprepared before the member leads or installs a snapshot.
  *
- * Bounds: a replica that is slower than its primary would fall ever further behind. So once an entry has waited for
- * `maxBusyMs` and a later long one waits too, the replica acknowledges nothing more: the primary waits for it, or removes
- * it from the in-sync set. Applying the entry unprepared would be no faster, and would hold up reads. That happens only
- * to bound the memory, once `cacheBytes` of the log have come behind it.
+ * Back-pressure: once an entry has waited for `maxBusyMs` and another long one is queued, the replica stops
+ * acknowledging, so the primary waits for it or removes it from the in-sync set. Applying unprepared would be no faster
+ * and would block reads, so that happens only to bound memory, once `cacheBytes` of log are queued.
  */
 import type { Core } from "../core/core.ts";
 import type { Message } from "../core/messages.ts";
@@ -33,13 +32,10 @@ export class Applier {
   readonly #proposals: Pick<Proposals, "answer">;
   readonly #settings: Settings;
   readonly #wake: () => void;
-  /** What is not applied yet, the oldest first. */
-  #due: PendingApply[] = [];
+  #queue: PendingApply[] = [];
   #asOf = -Infinity;
-  /** The index of the entry that is being prepared. */
-  #preparing: number | undefined;
-  /** The index of the last entry that was prepared. */
-  #prepared = 0;
+  #preparingIndex: number | undefined;
+  #lastPreparedIndex = 0;
 
   /** `wake` must lead to a call of `advance`, unless the log has stopped. */
   constructor(
@@ -60,23 +56,25 @@ export class Applier {
   advance({ applyTo, install }: Pick<EffectBatch, "applyTo" | "install">): void {
     const { longEntries } = this.#settings;
     if (!longEntries || this.#core.isLeading || install) {
-      const to = applyTo ?? this.#due.at(-1)?.to;
-      if (this.#due.length > 0) this.#due = [];
+      const to = applyTo ?? this.#queue.at(-1)?.to;
+      if (this.#queue.length > 0) this.#queue = [];
       if (to !== undefined) this.#apply(this.#entriesTo(to));
     } else {
-      if (applyTo !== undefined) this.#noteDue(applyTo, longEntries);
-      if (this.#due.length > 0) this.#applyDue(longEntries);
+      if (applyTo !== undefined) this.#enqueue(applyTo, longEntries);
+      if (this.#queue.length > 0) this.#applyQueued(longEntries);
     }
-    if (this.#due.length === 0) this.#asOf = this.#core.asOf;
+    if (this.#queue.length === 0) this.#asOf = this.#core.asOf;
   }
 
   /** What differs from the core's status while the state is behind. */
   get lag(): Pick<LogStatus, "applied" | "staleMs"> | undefined {
     const { stateMachine, clock } = this.#settings;
-    return this.#due.length === 0 ? undefined : { applied: stateMachine.applied(), staleMs: clock.now() - this.#asOf };
+    return this.#queue.length === 0
+      ? undefined
+      : { applied: stateMachine.applied(), staleMs: clock.now() - this.#asOf };
   }
 
-  /** The message to send in place of this one. To acknowledge too little is as safe as an acknowledgement that is lost. */
+  /** While far behind, lowers an ack to the applied index. That is as safe as losing the ack. */
   limit<M extends Message>(message: M): M {
     if (message.type !== "ack" || !this.#isFarBehind) return message;
     return { ...message, matched: Math.min(message.matched, this.#applied) };
@@ -84,40 +82,40 @@ export class Applier {
 
   get #isFarBehind(): boolean {
     const { clock, timing } = this.#settings;
-    const oldest = this.#due[0];
+    const oldest = this.#queue[0];
     if (!oldest || clock.now() - oldest.since < timing.maxBusyMs) return false;
-    return this.#due.some((pending) => pending.hasLong && pending !== oldest);
+    return this.#queue.some((pending) => pending.hasLong && pending !== oldest);
   }
 
-  #noteDue(to: number, longEntries: LongEntryPreparer): void {
-    const last = this.#due.at(-1);
-    const behind = last ? this.#storage.cache.entries(last.to + 1, to) : [];
-    const hasLong = behind.some(({ command }) => longEntries.isLong(command));
-    this.#due.push({ to, since: this.#settings.clock.now(), hasLong, asOf: this.#core.asOf });
+  #enqueue(to: number, longEntries: LongEntryPreparer): void {
+    const last = this.#queue.at(-1);
+    const queuedEntries = last ? this.#storage.cache.entries(last.to + 1, to) : [];
+    const hasLong = queuedEntries.some(({ command }) => longEntries.isLong(command));
+    this.#queue.push({ to, since: this.#settings.clock.now(), hasLong, asOf: this.#core.asOf });
   }
 
-  #applyDue(longEntries: LongEntryPreparer): void {
-    const ready = Math.max(this.#prepared, this.#overdue());
-    if (this.#preparing === this.#applied + 1 && this.#preparing > ready) return;
-    const entries = this.#entriesTo((this.#due.at(-1) as PendingApply).to);
-    const long = entries.find(({ index, command }) => index > ready && longEntries.isLong(command));
-    this.#apply(long ? entries.slice(0, entries.indexOf(long)) : entries);
-    const done = this.#due.findLastIndex(({ to }) => to <= this.#applied);
-    this.#asOf = this.#due.splice(0, done + 1).at(-1)?.asOf ?? this.#asOf;
-    if (!long || this.#preparing !== undefined) return;
-    this.#preparing = long.index;
+  #applyQueued(longEntries: LongEntryPreparer): void {
+    const readyIndex = Math.max(this.#lastPreparedIndex, this.#overdueIndex());
+    if (this.#preparingIndex === this.#applied + 1 && this.#preparingIndex > readyIndex) return;
+    const entries = this.#entriesTo((this.#queue.at(-1) as PendingApply).to);
+    const longEntry = entries.find(({ index, command }) => index > readyIndex && longEntries.isLong(command));
+    this.#apply(longEntry ? entries.slice(0, entries.indexOf(longEntry)) : entries);
+    const done = this.#queue.findLastIndex(({ to }) => to <= this.#applied);
+    this.#asOf = this.#queue.splice(0, done + 1).at(-1)?.asOf ?? this.#asOf;
+    if (!longEntry || this.#preparingIndex !== undefined) return;
+    this.#preparingIndex = longEntry.index;
     const resume = (): void => {
-      [this.#preparing, this.#prepared] = [undefined, long.index];
+      [this.#preparingIndex, this.#lastPreparedIndex] = [undefined, longEntry.index];
       this.#wake();
     };
-    longEntries.prepare(long.command).then(resume, resume);
+    longEntries.prepare(longEntry.command).then(resume, resume);
   }
 
-  /** The last index that may wait no longer; 0 if there is none. */
-  #overdue(): number {
-    if (this.#due.length === 1) return 0;
+  /** The last index that must be applied unprepared because `cacheBytes` are queued behind it; 0 if none. */
+  #overdueIndex(): number {
+    if (this.#queue.length === 1) return 0;
     let index = 0;
-    for (const { to } of this.#due) {
+    for (const { to } of this.#queue) {
       if (this.#storage.bytesAfter(to) <= this.#settings.limits.cacheBytes) break;
       index = to;
     }
@@ -135,7 +133,7 @@ export class Applier {
   #apply(entries: readonly Entry[]): void {
     if (!entries[0]) return;
     const { stateMachine, metrics, clock, longEntries } = this.#settings;
-    if (this.#preparing === entries[0].index) longEntries?.cancel?.();
+    if (this.#preparingIndex === entries[0].index) longEntries?.cancel?.();
     const { count, oldestAt } = this.#proposals.answer(entries[0].index, stateMachine.apply(entries));
     if (count > 0) metrics.committed?.(count, clock.now() - oldestAt);
   }

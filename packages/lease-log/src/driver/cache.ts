@@ -1,6 +1,7 @@
 /**
- * An in-memory cache of the newest log entries. Invariant: the cache covers everything after `applied`, so that
- * applying never waits for the disk. Beyond that it keeps up to `maxBytes` for replicas that are a little behind.
+ * An in-memory cache of the newest log entries, in encoded blocks (entries.ts). Invariant: the cache covers everything
+ * after `applied`, so that applying never waits for the disk. Beyond that it keeps up to `maxBytes` for replicas that
+ * are a little behind.
  */
 import type { Entry } from "../types.ts";
 import { type Block, collectEntries, headOf, sliceBlock } from "./entries.ts";
@@ -61,10 +62,7 @@ export class EntryCache {
     return entries;
   }
 
-  /**
-   * The blocks from `from` to `to`, `maxBytes` together at most, but at least one entry. Undefined if `from` is not
-   * cached.
-   */
+  /** The blocks of `from..to`: up to `maxBytes`, but at least one entry. Undefined if `from` is not cached. */
   blocks(from: number, to: number, maxBytes: number): Block[] | undefined {
     if (from < this.first) return undefined;
     const found: Block[] = [];

@@ -41,9 +41,7 @@ function encodeAck(ack: Ack): Buffer {
   return bytes;
 }
 
-/**
- * `rest` is what follows an append's head. Throws WireError `protocol` on malformed bytes, which closes the connection.
- */
+/** `rest` is an append's entries. Throws WireError `protocol` on malformed bytes, which closes the connection. */
 export function decodeMessage(payload: Buffer): { readonly message: Message; readonly rest: Buffer } {
   try {
     if (payload[0] === APPEND_KIND) return decodeAppend(payload);
@@ -57,9 +55,7 @@ export function decodeMessage(payload: Buffer): { readonly message: Message; rea
   throw new WireError("protocol", "a message of an unknown kind");
 }
 
-/**
- * The types that are accepted as JSON. An append or acknowledgement in JSON would bypass the checks of the binary form.
- */
+/** Message types accepted as JSON. An append or ack in JSON would bypass the checks of the binary form. */
 const JSON_TYPES: ReadonlySet<unknown> = new Set(["probe", "state", "refuse", "heartbeat", "ask", "report"]);
 
 function decodeAppend(payload: Buffer): { message: Append; rest: Buffer } {

@@ -9,20 +9,15 @@ import type { DiskFullTracker } from "./disk-full.ts";
 import type { Settings } from "./settings.ts";
 import type { Storage } from "./storage.ts";
 
-/**
- * Flush early once this much was written since the last flush. This bounds how much log is read again after a crash.
- */
+/** Flush early once this much was written since the last flush, to bound the log replayed after a crash. */
 const FLUSH_BYTES = 128 << 20;
-/** On a disk that is short of room, cut the log whenever it has grown by this much. */
-const SHORT_LOG_BYTES = 1 << 20;
-/** On such a disk, also cut it this often while it is longer than `SHORT_LOG_BYTES`. */
-const SHORT_LOG_MS = 1000;
-/**
- * While writes are refused, the log does not grow to that size. But its room may be just what they lack, so it is cut
- * from this size on.
- */
-const FULL_LOG_BYTES = 64 << 10;
-const NOTHING = new Uint8Array(0);
+/** While disk space is low, compact whenever the log has grown by this much. */
+const LOW_SPACE_LOG_BYTES = 1 << 20;
+/** While disk space is low, also compact this often if the log is larger than `LOW_SPACE_LOG_BYTES`. */
+const LOW_SPACE_INTERVAL_MS = 1000;
+/** While the disk is full, compact from this size on: the log can't grow, but its space may unblock writes. */
+const FULL_DISK_LOG_BYTES = 64 << 10;
+const EMPTY_COMMAND = new Uint8Array(0);
 
 type CompactedStorage = Pick<
   Storage,
@@ -42,11 +37,11 @@ export class Compaction {
   readonly #storage: CompactedStorage;
   readonly #settings: CompactionSettings;
   readonly #disk: DiskState;
-  readonly #propose: (nothing: Uint8Array) => Promise<unknown>;
+  readonly #propose: (emptyCommand: Uint8Array) => Promise<unknown>;
   readonly #pins = new Set<{ readonly index: number }>();
   #flushedIndex = 0;
-  #leftBytes = 0;
-  #ranAt = -Infinity;
+  #bytesAfterLastRun = 0;
+  #lastRunAt = -Infinity;
   #running: Promise<unknown> | undefined;
   #isPaused = false;
 
@@ -56,7 +51,7 @@ export class Compaction {
     storage: CompactedStorage,
     settings: CompactionSettings,
     disk: DiskState,
-    propose: (nothing: Uint8Array) => Promise<unknown>,
+    propose: (emptyCommand: Uint8Array) => Promise<unknown>,
   ) {
     this.#core = core;
     this.#storage = storage;
@@ -68,14 +63,14 @@ export class Compaction {
   get isDue(): boolean {
     if (this.#running) return false;
     if (this.#storage.bytesAfter(this.#flushedIndex) > FLUSH_BYTES) return true;
-    const hasGrown = this.#storage.sizeBytes > this.#leftBytes + SHORT_LOG_BYTES;
-    return this.#isTooLong && (hasGrown || this.#settings.clock.now() - this.#ranAt > SHORT_LOG_MS);
+    const hasGrown = this.#storage.sizeBytes > this.#bytesAfterLastRun + LOW_SPACE_LOG_BYTES;
+    return this.#isTooLong && (hasGrown || this.#settings.clock.now() - this.#lastRunAt > LOW_SPACE_INTERVAL_MS);
   }
 
-  /** Whether the log is longer than a disk that is short of room allows. */
+  /** Whether disk space is low and the log exceeds its limit for that case. */
   get #isTooLong(): boolean {
     const { isShort, isFull } = this.#settings;
-    return isShort() && this.#storage.sizeBytes > (isFull() ? FULL_LOG_BYTES : SHORT_LOG_BYTES);
+    return isShort() && this.#storage.sizeBytes > (isFull() ? FULL_DISK_LOG_BYTES : LOW_SPACE_LOG_BYTES);
   }
 
   /**
@@ -112,8 +107,8 @@ export class Compaction {
       return await running;
     } finally {
       this.#running = undefined;
-      this.#leftBytes = this.#storage.sizeBytes;
-      this.#ranAt = this.#settings.clock.now();
+      this.#bytesAfterLastRun = this.#storage.sizeBytes;
+      this.#lastRunAt = this.#settings.clock.now();
     }
   }
 
@@ -123,14 +118,17 @@ export class Compaction {
     const applied = stateMachine.applied().index;
     await stateMachine.flush();
     this.#flushedIndex = applied;
-    const kept = isShort() ? applied : Math.min(this.#storage.indexOfLast(limits.retainBytes), this.#core.neededAfter);
-    const before = Math.min(applied, kept, ...Array.from(this.#pins, ({ index }) => index));
-    // The base normally stays in the log. But if no newer entry fits on the disk, keeping it would keep its whole
-    // segment, and the disk would stay full for good. Recovery then takes the base from the state.
-    const first = before === applied && this.#disk.problem !== undefined ? before + 1 : before;
-    if (first <= this.#core.base.index) return undefined;
-    await this.#storage.dropBefore(first);
-    const base = Math.min(this.#storage.firstIndex, before);
+    const retainFrom = isShort()
+      ? applied
+      : Math.min(this.#storage.indexOfLast(limits.retainBytes), this.#core.neededAfter);
+    const dropUpTo = Math.min(applied, retainFrom, ...Array.from(this.#pins, ({ index }) => index));
+    // The base (the entry just before the retained ones) normally stays in the log. But if no newer entry fits on the
+    // disk, keeping it would keep its whole segment, and the disk would stay full for good. Recovery then takes the
+    // base from the state.
+    const firstKept = dropUpTo === applied && this.#disk.problem !== undefined ? dropUpTo + 1 : dropUpTo;
+    if (firstKept <= this.#core.base.index) return undefined;
+    await this.#storage.dropBefore(firstKept);
+    const base = Math.min(this.#storage.firstIndex, dropUpTo);
     return base > this.#core.base.index ? base : undefined;
   }
 
@@ -140,6 +138,6 @@ export class Compaction {
    */
   async #beginSegment(): Promise<void> {
     await this.#storage.roll();
-    await this.#disk.waitUnlessFull(this.#propose(NOTHING));
+    await this.#disk.waitUnlessFull(this.#propose(EMPTY_COMMAND));
   }
 }

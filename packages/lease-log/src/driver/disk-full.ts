@@ -9,9 +9,8 @@ export class DiskFullTracker {
   readonly #dir: string;
   readonly #clock: LogClock;
   readonly #logger: LogSink;
-  /** Number of log writes that wait for room. */
-  #waiting = 0;
-  #isSystemFull = false;
+  #waitingWrites = 0;
+  #isApplicationFull = false;
   #wasFull = false;
   #fullSince: number | undefined;
   #isFlushed = true;
@@ -26,22 +25,22 @@ export class DiskFullTracker {
 
   /** Why nothing can be written now; undefined while there is room. */
   get problem(): string | undefined {
-    return this.#waiting === 0
+    return this.#waitingWrites === 0
       ? undefined
       : `the disk that holds ${this.#dir} is full; what was acknowledged is safe, and writes go on once there is room`;
   }
 
-  /** Whether the log or the system has been without room for so long that another node should lead. */
+  /** Whether the log or the application has been out of disk space for so long that another node should lead. */
   isFullForLong(timing: Pick<LogTiming, "slowReplicaMs">): boolean {
     return this.#fullSince !== undefined && this.#clock.now() - this.#fullSince > fullDiskMs(timing);
   }
 
   /** Called when a write begins to wait for room, and when it has finally succeeded. */
   readonly setWaiting = (isWaiting: boolean): void => {
-    const wasFull = this.#waiting > 0;
-    this.#waiting += isWaiting ? 1 : -1;
-    this.#remember();
-    const isFull = this.#waiting > 0;
+    const wasFull = this.#waitingWrites > 0;
+    this.#waitingWrites += isWaiting ? 1 : -1;
+    this.#updateFullSince();
+    const isFull = this.#waitingWrites > 0;
     if (isFull === wasFull) return;
     if (isFull) for (const listener of this.#onFull) listener();
     if (isFull) this.#logger.error({ dir: this.#dir }, "the disk is full: writes wait, reads continue");
@@ -49,8 +48,8 @@ export class DiskFullTracker {
   };
 
   /**
-   * Notes whether a flush of the state succeeded. Only the first of several failures is logged. What a failed flush
-   * lacks is still in the log, which is then not shortened.
+   * Records the outcome of a state machine flush, and logs the first failure in a row. A failed flush loses nothing,
+   * because the log is not compacted then.
    */
   recordFlush(error?: unknown): void {
     if (error !== undefined && this.#isFlushed)
@@ -58,18 +57,21 @@ export class DiskFullTracker {
     this.#isFlushed = error === undefined;
   }
 
-  /** Whether the log or the system lacks room; undefined if that has not changed since the last call. */
-  pollChange(isSystemFull: boolean): boolean | undefined {
-    this.#isSystemFull = isSystemFull;
-    this.#remember();
+  /**
+   * Whether the log or the application (`isFull`) is out of space; undefined if that has not changed since the last
+   * call.
+   */
+  pollChange(isApplicationFull: boolean): boolean | undefined {
+    this.#isApplicationFull = isApplicationFull;
+    this.#updateFullSince();
     const isFull = this.#fullSince !== undefined;
     if (isFull === this.#wasFull) return undefined;
     this.#wasFull = isFull;
     return isFull;
   }
 
-  #remember(): void {
-    const isFull = this.#waiting > 0 || this.#isSystemFull;
+  #updateFullSince(): void {
+    const isFull = this.#waitingWrites > 0 || this.#isApplicationFull;
     this.#fullSince = isFull ? (this.#fullSince ?? this.#clock.now()) : undefined;
   }
 

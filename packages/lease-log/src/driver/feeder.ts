@@ -1,9 +1,8 @@
 /**
  * Sends entries to replicas: at once from memory, or from the log if the replica is further behind.
  *
- * With a pause, everything requested during the pause is sent together at its end, because a message costs both sides
- * more than the entries in it. That suits `async`, where no write waits for replicas: they are only that much further
- * behind. The first feed after a quiet time does not wait.
+ * In `async` mode, where no write waits for replicas, requests ("feeds") are batched for `asyncSendMs`, because a
+ * message costs both sides more than the entries in it. The first feed after an idle period is sent at once.
  */
 import type { WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
@@ -22,18 +21,17 @@ export class Feeder {
   readonly #endpoint: Pick<WireEndpoint, "send">;
   readonly #clock: LogClock;
   readonly #batchBytes: number;
-  /** 0 sends without a pause. */
-  readonly #pauseMs: number;
+  /** How long feeds are batched; 0 sends each at once. */
+  readonly #batchMs: number;
   readonly #done: (fed: FeedResult) => void;
-  /**
-   * Feeds that wait for the end of the pause. At most one per replica, because the core requests the next one only when
-   * it is told of the last.
-   */
+  /** The batched feeds. At most one per replica, because the core waits for each feed's result. */
   #pending: FeedRequest[] = [];
-  #pausedUntil = -Infinity;
+  #nextSendAt = -Infinity;
   #cancel: (() => void) | undefined;
 
-  /** `done` is called once for each feed. It is called at once if there is no pause and the entries are in memory. */
+  /**
+   * `done` is called once for each feed. It is called at once if feeds aren't batched and the entries are in memory.
+   */
   constructor(
     core: Pick<Core, "leadingEpoch" | "counts">,
     storage: Pick<Storage, "cache" | "read">,
@@ -46,31 +44,30 @@ export class Feeder {
     this.#endpoint = endpoint;
     this.#clock = clock;
     this.#batchBytes = limits.batchBytes;
-    this.#pauseMs = mode === "async" ? timing.asyncSendMs : 0;
+    this.#batchMs = mode === "async" ? timing.asyncSendMs : 0;
     this.#done = done;
   }
 
   feed(feeds: readonly FeedRequest[]): void {
-    if (this.#pauseMs === 0 || feeds.length === 0) {
+    if (this.#batchMs === 0 || feeds.length === 0) {
       for (const feed of feeds) this.#feedNow(feed);
       return;
     }
     this.#pending.push(...feeds);
-    const waitMs = this.#pausedUntil - this.#clock.now();
-    if (waitMs <= 0) this.#release();
-    else this.#cancel ??= this.#clock.after(waitMs, () => this.#release());
+    const waitMs = this.#nextSendAt - this.#clock.now();
+    if (waitMs <= 0) this.#sendPending();
+    else this.#cancel ??= this.#clock.after(waitMs, () => this.#sendPending());
   }
 
-  /** Drops the feeds that wait. */
   stop(): void {
     this.#cancel?.();
     this.#pending = [];
   }
 
-  #release(): void {
+  #sendPending(): void {
     this.#cancel?.();
     this.#cancel = undefined;
-    this.#pausedUntil = this.#clock.now() + this.#pauseMs;
+    this.#nextSendAt = this.#clock.now() + this.#batchMs;
     const held = this.#pending;
     this.#pending = [];
     for (const feed of held) this.#feedNow(feed);

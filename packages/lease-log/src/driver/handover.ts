@@ -1,4 +1,6 @@
-/** The promise of a switchover: resolves when the successor leads, and rejects on timeout or if another member does. */
+/**
+ * Awaits a switchover: `result` resolves when the successor leads, and rejects on timeout or if another member does.
+ */
 import { LeaseLogError } from "../errors.ts";
 import type { LogClock } from "../options.ts";
 import type { Roles } from "./roles.ts";
@@ -15,10 +17,10 @@ export class Handover {
       reject = onError;
     });
     const cancel = clock.after(timeoutMs, () => this.giveUp(`${to} did not take over in time; the election decides`));
-    const before = roles.epoch;
+    const startEpoch = roles.epoch;
     const unsubscribe = roles.subscribe(({ primary, epoch }) => {
       if (primary === to) this.#settle(undefined);
-      else if (primary !== undefined && epoch > before) this.giveUp(`${primary} took over, not ${to}`);
+      else if (primary !== undefined && epoch > startEpoch) this.giveUp(`${primary} took over, not ${to}`);
     });
     this.#settle = (reason) => {
       this.#settle = () => {};

@@ -1,6 +1,6 @@
 /**
  * Reports each observed renewal of the Lease to the protocol, which needs the newest one to detect a rolled-back Lease.
- * It is persisted only now and then, since a write of the meta file delays the effects after it.
+ * It is persisted at most every 30 seconds, since a write of the meta file delays the effects after it.
  */
 import type { Input } from "../core/types.ts";
 import type { LogClock } from "../options.ts";

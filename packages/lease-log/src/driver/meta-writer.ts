@@ -10,8 +10,8 @@ export class MetaWriter {
   readonly #write: (meta: Meta) => Promise<void>;
   readonly #metrics: Pick<LogMetrics, "inSyncChanged">;
   #newest: Meta;
-  #last: Promise<void> = Promise.resolve();
-  #next: Promise<void> | undefined;
+  #currentWrite: Promise<void> = Promise.resolve();
+  #queuedWrite: Promise<void> | undefined;
 
   constructor(meta: Meta, write: (meta: Meta) => Promise<void>, metrics: Pick<LogMetrics, "inSyncChanged">) {
     this.#newest = meta;
@@ -27,19 +27,19 @@ export class MetaWriter {
   write(meta: Meta): Promise<void> {
     if (meta.inSync !== this.#newest.inSync) this.#metrics.inSyncChanged?.(meta.inSync?.members ?? []);
     this.#newest = meta;
-    this.#next ??= this.#last.then(() => this.#begin());
-    return this.#next;
+    this.#queuedWrite ??= this.#currentWrite.then(() => this.#begin());
+    return this.#queuedWrite;
   }
 
   /** Resolves once every state given so far is durable. */
   done(): Promise<void> {
-    return this.#next ?? this.#last;
+    return this.#queuedWrite ?? this.#currentWrite;
   }
 
   #begin(): Promise<void> {
-    this.#next = undefined;
-    this.#last = this.#write(this.#newest);
-    return this.#last;
+    this.#queuedWrite = undefined;
+    this.#currentWrite = this.#write(this.#newest);
+    return this.#currentWrite;
   }
 }
 

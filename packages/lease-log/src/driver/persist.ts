@@ -1,4 +1,4 @@
-/** Writes the meta file and truncates the log: the effects of a step that must be durable before its others run. */
+/** Writes the meta file and truncates the log. Both must be durable before a protocol step's other effects run. */
 import type { EffectBatch } from "../core/types.ts";
 import type { LeaseLogError } from "../errors.ts";
 import type { LogSink } from "../options.ts";
@@ -6,7 +6,7 @@ import { type MetaWriter, writeFailure } from "./meta-writer.ts";
 import type { StepperHooks } from "./stepper.ts";
 import type { Storage } from "./storage.ts";
 
-/** `fail` is told of a `backgroundMeta` that could not be written, since nobody waits for one. */
+/** Returns the stepper's `persist` hook. `fail` gets the errors of background writes, which nobody awaits. */
 export function persistTo(
   writer: Pick<MetaWriter, "write">,
   storage: Pick<Storage, "truncateAfter">,

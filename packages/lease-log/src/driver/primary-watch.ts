@@ -1,14 +1,9 @@
-/**
- * For fast failover: tells the leader election when it may take the Lease early, and wakes it if the primary is silent.
- */
+/** For fast failover: tells the election when it may take the Lease early, and wakes it if the primary is silent. */
 import type { Core } from "../core/core.ts";
 import type { LogClock } from "../options.ts";
 import type { EarlyTakeoverRules, LeaderElection } from "../types.ts";
 
-/**
- * How often the election is woken again. It continues on its own; waking it helps if it could not read the Lease, or
- * read an earlier state of it.
- */
+/** How often to wake the election again, in case its read of the Lease failed or was stale. */
 const WAKE_MS = 500;
 
 export type WatchedCore = Pick<Core, "isPrimarySilent" | "mayTakeEarly" | "isUndisputed">;

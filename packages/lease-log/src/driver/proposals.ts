@@ -27,8 +27,8 @@ export class Proposals {
   #appended: Appended[] = [];
   /** Number of answered proposals at the front of `#appended`. They are removed now and then. */
   #answered = 0;
-  #entries = 0;
-  #bytes = 0;
+  #pendingEntries = 0;
+  #pendingBytes = 0;
 
   constructor(limits: LogLimits) {
     this.#limits = limits;
@@ -38,7 +38,7 @@ export class Proposals {
     return this.#staged.length > 0;
   }
 
-  /** Accepts commands for the next batch, or throws `too-large` or `overloaded`. */
+  /** Queues ("stages") commands for the next append to the log, or throws `too-large` or `overloaded`. */
   stage(commands: readonly Uint8Array[], now: number): Promise<readonly unknown[]> {
     let sizeBytes = 0;
     for (const command of commands) {
@@ -51,12 +51,13 @@ export class Proposals {
       sizeBytes += command.length + ENTRY_OVERHEAD_BYTES;
     }
     const { maxPendingEntries, maxPendingBytes } = this.#limits;
-    const isFull = this.#entries + commands.length > maxPendingEntries || this.#bytes + sizeBytes > maxPendingBytes;
-    if (isFull && this.#entries > 0) {
-      throw new LeaseLogError("overloaded", `${this.#entries} writes are waiting for the replicas; retry later`);
+    const isFull =
+      this.#pendingEntries + commands.length > maxPendingEntries || this.#pendingBytes + sizeBytes > maxPendingBytes;
+    if (isFull && this.#pendingEntries > 0) {
+      throw new LeaseLogError("overloaded", `${this.#pendingEntries} writes are waiting for the replicas; retry later`);
     }
-    this.#entries += commands.length;
-    this.#bytes += sizeBytes;
+    this.#pendingEntries += commands.length;
+    this.#pendingBytes += sizeBytes;
     return new Promise((resolve, reject) => {
       this.#staged.push({ commands, sizeBytes, at: now, resolve, reject });
     });
@@ -97,18 +98,18 @@ export class Proposals {
       proposal.resolve(item.results);
     }
     const count = this.#answered - from;
-    if (this.#answered > 1024 || this.#answered === this.#appended.length) this.#cut();
+    if (this.#answered > 1024 || this.#answered === this.#appended.length) this.#dropAnswered();
     return { count, oldestAt };
   }
 
-  #cut(): void {
+  #dropAnswered(): void {
     this.#appended = this.#appended.slice(this.#answered);
     this.#answered = 0;
   }
 
-  /** Entries that were appended may or may not survive. Proposals that were only staged were certainly not accepted. */
+  /** Rejects all proposals. Those already appended may or may not survive; those only staged certainly don't. */
   lose(reason: string, primary: string | undefined): void {
-    this.#cut();
+    this.#dropAnswered();
     const appended = this.#appended;
     this.#appended = [];
     for (const { proposal } of appended) {
@@ -127,7 +128,7 @@ export class Proposals {
   }
 
   #release(proposal: Proposal): void {
-    this.#entries -= proposal.commands.length;
-    this.#bytes -= proposal.sizeBytes;
+    this.#pendingEntries -= proposal.commands.length;
+    this.#pendingBytes -= proposal.sizeBytes;
   }
 }

@@ -3,7 +3,7 @@ import type { Core } from "../core/core.ts";
 import type { Input } from "../core/types.ts";
 import type { Settings } from "./settings.ts";
 
-/** Releases the Lease. Never rejects. */
+/** `to` names the successor, if any. Never rejects. */
 export async function releaseLease(
   { election, logger, id, clock, timing }: Pick<Settings, "election" | "logger" | "id" | "clock" | "timing">,
   core: Pick<Core, "beginLeaseRelease">,

@@ -205,7 +205,7 @@ export class LogDriver implements OpenReplicatedLog {
     return new LeaseLogError("not-primary", message, { primary });
   }
 
-  /** Makes one batch per turn of the event loop, with everything that its connections brought. */
+  /** Batches all proposals of one event loop turn into one append. */
   #scheduleFlush(): void {
     if (this.#isFlushScheduled || this.#core.isPaused) return;
     this.#isFlushScheduled = true;
@@ -302,7 +302,7 @@ export class LogDriver implements OpenReplicatedLog {
     if (this.#diskFull.isFullForLong(this.#settings.timing)) this.#stepDownForFullDisk();
   }
 
-  /** While the disk is full, writes wait or are refused here. Hands over to a replica that has everything, and room. */
+  /** While the disk is full, writes wait or are refused here. Hands over to a caught-up replica with free space. */
   #stepDownForFullDisk(): void {
     const to = successors(this.status()).find(({ lagEntries, isFull }) => lagEntries === 0 && !isFull);
     if (!this.#core.isLeading || !to) return;

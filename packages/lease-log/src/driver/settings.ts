@@ -96,8 +96,8 @@ const clockOf = (election: LeaderElection): LogClock =>
   election.now ? { ...systemClock, now: election.now.bind(election) } : systemClock;
 
 /**
- * Starts the clock at a random time. Peers send this clock's times back, and this tells them from those of an earlier
- * process. Below 2^40 they are exact to a microsecond.
+ * Starts the clock at a random time. Peers echo its timestamps, and the offset distinguishes those from an earlier
+ * process's. Below 2^40 they are exact to a microsecond.
  */
 function withRandomOffset(clock: LogClock, random: () => number): LogClock {
   const offsetMs = Math.floor(random() * 2 ** 40);

@@ -5,6 +5,7 @@ import type { Position } from "../types.ts";
 import type { Settings } from "./settings.ts";
 import type { Storage } from "./storage.ts";
 
+/** The header of a snapshot's stream. The receiver decides by it whether to install the snapshot. */
 interface SnapshotOffer {
   readonly epoch: number;
   readonly at: Position;
@@ -43,35 +44,38 @@ export class SnapshotExchange {
     this.#hooks = hooks;
   }
 
-  /** Sends a snapshot. Resolves with whether the replica took it. Never rejects. */
+  /** Resolves with whether the replica installed the snapshot. Never rejects. */
   async send(endpoint: WireEndpoint, to: string, epoch: number): Promise<boolean> {
     const { stateMachine, clock, logger, metrics } = this.#settings;
     const startedAt = clock.now();
     const unpin = this.#hooks.pin();
     try {
       const { at, chunks, sizeBytes } = await stateMachine.snapshot();
-      const count = { bytes: 0 };
+      const counter = { bytes: 0 };
       await endpoint.stream(
         to,
         Buffer.from(JSON.stringify({ epoch, at, sizeBytes })),
-        countingBytes(chunks, count),
+        countingBytes(chunks, counter),
         this.#abort.signal,
       );
-      metrics.snapshotSent?.(to, at, count.bytes, clock.now() - startedAt);
-      logger.info({ to, at, sizeBytes: count.bytes }, "sent a snapshot");
+      metrics.snapshotSent?.(to, at, counter.bytes, clock.now() - startedAt);
+      logger.info({ to, at, sizeBytes: counter.bytes }, "sent a snapshot");
       this.#problems.delete(to);
       return true;
     } catch (error) {
-      const isKnown = this.#problems.get(to) === String(error);
+      const isRepeated = this.#problems.get(to) === String(error);
       this.#problems.set(to, String(error));
-      logger[isKnown ? "debug" : "warn"]({ to, error: String(error) }, "a snapshot was not taken; it is offered again");
+      logger[isRepeated ? "debug" : "warn"](
+        { to, error: String(error) },
+        "a snapshot was not taken; it is offered again",
+      );
       return false;
     } finally {
       unpin();
     }
   }
 
-  /** Takes a snapshot that a peer sends. Throws if it is not wanted or fails, and the peer is told. */
+  /** Receives and installs a peer's snapshot. Throws if it is not wanted or fails, and the peer is told. */
   async take(from: string, header: Buffer, chunks: AsyncIterable<Buffer>): Promise<void> {
     const offer = readOffer(header);
     this.#checkRoom(offer);
@@ -100,23 +104,23 @@ export class SnapshotExchange {
 
   /**
    * Replaces state and log. The log is emptied first, to make room. The disk was marked incomplete before, so a crash
-   * at any point leaves a replica that copies again, never half a state that counts. If this fails, the log begins at
-   * whatever the state is.
+   * at any point leaves a replica that copies again, never a partial state that counts as complete. If this fails, the
+   * log begins at whatever the state is.
    */
   async #install(from: string, { at }: SnapshotOffer, chunks: AsyncIterable<Buffer>): Promise<void> {
     const { stateMachine, clock, logger, metrics } = this.#settings;
     const startedAt = clock.now();
-    const count = { bytes: 0 };
+    const counter = { bytes: 0 };
     try {
       await this.#storage.reset(ORIGIN);
-      await stateMachine.restore(at, countingBytes(chunks, count));
+      await stateMachine.restore(at, countingBytes(chunks, counter));
     } finally {
       const applied = stateMachine.applied();
       await this.#storage.reset(applied);
       this.#hooks.installed(applied);
     }
-    metrics.snapshotInstalled?.(from, at, count.bytes, clock.now() - startedAt);
-    logger.info({ from, at, sizeBytes: count.bytes }, "took a snapshot");
+    metrics.snapshotInstalled?.(from, at, counter.bytes, clock.now() - startedAt);
+    logger.info({ from, at, sizeBytes: counter.bytes }, "took a snapshot");
   }
 
   /**
@@ -143,10 +147,10 @@ function readOffer(header: Buffer): SnapshotOffer {
 
 async function* countingBytes<T extends Uint8Array>(
   chunks: AsyncIterable<T>,
-  count: { bytes: number },
+  counter: { bytes: number },
 ): AsyncIterable<T> {
   for await (const chunk of chunks) {
-    count.bytes += chunk.length;
+    counter.bytes += chunk.length;
     yield chunk;
   }
 }

@@ -20,12 +20,9 @@ export interface InputPayload {
 export interface StepperHooks {
   /** The current time, and how much is left of the term that the core knows of. */
   stepTime(): StepTime;
-  /**
-   * Performs the first half of a batch: what must be durable before the rest. Undefined if there is nothing to wait
-   * for.
-   */
+  /** Performs the effects that must be durable before the others run. Undefined if there are none. */
   persist(batch: EffectBatch): Promise<void> | undefined;
-  /** Performs the rest of the batch. */
+  /** Performs the step's other effects. */
   perform(input: Input, batch: EffectBatch, payload: InputPayload): void;
   /** Called if the input that this payload came with is no longer accepted. */
   drop(payload: InputPayload): void;
@@ -39,14 +36,14 @@ export class Stepper {
   #queue: { readonly input: Input; readonly payload: InputPayload }[] = [];
   #isRunning = false;
   #isHalted = false;
-  #idle: (() => void)[] = [];
+  #idleWaiters: (() => void)[] = [];
 
   constructor(core: Core, hooks: StepperHooks) {
     this.#core = core;
     this.#hooks = hooks;
   }
 
-  submit(input: Input, payload: InputPayload = NONE): void {
+  submit(input: Input, payload: InputPayload = NO_PAYLOAD): void {
     if (this.#isHalted) this.#hooks.drop(payload);
     else this.#queue.push({ input, payload });
     if (!this.#isHalted && !this.#isRunning) this.#run();
@@ -55,26 +52,26 @@ export class Stepper {
   /** Accepts no more inputs; resolves when nothing is under way. */
   async halt(): Promise<void> {
     this.#halt();
-    if (this.#isRunning) await new Promise<void>((resolve) => this.#idle.push(resolve));
+    if (this.#isRunning) await new Promise<void>((resolve) => this.#idleWaiters.push(resolve));
   }
 
   #run(): void {
     this.#isRunning = true;
     try {
       while (this.#queue.length > 0) {
-        const batchOfInputs = this.#queue;
+        const inputs = this.#queue;
         this.#queue = [];
-        for (const [i, { input, payload }] of batchOfInputs.entries()) {
+        for (const [i, { input, payload }] of inputs.entries()) {
           const batch = this.#core.step(input, this.#hooks.stepTime());
           const persisted = this.#hooks.persist(batch);
           if (persisted) {
-            this.#queue.unshift(...batchOfInputs.slice(i + 1));
+            this.#queue.unshift(...inputs.slice(i + 1));
             this.#resumeAfter(persisted, input, batch, payload);
             return;
           }
           this.#finish(input, batch, payload);
           if (!this.#isHalted) continue;
-          for (const rest of batchOfInputs.slice(i + 1)) this.#hooks.drop(rest.payload);
+          for (const rest of inputs.slice(i + 1)) this.#hooks.drop(rest.payload);
           break;
         }
       }
@@ -103,7 +100,7 @@ export class Stepper {
 
   #becomeIdle(): void {
     this.#isRunning = false;
-    for (const resolve of this.#idle.splice(0)) resolve();
+    for (const resolve of this.#idleWaiters.splice(0)) resolve();
   }
 
   #halt(): void {
@@ -118,7 +115,7 @@ export class Stepper {
   }
 }
 
-const NONE: InputPayload = {};
+const NO_PAYLOAD: InputPayload = {};
 
 /** Whether a batch may contain anything besides appends, sends and commits. */
 export function isOffFastPath(input: Input, batch: EffectBatch): boolean {

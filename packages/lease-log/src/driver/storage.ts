@@ -10,8 +10,8 @@ import { type Block, blockOf, encodeBase, epochOf, isBase, recordsOf } from "./e
 import { emptyMeta, readMeta, writeMeta } from "./meta-file.ts";
 
 const READ_BYTES = 4 << 20;
-/** A position is remembered about every so many bytes, to estimate how many bytes a range has. */
-const MARK_BYTES = 256 << 10;
+/** A sparse index maps an entry to its byte offset about this often, to estimate the size of a range. */
+const INDEX_INTERVAL_BYTES = 256 << 10;
 
 type StorageLimits = Pick<LogLimits, "maxCommandBytes" | "cacheBytes">;
 
@@ -19,7 +19,7 @@ export class Storage {
   readonly cache: EntryCache;
   readonly #wal: Wal;
   readonly #metaPath: string;
-  #marks: { readonly index: number; readonly bytes: number }[] = [];
+  #sparseIndex: { readonly index: number; readonly bytes: number }[] = [];
   #totalBytes = 0;
 
   private constructor(wal: Wal, metaPath: string, limits: StorageLimits) {
@@ -59,19 +59,19 @@ export class Storage {
     applied: Position,
     freshDataId: string,
   ): Promise<{ readonly restored: RecoveredState; readonly warning: string | undefined }> {
-    const found = await readMeta(this.#metaPath);
-    const meta = found ?? emptyMeta(freshDataId);
+    const storedMeta = await readMeta(this.#metaPath);
+    const meta = storedMeta ?? emptyMeta(freshDataId);
     const log = await this.#scan(applied, meta.isComplete);
-    if (!found && (log.last > 0 || applied.index > 0)) {
+    if (!storedMeta && (log.last > 0 || applied.index > 0)) {
       throw new LeaseLogError(
         "corrupt",
         `${this.#metaPath} is missing while there is data beside it: empty the folder to copy from the primary`,
       );
     }
-    if (!found) await this.writeMeta(meta);
-    const isWithin = applied.index >= log.base.index && log.epochAt(applied.index) === applied.epoch;
-    const isLost = meta.isComplete && log.last === 0;
-    if (isWithin && !isLost) return { restored: { ...log, meta, applied: applied.index }, warning: undefined };
+    if (!storedMeta) await this.writeMeta(meta);
+    const isStateInLog = applied.index >= log.base.index && log.epochAt(applied.index) === applied.epoch;
+    const isLogLost = meta.isComplete && log.last === 0;
+    if (isStateInLog && !isLogLost) return { restored: { ...log, meta, applied: applied.index }, warning: undefined };
     await this.reset(applied);
     const incomplete = { ...meta, isComplete: false };
     await this.writeMeta(incomplete);
@@ -83,8 +83,9 @@ export class Storage {
   }
 
   /**
-   * The log's first record is its base, unless the log was cut on a full disk and begins right after the state
-   * (compaction.ts). That is not assumed of an incomplete disk, where an interrupted snapshot may have left the same.
+   * Rebuilds epochs and cache. The log's first record is its base (the position before its entries), unless the log was
+   * cut on a full disk and begins right after the state (compaction.ts). That is not assumed of an incomplete disk,
+   * where an interrupted snapshot may have left the same.
    */
   async #scan(applied: Position, isComplete: boolean) {
     const first = this.#wal.firstIndex;
@@ -100,7 +101,7 @@ export class Storage {
         else if ((runs.at(-1)?.epoch ?? base.epoch) !== epoch) runs.push({ epoch, first: index + i });
       }
       const skipped = Math.max(0, applied.index + 1 - index);
-      if (skipped < records.length) this.#remember(blockOf(index + skipped, records.slice(skipped)));
+      if (skipped < records.length) this.#cacheAndIndex(blockOf(index + skipped, records.slice(skipped)));
       index += records.length;
     }
     const last = this.#wal.lastIndex;
@@ -111,27 +112,27 @@ export class Storage {
 
   /** Starts to write the block; resolves once it is durable. */
   append(block: Block): Promise<unknown> {
-    this.#remember(block);
+    this.#cacheAndIndex(block);
     return this.#wal.append(recordsOf(block));
   }
 
-  #remember(block: Block): void {
+  #cacheAndIndex(block: Block): void {
     this.cache.push(block);
     this.#totalBytes += block.bytes.length;
-    if (this.#totalBytes - (this.#marks.at(-1)?.bytes ?? -Infinity) < MARK_BYTES) return;
-    this.#marks.push({ index: block.first + block.count - 1, bytes: this.#totalBytes });
+    if (this.#totalBytes - (this.#sparseIndex.at(-1)?.bytes ?? -Infinity) < INDEX_INTERVAL_BYTES) return;
+    this.#sparseIndex.push({ index: block.first + block.count - 1, bytes: this.#totalBytes });
   }
 
   async truncateAfter(index: number): Promise<void> {
     this.cache.truncateAfter(index);
-    while ((this.#marks.at(-1)?.index ?? 0) > index) this.#marks.pop();
+    while ((this.#sparseIndex.at(-1)?.index ?? 0) > index) this.#sparseIndex.pop();
     await this.#wal.truncateAfter(index);
   }
 
   /** Empties the log and starts it again after `base`. */
   async reset(base: Position): Promise<void> {
     this.cache.clear();
-    this.#marks = [];
+    this.#sparseIndex = [];
     this.#totalBytes = 0;
     await this.#wal.reset(Math.max(1, base.index));
     if (base.index > 0) await this.#wal.append([encodeBase(base)]);
@@ -145,7 +146,7 @@ export class Storage {
   async dropBefore(index: number): Promise<void> {
     await this.#wal.dropBefore(index);
     const first = this.#wal.firstIndex;
-    this.#marks = this.#marks.filter((mark) => mark.index >= first);
+    this.#sparseIndex = this.#sparseIndex.filter((sample) => sample.index >= first);
   }
 
   /** Begins a new segment with the next entry, so that `dropBefore` can then drop everything written so far. */
@@ -153,15 +154,15 @@ export class Storage {
     return this.#wal.roll();
   }
 
-  /** The oldest index of the newest `bytes` of the log, as far as known. */
+  /** Roughly the index at which the last `bytes` of the log begin. */
   indexOfLast(bytes: number): number {
-    return this.#marks.findLast((mark) => this.#totalBytes - mark.bytes >= bytes)?.index ?? 0;
+    return this.#sparseIndex.findLast((sample) => this.#totalBytes - sample.bytes >= bytes)?.index ?? 0;
   }
 
   /** About how many bytes follow `index`. */
   bytesAfter(index: number): number {
-    const mark = this.#marks.findLast((candidate) => candidate.index <= index);
-    return mark ? this.#totalBytes - mark.bytes : this.#totalBytes;
+    const sample = this.#sparseIndex.findLast((candidate) => candidate.index <= index);
+    return sample ? this.#totalBytes - sample.bytes : this.#totalBytes;
   }
 
   writeMeta(meta: Meta): Promise<void> {

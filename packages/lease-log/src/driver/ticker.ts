@@ -29,21 +29,21 @@ export class Ticker {
     this.#hooks = hooks;
   }
 
-  /** Returns a function that ends it. */
+  /** Returns a function that stops the timer. */
   start(): () => void {
-    this.#next(this.#tickMs);
+    this.#schedule(this.#tickMs);
     return () => {
       this.#isStopped = true;
       this.#cancel?.();
     };
   }
 
-  /** Call this for each input of the core. Most of them end a longer pause: the next tick comes after `tickMs` again. */
+  /** Call this for each input of the core. Most end an idle interval: the next tick comes after `tickMs` again. */
   onInput(input: Input): void {
-    if (this.#isIdle && needsTick(input)) this.#next(this.#tickMs);
+    if (this.#isIdle && needsTick(input)) this.#schedule(this.#tickMs);
   }
 
-  #next(waitMs: number): void {
+  #schedule(waitMs: number): void {
     this.#cancel?.();
     if (this.#isStopped) return;
     this.#isIdle = waitMs > this.#tickMs;
@@ -54,7 +54,7 @@ export class Ticker {
   #run(): void {
     this.#isIdle = false;
     this.#hooks.tick();
-    this.#next(Math.max(this.#tickMs, this.#hooks.tickDelayMs()));
+    this.#schedule(Math.max(this.#tickMs, this.#hooks.tickDelayMs()));
   }
 }
 

@@ -51,7 +51,7 @@ function receive(from: string, payload: Buffer, submit: Submit): void {
   submit({ type: "message", from, message }, { block: rest });
 }
 
-/** Messages that can't be sent now are lost, and sessions make up for that. Appends go through the feeder. */
+/** Messages that can't be sent now are lost, and the next probe recovers from that. Appends go through the feeder. */
 export function sendMessage(endpoint: WireEndpoint, to: string, message: Message): void {
   if (message.type !== "append") endpoint.send(to, encodeMessage(message));
 }

@@ -121,7 +121,9 @@ export class Failovers extends FaultSource {
    */
   #whenLed(former: number, waitedMs: number, task: (primary: string) => void): void {
     const epoch = waitedMs > TIMEOUT_MS ? 0 : former;
-    const primary = this.group.ids.find((id) => this.group.node(id)?.core.hasOpened && this.#epochOf(id) > epoch);
+    const primary = this.group.ids.find(
+      (id) => this.group.node(id)?.core.isEpochCommitted && this.#epochOf(id) > epoch,
+    );
     if (primary !== undefined && (this.#isPromised || waitedMs > TIMEOUT_MS || this.random.chance(0.02))) task(primary);
     else this.later(POLL_MS, POLL_MS, () => this.#whenLed(former, waitedMs + POLL_MS, task));
   }

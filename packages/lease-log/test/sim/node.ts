@@ -17,7 +17,7 @@ import { Core } from "../../src/core/core.ts";
 import { formatRecord } from "../../src/core/in-sync-record.ts";
 import type { Message } from "../../src/core/messages.ts";
 import type { CoreConfig, EffectBatch, Input, Meta, RecoveredState, StepTime } from "../../src/core/types.ts";
-import { durableIn } from "../../src/driver/appender.ts";
+import { durableInputOf } from "../../src/driver/appender.ts";
 import type { Applier } from "../../src/driver/applier.ts";
 import { emptyMeta } from "../../src/driver/meta-file.ts";
 import { PrimaryWatch } from "../../src/driver/primary-watch.ts";
@@ -336,7 +336,7 @@ export class SimNode {
         // If the log was cut meanwhile, this says nothing about the entries that may have been written in place of the
         // old ones.
         if (cuts === this.#cuts) log.synced(through);
-        this.submit(durableIn(log));
+        this.submit(durableInputOf(log));
       });
     if (this.#isFull || this.#isDiskHung) this.#waitingForRoom.push(write);
     else write();

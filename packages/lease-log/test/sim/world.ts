@@ -245,7 +245,7 @@ class Run implements World, Group {
     let isLed = false;
     for (const node of this.#nodes.values()) {
       isLed ||= node.core.isLeading;
-      if (node.core.hasOpened) this.#noteLed(node.id, node.core.leadingEpoch ?? 0);
+      if (node.core.isEpochCommitted) this.#noteLed(node.id, node.core.leadingEpoch ?? 0);
     }
     if (!isLed && this.#acknowledged.index > 0 && !this.#isHealed) this.#leaderlessMs += WATCH_MS;
     this.scheduler.after(WATCH_MS, () => this.#watch());
@@ -300,7 +300,7 @@ class Run implements World, Group {
       this.#problem(`${node.id} would answer a read without ${epoch}/${index}, acknowledged`);
     const { leadingEpoch = 0 } = node.core;
     for (const { id, core } of this.#nodes.values())
-      if (core.hasOpened && (core.leadingEpoch ?? 0) > leadingEpoch)
+      if (core.isEpochCommitted && (core.leadingEpoch ?? 0) > leadingEpoch)
         this.#problem(
           `${node.id} would answer a read in epoch ${leadingEpoch}, ${id} leads epoch ${core.leadingEpoch}`,
         );
@@ -402,7 +402,7 @@ class Run implements World, Group {
     if (this.#options.mode === "async") return;
     const reached = Math.max(
       0,
-      ...[...this.#nodes.values()].filter((node) => node.core.hasOpened).map((node) => node.applied.index),
+      ...[...this.#nodes.values()].filter((node) => node.core.isEpochCommitted).map((node) => node.applied.index),
     );
     for (const id of this.#clients.acknowledged) {
       const index = this.#indexOf.get(id);
@@ -420,7 +420,7 @@ class Run implements World, Group {
   }
 
   get #primary(): SimNode | undefined {
-    return [...this.#nodes.values()].find((node) => node.core.hasOpened);
+    return [...this.#nodes.values()].find((node) => node.core.isEpochCommitted);
   }
 
   get #behind(): readonly SimNode[] {

@@ -27,15 +27,15 @@ export interface DiscoverOptions extends FeedOptions {
  */
 export function discover(options: DiscoverOptions = {}): Discovery {
   const { env = process.env, clock = systemClock } = options;
-  return new PeerFeed(choose(env, options, clock), options);
+  return new PeerFeed(chooseSource(env, options, clock), options);
 }
 
-function choose(env: NonNullable<DiscoverOptions["env"]>, options: DiscoverOptions, clock: PodClock): PeerSource {
+function chooseSource(env: NonNullable<DiscoverOptions["env"]>, options: DiscoverOptions, clock: PodClock): PeerSource {
   const namespace = env.POD_NAMESPACE || env.NAMESPACE || "default";
   const portName = env.SERVICE_PORT_NAME || undefined;
   const clusterDomain = env.CLUSTER_DOMAIN || "cluster.local";
   const zone = env.SERVICE_NAME ? zoneOf({ service: env.SERVICE_NAME, namespace, clusterDomain }) : undefined;
-  const resolver = counted(options);
+  const resolver = withQueryHook(options);
   const siblings = (): SiblingSearch | undefined =>
     siblingSearch({ ...podIdentity(env), zone, port: options.port }, clock, resolver);
   if (env.PEERS_FILE) return fileSource(env.PEERS_FILE, options.port, clock, siblings());
@@ -53,18 +53,18 @@ function choose(env: NonNullable<DiscoverOptions["env"]>, options: DiscoverOptio
   );
 }
 
-function counted({ resolver = nodeResolver, onQuestion = () => undefined }: DiscoverOptions): SrvResolver {
+function withQueryHook({ resolver = nodeResolver, onQuestion = () => undefined }: DiscoverOptions): SrvResolver {
   const { hasAddress, namesOf } = resolver;
-  const count =
+  const hooked =
     <T>(query: (name: string) => Promise<T>) =>
     (name: string): Promise<T> => {
       onQuestion();
       return query(name);
     };
   return {
-    resolveSrv: count((name) => resolver.resolveSrv(name)),
-    ttlSeconds: count((host) => resolver.ttlSeconds(host)),
-    ...(hasAddress && { hasAddress: count((host) => hasAddress.call(resolver, host)) }),
-    ...(namesOf && { namesOf: count((address) => namesOf.call(resolver, address)) }),
+    resolveSrv: hooked((name) => resolver.resolveSrv(name)),
+    ttlSeconds: hooked((host) => resolver.ttlSeconds(host)),
+    ...(hasAddress && { hasAddress: hooked((host) => hasAddress.call(resolver, host)) }),
+    ...(namesOf && { namesOf: hooked((address) => namesOf.call(resolver, address)) }),
   };
 }

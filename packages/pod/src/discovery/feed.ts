@@ -32,9 +32,7 @@ export interface FeedOptions {
   readonly logger?: Logger;
 }
 
-/**
- * Turns a source into a Discovery: sorts each set, compares it with the last one, keeps it, and informs subscribers.
- */
+/** Turns a source into a Discovery: sorts each set of peers, and notifies subscribers if it has changed. */
 export class PeerFeed implements Discovery {
   readonly source: DiscoverySource;
   readonly #source: PeerSource;
@@ -44,7 +42,7 @@ export class PeerFeed implements Discovery {
   readonly #stopping = new AbortController();
   readonly #running: Promise<void>;
   #peers: readonly Peer[] = [];
-  #text: string | undefined;
+  #peersJson: string | undefined;
   #version = 0;
   #answeredAt = Number.NEGATIVE_INFINITY;
   #isFailing = false;
@@ -87,14 +85,14 @@ export class PeerFeed implements Discovery {
   async *[Symbol.asyncIterator](): AsyncGenerator<readonly Peer[]> {
     let seen = 0;
     for (;;) {
-      if (this.#version === seen) await this.#change();
+      if (this.#version === seen) await this.#nextChange();
       if (this.#stopping.signal.aborted) return;
       seen = this.#version;
       yield this.#peers;
     }
   }
 
-  #change(): Promise<void> {
+  #nextChange(): Promise<void> {
     if (this.#stopping.signal.aborted) return Promise.resolve();
     return new Promise((resolve) => {
       const cancel = this.#listeners.add(() => {
@@ -111,8 +109,8 @@ export class PeerFeed implements Discovery {
     this.#isFailing = false;
     const ordered = inOrder(peers);
     const text = JSON.stringify(ordered);
-    if (text === this.#text) return;
-    this.#text = text;
+    if (text === this.#peersJson) return;
+    this.#peersJson = text;
     if (addressesKey(ordered) !== addressesKey(this.#peers))
       this.#logger.info("peers changed", { peers: ordered.map((peer) => peer.id) });
     this.#peers = ordered;

@@ -1,10 +1,9 @@
 /**
- * Finds another pod of the same StatefulSet by guessing its name, while no source names any.
+ * Finds another pod of the same StatefulSet by guessing its name, while discovery has found no peers.
  *
  * Kubernetes' DNS knows a pod's name a second or two after its start. If anyone asks earlier, DNS repeats that negative
  * answer to everyone for half a minute, and the pod stays hidden. So the names are looked up late, one after the other,
- * lowest ordinal first, and only until one is found. All pods find the same one that way, and so that one learns of all
- * of them.
+ * lowest ordinal first, and only until one is found. All pods thus connect to the same pod, which learns of them all.
  */
 import type { PodClock } from "../clock.ts";
 import type { SrvResolver } from "./dns.ts";
@@ -44,10 +43,10 @@ export function siblingSearch(
   const query = cachedQuery(clock, (host) => hasAddress(host));
   const askZone = cachedQuery(clock, async (address) => zoneIn(await namesOf(address), name));
   return async () => {
-    const turn = Math.floor((clock.now() - beganAt - FIRST_QUERY_MS) / STEP_MS);
-    if (turn < 0) return [];
+    const step = Math.floor((clock.now() - beganAt - FIRST_QUERY_MS) / STEP_MS);
+    if (step < 0) return [];
     const zone = options.zone ?? (ip && (await askZone(ip)));
-    for (const id of zone ? names.slice(0, Math.min(turn + 1, MAX_SIBLINGS)) : []) {
+    for (const id of zone ? names.slice(0, Math.min(step + 1, MAX_SIBLINGS)) : []) {
       const host = `${id}.${zone}`;
       if (await query(host)) return [{ id, host, port }];
     }

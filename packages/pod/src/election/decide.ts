@@ -27,7 +27,7 @@ export interface Observation {
   readonly seenAt: number;
   /** From this time on, the holder has no claim to the Lease. */
   readonly expiresAt: number;
-  /** Whether an older copy was put in the Lease's place. */
+  /** Whether the Lease was rolled back to an older copy. */
   readonly isRolledBack?: boolean;
 }
 

@@ -277,8 +277,8 @@ class LeaseElection implements Election {
   }
 
   /**
-   * The API is away or slow. A holder goes on until its term ends by the clock, and a candidate keeps asking. Logged
-   * once per outage.
+   * The API is unavailable or slow. A holder goes on until its term ends by the clock, and a candidate keeps asking.
+   * Logged once per outage.
    */
   #failed(error: unknown): number {
     if (!this.#stopping.signal.aborted && !this.#isUnavailable) {

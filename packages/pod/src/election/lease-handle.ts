@@ -1,6 +1,6 @@
 /**
- * Access of one process to the Lease object. It keeps what was last seen, and its requests neither hang nor leave their
- * outcome in doubt.
+ * One process's access to the Lease object. Caches the last reading, puts a timeout on each request, and tracks whether
+ * a write's outcome is unknown.
  */
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import type { PodClock } from "../clock.ts";
@@ -48,8 +48,8 @@ export class LeaseHandle {
   readonly #options: LeaseHandleOptions;
   #observation: Observation | undefined;
   /** The Lease as this process last wrote it. */
-  #own: Lease | undefined;
-  #ownSentAt = 0;
+  #lastWritten: Lease | undefined;
+  #lastWriteSentAt = 0;
   #highestEpoch = 0;
   #isUncertain = false;
 
@@ -101,9 +101,9 @@ export class LeaseHandle {
    * has restored a backup. The holder then relies on what it last wrote, and writes that again with its next renewal.
    */
   #undoRollback(lease: Lease): Lease {
-    const own = this.#own;
+    const own = this.#lastWritten;
     if (!own || !isOlder(recordOf(lease), recordOf(own))) return lease;
-    if (!this.#options.isHolding(this.#options.clock.now() - this.#ownSentAt)) return lease;
+    if (!this.#options.isHolding(this.#options.clock.now() - this.#lastWriteSentAt)) return lease;
     this.#options.logger.warn("the Lease was put back to an older state; its holder writes the present one again", {
       epoch: recordOf(own).epoch,
       found: recordOf(lease).epoch,
@@ -125,8 +125,8 @@ export class LeaseHandle {
     );
     if (answer === "conflict") return false;
     this.#isUncertain = false;
-    this.#own = answer;
-    this.#ownSentAt = sentAt;
+    this.#lastWritten = answer;
+    this.#lastWriteSentAt = sentAt;
     this.#observe(answer);
     return true;
   }

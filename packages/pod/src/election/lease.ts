@@ -66,14 +66,17 @@ export interface Acquisition {
 }
 
 /** The Lease as it is written to take it. Without `base`, it is a new object to create. */
-export function acquired(base: Lease | undefined, name: string, taking: Acquisition): Lease {
-  const { me, epoch, durationMs, wallMs, annotations } = taking;
+export function acquired(base: Lease | undefined, name: string, acquisition: Acquisition): Lease {
+  const { me, epoch, durationMs, wallMs, annotations } = acquisition;
   const now = microTime(wallMs * 1000);
-  const marks = { ...annotations, [INCARNATION_ANNOTATION]: me.incarnation, [HAND_TO_ANNOTATION]: null };
+  const annotationChange = { ...annotations, [INCARNATION_ANNOTATION]: me.incarnation, [HAND_TO_ANNOTATION]: null };
   return {
     apiVersion: "coordination.k8s.io/v1",
     kind: "Lease",
-    metadata: { ...(base?.metadata ?? { name }), annotations: withChange(base?.metadata?.annotations, marks) },
+    metadata: {
+      ...(base?.metadata ?? { name }),
+      annotations: withChange(base?.metadata?.annotations, annotationChange),
+    },
     spec: {
       ...base?.spec,
       holderIdentity: me.name,
@@ -101,8 +104,8 @@ export function renewed(base: Lease, wallMs: number, annotations: AnnotationChan
 
 /**
  * The Lease as it is written to release it. As in client-go, it has no holder, and a duration of one second in case
- * anyone misreads that. Its renew time increases only by a microsecond: this may be an old copy that was put in the
- * Lease's place, and must not look newer than the states that had followed it.
+ * anyone misreads that. Its renew time increases only by a microsecond: this may be a rolled-back copy, and must not
+ * look newer than the states that had followed it.
  */
 export function released(base: Lease, wallMs: number, handTo: string | undefined): Lease {
   const renewedAt = parseMicroTime(base.spec?.renewTime);
@@ -129,7 +132,7 @@ export function released(base: Lease, wallMs: number, handTo: string | undefined
 export const isOlder = (record: LeaseRecord, known: LeaseRecord): boolean =>
   record.epoch < known.epoch || (record.epoch === known.epoch && (record.renewal ?? 0) < (known.renewal ?? 0));
 
-/** Returns `own` as a change of the older copy that has taken its place. */
+/** Returns `own` with the rolled-back copy's metadata (its resourceVersion), so that it can overwrite the copy. */
 export const reinstated = (copy: Lease, own: Lease): Lease => ({
   ...own,
   metadata: { ...copy.metadata, annotations: own.metadata?.annotations ?? {} },

@@ -23,9 +23,7 @@ export interface LeaseAccess {
 
 export interface ElectionOptions {
   readonly access: LeaseAccess;
-  /**
-   * `name` becomes `holderIdentity`; `incarnation` tells apart two processes with the same pod name. See `podIdentity`.
-   */
+  /** `name` becomes `holderIdentity`; `incarnation` distinguishes processes of one pod name. See `podIdentity`. */
   readonly identity: { readonly name: string; readonly incarnation: string };
   /**
    * See `electionTiming`. These rules are checked: renew deadline x 1.25 <= duration, retry period x 2 <= renew

@@ -6,10 +6,7 @@ export interface LeaseRecord {
   readonly holder: string | undefined;
   /** Fencing epoch of the current or last holder: `spec.leaseTransitions` + 1; 0 if there is no Lease. */
   readonly epoch: number;
-  /**
-   * Grows with every write within an epoch, and so shows when an older copy is in the Lease's place: `spec.renewTime`
-   * in microseconds.
-   */
+  /** Grows with every write within an epoch, and so reveals a rollback: `spec.renewTime` in microseconds. */
   readonly renewal?: number | undefined;
   readonly annotations: Readonly<Record<string, string>>;
 }
@@ -94,8 +91,8 @@ export interface EarlyRules {
   /** Whether the Lease, as it was just read, may be taken from its holder now. */
   mayTake(record: LeaseRecord): boolean;
   /**
-   * Asked by a holder that finds an older copy in the Lease's place: whether nobody can have taken the Lease since the
-   * holder sent its last write, `sinceMs` ago.
+   * Asked by a holder that finds the Lease rolled back: whether nobody can have taken the Lease since the holder sent
+   * its last write, `sinceMs` ago.
    */
   isUndisputed(sinceMs: number): boolean;
 }

@@ -26,8 +26,8 @@ export async function runPod(options: RunPodOptions): Promise<PodRuntime> {
 const signals = ["SIGTERM", "SIGINT"] as const;
 const crashes = ["uncaughtException", "unhandledRejection"] as const;
 
-/** The share of the grace period after which phases are told to hurry. The rest is left for exiting. */
-const HURRY_SHARE = 0.9;
+/** The fraction of the grace period after which the phases' stop signal aborts. The rest is left for exiting. */
+const ABORT_AT_FRACTION = 0.9;
 
 class Pod implements PodRuntime {
   readonly #options: Required<Omit<RunPodOptions, "health">> & Pick<RunPodOptions, "health">;
@@ -114,25 +114,25 @@ class Pod implements PodRuntime {
   }
 
   async #drainAndStop(drainMs: number, graceMs: number): Promise<void> {
-    const hurry = new AbortController();
+    const deadline = new AbortController();
     const timer = setTimeout(
-      () => hurry.abort(new PodError("deadline", "the grace period is nearly over")),
-      graceMs * HURRY_SHARE,
+      () => deadline.abort(new PodError("deadline", "the grace period is nearly over")),
+      graceMs * ABORT_AT_FRACTION,
     );
     try {
-      await pause(drainMs, hurry.signal);
+      await pause(drainMs, deadline.signal);
       // A phase that is still starting must finish before it can be stopped.
       await this.#starting.catch(() => undefined);
-      for (const phase of this.#started.splice(0).reverse()) await this.#stopPhase(phase, hurry.signal);
+      for (const phase of this.#started.splice(0).reverse()) await this.#stopPhase(phase, deadline.signal);
     } finally {
       clearTimeout(timer);
     }
   }
 
-  async #stopPhase(phase: Phase, hurry: AbortSignal): Promise<void> {
+  async #stopPhase(phase: Phase, deadline: AbortSignal): Promise<void> {
     const startedAt = performance.now();
     try {
-      await phase.stop?.(hurry);
+      await phase.stop?.(deadline);
       this.#options.logger.debug("phase stopped", { phase: phase.name, ms: since(startedAt) });
     } catch (error) {
       this.#options.logger.error("a phase failed to stop; going on", { phase: phase.name, error });

@@ -34,14 +34,14 @@ const view = (parts: Partial<View>): View => ({
 const handed = (to: string): Lease => released(takenBy(other), wallMs, to);
 
 test.each<[string, View, number, string, number?]>([
-  ["nothing seen yet", view({}), 0, "wait"],
+  ["the Lease was not read yet", view({}), 0, "wait"],
   ["there is no Lease", view({ observation: seen(undefined) }), 1000, "take"],
-  ["another holds it", view({ observation: seen(takenBy(other)) }), 15_999, "wait", 16_000],
-  ["another held it", view({ observation: seen(takenBy(other)) }), 16_000, "take"],
-  ["it was released", view({ observation: seen(released(takenBy(other), wallMs, undefined)) }), 1000, "take"],
-  ["it was handed to me", view({ observation: seen(handed("pod-0")) }), 1000, "take"],
-  ["it was handed to another", view({ observation: seen(handed("pod-2")) }), 2999, "wait", 3000],
-  ["the other did not come", view({ observation: seen(handed("pod-2")) }), 3000, "take"],
+  ["another pod holds the Lease", view({ observation: seen(takenBy(other)) }), 15_999, "wait", 16_000],
+  ["another pod's Lease has expired", view({ observation: seen(takenBy(other)) }), 16_000, "take"],
+  ["the Lease was released", view({ observation: seen(released(takenBy(other), wallMs, undefined)) }), 1000, "take"],
+  ["the Lease was handed to this pod", view({ observation: seen(handed("pod-0")) }), 1000, "take"],
+  ["the Lease was handed to another pod", view({ observation: seen(handed("pod-2")) }), 2999, "wait", 3000],
+  ["the named successor did not take the Lease in time", view({ observation: seen(handed("pod-2")) }), 3000, "take"],
   ["I promised to hold back", view({ observation: seen(undefined), yieldUntil: 5000 }), 4999, "wait", 5000],
   [
     "I promised to, and it was handed to me",
@@ -57,17 +57,17 @@ test.each<[string, View, number, string, number?]>([
     1000,
     "take",
   ],
-  ["my promise is over", view({ observation: seen(undefined), yieldUntil: 5000 }), 5000, "take"],
-  ["this process holds it without a term", view({ observation: seen(takenBy(me)) }), 1000, "take"],
+  ["the time given to yieldFor is over", view({ observation: seen(undefined), yieldUntil: 5000 }), 5000, "take"],
+  ["this process holds the Lease without a term", view({ observation: seen(takenBy(me)) }), 1000, "take"],
   [
-    "another incarnation of my name holds it",
+    "another process with this pod's name holds the Lease",
     view({ observation: seen(takenBy({ ...me, incarnation: "second" })) }),
     15_999,
     "wait",
     16_000,
   ],
   [
-    "a dead process of this very pod left it",
+    "a dead process of this pod holds the Lease",
     view({
       me: { name: "pod-0", incarnation: "uid/2" },
       observation: seen(takenBy({ name: "pod-0", incarnation: "uid/1" })),
@@ -76,7 +76,7 @@ test.each<[string, View, number, string, number?]>([
     "release",
   ],
   [
-    "a dead process of this very pod left it, and this pod is to succeed",
+    "a dead process of this pod holds the Lease, and `predecessor` is `succeed`",
     view({
       me: { name: "pod-0", incarnation: "uid/2" },
       observation: seen(takenBy({ name: "pod-0", incarnation: "uid/1" })),
@@ -86,7 +86,7 @@ test.each<[string, View, number, string, number?]>([
     "take",
   ],
   [
-    "a pod of my name with another uid holds it",
+    "a pod with the same name and another uid holds the Lease",
     view({
       me: { name: "pod-0", incarnation: "uid/2" },
       observation: seen(takenBy({ name: "pod-0", incarnation: "old/1" })),
@@ -96,7 +96,7 @@ test.each<[string, View, number, string, number?]>([
     16_000,
   ],
   [
-    "another pod's name with my uid holds it",
+    "a pod with another name and the same uid holds the Lease",
     view({
       me: { name: "pod-0", incarnation: "uid/2" },
       observation: seen(takenBy({ name: "pod-1", incarnation: "uid/1" })),
@@ -106,15 +106,30 @@ test.each<[string, View, number, string, number?]>([
     16_000,
   ],
   ["I lead", view({ observation: seen(takenBy(me)), term: { epoch: 3, validUntil: 9000 } }), 8999, "renew"],
-  ["my deadline passed", view({ observation: seen(takenBy(me)), term: { epoch: 3, validUntil: 9000 } }), 9000, "end"],
-  ["another took it", view({ observation: seen(takenBy(other)), term: { epoch: 3, validUntil: 9000 } }), 2000, "end"],
+  [
+    "the renew deadline has passed",
+    view({ observation: seen(takenBy(me)), term: { epoch: 3, validUntil: 9000 } }),
+    9000,
+    "end",
+  ],
+  [
+    "another pod took the Lease during the term",
+    view({ observation: seen(takenBy(other)), term: { epoch: 3, validUntil: 9000 } }),
+    2000,
+    "end",
+  ],
   [
     "I hold a later epoch",
     view({ observation: seen(takenBy(me, 4)), term: { epoch: 3, validUntil: 9000 } }),
     2000,
     "end",
   ],
-  ["it was deleted", view({ observation: seen(undefined), term: { epoch: 3, validUntil: 9000 } }), 2000, "end"],
+  [
+    "the Lease was deleted during the term",
+    view({ observation: seen(undefined), term: { epoch: 3, validUntil: 9000 } }),
+    2000,
+    "end",
+  ],
 ])("the election decides its next action when %s", (_, given, now, kind, until) => {
   const action = decide(given, now);
   expect(action.kind).toBe(kind);
@@ -149,7 +164,7 @@ describe("observing the Lease", () => {
     }
   });
 
-  test("a holder without a recorded duration is given ours", () => {
+  test("a holder without a recorded duration gets the observer's configured one", () => {
     const { leaseDurationSeconds: _, ...spec } = takenBy(other).spec ?? {};
     expect(observe(undefined, { spec }, 1000, 15_000).expiresAt).toBe(16_000);
   });

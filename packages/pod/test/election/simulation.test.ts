@@ -23,16 +23,16 @@ const mistakes: Readonly<Record<string, Decide>> = {
     const seenAt = view.observation?.seenAt ?? now;
     return action.kind === "wait" && now > seenAt + view.timing.renewDeadlineMs ? { kind: "take" } : action;
   },
-  "a pod takes over at once from its own name": (view, now) => {
+  "a pod takes over at once from a holder with the same name": (view, now) => {
     const action = decide(view, now);
     return action.kind === "wait" && view.observation?.record.holder === view.me.name ? { kind: "take" } : action;
   },
-  "nobody waits": (view, now) => {
+  "candidates don't wait for the Lease to expire": (view, now) => {
     const action = decide(view, now);
     const isMine = view.observation && isHeldBy(view.observation.record, view.me);
     return action.kind === "wait" && !isMine ? { kind: "take" } : action;
   },
-  "nobody ever takes": (view, now) => {
+  "no candidate ever takes the Lease": (view, now) => {
     const action = decide(view, now);
     return action.kind === "take" ? { kind: "wait", until: now + 1000, reason: "shy" } : action;
   },

@@ -1,7 +1,7 @@
 /**
- * Tells a busy member from a dead one. While a member's event loop is blocked, as by a long garbage collection, a thread
- * of its own says so. That only delays elections, so safety does not depend on it. A member that was killed, paused or
- * cut off sends no such signal, and is replaced as soon as without it.
+ * Tells a busy member from a dead one. While a member's event loop is blocked, as by a long garbage collection, its
+ * worker thread tells the others. That only delays elections, so safety does not depend on it. A member that was
+ * killed, paused or cut off sends no such signal, and is replaced after the normal timeout.
  */
 import type { Node } from "./node.ts";
 

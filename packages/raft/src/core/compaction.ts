@@ -3,8 +3,8 @@
  *
  * A member that is sent a snapshot needs the entries that follow it, and there are more of them the longer the transfer
  * takes. If the leader dropped them meanwhile, it would have to send its next snapshot, and so on for as long as
- * clients write. So a leader keeps what members that catch up still need, within the limits. Beyond those it gives a
- * member up, because one that is slower than the clients must not cost the leader its memory.
+ * clients write. So a leader keeps what members that catch up still need, within the limits. Beyond those it compacts
+ * anyway, so that a member slower than the clients can't exhaust the leader's memory.
  */
 import type { Node } from "./node.ts";
 import type { Progress } from "./progress.ts";
@@ -12,15 +12,15 @@ import type { Progress } from "./progress.ts";
 /** Answers wait behind data on a slow link. So a member counts as away only after this many election timeouts. */
 const ABSENCE_TIMEOUTS = 25;
 
-export function compact(node: Node, wanted: number): void {
+export function compact(node: Node, snapshotIndex: number): void {
   const { log, config } = node;
-  const index = Math.min(wanted, node.applyRequested);
-  const isAffordable = (held: number): boolean =>
-    index - held <= config.catchUpEntries && log.bytesBetween(held, index) <= config.catchUpBytes;
-  const held = [...(node.leading?.peers.values() ?? [])]
+  const index = Math.min(snapshotIndex, node.applyRequested);
+  const isWithinLimits = (keptAfter: number): boolean =>
+    index - keptAfter <= config.catchUpEntries && log.bytesBetween(keptAfter, index) <= config.catchUpBytes;
+  const keptAfter = [...(node.leading?.peers.values() ?? [])]
     .map((peer) => neededAfter(node, peer))
-    .filter((each) => each >= log.base.index && each < index && isAffordable(each));
-  log.compactTo(Math.min(index, ...held));
+    .filter((each) => each >= log.base.index && each < index && isWithinLimits(each));
+  log.compactTo(Math.min(index, ...keptAfter));
 }
 
 /** The index after which the member needs the log. */

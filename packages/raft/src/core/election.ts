@@ -53,7 +53,7 @@ export function campaign(step: Step, isPre: boolean, isTransfer: boolean): void 
   }
   node.votes = new Map([[id, true]]);
   requestVotes(step, isPre, isTransfer);
-  count(step);
+  tallyVotes(step);
 }
 
 /** Asks all voters that have not answered. */
@@ -116,10 +116,10 @@ export function onVoteReply(step: Step, from: string, { term, isPre, isGranted }
   if (node.role !== asked || (isGranted && term !== node.term + (isPre ? 1 : 0))) return;
   // Only the first answer counts, so a late duplicate changes nothing.
   if (!node.votes.has(from)) node.votes.set(from, isGranted);
-  count(step);
+  tallyVotes(step);
 }
 
-function count(step: Step): void {
+function tallyVotes(step: Step): void {
   const { node } = step;
   const { membership } = node.log;
   if (hasQuorum(membership, (id) => node.votes.get(id) === true)) {

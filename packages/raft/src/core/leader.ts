@@ -47,10 +47,10 @@ export function reconcilePeers(node: Node, leading: LeaderState): void {
   for (const id of [...leading.peers.keys()]) if (!memberOf(node.log.membership, id)) leading.peers.delete(id);
 }
 
-export function propose(step: Step, commands: readonly Uint8Array[], meant: number): Refusal | undefined {
+export function propose(step: Step, commands: readonly Uint8Array[], expectedTerm: number): Refusal | undefined {
   const { node, out } = step;
   const { leading, log, term } = node;
-  if (!leading || term !== meant) return refusal("no-leader", "this member does not lead in that term");
+  if (!leading || term !== expectedTerm) return refusal("no-leader", "this member does not lead in that term");
   if (leading.transfer) return refusal("busy", `leadership goes to ${leading.transfer.to}`);
   const bytes = commands.reduce((sum, command) => sum + command.length, 0);
   if (leading.uncommittedBytes > 0 && leading.uncommittedBytes + bytes > node.config.maxUncommittedBytes)

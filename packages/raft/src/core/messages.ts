@@ -43,9 +43,7 @@ export interface AppendReply {
   readonly match: number;
 }
 
-/**
- * The follower has no matching entry at `prevIndex`. The last position that could match is at or before `hintIndex`.
- */
+/** The follower has no matching entry at `prevIndex`. The last possible match is at or before `hintIndex`. */
 export interface AppendReject {
   readonly type: "append-reject";
   readonly term: number;

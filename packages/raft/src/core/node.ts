@@ -81,7 +81,7 @@ export interface LeaderState {
   uncommittedBytes: number;
   heartbeatElapsed: number;
   transfer: { readonly to: string; readonly deadline: number; isTimeoutNowSent: boolean } | undefined;
-  /** The voters to which this leader has offered the lead because it is stalled, and the tick of its next offer. */
+  /** The voters that this stalled leader has tried to transfer leadership to, and the tick of its next attempt. */
   offeredTo: string[];
   nextOfferAt: number;
   /** The latest round of heartbeats, and the last one that a majority answered. */

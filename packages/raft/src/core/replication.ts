@@ -34,11 +34,11 @@ export function replicate(step: Step, _leading: LeaderState, id: string, peer: P
   }
 }
 
-function sendAppend(step: Step, to: string, peer: Progress, prevTerm: number, isFull: boolean): void {
+function sendAppend(step: Step, to: string, peer: Progress, prevTerm: number, withEntries: boolean): void {
   const { node } = step;
   const { log, config, term, commit } = node;
   const prevIndex = peer.next - 1;
-  const entries = isFull ? log.slice(peer.next, log.last, config.maxAppendBytes) : [];
+  const entries = withEntries ? log.slice(peer.next, log.last, config.maxAppendBytes) : [];
   send(step, to, { type: "append", term, prevIndex, prevTerm, entries, commit });
   const last = entries.at(-1);
   if (last)

@@ -15,7 +15,7 @@ import { isRecentlyActive, type LeaderState, type Node, type Step } from "./node
 import { bestTransferee, onTransfer } from "./transfer.ts";
 import type { ApplyProgress } from "./types.ts";
 
-/** A stalled member leaves this many election timeouts to the others before it campaigns itself. */
+/** A stalled member delays its own campaign by this many election timeouts. */
 const DEFERRED_TIMEOUTS = 4;
 
 /** Call it once per tick. */
@@ -34,7 +34,7 @@ export function trackStall({ node, out }: Step, { applied, steps }: ApplyProgres
 
 /**
  * Whether this member was stalled lately and has not caught up since. It does not take over then. Otherwise members
- * that all need long for each entry would pass the lead around whenever one has just finished an entry.
+ * that all need long for each entry would pass leadership around whenever one has just finished an entry.
  */
 export const isSlow = (node: Node): boolean => node.ticks < node.stall.slowUntil;
 
@@ -44,7 +44,7 @@ export const isSlow = (node: Node): boolean => node.ticks < node.stall.slowUntil
  */
 export const campaignDelay = (node: Node): number => (isSlow(node) ? DEFERRED_TIMEOUTS * node.config.electionTicks : 0);
 
-/** Offers the lead to one voter after the other. Proposals wait meanwhile, so there is a pause once all have declined. */
+/** Tries a leadership transfer to each voter in turn. Proposals wait meanwhile, so it backs off after a full round. */
 export function handOverIfStalled(step: Step, leading: LeaderState): void {
   const { node } = step;
   const { maxStallTicks } = node.config;

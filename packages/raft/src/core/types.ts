@@ -18,10 +18,7 @@ export interface Position {
  */
 export interface Membership {
   readonly members: readonly Member[];
-  /**
-   * Ids of former members, newest last, at most `MAX_REMOVED`. If they come back, they are told that they were removed.
-   * They can't be added again.
-   */
+  /** Ids of former members, newest last, at most `MAX_REMOVED`. They can't rejoin, and are told so if they try. */
   readonly removed: readonly string[];
 }
 

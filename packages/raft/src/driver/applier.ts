@@ -75,8 +75,8 @@ export class Applier {
   #applyPending(): void {
     if (this.#running || this.#isStopped) return;
     try {
-      const begun = this.#restore ? undefined : this.#applyBatch();
-      if (begun || this.#isBehind) this.#running = this.#run(begun);
+      const pendingApply = this.#restore ? undefined : this.#applyBatch();
+      if (pendingApply || this.#isBehind) this.#running = this.#run(pendingApply);
     } catch (error) {
       this.#hooks.fail(error);
     }
@@ -86,9 +86,9 @@ export class Applier {
     return this.#restore !== undefined || this.#applied < this.#target;
   }
 
-  async #run(begun: Promise<void> | undefined): Promise<void> {
+  async #run(pendingApply: Promise<void> | undefined): Promise<void> {
     try {
-      await begun;
+      await pendingApply;
       while (this.#isBehind && !this.#isStopped) {
         if (this.#restore) await this.#install();
         else await this.#applyBatch();
@@ -103,14 +103,14 @@ export class Applier {
 
   async #install(): Promise<void> {
     const { meta, chunks } = this.#restore as PendingRestore;
-    await this.#stateMachine.restore(meta.index, this.#counted(chunks()));
+    await this.#stateMachine.restore(meta.index, this.#countingChunks(chunks()));
     this.#stateMachine.membersChanged?.(meta.membership.members, meta.index);
     if (this.#restore?.meta === meta) this.#restore = undefined;
-    this.#moveTo(meta.index);
+    this.#setApplied(meta.index);
     this.#hooks.restored(meta);
   }
 
-  async *#counted(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  async *#countingChunks(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
     for await (const chunk of chunks) {
       this.#restoredChunks++;
       yield chunk;
@@ -135,12 +135,12 @@ export class Applier {
 
   #onApplied(entries: readonly LogEntry[], results: readonly unknown[]): void {
     const { index, membership } = entries.at(-1) as LogEntry;
-    this.#moveTo(index);
+    this.#setApplied(index);
     this.#hooks.applied(entries, results);
     if (membership) this.#stateMachine.membersChanged?.(membership.members, index);
   }
 
-  #moveTo(index: number): void {
+  #setApplied(index: number): void {
     this.#applied = index;
     if (this.#waiting.length === 0) return;
     const due = this.#waiting.filter((waiter) => waiter.index <= index);

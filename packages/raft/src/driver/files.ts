@@ -1,4 +1,4 @@
-/** File utilities for the Raft driver. */
+/** Incremental fsync for large files, such as snapshots. */
 import type { FileHandle } from "node:fs/promises";
 
 const PIECE_BYTES = 4 << 20;

@@ -1,4 +1,4 @@
-/** Takes waiting proposals to the leader: into this member's core if it leads, or else to the leader in batches. */
+/** Submits waiting proposals in batches: to this member's core if it leads, or else to the leader over the network. */
 import { type WireEndpoint, workAtEndOfTurn } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
 import { RaftError } from "../errors.ts";
@@ -55,9 +55,9 @@ export class Forwarder {
     }
   }
 
-  /** Returns false if they must wait. */
+  /** Returns false if the core refused the proposals. */
   #proposeHere(proposals: readonly Proposal[]): boolean {
-    let isTaken = true;
+    let isAccepted = true;
     const { term } = this.#core;
     this.#proposals.sent(proposals, term);
     this.#stepper.submit(
@@ -65,11 +65,11 @@ export class Forwarder {
       ({ accepted, refused }) => {
         for (const proposal of proposals) proposal.term = accepted?.term ?? term;
         if (!refused) return;
-        isTaken = false;
+        isAccepted = false;
         this.#refused(proposals, term, new RaftError(refused.code, refused.message));
       },
     );
-    return isTaken;
+    return isAccepted;
   }
 
   async #forward(leader: string, proposals: readonly Proposal[]): Promise<void> {

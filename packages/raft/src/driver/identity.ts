@@ -1,6 +1,6 @@
 /**
- * Notes which member a folder belongs to. A folder of another member or cluster is refused, because its votes and its
- * log would be mistaken for this member's.
+ * Records in `member.json` which member a data folder belongs to. A folder of another member or cluster is refused,
+ * because its votes and its log would be mistaken for this member's.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -57,7 +57,7 @@ export class LeaderCalls {
     return this.unlessEnded(answered).finally(() => this.#reads.delete(id));
   }
 
-  /** Handles what a batch says about reads. */
+  /** Resolves the reads that the core has confirmed, and rejects those lost with the leadership. */
   read(reads: Batch["reads"], lost: readonly number[]): void {
     for (const { id, index } of reads) this.#reads.get(id)?.resolve(index);
     for (const id of lost) this.#reads.get(id)?.reject(new RaftError("no-leader", "leadership was lost"));
@@ -90,10 +90,10 @@ export class LeaderCalls {
   }
 
   async transferAsLeader(to: string | undefined): Promise<void> {
-    const own = this.#core.leader;
+    const oldLeader = this.#core.leader;
     this.#transferProblem = undefined;
     await this.#accepted({ type: "transfer", to });
-    const isDone = () => this.#core.leader !== undefined && this.#core.leader !== own;
+    const isDone = () => this.#core.leader !== undefined && this.#core.leader !== oldLeader;
     await this.#waitUntil(
       () => isDone() || this.#transferProblem !== undefined,
       "not-transferred",
@@ -114,7 +114,7 @@ export class LeaderCalls {
     for (const check of [...this.#changeListeners]) check();
   }
 
-  /** Resolves when one of these has changed, or after `ms`. */
+  /** Resolves at the next call of `changed`, or after `ms`. */
   async nextLeader(ms: number): Promise<void> {
     await new Promise<void>((resolve) => {
       const done = () => {

@@ -1,7 +1,4 @@
-/**
- * Decides which connections to keep: to all members, and briefly to those that have just left, so that they learn of
- * it.
- */
+/** Keeps connections to all members, and briefly to removed ones, so that they learn of their removal. */
 import type { WireEndpoint, WirePeer } from "@coracle/wire";
 import type { Member } from "../types.ts";
 

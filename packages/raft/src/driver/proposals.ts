@@ -38,7 +38,7 @@ export interface ProposalLimits {
 
 export class Proposals {
   readonly #limits: ProposalLimits;
-  /** A number that tells this run of this member from every other run. */
+  /** Distinguishes this process's proposals from those of all other members and earlier processes. */
   readonly #origin: number;
   readonly #pending = new Map<number, Proposal>();
   #waiting: Proposal[] = [];
@@ -96,7 +96,7 @@ export class Proposals {
     return this.#waiting.splice(0, count).filter((proposal) => this.#pending.has(proposal.number));
   }
 
-  /** Notes that they are now being sent to the leader of `term`. */
+  /** Marks the proposals as sent to the leader of `term`. */
   sent(proposals: readonly Proposal[], term: number): void {
     for (const proposal of proposals) proposal.term = term;
   }
@@ -145,9 +145,7 @@ export class Proposals {
     return isOwn ? command.readUIntBE(ORIGIN_BYTES, ID_BYTES - ORIGIN_BYTES) : 0;
   }
 
-  /**
-   * Queues proposals again that were sent in an earlier term. They are not applied by now, so they are certainly lost.
-   */
+  /** Requeues proposals that were sent in an earlier term. They are not applied by now, so they are certainly lost. */
   #requeueFromEarlierTerms(term: number): void {
     this.#appliedTerm = term;
     for (const proposal of this.#pending.values())
@@ -161,7 +159,7 @@ export class Proposals {
         this.giveUp(proposal.number, "this member skipped ahead by a snapshot");
   }
 
-  /** Gives up proposals that were made before then. */
+  /** Times out the proposals that were made before `before`. */
   expire(before: number): void {
     for (const proposal of [...this.#pending.values()])
       if (proposal.at < before) this.giveUp(proposal.number, "there was no leader, or no answer from it, in time");

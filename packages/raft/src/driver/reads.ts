@@ -1,4 +1,4 @@
-/** Read barriers. Callers that arrive while a round is under way share the next one. */
+/** Read barriers for linearizable reads. Callers that arrive during a ReadIndex round share the next one. */
 import { RaftError } from "../errors.ts";
 
 interface PendingRead {

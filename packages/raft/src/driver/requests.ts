@@ -1,7 +1,4 @@
-/**
- * Requests between members, besides the core's messages. There is one row per kind of request; the system's own go to
- * its `onRequest`.
- */
+/** Dispatches RPCs between members, such as forwarded proposals. The application's own go to its `onRequest`. */
 import { RaftError } from "../errors.ts";
 import type { MemberChange } from "../types.ts";
 import { toWireError } from "./remote-errors.ts";

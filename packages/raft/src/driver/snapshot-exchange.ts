@@ -1,7 +1,7 @@
 /**
- * Sends snapshots between members. The leader offers its newest one, and the follower says how much of that very
- * snapshot it already holds. The rest follows as a stream. The stream's flow control limits the memory used on both
- * sides, and how long a heartbeat may have to wait.
+ * Sends snapshots between members. The leader first announces its newest one (an "offer"), and the follower answers
+ * with the offset at which to resume. The rest follows as a stream. The stream's flow control limits the memory used on
+ * both sides, and how long a heartbeat may have to wait.
  */
 import { open } from "node:fs/promises";
 import type { WireEndpoint } from "@coracle/wire";
@@ -35,7 +35,7 @@ export class SnapshotExchange {
   readonly #metrics: RaftMetrics;
   readonly #logger: LogSink;
   readonly #abort = new AbortController();
-  #taking: Promise<void> | undefined;
+  #receiving: Promise<void> | undefined;
 
   constructor(store: SnapshotStore, hooks: ExchangeHooks, metrics: RaftMetrics, logger: LogSink) {
     this.#store = store;
@@ -81,16 +81,16 @@ export class SnapshotExchange {
   /** Receives the rest of the offered snapshot. */
   async take(from: string, header: Buffer, chunks: AsyncIterable<Buffer>): Promise<void> {
     const offer = this.#readOffer(header);
-    const taking = this.#take(from, offer, chunks);
-    this.#taking = taking.catch(() => {});
+    const receiving = this.#receive(from, offer, chunks);
+    this.#receiving = receiving.catch(() => {});
     try {
-      await taking;
+      await receiving;
     } finally {
-      this.#taking = undefined;
+      this.#receiving = undefined;
     }
   }
 
-  async #take(from: string, { term, name, sizeBytes }: SnapshotOffer, chunks: AsyncIterable<Buffer>): Promise<void> {
+  async #receive(from: string, { term, name, sizeBytes }: SnapshotOffer, chunks: AsyncIterable<Buffer>): Promise<void> {
     const startedAt = this.#hooks.now();
     const part = await this.#store.incoming(name, sizeBytes);
     const received = await this.#store.receive(part.path, chunks);
@@ -101,7 +101,7 @@ export class SnapshotExchange {
   }
 
   #readOffer(payload: Uint8Array): SnapshotOffer {
-    if (this.#taking) throw new RaftError("busy", "another snapshot is being received");
+    if (this.#receiving) throw new RaftError("busy", "another snapshot is being received");
     try {
       const { term, name, sizeBytes } = JSON.parse(Buffer.from(payload).toString("utf8")) as Record<string, unknown>;
       if (isCount(term) && isCount(sizeBytes) && typeof name === "string" && NAME.test(name))
@@ -119,7 +119,7 @@ export class SnapshotExchange {
   async stop(closeStreams: () => Promise<void>): Promise<void> {
     this.#abort.abort(new RaftError("stopped", "this member was stopped"));
     await closeStreams();
-    await this.#taking;
+    await this.#receiving;
   }
 }
 

@@ -24,7 +24,7 @@ export interface SnapshotHead extends SnapshotMeta {
   readonly clusterId: string;
 }
 
-/** Writes the whole snapshot. The caller must still sync what follows the last whole piece. */
+/** Writes the whole snapshot. It is synced only incrementally, so the caller must do the final fsync. */
 export async function writeSnapshot(
   file: Pick<FileHandle, "write" | "writev" | "datasync">,
   head: SnapshotHead,
@@ -36,24 +36,24 @@ export async function writeSnapshot(
   front.writeUInt32BE(json.length, MAGIC.length);
   front.writeUInt32BE(crc32(json), MAGIC.length + 4);
   await file.writev([front, json]);
-  let sum = 0;
-  const wrote = syncPiecewise(file);
+  let checksum = 0;
+  const syncIfDue = syncPiecewise(file);
   for await (const chunk of chunks) {
     for (let at = 0; at < chunk.length; at += CHUNK_BYTES) {
       const part = chunk.subarray(at, at + CHUNK_BYTES);
       const partHead = chunkHead(part.length, crc32(part));
-      sum = crc32(partHead.subarray(4), sum);
+      checksum = crc32(partHead.subarray(4), checksum);
       await file.writev([partHead, part]);
-      await wrote(part.length);
+      await syncIfDue(part.length);
     }
   }
-  await file.write(chunkHead(0, sum));
+  await file.write(chunkHead(0, checksum));
 }
 
-function chunkHead(length: number, sum: number): Buffer {
+function chunkHead(length: number, checksum: number): Buffer {
   const head = Buffer.alloc(CHUNK_HEAD_BYTES);
   head.writeUInt32BE(length, 0);
-  head.writeUInt32BE(sum, 4);
+  head.writeUInt32BE(checksum, 4);
   return head;
 }
 
@@ -72,10 +72,10 @@ export async function* readChunks(path: string): AsyncIterable<Uint8Array> {
   const reader = await Reader.open(path);
   try {
     await reader.head();
-    for (let sum = 0; ; ) {
-      const chunk = await reader.chunk(sum);
+    for (let checksum = 0; ; ) {
+      const chunk = await reader.chunk(checksum);
       if (!chunk) break;
-      sum = chunk.sum;
+      checksum = chunk.checksum;
       yield chunk.bytes;
     }
     await reader.expectEnd();
@@ -115,18 +115,18 @@ class Reader {
   }
 
   /** Returns undefined at the end. */
-  async chunk(sumBefore: number): Promise<{ readonly bytes: Buffer; readonly sum: number } | undefined> {
+  async chunk(checksumBefore: number): Promise<{ readonly bytes: Buffer; readonly checksum: number } | undefined> {
     const head = await this.#read(CHUNK_HEAD_BYTES);
     const length = head.readUInt32BE(0);
-    const sum = head.readUInt32BE(4);
+    const checksum = head.readUInt32BE(4);
     if (length > CHUNK_BYTES) throw this.#corruptError("a chunk is too long");
     if (length === 0) {
-      if (sum !== sumBefore) throw this.#corruptError("its end is damaged");
+      if (checksum !== checksumBefore) throw this.#corruptError("its end is damaged");
       return undefined;
     }
     const bytes = await this.#read(length);
-    if (crc32(bytes) !== sum) throw this.#corruptError("a chunk is damaged");
-    return { bytes, sum: crc32(head.subarray(4), sumBefore) };
+    if (crc32(bytes) !== checksum) throw this.#corruptError("a chunk is damaged");
+    return { bytes, checksum: crc32(head.subarray(4), checksumBefore) };
   }
 
   async expectEnd(): Promise<void> {

@@ -78,13 +78,13 @@ export class SnapshotStore {
   /** Appends what arrives to the file at `path`, and syncs it at the end. */
   async receive(path: string, chunks: AsyncIterable<Uint8Array>): Promise<number> {
     const file = await open(path, "a", 0o600);
-    const wrote = syncPiecewise(file);
+    const syncIfDue = syncPiecewise(file);
     let received = 0;
     try {
       for await (const chunk of chunks) {
         await file.write(chunk);
         received += chunk.length;
-        await wrote(chunk.length);
+        await syncIfDue(chunk.length);
       }
       await file.sync();
       return received;

@@ -16,10 +16,10 @@ import type { SnapshotStore } from "./snapshot-store.ts";
  */
 const MAX_GROWTH = 4;
 /**
- * Each snapshot is written at a random share of the limits, at least this one. All members apply the same entries, and
- * would otherwise write at the same moment and slow each other down.
+ * Each snapshot is written at a random fraction of the limits (jitter), at least this one. All members apply the same
+ * entries, and would otherwise write at the same moment and slow each other down.
  */
-const MIN_SHARE = 0.6;
+const MIN_JITTER_FACTOR = 0.6;
 /** Pause after a failure, such as a full disk. */
 const RETRY_MS = 5000;
 
@@ -28,11 +28,10 @@ export class Snapshotter {
   readonly #store: SnapshotStore;
   readonly #settings: Settings;
   readonly #compact: (index: number) => Promise<void>;
-  #bytes = 0;
-  #entries = 0;
-  #share: number;
-  /** Timer for the next attempt after a failure. */
-  #pause: NodeJS.Timeout | undefined;
+  #bytesSinceSnapshot = 0;
+  #entriesSinceSnapshot = 0;
+  #jitter: number;
+  #retryTimer: NodeJS.Timeout | undefined;
   #isStopped = false;
   #running: Promise<void> | undefined;
 
@@ -41,25 +40,26 @@ export class Snapshotter {
     this.#store = store;
     this.#settings = settings;
     this.#compact = compact;
-    this.#share = this.#drawShare();
+    this.#jitter = this.#drawJitter();
   }
 
-  #drawShare(): number {
-    return 1 - this.#settings.random() * (1 - MIN_SHARE);
+  #drawJitter(): number {
+    return 1 - this.#settings.random() * (1 - MIN_JITTER_FACTOR);
   }
 
   applied(entries: readonly LogEntry[]): void {
-    for (const entry of entries) this.#bytes += sizeOf(entry);
-    this.#entries += entries.length;
+    for (const entry of entries) this.#bytesSinceSnapshot += sizeOf(entry);
+    this.#entriesSinceSnapshot += entries.length;
     this.#check();
   }
 
   #check(): void {
     const { snapshotBytes, snapshotEntries } = this.#settings.limits;
     const growth = Math.min(MAX_GROWTH, Math.max(1, (this.#store.newest?.sizeBytes ?? 0) / snapshotBytes));
-    const share = growth * this.#share;
-    const isDue = this.#bytes >= snapshotBytes * share || this.#entries >= snapshotEntries * share;
-    if (this.#running || this.#pause || this.#isStopped || !isDue) return;
+    const factor = growth * this.#jitter;
+    const isDue =
+      this.#bytesSinceSnapshot >= snapshotBytes * factor || this.#entriesSinceSnapshot >= snapshotEntries * factor;
+    if (this.#running || this.#retryTimer || this.#isStopped || !isDue) return;
     this.#running = this.#write().then(() => {
       this.#running = undefined;
       this.#check();
@@ -69,15 +69,15 @@ export class Snapshotter {
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#running;
-    clearTimeout(this.#pause);
+    clearTimeout(this.#retryTimer);
   }
 
   async #write(): Promise<void> {
     const { stateMachine, logger, metrics, limits } = this.#settings;
     const startedAt = performance.now();
-    this.#bytes = 0;
-    this.#entries = 0;
-    this.#share = this.#drawShare();
+    this.#bytesSinceSnapshot = 0;
+    this.#entriesSinceSnapshot = 0;
+    this.#jitter = this.#drawJitter();
     try {
       const { index, chunks } = stateMachine.snapshot();
       const meta = { index, term: this.#core.termAt(index) as number, membership: this.#core.membershipAt(index) };
@@ -87,10 +87,10 @@ export class Snapshotter {
       logger.info({ index, sizeBytes }, "wrote a snapshot");
     } catch (error) {
       if (error instanceof RaftError && error.code === "stopped") return;
-      this.#bytes = Infinity;
+      this.#bytesSinceSnapshot = Infinity;
       // Retry without waiting for a write: on a full disk there may be none until the snapshot has made room.
-      this.#pause = setTimeout(() => {
-        this.#pause = undefined;
+      this.#retryTimer = setTimeout(() => {
+        this.#retryTimer = undefined;
         this.#check();
       }, RETRY_MS).unref();
       logger.warn({ error: String(error) }, "no snapshot could be written; the log grows until one can");

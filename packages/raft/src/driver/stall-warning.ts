@@ -1,4 +1,4 @@
-/** Tells the operator that a member's work hangs, and what follows from it. */
+/** Tells the operator that a member's disk or state machine hangs, and the consequences. */
 import type { Batch } from "../core/types.ts";
 import type { Settings } from "../options.ts";
 import type { RaftStatus } from "../types.ts";

@@ -1,7 +1,7 @@
 /**
- * Steps the core and performs its batches, one at a time and in order. A batch with something that must reach the disk
- * first holds up everything after it. All others are performed without waiting. Inputs that arrive meanwhile are
- * queued; the limits on proposals and connections bound the queue.
+ * Feeds inputs to the core and performs the resulting batches of effects, one at a time and in order. A batch with
+ * something that must reach the disk first holds up everything after it. All others are performed without waiting.
+ * Inputs that arrive meanwhile are queued; the limits on proposals and connections bound the queue.
  */
 import { messageOf } from "@coracle/base";
 import type { Core } from "../core/core.ts";
@@ -32,7 +32,7 @@ export class Stepper {
   #queue: Queued[] = [];
   #isRunning = false;
   #isHalted = false;
-  #idle: (() => void)[] = [];
+  #idleWaiters: (() => void)[] = [];
 
   constructor(core: Core, effects: Effects) {
     this.#core = core;
@@ -53,7 +53,7 @@ export class Stepper {
   async halt(): Promise<void> {
     this.#isHalted = true;
     this.#queue = [];
-    if (this.#isRunning) await new Promise<void>((resolve) => this.#idle.push(resolve));
+    if (this.#isRunning) await new Promise<void>((resolve) => this.#idleWaiters.push(resolve));
   }
 
   #run(): void {
@@ -96,7 +96,7 @@ export class Stepper {
 
   #becomeIdle(): void {
     this.#isRunning = false;
-    for (const resolve of this.#idle.splice(0)) resolve();
+    for (const resolve of this.#idleWaiters.splice(0)) resolve();
   }
 
   #fail(error: unknown): void {
