@@ -207,7 +207,7 @@ type KubeletDependencies = Pick<KubeletOptions, "images" | "issueToken" | "apiSe
   readonly injection: FaultInjection;
 };
 
-/** The kubelet of all nodes. Its pods get their network policies and faults from files that it names to them. */
+/** The kubelet of all nodes. Its pods get their network policies and faults from files named in their environment. */
 function openKubelet(
   options: ResolvedOptions,
   core: ClusterCore,

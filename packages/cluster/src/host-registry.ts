@@ -1,8 +1,9 @@
 import type { Registry } from "./machinery/types.ts";
 
 /**
- * The registry as the program that started the cluster gets it. The cluster only logs the errors of its own listeners.
- * Those of the program's listeners are thrown as uncaught exceptions, so that a failed assertion still fails its test.
+ * Wraps the registry (the object store) for the program that called `startCluster`. The cluster only logs the errors of
+ * its own listeners. Those of the program's listeners are thrown as uncaught exceptions, so that a failed assertion
+ * still fails its test.
  */
 export function hostRegistry(registry: Registry): Registry {
   const subscribe: Registry["subscribe"] = (resource, listener) =>

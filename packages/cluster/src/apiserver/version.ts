@@ -1,4 +1,4 @@
-/** The version of Kubernetes whose behaviour this API server follows. Only this file names a version. */
+/** The version of Kubernetes whose behaviour this API server follows. */
 export const serverVersion = {
   major: "1",
   minor: "36",

@@ -19,9 +19,9 @@ export interface ListedFault {
 
 export interface Faults {
   /**
-   * Injects a fault. Resolves when it is active; a kill when it is done.
+   * Injects a fault. Resolves when it is active or, for a kill, when it is done.
    * @throws FaultError `refused` if the kind does not accept the parameters, `no-target` if there is nothing to affect,
-   *   or if the pods have programs that would notice nothing
+   * or if the pods have programs that the fault can't affect
    */
   add(spec: FaultSpec, options?: { readonly id?: string }): Promise<ListedFault>;
   /** Lists all faults. Those that have ended are included for another minute. */

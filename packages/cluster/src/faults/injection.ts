@@ -16,7 +16,7 @@ export interface FaultInjectionOptions {
   readonly registry: FaultEnvironment["registry"];
   readonly clock: Clock;
   readonly plan: AddressPlan;
-  /** The folder of the files that pods follow. */
+  /** The folder of the files from which pods read their faults. */
   readonly dir: string;
 }
 

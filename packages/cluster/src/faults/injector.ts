@@ -15,8 +15,8 @@ import { whyIneffective } from "./preflight.ts";
 import type { ActiveFault, FaultEnvironment } from "./types.ts";
 
 /** How long a fault stays listed after its end. */
-const KEEP_MS = 60_000;
-const MAX_LISTED = 100;
+const RETENTION_MS = 60_000;
+const MAX_AFFECTED_IN_STATUS = 100;
 
 export class FaultInjector {
   readonly #environment: FaultEnvironment;
@@ -28,7 +28,7 @@ export class FaultInjector {
   readonly #workByFault = new Map<string, Promise<void>>();
   readonly #active = new Map<string, ActiveFault>();
   readonly #timers = new Map<string, () => void>();
-  /** What failed writes were to add to the statuses, by uid. */
+  /** Status updates whose write failed and will be retried, by uid. */
   readonly #unwritten = new Map<string, FaultStatus>();
   readonly #retries: Retries;
   #unsubscribe: (() => void) | undefined;
@@ -101,7 +101,7 @@ export class FaultInjector {
       const message = whyIneffective(spec, this.#environment);
       if (message !== undefined && !force) throw new FaultError("no-target", message);
       const injected = await findFaultRow(kind)?.inject(values, this.#environment, { name, uid });
-      const affected = (injected?.affected ?? []).slice(0, MAX_LISTED);
+      const affected = (injected?.affected ?? []).slice(0, MAX_AFFECTED_IN_STATUS);
       const phase = injected?.undo ? "Active" : "Over";
       await this.#write(fault, { phase, affected, startTime, ...(message && { message }) });
       if (injected?.undo) this.#keepActive(fault, injected, durationMs);
@@ -144,7 +144,7 @@ export class FaultInjector {
     const preconditions = { uid: metadata.uid };
     const forget = () =>
       void registry.delete(FAULT_RESOURCE, "", metadata.name, { preconditions }).catch(() => undefined);
-    this.#timers.set(metadata.uid, clock.after(KEEP_MS, forget));
+    this.#timers.set(metadata.uid, clock.after(RETENTION_MS, forget));
   }
 
   /** Never rejects: the fault is in effect, and must be undone later, whether or not its status could be written. */

@@ -103,7 +103,7 @@ function lacks(pod: Stored<Pod>, what: string, wanted: string | undefined, prese
   return [`${qualifiedNameOf(pod)} has no ${what} ${wanted}; it has ${[...new Set(present)].join(", ") || "none"}.`];
 }
 
-/** Both sides of a network fault count: only a Node.js program connects from its pod's address. */
+/** Checks both sides of a network fault, since only a Node.js program connects from its pod's address. */
 const checkProgramsAreNodeJs: Check = (settings, { registry, processes }) => {
   if (!findFaultRow(settings.kind)?.needsNodeJs) return [];
   const [first, ...others] = [...new Set(sidesOf(settings).flatMap((side) => podsOf(registry, side)))].flatMap(

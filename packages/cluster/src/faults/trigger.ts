@@ -6,7 +6,7 @@ export interface TriggerLimits {
   readonly seed?: number | undefined;
 }
 
-/** Returns a function to call for each occasion. It says whether the fault takes effect this time. */
+/** Returns a function to call for each matching request. It says whether the fault affects that request. */
 export function createTrigger({
   count = Number.POSITIVE_INFINITY,
   probability = 1,

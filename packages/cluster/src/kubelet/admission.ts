@@ -1,6 +1,6 @@
 /**
- * The node's own check of a new pod. The scheduler has made it already, but pods that name their node bypass the
- * scheduler. As in Kubernetes, a refused pod fails for good.
+ * The kubelet's admission check of a new pod. The scheduler has checked the same, but pods that name their node bypass
+ * the scheduler. As in Kubernetes, a refused pod fails permanently.
  */
 import type { Node, Pod } from "kubernetes-types/core/v1.js";
 import { matchesNodeAffinity } from "../controllers/scheduler/affinity.ts";
@@ -23,7 +23,7 @@ export interface AdmissionFailure {
   readonly message: string;
 }
 
-/** Why the pod's node refuses it. `hasAccepted` tells which other pods it must make room for. */
+/** Why the pod's node refuses it. `hasAccepted` tells which other pods were admitted, and so use resources. */
 export function admissionFailureOf(
   pod: Pod,
   registry: Registry,
@@ -79,7 +79,7 @@ interface ResourceDemand {
 function demands(pod: Pod, nodeView: NodeView): readonly ResourceDemand[] {
   const [wanted, used, offered] = [podRequests(pod), requestedOn(nodeView), allocatableOf(nodeView.node)];
   const others = extendedRequests(pod)
-    // As in Kubernetes, extended resources that the node doesn't know are the business of others.
+    // As in Kubernetes, extended resources that the node doesn't know are not checked.
     .filter(([resource]) => nodeView.node.status?.allocatable?.[resource] !== undefined)
     .map(([resource, amount]) => ({
       resource,

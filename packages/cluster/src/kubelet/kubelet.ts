@@ -84,7 +84,7 @@ class PodRunner implements LocalKubelet {
     this.#unsubscribe.push(
       registry.subscribe("configmaps", ({ object }) => this.#sourceChanged("ConfigMap", object.metadata)),
       registry.subscribe("secrets", ({ object }) => this.#sourceChanged("Secret", object.metadata)),
-      // After these two, or the present ones would count as changes for the present pods.
+      // After ConfigMaps and Secrets, whose initial events would otherwise look like changes to the pods.
       registry.subscribe("pods", (change) => this.#podChanged(change)),
       watchLimits(() => this.#workers.values(), this.#options.clock, this.#host.timing),
       registry.subscribe("persistentvolumeclaims", ({ object }) => this.#sourceChanged("Claim", object.metadata)),
@@ -110,10 +110,7 @@ class PodRunner implements LocalKubelet {
     };
   }
 
-  /**
-   * Keeps the saved pods that still exist for their workers. Ends the processes of all others and removes their
-   * folders.
-   */
+  /** Reads the last run's pods from disk. Keeps those whose object still exists; kills and removes the others. */
   async #loadSaved(host: KubeletHost): Promise<void> {
     const { saved, broken } = readSavedPods(host.podsFolder);
     for (const each of saved) await this.#keepOrEndSaved(each, host);
@@ -207,11 +204,11 @@ class PodRunner implements LocalKubelet {
    * removed.
    */
   async startNode(name: string): Promise<void> {
-    const lost = this.#podsOfStoppedNodes.get(name);
+    const stoppedPodUids = this.#podsOfStoppedNodes.get(name);
     const host = this.#host;
-    if (lost === undefined || host === undefined) return;
+    if (stoppedPodUids === undefined || host === undefined) return;
     const { saved } = readSavedPods(host.podsFolder);
-    for (const each of saved.filter(({ pod }) => lost.has(pod.uid))) await this.#keepOrEndSaved(each, host);
+    for (const each of saved.filter(({ pod }) => stoppedPodUids.has(pod.uid))) await this.#keepOrEndSaved(each, host);
     this.#podsOfStoppedNodes.delete(name);
     for (const object of this.#options.registry.list("pods"))
       if (object.spec?.nodeName === name) this.#podChanged({ type: "ADDED", object });

@@ -9,7 +9,7 @@ import type { Pod, Volume } from "kubernetes-types/core/v1.js";
 import { quantityValue } from "../machinery/quantity.ts";
 import type { Clock } from "../machinery/types.ts";
 import { tryReadFile } from "./host-files.ts";
-import { containerLimitOf, limitIn, type WithMemoryLimit } from "./pod/memory-limit.ts";
+import { containerLimitOf, memoryLimitIn, type WithMemoryLimit } from "./pod/memory-limit.ts";
 import type { PodWorker } from "./pod/pod-worker.ts";
 import type { RunningContainer } from "./pod/running-container.ts";
 import { pageBytes } from "./process/proc.ts";
@@ -21,7 +21,7 @@ export interface LimitTiming {
 }
 
 /**
- * Coracle's stand-ins can need more memory than the programs that they replace. So a container is ended only if it
+ * The Node.js imitations in `programs/` can need more memory than the real programs. So a container is ended only if it
  * exceeds its limit by more than this.
  */
 const ALLOWANCE_BYTES = 32 * 1024 * 1024;
@@ -55,8 +55,8 @@ function repeat(clock: Clock, everyMs: number, round: () => Promise<void>): () =
 }
 
 /**
- * Listing the processes of a container costs several times as much as measuring them. So they are only listed at every
- * fifth check, if any process has started since, and again before a container is ended.
+ * Listing the processes of a container costs several times as much as measuring them. So the list is cached. It is
+ * refreshed at every fifth check if a process has started since, and before a container is killed.
  */
 const CHECKS_PER_LIST = 5;
 
@@ -66,17 +66,17 @@ function memoryCheck(): (workers: readonly PodWorker[]) => void {
   const members = new ContainerProcessIndex();
   let count = 0;
 
-  function usedBy(running: RunningContainer, isFresh: boolean): number {
-    const pids = (isFresh ? undefined : listed.get(running)) ?? members.of(running);
+  function usedBy(running: RunningContainer, shouldRelist: boolean): number {
+    const pids = (shouldRelist ? undefined : listed.get(running)) ?? members.of(running);
     listed.set(running, pids);
     return pids.reduce((sum, pid) => sum + ownBytes(pid), 0);
   }
 
   return (workers) => {
-    const isFresh = count++ % CHECKS_PER_LIST === 0 && members.refresh();
+    const shouldRelist = count++ % CHECKS_PER_LIST === 0 && members.refresh();
     for (const { pod, runtime } of workers) {
       const all = [...runtime.containers.values()];
-      const excessive = overLimit(pod, all, (running) => usedBy(running, isFresh));
+      const excessive = overLimit(pod, all, (running) => usedBy(running, shouldRelist));
       if (excessive.length > 0)
         for (const running of overLimit(pod, all, (each) => usedBy(each, true))) running.killForMemory();
     }
@@ -89,14 +89,14 @@ function overLimit(
   containers: readonly RunningContainer[],
   usedBy: (running: RunningContainer) => number,
 ): readonly RunningContainer[] {
-  const whole = limitIn(pod.spec as WithMemoryLimit | undefined);
+  const podLimit = memoryLimitIn(pod.spec as WithMemoryLimit | undefined);
   const measured = containers
     .map((running) => ({ running, limit: containerLimitOf(pod, running.name) }))
-    .filter(({ limit }) => limit !== undefined || whole !== undefined)
+    .filter(({ limit }) => limit !== undefined || podLimit !== undefined)
     .map(({ running, limit = Number.POSITIVE_INFINITY }) => ({ running, limit, used: usedBy(running) }));
   const excessive = measured.filter(({ limit, used }) => used > limit + ALLOWANCE_BYTES);
   const total = measured.reduce((sum, { used }) => sum + used, 0);
-  if (excessive.length === 0 && whole !== undefined && total > whole + ALLOWANCE_BYTES)
+  if (excessive.length === 0 && podLimit !== undefined && total > podLimit + ALLOWANCE_BYTES)
     excessive.push(...measured.sort((a, b) => b.used - a.used).slice(0, 1));
   return excessive.map(({ running }) => running);
 }

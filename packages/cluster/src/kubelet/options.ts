@@ -12,7 +12,7 @@ export interface KubeletOptions {
   readonly registry: Registry;
   readonly plan: AddressPlan;
   readonly clock: Clock;
-  /** The cluster's state folder. The kubelet uses only `pods`, `applets` and `root` in it. */
+  /** The cluster's state folder. The kubelet keeps its pods' folders and its programs in it. */
   readonly dir: string;
   /** The names of the nodes whose pods run here. The address of `nodes[i]` is `plan.node(i)`. */
   readonly nodes: readonly string[];

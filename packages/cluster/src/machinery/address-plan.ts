@@ -30,9 +30,9 @@ export interface AddressRange {
   contains(address: string): boolean;
 }
 
-/** What a process needs to open the map. */
+/** What a process needs to open the map from virtual addresses to ports (network/ports/port-map.ts). */
 export interface PortMapLocation {
   readonly dir: string;
-  /** The names are the addresses of 127.<net>.0.0/16. */
+  /** The virtual addresses are those of 127.<net>.0.0/16. */
   readonly net: number;
 }

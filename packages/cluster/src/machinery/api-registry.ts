@@ -41,7 +41,6 @@ export interface RequestOptions {
   readonly user?: RequestUser;
 }
 
-/** The authenticated user who makes a request. */
 export interface RequestUser {
   readonly username: string;
   readonly uid?: string;

@@ -16,11 +16,11 @@ export function checkBase64(data: ApiObject = {}, stored: ApiObject = {}): void 
 /** Counted as Go does. Lines may be broken anywhere. */
 function badByteOf(text: string): number | undefined {
   const [letters = ""] = /^[\w+/\r\n]*/.exec(text.replaceAll("_", "-")) ?? [];
-  const open = letters.replace(/[\r\n]/g, "").length % 4;
+  const danglingChars = letters.replace(/[\r\n]/g, "").length % 4;
   const rest = text.slice(letters.length);
-  if (rest === "") return open === 0 ? undefined : text.length - open;
-  if (open < 2 || !rest.startsWith("=")) return letters.length;
-  const [padding = ""] = (open === 2 ? /^=[\r\n]*=?[\r\n]*/ : /^=[\r\n]*/).exec(rest) ?? [];
-  const isWhole = padding.replace(/[\r\n]/g, "").length === 4 - open;
+  if (rest === "") return danglingChars === 0 ? undefined : text.length - danglingChars;
+  if (danglingChars < 2 || !rest.startsWith("=")) return letters.length;
+  const [padding = ""] = (danglingChars === 2 ? /^=[\r\n]*=?[\r\n]*/ : /^=[\r\n]*/).exec(rest) ?? [];
+  const isWhole = padding.replace(/[\r\n]/g, "").length === 4 - danglingChars;
   return isWhole && padding.length === rest.length ? undefined : letters.length + padding.length;
 }

@@ -66,7 +66,6 @@ export class StatusError extends Error {
   }
 }
 
-/** Whether `error` is a `StatusError` with that reason. */
 export const isStatus = (error: unknown, reason: StatusReason): error is StatusError =>
   error instanceof StatusError && error.reason === reason;
 

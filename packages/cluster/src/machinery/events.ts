@@ -1,6 +1,6 @@
 /**
  * Writes events as Kubernetes' client recorder does: they are named after their object, repeated events are counted,
- * and floods are held back.
+ * and bursts are rate-limited.
  */
 import type { Event, ObjectReference } from "kubernetes-types/core/v1.js";
 import { LruMap } from "./lru-map.ts";
@@ -30,7 +30,7 @@ export interface EventRecorderOptions {
 /** Kubernetes keeps an event for an hour after it was last seen. */
 export const EVENT_LIFETIME_MS = 3_600_000;
 
-const MAX_REMEMBERED = 4096;
+const MAX_CACHE_ENTRIES = 4096;
 const MAX_WAITING = 1000;
 /** With this many different messages, further events of the same reason share one "(combined from similar events)". */
 const MAX_SIMILAR = 10;
@@ -41,7 +41,6 @@ const REFILL_MS = 300_000;
 
 const isReference = (about: ObjectReference | Stored<object>): about is ObjectReference => !("metadata" in about);
 
-/** The reference by which an event names its object. */
 function referenceTo(about: ObjectReference | Stored<object>): ObjectReference {
   if (isReference(about)) return about;
   const { apiVersion, kind, metadata } = about;
@@ -60,10 +59,10 @@ interface Occurrence {
 
 /** Kubernetes' event correlation: decides under which message to record an occurrence, or to drop it. */
 class EventCorrelator {
-  readonly #tokens = new LruMap<{ left: number; sinceMs: number }>(MAX_REMEMBERED);
-  readonly #similar = new LruMap<{ readonly messages: Set<string>; sinceMs: number }>(MAX_REMEMBERED);
+  readonly #tokens = new LruMap<{ left: number; sinceMs: number }>(MAX_CACHE_ENTRIES);
+  readonly #similar = new LruMap<{ readonly messages: Set<string>; sinceMs: number }>(MAX_CACHE_ENTRIES);
 
-  /** The message to record, or undefined if the object has used up its events. */
+  /** The message to record, or undefined if the object's rate limit is exceeded. */
   admit(occurrence: Occurrence, now: number): string | undefined {
     const message = this.#combine(occurrence, now);
     return this.#takeToken(`${occurrence.component} ${objectKey(occurrence.about)}`, now) ? message : undefined;
@@ -142,7 +141,7 @@ async function incrementCount(
  */
 export function createEventRecorder({ registry, clock }: EventRecorderOptions): EventRecorder {
   const correlator = new EventCorrelator();
-  const names = new LruMap<string>(MAX_REMEMBERED);
+  const names = new LruMap<string>(MAX_CACHE_ENTRIES);
   let waiting = 0;
   const chains = new Map<string, Promise<void>>();
   let sequence = 0n;

@@ -19,8 +19,8 @@ function load(): typeof import("re2js") {
 }
 
 /**
- * The most instructions in a compiled pattern; each costs memory and time. Patterns of real definitions stay below
- * 1,000.
+ * The maximum number of instructions in a compiled pattern; each costs memory and time. Patterns of real definitions
+ * stay below 1,000.
  */
 const MAX_PROGRAM_SIZE = 50_000;
 /** How many compiled patterns are cached. Beyond this, the oldest is dropped. */

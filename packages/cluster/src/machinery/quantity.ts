@@ -46,7 +46,6 @@ export function parseQuantity(quantity: string | number): bigint | undefined {
   return sign === "-" ? -magnitude : magnitude;
 }
 
-/** Whether the text (or number) is a quantity. */
 export const isQuantity = (value: unknown): boolean =>
   (typeof value === "string" || typeof value === "number") && parseQuantity(value) !== undefined;
 

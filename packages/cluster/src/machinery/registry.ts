@@ -228,7 +228,7 @@ export class StorageRegistry implements ApiRegistry {
       }
   }
 
-  /** Reading, changing and storing usually happen without a pause, so no other write comes between. */
+  /** Reading, changing and storing usually happen synchronously, so no other write can interleave. */
   async #modifyOnce<T>(
     resource: string,
     namespace: string,

@@ -31,7 +31,6 @@ export function max(a: ResourceList, b: ResourceList): ResourceList {
   return maxima;
 }
 
-/** Keeps only the quantities in `names`. */
 export const pick = (amounts: ResourceList, names: readonly string[]): ResourceList =>
   Object.fromEntries(Object.entries(amounts).filter(([name]) => names.includes(name)));
 

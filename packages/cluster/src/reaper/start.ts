@@ -9,13 +9,13 @@ import { once } from "node:events";
 import type { Server, Socket } from "node:net";
 import { compiledPath } from "@coracle/base/threads";
 
-/** A line means that the cluster has cleaned up by itself. */
+/** A line on the pipe means that the cluster has cleaned up by itself. */
 const SCRIPT = 'read -r line || exec "$@"';
 
 /**
- * Starts the reaper of the cluster in `dir`, and returns the function that dismisses it. The reaper shares `lock`, the
- * claim of the cluster's network. So no other cluster gets these addresses while the pods still listen on them. A
- * machine that does not have these addresses has no such claim.
+ * Starts the reaper of the cluster in `dir`, and returns the function that makes it exit without cleaning up. The
+ * reaper shares `lock`, the claim of the cluster's network. So no other cluster gets these addresses while the pods
+ * still listen on them. A machine that does not have these addresses has no such claim.
  */
 export async function startReaper(dir: string, lock: Server): Promise<() => Promise<void>> {
   const command = [process.execPath, compiledPath("./reap.js", import.meta.url), dir];
@@ -39,5 +39,5 @@ export async function startReaper(dir: string, lock: Server): Promise<() => Prom
   };
 }
 
-/** Node.js has no public way to get it. */
+/** Node.js has no public way to get a server's file descriptor. */
 const descriptorOf = (server: Server): number => (server as Server & { _handle: { fd: number } })._handle.fd;

@@ -32,7 +32,7 @@ async function finish(world: World, phase: "Succeeded" | "Failed", indexes?: rea
 }
 
 describe("Job policies", () => {
-  it("gives up an index that failed too often, and fails when the others are done", async () => {
+  it("fails an index beyond backoffLimitPerIndex, and the Job once the other indexes are done", async () => {
     const world = await worldWith(job(indexed));
     await finish(world, "Failed", ["1"]);
     expect(statusOf(world)).toMatchObject({ failedIndexes: "1", failed: 1 });

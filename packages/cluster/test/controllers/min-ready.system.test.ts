@@ -5,7 +5,7 @@ import { openWorld } from "./support/world.ts";
 it.each([
   ["ReplicaSet", "replicasets.apps", "availableReplicas"],
   ["DaemonSet", "daemonsets.apps", "numberAvailable"],
-])("a %s counts a pod whose minReadySeconds end while the status is written", async (kind, resource, field) => {
+])("a %s counts a pod whose minReadySeconds elapse during a status write", async (kind, resource, field) => {
   const world = await openWorld();
   const { clock, registry } = world;
   const dueMs = clock.now() + 7000;

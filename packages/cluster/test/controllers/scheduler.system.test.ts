@@ -293,7 +293,7 @@ describe("scheduler", () => {
     expect(world.object("pods", "default", "p").spec.nodeName).toBe("node-2");
   });
 
-  it.each(["is placed", "gets its label"])("binds a pod when the one that it must be near %s", async (event) => {
+  it.each(["is placed", "gets its label"])("binds a pod with pod affinity when the matching pod %s", async (event) => {
     const world = await openWorld();
     const labels = { app: "db" };
     const term = { topologyKey: "kubernetes.io/hostname", labelSelector: { matchLabels: labels } };

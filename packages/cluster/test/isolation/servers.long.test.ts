@@ -20,7 +20,7 @@ const mayTakePort80 = await new Promise<boolean>((resolve) => {
 });
 if (!mayTakePort80) console.warn("SKIPPED: this user may not listen on port 80, so nginx and httpd are not tested");
 
-describe.each(isolationLevels)("stand-ins for server images, with isolation %s", (level) => {
+describe.each(isolationLevels)("imitations of server images, with isolation %s", (level) => {
   let fixture: Fixture;
   beforeAll(async () => {
     const environment = (podIp: string, pod: Pod) => preloadEnvironment({ plan, podIp, pod });

@@ -64,7 +64,7 @@ describe.runIf(hasProc).each(isolationLevels)("stopping the cluster with isolati
     for (let look = 0; look < 20; look++) expect(withVariable(name)).toEqual([]);
   });
 
-  it("kills pods that a concurrent start adopts", async () => {
+  it("kills adopted pods, even if the kubelet is still starting", async () => {
     const name = `early-${isolation}-${process.pid}`;
     fixture = await openFixture(isolation);
     // With another policy, the disconnected kubelet would start the container again.

@@ -15,14 +15,14 @@ const start = Date.parse("2026-01-01T00:00:00Z");
 describe("LogTimes", () => {
   it("gives a byte the time of the first sample that includes it", () => {
     const times = new LogTimes();
-    times.note(10, 100);
-    times.note(20, 200);
+    times.record(10, 100);
+    times.record(20, 200);
     expect([1, 10, 11, 20, 21].map((end) => times.at(end, 999))).toEqual([100, 100, 200, 200, 999]);
   });
 
   it("stays within its limit and keeps the newest times", () => {
     const times = new LogTimes([], 8);
-    for (let size = 1; size <= 100; size++) times.note(size, size);
+    for (let size = 1; size <= 100; size++) times.record(size, size);
     expect(times.toJSON().length).toBeLessThanOrEqual(8);
     expect(times.at(100, 0)).toBe(100);
   });
@@ -105,7 +105,7 @@ describe("readLog", () => {
     expect(getEventListeners(signal, "abort")).toEqual([]);
   });
 
-  it("rotates a large file, within a bound, and followers keep their position", async () => {
+  it("rotates a log at its size limit, and followers keep their position", async () => {
     const following = readLog(log, { follow: true }, now, new AbortController().signal);
     const lines = Array.from({ length: 12 }, (_, index) => `line ${index} ${"x".repeat(20)}\n`);
     for (const [index, line] of lines.entries()) {

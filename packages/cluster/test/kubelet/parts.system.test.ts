@@ -229,7 +229,7 @@ describe("pod setup", () => {
     expect(withServiceAccount(refusing)).toBe(refusing);
   });
 
-  it("gives each pod its own address, and a pod its former one again", () => {
+  it("gives each pod its own address, and reuses a pod's former one if it is free", () => {
     const addresses = new PodAddressPool({ ...plan.pods, size: 3 });
     const [first, second] = [addresses.take(), addresses.take()];
     expect(first).not.toBe(second);

@@ -4,7 +4,7 @@ import { StatusWriter } from "../../src/kubelet/pod/status-writer.ts";
 import { systemClock } from "../../src/machinery/clock.ts";
 import type { Registry } from "../../src/machinery/types.ts";
 
-it("a pod's status is written whenever it is reported, also just as the last write ends", async () => {
+it("a pod's status change is written even if it is reported just as the previous write ends", async () => {
   for (let microtasks = 0; microtasks < 10; microtasks++) {
     const pod: Pod = { metadata: { uid: "a" } };
     const registry = { modify: async (...args: unknown[]) => (args[3] as (draft: Pod) => void)(pod) };

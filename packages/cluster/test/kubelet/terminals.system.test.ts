@@ -88,7 +88,7 @@ describe.each(isolationLevels)("exec and attach with isolation %s", (isolation) 
     expect(await session.exitCode).toBe(8);
   });
 
-  it.runIf(hasScript)("runs an exec command among the files of a container that has a terminal", async () => {
+  it.runIf(hasScript)("runs an exec command in the file system of a container that has a terminal", async () => {
     const main = {
       ...sh("main", forever),
       stdin: true,

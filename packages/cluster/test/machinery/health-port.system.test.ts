@@ -56,7 +56,7 @@ it("healthCheckNodePort is refused if it is taken, out of range, changed, or not
 it.each([
   ["its healthCheckNodePort", { ...local, healthCheckNodePort: 32767, ports: [{ protocol: "TCP" }] }],
   ["another port", { type: "NodePort", ports: [{ protocol: "TCP" }, { protocol: "TCP", nodePort: 32767 }] }],
-])("a Service's random node port is never the one that it asks for as %s", (_, spec) => {
+])("a Service's random node port never collides with the one that it requests as %s", (_, spec) => {
   const allocator = new ServiceAllocator(plan);
   const allButTheLast = Array.from({ length: 2767 }, (_, index) => ({ nodePort: 30000 + index }));
   allocator.adopt("other", { spec: { ports: allButTheLast } });

@@ -381,7 +381,7 @@ describe("as in Kubernetes, validation accepts", () => {
 });
 
 describe("a quota", () => {
-  it("counts no node ports for a load balancer that wants none", async () => {
+  it("counts no node ports for a load balancer that allocates none", async () => {
     await registry.create("resourcequotas", withSpec({ hard: { "services.nodeports": "0" } }));
     const spec = { type: "LoadBalancer", allocateLoadBalancerNodePorts: false, ports: [{ port: 80 }] };
     expect((await registry.create("services", withSpec(spec) as Service)).spec?.ports?.[0]?.nodePort).toBeUndefined();

@@ -96,7 +96,7 @@ describe.runIf(dig)("dig", () => {
     expect(await ask(type, name)).toEqual(expected());
   });
 
-  test("2.3.3 and 2.4.3: PTR records map addresses to names", async () => {
+  test("PTR records map addresses to names (Kubernetes DNS specification 2.3.3, 2.4.3)", async () => {
     expect(await ask("-x", plan.services.at(0))).toEqual(["NOERROR", `PTR web.${zone}.`]);
     expect(await ask("-x", ip(1))).toEqual(["NOERROR", `PTR db-1.db.${zone}.`]);
     expect(await ask("-x", plan.pods.at(99))).toEqual(["NXDOMAIN"]);

@@ -254,7 +254,7 @@ test("a terminated pod is no longer a NetworkPolicy peer, since its address may 
   expect(policyPod({ ...web, status: {} }, "127.10.16.9")).toMatchObject({ address: "127.10.16.9" });
 });
 
-test("compiling NetworkPolicies takes work in policies times pods, not in pairs of pods", () => {
+test("compiling NetworkPolicies is O(policies x pods), not quadratic in pods", () => {
   let looks = 0;
   const counted = Array.from({ length: 200 }, (_, index) => ({
     namespace: "default",

@@ -64,7 +64,7 @@ test("with only 127.0.0.1, pods can listen on the same port, and see each other'
   expect(await text(connect(portOf(a) as number, "127.0.0.1"))).toBe(`${a}:80 sees 127.0.0.1`);
 });
 
-test("a virtual address is in use while its process runs, refuses after a kill, and can be reused", async () => {
+test("a virtual address is in use while its process runs, is unreachable once killed, and is reusable", async () => {
   const { child } = await inPod(a, server);
   expect((await inPod(a, server)).output).toBe("EADDRINUSE");
   await kill(child);
@@ -128,7 +128,7 @@ test.each([
   [{ port: 4000, isOpen: false }, false, 0],
   [{ port: 4000, isOpen: true }, true, 4000],
   [{ port: 4000, isOpen: true }, false, undefined],
-])("with the former listener %j, whose port is free: %s, a virtual address binds port %s", (former, isFree, port) => {
+])("given former listener %j (port is free: %s), a virtual address binds port %s", (former, isFree, port) => {
   expect(portToBind(former, () => isFree)).toBe(port);
 });
 

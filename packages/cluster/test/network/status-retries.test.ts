@@ -30,7 +30,7 @@ test("a LoadBalancer Service gets its address a second after a failed write", as
   ]);
 });
 
-test("a failed write of a Service's address is not retried after the stop", async () => {
+test("a failed write of a Service's address is not retried once the controller has stopped", async () => {
   const { clock, balancers } = await failedLoadBalancer();
   await balancers.stop();
   expect(clock.pending).toBe(0);

@@ -25,7 +25,7 @@ export class RemoteDiscovery {
     return this.#lists.get(metadata.uid) ?? [];
   }
 
-  /** The APIService may have been deleted while its server was asked. */
+  /** The APIService may have been deleted during the request to its server. */
   set({ metadata: { name, uid } }: RemoteApi, resources: readonly ServedResource[]): void {
     const present = this.#registry.get("apiservices.apiregistration.k8s.io", "", name);
     if (present?.metadata.uid === uid) this.#lists.set(uid, resources);

@@ -58,7 +58,7 @@ interface VerifiedToken {
 }
 
 const DEFAULT_EXPIRATION_SECONDS = 3600;
-const MAX_VERIFIED = 4096;
+const MAX_CACHED_TOKENS = 4096;
 
 export interface TokenDependencies {
   readonly pki: Pki;
@@ -79,7 +79,7 @@ export function openTokens({ pki, registry, clock, domain = "cluster.local" }: T
     if (known !== undefined) return known;
     const claims = verifyJwt(token, pki.tokenPublicKey) as Claims | undefined;
     if (claims === undefined || claims.iss !== issuer) return undefined;
-    if (verified.size >= MAX_VERIFIED) verified.clear();
+    if (verified.size >= MAX_CACHED_TOKENS) verified.clear();
     const entry = { claims, user: userOf(claims) };
     verified.set(token, entry);
     return entry;

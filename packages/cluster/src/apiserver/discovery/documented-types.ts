@@ -23,7 +23,7 @@ export interface DocumentedType {
   addressOf(name: string): string | undefined;
 }
 
-/** Reads the type declared at an address such as `kubernetes-models/apps/v1/Deployment`. Undefined if there is none. */
+/** Reads the type at an "address", a module path such as `kubernetes-models/v1/Pod`. Undefined if there is none. */
 export type ReadType = (address: string) => DocumentedType | undefined;
 
 /** Does not cache anything: callers cache what they make from it. */

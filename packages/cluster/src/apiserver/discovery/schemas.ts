@@ -1,4 +1,4 @@
-/** Builds OpenAPI component schemas from the documented types. `kubectl explain` shows them. */
+/** Builds OpenAPI component schemas for `kubectl explain`. A type's "address" is its module's path. */
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import type { DocumentedField, DocumentedType, ReadType } from "./documented-types.ts";
 

@@ -38,7 +38,7 @@ export function eventBytes(registry: Encoder, type: WatchEventType, object: Stor
  * Caches the items of lists as JSON. Readers share the registry's array of items until the next write, so the cached JSON
  * lives as long as that array.
  */
-const tails = new WeakMap<readonly StoredObject[], Buffer>();
+const encodedItems = new WeakMap<readonly StoredObject[], Buffer>();
 
 /**
  * Encodes a list in two pieces: `head`, an object that gets `items` as its last field, and the items. `implied` is the
@@ -51,10 +51,10 @@ export function listBytes(
   items: readonly StoredObject[],
   implied?: Buffer,
 ): readonly Buffer[] {
-  let tail = tails.get(items);
+  let tail = encodedItems.get(items);
   if (!tail) {
     tail = joinItems(registry, items, implied);
-    tails.set(items, tail);
+    encodedItems.set(items, tail);
   }
   return [Buffer.from(`${JSON.stringify(head).slice(0, -1)},"items":[`), tail];
 }

@@ -14,12 +14,12 @@ export interface Upgrade {
   readonly head: Buffer;
 }
 
-/** Clients have nothing to say here. */
+/** Small, since clients send no data on these connections. */
 const MAX_MESSAGE_BYTES = 4096;
 const TOKEN_PROTOCOL = "base64url.bearer.authorization.k8s.io.";
 const BASE64_PROTOCOL = "base64.binary.k8s.io";
 
-/** The protocol is switched when the handler begins to answer. Before that, errors can be told over HTTP. */
+/** The protocol is switched when the handler begins to answer. Before that, errors can be reported over HTTP. */
 class WebSocketResponse extends Writable {
   statusCode = 200;
   readonly #upgrade: Upgrade;
@@ -89,6 +89,6 @@ class WebSocketResponse extends Writable {
   }
 }
 
-/** The handlers use only what this response has. */
+/** The cast is safe: the handlers only use the members that `WebSocketResponse` implements. */
 export const overWebSocket = (upgrade: Upgrade, isText: boolean): ServerResponse =>
   new WebSocketResponse(upgrade, isText) as unknown as ServerResponse;

@@ -11,8 +11,8 @@ import { JsonBoundError, parseJsonText } from "../../machinery/json-text.ts";
 const MAX_NESTING = 250;
 const MAX_ALIASES = 100;
 /**
- * The most values that a document may have after its aliases are expanded. No text of the maximum size has more without
- * aliases.
+ * The maximum number of values that a document may have after its aliases are expanded. No text of the maximum size has
+ * more without aliases.
  */
 const MAX_VALUES = 2_000_000;
 
@@ -36,8 +36,8 @@ async function parseAsJson(bytes: Buffer): Promise<unknown> {
     // Text such as `{a: b}` looks like JSON, but is YAML.
     return parseAsYaml(bytes.toString("utf8"));
   }
-  const [twice] = duplicateFields(bytes.toString("utf8"));
-  if (twice !== undefined) throw alreadySet(twice);
+  const [duplicate] = duplicateFields(bytes.toString("utf8"));
+  if (duplicate !== undefined) throw alreadySet(duplicate);
   return value;
 }
 
@@ -49,8 +49,8 @@ async function parseAsYaml(text: string): Promise<unknown> {
   const document = parseDocument(text, { uniqueKeys: false });
   const [error] = document.errors;
   if (error) throw new YamlTextError(error.message);
-  const twice = duplicateKey(document.contents, { isMap, isSeq, isScalar });
-  if (twice !== undefined) throw alreadySet(twice);
+  const duplicate = duplicateKey(document.contents, { isMap, isSeq, isScalar });
+  if (duplicate !== undefined) throw alreadySet(duplicate);
   const value: unknown = document.toJS({ maxAliasCount: MAX_ALIASES });
   if (hasMoreValues(value, MAX_VALUES)) throw new YamlTextError("document contains excessive aliasing");
   return value;

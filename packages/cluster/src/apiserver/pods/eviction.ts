@@ -34,8 +34,8 @@ export const serveEviction: ResourceHandler = async (context, call, resource) =>
   const pod = requireObject(context, call, resource) as Stored<Pod>;
   const options = deleteOptions(info.query, body?.deleteOptions);
   if (!isExemptFromBudgets(pod)) await checkAndDecrementBudget(context, pod, options.dryRun === true);
-  const left = options.dryRun ? options : await mark(context, pod, resource, options);
-  await context.registry.remove(resource, info.namespace, info.name, left);
+  const deletionOptions = options.dryRun ? options : await markEvicted(context, pod, resource, options);
+  await context.registry.remove(resource, info.namespace, info.name, deletionOptions);
   sendJson(response, 201, { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", code: 201 });
 };
 
@@ -43,7 +43,7 @@ export const serveEviction: ResourceHandler = async (context, call, resource) =>
  * Returns the options for the deletion. Marking the pod changes its resourceVersion, so a precondition on it is
  * updated.
  */
-async function mark(
+async function markEvicted(
   context: EvictionContext,
   pod: Stored<Pod>,
   resource: ResourceDescriptor,

@@ -37,12 +37,12 @@ const proxy = (kind: string, serve: ResourceHandler): Subresource => ({
   serve,
 });
 
-const ofAll: Readonly<Record<string, Subresource>> = {
+const commonSubresources: Readonly<Record<string, Subresource>> = {
   status: { verbs: readWrite, serve: byVerb },
   scale: { kind: { group: "autoscaling", version: "v1", kind: "Scale" }, verbs: readWrite, serve: serveScale },
 };
 
-const ofOne: Readonly<Record<string, Subresource>> = {
+const subresourcesByPath: Readonly<Record<string, Subresource>> = {
   "pods/log": { verbs: ["get"], serve: serveLog },
   "pods/exec": stream("PodExecOptions"),
   "pods/attach": stream("PodAttachOptions"),
@@ -68,4 +68,4 @@ const ofOne: Readonly<Record<string, Subresource>> = {
 
 /** Undefined if the subresource is not served, such as `nodes/proxy`. */
 export const findSubresource = (resource: ResourceKey, name: string): Subresource | undefined =>
-  ofOne[`${resource}/${name}`] ?? ofAll[name];
+  subresourcesByPath[`${resource}/${name}`] ?? commonSubresources[name];

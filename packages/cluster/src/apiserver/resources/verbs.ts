@@ -96,7 +96,7 @@ async function patch(context: ApiContext, call: ApiCall, resource: ResourceDescr
     context.registry.patch(resource, namespace, info.name, type, patchBody, { ...options, ...more });
   if (resource.group !== "rbac.authorization.k8s.io" || options.dryRun)
     return sendResult(context, call, resource, await write(body));
-  // What a patch makes of an object depends on the object, so it must still be the one that was checked.
+  // The result of a patch depends on the object, so write only if that is unchanged since the escalation check.
   for (let triesLeft = 5; ; triesLeft--) {
     const seen = context.registry.get(keyOfResource(resource), namespace, info.name)?.metadata.resourceVersion;
     refuseEscalation(context, call, resource, (await write(body, { dryRun: true })).object);

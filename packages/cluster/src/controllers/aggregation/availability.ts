@@ -11,19 +11,19 @@ const SLICES = "endpointslices.discovery.k8s.io";
 const NAME_LABEL = "kubernetes.io/service-name";
 
 /** How soon a server is asked again if it answered, and if it did not. */
-const againMs = { answered: 30_000, silent: 2_000 };
+const recheckMs = { answered: 30_000, silent: 2_000 };
 
 export function apiServiceController({ registry, clock, options }: ControllerContext): Controller {
   return {
     name: "apiservice-availability-controller",
-    watches: [watchSelf(RESOURCE), watchServing("services", nameOf), watchServing(SLICES, ownerOf)],
+    watches: [watchSelf(RESOURCE), watchBackend("services", nameOf), watchBackend(SLICES, serviceOfSlice)],
     async reconcile({ name }) {
       const api = registry.get(RESOURCE, "", name);
       if (!api?.spec.service) return undefined;
       const problem = problemOf(registry, api.spec.service) ?? (await discoveryFailureOf(name, options.discoverApi));
       const condition = { type: "Available", status: problem ? "False" : "True", ...(problem ?? passed) };
       await writeConditions({ registry, clock }, RESOURCE, api, condition);
-      return problem ? againMs.silent : againMs.answered;
+      return problem ? recheckMs.silent : recheckMs.answered;
     },
   };
 }
@@ -62,10 +62,10 @@ async function discoveryFailureOf(name: string, discover: ((name: string) => Pro
 }
 
 const nameOf = ({ metadata }: ApiObject): string | undefined => metadata?.name;
-const ownerOf = ({ metadata }: EndpointSlice): string | undefined => metadata?.labels?.[NAME_LABEL];
+const serviceOfSlice = ({ metadata }: EndpointSlice): string | undefined => metadata?.labels?.[NAME_LABEL];
 
 /** Reports the APIServices whose Service is the changed object, or is named by it. */
-const watchServing = <R extends "services" | typeof SLICES>(
+const watchBackend = <R extends "services" | typeof SLICES>(
   kind: R,
   serviceOf: (object: never) => string | undefined,
 ): Watch =>

@@ -20,7 +20,6 @@ const RESOURCE = "horizontalpodautoscalers.autoscaling";
 type Target = StoredObject;
 type Status = Partial<HorizontalPodAutoscalerStatus>;
 
-/** One check of an autoscaler. */
 interface Evaluation {
   readonly hpa: Hpa;
   readonly key: string;

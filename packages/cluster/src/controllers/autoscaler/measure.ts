@@ -138,9 +138,9 @@ function byUtilization(
   // When shrinking, pods without data are assumed to use all of their request, or the target utilization if that is
   // higher.
   const max = Math.max(100, utilization) / 100;
-  const ratioWith: RatioWith = (silent, isGrowing) => {
-    const assumed = isGrowing ? 0 : requested(silent) * max;
-    return (((used + assumed) / requested([...measured, ...silent])) * 100) / utilization;
+  const ratioWith: RatioWith = (unmeasured, isGrowing) => {
+    const assumed = isGrowing ? 0 : requested(unmeasured) * max;
+    return (((used + assumed) / requested([...measured, ...unmeasured])) * 100) / utilization;
   };
   return {
     replicas: replicasFor(current / utilization, groups, replicas, ratioWith),
@@ -153,9 +153,9 @@ function byValue({ resource, unit, averageValue = 0 }: Target, groups: PodGroups
   const { measured } = groups;
   const used = usedBy(measured, unit);
   const average = used / measured.length;
-  const ratioWith: RatioWith = (silent, isGrowing) => {
-    const assumed = isGrowing ? 0 : silent.length * averageValue;
-    return (used + assumed) / ((measured.length + silent.length) * averageValue);
+  const ratioWith: RatioWith = (unmeasured, isGrowing) => {
+    const assumed = isGrowing ? 0 : unmeasured.length * averageValue;
+    return (used + assumed) / ((measured.length + unmeasured.length) * averageValue);
   };
   return {
     replicas: replicasFor(average / averageValue, groups, replicas, ratioWith),
@@ -167,7 +167,7 @@ function byValue({ resource, unit, averageValue = 0 }: Target, groups: PodGroups
 const usedBy = (samples: readonly Sample[], unit: ResourceUnit) =>
   samples.reduce((sum, { usage }) => sum + unit.used(usage ?? []), 0);
 
-type RatioWith = (silent: readonly Sample[], isGrowing: boolean) => number;
+type RatioWith = (unmeasured: readonly Sample[], isGrowing: boolean) => number;
 
 /**
  * Assumes that pods without data are idle if the target grows, and busy if it shrinks, so that they never make the
@@ -181,11 +181,11 @@ function replicasFor(
   ratioWith: RatioWith,
 ) {
   const isGrowing = ratio > 1;
-  const silent = isGrowing ? [...missing, ...starting] : missing;
-  if (silent.length === 0) return scaleBy(ratio, measured.length, replicas);
-  const cautious = ratioWith(silent, isGrowing);
+  const unmeasured = isGrowing ? [...missing, ...starting] : missing;
+  if (unmeasured.length === 0) return scaleBy(ratio, measured.length, replicas);
+  const cautious = ratioWith(unmeasured, isGrowing);
   if (cautious > 1 !== isGrowing) return replicas;
-  const scaled = scaleBy(cautious, measured.length + silent.length, replicas);
+  const scaled = scaleBy(cautious, measured.length + unmeasured.length, replicas);
   return isGrowing ? Math.max(scaled, replicas) : Math.min(scaled, replicas);
 }
 

@@ -40,7 +40,7 @@ export function daemonSetController(context: ControllerContext): Controller {
       revisions.filter((each) => usesRevision(present, hashOf(each))).map(({ metadata }) => metadata.name),
     );
     await trimHistory(registry, revisions, set.spec?.revisionHistoryLimit ?? 10, inUse.add(current.metadata.name));
-    // By the time of the plan and the status, or a pod that has become available since then is never counted.
+    // Use the plan's `now`. With a later time, a pod that became available in between would never be counted.
     return shortestDelay(present.map((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, observed.now)));
   }
 

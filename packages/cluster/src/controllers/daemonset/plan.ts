@@ -48,12 +48,12 @@ function nodeShouldRunDaemonPod(
   node: Node,
 ): { readonly mayStart: boolean; readonly mayStay: boolean } {
   const template: Pod = { spec: set.spec?.template.spec ?? { containers: [] } };
-  const covers = [...(template.spec?.tolerations ?? []), ...tolerations];
-  const untolerated = (node.spec?.taints ?? []).filter((taint) => !covers.some((each) => tolerates(each, taint)));
-  const isMeant = matchesNodeAffinity(template, node);
+  const effective = [...(template.spec?.tolerations ?? []), ...tolerations];
+  const untolerated = (node.spec?.taints ?? []).filter((taint) => !effective.some((each) => tolerates(each, taint)));
+  const isSelected = matchesNodeAffinity(template, node);
   return {
-    mayStart: isMeant && !untolerated.some(({ effect }) => effect !== "PreferNoSchedule"),
-    mayStay: isMeant && !untolerated.some(({ effect }) => effect === "NoExecute"),
+    mayStart: isSelected && !untolerated.some(({ effect }) => effect !== "PreferNoSchedule"),
+    mayStay: isSelected && !untolerated.some(({ effect }) => effect === "NoExecute"),
   };
 }
 
@@ -93,25 +93,26 @@ const desiredNodes = (observed: ObservedDaemonSet) =>
 
 export function daemonSetStatus(observed: ObservedDaemonSet): DaemonSetStatus {
   const { set, nodes, hash, now } = observed;
-  const meant = new Set(
+  const targetNodes = new Set(
     nodes.filter((node) => nodeShouldRunDaemonPod(observed, node).mayStart).map(({ metadata }) => metadata.name),
   );
-  const on = (test: (pod: Stored<Pod>) => boolean) =>
+  const nodesWith = (test: (pod: Stored<Pod>) => boolean) =>
     new Set(
       observed.pods
         .filter((pod) => !isDeleting(pod) && pod.spec?.nodeName && test(pod))
         .map(({ spec }) => spec?.nodeName),
     );
-  const count = (test: (pod: Stored<Pod>) => boolean) => [...on(test)].filter((name) => meant.has(name ?? "")).length;
+  const count = (test: (pod: Stored<Pod>) => boolean) =>
+    [...nodesWith(test)].filter((name) => targetNodes.has(name ?? "")).length;
   const numberAvailable = count((pod) => isAvailable(pod, set.spec?.minReadySeconds ?? 0, now));
   return {
-    desiredNumberScheduled: meant.size,
+    desiredNumberScheduled: targetNodes.size,
     currentNumberScheduled: count(() => true),
-    numberMisscheduled: [...on(() => true)].filter((name) => !meant.has(name ?? "")).length,
+    numberMisscheduled: [...nodesWith(() => true)].filter((name) => !targetNodes.has(name ?? "")).length,
     numberReady: count(isReady),
     updatedNumberScheduled: count((pod) => isCurrent(pod, hash)),
     ...(numberAvailable > 0 && { numberAvailable }),
-    ...(meant.size > numberAvailable && { numberUnavailable: meant.size - numberAvailable }),
+    ...(targetNodes.size > numberAvailable && { numberUnavailable: targetNodes.size - numberAvailable }),
     observedGeneration: set.metadata?.generation,
   };
 }

@@ -46,7 +46,6 @@ export const findNewSet = (deployment: Stored<Deployment>, sets: readonly OwnedS
     .sort(byCreation)
     .find(({ spec }) => jsonEqual(withoutHash(spec?.template), withoutHash(deployment.spec?.template)));
 
-/** The next revision of the Deployment. */
 export const nextRevision = (sets: readonly OwnedSet[]): bigint =>
   sets.map(revisionOf).reduce((highest, each) => (each > highest ? each : highest), 0n) + 1n;
 
@@ -79,7 +78,6 @@ export function setAnnotations(
   };
 }
 
-/** A new ReplicaSet with the Deployment's template. */
 export function newSet(deployment: Stored<Deployment>, replicas: number, annotations: SetAnnotations): ReplicaSet {
   const { name, namespace } = deployment.metadata;
   const { template, selector, minReadySeconds } = deployment.spec!;

@@ -87,11 +87,16 @@ function progressing(observed: ObservedDeployment, counts: ReplicaCounts): Deplo
     : undefined;
 }
 
-/** Sets the condition. Its lastUpdateTime changes if the status or the reason changes, or if `moved` is true. */
-function put(conditions: DeploymentCondition[] | undefined, next: DeploymentCondition, now: number, moved: boolean) {
+/** Sets the condition. Its lastUpdateTime changes if the status or the reason changes, or if `isProgress` is true. */
+function setCondition(
+  conditions: DeploymentCondition[] | undefined,
+  next: DeploymentCondition,
+  now: number,
+  isProgress: boolean,
+) {
   const old = findCondition(conditions, next.type);
   const isSame = old?.status === next.status && old.reason === next.reason;
-  const lastUpdateTime = isSame && !moved ? old?.lastUpdateTime : timestamp(now);
+  const lastUpdateTime = isSame && !isProgress ? old?.lastUpdateTime : timestamp(now);
   return withCondition(conditions, { ...next, lastUpdateTime }, now);
 }
 
@@ -106,10 +111,10 @@ export function deploymentStatus(observed: ObservedDeployment): DeploymentStatus
   const { deployment, now } = observed;
   const counts = countReplicas(observed);
   const progress = progressing(observed, counts);
-  let conditions = put(deployment.status?.conditions, available(observed, counts), now, false);
-  if (progress) conditions = put(conditions, progress, now, progress.reason === "ReplicaSetUpdated");
+  let conditions = setCondition(deployment.status?.conditions, available(observed, counts), now, false);
+  if (progress) conditions = setCondition(conditions, progress, now, progress.reason === "ReplicaSetUpdated");
   const failure = replicaFailure(observed);
-  conditions = failure ? put(conditions, failure, now, false) : withoutCondition(conditions, "ReplicaFailure");
+  conditions = failure ? setCondition(conditions, failure, now, false) : withoutCondition(conditions, "ReplicaFailure");
   const { collisionCount } = deployment.status ?? {};
   const present = Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
   return {

@@ -24,7 +24,6 @@ function subsetOf(backends: readonly Backend[], publishesNotReady: boolean): End
   };
 }
 
-/** The Endpoints object that a service should have. */
 export function endpointsFor(service: Stored<Service>, backends: readonly Backend[]): Endpoints {
   const publishesNotReady = service.spec?.publishNotReadyAddresses === true;
   const listed = backends.filter(({ isTerminating }) => publishesNotReady || !isTerminating);

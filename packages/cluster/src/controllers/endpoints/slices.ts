@@ -14,7 +14,6 @@ export const SLICE_MANAGER = "endpointslice-controller.k8s.io";
 /** The maximum number of endpoints in a slice, as in Kubernetes by default. */
 const MAX_ENDPOINTS = 100;
 
-/** Ports and endpoints of one slice. */
 export interface SliceContent {
   readonly ports: EndpointPort[];
   readonly endpoints: Endpoint[];

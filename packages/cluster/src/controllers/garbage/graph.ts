@@ -3,7 +3,6 @@ import type { OwnerReference } from "kubernetes-types/meta/v1.js";
 import type { ApiObject } from "../../machinery/types.ts";
 import { formatKey } from "../harness/watch.ts";
 
-/** Identifies an object. */
 export interface ObjectRef {
   readonly resource: string;
   readonly namespace: string;
@@ -14,7 +13,6 @@ export interface ObjectRef {
 export class OwnerGraph {
   readonly #dependents = new Map<string, Map<string, ObjectRef>>();
 
-  /** The dependents of an owner. */
   dependentsOf(uid: string): readonly ObjectRef[] {
     return [...(this.#dependents.get(uid)?.values() ?? [])];
   }

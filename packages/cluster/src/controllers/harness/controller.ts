@@ -69,7 +69,6 @@ export function runController(
   };
 }
 
-/** What all controllers need. */
 export interface ControllerContext {
   readonly registry: ApiRegistry;
   readonly clock: Clock;

@@ -30,7 +30,6 @@ export const isAvailable = (pod: Pod, minReadySeconds: number, now: number) =>
 /** Whether the pod has neither ended nor is being deleted. */
 export const isActive = (pod: Pod) => !isTerminated(pod) && !isDeleting(pod);
 
-/** Makes a pod from its controller's template. */
 export function podFromTemplate(
   owner: Stored<{ metadata?: { namespace?: string } }>,
   template: PodTemplateSpec,

@@ -32,13 +32,13 @@ export function jobController(context: ControllerContext): Controller {
     const plan = planJob({ job: counted, pods: owned, now: clock.now() });
     // Creating pods can fail, for example if the namespace is being deleted. Even then, count the pods that ended and
     // release them.
-    const refusal = await carryOut(job, owned, plan).then(
+    const failure = await carryOut(job, owned, plan).then(
       () => undefined,
       (error: unknown) => error,
     );
     await writeStatus(context, job, tally, plan);
     await Promise.all(tally.release.map((pod) => untrack(context, pod)));
-    if (refusal !== undefined) throw refusal;
+    if (failure !== undefined) throw failure;
     return plan.againInMs;
   }
 

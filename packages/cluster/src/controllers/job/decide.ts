@@ -115,7 +115,6 @@ function backOffInMs({ job, pods, now }: ObservedJob): number {
   return Math.max(0, endOf(ended[0] as Stored<Pod>) + delay - now);
 }
 
-/** How many pods should be running. */
 function wantedActive({ job, pods }: ObservedJob): number {
   const { parallelism = 1, completions, suspend } = job.spec ?? {};
   if (suspend) return 0;

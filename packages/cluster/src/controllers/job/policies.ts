@@ -78,7 +78,7 @@ export const failuresOf = (index: number, job: Job, failed: readonly Stored<Pod>
 
 export const countsByIndex = (job: Job): boolean => isIndexed(job) && specOf(job).backoffLimitPerIndex !== undefined;
 
-/** The indexes that have failed for good, including those already in the status. */
+/** The indexes that have failed permanently, including those already in the status. */
 export function failedIndexes(job: Job, failed: readonly Stored<Pod>[]): Set<number> {
   const status = job.status as { failedIndexes?: string } | undefined;
   const indexes = parseIndexes(status?.failedIndexes, job.spec?.completions);

@@ -33,7 +33,7 @@ const condition = (type: string, status: string, reason: string, message: string
 });
 
 /** Keeps the old condition, with its probe time, if neither status nor reason changes. */
-function put(conditions: JobCondition[] | undefined, next: JobCondition, now: number): JobCondition[] {
+function setCondition(conditions: JobCondition[] | undefined, next: JobCondition, now: number): JobCondition[] {
   const old = findCondition(conditions, next.type);
   return old?.status === next.status && old.reason === next.reason
     ? (conditions ?? [])
@@ -51,12 +51,12 @@ function progress({ job, pods, plan: { verdict }, isSettled, now }: JobStatusInp
   const isStopped = !pods.some((pod) => isActive(pod) || (isDeleting(pod) && !isTerminated(pod)));
   let { conditions } = job.status ?? {};
   const suspended = verdict ? undefined : suspension(job, now);
-  if (suspended) conditions = put(conditions, suspended, now);
+  if (suspended) conditions = setCondition(conditions, suspended, now);
   if (!verdict) return conditions ? { conditions } : {};
   const { type, reason, message } = verdict;
-  conditions = put(conditions, condition(interimConditions[type], "True", reason, message, now), now);
+  conditions = setCondition(conditions, condition(interimConditions[type], "True", reason, message, now), now);
   if (!isStopped || !isSettled) return { conditions };
-  conditions = put(conditions, condition(type, "True", reason, message, now), now);
+  conditions = setCondition(conditions, condition(type, "True", reason, message, now), now);
   return { conditions, ...(type === "Complete" && { completionTime: timestamp(now) }) };
 }
 
@@ -67,7 +67,7 @@ function startTime({ spec, status }: Job, now: number): Partial<JobStatus> {
 }
 
 /** Kubernetes omits these counters if they are zero. */
-const zeroes = ["active", "succeeded", "failed"];
+const omittedIfZero = ["active", "succeeded", "failed"];
 
 /** The job's status. The counters are taken from the given job. */
 export function jobStatus(observed: JobStatusInputs): JobStatus {
@@ -81,6 +81,8 @@ export function jobStatus(observed: JobStatusInputs): JobStatus {
   const { active: _, ...rest } = job.status ?? {};
   const status = { ...rest, ...startTime(job, now), ...counts, ...progress(observed) };
   return Object.fromEntries(
-    Object.entries(status).filter(([key, value]) => value !== undefined && !(value === 0 && zeroes.includes(key))),
+    Object.entries(status).filter(
+      ([key, value]) => value !== undefined && !(value === 0 && omittedIfZero.includes(key)),
+    ),
   );
 }

@@ -44,7 +44,7 @@ const WHY = "Taint manager: deleting due to NoExecute taint";
 
 export function taintEvictionController(context: ControllerContext): Controller {
   const { registry, clock, record, options } = context;
-  /** Since when pods have been on a node with taints that evict. Only controllers give a taint its time. */
+  /** When each pod was first seen on a node with a NoExecute taint. Needed for taints without `timeAdded`. */
   const seen = new Map<string, { readonly uid: string; readonly at: number }>();
 
   async function evict(pod: Stored<Pod>): Promise<void> {

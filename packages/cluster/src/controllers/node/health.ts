@@ -13,7 +13,7 @@ export type Readiness = "True" | "False" | "Unknown";
 export const readinessOf = ({ status }: Node) =>
   (findCondition(status?.conditions, "Ready")?.status ?? "Unknown") as Readiness;
 
-/** The reason of the conditions that this controller sets. It recognizes them by this. */
+/** The reason by which this controller recognizes the conditions that it has set. */
 export const STATUS_UNKNOWN_REASON = "NodeStatusUnknown";
 
 /** The conditions for a node whose kubelet has been silent for too long, and for one that is heard from again. */

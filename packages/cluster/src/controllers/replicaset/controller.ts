@@ -14,7 +14,7 @@ import { modifyStatus } from "../harness/writes.ts";
 import { choosePodsToDelete } from "./deletion-order.ts";
 import { type Failure, replicaSetStatus } from "./status.ts";
 
-/** The most pods that one reconcile creates or deletes, as in Kubernetes. */
+/** The maximum number of pods that one reconcile creates or deletes, as in Kubernetes. */
 const BURST = 500;
 
 /** ReplicaSets and ReplicationControllers both keep a number of pods. They differ in the form of their selector. */
@@ -55,7 +55,7 @@ function replicaController(context: ControllerContext, variant: ReplicatedKind):
     const owned = (await claimChildren(registry, "pods", set, selectorOf(set.spec))) as Stored<Pod>[];
     const failed = isDeleting(set) ? undefined : await scale(set, owned.filter(isActive));
     const active = registry.list("pods", { namespace }).filter((pod) => isControlledBy(pod, set) && isActive(pod));
-    // One time for the status and the delay, or a pod that becomes available between them is in neither.
+    // Status and requeue delay share one `now`, or a pod that becomes available in between is missed by both.
     const now = clock.now();
     await writeStatus(set, active, now, failed?.failure);
     if (failed) throw failed.error;

@@ -63,7 +63,6 @@ async function createRevision(
   }
 }
 
-/** Removes revisions that exceed the owner's limit. */
 export async function trimHistory(
   registry: Registry,
   revisions: readonly Revision[],

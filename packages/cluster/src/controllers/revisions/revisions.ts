@@ -25,7 +25,6 @@ const dataOf = (template: PodTemplateSpec): RevisionData => ({
   spec: { template: { ...template, $patch: "replace" } },
 });
 
-/** The template stored in a revision. */
 export function templateOf({ data }: ControllerRevision): PodTemplateSpec {
   const { $patch: _, ...template } = (data as RevisionData).spec.template;
   return template;

@@ -8,7 +8,7 @@ import type { Preemption } from "./preempt.ts";
 
 const FIELD_MANAGER = "default-scheduler";
 
-/** Sets the pod's PodScheduled condition. The node that was reserved for it is free again unless `keepsNode`. */
+/** Sets the pod's PodScheduled condition. Its nominated node is cleared unless `keepsNode`. */
 export async function setScheduled(
   { registry, clock }: ControllerContext,
   { metadata }: Stored<Pod>,
@@ -36,7 +36,7 @@ export async function setScheduled(
   );
 }
 
-/** Reserves the node for the pod, and ends the pods that are in its way. The pod is tried again when they are gone. */
+/** Nominates the node for the pod, and deletes the victims. The pod is retried when they are gone. */
 export async function preempt(
   context: ControllerContext,
   { metadata }: Stored<Pod>,

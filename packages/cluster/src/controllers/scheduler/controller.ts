@@ -45,7 +45,7 @@ export function schedulerController(context: ControllerContext): Controller {
     return undefined;
   }
 
-  /** Ends less important pods if that helps. Otherwise, the pod waits. */
+  /** Preempts pods of lower priority if that helps. Otherwise, the pod waits. */
   async function makeRoom(pod: Stored<Pod>, view: ClusterView, message: string): Promise<undefined> {
     const preemption = choosePreemption(pod, view);
     if (preemption) reserved.set(pod.metadata.uid, preemption.node);
@@ -144,7 +144,7 @@ function claimsOf(registry: ApiRegistry, pod: Stored<Pod>): ClaimView[] {
   });
 }
 
-/** `hasNode`: whether room is being made for the pod. */
+/** `hasNode`: whether the pod has a nominated node, on which victims are being preempted. */
 async function refuse(context: ControllerContext, pod: Stored<Pod>, why: string, hasNode: boolean): Promise<void> {
   const message = hasNode ? withoutPreemption(why) : why;
   context.record(pod, "Warning", "FailedScheduling", message, NAME);

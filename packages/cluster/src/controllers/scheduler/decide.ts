@@ -14,7 +14,6 @@ export type SchedulingDecision =
   /** A claim is being provisioned. The pod is tried again when the claim changes. */
   | { readonly waitsFor: string };
 
-/** Chooses a node for the pod. */
 export function decideNode(pod: Pod, cluster: ClusterView): SchedulingDecision {
   const { nodes, claims } = cluster;
   if (nodes.length === 0) return { message: "no nodes available to schedule pods" };

@@ -46,7 +46,7 @@ const hostPorts = ({ spec }: Pod) =>
     .map(({ hostPort, protocol = "TCP", hostIP = "" }) => ({ port: `${protocol} ${hostPort}`, address: hostIP }));
 
 /** A port that is bound on all addresses conflicts with the same port on any address. */
-const isEvery = (address: string): boolean => address === "" || address === "0.0.0.0" || address === "::";
+const isWildcard = (address: string): boolean => address === "" || address === "0.0.0.0" || address === "::";
 
 export function hasTakenPort(pod: Pod, { pods }: NodeView): boolean {
   const wanted = hostPorts(pod);
@@ -54,7 +54,7 @@ export function hasTakenPort(pod: Pod, { pods }: NodeView): boolean {
   const taken = pods.flatMap(hostPorts);
   return wanted.some(({ port, address }) =>
     taken.some(
-      (other) => other.port === port && (other.address === address || isEvery(other.address) || isEvery(address)),
+      (other) => other.port === port && (other.address === address || isWildcard(other.address) || isWildcard(address)),
     ),
   );
 }
@@ -88,7 +88,7 @@ const cannotReachVolume = (_: Pod, { node }: NodeView, { claims }: ClusterView) 
     return terms !== undefined && !terms.some((term) => matchesNodeTerm(term, node));
   });
 
-/** The first filter that objects determines the node's reason. */
+/** The first filter that rejects a node determines the node's reason. */
 export const filters: readonly Filter[] = [
   rejectIf(
     (pod, { node }) => node.spec?.unschedulable === true && !isTolerated(pod, cordonTaint),

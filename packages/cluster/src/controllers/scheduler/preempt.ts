@@ -38,8 +38,8 @@ export const awaitsVictims = (pod: Pod, { nodes }: ClusterView): boolean =>
     .some(({ pods }) => pods.some((other) => isDeleting(other as Stored<Pod>) && priorityOf(other) < priorityOf(pod)));
 
 /**
- * As few pods as possible: those within their budgets first, and the least important ones. Undefined if the pod would not
- * fit without all of them.
+ * The fewest victims that let the pod fit, preferring those whose disruption budgets allow it, then those of low
+ * priority. Undefined if the pod would not fit even after evicting all pods of lower priority.
  */
 function victimsOn(nodeView: NodeView, pod: Pod, cluster: ClusterView): Omit<Candidate, "node"> | undefined {
   const fitsBeside = (pods: readonly Pod[]): boolean => {
@@ -52,12 +52,12 @@ function victimsOn(nodeView: NodeView, pod: Pod, cluster: ClusterView): Omit<Can
   if (lower.length === 0 || !fitsBeside(kept)) return undefined;
   const victims: Stored<Pod>[] = [];
   const inOrder = lower.toSorted(byImportance);
-  const spared = protectedPods(inOrder, cluster.budgets ?? []);
-  for (const other of [...spared, ...inOrder.filter((each) => !spared.has(each))]) {
+  const budgetProtected = protectedPods(inOrder, cluster.budgets ?? []);
+  for (const other of [...budgetProtected, ...inOrder.filter((each) => !budgetProtected.has(each))]) {
     if (fitsBeside([...kept, other])) kept.push(other);
     else victims.push(other);
   }
-  return { victims, violations: victims.filter((each) => spared.has(each)).length };
+  return { victims, violations: victims.filter((each) => budgetProtected.has(each)).length };
 }
 
 /** The pods that their budgets would no longer allow to evict, if all were evicted in this order. */
@@ -67,11 +67,11 @@ function protectedPods(pods: readonly Stored<Pod>[], budgets: readonly PodDisrup
     const selector = selectorOf(spec?.selector);
     // The scheduler of Kubernetes ignores budgets that select all pods, though evictions obey them.
     if (selector.length === 0) continue;
-    const isMeant = (pod: Stored<Pod>) =>
+    const isCovered = (pod: Stored<Pod>) =>
       pod.metadata.namespace === metadata?.namespace &&
       matchesSelector(selector, pod.metadata.labels) &&
       !(pod.metadata.name in (status?.disruptedPods ?? {}));
-    for (const pod of pods.filter(isMeant).slice(status?.disruptionsAllowed ?? 0)) found.add(pod);
+    for (const pod of pods.filter(isCovered).slice(status?.disruptionsAllowed ?? 0)) found.add(pod);
   }
   return found;
 }

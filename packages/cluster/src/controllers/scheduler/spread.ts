@@ -5,7 +5,7 @@ import { matchesNodeAffinity } from "./affinity.ts";
 import { toleratesAll } from "./taints.ts";
 import type { NodeView } from "./view.ts";
 
-/** Whether the node's pods count, although the pod itself may not run there. */
+/** Whether the node counts towards the skew, according to nodeAffinityPolicy and nodeTaintsPolicy. */
 const counts = (
   { nodeAffinityPolicy, nodeTaintsPolicy }: TopologySpreadConstraint,
   pod: Pod,
@@ -16,7 +16,7 @@ const counts = (
 
 type Counts = ReadonlyMap<string, number>;
 
-/** A decision asks for the same counts at every node. */
+/** A cache, since a scheduling decision needs the same counts for every node. */
 const counted = new WeakMap<readonly NodeView[], WeakMap<TopologySpreadConstraint, Counts>>();
 
 function countsOf(constraint: TopologySpreadConstraint, pod: Pod, nodes: readonly NodeView[]): Counts {
@@ -27,7 +27,6 @@ function countsOf(constraint: TopologySpreadConstraint, pod: Pod, nodes: readonl
   return counts;
 }
 
-/** The number of matching pods in each domain. */
 function countByDomain(constraint: TopologySpreadConstraint, pod: Pod, nodes: readonly NodeView[]): Counts {
   const { topologyKey, labelSelector } = constraint;
   const byDomain = new Map<string, number>();

@@ -1,6 +1,5 @@
 import type { Node, Pod, Taint, Toleration } from "kubernetes-types/core/v1.js";
 
-/** Whether a toleration covers a taint. */
 export const tolerates = ({ key, operator = "Equal", value = "", effect }: Toleration, taint: Taint) =>
   (!effect || effect === taint.effect) &&
   (key ? key === taint.key : operator === "Exists") &&

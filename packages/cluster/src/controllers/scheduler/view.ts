@@ -44,7 +44,7 @@ interface PodRequests extends Requests {
   readonly others: ReadonlyMap<string, number>;
 }
 
-/** Each decision looks at all pods, and a stored pod never changes. */
+/** A cache by pod spec: each decision looks at all pods, and a stored pod never changes. */
 const known = new WeakMap<object, PodRequests>();
 
 function allRequestsOf({ spec }: Pod): PodRequests {

@@ -80,7 +80,6 @@ async function observe({ registry, clock }: ControllerContext, set: Stored<State
   return { set, pods, revisions, ...names, now: clock.now() };
 }
 
-/** Writes the status that results from the actions. */
 async function writeStatus({ registry, clock }: ControllerContext, view: View) {
   const { namespace = "", uid, generation } = view.set.metadata;
   const pods = registry.list("pods", { namespace }).filter((pod) => isControlledBy(pod, view.set));

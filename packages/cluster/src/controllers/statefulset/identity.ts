@@ -51,7 +51,6 @@ function volumesOf(set: StatefulSet, template: PodTemplateSpec, ordinal: number)
   return [...claimed, ...(template.spec?.volumes ?? []).filter(({ name }) => !names.has(name))];
 }
 
-/** The pod of one ordinal at one revision. */
 export function newPod(set: Stored<StatefulSet>, template: PodTemplateSpec, ordinal: number, revision: string): Pod {
   const name = podNameOf(set, ordinal);
   const pod = podFromTemplate(set, template, { name });

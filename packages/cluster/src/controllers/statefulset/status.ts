@@ -15,7 +15,6 @@ const isRolledOut = ({ spec }: StatefulSet, { replicas, readyReplicas, updatedRe
 /** Kubernetes omits these counters if they are zero. */
 const omittedZeroes = ["readyReplicas", "currentReplicas", "updatedReplicas"] as const;
 
-/** The set's status, computed from its pods. */
 export function statusOf({ set, pods, currentRevision, updateRevision, now }: ObservedStatefulSet): StatefulSetStatus {
   const count = (test: (pod: Pod) => boolean) => pods.filter(test).length;
   const ofRevision = (revision: string) => count((pod) => isActive(pod) && revisionOf(pod) === revision);

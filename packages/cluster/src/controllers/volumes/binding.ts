@@ -24,7 +24,6 @@ export const isBoundTo = ({ spec }: PersistentVolume, { metadata }: Claim) =>
 const sizeOf = (volume: PersistentVolume) => volume.spec?.capacity?.storage ?? "0";
 const requestOf = ({ spec }: PersistentVolumeClaim) => spec?.resources?.requests?.storage ?? "0";
 
-/** Whether a free volume satisfies the claim. */
 function satisfies(volume: Volume, claim: Claim): boolean {
   const { spec } = claim;
   const modes = volume.spec?.accessModes ?? [];

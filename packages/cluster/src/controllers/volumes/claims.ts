@@ -101,7 +101,6 @@ async function bind(context: ControllerContext, claim: Claim, volume: Volume): P
 const setStatus = ({ registry }: ControllerContext, claim: Claim, status: PersistentVolumeClaim["status"]) =>
   patchStatus(registry, RESOURCE, claim, status);
 
-/** Creates a volume of the claim's class. */
 async function provision(context: ControllerContext, claim: Claim): Promise<undefined> {
   const { registry, record, options } = context;
   const classes = registry.list("storageclasses.storage.k8s.io");

@@ -17,8 +17,8 @@ const claimNames = ({ metadata, spec }: Pod) =>
   });
 
 /**
- * As in Kubernetes, a pod uses its claims from when it is bound to a node until it is gone, even if it ended long ago. Only
- * the claims that were made for it may go as soon as its containers have been ended.
+ * As in Kubernetes, a pod uses its claims from when it is bound to a node until it is gone, even if it ended long ago.
+ * Only the claims of its ephemeral volumes are released earlier, once it has shut down.
  */
 function uses(pod: Stored<Pod>, claim: Stored<PersistentVolumeClaim>): boolean {
   const { name, deletionTimestamp, deletionGracePeriodSeconds } = pod.metadata;

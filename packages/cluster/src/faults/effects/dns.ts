@@ -48,7 +48,7 @@ export function staleAnswers(
   };
 }
 
-const MAX_REMEMBERED = 10_000;
+const MAX_CACHED_REPLIES = 10_000;
 const rcodeOf = (reply: Buffer): number => reply.readUInt8(3) & 0xf;
 const answersIn = (reply: Buffer): number => reply.readUInt16BE(6);
 const isNegative = (reply: Buffer): boolean =>
@@ -70,7 +70,7 @@ export function cacheNegatives(
     const known = remembered.get(key);
     if (known !== undefined && known.untilMs > environment.clock.now()) return withId(known.reply, query.id);
     const reply = await answer();
-    if (reply && isNegative(reply) && remembered.size < MAX_REMEMBERED)
+    if (reply && isNegative(reply) && remembered.size < MAX_CACHED_REPLIES)
       remembered.set(key, { reply, untilMs: environment.clock.now() + target.ttlMs });
     return reply;
   });
@@ -99,14 +99,14 @@ function addRule(
   requireIdentifiableClients(target, environment);
   const isAsker = ({ asker }: DnsQuery): boolean =>
     !targetsPods(target) || podsOf(environment.registry, target).some(({ status }) => status?.podIP === asker);
-  const undo = environment.dns.add({ matches: (query) => isAsker(query) && isAbout(query, target.names), apply });
+  const undo = environment.dns.add({ matches: (query) => isAsker(query) && matchesNames(query, target.names), apply });
   return {
     affected: podsOf(environment.registry, target).map(qualifiedNameOf),
     undo,
   };
 }
 
-function isAbout({ question }: DnsQuery, names: readonly string[] | undefined): boolean {
+function matchesNames({ question }: DnsQuery, names: readonly string[] | undefined): boolean {
   if (names === undefined) return true;
   const asked = canonical(question.name);
   return names

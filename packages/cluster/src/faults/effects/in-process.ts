@@ -17,7 +17,7 @@ export function skewClock(
   environment: FaultEnvironment,
 ): ActiveFault {
   const skew = { offsetMs, rate, sinceMs: environment.clock.now() };
-  return notify(target, environment, () => ({ clock: [skew] }));
+  return injectInto(target, environment, () => ({ clock: [skew] }));
 }
 
 interface VolumeTarget extends PodTarget {
@@ -44,7 +44,7 @@ function injectDiskFault(
 ): ActiveFault {
   if (volume !== undefined && !hasProc)
     throw new FaultError("refused", "Without /proc, the volume of an open file is unknown. Name no volume.");
-  return notify(target, environment, (pod) => {
+  return injectInto(target, environment, (pod) => {
     const folders = volume === undefined ? undefined : foldersOf(pod, volume, environment.processes);
     return { disk: [{ ...fault, ...(folders && { folders }) }] };
   });
@@ -81,7 +81,7 @@ export function delayNetwork(
   environment: FaultEnvironment,
 ): ActiveFault {
   const others: PodTarget = { namespace: namespaceOf(target), pods: from, selector: fromSelector };
-  return notify(target, environment, () => {
+  return injectInto(target, environment, () => {
     const peers = targetsPods(others) ? addressesOf(environment.registry, others) : undefined;
     return { network: [{ delayMs, ...(peers && { peers }) }] };
   });
@@ -90,7 +90,7 @@ export function delayNetwork(
 const addressesOf = (registry: Registry, target: PodTarget): string[] =>
   podsOf(registry, target).flatMap(({ status }) => (status?.podIP ? [status.podIP] : []));
 
-function notify(
+function injectInto(
   target: PodTarget,
   { live, registry }: FaultEnvironment,
   faults: (pod: Stored<Pod>) => PodFaults,

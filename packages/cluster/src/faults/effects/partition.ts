@@ -1,6 +1,7 @@
 /**
  * A partition is a NetworkPolicy. NetworkPolicies can only allow connections. So to separate pods from certain others,
- * the policy allows all addresses except those. Here, other policies can't undo that, since it belongs to a fault.
+ * the policy allows all addresses except those. In Kubernetes, another policy could allow them again; here it can't, if
+ * a Fault owns the policy (network/policy/decide.ts).
  */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";

@@ -42,7 +42,7 @@ const podAddressScripts: Readonly<Record<string, string>> = {
   "redis-cli": 'case " $* " in *" -h "*|*" -u "*|*" -s "*) ;; *) set -- -h "$CORACLE_POD_IP" "$@";; esac',
 };
 
-/** The same where the cluster's addresses are mapped to ports of 127.0.0.1. */
+/** Such scripts for clusters whose addresses are mapped to ports of 127.0.0.1. */
 const portMapScripts: Readonly<Record<string, string>> = {
   "redis-server": `port=6379 before=
 [ -f "$1" ] && port=$(awk 'BEGIN { port = 6379 } $1 == "port" { port = $2 } END { print port }' "$1")

@@ -93,7 +93,7 @@ function withPath(program: Program, prefersApplets: boolean, options: ImageOptio
 
 const standardPath = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
-/** The image may have its program elsewhere than this machine, which finds it on PATH. */
+/** Replaces the program's absolute path in the image by its bare name if this machine lacks that path. */
 function onThisMachine([file = "", ...rest]: readonly string[], { executable }: Program): readonly string[] {
   const isElsewhere = file.startsWith("/") && basename(file) === executable && !existsSync(file);
   return [isElsewhere ? basename(file) : file, ...rest];

@@ -23,7 +23,7 @@ export interface Program {
    * are mounted read-only.
    */
   readonly hostDirs?: readonly string[];
-  /** The folder that volumes with this image show, read-only. An image that is only used so has an empty `command`. */
+  /** The content of `image` volumes of this image, read-only. An image used only as a volume has an empty `command`. */
   readonly files?: string;
 }
 

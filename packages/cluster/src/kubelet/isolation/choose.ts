@@ -40,7 +40,7 @@ export async function chooseIsolation(
   throw new ContainerError("CreateContainerError", `this machine does not allow namespaces (${refusal}): ${hint}`);
 }
 
-const trial: ContainerSpec = {
+const probeSpec: ContainerSpec = {
   hostname: "trial",
   command: ["true"],
   env: { PATH: process.env.PATH ?? "/usr/bin:/bin" },
@@ -51,18 +51,18 @@ const trial: ContainerSpec = {
   hasTty: false,
 };
 
-const TRIAL_LIMIT_MS = 10_000;
+const PROBE_TIMEOUT_MS = 10_000;
 
 /** Runs `true` in a container. Returns an empty text if that worked, otherwise the error. */
 async function probeIsolation(isolation: Isolation, dir: string): Promise<string> {
-  const spec = isolation.users === "mapped" ? { ...trial, user: { uid: 1, gid: 1, groups: [1] } } : trial;
+  const spec = isolation.users === "mapped" ? { ...probeSpec, user: { uid: 1, gid: 1, groups: [1] } } : probeSpec;
   const { file, args, env, cwd } = await isolation.launch(spec, dir);
   return await new Promise((resolve) => {
     const child = spawn(file, args, {
       env,
       cwd,
       stdio: ["ignore", "ignore", "pipe", "pipe", "ignore"],
-      timeout: TRIAL_LIMIT_MS,
+      timeout: PROBE_TIMEOUT_MS,
     });
     (child.stdio[3] as Writable | undefined)?.on("error", () => undefined).write("\n"); // lets the program start
     let output = "";

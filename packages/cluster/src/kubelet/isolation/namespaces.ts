@@ -56,7 +56,7 @@ export function namespaceIsolation(options: NamespaceOptions): Isolation {
         ...enterArgs(command),
       ];
       const { [CONTAINER_MARK]: _, ...unmarked } = spec.env;
-      // The mark serves to find a process when its container ends. With a PID namespace it is not needed.
+      // This variable identifies processes to kill when the container ends. A PID namespace does that by itself.
       const env = options.hasPidNamespace ? unmarked : spec.env;
       return { file: hostTool("nsenter"), args, env, cwd: "/" };
     },
@@ -75,9 +75,9 @@ function usersOf({ inUserNamespace, mapsUsers }: NamespaceOptions): Isolation["u
 }
 
 /**
- * Words to put before a command that runs as another user in the private root. Like other container runtimes, lets that
- * user open ports below 1024. A user namespace has that user from the start, and can grant no ports of this machine;
- * there, only the capabilities that built the root are dropped.
+ * The setpriv(1) prefix that runs a command as another user in the private root. Like other container runtimes, lets
+ * that user open ports below 1024. In a user namespace the user is already mapped, and host ports can't be granted;
+ * there, it only drops the capabilities that were needed to build the root.
  */
 function switchUserArgs(user: ProcessUser | undefined, { inUserNamespace }: NamespaceOptions): readonly string[] {
   if (user === undefined) return [];
@@ -123,14 +123,14 @@ interface SetupPaths {
 }
 
 /**
- * Builds the private root, then becomes the shim inside it. Errors are written to descriptor 3, which the shim's
- * handshake uses.
+ * Builds the private root, then execs the shim (shim.ts) inside it. Errors are written to descriptor 3, which the
+ * shim's handshake uses.
  */
 function setupScript(
   spec: ContainerSpec,
   plan: RootPlan,
   { stage, template, fstab }: SetupPaths,
-  become: readonly string[],
+  switchUser: readonly string[],
 ): string {
   const root = quote(`${stage}/root`);
   const shim = shimArgs(spec.workingDir, spec.hasTty, spec.command).map(quote).join(" ");
@@ -149,7 +149,7 @@ function setupScript(
     "chroot=$(command -v chroot)",
     "exec 2>&5 5>&-",
     `PATH=${quote(spec.env.PATH ?? "")}`,
-    `exec "$chroot" ${root} ${[...become, ...shellFor(spec.env)].map(quote).join(" ")} ${SHIM_PATH} ${shim}`,
+    `exec "$chroot" ${root} ${[...switchUser, ...shellFor(spec.env)].map(quote).join(" ")} ${SHIM_PATH} ${shim}`,
   ].join("\n");
 }
 

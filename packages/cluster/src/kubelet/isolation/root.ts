@@ -77,8 +77,8 @@ export function writeTemplate(folder: string, entries: readonly Entry[]): void {
 
 export function planRoot(spec: ContainerSpec, options: RootOptions): RootPlan {
   const builder = new RootBuilder(options, spec.isRootReadOnly);
-  builder.showHost();
-  builder.makeFresh();
+  builder.mountHostTree();
+  builder.mountSystemFolders();
   for (const mount of allMounts(spec)) builder.mount(mount);
   return builder.plan();
 }
@@ -105,26 +105,26 @@ class RootBuilder {
    * The container paths that are covered by a mount. The value is the host folder behind it, or empty if that must not
    * be changed.
    */
-  readonly #covers = new Map<string, string>();
+  readonly #hostPathByMount = new Map<string, string>();
 
   constructor(options: RootOptions, isReadOnly: boolean) {
     this.#options = options;
     this.#isReadOnly = isReadOnly;
   }
 
-  showHost(): void {
+  mountHostTree(): void {
     const { stage, inUserNamespace, entries } = this.#options;
     this.#line(`${stage}/root`, "/", "none", "bind");
-    const marks = `${inUserNamespace ? ",userxattr" : ""}${this.#isReadOnly ? ",ro" : ""}`;
+    const flags = `${inUserNamespace ? ",userxattr" : ""}${this.#isReadOnly ? ",ro" : ""}`;
     for (const { type, path } of entries) {
       if (type === "bind") this.#line(path, path, "none", "rbind");
       if (type !== "overlay") continue;
       const [upper, work] = [layer(`${stage}/upper${path}`), layer(`${stage}/work${path}`)];
-      this.#line("overlay", path, "overlay", `lowerdir=${layer(path)},upperdir=${upper},workdir=${work}${marks}`);
+      this.#line("overlay", path, "overlay", `lowerdir=${layer(path)},upperdir=${upper},workdir=${work}${flags}`);
     }
   }
 
-  makeFresh(): void {
+  mountSystemFolders(): void {
     if (this.#options.hasPidNamespace) this.#line("proc", "/proc", "proc", "defaults");
     else this.#line("/proc", "/proc", "none", "rbind");
     this.#line("/sys", "/sys", "none", "rbind");
@@ -137,7 +137,7 @@ class RootBuilder {
     const target = resolveInRoot(mountPath);
     this.#makeMountPoint(target, isFile);
     this.#line(hostPath, target, "none", isReadOnly ? "bind,ro" : "bind");
-    this.#covers.set(target, isReadOnly ? "" : hostPath);
+    this.#hostPathByMount.set(target, isReadOnly ? "" : hostPath);
   }
 
   /**
@@ -145,9 +145,9 @@ class RootBuilder {
    * layer, or in the tmpfs.
    */
   #makeMountPoint(target: string, isFile: boolean): void {
-    const cover = [...this.#covers.keys()].filter((path) => isWithin(target, path)).at(-1);
+    const cover = [...this.#hostPathByMount.keys()].filter((path) => isWithin(target, path)).at(-1);
     if (cover !== undefined) {
-      const inside = this.#covers.get(cover);
+      const inside = this.#hostPathByMount.get(cover);
       if (inside) makeOnHost(join(inside, target.slice(cover.length)), isFile);
       return;
     }

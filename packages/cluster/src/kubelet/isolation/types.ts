@@ -53,8 +53,9 @@ export interface Launch {
 export interface Isolation {
   readonly level: IsolationLevel;
   /**
-   * What `ContainerSpec.user` does. `switched`: the processes run as that user of the machine. `mapped`: they run as the
-   * cluster's user, and see that user and group in its place, also as the owner of files.
+   * What `ContainerSpec.user` does. `switched`: the processes run as that user of the machine. `mapped`: they run as
+   * the cluster's user, but a user namespace shows them the requested user and group instead, also as the owner of
+   * files.
    */
   readonly users: "switched" | "mapped" | "ignored";
   /**

@@ -101,7 +101,9 @@ export class ContainerLog {
     return times?.at(end, this.#clock.now()) ?? this.#clock.now();
   }
 
-  /** Note this before reading, and give it to `changed`, so that output during the read is not missed. */
+  /**
+   * A counter. Read it before reading the file, and pass it to `changed`, so that output during the read is not missed.
+   */
   get changes(): number {
     return this.#changes;
   }
@@ -136,7 +138,7 @@ export class ContainerLog {
   #sampleSize(): void {
     const size = sizeOf(this.path);
     this.#lastSampleAt = this.#clock.now();
-    this.#times.note(size, this.#lastSampleAt);
+    this.#times.record(size, this.#lastSampleAt);
     if (size > this.#limits.maxBytes) bestEffort(() => this.#rotate());
     this.#wake();
   }

@@ -21,7 +21,7 @@ export class LogTimes {
    * At the limit, every second record is dropped. This makes the times of older lines less precise, not those of the
    * newest.
    */
-  note(size: number, at: number): void {
+  record(size: number, at: number): void {
     if (size <= this.size) return;
     if (this.#samples.length >= this.#limit) this.#samples = this.#samples.filter((_, index) => index % 2 === 1);
     this.#samples.push([size, at]);

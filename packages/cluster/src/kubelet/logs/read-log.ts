@@ -40,13 +40,13 @@ async function* selected(
 ): AsyncGenerator<Line> {
   const since = sinceOf(options, now);
   const cursor = new Cursor(log);
-  const present: Line[] = [];
-  for await (const line of cursor.present(!options.follow)) if (line.at >= since) present.push(line);
-  yield* options.tailLines === undefined ? present : tail(present, options.tailLines);
+  const existing: Line[] = [];
+  for await (const line of cursor.existing(!options.follow)) if (line.at >= since) existing.push(line);
+  yield* options.tailLines === undefined ? existing : tail(existing, options.tailLines);
   if (!options.follow) return;
   while (!signal.aborted) {
     const { isClosed: isLast, changes } = log;
-    yield* cursor.present(isLast);
+    yield* cursor.existing(isLast);
     if (isLast) return;
     if (cursor.isCaughtUp) await log.changed(signal, changes);
   }
@@ -65,7 +65,7 @@ const CHUNK_BYTES = 256 * 1024;
 class Cursor {
   readonly #log: ContainerLog;
   #rotation: number;
-  #readsOld: boolean;
+  #readsRotatedFile: boolean;
   #offset = 0;
   #rest: Buffer = Buffer.alloc(0);
   isCaughtUp = false;
@@ -73,44 +73,45 @@ class Cursor {
   constructor(log: ContainerLog) {
     this.#log = log;
     this.#rotation = log.rotations;
-    this.#readsOld = true;
+    this.#readsRotatedFile = true;
   }
 
-  /** The complete lines that exist now. With `takesRest`, also an unfinished last line. */
-  async *present(takesRest: boolean): AsyncGenerator<Line> {
-    if (this.#rotation !== this.#log.rotations) this.#readsOld = true;
-    if (this.#readsOld) {
+  /** The complete lines that exist now. With `includesPartialLine`, also an unfinished last line. */
+  async *existing(includesPartialLine: boolean): AsyncGenerator<Line> {
+    if (this.#rotation !== this.#log.rotations) this.#readsRotatedFile = true;
+    if (this.#readsRotatedFile) {
       yield* this.#read(this.#log.rotatedPath, true);
-      this.#readsOld = false;
+      this.#readsRotatedFile = false;
       this.#rotation = this.#log.rotations;
       this.#offset = 0;
     }
     yield* this.#read(this.#log.path, false);
     this.isCaughtUp = this.#rotation === this.#log.rotations;
-    if (takesRest && this.#rest.length > 0) yield { bytes: this.#rest, at: this.#log.timeAt(this.#offset, false) };
+    if (includesPartialLine && this.#rest.length > 0)
+      yield { bytes: this.#rest, at: this.#log.timeAt(this.#offset, false) };
   }
 
-  async *#read(path: string, isOld: boolean): AsyncGenerator<Line> {
+  async *#read(path: string, isRotated: boolean): AsyncGenerator<Line> {
     const file = await open(path).catch(() => undefined);
     if (file === undefined) return;
     try {
       for (;;) {
         const { buffer, bytesRead } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, this.#offset);
         if (bytesRead === 0) return;
-        yield* this.#lines(buffer.subarray(0, bytesRead), isOld);
+        yield* this.#lines(buffer.subarray(0, bytesRead), isRotated);
       }
     } finally {
       await file.close();
     }
   }
 
-  *#lines(chunk: Buffer, isOld: boolean): Generator<Line> {
+  *#lines(chunk: Buffer, isRotated: boolean): Generator<Line> {
     const start = this.#offset - this.#rest.length;
     const bytes = this.#rest.length > 0 ? Buffer.concat([this.#rest, chunk]) : chunk;
     this.#offset += chunk.length;
     let from = 0;
     for (let end = bytes.indexOf(10, from); end >= 0; end = bytes.indexOf(10, from)) {
-      yield { bytes: bytes.subarray(from, end + 1), at: this.#log.timeAt(start + end + 1, isOld) };
+      yield { bytes: bytes.subarray(from, end + 1), at: this.#log.timeAt(start + end + 1, isRotated) };
       from = end + 1;
     }
     this.#rest = bytes.subarray(from);

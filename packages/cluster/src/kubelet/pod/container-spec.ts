@@ -141,8 +141,8 @@ function liveMount({ options }: KubeletHost): Mount[] {
 }
 
 /**
- * Without a private root, the token is not at its usual path. So a kubeconfig says where it is. Programs that read a
- * kubeconfig, as kubectl does, then work without knowing about this cluster.
+ * Without a private root, the service account's token is not at its usual path. So a kubeconfig says where it is.
+ * Programs that read a kubeconfig, as kubectl does, then work without knowing about this cluster.
  */
 async function accountVariables(
   mounts: readonly Mount[],

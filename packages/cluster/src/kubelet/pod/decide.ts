@@ -9,6 +9,7 @@ export type Action =
   | { readonly type: "start"; readonly name: string }
   | { readonly type: "stop"; readonly name: string; readonly graceMs: number; readonly reason: StopReason }
   | { readonly type: "probe"; readonly name: string; readonly kind: ProbeKind }
+  /** Show the back-off (CrashLoopBackOff, ImagePullBackOff) in the container's status. */
   | { readonly type: "announce"; readonly name: string }
   | { readonly type: "fail"; readonly reason: string; readonly message: string }
   /** All processes have ended and the object is marked as deleted: free the pod's resources and remove the object. */
@@ -51,10 +52,7 @@ class ActionPlan {
   }
 }
 
-/**
- * Whether nothing remains to run: either all main containers have ended for good, or an init container has failed for
- * good.
- */
+/** Whether nothing remains to run: all main containers have ended or an init container has failed, with no restart. */
 export function isComplete(pod: Pod, state: PodState): boolean {
   const all = containersOf(pod).map(({ kind, container }) => ({ kind, current: state.containers[container.name] }));
   if (all.some(({ kind, current }) => kind === "init" && isOver(pod, current) && current?.ended?.exitCode !== 0))

@@ -63,7 +63,7 @@ export class ContainerFolder {
     return join(this.path, "own", mountPath);
   }
 
-  /** The location of a folder above mounts, with links to them. It is made anew at each start, so it lies apart. */
+  /** The location of a folder above mounts, with links to them. It is separate, since each start recreates it. */
   parent(path: string): string {
     return join(this.path, "parents", path);
   }

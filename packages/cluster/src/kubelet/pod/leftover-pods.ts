@@ -11,7 +11,7 @@ import { type RunRecord, readSavedPods, type SavedPod } from "./run-record.ts";
 export async function killSavedPod({ runs }: SavedPod): Promise<void> {
   await Promise.all(
     runs.map(async ({ identity, containerID }) => {
-      // Signal the process group too: without /proc, the marks of processes can't be found.
+      // Signal the process group too: without /proc, processes can't be found by their environment.
       if (isAlive(identity)) signalGroup(identity, "SIGKILL");
       await killAllProcesses(bareID(containerID));
     }),

@@ -40,7 +40,7 @@ export type LifecycleEvent =
       readonly output: string;
     }
   | { readonly type: "announced"; readonly name: string }
-  /** A failed mount or start may have waited for this change, so it can be tried again. */
+  /** A ConfigMap, Secret or claim has changed, so a failed mount or start is retried at once. */
   | { readonly type: "sourceChanged" }
   | { readonly type: "deleted"; readonly graceMs: number }
   | { readonly type: "failed"; readonly reason: string; readonly message: string };
@@ -61,7 +61,7 @@ const reducers: { readonly [T in LifecycleEvent["type"]]: Reducer<Extract<Lifecy
     const prepareBackoff = nextBackoff(state.prepareBackoff ?? noBackoff, {
       ...timing,
       backoffBaseMs: FIRST_MOUNT_RETRY_MS,
-      backoffMaxMs: LAST_MOUNT_RETRY_MS,
+      backoffMaxMs: MAX_MOUNT_RETRY_MS,
     });
     return { ...state, sandbox: "none", prepareBackoff, prepareRetryAt: now + prepareBackoff.delayMs };
   },
@@ -118,7 +118,7 @@ const reducers: { readonly [T in LifecycleEvent["type"]]: Reducer<Extract<Lifecy
     return change(after, name, () => ({ killReason: kind }));
   },
   announced: (state, { name }, { pod }) =>
-    change(state, name, (before) => ({ waiting: backoffNotice(before, pod), announceAt: undefined })),
+    change(state, name, (before) => ({ waiting: backoffWaitingState(before, pod), announceAt: undefined })),
   sourceChanged: (state) => ({
     ...state,
     prepareRetryAt: undefined,
@@ -135,7 +135,7 @@ const reducers: { readonly [T in LifecycleEvent["type"]]: Reducer<Extract<Lifecy
 };
 
 const FIRST_MOUNT_RETRY_MS = 500;
-const LAST_MOUNT_RETRY_MS = 10_000;
+const MAX_MOUNT_RETRY_MS = 10_000;
 
 const waitsForSource = ({ waiting }: ContainerState): boolean => waiting?.reason === "CreateContainerConfigError";
 
@@ -189,7 +189,7 @@ const terminationOf = (
 });
 
 /** The reason and message with which Kubernetes shows a container that waits for its next attempt. */
-function backoffNotice(state: ContainerState, pod: Pod): { reason: string; message: string } {
+function backoffWaitingState(state: ContainerState, pod: Pod): { reason: string; message: string } {
   if (state.waiting?.reason === "ErrImagePull") {
     const image = containerNamed(pod, state.name).image ?? "";
     const message = `Back-off pulling image "${image}": ErrImagePull: ${state.waiting.message ?? ""}`;

@@ -7,19 +7,19 @@ export interface WithMemoryLimit {
 }
 
 /** In bytes. Undefined if there is none. */
-export function limitIn(limited: WithMemoryLimit | undefined): number | undefined {
+export function memoryLimitIn(limited: WithMemoryLimit | undefined): number | undefined {
   const limit = limited?.resources?.limits?.memory;
   return limit === undefined ? undefined : quantityValue(limit);
 }
 
 export function containerLimitOf({ spec }: Pod, name: string): number | undefined {
   const all = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
-  return limitIn(all.find((each) => each.name === name) as WithMemoryLimit | undefined);
+  return memoryLimitIn(all.find((each) => each.name === name) as WithMemoryLimit | undefined);
 }
 
 /** The limit of the container in bytes, or else that of the whole pod. Undefined if there is none. */
 export const memoryLimitOf = (pod: Pod, name: string): number | undefined =>
-  containerLimitOf(pod, name) ?? limitIn(pod.spec as WithMemoryLimit | undefined);
+  containerLimitOf(pod, name) ?? memoryLimitIn(pod.spec as WithMemoryLimit | undefined);
 
 /**
  * The option that tells a Node program its memory limit. Otherwise Node would use the limit of its cgroup, which here
@@ -28,8 +28,7 @@ export const memoryLimitOf = (pod: Pod, name: string): number | undefined =>
  */
 export function heapOption(limitBytes: number | undefined, nodeOptions: string): string | undefined {
   if (limitBytes === undefined || nodeOptions.includes("--max-old-space-size")) return undefined;
-  return `--max-old-space-size=${Math.max(MIN_HEAP, Math.floor(limitBytes / 2 / 1024 / 1024))}`;
+  return `--max-old-space-size=${Math.max(MIN_HEAP_MIB, Math.floor(limitBytes / 2 / 1024 / 1024))}`;
 }
 
-/** In MiB. */
-const MIN_HEAP = 32;
+const MIN_HEAP_MIB = 32;

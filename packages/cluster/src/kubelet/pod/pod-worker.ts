@@ -37,7 +37,7 @@ export class PodWorker {
   /** Work in progress: writing to the pod's folder, or starting a container. */
   readonly #inFlight = new Set<Promise<void>>();
   #refreshing: Promise<void> = Promise.resolve();
-  /** Whether something that the volumes show has changed since their setup began. */
+  /** Whether a source of the volumes, such as a ConfigMap, has changed since their setup began. */
   #areVolumesStale = false;
   #isGone = false;
   #isStopping = false;
@@ -100,13 +100,13 @@ export class PodWorker {
     }
   }
 
-  /** Ends the pod for good because it exceeded a limit. */
+  /** Fails the pod permanently because it exceeded a limit. */
   evict(message: string): void {
     if (this.#state.failed === undefined && this.#state.deletion === undefined)
       this.#dispatch({ type: "failed", reason: "Evicted", message });
   }
 
-  /** Ends the pod before it begins. */
+  /** Fails a pod that the node did not admit. */
   refuse(refusal: AdmissionFailure): void {
     this.#apply({ type: "failed", ...refusal });
   }

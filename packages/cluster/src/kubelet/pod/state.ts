@@ -50,7 +50,7 @@ export interface ContainerState {
   readonly startedAt?: number;
   readonly ended?: Termination;
   readonly last?: Termination;
-  /** Undefined until the container has ended for the first time. */
+  /** The back-off of restarts; undefined until the container first ends. `pull` is that of failed starts. */
   readonly crash?: Backoff;
   readonly pull?: Backoff;
   readonly retryAt?: number;

@@ -13,17 +13,17 @@ export interface ListedProcess extends RunningProgram {
 }
 
 /** These start other programs, wait, or pass on output. They don't count as the pod's program. */
-const helpers = new Set(["sh", "ash", "bash", "dash", "zsh", "unshare", "script", "sleep", "cat", "tail", "tee"]);
+const launchers = new Set(["sh", "ash", "bash", "dash", "zsh", "unshare", "script", "sleep", "cat", "tail", "tee"]);
 
 /** The programs of the container whose first process is `root`. Undefined if this machine does not list processes. */
 export function programsOfContainer(root: number): RunningProgram[] | undefined {
-  const processes = hasProc ? treeOf(root).flatMap(described) : listedByPs();
+  const processes = hasProc ? treeOf(root).flatMap(describeProcess) : listedByPs();
   return processes && programsAmong(processes, root);
 }
 
 /**
- * The topmost processes that do the work. What such a process starts belongs to it, like the workers of a database. But
- * whatever has started a Node.js program is only its launcher. Pure.
+ * The main programs in the process tree of `pid`: the topmost processes that are not launchers. Their children, such as
+ * a database's workers, are not listed. A launcher is a shell or the like, or an ancestor of a Node.js program. Pure.
  */
 export function programsAmong(processes: readonly ListedProcess[], pid: number): RunningProgram[] {
   const own = processes.find((each) => each.pid === pid);
@@ -31,14 +31,14 @@ export function programsAmong(processes: readonly ListedProcess[], pid: number):
   const { name, file, isNodeJs } = own;
   if (isNodeJs) return [{ name, isNodeJs }];
   const below = processes.filter(({ parent }) => parent === pid).flatMap((each) => programsAmong(processes, each.pid));
-  const isLauncher = helpers.has(name) || helpers.has(file) || below.some((each) => each.isNodeJs);
+  const isLauncher = launchers.has(name) || launchers.has(file) || below.some((each) => each.isNodeJs);
   return isLauncher ? below : [{ name, isNodeJs }];
 }
 
 const isNodeFile = (file: string): boolean => ["node", "nodejs", basename(process.execPath)].includes(file);
 
 /** Empty if the process has ended. */
-function described({ pid, parent }: { readonly pid: number; readonly parent: number }): ListedProcess[] {
+function describeProcess({ pid, parent }: { readonly pid: number; readonly parent: number }): ListedProcess[] {
   try {
     const name = readFileSync(`/proc/${pid}/comm`, "utf8").trim();
     const file = basename(readlinkSync(`/proc/${pid}/exe`)).replace(/ \(deleted\)$/, "");

@@ -1,4 +1,4 @@
-/** Runs another process in a running container. It belongs to whoever requested it. */
+/** Runs another process in a running container, for `kubectl exec`, probes and hooks. The caller must end it. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { PassThrough, type Readable } from "node:stream";
@@ -51,8 +51,8 @@ const endOf = (child: ChildProcess): Promise<number> =>
       reject(new StatusError("InternalError", `error executing command in container: ${message}`)),
     );
     let problem = "";
-    const note = child.stdio[3] as Readable;
-    note
+    const errorPipe = child.stdio[3] as Readable;
+    errorPipe
       .on("error", () => undefined)
       .on("data", (chunk: Buffer) => {
         problem += chunk.toString("utf8");
@@ -61,8 +61,8 @@ const endOf = (child: ChildProcess): Promise<number> =>
       const exitCode = exitCodeOf(code, name);
       // A shell can also exit with this code. Only the launch itself writes the reason to descriptor 3.
       const settle = () => (problem === "" ? resolve(exitCode) : reject(execStartError(problem.trim())));
-      if (exitCode !== NO_PROGRAM || note.closed) settle();
-      else note.once("close", settle);
+      if (exitCode !== NO_PROGRAM || errorPipe.closed) settle();
+      else errorPipe.once("close", settle);
     });
   });
 

@@ -3,7 +3,7 @@ import { hasProc, processesOf, signal, treeOf } from "./proc.ts";
 
 /**
  * Processes can fork while they are being paused, so they are searched again until no new ones are found, but at most
- * this often.
+ * this many times.
  */
 const MAX_ATTEMPTS = 20;
 
@@ -25,8 +25,8 @@ export function freeze(containerID: string, root: number): void {
 }
 
 /**
- * Sends SIGCONT to all processes, whatever their state. One that has waited for a CPU or a disk since its SIGSTOP has not
- * stopped yet, and would do so later, for good. SIGCONT discards the pending signal.
+ * Sends SIGCONT to all processes, whatever their state. One that has waited for a CPU or a disk since its SIGSTOP has
+ * not stopped yet, and would later stop and never resume. SIGCONT discards the pending signal.
  */
 export function thaw(containerID: string, root: number): void {
   if (!hasProc) signal(-root, "SIGCONT");

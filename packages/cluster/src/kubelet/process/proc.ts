@@ -126,7 +126,7 @@ export function findProcesses(containerID: string): { readonly members: number[]
   return { members, isSettled };
 }
 
-/** The container in whose name the process was started. */
+/** The container that the process belongs to, from its environment. */
 export const containerIdOf = (pid: number): string | undefined =>
   environmentOf(pid)
     ?.find((each) => each.startsWith(`${CONTAINER_MARK}=`))

@@ -1,7 +1,7 @@
 /**
  * Finds the processes of containers cheaply enough to do it every few seconds. Besides the descendants of a container's
  * first process, these are the processes that carry its environment variable (`container-mark.ts`). Without a process
- * namespace, nothing else tells to whom a process belongs whose parent has ended.
+ * namespace, that variable is the only way to attribute an orphaned process.
  */
 import * as proc from "./proc.ts";
 
@@ -13,9 +13,9 @@ interface TrackedContainer {
 
 interface KnownProcess {
   readonly containerID: string | undefined;
-  /** Tells the process of a container from a later one with the same pid. */
+  /** Distinguishes a container's process from a later one with the same pid. */
   readonly startTicks: string | undefined;
-  /** Whether it was seen twice. Before, it may be about to be replaced by another program. */
+  /** Whether two refreshes saw it outside any container. A new process may still exec a container's program. */
   readonly isSettled: boolean;
 }
 
@@ -43,14 +43,16 @@ export class ContainerProcessIndex {
         const old = before.get(pid);
         return [
           pid,
-          old && this.#isStill(pid, old) ? old : this.#inspect(pid, old !== undefined && old.containerID === undefined),
+          old && this.#isUnchanged(pid, old)
+            ? old
+            : this.#inspect(pid, old !== undefined && old.containerID === undefined),
         ];
       }),
     );
     return true;
   }
 
-  #isStill(pid: number, { containerID, startTicks, isSettled }: KnownProcess): boolean {
+  #isUnchanged(pid: number, { containerID, startTicks, isSettled }: KnownProcess): boolean {
     return containerID === undefined ? isSettled : this.#processes.statOf(pid)?.startTicks === startTicks;
   }
 

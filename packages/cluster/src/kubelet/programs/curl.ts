@@ -68,13 +68,13 @@ async function connectToValue(host: string): Promise<string> {
 }
 
 /**
- * The options for a value of `connectToValue` if addresses are mapped to ports of 127.0.0.1. The first option that
- * matches counts, and the last one leads to port 0, which refuses every connection.
+ * The options for a value of `connectToValue` if addresses are mapped to ports of 127.0.0.1. curl uses the first option
+ * that matches. The last option leads to port 0, which refuses every connection.
  */
 function portMapOptions(map: PortMap, connectTo: string): string[] {
   const [host = "", , address = ""] = connectTo.split(":");
   if (!map.contains(address)) return connectTo ? ["--connect-to", connectTo] : [];
-  const open = map.namesAt("tcp", address).map((name) => `${name.port}:${LOCALHOST}:${map.portOf("tcp", name)}`);
+  const open = map.listenersAt("tcp", address).map((name) => `${name.port}:${LOCALHOST}:${map.portOf("tcp", name)}`);
   return [...open, `:${LOCALHOST}:0`].flatMap((each) => ["--connect-to", `${host}:${each}`]);
 }
 

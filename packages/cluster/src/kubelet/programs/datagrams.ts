@@ -5,9 +5,9 @@
 import { createSocket, type Socket } from "node:dgram";
 
 export interface IdleTimeouts {
-  /** After this time without a datagram or input; absent means never. */
+  /** Exit after this time without a datagram or input; absent means never. */
   readonly silenceMs?: number | undefined;
-  /** After this time since the end of the input; absent means never. */
+  /** Exit this long after the end of the input; absent means never. */
   readonly drainMs?: number | undefined;
 }
 

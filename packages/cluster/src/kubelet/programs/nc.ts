@@ -38,7 +38,7 @@ export const nc: BuiltInProgram = {
     if (host === undefined || ports === undefined) throw new UsageError("usage: nc [-zv] [-w SECONDS] HOST PORT");
     const [first, last = first] = ports.split("-");
     let code = 0;
-    for (let port = portOf(first); port <= portOf(last); port++) code = (await call(host, port, values)) || code;
+    for (let port = portOf(first); port <= portOf(last); port++) code = (await connectTo(host, port, values)) || code;
     return code;
   },
 };
@@ -49,10 +49,10 @@ function portOf(text: string | undefined): number {
   return port;
 }
 
-async function call(host: string, port: number, values: Values): Promise<number> {
+async function connectTo(host: string, port: number, values: Values): Promise<number> {
   try {
     const target = await find(host, port);
-    if (values.udp) return await callByDatagrams(target, values);
+    if (values.udp) return await connectOverUdp(target, values);
     const socket = await dial(target, Number(values.wait ?? 0) * 1000).catch((error: unknown) => {
       throw new DialError(`${host} (${target.address}:${port}): ${(error as Error).message}`, false);
     });
@@ -67,7 +67,7 @@ async function call(host: string, port: number, values: Values): Promise<number>
   }
 }
 
-async function callByDatagrams({ host, address, port }: Target, values: Values): Promise<number> {
+async function connectOverUdp({ host, address, port }: Target, values: Values): Promise<number> {
   const peer = `${host} (${address}:${port})`;
   try {
     await (values.zero ? probe(address, port) : send(address, port, idleTimeoutsOf(values)));

@@ -37,16 +37,16 @@ function parseInteger(text: string, max: number): number {
   return Number(text);
 }
 
-/** The name leads to the returned address for as long as the process `pid` runs. */
-async function reserve(map: PortMap | undefined, name: Address, pid: number): Promise<Address> {
-  if (!map) return name;
-  if (map.listener("tcp", name)?.isOpen) throw new UsageError(`port ${name.port} of this pod is in use`);
-  // If the system chooses the port, a name has the same one as its socket.
+/** Maps the pod's `virtual` address to the returned one for as long as the process `pid` runs. */
+async function reserve(map: PortMap | undefined, virtual: Address, pid: number): Promise<Address> {
+  if (!map) return virtual;
+  if (map.listener("tcp", virtual)?.isOpen) throw new UsageError(`port ${virtual.port} of this pod is in use`);
+  // A socket that is bound to port 0 reports its real port, even under a virtual address.
   const probe = createServer().listen(0);
   await once(probe, "listening");
   const { port } = probe.address() as AddressInfo;
   probe.close();
-  map.open("tcp", name, port, pid);
+  map.open("tcp", virtual, port, pid);
   return { address: LOCALHOST, port };
 }
 

@@ -3,7 +3,6 @@ import type { ConfigMap, PersistentVolume, PersistentVolumeClaim, Pod, Secret } 
 import type { IssuedToken } from "../../machinery/token-request.ts";
 import type { NodeCapacity, PodAddresses } from "../downward-api.ts";
 
-/** Where volumes get their content. */
 export interface VolumeSources {
   configMap(namespace: string, name: string): ConfigMap | undefined;
   secret(namespace: string, name: string): Secret | undefined;
@@ -20,7 +19,6 @@ export interface VolumeSources {
   readonly node: NodeCapacity;
 }
 
-/** A volume and its location on the host. */
 export interface MountedVolume {
   readonly name: string;
   readonly hostPath: string;

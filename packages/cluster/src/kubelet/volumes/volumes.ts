@@ -32,7 +32,7 @@ export async function mountVolumes(folder: string, context: VolumeContext): Prom
   return { volumes, refreshAt };
 }
 
-/** Not in the package with the types of Kubernetes yet. */
+/** The installed kubernetes-types lack this. */
 interface ImageVolume {
   readonly reference?: string;
 }

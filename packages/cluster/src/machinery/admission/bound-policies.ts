@@ -21,7 +21,6 @@ interface BoundPolicy {
   readonly binding: ApiObject;
 }
 
-/** A policy that applies to a write. */
 export interface MatchedPolicy extends BoundPolicy {
   /** Evaluates one of the policy's expressions; its variables are available. */
   value(expression: string): unknown;

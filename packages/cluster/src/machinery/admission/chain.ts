@@ -2,8 +2,8 @@
  * Admission by webhooks and policies, before the writer stores an object. If none is registered, or none matches a
  * write, this only calls the writer.
  *
- * Webhooks take time, but the writer must read and store without a pause. So a write that matches is made twice: first
- * as a dry run, whose result is shown to the webhooks and policies, and for real once all have agreed. If the object
+ * Webhooks take time, but the writer must read and store synchronously. So a write that matches is made twice: first as
+ * a dry run, whose result is shown to the webhooks and policies, and for real once all have agreed. If the object
  * changed meanwhile, everything starts again, because they agreed to something else than would be stored. As in
  * Kubernetes, webhook configurations and policies themselves are exempt; otherwise a bad webhook could not be removed.
  */
@@ -84,7 +84,7 @@ export class AdmissionChain {
     change: (old: StoredObject) => ApiObject,
     options: WriteRequestOptions,
   ): Promise<WriteResult> {
-    // A conversion can make another try necessary, so no try may use up what `change` returns.
+    // A conversion can force a retry, and the writer mutates its input, so each attempt gets a copy.
     const make = resource.converter ? (old: StoredObject) => jsonClone(change(old)) : change;
     return whenConverted(() => this.#replace(resource, namespace, name, make, options));
   }
@@ -96,13 +96,14 @@ export class AdmissionChain {
     change: (old: StoredObject) => ApiObject,
     options: WriteRequestOptions,
   ): Promise<WriteResult> {
-    // When the cluster's own parts write a definition, it has no new rules. But the custom resources that they write
-    // are checked against existing rules.
+    // Load CEL only if needed. Internal writes add no rules to a CustomResourceDefinition, but internal writes of
+    // custom resources are checked against the existing rules.
     if (resource.hasExpressions && !celIfLoaded() && (resource.isCustom || !options.isInternal)) await loadCel();
     // Webhooks and policies are not consulted about a Scale, which is not an object of the kind, nor about the binding
     // of a pod to a node.
-    const isOwn = options.subresource === "scale" || options.subresource === "binding";
-    if (isOwn || this.#isExempt(resource)) return this.#writer.replace(resource, namespace, name, change, options);
+    const skipsAdmission = options.subresource === "scale" || options.subresource === "binding";
+    if (skipsAdmission || this.#isExempt(resource))
+      return this.#writer.replace(resource, namespace, name, change, options);
     for (let tries = 0; tries < MAX_TRIES; tries++) {
       const result = await this.#replaceOnce(resource, namespace, name, change, options);
       if (result) return result;

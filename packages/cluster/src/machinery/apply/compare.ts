@@ -90,7 +90,6 @@ function compareLists(before: readonly unknown[], after: readonly unknown[], lis
   return collector.parts;
 }
 
-/** Collects the parts of the children of one node. */
 class DifferenceCollector {
   readonly parts: { [part in keyof PartialDifference]: Record<string, FieldSet> } = {};
 

@@ -33,6 +33,5 @@ export function keysOf({ keys = [], keyDefaults }: ListMergeSchema, item: unknow
 export const isAssociative = (list: ListMergeSchema | undefined): list is ListMergeSchema =>
   list?.isSet === true || list?.keys !== undefined;
 
-/** The items by their path element. */
 export const itemsByElement = (list: ListMergeSchema, items: readonly unknown[]): Map<string, unknown> =>
   new Map(items.map((item) => [itemElement(list, item), item]));

@@ -28,7 +28,6 @@ export const isMember = (fields: FieldSet): boolean => Object.hasOwn(fields, SEL
 /** Expects the root of a set. */
 export const isEmptySet = (root: FieldSet): boolean => !hasKeys(root);
 
-/** The path elements below a node. */
 export const elements = (fields: FieldSet): string[] => Object.keys(fields).filter((element) => element !== SELF);
 
 const childOf = (fields: FieldSet | undefined, element: string): FieldSet | undefined =>

@@ -40,14 +40,14 @@ function mergeLists(live: readonly unknown[], config: readonly unknown[], list: 
 }
 
 /**
- * Removes the fields `gone` from `value` in place, except those that somebody else owns too (`kept`). Whatever becomes
- * empty is removed as well.
+ * Removes the fields `toRemove` from `value` in place, except those that somebody else owns too (`kept`). Whatever
+ * becomes empty is removed as well.
  */
-export function prune(value: unknown, gone: FieldSet, kept: FieldSet | undefined, schema: MergeSchema): unknown {
-  if (Array.isArray(value)) return isAssociative(schema.list) ? pruneList(value, gone, kept, schema.list) : value;
+export function prune(value: unknown, toRemove: FieldSet, kept: FieldSet | undefined, schema: MergeSchema): unknown {
+  if (Array.isArray(value)) return isAssociative(schema.list) ? pruneList(value, toRemove, kept, schema.list) : value;
   if (!isObject(value)) return value;
   for (const key of Object.keys(value)) {
-    const rest = pruneChild(value[key], fieldElement(key), gone, kept, fieldOf(schema, key));
+    const rest = pruneChild(value[key], fieldElement(key), toRemove, kept, fieldOf(schema, key));
     if (rest === undefined) delete value[key];
     else value[key] = rest;
   }
@@ -56,13 +56,13 @@ export function prune(value: unknown, gone: FieldSet, kept: FieldSet | undefined
 
 function pruneList(
   items: readonly unknown[],
-  gone: FieldSet,
+  toRemove: FieldSet,
   kept: FieldSet | undefined,
   list: ListMergeSchema,
 ): unknown[] {
   const schema = list.item ?? {};
   return items
-    .map((item) => pruneChild(item, itemElement(list, item), gone, kept, schema))
+    .map((item) => pruneChild(item, itemElement(list, item), toRemove, kept, schema))
     .filter((item) => item !== undefined);
 }
 
@@ -70,11 +70,11 @@ function pruneList(
 function pruneChild(
   child: unknown,
   element: string,
-  gone: FieldSet,
+  toRemove: FieldSet,
   kept: FieldSet | undefined,
   schema: MergeSchema,
 ): unknown {
-  const fields = Object.hasOwn(gone, element) ? gone[element] : undefined;
+  const fields = Object.hasOwn(toRemove, element) ? toRemove[element] : undefined;
   if (!fields) return child;
   const keptFields = kept && Object.hasOwn(kept, element) ? kept[element] : undefined;
   if (isMember(fields) && !keptFields) return undefined;

@@ -1,6 +1,6 @@
 /**
- * CEL's loops with two variables, such as `labels.all(name, value, name != value)`, and what it does with optional
- * values. For a list, the first variable is the index.
+ * CEL's loops with two variables, such as `labels.all(name, value, name != value)`, and its macros for optional values.
+ * For a list, the first variable is the index.
  */
 import { type Environment, Optional } from "@marcbachmann/cel-js";
 import { charge } from "./budget.ts";

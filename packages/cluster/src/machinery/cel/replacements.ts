@@ -1,6 +1,6 @@
 /**
- * Functions that the CEL library has, but that behave otherwise in Kubernetes. It does not let others replace them, so
- * `meter.ts`, which wraps every call, tries these first. Undefined leaves the call to the library.
+ * Overrides of CEL library functions that behave differently in Kubernetes. The library does not allow replacing them,
+ * so `meter.ts`, which wraps every call, tries these first. If one returns undefined, the library's runs.
  */
 import { textOf } from "./string-format.ts";
 import { matches } from "./text.ts";

@@ -26,7 +26,7 @@ const verbs: Readonly<Record<string, (value: unknown, digits: number) => string>
   o: (value) => wholeOf(value).toString(8),
 };
 
-/** By the number of digits. It takes long to make one. */
+/** Cached by the number of digits, since they are slow to create. */
 const fixedFormats = new Map<number, Intl.NumberFormat>();
 
 /** With commas between thousands, as cel-go does. */

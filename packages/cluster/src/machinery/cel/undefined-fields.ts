@@ -68,7 +68,7 @@ const isNode = (value: unknown): value is ASTNode => typeof value === "object" &
 const nodesIn = (args: unknown): ASTNode[] =>
   isNode(args) ? [args] : Array.isArray(args) ? args.flatMap(nodesIn) : [];
 
-/** Shows the line of the expression, with a mark below the place. */
+/** Shows the line of the expression, with a caret below the position. */
 const located = (expression: string, offset: number) => {
   const before = expression.slice(0, offset).split("\n");
   const column = before.at(-1)?.length ?? 0;

@@ -96,5 +96,4 @@ export const choice = <const T extends string | number>(help: string, choices: r
   parse: (given) => choices.find((each) => String(each) === given) ?? given,
 });
 
-/** The same parameter, but required. */
 export const required = <T>(parameter: Parameter<T>): Parameter<T, true> => ({ ...parameter, isRequired: true });

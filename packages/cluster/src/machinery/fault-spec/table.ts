@@ -23,12 +23,12 @@ import {
   type ValuesOf,
 } from "./parameter.ts";
 
-/** A fault needs at least one of these targets. */
+/** What a fault is aimed at: pods, clients of the API, clients of DNS ("askers"), or a node. */
 export type TargetKind = "pods" | "clients" | "askers" | "node";
 
 export interface FaultDescription<P extends Parameters> {
   readonly aim: TargetKind;
-  /** Whether the pods that it is aimed at only feel it if their programs run on Node.js. */
+  /** Whether the fault only affects pods whose programs run on Node.js. */
   readonly needsNodeJs?: true;
   /** A summary of the effect, for help. */
   readonly summary: string;
@@ -230,7 +230,6 @@ export const faultDescriptions = {
 
 export type FaultKind = keyof typeof faultDescriptions;
 
-/** The parameters of all faults. */
 export const commonParameters = {
   durationMs: integer("duration in milliseconds (default: until it is cleared)", {
     min: 1,

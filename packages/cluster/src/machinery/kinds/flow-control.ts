@@ -31,7 +31,7 @@ export const flowSchema: Kind = {
     ...present("spec.priorityLevelConfiguration.name", spec.priorityLevelConfiguration?.name),
   ],
   printer: {
-    // The order in which a request is compared with them.
+    // The order in which flow schemas are matched against a request.
     order: (a, b) => a.spec.matchingPrecedence - b.spec.matchingPrecedence,
     ...printer<ApiObject>(
       nameColumn,

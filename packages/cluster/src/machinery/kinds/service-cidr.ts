@@ -26,14 +26,14 @@ export const serviceCidr: Kind = {
   ),
 };
 
-/** The hooks see them before they are validated. */
+/** Converts to text, since the hooks read `spec.cidrs` before it is validated. */
 const cidrsOf = ({ spec }: ApiObject): readonly string[] =>
   ((spec?.cidrs ?? []) as readonly unknown[]).map((cidr) => String(cidr ?? ""));
 
 /** The range that the server itself creates. */
 const OWN_NAME = "kubernetes";
 
-/** Says at once whether Services can use the ranges. */
+/** Sets the Ready condition on creation: whether Services can use the ranges. */
 function prepare(object: ApiObject, context: WriteContext, old?: ApiObject): void {
   if (old) return;
   const { plan } = context;

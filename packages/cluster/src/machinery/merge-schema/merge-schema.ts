@@ -52,6 +52,5 @@ export const conditions = listBy(["type"]);
 /** For a status in which only the conditions merge in a special way. */
 export const statusWithConditions: MergeSchema = { fields: { conditions } };
 
-/** The schema of one field of a map. */
 export const fieldOf = (schema: MergeSchema | undefined, field: string): MergeSchema =>
   schema?.fields?.[field] ?? schema?.values ?? granular;

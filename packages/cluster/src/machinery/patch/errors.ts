@@ -1,7 +1,6 @@
 /** The errors for patches that are malformed, do not apply, or have an unsupported type. */
 import { StatusError } from "../errors.ts";
 
-/** The patch itself is malformed. */
 export const badPatch = (why: string) => new StatusError("BadRequest", `error decoding patch: ${why}`);
 
 /**

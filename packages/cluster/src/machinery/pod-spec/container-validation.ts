@@ -140,11 +140,11 @@ function validateContext(path: string, context: ApiObject): FieldError[] {
   const contradicts = (what: string) =>
     invalid(path, context, `cannot set \`allowPrivilegeEscalation\` to false and ${what}`);
   const adds: string[] = capabilities?.add ?? [];
-  const isKept = allowPrivilegeEscalation === false;
+  const forbidsEscalation = allowPrivilegeEscalation === false;
   return [
     ...validateIdentity(path, context),
-    ...(isKept && privileged ? [contradicts("`privileged` to true")] : []),
-    ...(isKept && adds.includes("CAP_SYS_ADMIN") ? [contradicts("`capabilities.Add` CAP_SYS_ADMIN")] : []),
+    ...(forbidsEscalation && privileged ? [contradicts("`privileged` to true")] : []),
+    ...(forbidsEscalation && adds.includes("CAP_SYS_ADMIN") ? [contradicts("`capabilities.Add` CAP_SYS_ADMIN")] : []),
   ];
 }
 

@@ -12,11 +12,11 @@ export function defaultPod(pod: ApiObject): void {
   defaultPodSpec(spec);
   setDefaults(spec, { enableServiceLinks: true });
   for (const container of containersOf(spec)) defaultRequests(container);
-  if (spec.resources?.limits) defaultWholeRequests(spec);
+  if (spec.resources?.limits) defaultPodLevelRequests(spec);
 }
 
-/** What a pod limits as a whole, it also requests: as much as its containers, or else as much as the limit. */
-function defaultWholeRequests(spec: ApiObject): void {
+/** Pod-level requests default to the sum of the containers' requests, or else to the pod-level limits. */
+function defaultPodLevelRequests(spec: ApiObject): void {
   const { limits, requests } = spec.resources;
   const ofContainers = pick(containersTotal(spec, "requests"), ["cpu", "memory"]);
   spec.resources.requests = { ...limits, ...ofContainers, ...requests };

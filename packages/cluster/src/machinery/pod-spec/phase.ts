@@ -1,5 +1,5 @@
 import type { ApiObject } from "../types.ts";
 
-/** Whether the pod has ended for good: none of its containers will run again. */
+/** Whether the pod is in a terminal phase: none of its containers will run again. */
 export const isTerminated = ({ status }: ApiObject): boolean =>
   status?.phase === "Succeeded" || status?.phase === "Failed";

@@ -5,7 +5,7 @@ import { add, max, pick, type ResourceList } from "../resource-list.ts";
 import type { ApiObject } from "../types.ts";
 
 /** Whether a pod as a whole can request and limit the resource (https://kep.k8s.io/2837). */
-const isOfWholePods = (resource: string): boolean =>
+const isPodLevelResource = (resource: string): boolean =>
   resource === "cpu" || resource === "memory" || resource.startsWith("hugepages-");
 
 /**
@@ -30,7 +30,7 @@ export function containersTotal(spec: ApiObject | undefined, kind: "requests" | 
  */
 export function podTotal(spec: ApiObject | undefined, kind: "requests" | "limits"): ResourceList {
   const own: ResourceList = spec?.resources?.[kind] ?? {};
-  const total = { ...containersTotal(spec, kind), ...pick(own, Object.keys(own).filter(isOfWholePods)) };
+  const total = { ...containersTotal(spec, kind), ...pick(own, Object.keys(own).filter(isPodLevelResource)) };
   const overhead: ResourceList = spec?.overhead ?? {};
   return add(total, kind === "requests" ? overhead : pick(overhead, Object.keys(total)));
 }

@@ -173,7 +173,7 @@ function hiddenVariables(env: readonly ApiObject[], path: string): string[] {
   });
 }
 
-/** Each port is compared with all before it, so only the first ones are. */
+/** Only this many ports are checked for duplicates, since the check is quadratic. */
 const MAX_PORTS = 200;
 
 function repeatedPorts(containers: readonly [ApiObject, string][]): string[] {

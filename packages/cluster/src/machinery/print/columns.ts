@@ -43,7 +43,6 @@ export const column = <T>(name: string, cell: CellOf<T>, traits: Partial<Column>
   cell,
 });
 
-/** A column of whole numbers. */
 export const count = <T>(name: string, cell: CellOf<T>): PrinterColumn<T> => column(name, cell, { type: "integer" });
 
 /** A column that is only shown with `-o wide`. */

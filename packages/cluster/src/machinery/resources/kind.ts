@@ -1,5 +1,5 @@
 /**
- * What is special about one kind of object. Each kind has a file or a folder in `kinds`, and a place in
+ * The interface that defines a built-in kind. Each kind has a file or a folder in `kinds`, and a place in
  * `catalogue/built-in.ts`. Whatever a kind leaves out follows the rules that all kinds share.
  */
 
@@ -82,9 +82,9 @@ export interface Strategy {
 export interface DeletionRules {
   /** Why the object may not be deleted; undefined if it may. */
   readonly refusal?: (object: StoredObject) => string | undefined;
-  /** How long it may take to end. `asked` is the time that the request allows. If absent, it ends at once. */
+  /** The grace period, given the one that the request `asked` for. If absent, the object is removed at once. */
   readonly graceSeconds?: (object: ApiObject, asked: number | undefined) => number;
-  /** Whether it must remain for now. */
+  /** Whether the object must remain for now, such as a Namespace with finalizers in its spec. */
   readonly isHeld?: (object: ApiObject) => boolean;
   /** The finalizers that it gets when its deletion begins. */
   readonly finalizers?: (object: ApiObject, list: WriteContext["list"]) => readonly string[];

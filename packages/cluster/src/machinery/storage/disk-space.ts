@@ -1,37 +1,31 @@
 /**
- * Keeps room for the cluster's state on a disk that it shares with the volumes and logs of pods. Operations that free
- * space, such as deleting a pod with its data, change the state too. So the last of the room is reserved for changes
- * that don't make the state larger.
+ * Tracks free space for the cluster's state, on a disk that it shares with the volumes and logs of pods. Operations
+ * that free space, such as deleting a pod with its data, change the state too. So a safety margin is reserved for
+ * changes that don't make the state larger.
  *
- * A change needs room twice: in the log at once, and in the next snapshot. The log can only be cut after that snapshot,
- * so a change that leaves no room for it is refused. Otherwise the state could fill the disk for good: there would be
- * no room to cut the log, nor to log the deletions that would help.
+ * A change needs space twice: in the write-ahead log at once, and in the next snapshot. The log can only be truncated
+ * after that snapshot, so a change that leaves no space for the snapshot is refused. Otherwise the disk could stay full
+ * forever, with no space to truncate the log, nor to log the deletions that would help.
  */
 import { type DiskSpace, diskSpace } from "@coracle/base/disk";
 import { StatusError } from "../errors.ts";
 
 /** How much is kept free. On small disks, an eighth of the disk if that is less. */
 const MARGIN_BYTES = 32 << 20;
-/**
- * How much an object may grow while the disk is short of room. A pod that ends, for example, gains conditions and
- * times.
- */
+/** How much an object may grow while disk space is low. A pod that ends, for example, gains conditions and times. */
 const SLACK_BYTES = 4096;
-/** How much such small growth must leave free, for what the log takes until the disk is checked again. */
+/** Growth up to `SLACK_BYTES` must still leave this much free, for log writes until the next disk check. */
 const SMALL_MARGIN_BYTES = 64 << 10;
 
 export class DiskSpaceTracker {
   readonly #dir: string;
   readonly #spaceOf: (dir: string) => Promise<DiskSpace>;
   #space: DiskSpace = { freeBytes: Number.POSITIVE_INFINITY, totalBytes: Number.POSITIVE_INFINITY };
-  /**
-   * Counts of bytes: whose writing has begun, whose writing has ended, and whose writing had ended before the last
-   * check.
-   */
-  #begun = 0;
-  #ended = 0;
-  #seen = 0;
-  /** Even the log's own reserve is used up, so changes must wait. */
+  /** Running totals. Bytes that were started but not finished before the last check are subtracted from its result. */
+  #startedBytes = 0;
+  #finishedBytes = 0;
+  #finishedAtLastCheck = 0;
+  /** Whether even the log's preallocated space is used up, so changes must wait. */
   isFull = false;
   /** The size of a snapshot of the state, including changes that are not durable yet. */
   stateBytes = 0;
@@ -44,27 +38,27 @@ export class DiskSpaceTracker {
   }
 
   async check(): Promise<void> {
-    const ended = this.#ended;
+    const ended = this.#finishedBytes;
     this.#space = await this.#spaceOf(this.#dir);
-    this.#seen = ended;
+    this.#finishedAtLastCheck = ended;
   }
 
   /** Counts the bytes of `write` from its beginning, since the free space may be checked before they reach the disk. */
-  async spend<T>(bytes: number, write: () => Promise<T>): Promise<T> {
-    this.#begun += bytes;
+  async trackWrite<T>(bytes: number, write: () => Promise<T>): Promise<T> {
+    this.#startedBytes += bytes;
     try {
       return await write();
     } finally {
-      this.#ended += bytes;
+      this.#finishedBytes += bytes;
     }
   }
 
   get freeBytes(): number {
-    return Math.max(0, this.#space.freeBytes - (this.#begun - this.#seen));
+    return Math.max(0, this.#space.freeBytes - (this.#startedBytes - this.#finishedAtLastCheck));
   }
 
-  /** How much of the disk the log may take before a snapshot replaces it. */
-  get shareBytes(): number {
+  /** An eighth of the disk. It caps the safety margin, and the configured log size that triggers a snapshot. */
+  get eighthOfDiskBytes(): number {
     return this.#space.totalBytes / 8;
   }
 
@@ -73,7 +67,7 @@ export class DiskSpaceTracker {
     return this.reservedBytes - this.stateBytes;
   }
 
-  get isShort(): boolean {
+  get isLow(): boolean {
     return this.isFull || this.#leftBytes < this.#marginBytes;
   }
 
@@ -96,10 +90,10 @@ export class DiskSpaceTracker {
   }
 
   get #marginBytes(): number {
-    return Math.min(MARGIN_BYTES, this.shareBytes);
+    return Math.min(MARGIN_BYTES, this.eighthOfDiskBytes);
   }
 
-  /** What stays free after the next snapshot has its room. */
+  /** What stays free once the next snapshot is written. */
   get #leftBytes(): number {
     return this.freeBytes + Math.min(0, this.surplusBytes);
   }

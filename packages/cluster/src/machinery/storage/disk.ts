@@ -3,9 +3,9 @@
  * and one version, so a record's index in the log and its version differ by a constant. The version of a snapshot
  * therefore tells which records are no longer needed.
  *
- * If the disk is short of room, a snapshot replaces the log as soon as it fits. The log reserves some room of its own,
- * and a new snapshot is written over the one before the last. So both still work on a disk that others have filled. The
- * log reserves its room first: nothing can continue without it.
+ * When disk space is low, a snapshot replaces the log as soon as it fits. The log preallocates some space, and a new
+ * snapshot overwrites the file of the one before the last. So both still work on a disk that others have filled. The
+ * log's reservation comes first, since no write can succeed without it.
  */
 
 import { mkdir, stat } from "node:fs/promises";
@@ -29,12 +29,12 @@ export interface DiskOptions {
 
 const SEGMENT_BYTES = 8 << 20;
 const READ_BYTES = 1 << 20;
-/** Room reserved for the log on a full disk. It is enough for thousands of deletions. */
+/** Space preallocated for the log on a full disk. It is enough for thousands of deletions. */
 const LOG_RESERVE_BYTES = 1 << 20;
-/** While the disk is short of room, a log of this size is already worth a snapshot. */
-const SHORT_LOG_BYTES = 256 << 10;
+/** While disk space is low, a log of this size already triggers a snapshot. */
+const LOW_SPACE_LOG_BYTES = 256 << 10;
 /** How much more is reserved than a snapshot takes now, since the state grows. */
-const SPARE_BYTES = 2 * SHORT_LOG_BYTES;
+const SPARE_BYTES = 2 * LOW_SPACE_LOG_BYTES;
 /** If the disk is still full after this many checks, waiting changes are refused. */
 const MAX_POLLS = 6;
 /** The size of the first and the last line of a snapshot. */
@@ -48,50 +48,50 @@ const LOG_TO_SNAPSHOT = 2;
 export class DiskJournal implements Journal {
   readonly #wal: Wal;
   readonly #space: DiskSpaceTracker;
-  readonly #watch: NodeJS.Timeout;
+  readonly #pollTimer: NodeJS.Timeout;
   readonly #path: string;
   readonly #minBytes: number;
   #storage: Storage | undefined;
   /** The version of a record minus its index in the log. */
   #offset = 0;
-  #logged = 0;
+  #loggedBytes = 0;
   #snapshotSize = 0;
   /** The running task that writes a snapshot or reserves room for one. */
-  #snapshot: Promise<void> | undefined;
+  #snapshotTask: Promise<void> | undefined;
   #hasWarned = false;
   #checksWhileFull = 0;
   /**
-   * The last time that waiting changes were removed from the log. Changes that began before it and were not durable
-   * then are refused.
+   * The latest rollback of changes that waited for disk space. An append that sees this promise replaced while it waits
+   * was rolled back, and is refused.
    */
-  #withdrawal: Promise<void> = Promise.resolve();
+  #lastRollback: Promise<void> = Promise.resolve();
 
-  private constructor(wal: Wal, room: DiskSpaceTracker, { dir, snapshotBytes, pollMs }: DiskOptions) {
+  private constructor(wal: Wal, space: DiskSpaceTracker, { dir, snapshotBytes, pollMs }: DiskOptions) {
     this.#wal = wal;
-    this.#space = room;
-    this.#watch = setInterval(() => inBackground(() => this.#check()), pollMs).unref();
+    this.#space = space;
+    this.#pollTimer = setInterval(() => inBackground(() => this.#check()), pollMs).unref();
     this.#path = join(dir, "snapshot");
     this.#minBytes = snapshotBytes;
   }
 
   static async open(options: DiskOptions): Promise<DiskJournal> {
     await mkdir(options.dir, { recursive: true, mode: 0o700 });
-    const room = new DiskSpaceTracker(options.dir);
-    await room.check();
+    const space = new DiskSpaceTracker(options.dir);
+    await space.check();
     const onFull = (isFull: boolean): void => {
-      room.isFull = isFull;
+      space.isFull = isFull;
     };
     const dir = join(options.dir, "log");
     // Retry several times before `MAX_POLLS` is over; otherwise changes could be refused although there is room.
     const retryMs = options.pollMs / 2;
     const wal = await openWal({ dir, segmentBytes: SEGMENT_BYTES, reserveBytes: LOG_RESERVE_BYTES, onFull, retryMs });
-    return new DiskJournal(wal, room, options);
+    return new DiskJournal(wal, space, options);
   }
 
   check(growthBytes: number): void {
     if (this.#space.hasRoomFor(growthBytes)) return;
     // A snapshot frees the room of the log, so a later attempt may succeed.
-    if (this.#wal.sizeBytes > SHORT_LOG_BYTES) this.#startSnapshot();
+    if (this.#wal.sizeBytes > LOW_SPACE_LOG_BYTES) this.#startSnapshot();
     throw this.#space.refusal();
   }
 
@@ -99,25 +99,25 @@ export class DiskJournal implements Journal {
     const storage = this.#storage;
     if (!this.#space.isFull) this.#checksWhileFull = 0;
     // Don't count while a snapshot is being written: it may free room.
-    else if (storage && !this.#snapshot && ++this.#checksWhileFull > MAX_POLLS) this.#withdraw(storage);
+    else if (storage && !this.#snapshotTask && ++this.#checksWhileFull > MAX_POLLS) this.#rollBack(storage);
     // A snapshot that is being written would be counted twice: the space it already takes, and the space it needs.
-    if (this.#snapshot || !storage) return;
+    if (this.#snapshotTask || !storage) return;
     await this.#space.check().catch(() => {});
-    if (this.#snapshot) return;
-    if (this.#space.isShort && this.#wal.sizeBytes > SHORT_LOG_BYTES) this.#startSnapshot();
+    if (this.#snapshotTask) return;
+    if (this.#space.isLow && this.#wal.sizeBytes > LOW_SPACE_LOG_BYTES) this.#startSnapshot();
     else if (this.#space.isFull || Math.abs(this.#space.surplusBytes - SPARE_BYTES) > SPARE_BYTES / 2) this.#reserve();
   }
 
   /**
-   * Takes back the changes that wait for room, so that they don't wait forever. A timer calls this at a moment when
-   * everything durable has been committed. Changes that were based on a waiting change come after it in the log, so
-   * they are removed with it.
+   * Rolls back the changes that wait for disk space, so that they don't wait forever. A timer calls this at a moment
+   * when everything durable has been committed. Changes that were based on a waiting change come after it in the log,
+   * so they are removed with it.
    */
-  #withdraw(storage: Storage): void {
+  #rollBack(storage: Storage): void {
     this.#checksWhileFull = 0;
-    this.#withdrawal = this.#wal.truncateAfter(storage.version - this.#offset);
-    this.#withdrawal.catch(() => {});
-    storage.withdraw();
+    this.#lastRollback = this.#wal.truncateAfter(storage.version - this.#offset);
+    this.#lastRollback.catch(() => {});
+    storage.rollBack();
     this.#space.stateBytes = sizeOf(storage);
   }
 
@@ -130,16 +130,16 @@ export class DiskJournal implements Journal {
   }
 
   async #reserveRoom(): Promise<void> {
-    const room = this.#space;
+    const space = this.#space;
     const reserved = await sizeOfFile(`${this.#path}.new`);
-    await room.check();
-    room.reservedBytes = reserved;
+    await space.check();
+    space.reservedBytes = reserved;
     // While the log waits for room, reserve only what is needed.
-    const wanted = room.stateBytes + (room.isFull ? 0 : SPARE_BYTES);
-    const possible = reserved + Math.max(0, room.freeBytes - SHORT_LOG_BYTES);
+    const wanted = space.stateBytes + (space.isFull ? 0 : SPARE_BYTES);
+    const possible = reserved + Math.max(0, space.freeBytes - LOW_SPACE_LOG_BYTES);
     const size = Math.min(wanted, possible);
-    await room.spend(Math.max(0, size - reserved), () => reserveRoomFor(this.#path, size)).catch(() => {});
-    room.reservedBytes = await sizeOfFile(`${this.#path}.new`);
+    await space.trackWrite(Math.max(0, size - reserved), () => reserveRoomFor(this.#path, size)).catch(() => {});
+    space.reservedBytes = await sizeOfFile(`${this.#path}.new`);
   }
 
   /** Restores the state of the last run into `storage`, and logs its changes from then on. */
@@ -163,7 +163,7 @@ export class DiskJournal implements Journal {
   #replay(storage: Storage, bytes: Uint8Array): void {
     const record = decodeRecord(bytes);
     const version = Number(record.object.metadata.resourceVersion);
-    this.#logged += bytes.length;
+    this.#loggedBytes += bytes.length;
     if (version <= storage.version) return;
     if (version !== storage.version + 1)
       throw unreadableStateError(`changes ${storage.version + 1} to ${version - 1} are missing`);
@@ -172,28 +172,28 @@ export class DiskJournal implements Journal {
 
   async append(record: JournalRecord): Promise<void> {
     const bytes = encodeRecord(record);
-    const withdrawal = this.#withdrawal;
+    const rollback = this.#lastRollback;
     this.#space.stateBytes += record.growthBytes;
     try {
-      await this.#space.spend(bytes.length, () => this.#wal.append([bytes]));
+      await this.#space.trackWrite(bytes.length, () => this.#wal.append([bytes]));
       // Refuse the change only once it is gone from the log, or a restart could bring it back.
-      if (withdrawal !== this.#withdrawal) await this.#withdrawal;
+      if (rollback !== this.#lastRollback) await this.#lastRollback;
     } catch (error) {
       throw new StatusError("InternalError", `the change could not be made durable: ${(error as Error).message}`);
     }
-    if (withdrawal !== this.#withdrawal) throw this.#space.refusal();
-    this.#logged += bytes.length;
-    if (this.#logged > this.#worthSnapshot) this.#startSnapshot();
+    if (rollback !== this.#lastRollback) throw this.#space.refusal();
+    this.#loggedBytes += bytes.length;
+    if (this.#loggedBytes > this.#snapshotThreshold) this.#startSnapshot();
   }
 
   /** How many bytes must be logged before a snapshot is worthwhile. */
-  get #worthSnapshot(): number {
-    if (this.#space.isShort) return SHORT_LOG_BYTES;
-    return Math.max(Math.min(this.#minBytes, this.#space.shareBytes), LOG_TO_SNAPSHOT * this.#snapshotSize);
+  get #snapshotThreshold(): number {
+    if (this.#space.isLow) return LOW_SPACE_LOG_BYTES;
+    return Math.max(Math.min(this.#minBytes, this.#space.eighthOfDiskBytes), LOG_TO_SNAPSHOT * this.#snapshotSize);
   }
 
   #startSnapshot(): void {
-    if (this.#snapshot) return;
+    if (this.#snapshotTask) return;
     const taken = this.#takeSnapshot().then(
       () => {
         this.#hasWarned = false;
@@ -205,10 +205,10 @@ export class DiskJournal implements Journal {
 
   /** Only one task at a time may use the snapshot's files. */
   #run(task: Promise<void>): void {
-    this.#snapshot = task
+    this.#snapshotTask = task
       .catch(() => {})
       .finally(() => {
-        this.#snapshot = undefined;
+        this.#snapshotTask = undefined;
       });
   }
 
@@ -220,16 +220,16 @@ export class DiskJournal implements Journal {
 
   /**
    * The state is captured at once, as references to objects that never change. Writing it takes a while. Meanwhile, new
-   * changes are checked against the room that there was before: the state is still held by the last snapshot and the
-   * log, whose room becomes free afterwards.
+   * changes are checked against the free space from before the snapshot, since the old snapshot and the log are freed
+   * once it is written.
    */
   async #takeSnapshot(): Promise<void> {
     const storage = this.#storage;
-    const room = this.#space;
-    this.#logged = 0;
+    const space = this.#space;
+    this.#loggedBytes = 0;
     if (!storage) return;
-    await room.check();
-    if (room.stateBytes > room.reservedBytes + room.freeBytes) return;
+    await space.check();
+    if (space.stateBytes > space.reservedBytes + space.freeBytes) return;
     // Begin a new segment: only whole segments can be dropped, and never the newest.
     await this.#wal.roll();
     const { version } = storage;
@@ -239,8 +239,8 @@ export class DiskJournal implements Journal {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#watch);
-    await this.#snapshot;
+    clearInterval(this.#pollTimer);
+    await this.#snapshotTask;
     await this.#wal.close();
   }
 }

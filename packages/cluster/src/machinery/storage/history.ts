@@ -3,7 +3,6 @@ import type { ApiObject, Change, StoredObject } from "../types.ts";
 
 export type ObjectChange = Change<ApiObject>;
 
-/** The version that the change created. */
 const versionOf = (change: ObjectChange): number => Number(change.object.metadata.resourceVersion);
 
 /**

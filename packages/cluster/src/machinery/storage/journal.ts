@@ -18,9 +18,9 @@ export interface Journal {
   /** Throws InsufficientStorage if there is no room for a change that makes the state larger by this many bytes. */
   check(growthBytes: number): void;
   /**
-   * Takes the record's place in the order at once. Resolves when the record and all before it are durable. Rejects with
-   * InsufficientStorage if it waited too long for room; the storage's `withdraw` is called before that. After any other
-   * failure it always rejects, with InternalError.
+   * Queues the record synchronously, so records keep the order of the calls. Resolves when the record and all before it
+   * are durable. Rejects with InsufficientStorage if it waited too long for room; the storage's `rollBack` is called
+   * before that. After any other failure it always rejects, with InternalError.
    */
   append(record: JournalRecord): Promise<void>;
   close(): Promise<void>;

@@ -15,7 +15,6 @@ export interface SnapshotEntry {
   readonly json: Buffer;
 }
 
-/** The size of an object's line in bytes. */
 export const entryBytes = (resource: string, json: Buffer): number => resource.length + json.length + 2;
 
 const FORMAT = 1;

@@ -55,8 +55,8 @@ export class Storage {
   readonly #options: StorageOptions;
   readonly #queue: { readonly version: number; readonly record: JournalRecord }[] = [];
   readonly #deliveries: { readonly listeners: Set<ChangeListener>; readonly change: ObjectChange }[] = [];
-  #assigned = 1;
-  #committed = 1;
+  #assignedVersion = 1;
+  #committedVersion = 1;
   #oldestVersion = 1;
 
   constructor(options: StorageOptions) {
@@ -65,7 +65,7 @@ export class Storage {
 
   /** The version of the last committed change. */
   get version(): number {
-    return this.#committed;
+    return this.#committedVersion;
   }
 
   collection(resource: string): Collection {
@@ -90,11 +90,11 @@ export class Storage {
   present(resource: string, namespace: string): readonly StoredObject[] {
     const committed = this.collection(resource).list(namespace);
     const prefix = pendingKey(resource, namespace, "");
-    const coming = [...this.#pending].filter(([key]) => key.startsWith(prefix));
-    if (coming.length === 0) return committed;
-    const names = new Set(coming.map(([key]) => key.slice(prefix.length)));
+    const uncommitted = [...this.#pending].filter(([key]) => key.startsWith(prefix));
+    if (uncommitted.length === 0) return committed;
+    const names = new Set(uncommitted.map(([key]) => key.slice(prefix.length)));
     const others = committed.filter(({ metadata }) => !names.has(metadata.name));
-    return [...others, ...coming.flatMap(([, { object }]) => object ?? [])];
+    return [...others, ...uncommitted.flatMap(([, { object }]) => object ?? [])];
   }
 
   /** Resolves when the object is durable as `latest` returns it. */
@@ -141,8 +141,8 @@ export class Storage {
 
   /** Sets the version of the loaded objects. Earlier changes are unknown. */
   startAt(version: number): void {
-    this.#assigned = version;
-    this.#committed = version;
+    this.#assignedVersion = version;
+    this.#committedVersion = version;
     this.#oldestVersion = version;
   }
 
@@ -152,7 +152,7 @@ export class Storage {
    */
   replay({ operation, resource, object }: ObjectRecord): void {
     const { namespace = "", name, resourceVersion } = object.metadata;
-    this.#assigned = Number(resourceVersion);
+    this.#assignedVersion = Number(resourceVersion);
     const last = operation === "drop" ? this.collection(resource).get(namespace, name) : undefined;
     const state = last ? { ...last, metadata: { ...last.metadata, resourceVersion } } : object;
     this.#commit({ operation, resource, object: deepFreeze(state) });
@@ -163,23 +163,23 @@ export class Storage {
   }
 
   /**
-   * Forgets the changes that are on their way to the disk. The journal has taken them back, and rejects each of them.
+   * Discards the changes that are not durable yet. The journal has removed them from the log, and rejects each of them.
    */
-  withdraw(): void {
-    this.#assigned = this.#committed;
+  rollBack(): void {
+    this.#assignedVersion = this.#committedVersion;
     this.#queue.length = 0;
     this.#pending.clear();
   }
 
   async #write(operation: JournalRecord["operation"], resource: string, draft: Unversioned): Promise<StoredObject> {
-    const version = this.#assigned + 1;
+    const version = this.#assignedVersion + 1;
     draft.metadata.resourceVersion = String(version);
     const object = deepFreeze(draft) as StoredObject;
     const record = { operation, resource, object };
     const { journal } = this.#options;
     if (journal) await this.#log(journal, version, { ...record, ...this.#measureGrowth(record) });
     else {
-      this.#assigned = version;
+      this.#assignedVersion = version;
       this.#commit(record);
     }
     return object;
@@ -197,7 +197,7 @@ export class Storage {
     const { namespace = "", name, deletionTimestamp } = record.object.metadata;
     // An object that is being deleted may always change, since its deletion frees room.
     if (!deletionTimestamp) journal.check(record.growthBytes);
-    this.#assigned = version;
+    this.#assignedVersion = version;
     const key = pendingKey(record.resource, namespace, name);
     this.#queue.push({ version, record });
     const done = journal.append(record).then(() => this.#commitUpTo(version));
@@ -224,7 +224,7 @@ export class Storage {
     const previous = committed.get(namespace, name);
     if (operation === "put") committed.set(object);
     else committed.delete(namespace, name);
-    this.#committed = Number(object.metadata.resourceVersion);
+    this.#committedVersion = Number(object.metadata.resourceVersion);
     const type = operation === "drop" ? "DELETED" : previous ? "MODIFIED" : "ADDED";
     const change: ObjectChange = previous ? { type, object, previous } : { type, object };
     history.push(change);

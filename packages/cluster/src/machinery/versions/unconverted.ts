@@ -3,7 +3,7 @@
 /** Thrown by a read that needs objects in a version that only a webhook can make. */
 export class ConversionNeededError extends Error {
   override readonly name = "ConversionNeededError";
-  /** Has the objects converted. Afterwards, the same read succeeds. */
+  /** Calls the conversion webhook. Afterwards, the same read succeeds. */
   readonly convert: () => Promise<void>;
 
   constructor(convert: () => Promise<void>) {
@@ -24,8 +24,8 @@ export async function whenConverted<T>(work: () => T | Promise<T>): Promise<T> {
 }
 
 /**
- * Runs tasks in order, each of them at once unless it or one before it waits for a conversion. `fail` is told if a
- * conversion fails.
+ * Returns a function that runs tasks in order: synchronously, unless the task or an earlier one waits for a conversion.
+ * `fail` is called if a conversion fails.
  */
 export function inOrder(fail: (error: Error) => void): (task: () => void) => void {
   let last: Promise<void> | undefined;

@@ -1,7 +1,7 @@
 /**
- * Shows custom resources in every served version, and stores them in the one that their definition names. Objects from
- * before a change of that version move when they are next written. As in Kubernetes, defaults are also filled in when an
- * object is read, so a new default applies to objects of any age.
+ * Shows custom resources in every served version, and stores them in the one that their definition names. If that
+ * storage version changes, existing objects are migrated at their next write. As in Kubernetes, defaults are also
+ * filled in when an object is read, so a new default applies to objects of any age.
  */
 
 import { deepFreeze, jsonClone, jsonEqual } from "../json.ts";
@@ -14,7 +14,7 @@ import { convertByWebhook } from "./webhook.ts";
 export class VersionConverter {
   readonly #storage: Storage;
   /** What each object looks like in the versions in which it was read. Stored objects never change. */
-  readonly #seen = new WeakMap<StoredObject, WeakMap<ResourceInfo, StoredObject>>();
+  readonly #views = new WeakMap<StoredObject, WeakMap<ResourceInfo, StoredObject>>();
 
   constructor(storage: Storage) {
     this.#storage = storage;
@@ -33,14 +33,14 @@ export class VersionConverter {
   /** Returns `items` itself if none of them looks different. */
   all(resource: ResourceInfo, items: readonly StoredObject[]): readonly StoredObject[] {
     if (!resource.isCustom) return items;
-    const found = items.map((item) => this.#seen.get(item)?.get(resource) ?? this.#read(resource, item));
+    const found = items.map((item) => this.#views.get(item)?.get(resource) ?? this.#read(resource, item));
     const missing = items.filter((_, index) => found[index] === undefined);
     if (missing.length > 0) throw new ConversionNeededError(() => this.#convert(resource, missing));
     return found.every((item, index) => item === items[index]) ? items : (found as StoredObject[]);
   }
 
   /** Whether the object is still stored in another version than its definition names. */
-  mustMove({ key, group, storageVersion }: ResourceInfo, { metadata }: StoredObject): boolean {
+  needsMigration({ key, group, storageVersion }: ResourceInfo, { metadata }: StoredObject): boolean {
     const stored = this.#storage.latest(key, metadata.namespace ?? "", metadata.name);
     return storageVersion !== undefined && stored?.apiVersion !== apiVersionOf({ group, version: storageVersion });
   }
@@ -77,8 +77,8 @@ export class VersionConverter {
     const draft = { ...jsonClone<ApiObject>(inVersion), apiVersion: apiVersionOf(resource) };
     resource.strategy.defaults?.(draft);
     const seen = jsonEqual(draft, item) ? item : (deepFreeze(draft) as StoredObject);
-    const known = this.#seen.get(item) ?? new WeakMap<ResourceInfo, StoredObject>();
-    this.#seen.set(item, known.set(resource, seen));
+    const known = this.#views.get(item) ?? new WeakMap<ResourceInfo, StoredObject>();
+    this.#views.set(item, known.set(resource, seen));
     return seen;
   }
 }

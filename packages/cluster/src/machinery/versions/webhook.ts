@@ -13,7 +13,7 @@ import { destinationOf } from "../webhooks/destination.ts";
 const TIMEOUT_SECONDS = 30;
 const reviewVersions = ["v1", "v1beta1"];
 
-/** How much is converted at once, since answers are limited to three times as much. A larger object goes alone. */
+/** The size of one batch of objects; responses are limited to 3 MiB. A larger object is sent by itself. */
 const MAX_PART_BYTES = 1 << 20;
 
 export async function convertByWebhook(

@@ -54,7 +54,7 @@ export class ServiceAllocator {
     for (const port of ports) this.#ports.set(port, owner);
   }
 
-  /** Frees what `before` held and `after` no longer holds. */
+  /** Frees the addresses and ports that `before` held and `after` no longer holds. */
   settle(owner: string, before: ApiObject, after: ApiObject | undefined): void {
     const old = allocationsOf(before);
     const kept = after ? allocationsOf(after) : { addresses: [], ports: [] };

@@ -41,7 +41,7 @@ export function checkPreconditions(
     );
 }
 
-/** Whether nothing holds back a marked object any more, so that it can be removed. */
+/** Whether an object with a deletionTimestamp has no finalizers or grace period left, and can be removed. */
 export function isReadyForRemoval(resource: ResourceInfo, object: ApiObject): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds, finalizers } = object.metadata ?? {};
   if (!deletionTimestamp || finalizers?.length || (deletionGracePeriodSeconds ?? 0) > 0) return false;

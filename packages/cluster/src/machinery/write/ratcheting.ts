@@ -3,8 +3,8 @@ import type { ApiObject } from "../types.ts";
 import type { FieldError } from "../validation/field-error.ts";
 
 /**
- * The errors of an object, without those that the old one has too. An earlier version may have accepted an object that
- * breaks a rule of this one. Such an object can still be changed, as long as it breaks no other rule.
+ * Validation ratcheting: returns an object's errors, minus those that the old object has too. An earlier release may
+ * have accepted an object that is now invalid. Such an object can still be changed, as long as it breaks no other rule.
  */
 export function ratchetedErrors(
   validate: (object: ApiObject) => readonly FieldError[],

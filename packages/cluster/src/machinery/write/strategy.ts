@@ -40,8 +40,8 @@ export function applyStrategy(resource: ResourceInfo, draft: Draft, context: Wri
 }
 
 /**
- * An earlier version may have stored the object with other defaults, and they do not count as changes. So if a change
- * is not allowed, the stored object is compared once more, with the defaults of this version.
+ * An earlier release may have stored the object with other defaults, which must not count as changes. So if the update
+ * is refused, it is checked again against the stored object with this release's defaults applied.
  */
 function changeErrors(
   resource: ResourceInfo,

@@ -1,6 +1,6 @@
 /**
- * Creates, replaces and deletes objects of every kind. Each operation runs without a pause from reading the latest
- * state to taking its place in the journal, so no other write can come between. Only then does it wait.
+ * Creates, replaces and deletes objects of every kind. Each operation is synchronous from reading the latest state to
+ * queueing its journal record, so no other write can interleave. Only then does it await durability.
  */
 
 import type { AddressPlan } from "../address-plan.ts";
@@ -195,9 +195,9 @@ export class ObjectWriter {
   #checkNamespace(resource: ResourceInfo, { metadata }: Draft): void {
     if (!resource.namespaced) return;
     const { namespace = "", name = "" } = metadata;
-    const holder = this.#storage.latest("namespaces", "", namespace);
-    if (!holder) throw notFound({ group: "", plural: "namespaces" }, namespace);
-    if (holder.metadata.deletionTimestamp) throw namespaceTerminating(resource, name, namespace);
+    const namespaceObject = this.#storage.latest("namespaces", "", namespace);
+    if (!namespaceObject) throw notFound({ group: "", plural: "namespaces" }, namespace);
+    if (namespaceObject.metadata.deletionTimestamp) throw namespaceTerminating(resource, name, namespace);
   }
 
   /** If a generated name is taken, generates another. */
@@ -273,7 +273,7 @@ export class ObjectWriter {
     options: WriteRequestOptions,
     transaction: Transaction,
   ): Promise<StoredObject> {
-    if (jsonEqual(draft, old) && !this.#versions.mustMove(resource, old)) {
+    if (jsonEqual(draft, old) && !this.#versions.needsMigration(resource, old)) {
       await this.#storage.settled(resource.key, old.metadata.namespace ?? "", old.metadata.name);
       return old;
     }
@@ -294,7 +294,7 @@ export class ObjectWriter {
     return draft as StoredObject;
   }
 
-  /** While a webhook converts the object, others may write. Then the draft is based on a state that has passed. */
+  /** While a webhook converts the object, others may write. The draft is then stale, and the write is retried. */
   #put(resource: ResourceInfo, draft: Unversioned): Promise<StoredObject> {
     const { namespace = "", name } = draft.metadata;
     const basis = this.#storage.latest(resource.key, namespace, name);

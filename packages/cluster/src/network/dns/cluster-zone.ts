@@ -7,8 +7,8 @@ import { serviceRecords } from "./service-records.ts";
 import { Zone, type ZoneEntry } from "./zone.ts";
 
 /**
- * A zone that follows the registry. If a Service, its slices or a Namespace change, only the records of that object are
- * updated.
+ * A DNS zone that is kept in sync with the cluster's objects. If a Service, its slices or a Namespace change, only the
+ * records of that object are updated.
  */
 export function followCluster(
   registry: Pick<Registry, "subscribe">,

@@ -14,7 +14,7 @@ export interface Upstream {
 }
 
 const MAX_IN_FLIGHT = 256;
-const PER_SERVER_MS = 2_000;
+const SERVER_TIMEOUT_MS = 2_000;
 
 /** The host's resolvers, except for `own`, since a cluster must not ask itself. Empty if there are none. */
 export async function hostResolvers(own: string, file = "/etc/resolv.conf"): Promise<Upstream[]> {
@@ -48,15 +48,15 @@ export class Forwarder {
 
   /**
    * Returns the first answer of the resolvers, with the query's own id. Undefined if none arrives in time or too many
-   * queries are waiting. With `whole`, a truncated answer is requested again over TCP.
+   * queries are waiting. With `retryOverTcp`, a truncated answer is requested again over TCP.
    */
-  async forward(query: Buffer, whole = true): Promise<Buffer | undefined> {
+  async forward(query: Buffer, retryOverTcp = true): Promise<Buffer | undefined> {
     if (this.#inFlight >= MAX_IN_FLIGHT) return undefined;
     this.#inFlight++;
     try {
       for (const upstream of this.#upstreams) {
         const answer = await this.#ask(upstream, query);
-        if (answer && whole && isTruncated(answer)) return (await this.#askOverTcp(upstream, query)) ?? answer;
+        if (answer && retryOverTcp && isTruncated(answer)) return (await this.#askOverTcp(upstream, query)) ?? answer;
         if (answer) return answer;
       }
       return undefined;
@@ -82,7 +82,7 @@ export class Forwarder {
         resolve(answer);
       };
       const onAbort = (): void => finish();
-      const cancel = this.#clock.after(PER_SERVER_MS, onAbort);
+      const cancel = this.#clock.after(SERVER_TIMEOUT_MS, onAbort);
       this.#stopped.signal.addEventListener("abort", onAbort, { once: true });
       socket.on("error", onAbort);
       socket.on("message", (answer) => {
@@ -99,7 +99,7 @@ export class Forwarder {
   #askOverTcp({ address, port }: Upstream, query: Buffer): Promise<Buffer | undefined> {
     return new Promise((resolve) => {
       const socket = connect({ host: address, port, signal: this.#stopped.signal });
-      const cancel = this.#clock.after(PER_SERVER_MS, () => socket.destroy());
+      const cancel = this.#clock.after(SERVER_TIMEOUT_MS, () => socket.destroy());
       let received = Buffer.alloc(0);
       let answer: Buffer | undefined;
       socket.on("error", () => socket.destroy());

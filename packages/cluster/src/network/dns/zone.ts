@@ -24,8 +24,8 @@ export interface ZoneEntry {
 }
 
 /**
- * Invariants: a name is in `records` exactly while some owner has an entry for it. For every ancestor of those names,
- * `below` counts the entries under it. This distinguishes an empty non-terminal (RFC 8020) from a name that does not
+ * Invariants: a name is in `#records` exactly while some owner has an entry for it. For every ancestor of those names,
+ * `#below` counts the entries under it. This distinguishes an empty non-terminal (RFC 8020) from a name that does not
  * exist.
  */
 export class Zone {

@@ -25,11 +25,11 @@ export function assignAddresses(
   const assigned = new Map<string, readonly Stored<Ingress>[]>();
   const [first = "", ...others] = addresses;
   if (shared) assigned.set(first, shared);
-  const keeps = (group: readonly Stored<Ingress>[]): string | undefined =>
+  const formerAddressOf = (group: readonly Stored<Ingress>[]): string | undefined =>
     others.find((address) => address === group[0]?.status?.loadBalancer?.ingress?.[0]?.ip);
   const isTaken = (address: string): boolean => assigned.has(address);
   const newcomers = alone.filter((group) => {
-    const kept = keeps(group);
+    const kept = formerAddressOf(group);
     if (kept && !isTaken(kept)) assigned.set(kept, group);
     return !kept || assigned.get(kept) !== group;
   });

@@ -9,7 +9,7 @@ import { certificateOf, hostsOf, tlsEntries } from "./certificates.ts";
 import { backendIds, mergeRoutes } from "./routes.ts";
 
 export interface TableInputs {
-  /** The Ingresses of each address, oldest first. */
+  /** The Ingresses of each load-balancer address (a "site"), oldest first. */
   readonly sites: ReadonlyMap<string, readonly Stored<Ingress>[]>;
   /** Finds a Service by `namespace/name`. */
   service(key: string): Service | undefined;
@@ -39,12 +39,12 @@ function frontendOf(
   const hosts = hostsOf(ingresses);
   const isOnLoopback = address === onLoopback;
   const reached = [...hosts, "localhost", address, ...(isOnLoopback ? ["127.0.0.1"] : [])];
-  const last = { names: unnamed(hosts, named), ...fallback(reached) };
-  return { address, isOnLoopback, routes: mergeRoutes(ingresses), certificates: [...named, last] };
+  const fallbackCertificate = { names: uncoveredHosts(hosts, named), ...fallback(reached) };
+  return { address, isOnLoopback, routes: mergeRoutes(ingresses), certificates: [...named, fallbackCertificate] };
 }
 
 /** Hosts that no certificate covers. Never empty, since an empty list would mean any name. */
-function unnamed(hosts: readonly string[], certificates: readonly IngressCertificate[]): string[] {
+function uncoveredHosts(hosts: readonly string[], certificates: readonly IngressCertificate[]): string[] {
   const named = new Set(certificates.flatMap(({ names }) => names));
   return ["localhost", ...hosts.filter((host) => !named.has(host))];
 }

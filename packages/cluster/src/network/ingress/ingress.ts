@@ -76,7 +76,7 @@ class IngressController {
   readonly #reports = new Map<string, FrontendReport>();
   readonly #fallback: IngressOptions["issueCertificate"];
   #groups: ReadonlyMap<string, readonly Stored<Ingress>[]> = new Map();
-  #uses: ReadonlySet<string> = new Set();
+  #dependencies: ReadonlySet<string> = new Set();
   #served: IngressTable = { sites: [], backends: [] };
   #scheduled: NodeJS.Immediate | undefined;
 
@@ -125,7 +125,7 @@ class IngressController {
     this.#scheduled = undefined;
     const own = ownIngresses(this.#options.registry.list(INGRESSES), this.#options.registry.list(CLASSES));
     this.#groups = assignAddresses(groupByAddress(own), this.#addresses);
-    this.#uses = dependencies(own);
+    this.#dependencies = dependencies(own);
     const table = this.#table();
     for (const address of this.#reports.keys()) if (!this.#groups.has(address)) this.#reports.delete(address);
     if (!isDeepStrictEqual(table, this.#served)) {
@@ -183,7 +183,7 @@ class IngressController {
   }
 
   #refreshIfUsed(object: string): void {
-    if (this.#uses.has(object)) this.#scheduleRefresh();
+    if (this.#dependencies.has(object)) this.#scheduleRefresh();
   }
 
   #scheduleRefresh(): void {
@@ -191,7 +191,7 @@ class IngressController {
   }
 }
 
-/** Caches the certificates of the last sites, so that new keys are only generated if the hosts change. */
+/** Caches the most recently used fallback certificates, so that new keys are only generated if the hosts change. */
 function cacheCertificates(issue: IngressOptions["issueCertificate"]): IngressOptions["issueCertificate"] {
   const issued = new LruMap<Omit<IngressCertificate, "names">>(128);
   return (hosts) => {

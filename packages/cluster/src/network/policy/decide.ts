@@ -32,14 +32,14 @@ export interface PodPolicy {
   readonly ingress?: readonly number[];
   readonly egress?: readonly number[];
   /**
-   * What each fault leaves open. Faults separate pods that ordinary policies let connect, so a connection needs the
-   * policies and every fault to allow it.
+   * The rules of each partition fault. Unlike NetworkPolicies, which add up, they only restrict: a connection must be
+   * allowed by the pod's policies and by every fault.
    */
   readonly faults?: readonly FaultPolicy[];
 }
 
 export interface FaultPolicy extends Pick<PodPolicy, Direction> {
-  /** Whether the open connections that it forbids are reset instead of stalling. */
+  /** Whether open connections that this fault forbids are reset instead of stalling. */
   readonly resets?: true;
 }
 
@@ -83,11 +83,11 @@ export interface Flow {
 export const permits = (table: PolicyTable, own: string, flow: Flow): boolean =>
   allows(table, own, flow, (pod) => [pod, ...(pod.faults ?? [])]);
 
-/** Whether a fault forbids the connection that resets what it forbids. */
+/** Whether the connection is forbidden by a partition with `reset`, so that it is reset instead of stalled. */
 export const resets = (table: PolicyTable, own: string, flow: Flow): boolean =>
   !allows(table, own, flow, ({ faults = [] }) => faults.filter((fault) => fault.resets));
 
-/** Chooses the policies of a pod that count. */
+/** Selects which of a pod's policies must allow the connection. */
 type PolicyFilter = (pod: PodPolicy) => readonly FaultPolicy[];
 
 function allows(table: PolicyTable, own: string, flow: Flow, choose: PolicyFilter): boolean {
@@ -99,7 +99,7 @@ function allows(table: PolicyTable, own: string, flow: Flow, choose: PolicyFilte
   if (direction === "ingress") return passes(peer, own);
   const endpoints = table.services?.[`${peer}:${flow.port}`];
   if (endpoints === undefined) return passes(own, peer);
-  return endpoints.length === 0 || endpoints.some((endpoint) => allows(table, own, at(flow, endpoint), choose));
+  return endpoints.length === 0 || endpoints.some((endpoint) => allows(table, own, toEndpoint(flow, endpoint), choose));
 }
 
 /** Whether one of the rules allows `peer` and the port. If there is no list of rules, everything is allowed. */
@@ -115,7 +115,7 @@ const anyRuleAllows = (
     return rule !== undefined && allowsPort(rule.ports, flow) && matchesPeer(rule, peer);
   });
 
-function at(flow: Flow, endpoint: string): Flow {
+function toEndpoint(flow: Flow, endpoint: string): Flow {
   const colon = endpoint.lastIndexOf(":");
   return { ...flow, peer: endpoint.slice(0, colon), port: Number(endpoint.slice(colon + 1)) };
 }

@@ -42,7 +42,7 @@ const DEBOUNCE_MS_PER_POD = 2;
 export function startNetworkPolicies({ registry, dir, clock = systemClock }: NetworkPoliciesOptions): NetworkPolicies {
   const files = new PodConfigFiles(dir);
   const file = join(dir, "policies.json");
-  const slices = new SliceIndex(() => touch());
+  const slices = new SliceIndex(() => markDirty());
   /** The addresses of pods that are about to start, by uid. Used until the pod's status contains the address. */
   const starting = new Map<string | undefined, string>();
   let cancel: (() => void) | undefined;
@@ -57,18 +57,21 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
     files.replaceAll(new Map(table ? [[file, JSON.stringify(table)]] : []));
   };
   // Without policies there is nothing to write.
-  const touch = (): void => {
+  const markDirty = (): void => {
     if (registry.list(POLICIES_RESOURCE).length === 0) return;
     cancel ??= clock.after(DEBOUNCE_MS + DEBOUNCE_MS_PER_POD * registry.list("pods").length, refresh);
   };
   const stops = [
     registry.subscribe("pods", (change) => {
       if (change.type === "DELETED") starting.delete(change.object.metadata.uid);
-      if (hasChanged(change, (pod) => policyPod(pod))) touch();
+      if (hasChanged(change, (pod) => policyPod(pod))) markDirty();
     }),
-    registry.subscribe("namespaces", (change) => hasChanged(change, ({ metadata }) => metadata?.labels) && touch()),
-    registry.subscribe("nodes", (change) => hasChanged(change, addressesOf) && touch()),
-    registry.subscribe("services", (change) => hasChanged(change, ({ spec, status }) => ({ spec, status })) && touch()),
+    registry.subscribe("namespaces", (change) => hasChanged(change, ({ metadata }) => metadata?.labels) && markDirty()),
+    registry.subscribe("nodes", (change) => hasChanged(change, addressesOf) && markDirty()),
+    registry.subscribe(
+      "services",
+      (change) => hasChanged(change, ({ spec, status }) => ({ spec, status })) && markDirty(),
+    ),
     registry.subscribe("endpointslices.discovery.k8s.io", (change) => slices.apply(change)),
     registry.subscribe(POLICIES_RESOURCE, () => {
       // Changed policies take effect at once, which matters for network partitions.

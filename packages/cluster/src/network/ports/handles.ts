@@ -1,6 +1,7 @@
 /**
- * Gives a process the pod's own loopback address. If it listens on "any" address or on localhost, it listens on the
- * pod's address. If it connects to localhost, it connects to the pod. Its connections come from the pod's address.
+ * Helpers to patch Node's sockets, so that a process uses the pod's own loopback address. If it listens on "any"
+ * address or on localhost, it listens on the pod's address. If it connects to localhost, it connects to the pod. Its
+ * connections come from the pod's address.
  *
  * This changes the handles under `net` and `dgram` (libuv's TCP and UDP), not their public functions. Every call ends
  * at a handle with a plain address: after all forms of options, name resolution, TLS, and attempts with several address

@@ -11,8 +11,8 @@ const SWEEP_MS = 10_000;
 const ANNOUNCE_MS = 500;
 
 /**
- * Translates the sockets of this thread from now on. The links of an earlier run are kept: its pods may still be
- * running, and the API and the Services get their former ports again. Returns the function that ends this.
+ * Translates the sockets of this thread from now on. The map's entries from an earlier run are kept: its pods may still
+ * be running, and the API and the Services get their former ports again. Returns the function that ends this.
  */
 export async function maintainPortMap(
   location: PortMapLocation,

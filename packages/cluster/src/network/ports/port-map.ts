@@ -1,15 +1,15 @@
 /**
- * Where 127.0.0.1 is the only loopback address, the addresses of a cluster are virtual: "names" for ports of 127.0.0.1.
- * This map says which port each name stands for. All processes of the cluster share it.
+ * Where 127.0.0.1 is the only loopback address, the addresses of a cluster are virtual. This map translates each
+ * virtual `address:port` to a real port of 127.0.0.1. All processes of the cluster share it.
  *
  * It is a folder of symbolic links, whose targets are values and not paths. A link is written and read with one system
  * call each, and is never incomplete. So a socket's `listen` and `connect`, which can't wait for anything, can use it,
  * and no process has a copy that could be out of date.
  *
- *     tcp-127.10.16.1:5555  ->  41234 812              process 812 listens on 127.0.0.1:41234 under that name
+ *     tcp-127.10.16.1:5555  ->  41234 812              process 812 serves that address on 127.0.0.1:41234
  *     tcp-127.10.128.7:80   ->  41240 0                nobody listens now; this port is tried first the next time
- *     from-tcp-50001-41234  ->  127.10.16.2:50001 815  the name of the client that connects from port 50001 to 41234
- *     from-udp-50002        ->  127.10.16.2:53 815     the name of the sender of datagrams from port 50002
+ *     from-tcp-50001-41234  ->  127.10.16.2:50001 815  the client that connects from port 50001 to 41234
+ *     from-udp-50002        ->  127.10.16.2:53 815     the sender of datagrams from port 50002
  *
  * A process that is killed leaves its links behind, so a link only counts while its process runs.
  */
@@ -23,7 +23,7 @@ const { readdirSync, readlinkSync, renameSync, symlinkSync, unlinkSync } = fs;
 
 export const LOCALHOST = "127.0.0.1";
 
-/** The map of the cluster in `clusterDir`. The folder only exists if the cluster's addresses are names. */
+/** The map of the cluster in `clusterDir`. The folder only exists if the cluster's addresses are virtual. */
 export const portsFolder = (clusterDir: string): string => `${clusterDir}/live/ports`;
 
 export type Protocol = "tcp" | "udp";
@@ -31,14 +31,14 @@ export type Protocol = "tcp" | "udp";
 export interface Listener {
   /** The port of 127.0.0.1. */
   readonly port: number;
-  /** False if it only was the port of an earlier listener. */
+  /** False if the listener is gone, and `port` is only remembered for the next one. */
   readonly isOpen: boolean;
 }
 
 /** The ports of 127.0.0.1 that identify a sender: of a TCP connection both, of a UDP socket its own. */
 export type Source = `tcp-${number}-${number}` | `udp-${number}`;
 
-const NOBODY = 0;
+const NO_PID = 0;
 
 export class PortMap {
   readonly location: PortMapLocation;
@@ -53,55 +53,57 @@ export class PortMap {
     return address.startsWith(this.#prefix);
   }
 
-  listener(protocol: Protocol, name: Address): Listener | undefined {
-    const link = this.#read(keyOf(protocol, name));
+  listener(protocol: Protocol, virtual: Address): Listener | undefined {
+    const link = this.#read(keyOf(protocol, virtual));
     return link && { port: Number(link.value), isOpen: isRunning(link.pid) };
   }
 
   /**
-   * The port of 127.0.0.1 to which traffic for `name` goes. Undefined if nobody listens. Every node is this machine, so
-   * a node's address also leads to the machine's own programs.
+   * The port of 127.0.0.1 to which traffic for `virtual` goes. Undefined if nobody listens. Every node is this machine,
+   * so a node's address also leads to the machine's own programs.
    */
-  portOf(protocol: Protocol, name: Address): number | undefined {
-    const listener = this.listener(protocol, name);
+  portOf(protocol: Protocol, virtual: Address): number | undefined {
+    const listener = this.listener(protocol, virtual);
     if (listener?.isOpen) return listener.port;
-    return name.address.startsWith(`${this.#prefix}1.`) ? name.port : undefined;
+    return virtual.address.startsWith(`${this.#prefix}1.`) ? virtual.port : undefined;
   }
 
-  /** All names of `address` that have a listener. */
-  namesAt(protocol: Protocol, address: string): Address[] {
+  /** All virtual `address:port` pairs of `address` that have a listener. */
+  listenersAt(protocol: Protocol, address: string): Address[] {
     return this.#keys()
       .filter((key) => key.startsWith(`${protocol}-${address}:`))
       .map((key) => parseAddress(key.slice(protocol.length + 1)))
-      .filter((name) => this.listener(protocol, name)?.isOpen);
+      .filter((virtual) => this.listener(protocol, virtual)?.isOpen);
   }
 
-  /** The name whose listener has this port of 127.0.0.1. */
-  nameOf(protocol: Protocol, port: number): Address | undefined {
-    const names = this.#keys().flatMap((key) =>
+  /** The virtual address whose listener has this port of 127.0.0.1. */
+  virtualAddressOf(protocol: Protocol, port: number): Address | undefined {
+    const virtuals = this.#keys().flatMap((key) =>
       key.startsWith(`${protocol}-`) ? parseAddress(key.slice(protocol.length + 1)) : [],
     );
-    return names.find((name) => this.portOf(protocol, name) === port && this.listener(protocol, name)?.isOpen);
+    return virtuals.find(
+      (virtual) => this.portOf(protocol, virtual) === port && this.listener(protocol, virtual)?.isOpen,
+    );
   }
 
-  open(protocol: Protocol, name: Address, port: number, pid = process.pid): void {
-    this.#write(keyOf(protocol, name), port, pid);
+  open(protocol: Protocol, virtual: Address, port: number, pid = process.pid): void {
+    this.#write(keyOf(protocol, virtual), port, pid);
   }
 
   /** Makes `port` the first choice of the next listener. */
-  prefer(protocol: Protocol, name: Address, port: number): void {
-    this.#write(keyOf(protocol, name), port, NOBODY);
+  prefer(protocol: Protocol, virtual: Address, port: number): void {
+    this.#write(keyOf(protocol, virtual), port, NO_PID);
   }
 
-  /** Never throws. The port is remembered, unless the system also chose the port of the name. */
-  close(protocol: Protocol, name: Address, port: number): void {
-    if (this.listener(protocol, name)?.port !== port) return;
+  /** Never throws. Remembers the port for the next listener, unless this one asked for port 0. */
+  close(protocol: Protocol, virtual: Address, port: number): void {
+    if (this.listener(protocol, virtual)?.port !== port) return;
     try {
-      if (name.port === port) this.#remove(keyOf(protocol, name));
-      else this.prefer(protocol, name, port);
+      if (virtual.port === port) this.#remove(keyOf(protocol, virtual));
+      else this.prefer(protocol, virtual, port);
     } catch {
       // The disk is full, or the cluster's folder is gone. Removing needs no space.
-      this.#remove(keyOf(protocol, name));
+      this.#remove(keyOf(protocol, virtual));
     }
   }
 
@@ -176,7 +178,7 @@ function parseAddress(text: string): Address {
 /** All processes of a cluster belong to one user. So a process that may not be signalled has only reused the pid. */
 function isRunning(pid: number): boolean {
   try {
-    return pid > NOBODY && process.kill(pid, 0);
+    return pid > NO_PID && process.kill(pid, 0);
   } catch {
     return false;
   }

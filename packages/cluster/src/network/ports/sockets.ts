@@ -1,15 +1,15 @@
-/** What TCP and UDP share in translating virtual addresses ("names") to ports of 127.0.0.1. */
+/** What TCP and UDP share in translating virtual addresses to ports of 127.0.0.1. */
 import { constants } from "node:os";
 import type { Address } from "../socket-address.ts";
 import type { Listener, PortMap } from "./port-map.ts";
 
-/** The map that contains an address. Undefined for addresses that are not names. */
+/** The map that contains an address. Undefined for addresses that are not virtual. */
 export type FindMap = (address: string) => PortMap | undefined;
 
-/** A socket that was bound to a name. */
+/** A socket that was bound to a virtual address. */
 export interface Binding {
   readonly map: PortMap;
-  readonly name: Address;
+  readonly virtual: Address;
   /** Its port of 127.0.0.1. */
   readonly port: number;
 }
@@ -19,9 +19,9 @@ export const addressInUse = -constants.errno.EADDRINUSE;
 export const connectionRefused = -constants.errno.ECONNREFUSED;
 
 /**
- * The port to bind for a name: the one that it had before, so that addresses which users have copied stay valid, or
- * else 0, which lets the system choose. Undefined if the name is taken. The port itself is asked first, since a thread
- * that was terminated leaves its listeners in the map.
+ * The real port to bind for a virtual address: its former port, so that addresses which users have copied stay valid,
+ * or else 0, which lets the system choose. Undefined if the address is in use. `isFree` is trusted over the map, since
+ * a terminated thread leaves its listeners there.
  */
 export function portToBind(former: Listener | undefined, isFree: (port: number) => boolean): number | undefined {
   if (former === undefined) return 0;
@@ -46,15 +46,15 @@ export function readSocketName<H>(handle: H, method: (this: H, into: object) => 
   return found;
 }
 
-/** Returns a `getsockname` or `getpeername` that answers with the name, for handles that have one. */
+/** Returns a `getsockname` or `getpeername` that reports the virtual address, for handles that have one. */
 export function withVirtualAddress<H>(
   method: (this: H, into: object) => number,
-  nameOf: (handle: H) => Address | undefined,
+  virtualAddressOf: (handle: H) => Address | undefined,
 ) {
   return function (this: H, into: object): number {
     const status = method.call(this, into);
-    const name = nameOf(this);
-    if (status === 0 && name) Object.assign(into, { address: name.address, port: name.port });
+    const virtual = virtualAddressOf(this);
+    if (status === 0 && virtual) Object.assign(into, { address: virtual.address, port: virtual.port });
     return status;
   };
 }

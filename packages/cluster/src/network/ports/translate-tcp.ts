@@ -1,4 +1,4 @@
-/** Translates the virtual addresses ("names") of TCP sockets to ports of 127.0.0.1; see translate.ts. */
+/** Translates the virtual addresses of TCP sockets to ports of 127.0.0.1; see translate.ts. */
 
 import type { Address } from "../socket-address.ts";
 import { type ConnectRequest, type TcpHandle, tcpPrototype } from "./handles.ts";
@@ -19,7 +19,7 @@ export function translateTcp(findMap: FindMap): void {
   const { bind, listen, connect, close, reset, getsockname, getpeername } = prototype;
   const bindings = new WeakMap<TcpHandle, Binding>();
   const peers = new WeakMap<TcpHandle, Address>();
-  const withdrawals = new WeakMap<TcpHandle, () => void>();
+  const unregisterOnClose = new WeakMap<TcpHandle, () => void>();
 
   /** libuv reports a port that is in use only when the socket listens. */
   function isFree(port: number): boolean {
@@ -29,23 +29,23 @@ export function translateTcp(findMap: FindMap): void {
     return status === 0;
   }
 
-  function nameAccepted(client: TcpHandle, server: Binding): void {
+  function recordAccepted(client: TcpHandle, server: Binding): void {
     bindings.set(client, server);
     const sender = server.map.sender(`tcp-${readSocketName(client, getpeername).port}-${server.port}`);
     if (sender) peers.set(client, sender);
   }
 
   /** Tells the server who is connecting. This must come first, since the server may accept the connection at once. */
-  function announce(handle: TcpHandle, { map, name, port }: Binding, serverPort: number): number {
+  function registerSender(handle: TcpHandle, { map, virtual, port }: Binding, serverPort: number): number {
     const source: Source = `tcp-${port}-${serverPort}`;
-    withdrawals.set(handle, () => map.removeSender(source));
-    return statusOf(() => map.addSender(source, name));
+    unregisterOnClose.set(handle, () => map.removeSender(source));
+    return statusOf(() => map.addSender(source, virtual));
   }
 
-  const withdrawing = (end: (...args: unknown[]) => unknown) =>
+  const unregistering = (end: (...args: unknown[]) => unknown) =>
     function (this: TcpHandle, ...args: unknown[]): unknown {
-      withdrawals.get(this)?.();
-      withdrawals.delete(this);
+      unregisterOnClose.get(this)?.();
+      unregisterOnClose.delete(this);
       return end.apply(this, args);
     };
 
@@ -53,25 +53,25 @@ export function translateTcp(findMap: FindMap): void {
     bind(this: TcpHandle, address: string, port: number, flags?: number): number {
       const map = findMap(address);
       if (!map) return bind.call(this, address, port, flags);
-      const wanted = port === 0 ? 0 : portToBind(map.listener("tcp", { address, port }), isFree);
-      if (wanted === undefined) return addressInUse;
-      const status = bind.call(this, LOCALHOST, wanted, flags);
-      const actual = wanted || readSocketName(this, getsockname).port;
-      if (status === 0) bindings.set(this, { map, name: { address, port: port || actual }, port: actual });
+      const wantedPort = port === 0 ? 0 : portToBind(map.listener("tcp", { address, port }), isFree);
+      if (wantedPort === undefined) return addressInUse;
+      const status = bind.call(this, LOCALHOST, wantedPort, flags);
+      const actual = wantedPort || readSocketName(this, getsockname).port;
+      if (status === 0) bindings.set(this, { map, virtual: { address, port: port || actual }, port: actual });
       return status;
     },
     listen(this: TcpHandle, backlog: number): number {
       const binding = bindings.get(this);
       const status = listen.call(this, backlog);
       if (!binding || status !== 0) return status;
-      const { map, name, port } = binding;
+      const { map, virtual, port } = binding;
       const accept = this.onconnection;
       this.onconnection = function (this: TcpHandle, outcome: number, client?: TcpHandle): void {
-        if (client) nameAccepted(client, binding);
+        if (client) recordAccepted(client, binding);
         accept.call(this, outcome, client);
       };
-      withdrawals.set(this, () => map.close("tcp", name, port));
-      return statusOf(() => map.open("tcp", name, port));
+      unregisterOnClose.set(this, () => map.close("tcp", virtual, port));
+      return statusOf(() => map.open("tcp", virtual, port));
     },
     connect(this: TcpHandle, request: ConnectRequest, address: string, port: number): number {
       const map = findMap(address);
@@ -83,11 +83,13 @@ export function translateTcp(findMap: FindMap): void {
       }
       peers.set(this, { address, port });
       const binding = bindings.get(this);
-      return (binding && announce(this, binding, serverPort)) || connect.call(this, request, LOCALHOST, serverPort);
+      return (
+        (binding && registerSender(this, binding, serverPort)) || connect.call(this, request, LOCALHOST, serverPort)
+      );
     },
-    close: withdrawing(close),
-    reset: withdrawing(reset),
-    getsockname: withVirtualAddress(getsockname, (handle: TcpHandle) => bindings.get(handle)?.name),
+    close: unregistering(close),
+    reset: unregistering(reset),
+    getsockname: withVirtualAddress(getsockname, (handle: TcpHandle) => bindings.get(handle)?.virtual),
     getpeername: withVirtualAddress(getpeername, (handle: TcpHandle) => peers.get(handle)),
   });
 }

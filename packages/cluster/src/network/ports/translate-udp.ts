@@ -1,4 +1,4 @@
-/** Translates the virtual addresses ("names") of UDP sockets to ports of 127.0.0.1; see translate.ts. */
+/** Translates the virtual addresses of UDP sockets to ports of 127.0.0.1; see translate.ts. */
 
 import type { Address } from "../socket-address.ts";
 import { pretendSent, type UdpHandle, udpPrototype } from "./handles.ts";
@@ -14,15 +14,15 @@ import {
   withVirtualAddress,
 } from "./sockets.ts";
 
-/** What is known of a socket that was bound to a name or has sent to one. */
+/** The state of a socket that is bound to a virtual address, or has sent to one. */
 interface UdpSocketState {
   readonly map: PortMap;
   binding?: Binding;
   /** The socket itself is never connected, because its peer may get its port later, or get another one. */
   peer?: Address | undefined;
   /**
-   * The ports of senders without a name. To a pod they are at 127.0.0.1, which means the pod itself. So its answers to
-   * them are addressed to the pod.
+   * The ports of senders outside the cluster. A pod sees them at 127.0.0.1, which in a pod means the pod itself. So its
+   * replies are addressed to its own IP, and `portFor` must send them to these ports instead.
    */
   readonly hostSenderPorts: Set<number>;
 }
@@ -49,17 +49,17 @@ export function translateUdp(findMap: FindMap): void {
     bind(this: UdpHandle, address: string, port: number, flags?: number): number {
       const map = findMap(address);
       if (!map) return bind.call(this, address, port, flags);
-      const wanted = port === 0 ? 0 : portToBind(map.listener("udp", { address, port }), isFree);
-      if (wanted === undefined) return addressInUse;
-      // Without flags: with `reuseAddr`, the system could choose a port that another name has.
-      const status = bind.call(this, LOCALHOST, wanted, 0);
+      const wantedPort = port === 0 ? 0 : portToBind(map.listener("udp", { address, port }), isFree);
+      if (wantedPort === undefined) return addressInUse;
+      // Without flags: with `reuseAddr`, the system could choose a port that another virtual address has.
+      const status = bind.call(this, LOCALHOST, wantedPort, 0);
       if (status !== 0) return status;
       const actual = readSocketName(this, getsockname).port;
-      const name = { address, port: port || actual };
-      stateOf(this, map).binding = { map, name, port: actual };
+      const virtual = { address, port: port || actual };
+      stateOf(this, map).binding = { map, virtual, port: actual };
       return statusOf(() => {
-        map.addSender(`udp-${actual}`, name);
-        map.open("udp", name, actual);
+        map.addSender(`udp-${actual}`, virtual);
+        map.open("udp", virtual, actual);
       });
     },
     connect(this: UdpHandle, address: string, port: number): number {
@@ -99,11 +99,11 @@ export function translateUdp(findMap: FindMap): void {
     close(this: UdpHandle, ...args: unknown[]): unknown {
       const binding = states.get(this)?.binding;
       states.delete(this);
-      binding?.map.close("udp", binding.name, binding.port);
+      binding?.map.close("udp", binding.virtual, binding.port);
       binding?.map.removeSender(`udp-${binding.port}`);
       return close.apply(this, args);
     },
-    getsockname: withVirtualAddress(getsockname, (handle: UdpHandle) => states.get(handle)?.binding?.name),
+    getsockname: withVirtualAddress(getsockname, (handle: UdpHandle) => states.get(handle)?.binding?.virtual),
     getpeername(this: UdpHandle, into: object): number {
       const peer = states.get(this)?.peer;
       if (!peer) return getpeername.call(this, into);
@@ -114,13 +114,13 @@ export function translateUdp(findMap: FindMap): void {
 }
 
 function portFor({ map, binding, hostSenderPorts }: UdpSocketState, target: Address): number | undefined {
-  const isAnswer = target.address === binding?.name.address && hostSenderPorts.has(target.port);
+  const isAnswer = target.address === binding?.virtual.address && hostSenderPorts.has(target.port);
   return map.portOf("udp", target) ?? (isAnswer ? target.port : undefined);
 }
 
 function virtualAddressOfSender({ map, hostSenderPorts }: UdpSocketState, sender: Address): Address | undefined {
   if (sender.address !== LOCALHOST) return undefined;
-  const name = map.sender(`udp-${sender.port}`);
-  if (!name) hostSenderPorts.add(sender.port);
-  return name;
+  const virtual = map.sender(`udp-${sender.port}`);
+  if (!virtual) hostSenderPorts.add(sender.port);
+  return virtual;
 }

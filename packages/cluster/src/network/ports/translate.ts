@@ -1,7 +1,7 @@
 /**
- * Lets the sockets of this thread use virtual addresses ("names"), which port-map.ts maps to ports of 127.0.0.1: they
- * can listen on them and connect to them, and they see them as their own address and their peer's. Other addresses are
- * not affected.
+ * Lets the sockets of this thread use virtual addresses (those of pods and Services), which port-map.ts maps to ports
+ * of 127.0.0.1: they can listen on them and connect to them, and they see them as their own address and their peer's.
+ * Other addresses are not affected.
  *
  * Like `network/preload`, this changes the handles under `net` and `dgram`. It is the lowest layer. So everything above
  * it, from NetworkPolicy to the service proxy, is the same as on a machine that has the addresses.
@@ -35,8 +35,8 @@ export function translate(location: PortMapLocation): () => void {
 export const isTranslated = (address: string): boolean => findMap(address) !== undefined;
 
 /**
- * The address to give to a program whose sockets are not translated. That is `target` itself, unless it is a name.
- * Undefined for a name without a listener.
+ * The address to give to a program whose sockets are not translated. That is `target` itself, unless it is virtual.
+ * Undefined for a virtual address without a listener.
  */
 export function actualAddress(target: Address, protocol: Protocol = "tcp"): Address | undefined {
   const map = findMap(target.address);
@@ -47,9 +47,9 @@ export function actualAddress(target: Address, protocol: Protocol = "tcp"): Addr
 
 /**
  * In a pod, 127.0.0.1 means the pod itself. But a port that the pod does not have may be one that another pod has
- * announced (announce.ts). Returns the name of that port; undefined in all other cases.
+ * announced (announce.ts). Returns the virtual address behind that port; undefined in all other cases.
  */
-export function announcedName(own: Address): Address | undefined {
+export function announcedAddress(own: Address): Address | undefined {
   const map = findMap(own.address);
-  return map && map.portOf("tcp", own) === undefined ? map.nameOf("tcp", own.port) : undefined;
+  return map && map.portOf("tcp", own) === undefined ? map.virtualAddressOf("tcp", own.port) : undefined;
 }

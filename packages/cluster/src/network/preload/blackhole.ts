@@ -1,8 +1,8 @@
 /**
- * Simulates a TCP connection whose packets are all lost, as in a partition. The kernel's connection stays
- * intact, and this side stops using it: it reads nothing, keeps what the program writes, and puts off closing. So one
- * side is enough to block both directions, also if the peer is the API server or the proxy of a Service. When the
- * blackhole ends, all that was kept goes on in order, as it does after TCP's retransmissions.
+ * Simulates a TCP connection whose packets are all lost, as in a partition. The kernel's connection stays intact, and
+ * this side stops using it: it reads nothing, buffers what the program writes, and defers closing. So one side is
+ * enough to block both directions, also if the peer is the API server or the proxy of a Service. When the blackhole
+ * ends, the buffered data is sent in order, as it does after TCP's retransmissions.
  */
 import { constants } from "node:os";
 import { SystemError } from "../errors.ts";
@@ -10,10 +10,10 @@ import { ownerOf, type TcpHandle } from "../ports/handles.ts";
 
 type Callback = (error?: Error | null) => void;
 
-/** Writes to the socket, past the blackhole. */
+/** Writes to the socket, bypassing the blackhole. */
 export type Send = (bytes: Buffer, callback: Callback) => void;
 
-/** Writes succeed until this much is kept, as they do until a kernel's buffer is full. */
+/** Writes succeed until this much is buffered, as they do until a kernel's buffer is full. */
 const MAX_BUFFERED_BYTES = 1024 * 1024;
 /** Linux gives up on data that is not acknowledged after this time (`tcp_retries2`). */
 const RETRANSMISSION_MS = 924_600;
@@ -26,7 +26,7 @@ const CHECK_MS = 500;
 export interface BlackholeOptions {
   /** Undefined if the program has not turned keep-alive on. */
   readonly keepAliveDelayMs: () => number | undefined;
-  /** Called when the connection needs this object no longer. */
+  /** Called once the blackhole has ended, and its buffer is sent or dropped. */
   readonly onOver: () => void;
 }
 
@@ -43,8 +43,8 @@ export class Blackhole {
   #isSending = false;
   #hasTimedOut = false;
   #isOver = false;
-  /** Runs when all that was kept is sent: the callback of a write that did not fit, or the end of the stream. */
-  #next: (() => void) | undefined;
+  /** Runs when the buffer has been sent: the callback of a write that did not fit, or the end of the stream. */
+  #onFlushed: (() => void) | undefined;
   /** Set once the program has closed the connection. */
   #closing: "close" | "reset" | undefined;
 
@@ -71,7 +71,7 @@ export class Blackhole {
     }
   }
 
-  /** Ends the blackhole without sending what was kept. */
+  /** Ends the blackhole without sending the buffered data. */
   abandon(): void {
     if (this.#isOver) return;
     this.#isOver = true;
@@ -86,14 +86,14 @@ export class Blackhole {
     this.#buffered.push(bytes);
     this.#bufferedBytes += bytes.length;
     if (this.#bufferedBytes <= MAX_BUFFERED_BYTES) callback();
-    else this.#next = callback;
+    else this.#onFlushed = callback;
   }
 
   afterWrites(next: () => void): void {
-    this.#next = next;
+    this.#onFlushed = next;
   }
 
-  /** Whether the peer must get a reset and no orderly end if the connection is closed now. */
+  /** Whether the peer must get RST instead of FIN if the connection is closed now. */
   get isBroken(): boolean {
     return this.#buffered.length > 0 || this.#hasTimedOut;
   }
@@ -106,12 +106,12 @@ export class Blackhole {
     this.timer.unref();
   }
 
-  /** One write at a time, because TLS takes no second one. */
+  /** One write at a time, because a TLS socket does not accept concurrent writes. */
   #flush(): void {
     if (this.isActive || this.#isSending || this.#isOver) return;
     if (this.#buffered.length === 0) {
       this.abandon();
-      this.#next?.();
+      this.#onFlushed?.();
       return;
     }
     const bytes = Buffer.concat(this.#buffered.splice(0));

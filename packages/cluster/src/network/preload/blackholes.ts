@@ -15,7 +15,7 @@ interface Chunk {
   readonly encoding: BufferEncoding;
 }
 
-/** With more silent connections than this, those that are closed tell their peers at once. */
+/** With more blackholed connections than this, closing one is no longer deferred. */
 const MAX_BLACKHOLES = 1024;
 /** Linux's delay of keep-alive probes, if the program gives none. */
 const DEFAULT_KEEP_ALIVE_SECONDS = 7200;
@@ -47,12 +47,12 @@ export class Blackholes {
 
   #wrapReading(prototype: TcpHandle): void {
     const blackholes = this;
-    const unlessSilent = (readStart: Method): Method =>
+    const unlessBlackholed = (readStart: Method): Method =>
       function () {
         const handle = this as TcpHandle;
         return blackholes.of(handle._parent ?? handle)?.isActive ? 0 : readStart.call(this);
       };
-    wrap(prototype, "readStart", unlessSilent);
+    wrap(prototype, "readStart", unlessBlackholed);
     // The class of TLS handles is not exported, and loading node:tls would slow down every start.
     let hasWrappedTls = false;
     wrap(
@@ -62,7 +62,7 @@ export class Blackholes {
         function (size) {
           const handle = (this as { readonly _handle?: TcpHandle })._handle;
           if (!hasWrappedTls && handle?._parent) {
-            wrap(Object.getPrototypeOf(handle), "readStart", unlessSilent);
+            wrap(Object.getPrototypeOf(handle), "readStart", unlessBlackholed);
             hasWrappedTls = true;
           }
           return read.call(this, size);
@@ -72,8 +72,8 @@ export class Blackholes {
 
   #wrapWriting(): void {
     const { _write: write, _writev: writev, _final: final } = net.Socket.prototype;
-    const silenceOf = (socket: net.Socket) => (this.#byHandle.size === 0 ? undefined : this.of(tcpHandleOf(socket)));
-    const keep = (socket: net.Socket, blackhole: Blackhole, chunks: readonly Chunk[], callback: Callback): void => {
+    const blackholeOf = (socket: net.Socket) => (this.#byHandle.size === 0 ? undefined : this.of(tcpHandleOf(socket)));
+    const enqueue = (socket: net.Socket, blackhole: Blackhole, chunks: readonly Chunk[], callback: Callback): void => {
       const copy = Buffer.concat(
         chunks.map(({ chunk, encoding }) => (typeof chunk === "string" ? Buffer.from(chunk, encoding) : chunk)),
       );
@@ -88,17 +88,17 @@ export class Blackholes {
     };
     Object.assign(net.Socket.prototype, {
       _write(this: net.Socket, chunk: Chunk["chunk"], encoding: BufferEncoding, callback: Callback): void {
-        const blackhole = silenceOf(this);
-        if (blackhole) keep(this, blackhole, [{ chunk, encoding }], callback);
+        const blackhole = blackholeOf(this);
+        if (blackhole) enqueue(this, blackhole, [{ chunk, encoding }], callback);
         else write.call(this, chunk, encoding, callback);
       },
       _writev(this: net.Socket, chunks: Chunk[], callback: Callback): void {
-        const blackhole = silenceOf(this);
-        if (blackhole) keep(this, blackhole, chunks, callback);
+        const blackhole = blackholeOf(this);
+        if (blackhole) enqueue(this, blackhole, chunks, callback);
         else writev?.call(this, chunks, callback);
       },
       _final(this: net.Socket, callback: Callback): void {
-        const blackhole = silenceOf(this);
+        const blackhole = blackholeOf(this);
         if (blackhole) blackhole.afterWrites(() => final.call(this, callback));
         else final.call(this, callback);
       },

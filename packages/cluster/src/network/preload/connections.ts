@@ -36,8 +36,8 @@ export class Connections {
   }
 
   /**
-   * Turns away a connection that the kernel has accepted although it is forbidden. The peer hears nothing while it
-   * stays forbidden, and the program never sees it.
+   * Rejects a forbidden connection that the kernel has already accepted. The program never sees it. Unless a fault asks
+   * for resets, the RST is deferred while the connection stays forbidden, as if packets were dropped.
    */
   reject(handle: TcpHandle, flow: Flow): void {
     if (!this.#guard.resets(flow)) {
@@ -47,7 +47,7 @@ export class Connections {
     handle.reset();
   }
 
-  /** Returns the connections that are left. */
+  /** Drops closed connections, and returns the open ones. */
   #sweep(): (readonly [TcpHandle, Connection])[] {
     this.#sinceSweep = 0;
     return [...this.#connections].flatMap(([ref, connection]) => {

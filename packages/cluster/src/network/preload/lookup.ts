@@ -25,7 +25,7 @@ type Family = 0 | 4 | 6;
  * Errors that mean that the name does not exist, so the next candidate is tried. REFUSED is the answer for names
  * outside the cluster if the host has no resolvers. Other errors say nothing about the name.
  */
-const negative = new Set(["ENOTFOUND", "ENODATA", "EREFUSED"]);
+const notFoundCodes = new Set(["ENOTFOUND", "ENODATA", "EREFUSED"]);
 
 /**
  * Resolves with at least one address. Rejects with ENOTFOUND, or with EAI_AGAIN if the cluster's DNS server does not
@@ -64,16 +64,16 @@ async function query(
   family: Family,
   asked: string,
 ): Promise<LookupAddress[]> {
-  const four = family === 6 ? [] : await quietly(resolver.resolve4(name), asked);
+  const four = family === 6 ? [] : await emptyIfNotFound(resolver.resolve4(name), asked);
   if (four.length > 0 || family === 4) return four.map((address) => ({ address, family: 4 }));
-  return (await quietly(resolver.resolve6(name), asked)).map((address) => ({ address, family: 6 }));
+  return (await emptyIfNotFound(resolver.resolve6(name), asked)).map((address) => ({ address, family: 6 }));
 }
 
-async function quietly(answer: Promise<string[]>, asked: string): Promise<string[]> {
+async function emptyIfNotFound(answer: Promise<string[]>, asked: string): Promise<string[]> {
   try {
     return await answer;
   } catch (error) {
-    if (error instanceof Error && "code" in error && negative.has(String(error.code))) return [];
+    if (error instanceof Error && "code" in error && notFoundCodes.has(String(error.code))) return [];
     throw lookupError("EAI_AGAIN", asked, error);
   }
 }

@@ -75,7 +75,7 @@ function podResolver<C extends new (...args: never[]) => ServerSettings>(Base: C
   });
 }
 
-/** A server that is not listening is expected at its former port, since a resolver is only told its servers once. */
+/** Maps servers to real ports. One that is down keeps its former port, since a resolver's servers are set once. */
 function translateServers(resolver: ServerSettings, map: PortMap): void {
   const { setServers } = resolver;
   const actual = (server: string): string => {

@@ -2,7 +2,7 @@
 import { constants } from "node:os";
 import type { Flow } from "../policy/decide.ts";
 import { type ConnectRequest, ownerOf, ownTarget, patchBind, type TcpHandle, tcpPrototype } from "../ports/handles.ts";
-import { announcedName } from "../ports/translate.ts";
+import { announcedAddress } from "../ports/translate.ts";
 import { Blackholes } from "./blackholes.ts";
 import { Connections } from "./connections.ts";
 import type { PolicyGuard } from "./guard.ts";
@@ -27,7 +27,7 @@ export function patchTcp(podIp: string, guard: PolicyGuard): void {
   };
   Object.assign(prototype, {
     connect(this: TcpHandle, request: ConnectRequest, address: string, port: number): number {
-      const other = address === "127.0.0.1" ? announcedName({ address: podIp, port }) : undefined;
+      const other = address === "127.0.0.1" ? announcedAddress({ address: podIp, port }) : undefined;
       return connectTo.call(this, request, other?.address ?? ownTarget(address, podIp), other?.port ?? port);
     },
     connect6(this: TcpHandle, request: ConnectRequest, address: string, port: number): number {
@@ -64,7 +64,7 @@ function incoming(client: TcpHandle): Flow | undefined {
  * minutes.
  */
 const DROP_MS = 120_000;
-/** How often it is repeated. */
+/** The interval between its retries. */
 const RETRY_MS = 250;
 
 /**

@@ -35,10 +35,10 @@ export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThr
   const waiting = new Map<number, () => void>();
   let onReport = (_report: FrontendReport): void => {};
   let sequence = 0;
-  let done = 0;
+  let lastApplied = 0;
   let isStopping = false;
   const finish = (upTo: number): void => {
-    done = Math.max(done, upTo);
+    lastApplied = Math.max(lastApplied, upTo);
     release(waiting, upTo);
   };
   worker.on("message", (message: FromWorker) => {
@@ -55,7 +55,7 @@ export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThr
   });
   const ended = new Promise((resolve) => worker.once("exit", resolve));
   const applied = (number: number): Promise<void> =>
-    number <= done ? Promise.resolve() : new Promise((resolve) => void waiting.set(number, resolve));
+    number <= lastApplied ? Promise.resolve() : new Promise((resolve) => void waiting.set(number, resolve));
   return {
     change: (rows, removed) => send({ type: "change", sequence: ++sequence, rows, removed }),
     serveIngress(table) {

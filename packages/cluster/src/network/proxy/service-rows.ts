@@ -51,7 +51,7 @@ export const hasLocalTrafficPolicy = ({ spec }: Service): boolean => spec?.inter
  * For externalTrafficPolicy: Local. Only affects node ports: a load balancer knows which nodes have endpoints, and
  * 127.0.0.1 does not belong to a node.
  */
-const isByNode = ({ spec }: Service): boolean => spec?.externalTrafficPolicy === "Local";
+const hasLocalExternalPolicy = ({ spec }: Service): boolean => spec?.externalTrafficPolicy === "Local";
 
 function listenAddresses(service: Service, port: ServicePort, context: TableContext): ListenAddress[] {
   const { clusterIP, type } = service.spec ?? {};
@@ -60,7 +60,7 @@ function listenAddresses(service: Service, port: ServicePort, context: TableCont
   return [
     ...own,
     ...nodePorts(service, port, context),
-    ...(type === "LoadBalancer" ? balanced(service, port, context) : []),
+    ...(type === "LoadBalancer" ? loadBalancerAddresses(service, port, context) : []),
   ];
 }
 
@@ -68,12 +68,12 @@ function nodePorts(service: Service, { nodePort }: ServicePort, { nodeAddresses 
   if (!nodePort) return [];
   const nodes = [...nodeAddresses].map(([address, node]) => ({
     ...{ address, port: nodePort, optional: false },
-    ...(isByNode(service) && { node }),
+    ...(hasLocalExternalPolicy(service) && { node }),
   }));
   return [...nodes, { address: "127.0.0.1", port: nodePort, optional: true }];
 }
 
-function balanced({ status }: Service, { port }: ServicePort, context: TableContext): ListenAddress[] {
+function loadBalancerAddresses({ status }: Service, { port }: ServicePort, context: TableContext): ListenAddress[] {
   const ingress = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) =>
     ip?.startsWith("127.") ? [{ address: ip, port, optional: false }] : [],
   );
@@ -92,7 +92,7 @@ export function backendsOf(
   const ready = all.filter(({ endpoint }) => service.spec?.publishNotReadyAddresses || isReady(endpoint));
   const chosen = ready.length > 0 ? ready : all.filter(({ endpoint }) => isServingWhileTerminating(endpoint));
   const rest = all.filter((candidate) => !chosen.includes(candidate));
-  const isLocal = hasLocalTrafficPolicy(service) || isByNode(service);
+  const isLocal = hasLocalTrafficPolicy(service) || hasLocalExternalPolicy(service);
   const placed = ({ endpoint: { nodeName: node }, ...each }: Candidate) => ({
     ...addressOf(each),
     ...(node && { node }),

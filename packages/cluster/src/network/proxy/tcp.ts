@@ -16,7 +16,7 @@ const MAX_ATTEMPTS = 3;
  * After a pod has left the Service, it has this much time to finish its responses. For example, the response to a
  * switchover that was requested through the Service itself.
  */
-const LEAVING_MS = 1000;
+const DRAIN_MS = 1000;
 
 export class TcpPort {
   readonly #balancer = new Balancer();
@@ -31,7 +31,7 @@ export class TcpPort {
   }
 
   /**
-   * Resets connections to endpoints that no longer belong to this Service, after a second. kube-proxy leaves TCP
+   * Resets connections to endpoints that no longer belong to this Service, after `DRAIN_MS`. kube-proxy leaves TCP
    * connections open. But a Service such as `role=master` selects pods by their current role. A client that stays
    * connected to a demoted primary would still send writes, which are refused, or worse, read stale data. After a
    * reset, the client connects again and reaches the new primary. Pods that are only unready or terminating stay in the
@@ -40,7 +40,7 @@ export class TcpPort {
   update(row: ProxyRow): void {
     this.#row = row;
     for (const endpoint of this.#connections.keys())
-      if (!this.#keeps(endpoint)) setTimeout(() => this.#cutOff(endpoint), LEAVING_MS).unref();
+      if (!this.#hasEndpoint(endpoint)) setTimeout(() => this.#cutOff(endpoint), DRAIN_MS).unref();
   }
 
   /** Must be called when the Service is gone. */
@@ -50,11 +50,11 @@ export class TcpPort {
   }
 
   #cutOff(endpoint: string): void {
-    if (this.#keeps(endpoint)) return;
+    if (this.#hasEndpoint(endpoint)) return;
     for (const abort of [...(this.#connections.get(endpoint) ?? [])]) abort();
   }
 
-  #keeps(endpoint: string): boolean {
+  #hasEndpoint(endpoint: string): boolean {
     return [...this.#row.endpoints, ...this.#row.draining].some((address) => addressKey(address) === endpoint);
   }
 
@@ -114,7 +114,7 @@ export class TcpPort {
     upstream.once("connect", () => {
       client.off("close", abandon);
       upstream.off("error", onRefusal);
-      if (this.#keeps(addressKey(endpoint))) return this.#join(client, upstream, endpoint);
+      if (this.#hasEndpoint(addressKey(endpoint))) return this.#join(client, upstream, endpoint);
       // The endpoint was removed meanwhile.
       upstream.destroy();
       onRefusal();

@@ -62,7 +62,10 @@ function validateConversion(path: string, { strategy, webhook }: ApiObject): Fie
   ];
 }
 
-/** The most instructions that all patterns of a schema may have together. Compiling each takes some microseconds. */
+/**
+ * The maximum number of instructions that all patterns of a schema may have together. Compiling each takes some
+ * microseconds.
+ */
 const MAX_PATTERN_SIZE = 250_000;
 
 function validateSchema(root: string, schema: unknown): FieldError[] {

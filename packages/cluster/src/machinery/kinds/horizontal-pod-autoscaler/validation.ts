@@ -21,7 +21,7 @@ export function validateHorizontalPodAutoscaler({ spec }: ApiObject): FieldError
   ];
 }
 
-/** Of the kinds without a group, only one can be scaled. */
+/** In the core group, only ReplicationController can be scaled. */
 const validateGroup = (field: string, { apiVersion = "", kind }: ApiObject): FieldError[] =>
   String(apiVersion).includes("/") || kind === "ReplicationController"
     ? []
@@ -52,22 +52,23 @@ function validateMetric(path: string, metric: ApiObject): FieldError[] {
 }
 
 function validateSource(path: string, kind: string, source: ApiObject): FieldError[] {
-  const isOfPods = kind === "resource" || kind === "containerResource";
+  const isResourceMetric = kind === "resource" || kind === "containerResource";
   return [
-    ...(isOfPods
+    ...(isResourceMetric
       ? present(`${path}.name`, source.name, "must specify a resource name")
       : present(`${path}.metric.name`, source.metric?.name)),
     ...(kind === "containerResource" ? present(`${path}.container`, source.container, "must specify a container") : []),
-    ...validateTarget(`${path}.target`, source.target ?? {}, isOfPods),
+    ...validateTarget(`${path}.target`, source.target ?? {}, isResourceMetric),
   ];
 }
 
 const targetTypes = ["AverageValue", "Utilization", "Value"];
 
-function validateTarget(path: string, target: ApiObject, isOfPods: boolean): FieldError[] {
+function validateTarget(path: string, target: ApiObject, isResourceMetric: boolean): FieldError[] {
   const { type, averageUtilization, averageValue, value } = target;
-  const hasNone = averageUtilization === undefined && averageValue === undefined && (isOfPods || value === undefined);
-  const choose = isOfPods
+  const hasNone =
+    averageUtilization === undefined && averageValue === undefined && (isResourceMetric || value === undefined);
+  const choose = isResourceMetric
     ? required(`${path}.averageUtilization`, "must set either a target raw value or a target utilization")
     : required(`${path}.averageValue`, "must set either a target value for metric or a per-pod target");
   return [

@@ -9,7 +9,7 @@ import { admitRuntimeClass } from "./runtime-class.ts";
 import { admitServiceAccount } from "./service-account.ts";
 
 export function admitPod(pod: ApiObject, context: WriteContext, old?: ApiObject): void {
-  // Also for updates: whoever applies a manifest again leaves out what was added to it.
+  // Also for updates: a manifest that is applied again lacks the tolerations that admission added.
   tolerateLostNodes(pod.spec);
   if (old) {
     preservePriority(pod, old);

@@ -15,7 +15,7 @@ const forbiddenFields = ["ports", "livenessProbe", "readinessProbe", "startupPro
 
 export function validateEphemeralContainers({ spec }: ApiObject, old: ApiObject): FieldError[] {
   const volumes = new Set(items(spec.volumes).map(({ name }) => name));
-  const lasting = containersOf({ ...spec, ephemeralContainers: [] }).map(({ name }) => name);
+  const regularNames = containersOf({ ...spec, ephemeralContainers: [] }).map(({ name }) => name);
   const added = items(spec.ephemeralContainers);
   const byName = new Map(added.map((container) => [container.name, container]));
   return [
@@ -24,17 +24,17 @@ export function validateEphemeralContainers({ spec }: ApiObject, old: ApiObject)
       ...forbiddenFields
         .filter((field) => container[field] !== undefined)
         .map((field) => forbidden(`${path}.${field}`, "cannot be set for an Ephemeral Container")),
-      ...(container.targetContainerName && !lasting.includes(container.targetContainerName)
+      ...(container.targetContainerName && !regularNames.includes(container.targetContainerName)
         ? [notFound(`${path}.targetContainerName`, container.targetContainerName)]
         : []),
     ]),
-    ...repeatedNames(lasting, added),
+    ...repeatedNames(regularNames, added),
     ...items(old.spec.ephemeralContainers).flatMap((before) => validateUnchanged(before, byName.get(before.name))),
   ];
 }
 
-function repeatedNames(lasting: readonly unknown[], added: readonly ApiObject[]): FieldError[] {
-  const seen = new Set(lasting);
+function repeatedNames(regularNames: readonly unknown[], added: readonly ApiObject[]): FieldError[] {
+  const seen = new Set(regularNames);
   return each(LIST, added, (path, { name }) => {
     if (seen.has(name)) return [duplicate(`${path}.name`, name)];
     seen.add(name);

@@ -26,8 +26,10 @@ const isGuaranteed = ({ resources = {} }: ApiObject) => {
  * containers don't matter.
  */
 export function qosClassOf(spec: ApiObject): QosClass {
-  const isWhole = ["requests", "limits"].some((kind) => Object.keys(spec.resources?.[kind] ?? {}).length > 0);
-  const containers = isWhole ? [spec] : [...items(spec.initContainers), ...items(spec.containers)];
+  const hasPodLevelResources = ["requests", "limits"].some(
+    (kind) => Object.keys(spec.resources?.[kind] ?? {}).length > 0,
+  );
+  const containers = hasPodLevelResources ? [spec] : [...items(spec.initContainers), ...items(spec.containers)];
   const isBestEffort = !containers.some(
     ({ resources }) => namesAny(resources?.requests) || namesAny(resources?.limits),
   );

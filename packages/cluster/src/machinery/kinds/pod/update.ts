@@ -22,7 +22,7 @@ export function validatePodUpdate(pod: ApiObject, old: ApiObject, context: Write
   return jsonEqual(fixed(pod.spec), fixed(old.spec)) ? [] : [forbidden("spec", ONLY_THESE)];
 }
 
-/** The same text for all tolerations that differ only in their time. */
+/** The same text for all tolerations that differ only in tolerationSeconds. */
 const tolerationKey = ({ key = "", operator = "", value = "", effect = "" }: ApiObject): string =>
   JSON.stringify([key, operator, value, effect]);
 

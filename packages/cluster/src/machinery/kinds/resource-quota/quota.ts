@@ -17,8 +17,8 @@ import { computeUsage, countedKinds, usageOf } from "./usage.ts";
 export type ListKind = (key: ResourceKey) => readonly ApiObject[];
 
 /**
- * Leaves out pods that should have ended already. Their node is silent, and without this, nothing could replace them
- * within the quota.
+ * Leaves out terminating pods past their grace period. Their node is unreachable, and without this, nothing could
+ * replace them within the quota.
  */
 export const withoutOverdue =
   (list: ListKind, now: number): ListKind =>

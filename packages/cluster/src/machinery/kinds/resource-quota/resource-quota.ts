@@ -63,14 +63,16 @@ function validateResource(name: string): FieldError[] {
   ];
 }
 
-const computed = new Set(["cpu", "memory"].flatMap((name) => [name, `requests.${name}`, `limits.${name}`]));
+const computeResources = new Set(["cpu", "memory"].flatMap((name) => [name, `requests.${name}`, `limits.${name}`]));
 
-/** All scopes but one select pods. Those of the class BestEffort request nothing, so only their number can be limited. */
+/** Whether a scope is combined with a resource that it can't limit. BestEffort pods can only be limited in number. */
 const isMisplaced = (chosen: readonly string[], names: readonly string[]): boolean =>
   chosen
     .filter((scope) => scope !== "VolumeAttributesClass")
     .some((scope) =>
-      names.some((name) => limitable.has(name) && name !== "pods" && (scope === "BestEffort" || !computed.has(name))),
+      names.some(
+        (name) => limitable.has(name) && name !== "pods" && (scope === "BestEffort" || !computeResources.has(name)),
+      ),
     );
 
 function validate({ spec = {} }: ApiObject): FieldError[] {

@@ -63,8 +63,8 @@ function serviceUsage({ spec }: ApiObject): ResourceList {
 /** A load balancer can turn off the allocation of node ports. Then only the ports that it names itself count. */
 function nodePortsOf({ type, ports, allocateLoadBalancerNodePorts }: ApiObject): number {
   if (type !== "NodePort" && type !== "LoadBalancer") return 0;
-  const isSpared = type === "LoadBalancer" && allocateLoadBalancerNodePorts === false;
-  return items(ports).filter(({ nodePort }) => !isSpared || nodePort).length;
+  const skipsAllocation = type === "LoadBalancer" && allocateLoadBalancerNodePorts === false;
+  return items(ports).filter(({ nodePort }) => !skipsAllocation || nodePort).length;
 }
 
 function claimUsage({ spec }: ApiObject): ResourceList {

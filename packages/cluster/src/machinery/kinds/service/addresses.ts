@@ -135,7 +135,7 @@ function allocateAddress(owner: string, spec: ApiObject, context: WriteContext):
   return [];
 }
 
-/** Keeps the Service's random ports off those that it asks for. One that is not free is refused later, in its turn. */
+/** Reserves the requested ports first, so that no random one collides with them. Taken ones are refused later. */
 function reserveRequestedPorts(owner: string, spec: ApiObject, { allocations }: WriteContext): void {
   if (spec.healthCheckNodePort) allocations.takeNodePort(owner, "TCP", spec.healthCheckNodePort);
   for (const { protocol, nodePort } of items(spec.ports))

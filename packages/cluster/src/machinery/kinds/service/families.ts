@@ -6,11 +6,11 @@ import { repeatsIn } from "../../validation/rules.ts";
 export const isHeadless = (spec: ApiObject): boolean => spec.clusterIP === "None" || spec.clusterIPs?.[0] === "None";
 
 /** A headless service without a selector may use both address families, since its author writes the endpoints. */
-const isOpen = (spec: ApiObject): boolean => isHeadless(spec) && Object.keys(spec.selector ?? {}).length === 0;
+const allowsDualStack = (spec: ApiObject): boolean => isHeadless(spec) && Object.keys(spec.selector ?? {}).length === 0;
 
 export function setFamilies(spec: ApiObject): void {
-  spec.ipFamilyPolicy ??= isOpen(spec) ? "RequireDualStack" : "SingleStack";
-  const isDual = isOpen(spec) && spec.ipFamilyPolicy !== "SingleStack";
+  spec.ipFamilyPolicy ??= allowsDualStack(spec) ? "RequireDualStack" : "SingleStack";
+  const isDual = allowsDualStack(spec) && spec.ipFamilyPolicy !== "SingleStack";
   const [first = "IPv4"] = spec.ipFamilies ?? [];
   if (isDual && (spec.ipFamilies ?? []).length < 2) spec.ipFamilies = [first, first === "IPv6" ? "IPv4" : "IPv6"];
   spec.ipFamilies ??= ["IPv4"];
@@ -18,7 +18,7 @@ export function setFamilies(spec: ApiObject): void {
 
 export function validateFamilies(spec: ApiObject): FieldError[] {
   const families = (spec.ipFamilies ?? []) as readonly string[];
-  if (spec.type === "ExternalName" || isOpen(spec)) return [];
+  if (spec.type === "ExternalName" || allowsDualStack(spec)) return [];
   const repeats = repeatsIn(families);
   const errors = families.flatMap((family, index) => {
     const field = `spec.ipFamilies[${index}]`;

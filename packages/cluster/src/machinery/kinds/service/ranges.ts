@@ -26,7 +26,7 @@ export function serviceRange(plan: AddressPlan, cidr: string): AddressRange | un
   };
 }
 
-/** Whether a valid CIDR contains the address. Families never match. */
+/** Whether a valid CIDR contains the address. Always false for IPv6. */
 export function cidrContains(cidr: string, address: string): boolean {
   if (cidr.includes(":") || address.includes(":")) return false;
   const [first = "", prefix] = cidr.split("/");

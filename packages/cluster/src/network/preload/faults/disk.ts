@@ -45,7 +45,7 @@ export function wrapDisk(faults: Faults): void {
     wrap(fs, `${name}Sync`, (original) => synchronous(original, (args) => findFault(operation, args[at])));
     wrap(fs.promises, name, (original) => withPromise(original, (_, args) => findFault(operation, args[at])));
   }
-  // With the option `flush`, these sync a handle of their own, which may be the program's first.
+  // With `flush`, these sync an internal FileHandle. Open one first, so that its prototype is already wrapped.
   for (const name of ["writeFile", "appendFile"])
     wrap(fs.promises, name, (original) => async (...args) => {
       if (!hasWrappedHandles && faults() !== undefined) await (await fs.promises.open(devNull)).close();
@@ -67,7 +67,7 @@ function wrapHandle(prototype: object, findFault: FindFault): void {
   }
 }
 
-/** A full volume shows no free blocks. This is how programs learn of it whose add-ons write the files. */
+/** A full volume shows no free blocks. Only this tells programs that write through native add-ons. */
 function wrapFreeSpace(isFull: (path: unknown) => boolean): void {
   const shown = (path: unknown, stats: unknown): unknown => {
     if (!stats || !isFull(path)) return stats;

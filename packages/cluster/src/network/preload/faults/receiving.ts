@@ -59,15 +59,15 @@ export function wrapReceiving(file: FollowedFile<PodFaults>): void {
 }
 
 /**
- * An HTTP server lets its parser read directly from the handle, past `push`, until somebody listens for the socket's
- * data. That is slower, so the listener is only added under a fault.
+ * An HTTP server lets its parser read directly from the handle, bypassing `push`, until somebody listens for the
+ * socket's data. That is slower, so the listener is only added under a fault.
  */
 function wrapHttpServers({ current, onChange }: FollowedFile<PodFaults>): void {
-  const direct = new Set<net.Socket>();
+  const directReaders = new Set<net.Socket>();
   const divert = (): void => {
     if (current().network === undefined) return;
-    for (const socket of direct) readThroughPush(socket);
-    direct.clear();
+    for (const socket of directReaders) readThroughPush(socket);
+    directReaders.clear();
   };
   onChange(divert);
   wrap(
@@ -79,7 +79,7 @@ function wrapHttpServers({ current, onChange }: FollowedFile<PodFaults>): void {
         const [event, socket] = args;
         const isNew = event === "connection" || event === "secureConnection";
         if (isNew && socket instanceof net.Socket && Reflect.get(socket, "parser")) {
-          direct.add(socket.once("close", () => direct.delete(socket)));
+          directReaders.add(socket.once("close", () => directReaders.delete(socket)));
           divert();
         }
         return hadListeners;

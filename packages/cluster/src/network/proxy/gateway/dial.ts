@@ -6,12 +6,12 @@ import { addressKey } from "../messages.ts";
 import type { ErrorStatus, IngressListener } from "./listener.ts";
 
 const MAX_ATTEMPTS = 3;
-const CONNECT_MS = 5_000;
+const CONNECT_TIMEOUT_MS = 5_000;
 /** The maximum time without any data from the backend. */
-const ANSWER_MS = 60_000;
+const READ_TIMEOUT_MS = 60_000;
 
 /** Requests that can safely be sent again if a reused connection turns out to be closed. */
-const repeatable = new Set(["GET", "HEAD", "OPTIONS"]);
+const idempotentMethods = new Set(["GET", "HEAD", "OPTIONS"]);
 
 export interface DialOptions {
   readonly headers: string[];
@@ -67,7 +67,7 @@ function attempt(state: Attempt): void {
   });
   upstream.once("socket", (socket) => {
     const start = (): void => {
-      upstream.setTimeout(ANSWER_MS);
+      upstream.setTimeout(READ_TIMEOUT_MS);
       options.connected(upstream, endpoint, backend);
     };
     if (socket.connecting) socket.once("connect", start);
@@ -88,7 +88,7 @@ function begin({ listener, request, options }: Attempt, { address, port }: Addre
       path: request.url ?? "/",
       headers: options.headers,
       agent: options.isUpgrade ? false : listener.upstreams.agent,
-      timeout: CONNECT_MS,
+      timeout: CONNECT_TIMEOUT_MS,
     });
   } catch {
     return undefined;
@@ -100,6 +100,7 @@ function nextAttempt(state: Attempt, upstream: ClientRequest, endpoint: Address,
   if (systemCode(error) === "ECONNREFUSED") return { ...state, tried: new Set([...state.tried, addressKey(endpoint)]) };
   const isBodiless =
     !state.request.headers["transfer-encoding"] && !Number(state.request.headers["content-length"] ?? 0);
-  const isStale = upstream.reusedSocket && !state.isRepeat && repeatable.has(state.request.method ?? "") && isBodiless;
+  const isStale =
+    upstream.reusedSocket && !state.isRepeat && idempotentMethods.has(state.request.method ?? "") && isBodiless;
   return isStale ? { ...state, isRepeat: true } : undefined;
 }

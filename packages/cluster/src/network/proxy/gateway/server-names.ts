@@ -3,7 +3,7 @@ import { createSecureContext, type SecureContext, type SecureContextOptions, typ
 import type { IngressCertificate } from "../ingress-table.ts";
 import { candidates, hostName } from "./match.ts";
 
-const oldest = "TLSv1.2" satisfies SecureContextOptions["minVersion"];
+const MIN_TLS_VERSION = "TLSv1.2" satisfies SecureContextOptions["minVersion"];
 
 export class ServerNames {
   /** By certificate and key, so that contexts are reused when only the routes change. */
@@ -16,7 +16,7 @@ export class ServerNames {
     this.#byName = new Map();
     for (const { names, certificatePem: cert, keyPem: key } of certificates) {
       const id = `${cert}${key}`;
-      const context = this.#contexts.get(id) ?? createSecureContext({ cert, key, minVersion: oldest });
+      const context = this.#contexts.get(id) ?? createSecureContext({ cert, key, minVersion: MIN_TLS_VERSION });
       contexts.set(id, context);
       for (const name of names) if (!this.#byName.has(name)) this.#byName.set(name, context);
     }
@@ -30,7 +30,7 @@ export class ServerNames {
    * tell them the reason.
    */
   get fallback(): SecureContextOptions {
-    return { cert: this.#fallback?.certificatePem, key: this.#fallback?.keyPem, minVersion: oldest };
+    return { cert: this.#fallback?.certificatePem, key: this.#fallback?.keyPem, minVersion: MIN_TLS_VERSION };
   }
 
   /** The context for the exact name or for its wildcard. Undefined if the fallback applies. */
