@@ -9,7 +9,7 @@
  * | `LOADING`           | nothing was done; the replica is copying the data                  | try again            |
  * | `NOREPLICAS`        | nothing was written; too few replicas to be safe                   | try again            |
  * | `TRYAGAIN`          | nothing was written; too many writes are waiting                   | slow down, try again |
- * | `BUSY`              | nothing was done; a script takes long                              | try again            |
+ * | `BUSY`              | nothing was done; a slow script is running                         | try again            |
  * | `MISCONF`           | nothing was written; the disk is (nearly) full                     | call the operator    |
  * | `UNCERTAIN`         | the write may or may not survive: the primary changed meanwhile    | read, then try again |
  */
@@ -20,21 +20,21 @@ import { DATABASES_VERSION, SHARDS_VERSION } from "../store/versions.ts";
 import type { Backend } from "./backend.ts";
 import type { FreesSpace } from "./command.ts";
 
-const MAX_WAITING_FILL = 0.5;
+const MAX_BUFFER_FILL = 0.5;
 
 /** Why a write is refused here now; undefined when it is accepted. */
 export function refuseWrite(backend: Backend, frees: FreesSpace | undefined): ReplyError | undefined {
   const { log, disk, store } = backend;
   const refusal = log.refusal();
   if (refusal) return failureReply(backend, refusal);
-  const full = frees === "now" || frees === "all" ? undefined : disk.refusal(frees === "later");
-  const reason = full ?? (canWait(store, frees) ? undefined : store.problem?.message);
+  const diskRefusal = frees === "now" || frees === "all" ? undefined : disk.refusal(frees === "later");
+  const reason = diskRefusal ?? (canBufferRemoval(store, frees) ? undefined : store.problem?.message);
   return reason === undefined ? undefined : new ReplyError(`MISCONF ${reason}`);
 }
 
 /**
- * Refuses a command for which all members need at least `version` of store/versions.ts. A member that does not know the
- * operation would stop there and no longer take part.
+ * Refuses a command unless all members have at least `version` (store/versions.ts). An older member would stop at the
+ * unknown operation and drop out of replication.
  */
 export function refuseIfMembersOutdated({ log }: Backend, version: number): ReplyError | undefined {
   if (log.commandsVersion() >= version) return undefined;
@@ -54,13 +54,13 @@ export function refuseDatabases(backend: Backend): ReplyError | undefined {
   return refuseNewFormat(backend, DATABASES_VERSION, store.hasHadDatabases, "a database other than 0");
 }
 
-/** Refuses what older programs can't read because of store/format-mark.ts. */
+/** Refuses a command that upgrades the data format (store/format-mark.ts) until all members can read that format. */
 export const refuseShardsFormat = (backend: Backend): ReplyError | undefined =>
   refuseNewFormat(backend, SHARDS_VERSION, backend.store.hasHadShardsFormat, "this command");
 
 /**
- * A format's first use ends the way back for good. So then it is not enough that no older member is connected: each must
- * have told its version.
+ * Once a new format is used, no downgrade is possible. So before its first use, it is not enough that no older member
+ * is connected: every member must have reported its version.
  */
 function refuseNewFormat(backend: Backend, version: number, wasUsed: boolean, what: string): ReplyError | undefined {
   const older = refuseIfMembersOutdated(backend, version);
@@ -73,9 +73,9 @@ function refuseNewFormat(backend: Backend, version: number, wasUsed: boolean, wh
   );
 }
 
-/** While the data file has no room, removals may wait in memory, as long as that has room. */
-const canWait = ({ problem, fill }: Backend["store"], frees: FreesSpace | undefined): boolean =>
-  problem?.code === "disk-full" && (frees === "all" || (frees === "now" && fill < MAX_WAITING_FILL));
+/** While the disk is full, deletes are kept in the store's write buffer, as long as that has room. */
+const canBufferRemoval = ({ problem, fill }: Backend["store"], frees: FreesSpace | undefined): boolean =>
+  problem?.code === "disk-full" && (frees === "all" || (frees === "now" && fill < MAX_BUFFER_FILL));
 
 /** Whether a read can be answered at once, as is nearly always the case on the primary. */
 export const canReadNow = ({ log, store }: Backend): boolean => log.canRead() && !store.isRestoring;

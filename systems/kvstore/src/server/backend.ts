@@ -14,14 +14,11 @@ export interface Backend {
     "propose" | "refusal" | "canRead" | "readBarrier" | "commandsVersion" | "status" | "switchover"
   >;
   readonly disk: Pick<DiskGuard, "refusal" | "freeBytes">;
-  /** Absent for a member that can't have shards. */
+  /** Absent if this member does not support cluster mode. */
   readonly shards?: Shards | undefined;
   readonly reads: ReplicaReads;
   readonly maxStalenessMs: number;
-  /**
-   * Whether the primary changed, or this member started, so recently that a Service may still send clients of the
-   * primary here.
-   */
+  /** Whether a failover or restart was so recent that the Kubernetes Service may still route writers here. */
   readonly isSettling: boolean;
   /** Where clients reach a member: `host:port` by its stable name. */
   clientAddress(id: string): string | undefined;

@@ -1,4 +1,4 @@
-/** Turns a request into a call: a command with its arguments, or a reply if the request is refused. */
+/** Looks up a request's command and checks it (arity, ACL, OOM). The result is a `Call`: a command or a reply. */
 import { ReplyError, wrongArity } from "../reply.ts";
 import { parseInline } from "../resp/inline.ts";
 import type { Request } from "../resp/parser.ts";
@@ -37,14 +37,14 @@ function resolve(name: string, args: Args, session: Session, isPlain: boolean): 
   if (refusal) return refuse(command, refusal, session, isPlain);
   const found = command as Command;
   const isQueued = session.transaction.isOpen && !(found.kind === "session" && found.insideMulti);
-  const used = (!isQueued && found.kind === "write" && found.asRead?.(args)) || found;
+  const effective = (!isQueued && found.kind === "write" && found.asRead?.(args)) || found;
   // Use a single object literal, so that V8 gives all calls the same hidden class.
-  return { kind: isQueued ? "queue" : used.kind, command: used, name, args, isPlain } as Call;
+  return { kind: isQueued ? "queue" : effective.kind, command: effective, name, args, isPlain } as Call;
 }
 
 /** As in Redis, a refused command makes the open transaction fail, and a refused EXEC ends it. */
 function refuse(command: Command | undefined, reason: ReplyError, session: Session, isPlain: boolean): Call {
-  // Run this in order, since the commands before it may not be queued yet.
+  // Abort when EXEC is executed, not while parsing, since the commands before it may not be queued yet.
   if (command?.name === "exec")
     return { kind: "session", command: refusedExec(reason), name: "exec", args: [], isPlain };
   session.transaction.abort();
@@ -68,8 +68,8 @@ function checkCall(command: Command, args: Args, session: Session): ReplyError |
     );
   const busy = session.server.longScript.refusal;
   if (busy && isRefusedWhileBusy(command, args)) return busy;
-  const full = session.server.eviction.refusal(session, command, args);
-  if (full) return full;
+  const oomError = session.server.eviction.refusal(session, command, args);
+  if (oomError) return oomError;
   // Commands that only remove keys or set an expiry need no check: a key that is too long simply does not exist.
   return command.kind === "write" && command.frees === undefined ? checkKeys(command, args) : undefined;
 }
@@ -93,7 +93,7 @@ function checkKeys({ keys }: Command, args: Args): ReplyError | undefined {
   return undefined;
 }
 
-/** The most bytes that an error quotes of a name, or of the arguments, as in Redis. */
+/** The maximum length of the name, or of the arguments, in an error message, as in Redis. */
 const QUOTED_BYTES = 128;
 
 const NO_SENTINEL = new ReplyError("ERR unknown command 'sentinel' on this port: ask at SENTINEL_PORT, usually 26379");
@@ -119,7 +119,7 @@ function quoted(bytes: Buffer, limit: number): string {
   return bytes.toString("utf8", 0, Math.min(limit, end < 0 ? bytes.length : end));
 }
 
-/** Whether a client must not run the command while a script takes long. */
+/** Whether the command gets a BUSY error while a slow script runs. */
 function isRefusedWhileBusy(command: Command, args: Args): boolean {
   if (command.kind === "read") return false;
   const isPlanned = command.kind === "write" || command.plan !== undefined;

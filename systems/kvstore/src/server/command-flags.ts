@@ -20,10 +20,10 @@ export type Group =
   | "cluster";
 
 export type Flag =
-  // For a session command that reads or writes data. Other kinds say so themselves.
+  // For a session command (see command.ts) that reads or writes data. For the others, this follows from `kind`.
   | "readonly"
   | "write"
-  // Is no write, but may change data or reach other clients.
+  // Not a write, but may change data or publish messages.
   | "may-replicate"
   // Takes little time whatever the size of the data.
   | "fast"
@@ -35,28 +35,30 @@ export type Flag =
   | "@dangerous"
   | "@set"
   | "@sortedset"
-  // Uses keys that it does not name, so its user needs the right to all.
+  // Accesses keys that are not among its arguments, so its user needs ACL access to all keys.
   | "all-keys"
   // Runs before a log-in, and for every user.
   | "no-auth"
   // Runs for a subscribed client in RESP2, who could not tell other replies from messages.
   | "allow-subscribed"
-  // Scripts may call reads, writes and session commands with a `plan`. These are the exceptions.
+  // Override the default: scripts may call reads, writes and atomic session commands (those with a `plan`).
   | "allow-script"
   | "no-script"
-  // While a script takes long, writes and session commands with a `plan` are refused. These are the exceptions.
+  // Override the default: while a slow script runs, writes and atomic session commands get BUSY.
   | "allow-busy"
   | "deny-busy"
-  // Above `maxmemory`, writes that free nothing are refused. These are the exceptions.
+  // Override the default: above `maxmemory`, writes that free no space get OOM.
   | "allow-oom"
   | "deny-oom"
-  // For eviction, a read uses its keys and a write those that it changes. These are the exceptions.
+  // Override the default: for LRU and LFU, a read touches all its keys, and a write those that it changes.
   | "touch"
   | "no-touch"
-  // May run twice in a transaction, and the reads beside it do not depend on it.
+  // Safe to run twice if its transaction restarts, and independent of the transaction's reads.
   | "repeatable";
 
-/** `none`: the command only tells whether a key exists or what it is like, so any right to the key is enough. */
+/**
+ * `none`: the command only reads metadata, such as a key's existence or size, so any permission on the key is enough.
+ */
 export type KeyAccess = "r" | "w" | "rw" | "none";
 
 export interface CommandTraits {

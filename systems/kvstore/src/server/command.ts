@@ -1,4 +1,7 @@
-/** The types of the command table's entries: each Redis command's name, arity, key positions and implementation. */
+/**
+ * The types of the command table's entries. A command is of one of three kinds: a read, a write (which becomes an
+ * operation in the replicated log), or a session command, which needs the client's connection (session/command.ts).
+ */
 import { type Reply, ReplyError } from "../reply.ts";
 import { type Args, at, keyword } from "../store/collections/arguments.ts";
 import type { Operation } from "../store/entry.ts";
@@ -37,7 +40,7 @@ interface CommandBase extends CommandTraits {
   readonly summary: string;
   /** The subcommands in upper case. Absent: the command has none. */
   readonly subcommands?: Readonly<Record<string, Subcommand>>;
-  /** Absent only in rows that stand for a part of another command. */
+  /** Absent only in internal commands, which implement a part of another command. */
   readonly group?: Group;
   /** Which arguments are channels, or patterns of channels, that the user must have the right to. */
   readonly channelArgs?: "first" | "all" | "patterns";
@@ -51,10 +54,10 @@ export interface ReadCommand extends CommandBase {
   run(space: ReadableKeyspace, args: Args, cursors: ScanCursors): Reply;
 }
 
-/** Becomes an operation in the log. The reply is the operation's answer, converted by `answer` if the row has that. */
+/** Becomes an operation in the log. The reply is the operation's answer, converted by `answer` if that is defined. */
 export interface WriteCommand extends CommandBase {
   readonly kind: "write";
-  /** `now` is in milliseconds since 1970. `database` is the selected one. Returns an error for invalid arguments. */
+  /** Builds the operation to log, or returns an error for invalid arguments. `now` is Unix time in milliseconds. */
   plan(args: Args, now: number, metadata: MetadataWriter, database: number): Operation | ReplyError;
   answer?(reply: Reply): Reply;
   /** Returns a read command if these arguments change nothing, such as SORT without STORE. That saves a log entry. */
@@ -65,13 +68,17 @@ export interface WriteCommand extends CommandBase {
   readonly frees?: FreesSpace | ((args: Args, now: number) => FreesSpace);
 }
 
-/** A row whose only key is its first argument, unless it says otherwise. */
-export const readCommand = (row: Omit<ReadCommand, "kind">): ReadCommand => ({ keys: [1, 1, 1], ...row, kind: "read" });
+/** Defines a read command. By default, its only key is its first argument. */
+export const readCommand = (definition: Omit<ReadCommand, "kind">): ReadCommand => ({
+  keys: [1, 1, 1],
+  ...definition,
+  kind: "read",
+});
 
 /** The same for a write. */
-export const writeCommand = (row: Omit<WriteCommand, "kind">): WriteCommand => ({
+export const writeCommand = (definition: Omit<WriteCommand, "kind">): WriteCommand => ({
   keys: [1, 1, 1],
-  ...row,
+  ...definition,
   kind: "write",
 });
 
@@ -90,22 +97,22 @@ export interface ExecutionContext {
   /** A throwaway overlay of the selected database. Changes to it are not kept. */
   readonly space: Keyspace;
   readonly now: number;
-  /** In the time of `performance.now`. */
+  /** The end of the time slice, on the clock of `performance.now`. */
   readonly deadline: number;
-  /** Given if the plan may take long. */
+  /** Runs slow commands on a worker thread. Only set once a script or transaction was restarted as slow. */
   readonly offload?: Offload;
 }
 
 export interface CommandResult {
   readonly reply: Reply;
   readonly operations: readonly Operation[];
-  /** Actions that others notice, such as messages. They run only once the operations are safe. */
+  /** Side effects, such as publishing messages. They run only once the operations are committed. */
   readonly afterCommit?: readonly (() => unknown)[];
   /** For SELECT: the database of the commands that follow in the script or transaction. */
   readonly database?: number;
 }
 
-/** The same moment in another database. */
+/** The same context with another database selected. */
 export const contextIn = (context: ExecutionContext, database: number | undefined): ExecutionContext =>
   database === undefined || database === context.space.index
     ? context
@@ -115,14 +122,14 @@ export const contextIn = (context: ExecutionContext, database: number | undefine
 export const asCommandResult = (result: Reply | CommandResult): CommandResult =>
   typeof result === "object" && result !== null && "operations" in result ? result : { reply: result, operations: [] };
 
-/** What is known of a command about the connection or the server without a session to run it on. */
+/** The part of a session command's definition that does not depend on `Session`. */
 export interface SessionCommandSpec extends CommandBase {
   readonly kind: "session";
-  /** The read that `run` hands to the thread for long reads, which finds it by this name. */
+  /** The read that `run` sends to the worker thread for slow reads, which looks it up by this command's name. */
   asRead?(args: Args): ReadCommand | undefined;
 }
 
-/** A row of any kind, for code that looks at a command but runs it on no session. */
+/** A command of any kind, for code that inspects commands but does not run them. */
 export type CommandSpec = ReadCommand | WriteCommand | SessionCommandSpec;
 
 /** Returns the reply to a read, or an error if it is impossible on this data. */
@@ -136,10 +143,7 @@ export function answerRead(command: ReadCommand, space: ReadableKeyspace, args: 
   }
 }
 
-/**
- * Like `answerRead`, for a read that can't go to another thread, such as one in a transaction. Returns an error if it
- * exceeds the limits. The steps that its transaction has taken count too.
- */
+/** Like `answerRead`, on the current thread and within the work limits, which it shares with its transaction. */
 export function answerInPlace(
   command: ReadCommand,
   space: ReadableKeyspace,
@@ -165,7 +169,7 @@ export function fullNameOf({ name, subcommands }: Pick<CommandSpec, "name" | "su
   return word && subcommands[word] ? `${name}|${word.toLowerCase()}` : name;
 }
 
-/** The row of the subcommand that the arguments name, if they name one. */
+/** The definition of the subcommand that the arguments name, if any. */
 export const subcommandOf = ({ subcommands }: CommandSpec, args: Args): Subcommand | undefined =>
   subcommands?.[keyword(args[0])];
 
@@ -174,13 +178,12 @@ export const hasFlag = (command: CommandSpec, flag: Flag, args?: Args): boolean 
   command.flags?.includes(flag) === true ||
   (args !== undefined && subcommandOf(command, args)?.flags?.includes(flag) === true);
 
-/** Whether one of the keywords is among the arguments. */
 export const hasWord = (args: Args, ...words: readonly string[]): boolean =>
   args.some((arg) => words.includes(keyword(arg)));
 
 /**
- * The keys after the argument that gives their number. The `before` keys in front of it, such as a destination, come
- * first. A number that the command will refuse counts as 0.
+ * Returns a `keysIn` for commands with a `numkeys` argument. The `before` keys in front of it, such as a destination,
+ * come first. An invalid `numkeys` counts as 0.
  */
 export const keysCounted =
   (before = 0) =>

@@ -3,12 +3,12 @@
  * writes. Each group waits only once. So pipelined writes share a log entry and pipelined reads share a read barrier,
  * while every command still sees the effects of those before it.
  *
- * Bounds: while a group is being executed, only a little more is read from the socket. While the client does not accept
- * its replies, no more requests are executed. So a client that only sends, or never reads, blocks only itself and takes
- * at most a few megabytes here.
+ * Backpressure: while a group is being executed, only a little more is read from the socket. While the client does not
+ * accept its replies, no more requests are executed. So a client that only sends, or never reads, blocks only itself
+ * and takes at most a few megabytes here.
  *
- * The end of a connection comes behind its data, and only a socket that is read shows it. So the socket of a client
- * that waits for a key is always read: otherwise a job would go to a client that has left.
+ * A client's FIN is only seen once the data before it was read. So the socket of a blocked client (BLPOP) is never
+ * paused: otherwise an item could be popped for a client that has disconnected.
  */
 import type { Socket } from "node:net";
 import { KvStoreError } from "../errors.ts";
@@ -28,30 +28,25 @@ import { MAX_PUSHED_BYTES, type Session } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 import { drained } from "./sockets.ts";
 
-/** The most calls in one group. */
 const MAX_GROUP_CALLS = 1024;
-/** The most scripts in one group. Their replies may be large, and more would not fit into one log entry anyway. */
-const MAX_SCRIPTS = 32;
-/** A group also ends once checking it against the rules of its user has taken so many steps. */
-const MAX_GROUP_STEPS = 5000;
+/** Fewer, since scripts may have large replies, and more would not fit into one log entry anyway. */
+const MAX_GROUP_SCRIPTS = 32;
+/** A group also ends once its ACL checks have cost this many steps of work (about a microsecond each). */
+const MAX_GROUP_ACL_STEPS = 5000;
 /** With more unsent replies than this, the client's further requests wait. */
 const OUTPUT_BYTES = 1024 * 1024;
 /** The same limit for clients that have not logged in. */
 const UNAUTHENTICATED_OUTPUT_BYTES = 16 * 1024;
 
-/**
- * How long to wait after a MOVED reply, so that requests which the client sent meanwhile are still answered, and after
- * the last reply, so that it arrives.
- */
+/** The grace period before closing: after MOVED, to answer requests in flight, and for the last reply to arrive. */
 const CLOSE_TIMEOUT_MS = 100;
 
 /** After a protocol error, a client has this long to finish sending its request. Only then will it read the error. */
 const LINGER_MS = 2000;
 
-/** After this time, the further requests of a client, or the rest of a large one, wait until others have had their turn. */
+/** A client's time slice ("turn"). After it, the connection yields to the event loop so that others are served. */
 const TURN_MS = 10;
 
-/** How much is read ahead while a group is being executed. */
 const READ_AHEAD_BYTES = 16 * 1024;
 
 /**
@@ -71,13 +66,10 @@ export class Connection {
   readonly #parser: RequestParser;
   readonly #limits: RequestLimits;
   readonly #output = new OutputBuffer();
-  /**
-   * Calls that were parsed but did not fit into the previous group, either because they are of another kind or because
-   * its replies grew too large. The next one comes last.
-   */
+  /** A stack of parsed calls that did not fit into the previous group, by their kind or the size of its replies. */
   #deferredCalls: Call[] = [];
   /** Chunks that arrived while a group was being executed, and the memory that they take. */
-  readonly #ahead: Buffer[] = [];
+  readonly #aheadChunks: Buffer[] = [];
   #aheadBytes = 0;
   /** How many clients share the memory of the last message. */
   #recipients = 1;
@@ -109,15 +101,14 @@ export class Connection {
     this.#socket.resume();
   }
 
-  /** Whether the client waits for others, which may take any time. */
+  /** Whether the client is blocked on a key or by CLIENT PAUSE, which may last indefinitely. */
   get #isBlocked(): boolean {
     const { waiters, pause } = this.session.server;
     return waiters.isWaiting(this.session) || pause.isWaiting(this.session);
   }
 
   /**
-   * Ends the connection once all received requests are answered. The client then connects again and finds the new
-   * primary.
+   * Closes the connection once all received requests are answered, so that the client reconnects to the new primary.
    */
   retire(): void {
     this.#isRetiring = true;
@@ -157,7 +148,7 @@ export class Connection {
     return this.#parser.pendingBytes + this.#aheadBytes;
   }
 
-  /** Memory that is held until the client sends more. */
+  /** The memory of the incomplete request and the open transaction. */
   get heldBytes(): number {
     return this.pendingBytes + this.session.transaction.sizeBytes;
   }
@@ -184,7 +175,7 @@ export class Connection {
   }
 
   #readAhead(chunk: Buffer): void {
-    this.#ahead.push(chunk);
+    this.#aheadChunks.push(chunk);
     this.#aheadBytes += chunk.length + ARGUMENT_BYTES;
     if (this.pendingBytes < READ_AHEAD_BYTES) return;
     if (!this.#isBlocked) this.#socket.pause();
@@ -193,16 +184,16 @@ export class Connection {
     else this.#socket.pause();
   }
 
-  /** Executes groups until one has to wait; `#execute` and `#follow` then continue later. */
+  /** Executes groups until one has to wait; `#execute` and `#mayContinue` then continue later. */
   #run(): void {
     this.#isRunning = true;
     try {
-      for (let group = this.#collect(); group; group = this.#collect()) {
-        if (!this.#execute(group) || !this.#follow()) return;
+      for (let group = this.#nextGroup(); group; group = this.#nextGroup()) {
+        if (!this.#execute(group) || !this.#mayContinue()) return;
         if (!this.#hasRequests) break;
-        if (this.#yields()) return;
+        if (this.#yieldIfTurnOver()) return;
       }
-      if (this.pendingBytes < LARGE_BYTES || !this.#yields()) this.#pause();
+      if (this.pendingBytes < LARGE_BYTES || !this.#yieldIfTurnOver()) this.#becomeIdle();
     } catch (error) {
       this.session.server.logger.warn("connection dropped", { client: this.session.address, error });
       this.#socket.destroy();
@@ -214,7 +205,7 @@ export class Connection {
   }
 
   /** Returns whether the turn is over. If so, execution continues by itself after others have had theirs. */
-  #yields(): boolean {
+  #yieldIfTurnOver(): boolean {
     this.#turn ??= Turn.byClock(TURN_MS);
     if (!this.#turn.isOver()) return false;
     this.#turn = undefined;
@@ -223,14 +214,11 @@ export class Connection {
     return true;
   }
 
-  /**
-   * Called when everything received is answered. It must not wait: data that arrived meanwhile would stay unread until
-   * the next chunk.
-   */
-  #pause(): void {
+  /** Called once all requests are answered. Must be synchronous, or data arriving meanwhile would stay unread. */
+  #becomeIdle(): void {
     if (this.#protocolError) writeReply(this.#output, new ReplyError(`ERR ${this.#protocolError.message}`), 2);
     this.#isRunning = false;
-    // The rest of a request may be read at once, before anybody else is served.
+    // Keep the turn for a partial request: its rest may arrive before any other client is served.
     if (!this.#hasRequests) this.#turn = undefined;
     const isLast = this.#protocolError !== undefined || this.#isRetiring;
     if (isLast) this.#send();
@@ -250,9 +238,9 @@ export class Connection {
       this.#answer(group, replies);
       this.session.pushHeld();
       isAnswered = true;
-      if (!isWaiting || !this.#follow()) return;
-      // Only writes have certainly let others run meanwhile.
-      if (group.kind === "write" || !this.#hasRequests || !this.#yields()) this.#run();
+      if (!isWaiting || !this.#mayContinue()) return;
+      // Only a write is sure to have yielded to the event loop while it waited.
+      if (group.kind === "write" || !this.#hasRequests || !this.#yieldIfTurnOver()) this.#run();
     });
     isWaiting = !isAnswered;
     // Send the replies that are ready, instead of holding them back until this group is done.
@@ -261,9 +249,9 @@ export class Connection {
   }
 
   /** Called after each group. Returns whether the next group may follow at once. */
-  #follow(): boolean {
+  #mayContinue(): boolean {
     if (this.session.replyStream || this.session.isEnding) {
-      void this.#leaveRequests();
+      void this.#streamOrEnd();
       return false;
     }
     if (this.unsentBytes < MIN_COUNTED_BYTES) return true;
@@ -287,15 +275,16 @@ export class Connection {
         if (reply.message.startsWith("MOVED ") && !this.session.server.router?.isOn) this.#retireSoon();
       }
       // A CLIENT REPLY command is always the last one of its group.
-      if (i === calls.length - 1) this.#skippedReplies = this.session.client.takeSilence() ?? this.#skippedReplies;
+      if (i === calls.length - 1)
+        this.#skippedReplies = this.session.client.takeRepliesToSkip() ?? this.#skippedReplies;
       if (this.#skippedReplies > 0 && this.#skippedReplies-- && !isMessage(reply)) continue;
       if (calls[i]?.isPlain) writePlain(this.#output, reply);
       else writeReply(this.#output, reply, this.session.respVersion);
     }
   }
 
-  /** Streams a snapshot and then returns to requests, or ends the connection. */
-  async #leaveRequests(): Promise<void> {
+  /** Streams a requested snapshot, if any. Then ends the connection or continues with its requests. */
+  async #streamOrEnd(): Promise<void> {
     this.#send();
     const { replyStream } = this.session;
     this.session.replyStream = undefined;
@@ -321,25 +310,25 @@ export class Connection {
    * Collects the next calls of one kind. A session command has a group of its own, since it may change how later
    * requests are understood. Scripts can't, so consecutive ones share a group, and with it a log entry.
    */
-  #collect(): CallGroup | undefined {
+  #nextGroup(): CallGroup | undefined {
     if (this.#socket.destroyed) return undefined;
     const maxCalls = Math.min(MAX_GROUP_CALLS, this.session.server.backend.store.maxOperations);
     let group: CallGroup | undefined;
     const { client } = this.session;
     client.checkSteps = 0;
-    while (group === undefined || (group.calls.length < maxCalls && client.checkSteps < MAX_GROUP_STEPS)) {
+    while (group === undefined || (group.calls.length < maxCalls && client.checkSteps < MAX_GROUP_ACL_STEPS)) {
       const call = this.#nextCall();
       if (!call) break;
-      const isAlone =
+      const needsOwnGroup =
         call.kind === "session" ? !isScript(call.command) : call.kind === "read" && !hasFlag(call.command, "fast");
-      if (group && (isAlone || (call.kind !== group.kind && call.kind !== "reply" && group.kind !== "reply"))) {
+      if (group && (needsOwnGroup || (call.kind !== group.kind && call.kind !== "reply" && group.kind !== "reply"))) {
         this.#deferredCalls.push(call);
         break;
       }
       group ??= { kind: call.kind, calls: [] };
       if (group.kind === "reply") group.kind = call.kind;
       group.calls.push(call);
-      if (isAlone || (call.kind === "session" && group.calls.length >= MAX_SCRIPTS)) break;
+      if (needsOwnGroup || (call.kind === "session" && group.calls.length >= MAX_GROUP_SCRIPTS)) break;
     }
     return group;
   }
@@ -363,7 +352,7 @@ export class Connection {
   #nextRequest(): Request | undefined {
     for (;;) {
       const request = this.#parser.next();
-      const chunk = request ? undefined : this.#ahead.shift();
+      const chunk = request ? undefined : this.#aheadChunks.shift();
       if (!chunk) return request;
       this.#aheadBytes -= chunk.length + ARGUMENT_BYTES;
       this.#parser.push(chunk);

@@ -1,15 +1,16 @@
 /**
- * The cursors of SCAN. A walk in key order needs its position, which may be as long as a key. But clients read a cursor
- * as a number, some as a double (node-redis 4), so it has 53 bits. Therefore a cursor is a fingerprint of its position:
+ * The cursors of SCAN. To resume, a scan in key order needs its position, which may be as long as a key. But clients
+ * read a cursor as a number, some as a double (node-redis 4), so it has 53 bits. Therefore a cursor is a fingerprint of
+ * its position:
  *
- *     length (11 bits) | checksum of all but the last three bytes (10 bits) | checksum (32 bits)
+ *     length (11 bits) | checksum of the "stem", all but the last three bytes (10 bits) | checksum (32 bits)
  *
- * The position is the shortest prefix of the next key that is greater than the last one. So any member finds it again
- * among the prefixes of its own keys, and the first checksum saves looking at most of them. Recent positions are cached,
- * which only saves that search.
+ * The position is the shortest prefix of the next key that is greater than the last key returned. So any member finds
+ * it again among the prefixes of its own keys, and the first checksum saves looking at most of them. Recent positions
+ * are cached, which only saves that search.
  *
- * If the cache does not have the position and no key begins with it any more, the walk starts again. It then repeats
- * keys, as Redis allows, and skips none.
+ * If the cache does not have the position and no key begins with it any more, the scan restarts. It then repeats keys,
+ * as Redis allows, and skips none.
  */
 
 import { EMPTY } from "../buffers.ts";
@@ -23,25 +24,25 @@ const CHECKSUMS = 2 ** 32;
 const CACHE_BYTES = 4 * 1024 * 1024;
 /** The memory of a cached position beside its bytes. */
 const ENTRY_BYTES = 128;
-/** After this many keys with the same prefix, a search jumps behind them instead of reading on. */
-const JUMP_AFTER = 8;
+/** After this many keys with the same prefix, a search seeks past the prefix instead of reading on. */
+const SEEK_AFTER_KEYS = 8;
 
 /** Positions are Latin-1 strings of bytes. */
 export class ScanCursors {
-  /** The position that was kept last. */
+  /** The position that was cached last. */
   newest: string | undefined;
-  /** By cursor, the least recently kept first. */
+  /** By cursor, oldest first. */
   readonly #positions = new Map<string, string>();
   #sizeBytes = 0;
 
-  /** Returns the cursor for continuing at this position. */
+  /** Caches the position and returns its cursor. */
   keep(position: string): string {
     const cursor = cursorOf(Buffer.from(position, "latin1"));
-    this.#forget(cursor);
+    this.#evict(cursor);
     this.#positions.set(cursor, position);
     this.#sizeBytes += ENTRY_BYTES + position.length;
     this.newest = position;
-    while (this.#sizeBytes > CACHE_BYTES) this.#forget(this.#positions.keys().next().value as string);
+    while (this.#sizeBytes > CACHE_BYTES) this.#evict(this.#positions.keys().next().value as string);
     return cursor;
   }
 
@@ -50,13 +51,13 @@ export class ScanCursors {
     return this.#positions.get(cursor);
   }
 
-  /** Where the walk continues. */
+  /** The key at which the scan resumes. */
   find(space: ReadableKeyspace, cursor: string): Buffer {
     const known = this.known(cursor);
     return known === undefined ? (search(space, Number(cursor)) ?? EMPTY) : Buffer.from(known, "latin1");
   }
 
-  #forget(cursor: string): void {
+  #evict(cursor: string): void {
     const position = this.#positions.get(cursor);
     if (position !== undefined) this.#sizeBytes -= ENTRY_BYTES + position.length;
     this.#positions.delete(cursor);
@@ -77,17 +78,17 @@ const stemLengthOf = (length: number): number => Math.max(0, length - TAIL_BYTES
 const stemChecksum = (stem: Buffer): number => checksum(stem, EMPTY) % STEM_CHECKSUMS;
 
 function cursorOf(position: Buffer): string {
-  const ofStem = stemChecksum(position.subarray(0, stemLengthOf(position.length)));
-  return String((position.length * STEM_CHECKSUMS + ofStem) * CHECKSUMS + checksum(position, EMPTY));
+  const stemSum = stemChecksum(position.subarray(0, stemLengthOf(position.length)));
+  return String((position.length * STEM_CHECKSUMS + stemSum) * CHECKSUMS + checksum(position, EMPTY));
 }
 
-/** The first position with this fingerprint, so that a second one with the same could only cause repeats. */
+/** Finds the lowest position with this fingerprint, so that a collision can only repeat keys, never skip any. */
 function search(space: ReadableKeyspace, cursor: number): Buffer | undefined {
   const length = Math.floor(cursor / CHECKSUMS / STEM_CHECKSUMS);
-  const ofStem = Math.floor(cursor / CHECKSUMS) % STEM_CHECKSUMS;
+  const stemSum = Math.floor(cursor / CHECKSUMS) % STEM_CHECKSUMS;
   if (length < 1 || length > MAX_KEY_BYTES) return undefined;
   for (const stem of prefixes(space, EMPTY, stemLengthOf(length))) {
-    if (stemChecksum(stem) !== ofStem) continue;
+    if (stemChecksum(stem) !== stemSum) continue;
     for (const prefix of prefixes(space, stem, length))
       if (checksum(prefix, EMPTY) === cursor % CHECKSUMS) return prefix;
   }
@@ -109,7 +110,7 @@ function* prefixes(space: ReadableKeyspace, stem: Buffer, length: number): Gener
       if (!last || !startsWith(key, last)) {
         [last, repeats] = [key.subarray(0, length), 0];
         yield last;
-      } else if (++repeats >= JUMP_AFTER) {
+      } else if (++repeats >= SEEK_AFTER_KEYS) {
         start = Buffer.concat([last, Buffer.alloc(MAX_KEY_BYTES + 1 - length, 0xff)]);
         break;
       }

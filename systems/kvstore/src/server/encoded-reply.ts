@@ -1,9 +1,9 @@
-/** Encodes a reply ahead of time, in a turn or on another thread, where encoding all replies at the end would take long. */
+/** Encodes a reply to RESP early, since encoding many replies at the end would block the event loop. */
 import { EncodedReply, type Reply } from "../reply.ts";
 import { type RespVersion, writeReply } from "../resp/encode.ts";
 import { OutputBuffer } from "../resp/output.ts";
 
-/** Its pages are never written twice, so all replies can share it. */
+/** Shared by all replies. That is safe, since the buffer never overwrites bytes that were taken from it. */
 const OUTPUT = new OutputBuffer();
 
 export function encoded(reply: Reply, version: RespVersion): EncodedReply {

@@ -1,15 +1,17 @@
-/** Many patterns in a radix tree of their literal prefixes, so that a text is only compared with those that begin like it. */
+/**
+ * Indexes glob patterns in a radix tree by their literal prefixes, so that a text is only matched against patterns with
+ * its prefix. Also tracks the worst-case cost of a lookup, in passes over the text ("scans", see `Glob.scans`).
+ */
 import { chargeSteps } from "../store/meter.ts";
 import type { Glob } from "./glob.ts";
 
-const NODE_STEPS = 0.05;
+const WORK_STEPS_PER_NODE = 0.05;
 
 class Node<T> {
-  /** The text between the parent and this node. */
   edge: string;
   /** By the first character of their edges. */
   children: Map<number, Node<T>> | undefined;
-  /** Those whose prefix ends here. */
+  /** The patterns whose literal prefix ends at this node. */
   entries: Set<T> | undefined;
   /** The sum of the entries' scans. */
   scans = 0;
@@ -20,36 +22,36 @@ class Node<T> {
     this.edge = edge;
   }
 
-  adopt(child: Node<T>): Node<T> {
+  addChild(child: Node<T>): Node<T> {
     this.children ??= new Map();
     this.children.set(child.edge.charCodeAt(0), child);
     return child;
   }
 
-  /** Makes the child that the prefix leads to from `at` on, unless it exists. */
+  /** Finds or creates the child for `prefix` from index `at` on, splitting an edge if needed. */
   childFor(prefix: string, at: number): Node<T> {
     const child = this.children?.get(prefix.charCodeAt(at));
-    if (!child) return this.adopt(new Node(prefix.slice(at)));
+    if (!child) return this.addChild(new Node(prefix.slice(at)));
     let same = 1;
     while (same < child.edge.length && child.edge[same] === prefix[at + same]) same++;
     if (same === child.edge.length) return child;
-    const fork = this.adopt(new Node(child.edge.slice(0, same)));
+    const fork = this.addChild(new Node(child.edge.slice(0, same)));
     child.edge = child.edge.slice(same);
-    fork.maxScans = fork.adopt(child).maxScans;
+    fork.maxScans = fork.addChild(child).maxScans;
     return fork;
   }
 
-  /** Removes a child that has no entries and is no fork. */
+  /** Removes a child without entries, or merges it with its only child. */
   prune(child: Node<T>): void {
     if (child.entries?.size || (child.children?.size ?? 0) > 1) return;
     this.children?.delete(child.edge.charCodeAt(0));
-    for (const heir of child.children?.values() ?? []) {
-      heir.edge = child.edge + heir.edge;
-      this.adopt(heir);
+    for (const grandchild of child.children?.values() ?? []) {
+      grandchild.edge = child.edge + grandchild.edge;
+      this.addChild(grandchild);
     }
   }
 
-  recount(): void {
+  updateMaxScans(): void {
     let below = 0;
     for (const { maxScans } of this.children?.values() ?? []) below = Math.max(below, maxScans);
     this.maxScans = this.scans + below;
@@ -59,7 +61,7 @@ class Node<T> {
 export class GlobIndex<T extends { readonly glob: Glob }> {
   readonly #root = new Node<T>("");
 
-  /** The most passes over one text that all patterns together can take. */
+  /** The maximum number of passes over any one text that all patterns together need. */
   get maxScans(): number {
     return this.#root.maxScans;
   }
@@ -87,7 +89,7 @@ export class GlobIndex<T extends { readonly glob: Glob }> {
     end.entries?.delete(entry);
     end.scans -= scans;
     for (let node = path.pop(); node; node = path.pop()) {
-      if (scans > 0) node.recount();
+      if (scans > 0) node.updateMaxScans();
       path.at(-1)?.prune(node);
     }
   }
@@ -100,7 +102,7 @@ export class GlobIndex<T extends { readonly glob: Glob }> {
     let at = 0;
     let node: Node<T> | undefined = this.#root;
     while (node && text.startsWith(node.edge, at)) {
-      chargeSteps(NODE_STEPS, node.edge.length);
+      chargeSteps(WORK_STEPS_PER_NODE, node.edge.length);
       if (node.entries) for (const entry of node.entries) if (test(entry)) return true;
       at += node.edge.length;
       node = at < text.length ? node.children?.get(text.charCodeAt(at)) : undefined;
@@ -119,12 +121,12 @@ export class GlobIndex<T extends { readonly glob: Glob }> {
   }
 }
 
-/** Up to so many entries are indexed at once. */
-const FEW_ENTRIES = 1000;
+const MAX_UNGROUPED_ENTRIES = 1000;
 
 /**
- * For fixed entries. Very many are grouped by the first character in which their prefixes differ, and a group is only
- * indexed once a text leads to it. Indexing 50,000 in one piece would take a tenth of a second.
+ * A `GlobIndex` for a fixed set of entries, built on demand. A large set is grouped by the first character in which
+ * their prefixes differ, and a group is only indexed once a text leads to it. Indexing 50,000 in one piece would take a
+ * tenth of a second.
  */
 export class LazyGlobIndex<T extends { readonly glob: Glob }> {
   readonly #entries: T[];
@@ -147,7 +149,7 @@ export class LazyGlobIndex<T extends { readonly glob: Glob }> {
   #build(): GlobIndex<T> {
     const entries = this.#entries.splice(0);
     const index = new GlobIndex<T>();
-    const at = entries.length > FEW_ENTRIES ? sharedLength(entries) : Number.POSITIVE_INFINITY;
+    const at = entries.length > MAX_UNGROUPED_ENTRIES ? sharedLength(entries) : Number.POSITIVE_INFINITY;
     for (const entry of entries)
       if (entry.glob.prefix.length <= at) index.add(entry);
       else this.#groupOf(entry.glob.prefix, at).#entries.push(entry);

@@ -1,13 +1,13 @@
 /**
  * Redis' patterns: `*`, `?`, `[a-z]`, `[^a]`, and `\` before a literal character.
  *
- * Most patterns are literal text with at most one star, and are compared with the two ends of the text. The others scan
- * it. All possible matches are then followed at the same time, with one bit for each step of the pattern: bit i is set
- * when the text so far matches the first i steps. The cost is the length of the text times one word for every 32 steps,
- * whatever the pattern is. So a pattern like `a*a*a*a*b` cannot block the server.
+ * Most patterns are literal text with at most one star, and are compared with the two ends of the text. The others run
+ * as a bit-parallel NFA (Shift-And), with one bit for each token of the pattern: bit i is set when the text so far
+ * matches the first i tokens. The cost is the length of the text times one word for every 32 tokens, whatever the
+ * pattern is. So a pattern like `a*a*a*a*b` cannot block the server.
  *
  * The tables for a scan take a kilobyte or more, and users and subscribers may have very many patterns. So all patterns
- * share one set of tables, which holds the one that has scanned last.
+ * share one set of tables, which is loaded with the pattern that was used last.
  */
 import { fromLatin1, latin1 } from "../buffers.ts";
 import { MAX_KEY_BYTES } from "../store/keyspace.ts";
@@ -16,7 +16,7 @@ import { chargeSteps } from "../store/meter.ts";
 const CHARACTERS = 256;
 const WORD_BITS = 32;
 const MAX_WORDS = Math.ceil((MAX_KEY_BYTES + 1) / WORD_BITS);
-/** How many characters are compared, or words advanced, in one step of the meter. */
+/** How many characters are compared, or NFA words advanced, per step of the work meter (store/meter.ts). */
 const WORDS_PER_STEP = 128;
 const MATCH_STEPS = 0.1;
 
@@ -26,7 +26,7 @@ const AT_MOST_ONE_STAR = /^[^*?[\\]*(?:\*[^*?[\\]*)?$/;
 export class Glob {
   /** The literal text with which every match begins. */
   readonly prefix: string;
-  /** At most how many passes over a text a match takes: one for every 32 characters after the prefix, or none. */
+  /** The cost of a match in passes over the text: one per 32 characters after the prefix, or 0 without the NFA. */
   readonly scans: number;
   readonly #rest: string;
 
@@ -68,15 +68,15 @@ class Scanner {
   /** Bits that stay set after any character, because a star follows. */
   readonly #stays = new Int32Array(MAX_WORDS);
   readonly #state = new Int32Array(MAX_WORDS);
-  readonly #taken = new Uint8Array(CHARACTERS);
+  readonly #classMembers = new Uint8Array(CHARACTERS);
   #pattern: string | undefined;
-  /** The bit of the last step. */
-  #last = 0;
+  /** The bit of the last token: the accepting state. */
+  #acceptBit = 0;
 
   /** Whether the text from `start` on matches. */
   matches(pattern: string, text: string, start: number): boolean {
     if (pattern !== this.#pattern) this.#load(pattern);
-    const last = this.#last;
+    const last = this.#acceptBit;
     if (last > MAX_KEY_BYTES || text.length - start < last) return false;
     const words = (last >>> 5) + 1;
     chargeSteps(((text.length - start) * words) / WORDS_PER_STEP);
@@ -92,24 +92,25 @@ class Scanner {
     for (let at = 0; at < pattern.length; at++) {
       const character = pattern[at];
       if (character === "*") {
-        set(this.#stays, bit >>> 5, bit);
+        setBit(this.#stays, bit >>> 5, bit);
         continue;
       }
       if (++bit > MAX_KEY_BYTES) break;
       const word = bit >>> 5;
       if ((bit & 31) === 0) this.#clear(word);
-      if (character === "?") set(this.#wild, word, bit);
+      if (character === "?") setBit(this.#wild, word, bit);
       else if (character === "[") {
-        at = readClass(pattern, at + 1, this.#taken);
-        for (let i = 0; i < CHARACTERS; i++) if (this.#taken[i]) set(this.#reached, word * CHARACTERS + i, bit);
+        at = readClass(pattern, at + 1, this.#classMembers);
+        for (let i = 0; i < CHARACTERS; i++)
+          if (this.#classMembers[i]) setBit(this.#reached, word * CHARACTERS + i, bit);
         classes++;
       } else {
         if (character === "\\" && at + 1 < pattern.length) at++;
-        set(this.#reached, word * CHARACTERS + pattern.charCodeAt(at), bit);
+        setBit(this.#reached, word * CHARACTERS + pattern.charCodeAt(at), bit);
       }
     }
     this.#pattern = pattern;
-    this.#last = bit;
+    this.#acceptBit = bit;
     chargeSteps(classes);
   }
 
@@ -154,7 +155,7 @@ class Scanner {
 
 const SCANNER = new Scanner();
 
-function set(words: Int32Array, at: number, bit: number): void {
+function setBit(words: Int32Array, at: number, bit: number): void {
   words[at] = (words[at] as number) | (1 << (bit & 31));
 }
 
@@ -162,18 +163,18 @@ function set(words: Int32Array, at: number, bit: number): void {
  * Marks the characters that the class accepts, and returns where the class ends. As in Redis, a range may end in `]`,
  * and an unclosed class ends with the pattern.
  */
-function readClass(pattern: string, start: number, taken: Uint8Array): number {
+function readClass(pattern: string, start: number, members: Uint8Array): number {
   const isNegated = pattern[start] === "^";
-  const mark = isNegated ? 0 : 1;
-  taken.fill(1 - mark);
+  const listedValue = isNegated ? 0 : 1;
+  members.fill(1 - listedValue);
   let at = isNegated ? start + 1 : start;
   for (; at < pattern.length && pattern[at] !== "]"; at++) {
-    if (pattern[at] === "\\" && at + 1 < pattern.length) taken[pattern.charCodeAt(++at)] = mark;
+    if (pattern[at] === "\\" && at + 1 < pattern.length) members[pattern.charCodeAt(++at)] = listedValue;
     else if (pattern[at + 1] === "-" && at + 2 < pattern.length) {
       const [a, b] = [pattern.charCodeAt(at), pattern.charCodeAt(at + 2)];
-      taken.fill(mark, Math.min(a, b), Math.max(a, b) + 1);
+      members.fill(listedValue, Math.min(a, b), Math.max(a, b) + 1);
       at += 2;
-    } else taken[pattern.charCodeAt(at)] = mark;
+    } else members[pattern.charCodeAt(at)] = listedValue;
   }
   return at;
 }

@@ -1,50 +1,46 @@
 /**
  * Decides how long a group commit (a batch of writes) waits for more writes.
  *
- * Many clients send their next write as soon as the last one is answered, which is just after a batch has ended. If the
- * next batch did not wait for them, they would write in every other batch only, and each would wait for two batches. A
- * batch costs nearly the same whatever it holds. So it begins once there are as many writes as were answered by the
- * last batch or waited at its end. After a part of that batch's time it begins in any case.
+ * Many clients send their next write as soon as the previous one is answered. If the next batch started at once, they
+ * would just miss it, and each write would take two batches. A batch costs nearly the same whatever its size. So the
+ * next batch starts once the queue reaches the last batch's size plus the writes queued when it ended. It waits at most
+ * half that batch's duration, capped at 5 ms.
  *
- * If the clients do not come back in time, waiting was in vain. It is then tried again only after some batches, and
- * after more of them each time.
+ * If a wait times out, the following batches don't wait, with exponential backoff: 1, 3, 7 and up to 63 batches.
  */
 
-/** The longest waiting, as a share of the last batch's time, and in any case. */
-const SHARE = 0.5;
+/** The maximum delay as a fraction of the last batch's duration. */
+const MAX_DELAY_FRACTION = 0.5;
 const MAX_DELAY_MS = 5;
-/** Node's timers have no finer steps, so a batch that may only wait for less does not wait. */
+/** The resolution of Node's timers. Shorter delays are skipped. */
 const MIN_DELAY_MS = 1;
-const MAX_PAUSE_BATCHES = 63;
+const MAX_BACKOFF_BATCHES = 63;
 
 export class GroupCommitDelay {
-  /** How many writes are enough. */
-  #wanted = 0;
+  /** The queue length at which the next batch starts without further delay. */
+  #targetWrites = 0;
   #deadline = 0;
-  /** How many batches follow a vain attempt without waiting. */
-  #pauseBatches = 0;
-  #leftBatches = 0;
+  /** The current backoff: how many batches skip the delay after a timeout. */
+  #backoffBatches = 0;
+  #backoffBatchesLeft = 0;
 
-  /**
-   * Call this when a batch ends that began at `startedAt`, in milliseconds. `writes` are those that it answered, and
-   * those that waited for the next one.
-   */
+  /** Call this when a batch ends. `writes` is its size plus the writes queued by then. Times are in milliseconds. */
   ended(writes: number, startedAt: number, now: number): void {
-    const limitMs = Math.min(MAX_DELAY_MS, (now - startedAt) * SHARE);
-    const mayWait = limitMs >= MIN_DELAY_MS && this.#leftBatches === 0;
-    this.#wanted = writes;
+    const limitMs = Math.min(MAX_DELAY_MS, (now - startedAt) * MAX_DELAY_FRACTION);
+    const mayWait = limitMs >= MIN_DELAY_MS && this.#backoffBatchesLeft === 0;
+    this.#targetWrites = writes;
     this.#deadline = mayWait ? now + limitMs : 0;
-    if (this.#leftBatches > 0) this.#leftBatches--;
+    if (this.#backoffBatchesLeft > 0) this.#backoffBatchesLeft--;
   }
 
-  /** For how many more milliseconds the next batch waits if there are no further writes than these. */
+  /** How much longer the next batch should wait, with `writes` writes queued. */
   leftMs(writes: number, now: number): number {
-    return writes >= this.#wanted ? 0 : Math.max(0, this.#deadline - now);
+    return writes >= this.#targetWrites ? 0 : Math.max(0, this.#deadline - now);
   }
 
-  /** Call this when a batch begins that has waited. `isComplete` tells whether there were enough writes in time. */
+  /** Call this when a delayed batch starts. `isComplete` is false if the wait timed out. */
   waited(isComplete: boolean): void {
-    this.#pauseBatches = isComplete ? 0 : Math.min(MAX_PAUSE_BATCHES, 2 * this.#pauseBatches + 1);
-    this.#leftBatches = this.#pauseBatches;
+    this.#backoffBatches = isComplete ? 0 : Math.min(MAX_BACKOFF_BATCHES, 2 * this.#backoffBatches + 1);
+    this.#backoffBatchesLeft = this.#backoffBatches;
   }
 }

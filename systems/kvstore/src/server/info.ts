@@ -40,21 +40,17 @@ const SECTIONS: Readonly<Record<string, (server: ServerContext) => Fields>> = {
   keyspace,
 };
 
-/** Sections that are only included if they are asked for. */
-const ON_REQUEST = new Set(["modules", "commandstats", "latencystats"]);
+const NON_DEFAULT_SECTIONS = new Set(["modules", "commandstats", "latencystats"]);
 const EVERYTHING = ["all", "everything"];
 
-/**
- * The text of the named sections. `default`, `all` and `everything` are names too; without any name, the result is that
- * of `default`.
- */
+/** The text of the named sections, or of `default` if none is named. `all` and `everything` are names too. */
 export function infoText(server: ServerContext, names: readonly string[]): string {
   const isDefault = names.length === 0 || names.includes("default");
   const isAll = names.some((name) => EVERYTHING.includes(name));
-  const wanted = Object.keys(SECTIONS).filter(
-    (name) => isAll || (isDefault && !ON_REQUEST.has(name)) || names.includes(name),
+  const included = Object.keys(SECTIONS).filter(
+    (name) => isAll || (isDefault && !NON_DEFAULT_SECTIONS.has(name)) || names.includes(name),
   );
-  return wanted.map((name) => section(name, SECTIONS[name]?.(server) ?? {})).join("\r\n");
+  return included.map((name) => section(name, SECTIONS[name]?.(server) ?? {})).join("\r\n");
 }
 
 function section(name: string, fields: Fields): string {
@@ -98,10 +94,10 @@ function memory({
 }: ServerContext): Fields {
   const [used, peak, rss] = [usedBytes(), counterRates.peakBytes, process.memoryUsage.rss()];
   const { evictor, settings } = eviction;
-  let ofClients = 0;
+  let clientBytes = 0;
   for (const session of sessions()) {
     const { pendingBytes = 0, unsentBytes = 0 } = connectionOf(session) ?? {};
-    ofClients += pendingBytes + unsentBytes;
+    clientBytes += pendingBytes + unsentBytes;
   }
   const { libraryCount, functionCount } = libraries.at(backend.store.reader().parts);
   return {
@@ -123,7 +119,7 @@ function memory({
     maxmemory_policy: settings.maxmemoryPolicy,
     mem_fragmentation_ratio: (rss / used).toFixed(2),
     mem_fragmentation_bytes: rss - used,
-    mem_clients_normal: ofClients,
+    mem_clients_normal: clientBytes,
     lazyfree_pending_objects: 0,
   };
 }

@@ -15,31 +15,29 @@ export const defaultInputBudgetBytes = (): number => getHeapStatistics().heap_si
 
 export class InputBudget {
   readonly #maxBytes: number;
-  readonly #holders = new Map<InputClient, number>();
+  readonly #bytesByClient = new Map<InputClient, number>();
   #sizeBytes = 0;
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 
-  /**
-   * Call this when the memory that a client takes may have changed. Returns the client that was disconnected, if any.
-   */
-  update(holder: InputClient): InputClient | undefined {
-    const { heldBytes } = holder;
-    if (heldBytes === 0 && this.#holders.size === 0) return undefined;
-    this.#sizeBytes += heldBytes - (this.#holders.get(holder) ?? 0);
-    if (heldBytes > 0) this.#holders.set(holder, heldBytes);
-    else this.#holders.delete(holder);
-    if (this.#sizeBytes <= this.#maxBytes || this.#holders.size < 2) return undefined;
-    const [largest] = [...this.#holders].reduce((a, b) => (b[1] > a[1] ? b : a));
+  /** Call this when a client's memory use may have changed. Returns the client that was disconnected, if any. */
+  update(client: InputClient): InputClient | undefined {
+    const { heldBytes } = client;
+    if (heldBytes === 0 && this.#bytesByClient.size === 0) return undefined;
+    this.#sizeBytes += heldBytes - (this.#bytesByClient.get(client) ?? 0);
+    if (heldBytes > 0) this.#bytesByClient.set(client, heldBytes);
+    else this.#bytesByClient.delete(client);
+    if (this.#sizeBytes <= this.#maxBytes || this.#bytesByClient.size < 2) return undefined;
+    const [largest] = [...this.#bytesByClient].reduce((a, b) => (b[1] > a[1] ? b : a));
     this.forget(largest);
     largest.destroy();
     return largest;
   }
 
-  forget(holder: InputClient): void {
-    this.#sizeBytes -= this.#holders.get(holder) ?? 0;
-    this.#holders.delete(holder);
+  forget(client: InputClient): void {
+    this.#sizeBytes -= this.#bytesByClient.get(client) ?? 0;
+    this.#bytesByClient.delete(client);
   }
 }

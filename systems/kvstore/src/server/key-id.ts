@@ -1,3 +1,5 @@
-/** A key of one database as text, for maps. The ids of a database begin with the same letter. */
+/**
+ * A string that identifies a key, for maps: one character for the database, then the key. Without `key`, the prefix.
+ */
 export const idOf = (database: number, key?: Uint8Array): string =>
   String.fromCharCode(database) + (key ? (key as Buffer).toString("latin1") : "");

@@ -22,11 +22,11 @@ if (process.platform === "linux") setPriority(Math.max(NICE, getPriority()));
 const lmdb = openLmdb(dir);
 
 parentPort?.on("message", (job: ReadJob) => {
-  const answer = attempt(job);
+  const answer = runJob(job);
   parentPort?.postMessage(answer, answer.bytes ? [answer.bytes.buffer] : []);
 });
 
-function attempt(job: ReadJob): ReadResult {
+function runJob(job: ReadJob): ReadResult {
   try {
     return readLmdb(lmdb, { ...job, dir }, (space) => answerAll(space, job)) ?? { heldBytes: 0 };
   } catch (error) {
@@ -35,7 +35,7 @@ function attempt(job: ReadJob): ReadResult {
   }
 }
 
-/** The reads share their steps and the room for replies. What one has read is free again when the next begins. */
+/** The reads share the limits on work and on reply size. The memory limit applies to each read separately. */
 function answerAll(space: ReadableDatabase, { reads, encoding, position }: ReadJob): ReadResult {
   const cursors = new ScanCursors();
   if (position !== undefined) cursors.keep(position);

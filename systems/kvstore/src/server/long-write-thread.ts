@@ -19,21 +19,20 @@ import { encoded } from "./encoded-reply.ts";
 import type { ReplyMode, ThreadData, WriteAnswer, WriteJob } from "./writes/long-writes.ts";
 import { packReply } from "./writes/packed-reply.ts";
 
-/** The memory of an argument as an object. */
-const WORD_BYTES = 100;
+const ARGUMENT_OVERHEAD_BYTES = 100;
 
-/** The thread tells of its progress after so many steps. */
+/** The thread reports progress to the main thread's watchdog after this many steps of work (store/meter.ts). */
 const REPORT_STEPS = 1000;
 /** Larger replies are encoded here. As values, a million items would take the serving thread a second to receive. */
 const SMALL_REPLY_BYTES = 16 * 1024;
 
 const { dir, limits, progress } = workerData as ThreadData;
-const report = (): void => void Atomics.add(progress, 0, 1);
-report();
+const reportProgress = (): void => void Atomics.add(progress, 0, 1);
+reportProgress();
 const lmdb = openLmdb(dir);
 
 parentPort?.on("message", (job: WriteJob) => {
-  const answer = attempt(job);
+  const answer = runJob(job);
   if ("failure" in answer) return parentPort?.postMessage(answer);
   const { changes, notifications } = answer;
   parentPort?.postMessage(answer, [
@@ -44,10 +43,10 @@ parentPort?.on("message", (job: WriteJob) => {
   setImmediate(reportGarbage, answer.heldBytes);
 });
 
-function attempt(job: WriteJob): WriteAnswer {
+function runJob(job: WriteJob): WriteAnswer {
   lmdb.renew();
   try {
-    return everySteps(REPORT_STEPS, report, () => prepare(job));
+    return everySteps(REPORT_STEPS, reportProgress, () => prepare(job));
   } catch (error) {
     const code = error instanceof KvStoreError ? error.code : "failed";
     return { failure: { code, message: messageOf(error) }, heldBytes: Number.POSITIVE_INFINITY };
@@ -62,7 +61,7 @@ function queryFor(replies: ReplyMode): Query {
   if (replies === "values") return query;
   return (space, name, args) => {
     const reply = query(space, name, args);
-    report();
+    reportProgress();
     return encodedIfLarge(reply, replies);
   };
 }
@@ -71,29 +70,29 @@ function encodedIfLarge(reply: Reply, version: RespVersion): Reply {
   return reply instanceof EncodedReply || replyBytes(reply) <= SMALL_REPLY_BYTES ? reply : encoded(reply, version);
 }
 
-function prepare({ command, base, replies: wanted }: WriteJob): WriteAnswer {
+function prepare({ command, base, replies: replyMode }: WriteJob): WriteAnswer {
   const entry = decodeEntry(command);
-  report();
+  reportProgress();
   if (entry.operations.some(isRestoreOperation)) throw new KvStoreError("failed", "A restore can't be prepared.");
   const data = keyspaceIn(lmdb, base.live, base.generations);
   const space = data.scratch();
   const notifications = new NotificationBuffer();
   const timeMs = Math.max(base.timeMs, entry.timeMs);
   Object.assign(space, { now: timeMs, tellsNew: base.tellsNew, onChange: notifications.add });
-  const query = queryFor(wanted);
-  // Steps depend on what is cached, so a write that the primary has admitted may take more of them here.
-  const allowed = wanted === "none" ? { ...limits, maxSteps: Number.POSITIVE_INFINITY } : limits;
-  const dryRun = new DryRun({ scratch: () => space, stagedScratch: () => data.scratch() }, query, allowed, timeMs);
-  if (typeof wanted === "number")
-    space.runner = { run: (operation, perform) => encodedIfLarge(dryRun.run(operation, perform), wanted) };
+  const query = queryFor(replyMode);
+  // A replica applies no work limit: the cost depends on what is cached, and the primary has accepted the write.
+  const entryLimits = replyMode === "none" ? { ...limits, maxSteps: Number.POSITIVE_INFINITY } : limits;
+  const dryRun = new DryRun({ scratch: () => space, stagedScratch: () => data.scratch() }, query, entryLimits, timeMs);
+  if (typeof replyMode === "number")
+    space.runner = { run: (operation, perform) => encodedIfLarge(dryRun.run(operation, perform), replyMode) };
   const replies = entry.operations.map((operation) => runOperation(dryRun.space, operation, query));
-  const words = entry.operations.reduce((sum, { args }) => sum + args.length, 0);
+  const argumentCount = entry.operations.reduce((sum, { args }) => sum + args.length, 0);
   return {
     timeMs,
     steps: dryRun.steps,
     changes: space.changes,
     notifications: notifications.take(),
-    replies: wanted === "none" ? [] : replies.map(packReply),
-    heldBytes: data.changedBytes + dryRun.peakBytes / 2 + words * WORD_BYTES,
+    replies: replyMode === "none" ? [] : replies.map(packReply),
+    heldBytes: data.changedBytes + dryRun.peakBytes / 2 + argumentCount * ARGUMENT_OVERHEAD_BYTES,
   };
 }

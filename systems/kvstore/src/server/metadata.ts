@@ -9,19 +9,19 @@ import { refuseIfMembersOutdated, refuseWrite } from "./access.ts";
 import type { Backend } from "./backend.ts";
 import type { ExecutionContext } from "./command.ts";
 
-const MARK_BYTES = 8;
+const VERSION_TAG_BYTES = 8;
 const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' does not change a note`);
 
 export class MetadataWriter {
   readonly #backend: Backend;
   /** Whether this server has made a change, which the store may not show yet. */
-  #wereChanged = false;
+  #hasProposedChange = false;
 
   constructor(backend: Backend) {
     this.#backend = backend;
   }
 
-  /** Whether loaded scripts can become data now: writes are accepted, and all members know such data. */
+  /** Whether SCRIPT LOAD can be replicated now: writes are accepted, and all members support stored scripts. */
   get acceptsScripts(): boolean {
     return (this.refusal() ?? refuseIfMembersOutdated(this.#backend, LOADED_SCRIPTS_VERSION)) === undefined;
   }
@@ -39,22 +39,24 @@ export class MetadataWriter {
     return [operation];
   }
 
-  /** The operation that makes the changes. Call `refusal` first. */
+  /** The operation that makes the changes ("note" is its name in the log format). Call `refusal` first. */
   change(kind: MetadataKind, changes: readonly MetadataChange[]): Operation {
-    this.#wereChanged = true;
-    return operationOn("edit", [Buffer.from("note"), ...metadataArguments(kind, randomBytes(MARK_BYTES), changes)]);
+    this.#hasProposedChange = true;
+    return operationOn("edit", [
+      Buffer.from("note"),
+      ...metadataArguments(kind, randomBytes(VERSION_TAG_BYTES), changes),
+    ]);
   }
 
   /**
-   * The operation that removes the keys of one database or of all. The form that members of every version know removes
-   * the metadata too. It is only used while there is none and none is accepted, since a command that waits in the queue
-   * may add some before this operation runs.
+   * The operation for FLUSHDB or FLUSHALL. `clear`, which all versions support, also removes the metadata. So it is
+   * only used while there is no metadata and no queued command can add any. Otherwise `clear-keys` is used.
    */
   clearKeys(scope: "database" | "all"): Operation {
     const args = scope === "all" ? [] : [scope];
     const { log, store } = this.#backend;
     const mayHaveMetadata =
-      log.commandsVersion() >= METADATA_VERSION || this.#wereChanged || hasMetadata(store.reader().parts);
+      log.commandsVersion() >= METADATA_VERSION || this.#hasProposedChange || hasMetadata(store.reader().parts);
     return mayHaveMetadata ? operation("edit", "clear-keys", ...args) : operation("clear", ...args);
   }
 }

@@ -13,7 +13,7 @@ export interface OutputClient {
   destroy(): void;
 }
 
-/** Less than this is not counted. */
+/** Smaller output buffers are not counted. */
 export const MIN_COUNTED_BYTES = 16 * 1024;
 const STALLED_MS = 5000;
 const CHECK_MS = 1000;
@@ -36,7 +36,7 @@ export class OutputBudget {
     return this.#sizeBytes > this.#maxBytes;
   }
 
-  /** Resolves once there has been room. Others may have taken it again. */
+  /** Resolves once the total is within the limit. Check again: other clients may have used the room by then. */
   waitForSpace(): Promise<void> {
     return this.isFull ? new Promise((resolve) => this.#waiting.push(resolve)) : Promise.resolve();
   }

@@ -12,12 +12,12 @@ export const passwordsIn = (text: string): readonly string[] => text.split(/\r?\
 const POLL_MS = 1000;
 
 /**
- * Reads passwords from a file, which may change or be created later. `otherwise` is valid until the file has a
+ * Reads passwords from a file, which may change or be created later. `fallback` is valid until the file has a
  * password. If the file disappears later, its last passwords stay valid, since a mount that hangs must not open the
  * store to everybody. For the same reason, it throws `bad-config` if an unreadable file is all that it has.
  */
-export function passwordsFrom(file: string, otherwise: readonly string[]): Passwords {
-  let passwords = otherwise;
+export function passwordsFrom(file: string, fallback: readonly string[]): Passwords {
+  let passwords = fallback;
   const read = (): void => {
     const found = passwordsIn(readTextSync(file));
     if (found.length > 0) passwords = found;
@@ -26,14 +26,14 @@ export function passwordsFrom(file: string, otherwise: readonly string[]): Passw
     read();
   } catch (cause) {
     const message = `The passwords in ${file} can't be read (${messageOf(cause)}). Without them, anybody could connect.`;
-    if (otherwise.length === 0 && systemCode(cause) !== "ENOENT")
+    if (fallback.length === 0 && systemCode(cause) !== "ENOENT")
       throw new KvStoreError("bad-config", message, { cause });
   }
-  let lookedAt = Number.NEGATIVE_INFINITY;
+  let lastReadAt = Number.NEGATIVE_INFINITY;
   return () => {
     const now = performance.now();
-    if (now - lookedAt < POLL_MS) return passwords;
-    lookedAt = now;
+    if (now - lastReadAt < POLL_MS) return passwords;
+    lastReadAt = now;
     try {
       read();
     } catch {
@@ -43,7 +43,7 @@ export function passwordsFrom(file: string, otherwise: readonly string[]): Passw
   };
 }
 
-/** The passwords of a setting, and of the file that takes its place. */
+/** The passwords in `file`, if it is given and has any; otherwise those in `text`. */
 export function passwordsOf(text: string | undefined, file: string | undefined): Passwords {
   const fixed = passwordsIn(text ?? "");
   return file === undefined ? () => fixed : passwordsFrom(file, fixed);
@@ -51,7 +51,7 @@ export function passwordsOf(text: string | undefined, file: string | undefined):
 
 const sha256 = (bytes: Uint8Array): Buffer => createHash("sha256").update(bytes).digest();
 
-/** Takes the same time for every password. */
+/** Compares in constant time. */
 export function isOneOf(passwords: readonly string[], password: Uint8Array): boolean {
   const given = sha256(password);
   return passwords.map((one) => timingSafeEqual(given, sha256(Buffer.from(one)))).includes(true);

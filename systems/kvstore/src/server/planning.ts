@@ -1,8 +1,8 @@
 /**
- * Dry-runs a batch of writes on a throwaway overlay of the data ("scratch") before it becomes a log entry.
- * There each command that reads before it writes (a "plan", such as a script) sees the changes before it, blocked
- * clients are served, and commands that cost too much are refused. Since no other batch is in flight, nothing can
- * change the data in between.
+ * Dry-runs a batch of writes on a throwaway overlay of the data before it becomes a log entry. In the overlay, each
+ * command that reads before it writes (a "plan", such as a script) sees the batch's earlier changes, blocked clients
+ * are served, and commands that cost too much are refused. Since no other batch is in flight, nothing can change the
+ * data in between.
  */
 import { ReplyError } from "../reply.ts";
 import type { DryRun } from "../store/dry-run.ts";
@@ -11,10 +11,7 @@ import { isTooLarge } from "../store/meter.ts";
 import type { BlockedClients, Plan, PlannedWrite, Proposal, QueuedWrite } from "./proposal.ts";
 
 export const MAX_ENTRY_BYTES = 256 * 1024;
-/**
- * Once the plans of a batch have taken this long, the others wait for the next batch, because no client is served
- * meanwhile.
- */
+/** Planning blocks the event loop, so after this time the remaining writes wait for the next batch. */
 const PLANNING_MS = 20;
 
 export interface PlanningContext {
@@ -23,14 +20,11 @@ export interface PlanningContext {
   /** The time of the entry. */
   readonly now: number;
   readonly maxOperations: number;
-  /** Gives a long write the batch after this one, which ends before it. */
+  /** Schedules an operation that is too slow for this thread as the next batch, alone. This batch ends before it. */
   readonly defer: (operation: Operation, proposal: Proposal) => void;
 }
 
-/**
- * Runs the proposals up to the index `last`; those behind it join the batch as they are. Returns the batch, and the
- * proposals that must wait for the next one.
- */
+/** Dry-runs the proposals up to index `last`. Returns the batch, and the proposals that must wait for the next one. */
 export function planBatch(
   waiting: readonly QueuedWrite[],
   last: number,
@@ -39,7 +33,7 @@ export function planBatch(
   const { dryRun, blockedClients, now, maxOperations } = planning;
   const deadline = performance.now() + PLANNING_MS;
   const batch: PlannedWrite[] = [];
-  let [count, sizeBytes] = [0, 0];
+  let [operationCount, sizeBytes] = [0, 0];
   for (const [index, item] of waiting.entries()) {
     const { operations, proposal } = item;
     const isPlan = typeof operations === "function";
@@ -49,25 +43,25 @@ export function planBatch(
     }
     const first = batch.length;
     dryRun.begin();
-    const isUsable = isPlan
+    const isOverlayValid = isPlan
       ? runPlan(dryRun, operations, proposal, now, batch)
-      : attempt(planning, operations, proposal, batch);
+      : runOperations(planning, operations, proposal, batch);
     dryRun.begin();
-    const isUnusable = !isUsable || blockedClients?.serve(dryRun.space, now, batch) === false;
-    if (isUnusable) blockedClients?.serveLater();
+    const isOverlayInvalid = !isOverlayValid || blockedClients?.serve(dryRun.space, now, batch) === false;
+    if (isOverlayInvalid) blockedClients?.serveLater();
     // Plans may write much more than was assumed, and the log refuses entries that are too large.
     for (const planned of batch.slice(first)) {
-      count += planned.operations.length;
+      operationCount += planned.operations.length;
       for (const operation of planned.operations) sizeBytes += operationSize(operation);
     }
-    const isFull = sizeBytes >= MAX_ENTRY_BYTES || count >= maxOperations || dryRun.isFull;
-    if (isUnusable || isFull || (isPlan && performance.now() >= deadline))
+    const isFull = sizeBytes >= MAX_ENTRY_BYTES || operationCount >= maxOperations || dryRun.isFull;
+    if (isOverlayInvalid || isFull || (isPlan && performance.now() >= deadline))
       return { batch, rest: waiting.slice(index + 1) };
   }
   return { batch, rest: [] };
 }
 
-/** Returns false if the plan failed, which may have left changes in the scratch data that will never be made. */
+/** Returns false if the plan failed, which may have left changes in the overlay that will never be committed. */
 function runPlan(dryRun: DryRun, plan: Plan, proposal: Proposal, now: number, batch: PlannedWrite[]): boolean {
   try {
     batch.push({ operations: plan(dryRun.space, now), proposal });
@@ -79,11 +73,11 @@ function runPlan(dryRun: DryRun, plan: Plan, proposal: Proposal, now: number, ba
 }
 
 /**
- * Adds the operations to the batch, or as many as fit if they are divisible. Returns false if the scratch data is no
- * longer what the batch leads to. An operation that throws for any reason stays out of the log, where it would end
+ * Dry-runs the operations and adds them to the batch; of a pipeline (`isDivisible`), only as many as fit. Returns false
+ * if the overlay no longer matches the batch. An operation that throws is kept out of the log, where it would crash
  * every member.
  */
-function attempt(
+function runOperations(
   { dryRun, defer }: PlanningContext,
   operations: readonly Operation[],
   proposal: Proposal,
@@ -91,7 +85,7 @@ function attempt(
 ): boolean {
   const { isDivisible = false } = proposal;
   const taken: Operation[] = [];
-  let isUsable = true;
+  let isOverlayValid = true;
   try {
     for (const operation of proposal.isCancelled?.() ? [] : operations) {
       if (isDivisible && taken.length > 0 && dryRun.isFull) break;
@@ -99,31 +93,31 @@ function attempt(
       const outcome =
         isDivisible || operations.length === 1 ? dryRun.attemptUnlessLong(operation) : dryRun.attempt(operation);
       if (outcome === "long") {
-        // Behind others, the operation is proposed again.
+        // Too slow for this thread. If earlier operations of the pipeline were taken, this one is proposed again.
         if (taken.length > 0) batch.push({ operations: taken, proposal });
         else defer(operation, proposal);
         return false;
       }
-      isUsable &&= outcome;
+      isOverlayValid &&= outcome;
       taken.push(operation);
     }
   } catch (error) {
-    // Behind others, the operation is proposed again, and is refused when it is the first.
+    // Commit the pipeline's earlier operations. This one is proposed again, and is refused once it comes first.
     if (isDivisible && taken.length > 0) batch.push({ operations: taken, proposal });
     else refuse(proposal, error);
     return false;
   }
   batch.push({ operations: taken, proposal });
-  return isUsable;
+  return isOverlayValid;
 }
 
-/** Of separate commands that are refused for the cost of the first, the others are proposed again. */
+/** Fails a proposal. If a pipeline's first command is too large, only that one fails; the rest is proposed again. */
 export function refuse(proposal: Proposal, error: unknown): void {
   if (proposal.isDivisible && isTooLarge(error)) proposal.acknowledged([new ReplyError(error.message)], 0, 1);
   else proposal.failed(error);
 }
 
-/** The proposals that need not wait at a barrier. The others are handed to `requeue` once theirs opens. */
+/** Drops the proposals whose `barrier` makes them wait, and passes each to `requeue` when its wait is over. */
 export const withoutDelayed = (
   waiting: readonly QueuedWrite[],
   requeue: (item: QueuedWrite) => void,

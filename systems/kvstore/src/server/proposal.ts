@@ -11,17 +11,11 @@ export type WriteBarrier = () => Promise<void> | undefined;
 export interface Proposal {
   /** Who proposed the operations, so that others can be told whose change it was. */
   readonly author?: object;
-  /**
-   * Whether the operations are separate commands. Then only the first ones may be acknowledged, and the others must be
-   * proposed again.
-   */
+  /** Whether the operations are a pipeline, of which a prefix may be acknowledged and the rest proposed again. */
   readonly isDivisible?: boolean;
-  /** Asked when the operations' turn has come, after all writes before them. If it returns true, none of them runs. */
+  /** Called after the dry run of all earlier writes. If it returns true, the operations are skipped. */
   readonly isCancelled?: (() => boolean) | undefined;
-  /**
-   * Asked just before the operations join a batch. If it returns a promise, they stay out: they queue again
-   * when it resolves, and fail with its error.
-   */
+  /** Called before the operations join a batch. If it returns a promise, they are requeued when that resolves. */
   readonly barrier?: WriteBarrier | undefined;
   /** Whether later proposals must wait for the next batch, so that their `barrier` sees what this one changes. */
   readonly endsBatch?: boolean;
@@ -32,21 +26,18 @@ export interface Proposal {
 }
 
 /**
- * Decides what to write when its turn has come. `space` is the data as it will be then. The plan must make its changes
- * to `space` too, and return operations that make the same ones.
+ * A command that reads before it writes, such as a script. `space` is a throwaway overlay of the data that includes all
+ * earlier writes. The plan makes its changes there, and returns operations that make the same ones, for the log.
  */
 export type Plan = (space: Keyspace, now: number) => readonly Operation[];
 
-/** A plan that takes long. Other work runs meanwhile, but no other batch, so `space` stays valid. */
+/** A slow plan, which runs asynchronously. Reads continue, but no other batch starts, so `space` stays valid. */
 export type LongPlan = (space: Keyspace, now: number, offload: Offload) => Promise<readonly Operation[]>;
 
-/** How a long plan keeps a long command off the thread that serves clients. */
+/** Lets a `LongPlan` run a slow command on a worker thread instead of the event loop. */
 export interface Offload {
   isLong(operation: Operation): boolean;
-  /**
-   * Runs the operation on another thread. Then the plan's `space` has its changes. With `respVersion`, a large answer
-   * comes encoded.
-   */
+  /** Also applies the changes to the plan's `space`. With `respVersion`, a large reply comes encoded. */
   run(operation: Operation, respVersion?: RespVersion): Promise<Reply>;
 }
 
@@ -56,13 +47,13 @@ export interface QueuedWrite {
   readonly proposal: Proposal;
 }
 
-/** What the member itself puts before the clients' writes of a batch. */
+/** The server's own write (an eviction), which goes before the clients' writes of a batch. */
 export interface PriorityWrite extends QueuedWrite {
-  /** Whether those must wait for a later batch. */
+  /** Whether the clients' writes must wait for a later batch. */
   readonly needsOwnBatch: boolean;
 }
 
-/** What has a batch of its own: a long plan, or a long write (writes/long-writes.ts). */
+/** A slow plan or a slow operation (writes/long-writes.ts). Either gets a batch of its own. */
 export interface QueuedLongWrite {
   readonly work: LongPlan | Operation;
   readonly proposal: Proposal;
@@ -73,18 +64,15 @@ export interface PlannedWrite {
   readonly proposal: Proposal;
 }
 
-/** Clients that wait for the writes of others, and are served in the same batch. */
+/** Clients that are blocked on a key (BLPOP). They are served in the same batch as the write that unblocks them. */
 export interface BlockedClients {
   /** Whether somebody may be waiting for a key that these operations write. */
   mayUnblock(operations: readonly Operation[]): boolean;
-  /** Called for each key that changes while a batch is planned, or in a long write. */
+  /** Called for each key that changes while a batch is planned, or while a slow operation is applied. */
   readonly touched: ChangeListener;
   /** Whether keys were touched for which somebody waits. */
   hasReadyKeys(): boolean;
-  /**
-   * Serves the waiting clients from the present data and adds their operations to the batch. Returns false if `space`
-   * can no longer be used.
-   */
+  /** Serves blocked clients and adds their operations to the batch. Returns false if `space` is no longer valid. */
   serve(space: Keyspace, now: number, batch: PlannedWrite[]): boolean;
   /** Call this if `serve` is not possible: the clients are then served in batches of their own. */
   serveLater(): void;

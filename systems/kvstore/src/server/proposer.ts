@@ -1,8 +1,9 @@
 /**
  * Group commit: batches the writes of all clients into log entries, so that many writes share one checksum, one disk
- * write and one message per replica. A batch contains the writes that arrive in one turn of the event loop,
- * or while the previous entry is under way. So the busier the log is, the larger its entries are and the less each
- * write costs.
+ * write and one message per replica. A batch contains the writes that arrive in one turn of the event loop, or while
+ * the previous entry is under way. So the busier the log is, the larger its entries are and the less each write costs.
+ * Commands that read before they write ("plans", such as scripts) are dry-run first (planning.ts). A plan or write that
+ * is too slow for the event loop ("long") runs asynchronously, in a batch of its own.
  */
 import { LeaseLogError, type ReplicatedLog } from "@coracle/lease-log";
 import type { Reply } from "../reply.ts";
@@ -30,23 +31,19 @@ import type {
 import type { LongWrites, ReplyMode } from "./writes/long-writes.ts";
 
 const MAX_ENTRY_OPERATIONS = 4096;
-/** Up to this fill of the store's buffer, batches follow each other without a pause. */
+/** Batches are throttled once this fraction of the store's write buffer is in use. */
 export const THROTTLE_FILL = 0.5;
 const MAX_PAUSE_MS = 10;
-/** With more changes than this waiting to be flushed to LMDB, a write of very many words waits for them. */
+/** With more changes than this waiting to be flushed to LMDB, a write with very many arguments waits for the flush. */
 const THROTTLE_PENDING_BYTES = 16 * 1024 * 1024;
-/** The most entries under way at once. */
 const MAX_BATCHES_IN_FLIGHT = 1;
-/** The most bytes of operations that may wait for a batch. Further ones are refused. */
+/** The maximum size of the queue. Further writes are refused. */
 const MAX_WAITING_BYTES = 128 * 1024 * 1024;
 
-/**
- * The assumed size of what a plan will write, for filling a batch. Most scripts write less. A batch ends early if its
- * plans have written more.
- */
+/** The estimated size of a plan's writes. Most scripts write less; a batch ends early if they write more. */
 const PLAN_BYTES = 1024;
 
-/** Writes nothing, but the clients that wait for keys are served behind it. */
+/** An empty plan, which starts a batch so that blocked clients are served. */
 const SERVE_BLOCKED_CLIENTS: QueuedWrite = {
   operations: () => [],
   sizeBytes: 0,
@@ -59,7 +56,7 @@ type ProposerStore = Pick<
 >;
 
 export class Proposer {
-  /** Asked before each batch of ordinary writes, when the store shows the data that the batch will find. */
+  /** Supplies evictions. Called before each ordinary batch, when all earlier batches are applied. */
   takePriorityWrite: (() => PriorityWrite | undefined) | undefined;
   readonly #log: Pick<ReplicatedLog, "propose" | "readBarrier">;
   readonly #now: () => number;
@@ -71,11 +68,10 @@ export class Proposer {
   #waiting: QueuedWrite[] = [];
   #waitingBytes = 0;
   #deferredBytes = 0;
-  #long: QueuedLongWrite | undefined;
+  #pendingLong: QueuedLongWrite | undefined;
   #hasLongWrite = false;
   #batchesInFlight = 0;
-  /** The batch that is under way. */
-  #sent: readonly PlannedWrite[] = [];
+  #batchInFlight: readonly PlannedWrite[] = [];
   #isScheduled = false;
   #startedAt = 0;
   readonly #commitDelay = new GroupCommitDelay();
@@ -115,12 +111,12 @@ export class Proposer {
       return;
     }
     const waiting = { operations, sizeBytes, proposal };
-    const isAnyWide = typeof operations !== "function" && operations.some(this.#isWide);
-    if (isAnyWide && this.#store.use.pendingBytes > THROTTLE_PENDING_BYTES) void this.#enqueueAfterFlush(waiting);
+    const hasManyArgs = typeof operations !== "function" && operations.some(this.#hasManyArgs);
+    if (hasManyArgs && this.#store.use.pendingBytes > THROTTLE_PENDING_BYTES) void this.#enqueueAfterFlush(waiting);
     else this.#enqueue(waiting);
   }
 
-  readonly #isWide = (operation: Operation): boolean => hasManyArguments(operation, this.#limits);
+  readonly #hasManyArgs = (operation: Operation): boolean => hasManyArguments(operation, this.#limits);
 
   #enqueue(waiting: QueuedWrite): void {
     this.#waiting.push(waiting);
@@ -128,7 +124,7 @@ export class Proposer {
     this.#schedule();
   }
 
-  /** Others go first meanwhile. If wide writes filled the store's buffer, all writers would wait for LMDB. */
+  /** Lets other writes go first. If writes with many arguments filled the store's buffer, all would wait for LMDB. */
   async #enqueueAfterFlush(waiting: QueuedWrite): Promise<void> {
     this.#deferredBytes += waiting.sizeBytes;
     await this.#store.flush().catch(() => {});
@@ -136,12 +132,9 @@ export class Proposer {
     this.#enqueue(waiting);
   }
 
-  /**
-   * Gives the plan the next batch alone. Only call this while a plan is being told that it has failed, so that there is
-   * only one long plan.
-   */
+  /** Runs the plan as the next batch, alone. Only call this from a plan's `failed`, so that at most one is pending. */
   proposeLong(plan: LongPlan, proposal: Proposal): void {
-    this.#long = { work: plan, proposal };
+    this.#pendingLong = { work: plan, proposal };
     this.#schedule();
   }
 
@@ -168,7 +161,7 @@ export class Proposer {
       this.#send();
       return;
     }
-    const isFull = this.#long !== undefined || this.#waitingBytes >= MAX_ENTRY_BYTES;
+    const isFull = this.#pendingLong !== undefined || this.#waitingBytes >= MAX_ENTRY_BYTES;
     const leftMs = isFull ? 0 : this.#commitDelay.leftMs(this.#waiting.length, performance.now());
     if (leftMs > 0) {
       this.#commitDelayTimer ??= setTimeout(() => this.#endCommitDelay(false), leftMs);
@@ -188,7 +181,7 @@ export class Proposer {
   /** Who proposed the operation at this index of the entry that is being applied. */
   authorAt(index: number): object | undefined {
     let left = index;
-    for (const { operations, proposal } of this.#sent) {
+    for (const { operations, proposal } of this.#batchInFlight) {
       if (left < operations.length) return proposal.author;
       left -= operations.length;
     }
@@ -196,20 +189,20 @@ export class Proposer {
   }
 
   #send(): void {
-    while ((this.#waiting.length > 0 || this.#long) && this.#batchesInFlight < MAX_BATCHES_IN_FLIGHT) {
-      const priority = this.#long ? undefined : this.takePriorityWrite?.();
-      const taken = this.#long || priority?.needsOwnBatch ? [] : this.#takeBatch();
+    while ((this.#waiting.length > 0 || this.#pendingLong) && this.#batchesInFlight < MAX_BATCHES_IN_FLIGHT) {
+      const priority = this.#pendingLong ? undefined : this.takePriorityWrite?.();
+      const taken = this.#pendingLong || priority?.needsOwnBatch ? [] : this.#takeBatch();
       const batch = withoutDelayed(priority ? [priority, ...taken] : taken, (item) => this.#enqueue(item));
-      if (this.#long) this.#sendLong(this.#long);
+      if (this.#pendingLong) this.#sendLong(this.#pendingLong);
       else if (batch.length > 0) this.#sendOrdinary(batch);
     }
   }
 
   #sendLong({ work, proposal }: QueuedLongWrite): void {
-    this.#long = undefined;
+    this.#pendingLong = undefined;
     this.#batchesInFlight++;
     const now = this.#now();
-    // Reads come before this write. One that saw a key expire meanwhile would be contradicted if the write renews it.
+    // Stop expiry. Reads are ordered before this write, so none may see a key expire that the write then renews.
     this.#store.freezeClock(now);
     if (typeof work === "function") this.#sendLongPlan(work, proposal, now);
     else this.#sendLongWrite({ operations: [work], proposal }, now, proposal.respVersion ?? "values");
@@ -224,11 +217,11 @@ export class Proposer {
         failed: (error) => refuse(proposal, error),
       },
     };
-    this.#sent = [marked];
+    this.#batchInFlight = [marked];
     this.#startedAt = performance.now();
     this.#hasLongWrite = true;
     const done = this.#longWrites.prepareEntry(now, marked.operations, answers);
-    this.#await(this.#sent, done.then(this.#propose));
+    this.#await(this.#batchInFlight, done.then(this.#propose));
   }
 
   #sendLongPlan(plan: LongPlan, proposal: Proposal, now: number): void {
@@ -269,7 +262,7 @@ export class Proposer {
   }
 
   #sendOrdinary(waiting: readonly QueuedWrite[]): void {
-    const last = this.#isCheap(waiting) ? waiting.findLastIndex(this.#isPlanned) : waiting.length - 1;
+    const last = this.#isCheap(waiting) ? waiting.findLastIndex(this.#needsDryRun) : waiting.length - 1;
     const now = this.#now();
     const [batch, peakBytes] = last < 0 ? [waiting as readonly PlannedWrite[], 0] : this.#plan(waiting, last, now);
     reportGarbage(peakBytes);
@@ -281,7 +274,7 @@ export class Proposer {
     const operations: Operation[] = [];
     // `flatMap` takes fifteen times as long.
     for (const item of batch) for (const operation of item.operations) operations.push(operation);
-    this.#sent = batch;
+    this.#batchInFlight = batch;
     this.#startedAt = performance.now();
     // If the plans only read, the replies are valid if this member is still the primary.
     const done =
@@ -298,21 +291,18 @@ export class Proposer {
     );
   }
 
-  /**
-   * Whether the proposal must be dry-run first: it reads before it writes, like a script (a "plan"), it depends on the
-   * writes before it, or somebody waits for what it writes.
-   */
-  readonly #isPlanned = ({ operations, proposal }: QueuedWrite): boolean =>
+  /** Whether a dry run is needed: for a plan, for WATCH, or because a client is blocked on one of the keys. */
+  readonly #needsDryRun = ({ operations, proposal }: QueuedWrite): boolean =>
     typeof operations === "function" ||
     proposal.isCancelled !== undefined ||
     this.#blockedClients?.mayUnblock(operations) === true;
 
-  /** Whether the operations are known to be cheap together. Nobody knows that of a plan. */
+  /** Whether the estimated cost of all operations is low enough to skip the dry run. A plan's cost is unknown. */
   #isCheap(waiting: readonly QueuedWrite[]): boolean {
     const estimate = new CostEstimate(this.#store.reader(), this.#limits.maxBytes * ENTRY_SHARE);
     for (const { operations } of waiting) {
       if (typeof operations === "function") return false;
-      for (const operation of operations) if (this.#isWide(operation) || !estimate.add(operation)) return false;
+      for (const operation of operations) if (this.#hasManyArgs(operation) || !estimate.add(operation)) return false;
     }
     return true;
   }
@@ -324,7 +314,7 @@ export class Proposer {
   ): [batch: readonly PlannedWrite[], peakBytes: number] {
     const dryRun = this.#dryRun(now);
     const defer = (work: Operation, proposal: Proposal): void => {
-      this.#long = { work, proposal };
+      this.#pendingLong = { work, proposal };
     };
     const planning = { dryRun, blockedClients: this.#blockedClients, now, maxOperations: this.#maxOperations, defer };
     const { batch, rest } = planBatch(waiting, last, planning);
@@ -344,7 +334,7 @@ export class Proposer {
   }
 
   #acknowledged(batch: readonly PlannedWrite[], replies: readonly Reply[]): void {
-    const writers = this.#writers;
+    const writers = this.#writerCount;
     let first = 0;
     for (const { operations, proposal } of batch) {
       proposal.acknowledged(replies, first, operations.length);
@@ -354,14 +344,14 @@ export class Proposer {
   }
 
   #failed(batch: readonly PlannedWrite[], error: unknown): void {
-    const writers = this.#writers;
+    const writers = this.#writerCount;
     for (const { proposal } of batch) proposal.failed(error);
     this.#endBatch(writers);
   }
 
   /** How many clients are writing. Read this before they are answered, because some then write again at once. */
-  get #writers(): number {
-    return this.#sent.length + this.#waiting.length;
+  get #writerCount(): number {
+    return this.#batchInFlight.length + this.#waiting.length;
   }
 
   /**
@@ -371,17 +361,14 @@ export class Proposer {
    */
   #endBatch(writers: number): void {
     this.#commitDelay.ended(writers, this.#startedAt, performance.now());
-    this.#sent = [];
+    this.#batchInFlight = [];
     this.#store.freezeClock();
     if (this.#hasLongWrite && this.#blockedClients?.hasReadyKeys()) this.#requeue([SERVE_BLOCKED_CLIENTS]);
     this.#hasLongWrite = false;
     setImmediate(() => setImmediate(() => this.#nextBatch()));
   }
 
-  /**
-   * If clients write faster than LMDB can, each batch is delayed: the less room there is, the longer. Without room,
-   * no batch is sent.
-   */
+  /** Backpressure from LMDB: the fuller the store's write buffer, the longer the delay. If it is full, wait. */
   #nextBatch(): void {
     const { fill } = this.#store;
     if (fill >= 1) setTimeout(() => this.#nextBatch(), MAX_PAUSE_MS).unref();

@@ -3,7 +3,7 @@
 import { MAX_LONG } from "../store/collections/arguments.ts";
 import { parseInteger } from "../store/numbers.ts";
 
-/** Applies the value. Returns the reason if the value is invalid. */
+/** Applies the value. Returns the reason if it is invalid. */
 type Setter = (text: string) => string | undefined;
 
 interface Setting {
@@ -11,10 +11,7 @@ interface Setting {
   text: string;
 }
 
-/**
- * Redis' settings for storing values in memory: the name, its older name, and the default. They have no effect here,
- * but some programs set them when they start.
- */
+/** Redis' settings for in-memory encodings. They have no effect here, but some programs set them at startup. */
 const IGNORED_SETTINGS: readonly (readonly [name: string, older: string | undefined, value: number])[] = [
   ["hash-max-listpack-entries", "hash-max-ziplist-entries", 512],
   ["hash-max-listpack-value", "hash-max-ziplist-value", 64],
@@ -30,7 +27,7 @@ const IGNORED_SETTINGS: readonly (readonly [name: string, older: string | undefi
   ["hll-sparse-max-bytes", undefined, 3000],
 ];
 
-/** The name, the field that has its value and its default, and the lowest value. */
+/** Each setting's name, its field in `RuntimeConfig`, and its minimum. */
 const NUMBER_SETTINGS = [
   ["slowlog-log-slower-than", "slowerThanMicros", -1n],
   ["slowlog-max-len", "slowLogLength", 0n],
@@ -57,11 +54,11 @@ export class RuntimeConfig {
 
   constructor() {
     for (const [name, field, min] of NUMBER_SETTINGS)
-      this.#number(name, min, this[field], (value) => (this[field] = value));
-    this.#alias("lua-time-limit", "busy-reply-threshold");
+      this.#addNumber(name, min, this[field], (value) => (this[field] = value));
+    this.#addAlias("lua-time-limit", "busy-reply-threshold");
     for (const [name, older, value] of IGNORED_SETTINGS) {
-      this.#number(name, value < 0 ? -(2n ** 31n) : 0n, value, () => {});
-      if (older) this.#alias(older, name);
+      this.#addNumber(name, value < 0 ? -(2n ** 31n) : 0n, value, () => {});
+      if (older) this.#addAlias(older, name);
     }
     this.#add("latency-tracking", "yes", (text) => {
       const word = text.toLowerCase();
@@ -93,16 +90,16 @@ export class RuntimeConfig {
     this.#settings.set(name, { text, set });
   }
 
-  #alias(older: string, name: string): void {
+  #addAlias(older: string, name: string): void {
     this.#settings.set(older, this.#settings.get(name) as Setting);
   }
 
-  #number(name: string, min: bigint, value: number, take: (value: number) => void): void {
+  #addNumber(name: string, min: bigint, value: number, apply: (value: number) => void): void {
     this.#add(name, String(value), (text) => {
       const given = parseInteger(Buffer.from(text));
       if (given === undefined) return "argument couldn't be parsed into an integer";
       if (given < min) return `argument must be between ${min} and ${MAX_LONG} inclusive`;
-      take(Number(given));
+      apply(Number(given));
       return undefined;
     });
   }

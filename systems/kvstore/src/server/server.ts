@@ -56,27 +56,24 @@ export interface ServerOptions {
   readonly host: string;
   /** 0 selects a free port. */
   readonly port: number;
-  /** The most clients. Further ones receive an error and are disconnected. Default: 10 000. */
+  /** The maximum number of clients. Further ones receive an error and are disconnected. Default: 10 000. */
   readonly maxClients?: number;
   /** Clients that are silent for this long are disconnected. Default: 0, which never disconnects them. */
   readonly idleTimeoutMs?: number;
   readonly limits?: RequestLimits;
   /** What one command may cost. Default: it follows from the memory that the process may use. */
   readonly workLimits?: WorkLimits;
-  /** The one that the log has for its long entries. The server stops it. Default: one of its own. */
+  /** The worker thread for slow writes, shared with the log. The server stops it. Default: a new one. */
   readonly longWrites?: LongWrites;
   /** Default: no bound on the data. */
   readonly eviction?: EvictionSettings;
   /** Returns the passwords that are valid now. Default: none. */
   readonly passwords?: Passwords | undefined;
-  /**
-   * The most memory that all clients together may take for incomplete requests and transactions. Default: a quarter of
-   * Node's heap.
-   */
+  /** The memory limit for all clients' incomplete requests and transactions. Default: a quarter of Node's heap. */
   readonly maxInputBytes?: number;
   /** Clients that have not logged in after this time are disconnected. Default: 60 s. */
   readonly loginTimeoutMs?: number;
-  /** Without it, there is no TLS. */
+  /** Terminates TLS. Without it, the server only speaks plaintext. */
   readonly gate?: TlsTerminator | undefined;
 }
 
@@ -85,19 +82,19 @@ export interface KvServer {
   readonly stats: Readonly<ServerStats>;
   readonly clients: number;
   readonly eviction: Pick<Eviction, "settings" | "evictor">;
-  /** Those of the clients that speak TLS. */
+  /** The number of TLS clients. */
   readonly tlsClients: number;
   readonly users: Pick<Users, "deniedLogInElsewhere">;
   /** For the member's own writes, which must not come between a batch's dry run and its log entry. */
   readonly proposer: Pick<Proposer, "propose">;
-  /** Whether no data may change now, not even by the removal of expired keys: a script or write takes long, or writes are paused. */
+  /**
+   * Whether no data may change now, not even by the removal of expired keys: a slow script or write runs, or CLIENT
+   * PAUSE.
+   */
   readonly isDataFrozen: boolean;
   /** @deprecated Use `isDataFrozen`. */
   readonly isHolding: boolean;
-  /**
-   * Ends every client's connection once its received requests are answered. Call this when the replica is no longer the
-   * primary.
-   */
+  /** Closes every connection once its received requests are answered. Call this on losing the primary role. */
   retireClients(): void;
   /** Stops accepting clients, and waits at most `drainMs` before it disconnects the remaining ones. Idempotent. */
   stop(drainMs?: number): Promise<void>;
@@ -200,7 +197,7 @@ function contextOf(
     mayUnblock: (operations) => waiters.mayUnblock(operations),
     touched,
     hasReadyKeys: () => waiters.hasReadyKeys(),
-    serve: (space, now, round) => waiters.serve(space, now, round),
+    serve: (space, now, batch) => waiters.serve(space, now, batch),
     serveLater: () => waiters.serveLater(),
   });
   const pause = new ClientPause();
@@ -211,21 +208,22 @@ function contextOf(
   backend.store.isListening = () =>
     waiters.count > 0 || !watchers.isEmpty || tracking.isOn || events.isOn || eviction.evictor !== undefined;
   backend.store.onChange = (key, stored, operation, isNew, database) => {
-    const isReaped = operation?.code === OPERATIONS.reap.code;
+    const isExpiry = operation?.code === OPERATIONS.reap.code;
     const isEvicted = eviction.changed(key, stored, operation, database);
-    // Waiting clients learn of other clients' writes earlier, while the batch is planned, unless it is a long write.
-    if (proposer.hasLongWrite && !isReaped) touched(key, stored, operation, isNew, database);
-    else if (!key || isReaped) waiters.changed(database, key, stored === undefined);
+    // Waiting clients learn of other clients' writes earlier, in the batch's dry run, unless that ran on a worker
+    // thread.
+    if (proposer.hasLongWrite && !isExpiry) touched(key, stored, operation, isNew, database);
+    else if (!key || isExpiry) waiters.changed(database, key, stored === undefined);
     if (!key || database === undefined) {
       if (database !== undefined && operation?.code === OPERATIONS.swap.code) watchers.changed(database);
       tracking.changedAll();
       return;
     }
     if (operation?.expiredFields) stats.expiredFields += operation.expiredFields;
-    else if (isReaped) stats.expiredKeys++;
+    else if (isExpiry) stats.expiredKeys++;
     else if (isEvicted) stats.evictedKeys++;
-    if (!isReaped) watchers.changed(database, key);
-    if (tracking.isOn) tracking.changed(key, isReaped ? undefined : proposer.authorAt(backend.store.place));
+    if (!isExpiry) watchers.changed(database, key);
+    if (tracking.isOn) tracking.changed(key, isExpiry ? undefined : proposer.authorAt(backend.store.place));
     if (events.isOn) events.notify(key, stored, isEvicted ? EVICTED : operation, isNew, database);
   };
   return {
@@ -342,9 +340,9 @@ async function stop(
 ): Promise<void> {
   const closed = new Promise<void>((resolve) => server.close(() => resolve()));
   retireClients();
-  const cut = setTimeout(() => {
+  const drainTimer = setTimeout(() => {
     for (const connection of connections.values()) connection.destroy();
   }, drainMs);
   await closed;
-  clearTimeout(cut);
+  clearTimeout(drainTimer);
 }

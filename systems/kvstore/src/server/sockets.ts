@@ -14,10 +14,7 @@ export function listen(server: Server, host: string, port: number): Promise<numb
   });
 }
 
-/**
- * Sends an error and closes the socket. The client's data must be read, or the socket would stay open for ever; but not
- * for long.
- */
+/** Sends an error and closes the socket. Input is drained for up to `LINGER_MS`, or the socket would stay open. */
 export function rejectConnection(socket: Socket, error: string): void {
   socket.resume();
   socket.end(`-${error}\r\n`);

@@ -2,10 +2,11 @@
  * Terminates TLS in front of a listener. One port accepts both plaintext and TLS clients, told apart by their first
  * byte. So clients can move to TLS one by one, and every address that a member announces is right for both kinds.
  *
- * A plain client is passed on with the socket that it came with, so its commands cost what they do without a gate.
+ * A plaintext client is passed on with its original socket, so its commands have no overhead.
  *
- * Bounds: a connection stays here for at most `timeoutMs`, and the oldest gives way if there are `maxPending`. Only a
- * few handshakes begin in each turn of the event loop, since all clients connect at once after a failover.
+ * Bounds: a connection stays here for at most `timeoutMs`, and the oldest times out early once `maxPending` are
+ * waiting. Only a few handshakes begin in each turn of the event loop, since all clients connect at once after a
+ * failover.
  */
 import { constants } from "node:crypto";
 import type { Socket } from "node:net";
@@ -37,10 +38,10 @@ interface PendingHandshake {
   readonly socket: Socket;
   readonly accept: SocketHandler;
   readonly deadline: NodeJS.Timeout;
-  hasSpoken: boolean;
+  hasSentData: boolean;
 }
 
-/** Undefined if the settings have no TLS. Throws `bad-config`. The caller must stop the gate's certificate. */
+/** Undefined if the settings have no TLS. Throws `bad-config`. The caller must stop the terminator's `certificate`. */
 export function openTlsTerminator(
   settings: TlsSettings,
   logger: Pick<Logger, "info" | "warn">,
@@ -82,23 +83,23 @@ export class TlsTerminator {
     if (oldest !== undefined && this.#pending.size >= this.#limits.maxPending)
       this.#expire(oldest, "too many handshakes were under way");
     // The connection before this one may have had the same addresses, and its end may not have been reported yet.
-    this.#take(id)?.socket.destroy();
+    this.#removePending(id)?.socket.destroy();
     const deadline = setTimeout(() => this.#expire(id, "its handshake took too long"), this.#limits.timeoutMs).unref();
-    const pending: PendingHandshake = { socket, accept, deadline, hasSpoken: false };
+    const pending: PendingHandshake = { socket, accept, deadline, hasSentData: false };
     this.#pending.set(id, pending);
-    const isHere = (): boolean => this.#pending.get(id) === pending;
+    const isPending = (): boolean => this.#pending.get(id) === pending;
     socket.on("error", () => socket.destroy());
-    socket.once("end", () => isHere() && socket.destroy());
-    socket.once("close", () => isHere() && this.#take(id));
-    socket.once("data", (first: Buffer) => isHere() && this.#sort(id, pending, first));
+    socket.once("end", () => isPending() && socket.destroy());
+    socket.once("close", () => isPending() && this.#removePending(id));
+    socket.once("data", (first: Buffer) => isPending() && this.#detectProtocol(id, pending, first));
   }
 
-  /** Ends the connections that are still here on their way to `accept`. */
+  /** Closes the pending connections that would be passed to `accept`. */
   drop(accept: SocketHandler): void {
-    for (const [id, pending] of this.#pending) if (pending.accept === accept) this.#take(id)?.socket.destroy();
+    for (const [id, pending] of this.#pending) if (pending.accept === accept) this.#removePending(id)?.socket.destroy();
   }
 
-  #take(id: string): PendingHandshake | undefined {
+  #removePending(id: string): PendingHandshake | undefined {
     const pending = this.#pending.get(id);
     if (!pending) return undefined;
     this.#pending.delete(id);
@@ -107,23 +108,23 @@ export class TlsTerminator {
     return pending;
   }
 
-  /** Pools open connections long before they use them. So a silent client counts as a plain one, where those may come. */
+  /** Connection pools stay silent for long. So a silent client is accepted as plaintext, unless TLS is required. */
   #expire(id: string, reason: string): void {
-    const { socket, accept, hasSpoken } = this.#take(id) as PendingHandshake;
-    if (!hasSpoken && !this.certificate.policy.isRequired) accept(socket);
+    const { socket, accept, hasSentData } = this.#removePending(id) as PendingHandshake;
+    if (!hasSentData && !this.certificate.policy.isRequired) accept(socket);
     else this.#refuse(socket, reason);
   }
 
-  #sort(id: string, pending: PendingHandshake, first: Buffer): void {
+  #detectProtocol(id: string, pending: PendingHandshake, first: Buffer): void {
     const { socket, accept } = pending;
-    pending.hasSpoken = true;
+    pending.hasSentData = true;
     if (first[0] === HANDSHAKE_RECORD) {
       socket.pause().unshift(first);
       this.#queue.add(socket);
       this.#schedule();
       return;
     }
-    this.#take(id);
+    this.#removePending(id);
     if (this.certificate.policy.isRequired) this.#refuse(socket, "it speaks no TLS", ONLY_TLS);
     else {
       accept(socket);
@@ -146,7 +147,7 @@ export class TlsTerminator {
     });
   }
 
-  /** A server that never listens. Each set of files gets a new one, so no session outlives the files that it began with. */
+  /** A TLS server that only does handshakes. It is replaced when the certificate changes, which ends resumption. */
   #tlsServer(): Server {
     const credentials = this.certificate.credentials as TlsCredentials;
     if (this.#server?.credentials === credentials) return this.#server.tls;
@@ -155,14 +156,14 @@ export class TlsTerminator {
       ...credentials,
       minVersion: "TLSv1.2",
       requestCert,
-      // `#secured` checks the certificate, and can tell the client what is wrong with it.
+      // `#onHandshakeDone` checks the certificate, and can tell the client what is wrong with it.
       rejectUnauthorized: false,
-      // A resumed session would outlive the client's certificate.
+      // No session tickets: resumption would skip the check of the client's certificate, even once it has expired.
       secureOptions: requestCert ? constants.SSL_OP_NO_TICKET : 0,
       // Writes to a TLS socket never complete at once, so those that `OutputBudget` counts must end with a `drain`.
       highWaterMark: MIN_COUNTED_BYTES,
     });
-    tls.on("secureConnection", (socket) => this.#secured(socket));
+    tls.on("secureConnection", (socket) => this.#onHandshakeDone(socket));
     tls.on("tlsClientError", (error: Error & { reason?: string }, socket) =>
       this.#refuse(socket, error.reason ?? error.message),
     );
@@ -170,10 +171,10 @@ export class TlsTerminator {
     return tls;
   }
 
-  #secured(socket: TLSSocket): void {
+  #onHandshakeDone(socket: TLSSocket): void {
     socket.on("error", () => socket.destroy());
     socket.disableRenegotiation();
-    const pending = this.#take(idOf(socket));
+    const pending = this.#removePending(idOf(socket));
     const problem = this.#certificateProblem(socket);
     if (!pending) socket.destroy();
     else if (problem !== undefined) this.#refuse(socket, problem, `ERR ${problem}`);
@@ -188,13 +189,13 @@ export class TlsTerminator {
 
   #refuse(socket: Socket, reason: string, reply?: string): void {
     // A TLS socket that is closed no longer knows its client, but the socket below it does.
-    const below = (socket as { _parent?: Socket })._parent ?? socket;
-    if (this.#refused.has(below)) return;
-    this.#refused.add(below);
+    const tcpSocket = (socket as { _parent?: Socket })._parent ?? socket;
+    if (this.#refused.has(tcpSocket)) return;
+    this.#refused.add(tcpSocket);
     this.refusals++;
     if (performance.now() - this.#warnedAt >= WARN_EVERY_MS) {
       this.#warnedAt = performance.now();
-      const facts = { client: below.remoteAddress, reason, sinceStart: this.refusals };
+      const facts = { client: tcpSocket.remoteAddress, reason, sinceStart: this.refusals };
       this.#logger.warn("TLS for clients: a connection was refused", facts);
     }
     if (reply === undefined) socket.destroy();

@@ -4,7 +4,7 @@
  */
 import { idOf } from "./key-id.ts";
 
-/** What a client has learned of its keys since WATCH. */
+/** Whether any of a client's watched keys has changed since WATCH. */
 export interface Watch {
   hasChanged: boolean;
 }

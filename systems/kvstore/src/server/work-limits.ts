@@ -1,18 +1,18 @@
-/** The limits on one command's memory and work. The server's other memory limits are derived from the former. */
+/** The limits on one command's memory and work. The server's other memory limits are derived from the memory limit. */
 import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import type { WorkLimits } from "../store/meter.ts";
 
 const MIB = 1024 * 1024;
-/** Some seconds, for which other writes wait. Well within the time after which a member counts as hanging. */
+/** A step of work is about a microsecond, so this blocks other writes for seconds: well below the hang timeout. */
 const MAX_STEPS = 4_000_000;
-/** About a tenth of a second. */
+/** Work beyond this, about a tenth of a second, moves to a worker thread. */
 const LONG_STEPS = 100_000;
-/** With more memory, a command would only reach the limit of steps. */
+/** A higher default would be useless: a command would reach `MAX_STEPS` first. */
 const MAX_DEFAULT_BYTES = 1024 * MIB;
 const UNIT_BYTES = 32 * MIB;
 
-/** A quarter of the memory, in round figures. */
+/** A quarter of the memory, rounded down to a multiple of 32 MiB. */
 export const commandBytesFor = (memoryBytes: number): number =>
   Math.min(MAX_DEFAULT_BYTES, Math.max(1, Math.floor(memoryBytes / 4 / UNIT_BYTES)) * UNIT_BYTES);
 

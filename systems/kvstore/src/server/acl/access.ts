@@ -12,7 +12,7 @@ export type Access = 0 | 1 | 2 | 3;
 
 const BITS: Readonly<Record<KeyAccess, Access>> = { none: 0, r: READ, w: WRITE, rw: BOTH };
 
-/** A command with its arguments, as selectors look at it. Each part is worked out once, since a user may have many. */
+/** A command with its arguments, for an ACL check. Each field is computed once for all of a user's selectors. */
 export class CheckedCall {
   readonly command: CommandSpec;
   /** With the subcommand, if there is one. */

@@ -3,7 +3,7 @@ const GROUPING_MS = 60_000;
 /** How many of the latest entries are compared with a new one. */
 const MAX_COMPARED = 10;
 /** The longest key or name that is logged, in characters. */
-const MAX_SHOWN = 1024;
+const MAX_LOGGED_LENGTH = 1024;
 
 export interface DeniedCall {
   readonly reason: "command" | "key" | "channel" | "auth";
@@ -44,12 +44,15 @@ export class AclLog {
 
   add(denied: DeniedCall, limit: number): void {
     this.#counts[denied.reason]++;
-    const [object, user] = [denied.object, denied.user].map((text) => text.slice(0, MAX_SHOWN)) as [string, string];
+    const [object, user] = [denied.object, denied.user].map((text) => text.slice(0, MAX_LOGGED_LENGTH)) as [
+      string,
+      string,
+    ];
     const call = { ...denied, object, user };
     const atMs = Date.now();
     const same = this.#entries
       .slice(0, MAX_COMPARED)
-      .find((entry) => atMs - entry.atMs <= GROUPING_MS && titleOf(entry) === titleOf(call));
+      .find((entry) => atMs - entry.atMs <= GROUPING_MS && groupingKeyOf(entry) === groupingKeyOf(call));
     const { id, firstAtMs, count } = same ?? { id: this.#nextId++, firstAtMs: atMs, count: 0 };
     const entry = { ...call, id, firstAtMs, count: count + 1, atMs };
     this.#entries = [entry, ...this.#entries.filter((other) => other !== same)].slice(0, limit);
@@ -60,4 +63,5 @@ export class AclLog {
   }
 }
 
-const titleOf = ({ reason, context, object, user }: DeniedCall): string => [reason, context, object, user].join("\0");
+const groupingKeyOf = ({ reason, context, object, user }: DeniedCall): string =>
+  [reason, context, object, user].join("\0");

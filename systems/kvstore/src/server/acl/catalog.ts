@@ -1,4 +1,4 @@
-/** Sets of commands as bits of one number, so that a rule costs the same for one command and for all. */
+/** Sets of commands as bitmasks, so that an ACL rule costs the same for one command as for all. */
 import type { CommandSpec } from "../command.ts";
 import { categoriesOf } from "./categories.ts";
 
@@ -7,16 +7,18 @@ export type CommandSet = bigint;
 /** Every command by its full name, such as `get`, `config` and `config|get`. */
 export class CommandCatalog {
   readonly all: CommandSet;
-  readonly #rows = new Map<string, { readonly command: CommandSpec; readonly bit: CommandSet }>();
+  readonly #byName = new Map<string, { readonly command: CommandSpec; readonly bit: CommandSet }>();
   /** By a command's full name, or by `@` and a category. */
   readonly #sets = new Map<string, CommandSet>();
 
   constructor(commands: readonly CommandSpec[]) {
     let bit = 1n;
     for (const command of commands) {
-      const inner = Object.keys(command.subcommands ?? {}).map((word) => `${command.name}|${word.toLowerCase()}`);
-      for (const name of [command.name, ...inner]) {
-        this.#rows.set(name, { command, bit });
+      const subcommandNames = Object.keys(command.subcommands ?? {}).map(
+        (word) => `${command.name}|${word.toLowerCase()}`,
+      );
+      for (const name of [command.name, ...subcommandNames]) {
+        this.#byName.set(name, { command, bit });
         for (const set of [name, command.name, ...categoriesOf(command, name).map((category) => `@${category}`)])
           this.#sets.set(set, this.setOf(set) | bit);
         bit <<= 1n;
@@ -26,12 +28,12 @@ export class CommandCatalog {
   }
 
   get(name: string): CommandSpec | undefined {
-    return this.#rows.get(name)?.command;
+    return this.#byName.get(name)?.command;
   }
 
   /** The command without its subcommands. */
   bitOf(name: string): CommandSet {
-    return this.#rows.get(name)?.bit ?? 0n;
+    return this.#byName.get(name)?.bit ?? 0n;
   }
 
   /** A command with its subcommands, or the commands of `@category`. */
@@ -41,6 +43,6 @@ export class CommandCatalog {
 
   namesIn(category: string): readonly string[] {
     const set = this.setOf(`@${category}`);
-    return [...this.#rows].flatMap(([name, { bit }]) => (set & bit ? name : []));
+    return [...this.#byName].flatMap(([name, { bit }]) => (set & bit ? name : []));
   }
 }

@@ -1,4 +1,6 @@
-/** The rules of a selector about commands, such as `+@read -keys +select|0`. Applying one costs the same after any number. */
+/**
+ * An ACL selector's command rules, such as `+@read -keys +select|0`. The cost of adding one does not grow with them.
+ */
 import type { CheckedCall } from "./access.ts";
 import type { CommandCatalog, CommandSet } from "./catalog.ts";
 import { CATEGORIES } from "./categories.ts";
@@ -9,25 +11,25 @@ const UNKNOWN = "Unknown command or category name in ACL";
 
 export class CommandRules {
   readonly #catalog: CommandCatalog;
-  readonly #first: string;
+  readonly #baseRule: string;
   #allowed: CommandSet;
-  /** The later rules by what they name, in the order in which they were given, without those that were overridden. */
+  /** The rules after `#baseRule`, by command or category, in the order given and without overridden ones. */
   #rules: Map<string, string> | undefined;
-  /** For each command, the names among them that go on with `|`. */
-  #inner: Map<string, string[]> | undefined;
+  /** For each command, the keys of `#rules` that have the form `command|word`. */
+  #subruleNames: Map<string, string[]> | undefined;
   /** The commands that are allowed with certain first arguments. */
   #withFirstWords: CommandSet = 0n;
-  /** These arguments. An entry only counts while its command is in that set. */
+  /** The allowed first arguments by command. An entry only counts while its command is in `#withFirstWords`. */
   #firstWords: Map<string, Set<string>> | undefined;
 
   constructor(catalog: CommandCatalog, allowsAll: boolean) {
     this.#catalog = catalog;
-    this.#first = allowsAll ? "+@all" : "-@all";
+    this.#baseRule = allowsAll ? "+@all" : "-@all";
     this.#allowed = allowsAll ? catalog.all : 0n;
   }
 
   get words(): readonly string[] {
-    return this.#rules ? [this.#first, ...this.#rules.values()] : [this.#first];
+    return this.#rules ? [this.#baseRule, ...this.#rules.values()] : [this.#baseRule];
   }
 
   allow(call: CheckedCall): boolean {
@@ -89,12 +91,12 @@ export class CommandRules {
     this.#rules.set(name, rule);
     const bar = name.indexOf("|");
     if (bar < 0) {
-      for (const inner of this.#inner?.get(name) ?? []) this.#rules.delete(inner);
-      this.#inner?.delete(name);
+      for (const subruleName of this.#subruleNames?.get(name) ?? []) this.#rules.delete(subruleName);
+      this.#subruleNames?.delete(name);
     } else if (!isKnown) {
       const parent = name.slice(0, bar);
-      this.#inner ??= new Map();
-      if (!this.#inner.get(parent)?.push(name)) this.#inner.set(parent, [name]);
+      this.#subruleNames ??= new Map();
+      if (!this.#subruleNames.get(parent)?.push(name)) this.#subruleNames.set(parent, [name]);
     }
   }
 }

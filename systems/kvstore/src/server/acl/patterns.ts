@@ -19,9 +19,12 @@ export class Patterns {
     this.#index = undefined;
   }
 
-  allow(name: string, wanted: Access): boolean {
+  allow(name: string, required: Access): boolean {
     this.#index ??= this.#indexed();
-    return this.#index.someCandidate(name, ({ glob, access }) => glob.matches(name) && (access & wanted) === wanted);
+    return this.#index.someCandidate(
+      name,
+      ({ glob, access }) => glob.matches(name) && (access & required) === required,
+    );
   }
 
   #indexed(): LazyGlobIndex<Entry> {

@@ -22,8 +22,8 @@ export interface Denial {
 }
 
 /** The prefix of a key pattern, indexed by `Access`. */
-const MARKS = ["", "%R~", "%W~", "~"] as const;
-const ACCESS_BY_MARK = new Map<string, Access>([
+const KEY_PREFIXES = ["", "%R~", "%W~", "~"] as const;
+const ACCESS_BY_PREFIX = new Map<string, Access>([
   ["%r", READ],
   ["%w", WRITE],
   ["%rw", BOTH],
@@ -31,7 +31,7 @@ const ACCESS_BY_MARK = new Map<string, Access>([
 ]);
 const BLANK = /[\s\0]/;
 
-const SELECTOR_STEPS = 0.5;
+const WORK_STEPS_PER_CHECK = 0.5;
 
 export class Selector {
   readonly #catalog: CommandCatalog;
@@ -50,7 +50,7 @@ export class Selector {
   }
 
   get keyWords(): readonly string[] {
-    return this.#keys === "all" ? ["~*"] : wordsOf(this.#keys, (access) => MARKS[access]);
+    return this.#keys === "all" ? ["~*"] : wordsOf(this.#keys, (access) => KEY_PREFIXES[access]);
   }
 
   get channelWords(): readonly string[] {
@@ -63,23 +63,23 @@ export class Selector {
 
   /** Applies a rule. Throws `bad-arguments` with the reason if the rule is invalid. */
   apply(rule: string): void {
-    const mark = rule[0];
+    const prefix = rule[0];
     if (rule === "~*") this.#keys = "all";
     else if (rule === "&*") this.#channels = "all";
-    else if (mark === "~" || mark === "%") this.#addKeys(rule);
-    else if (mark === "&") this.#addChannels(rule.slice(1));
+    else if (prefix === "~" || prefix === "%") this.#addKeys(rule);
+    else if (prefix === "&") this.#addChannels(rule.slice(1));
     else this.#applyWord(rule.toLowerCase());
   }
 
-  /** Charges its work to the meter in use. */
+  /** Why this selector denies the call, if it does. The check counts against the work limit (store/meter.ts). */
   denial(call: CheckedCall): Denial | undefined {
-    chargeSteps(SELECTOR_STEPS);
+    chargeSteps(WORK_STEPS_PER_CHECK);
     if (!this.#commands.allow(call)) return { reason: "command", object: call.name, index: 0 };
     return this.#keyDenial(call) ?? this.#channelDenial(call);
   }
 
   mayListen(channel: string, isPattern: boolean): boolean {
-    chargeSteps(SELECTOR_STEPS);
+    chargeSteps(WORK_STEPS_PER_CHECK);
     const patterns = this.#channels;
     if (patterns === "all" || !patterns) return patterns === "all";
     return isPattern ? patterns.access.has(channel) : patterns.allow(channel, BOTH);
@@ -90,7 +90,7 @@ export class Selector {
     if (patterns === "all") return undefined;
     if (hasFlag(call.command, "all-keys") || (call.readsPatterns && !((patterns?.access.get("*") ?? 0) & READ)))
       return { reason: "key", object: "*", index: 0 };
-    const index = call.keys.findIndex(([key, wanted]) => !patterns?.allow(key, wanted));
+    const index = call.keys.findIndex(([key, required]) => !patterns?.allow(key, required));
     const denied = index < 0 ? undefined : call.keys[index];
     return denied && { reason: "key", object: denied[0], index };
   }
@@ -117,7 +117,7 @@ export class Selector {
   #addKeys(rule: string): void {
     if (this.#keys === "all") throw wrongRule(redundantPattern("keys"));
     const tilde = rule.indexOf("~");
-    const access = tilde === 0 ? BOTH : ACCESS_BY_MARK.get(rule.slice(0, tilde).toLowerCase());
+    const access = tilde === 0 ? BOTH : ACCESS_BY_PREFIX.get(rule.slice(0, tilde).toLowerCase());
     if (tilde < 0 || !access || BLANK.test(rule)) throw wrongRule(SYNTAX);
     this.#keys ??= new Patterns();
     this.#keys.add(rule.slice(tilde + 1), access);
@@ -131,10 +131,10 @@ export class Selector {
   }
 }
 
-function wordsOf(patterns: Patterns | undefined, markOf: (access: Access) => string): readonly string[] {
+function wordsOf(patterns: Patterns | undefined, prefixOf: (access: Access) => string): readonly string[] {
   const words: string[] = [];
   patterns?.access.forEach((access, pattern) => {
-    words.push(markOf(access) + pattern);
+    words.push(prefixOf(access) + pattern);
   });
   return words;
 }

@@ -1,6 +1,6 @@
 /**
- * The users as the data has them (store/metadata.ts): for each name, the rules that create the user, as JSON. A user is
- * parsed when it is needed, so neither a start nor a change of one user costs more with many others.
+ * The ACL users in the replicated store (store/metadata.ts): for each name, the rules that create the user, as JSON. A
+ * user is parsed when it is needed, so neither a start nor a change of one user costs more with many others.
  */
 import { KvStoreError } from "../../errors.ts";
 import type { ReadablePartsTable } from "../../store/keyspace.ts";
@@ -9,7 +9,7 @@ import { atOnce, mapInSteps, type Steps } from "../../turns.ts";
 import type { CommandCatalog } from "./catalog.ts";
 import { User } from "./user.ts";
 
-/** The stored size of the users that are kept parsed. They take up to fifty times as much memory. */
+/** The size of the cache of parsed users, in stored bytes. Parsed, they take up to fifty times as much memory. */
 const MAX_PARSED_BYTES = 2 * 1024 * 1024;
 
 export interface UserTotals {
@@ -25,7 +25,7 @@ interface VersionedTotals extends UserTotals {
 interface CachedUser {
   readonly user: User;
   readonly text: Buffer;
-  /** The version of the users in which the text was last seen. */
+  /** The version of the users' table at which `text` was last found to be current. */
   version: Buffer;
 }
 
@@ -42,52 +42,56 @@ export class StoredUsers {
   readonly #parsed = new Map<string, CachedUser>();
   #cachedBytes = 0;
   #totals: VersionedTotals | undefined;
-  /** Kept apart, since changes that are not committed yet replace the others. */
+  /** The totals of the committed data. Cached separately, since uncommitted changes overwrite `#totals`. */
   #committedTotals: VersionedTotals | undefined;
 
   constructor(catalog: CommandCatalog) {
     this.#catalog = catalog;
   }
 
-  /** Don't change the user. It is the same object for as long as its rules stay, unless very many others are in use. */
+  /** The cached user, which must not be modified. It stays the same object until its rules change or it is evicted. */
   find(parts: ReadablePartsTable, name: string): User | undefined {
     const version = versionOf(parts, "users");
     if (!version) return undefined;
-    const known = this.#parsed.get(name);
-    if (known?.version.equals(version)) return known.user;
+    const cached = this.#parsed.get(name);
+    if (cached?.version.equals(version)) return cached.user;
     const text = storedUser(parts, name);
-    if (text && known?.text.equals(text)) {
-      known.version = Buffer.from(version);
-      return known.user;
+    if (text && cached?.text.equals(text)) {
+      cached.version = Buffer.from(version);
+      return cached.user;
     }
     this.#evict(name);
     return (
       text &&
-      this.#cache({ user: atOnce(this.open(name, text)), text: Buffer.from(text), version: Buffer.from(version) })
+      this.#cache({
+        user: atOnce(this.parseOrDeny(name, text)),
+        text: Buffer.from(text),
+        version: Buffer.from(version),
+      })
     );
   }
 
   /** Throws `bad-arguments` for rules that this version does not know. Without `text`, returns a new user. */
-  *read(name: string, text?: Buffer): Steps<User> {
+  *parse(name: string, text?: Buffer): Steps<User> {
     const user = new User(name, this.#catalog);
     if (text) yield* mapInSteps(JSON.parse(text.toString()) as readonly string[], (rule) => user.apply(rule));
     return user;
   }
 
-  /** Like `read`, but a user with rules from a newer version has no rights. */
-  *open(name: string, text: Buffer): Steps<User> {
+  /** Like `parse`, but a user with rules from a newer version has no rights. */
+  *parseOrDeny(name: string, text: Buffer): Steps<User> {
     try {
-      return yield* this.read(name, text);
+      return yield* this.parse(name, text);
     } catch (error) {
-      if (error instanceof KvStoreError && error.code === "bad-arguments") return yield* this.read(name);
+      if (error instanceof KvStoreError && error.code === "bad-arguments") return yield* this.parse(name);
       throw error;
     }
   }
 
   totals(parts: ReadablePartsTable): UserTotals {
     const version = versionOf(parts, "users");
-    const known = version && [this.#totals, this.#committedTotals].find((totals) => totals?.version.equals(version));
-    if (known) return known;
+    const cached = version && [this.#totals, this.#committedTotals].find((totals) => totals?.version.equals(version));
+    if (cached) return cached;
     const totals = { count: 0, sizeBytes: 0 };
     for (const [name, text] of walkMetadata(parts, "users")) {
       totals.count++;

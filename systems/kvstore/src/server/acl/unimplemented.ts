@@ -9,7 +9,7 @@ const UNIMPLEMENTED: ReadonlySet<string> = new Set([
   ..."module|load module|loadex module|unload script|debug".split(" "),
 ]);
 
-/** `name` is a command or `command|subcommand`. Only a permission may name a first argument, as in `+debug|object`. */
+/** `name` is a command or `command|subcommand`. Only a `+` rule may name a first argument, as in `+debug|object`. */
 export function isUnimplemented(name: string, isAdded: boolean): boolean {
   if (UNIMPLEMENTED.has(name)) return true;
   const bar = name.lastIndexOf("|");

@@ -19,10 +19,10 @@ const hashOf = (password: Uint8Array | string): string =>
 
 const areSame = (a: string, b: string): boolean => timingSafeEqual(Buffer.from(a), Buffer.from(b));
 
-const STEPS: readonly Denial["reason"][] = ["command", "key", "channel"];
+const CHECK_ORDER: readonly Denial["reason"][] = ["command", "key", "channel"];
 
-const isFurther = (a: Denial, b: Denial): boolean =>
-  a.reason === b.reason ? a.index > b.index : STEPS.indexOf(a.reason) > STEPS.indexOf(b.reason);
+const failsLater = (a: Denial, b: Denial): boolean =>
+  a.reason === b.reason ? a.index > b.index : CHECK_ORDER.indexOf(a.reason) > CHECK_ORDER.indexOf(b.reason);
 
 export class User {
   readonly name: string;
@@ -48,25 +48,25 @@ export class User {
     return [...this.#hashes];
   }
 
-  /** The user's own rights, then those of each pair of parentheses. */
+  /** The root selector, then one for each rule in parentheses. */
   get selectors(): readonly [Selector, ...Selector[]] {
     return this.#selectors;
   }
 
   /** Rules that create the same user again. */
   *words(): Steps<readonly string[]> {
-    const inner = yield* mapInSteps(this.#selectors.slice(1), ({ words }) => `(${words.join(" ")})`);
+    const selectorRules = yield* mapInSteps(this.#selectors.slice(1), ({ words }) => `(${words.join(" ")})`);
     const hashes = this.hashes.map((hash) => `#${hash}`);
-    return this.flags.concat(hashes, this.#selectors[0].words, inner);
+    return this.flags.concat(hashes, this.#selectors[0].words, selectorRules);
   }
 
   /** Applies a rule. Throws `bad-arguments` with the reason if the rule is invalid. */
   apply(rule: string): void {
-    const mark = rule[0];
-    if (mark === undefined) return;
-    if ("~%&+-".includes(mark)) this.#selectors[0].apply(rule);
-    else if ("><#!".includes(mark)) this.#setPassword(rule);
-    else if (mark === "(" && rule.endsWith(")")) this.#addSelector(rule.slice(1, -1));
+    const prefix = rule[0];
+    if (prefix === undefined) return;
+    if ("~%&+-".includes(prefix)) this.#selectors[0].apply(rule);
+    else if ("><#!".includes(prefix)) this.#setPassword(rule);
+    else if (prefix === "(" && rule.endsWith(")")) this.#addSelector(rule.slice(1, -1));
     else this.#applyWord(rule.toLowerCase());
   }
 
@@ -77,17 +77,14 @@ export class User {
     return this.#isOn && (this.#needsNoPassword || isKnown);
   }
 
-  /**
-   * Why the user may not run the command; undefined if it may. Of several reasons, the one that came furthest is
-   * returned, as in Redis. Charges its work to the meter in use.
-   */
+  /** Why the user may not run the command, if so. As in Redis, it comes from the selector that passed most checks. */
   denial(command: CommandSpec, args: Args): Denial | undefined {
     const call = new CheckedCall(command, args);
     let found: Denial | undefined;
     for (const selector of this.#selectors) {
       const denial = selector.denial(call);
       if (!denial) return undefined;
-      if (!found || isFurther(denial, found)) found = denial;
+      if (!found || failsLater(denial, found)) found = denial;
     }
     return found;
   }
@@ -108,14 +105,14 @@ export class User {
   }
 
   #setPassword(rule: string): void {
-    const [mark, text] = [rule[0], rule.slice(1)];
-    const isHash = mark === "#" || mark === "!";
+    const [prefix, text] = [rule[0], rule.slice(1)];
+    const isHash = prefix === "#" || prefix === "!";
     if (isHash && !HASH.test(text))
       throw wrongRule(
         "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters",
       );
     const hash = isHash ? text : hashOf(text);
-    if (mark === ">" || mark === "#") {
+    if (prefix === ">" || prefix === "#") {
       this.#hashes.add(hash);
       this.#needsNoPassword = false;
     } else if (!this.#hashes.delete(hash))

@@ -13,7 +13,7 @@ const difference = (after: Readonly<ServerStats>, before: Readonly<ServerStats>,
 export class CounterRates {
   readonly #stats: Readonly<ServerStats>;
   readonly #timer: NodeJS.Timeout;
-  #zero: Readonly<ServerStats>;
+  #atReset: Readonly<ServerStats>;
   #last: Readonly<ServerStats>;
   #lastAt = performance.now();
   #perSecond: ServerStats;
@@ -21,7 +21,7 @@ export class CounterRates {
 
   constructor(stats: Readonly<ServerStats>) {
     this.#stats = stats;
-    this.#zero = { ...stats };
+    this.#atReset = { ...stats };
     this.#last = { ...stats };
     this.#perSecond = difference(stats, stats);
     this.#timer = setInterval(() => this.#sample(), POLL_MS).unref();
@@ -29,7 +29,7 @@ export class CounterRates {
 
   /** The growth since the last reset. */
   get total(): ServerStats {
-    return difference(this.#stats, this.#zero);
+    return difference(this.#stats, this.#atReset);
   }
 
   /** The growth per second, measured over the last second. */
@@ -37,14 +37,14 @@ export class CounterRates {
     return this.#perSecond;
   }
 
-  /** The most memory that was in use at any second. */
+  /** The peak memory use, sampled once a second. */
   get peakBytes(): number {
     this.#peakBytes = Math.max(this.#peakBytes, usedBytes());
     return this.#peakBytes;
   }
 
   reset(): void {
-    this.#zero = { ...this.#stats };
+    this.#atReset = { ...this.#stats };
     this.#peakBytes = usedBytes();
   }
 

@@ -13,24 +13,24 @@ export class HandoverWaiters {
   #waiters: Waiter[] = [];
   #timer: NodeJS.Timeout | undefined;
   /**
-   * Set while a handover has outlasted the limit. Then nobody waits: each command of a pipeline would do so anew, and
-   * hold up those for other slots behind it.
+   * The `isOver` of a handover that has timed out. Until it is true, commands fail at once: otherwise each command of a
+   * pipeline would wait out the timeout again, and delay the commands for other slots.
    */
-  #isOverdueOver: (() => boolean) | undefined;
+  #timedOutHandover: (() => boolean) | undefined;
 
   constructor(shards: Pick<Shards, "subscribe">) {
-    shards.subscribe(() => this.#review());
+    shards.subscribe(() => this.#resumeFinished());
   }
 
   /** Resolves with true once `isOver` says so, or with false if the handover takes too long. */
   until(isOver: () => boolean): Promise<boolean> {
-    if (this.#isOverdueOver || isOver()) return Promise.resolve(isOver());
-    this.#timer ??= setTimeout(() => this.#giveUp(), MAX_WAIT_MS).unref();
+    if (this.#timedOutHandover || isOver()) return Promise.resolve(isOver());
+    this.#timer ??= setTimeout(() => this.#timeOut(), MAX_WAIT_MS).unref();
     return new Promise((resume) => this.#waiters.push({ isOver, resume }));
   }
 
-  #review(): void {
-    if (this.#isOverdueOver?.()) this.#isOverdueOver = undefined;
+  #resumeFinished(): void {
+    if (this.#timedOutHandover?.()) this.#timedOutHandover = undefined;
     const waiters = this.#waiters;
     this.#waiters = [];
     for (const waiter of waiters)
@@ -41,9 +41,9 @@ export class HandoverWaiters {
     this.#timer = undefined;
   }
 
-  #giveUp(): void {
+  #timeOut(): void {
     this.#timer = undefined;
-    this.#isOverdueOver = this.#waiters[0]?.isOver;
+    this.#timedOutHandover = this.#waiters[0]?.isOver;
     for (const { resume } of this.#waiters.splice(0)) resume(false);
   }
 }

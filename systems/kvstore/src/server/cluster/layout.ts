@@ -51,7 +51,7 @@ export function layoutOf(shards: Shards, session: ClientSession): Layout {
 export const groupOf = ({ topology }: Shards, shard: number): ShardGroup | undefined =>
   topology.groups().find((group) => group.shard === shard);
 
-/** Of its own shard, a member's log knows this earlier than Kubernetes tells it. */
+/** The shard's primary. For this member's own shard it comes from the log, which knows it before Kubernetes does. */
 export function primaryOf(shards: Shards, session: ClientSession, shard: number): ShardMember | undefined {
   const group = groupOf(shards, shard);
   const id = shard === shards.topology.shard ? session.server.backend.log.status().primary : group?.primary;
@@ -72,7 +72,7 @@ function withAnnouncedAddress(member: ShardMember, { isEncrypted, address }: Cli
 export const servedRanges = (shards: Shards): SlotRanges =>
   rangesOf(shards.map().filter(({ first }) => shards.route(first, false).kind === "serve"));
 
-/** Joins neighbours. */
+/** Merges adjacent slot ranges. */
 function rangesOf(claims: readonly SlotClaim[]): SlotRanges {
   const ranges: SlotRange[] = [];
   for (const { first, last } of claims) {

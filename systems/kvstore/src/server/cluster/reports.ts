@@ -38,13 +38,13 @@ const hostnameOf = ({ hostname }: ShardMember): readonly (readonly [string, stri
   hostname === undefined ? [] : [["hostname", hostname]];
 
 export function slotsReply({ shards }: Layout): Reply {
-  const rows = shards.flatMap((shard) => {
+  const ranges = shards.flatMap((shard) => {
     const nodes = nodesOf(shard)
       .filter(({ master, isUp }) => master === undefined || isUp)
       .map(({ id, member }): Reply => [member.client.host, member.client.port, id, new ReplyMap(hostnameOf(member))]);
     return nodes.length === 0 ? [] : shard.slots.map(([first, last]) => [first, last, ...nodes] as const);
   });
-  return rows.sort(([a], [b]) => a - b);
+  return ranges.sort(([a], [b]) => a - b);
 }
 
 /** `offset` is the position of the member that was asked. It does not know those of the others, and gives 0 for them. */
@@ -87,8 +87,8 @@ export function nodeLine({ id, member, shard, master, isUp }: ClusterNode, mysel
 }
 
 /**
- * The state is `ok` once each slot has an owner, even while a shard is down, since the others go on. Redis says the same
- * with `cluster-require-full-coverage no`. Clients would not connect otherwise.
+ * CLUSTER INFO. The state is `ok` once each slot has an owner, even while a shard is down, as in Redis with
+ * `cluster-require-full-coverage no`. Clients would not connect otherwise.
  */
 export function infoText({ shards, shard: own }: Layout, slotsUnavailable: number): string {
   const assigned = countSlots(shards.flatMap(({ slots }) => slots));

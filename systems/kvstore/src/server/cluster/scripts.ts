@@ -22,13 +22,13 @@ export function callCheckOf(
   const shards = activeShards(backend);
   if (!shards) return undefined;
   if (flags.includes("no-cluster")) return NO_CLUSTER;
-  const named = slotOfKeys(keys);
-  let used = named;
+  const declaredSlot = slotOfKeys(keys);
+  let firstUsedSlot = declaredSlot;
   return (command, args) => {
     const refusal = refuseInCluster(command, args);
     const slot = slotOfCommand(command, args);
-    // If the named slot has left meanwhile, the store refuses the key, and the caller is redirected.
-    if (refusal || slot === undefined || slot === named) return refusal;
+    // If the declared keys' slot has migrated meanwhile, the store refuses the key, and the caller is redirected.
+    if (refusal || slot === undefined || slot === declaredSlot) return refusal;
     if (slot instanceof ReplyError)
       return new ReplyError(
         `ERR Command '${command.name}' in script attempted to access keys that don't hash to the same slot`,
@@ -36,7 +36,7 @@ export function callCheckOf(
     const { kind } = shards.route(slot, false);
     if (kind === "moved" || kind === "unknown") return kind === "moved" ? NOT_LOCAL : NOT_SERVED;
     if (kind === "wait" || (command.kind !== "read" && isFrozen(shards, slot))) return wrongSlotReply(slot);
-    used ??= slot;
-    return slot === used || flags.includes("allow-cross-slot-keys") ? undefined : OTHER_SLOT;
+    firstUsedSlot ??= slot;
+    return slot === firstUsedSlot || flags.includes("allow-cross-slot-keys") ? undefined : OTHER_SLOT;
   };
 }

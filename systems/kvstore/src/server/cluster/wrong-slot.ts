@@ -14,13 +14,14 @@ export const isWrongSlot = (reply: Reply): boolean => reply instanceof ReplyErro
 export const wrongSlotReply = (slot: number): ReplyError =>
   new ReplyError(`TRYAGAIN slot ${slot} goes to another shard; nothing was changed`);
 
+/** Whether writes to the slot must wait, because it is being handed over to another shard. */
 export const isFrozen = (shards: Shards, slot: number): boolean =>
   shards.isHandingOver && shards.route(slot, true).kind === "wait";
 
-/** The error that ends a proposal with this reply. Nothing that its plan did is kept. */
+/** The error that aborts a script or transaction with this reply. None of its writes are kept. */
 export const abortError = ({ message }: ReplyError): KvStoreError => new KvStoreError("ended", message);
 
-/** Ends a script or a transaction as a whole if one of its commands was refused so. */
+/** Ends a script or a transaction as a whole if one of its commands got the wrong-slot error. */
 export function abortIfWrongSlot(reply: Reply): void {
   if (isWrongSlot(reply)) throw abortError(reply as ReplyError);
 }

@@ -1,4 +1,7 @@
-/** ACL: users and what they may do. */
+/**
+ * The ACL command. Work on large users is written as generators (`Steps`), which run at once or, if `takesTurns` says
+ * so, in time slices between which other clients are served.
+ */
 import { randomBytes } from "node:crypto";
 import { EMPTY, fromLatin1 } from "../../buffers.ts";
 import { messageOf } from "../../errors.ts";
@@ -35,21 +38,18 @@ type Handler = (session: Session, args: Args) => Reply | Promise<Reply>;
 type Change = (session: Session, args: Args, context: ExecutionContext) => Steps<CommandResult>;
 
 const MAX_USERS = 10_000;
-/** As ACL LIST shows them. A check parses its user in one piece, which takes some hundredths of a second at this size. */
+/** Per user, as ACL LIST shows them. Parsing that much blocks the event loop for some hundredths of a second. */
 const MAX_RULES_BYTES = 256 * 1024;
 const TOO_MANY_RULES = new ReplyError(`ERR the rules of a user may have ${MAX_RULES_BYTES / 1024} KiB`);
 const MAX_USERS_BYTES = 16 * 1024 * 1024;
 const NO_ROOM = new ReplyError(`ERR all users together may have ${MAX_USERS_BYTES / 2 ** 20} MiB; delete some first`);
 const LONG_NAME = new ReplyError(`ERR the name of a user may have ${MAX_METADATA_NAME_BYTES} bytes`);
 const TOO_MANY_NAMES = new ReplyError(`ERR at most ${MAX_USERS} users can be deleted at once`);
-const FIXED = new ReplyError(
+const DEFAULT_USER_IS_FIXED = new ReplyError(
   "ERR the user 'default' may do everything, with the passwords that the server was started with; make other users",
 );
 
-/**
- * Joins the words of a rule in parentheses: `(~a` and `+get)` are one rule. `open` is the start of a rule that is never
- * closed.
- */
+/** Joins a rule in parentheses, such as `(~a` and `+get)`. `open` is the start of one that is never closed. */
 function joinedRules(words: readonly string[]): {
   readonly rules: readonly string[];
   readonly open: string | undefined;
@@ -71,14 +71,14 @@ function joinedRules(words: readonly string[]): {
 /** The shortest forms in which ACL LIST shows a password and a selector. */
 const MIN_RULE_BYTES: Readonly<Record<string, number>> = { ">": 65, "<": 65, "(": "(&* -@all)".length };
 
-/** With a space between each two. */
+/** The length of the rules in ACL LIST, with the spaces between them. */
 const bytesOfRules = (rules: readonly string[]): number =>
   rules.reduce((sum, rule) => sum + Math.max(rule.length, MIN_RULE_BYTES[rule.charAt(0)] ?? 0) + 1, -1);
 
 function refuseName(name: string): ReplyError | undefined {
   if (/[\s\0]/.test(name)) return new ReplyError("ERR Usernames can't contain spaces or null characters");
   if (name.length > MAX_METADATA_NAME_BYTES) return LONG_NAME;
-  return name === DEFAULT_USER || name === "" ? FIXED : undefined;
+  return name === DEFAULT_USER || name === "" ? DEFAULT_USER_IS_FIXED : undefined;
 }
 
 const bytesOfWords = (words: Args): number => words.reduce((sum, { length }) => sum + length + 1, -1);
@@ -117,22 +117,22 @@ const planSetUser: Change = function* (session, args, context) {
   const name = latin1(args[1]);
   const rules = refuseName(name) ?? (yield* rulesIn(args.slice(2)));
   if (rules instanceof ReplyError) return asCommandResult(rules);
-  const known = storedUser(parts, name);
-  const knownBytes = known?.length ?? -name.length;
-  const user = yield* users.stored.read(name, known);
+  const storedRules = storedUser(parts, name);
+  const storedBytes = storedRules?.length ?? -name.length;
+  const user = yield* users.stored.parse(name, storedRules);
   // Redis 7.4 gives new users this flag. Those that were stored without it stay as they are.
-  if (!known) user.apply("sanitize-payload");
+  if (!storedRules) user.apply("sanitize-payload");
   const refusal = (yield* applyRules(user, rules)) ?? metadata.refusal();
   if (refusal) return asCommandResult(refusal);
   const words = yield* user.words();
   yield;
   const text = textOfRules(words);
-  const growthBytes = text.length - knownBytes;
+  const growthBytes = text.length - storedBytes;
   const { count, sizeBytes } = users.stored.totals(parts);
-  const after = { count: known ? count : count + 1, sizeBytes: sizeBytes + growthBytes };
+  const after = { count: storedRules ? count : count + 1, sizeBytes: sizeBytes + growthBytes };
   // No limit may keep a user from losing rules, or from being switched off.
-  const isSwitchedOff = known && rules.length === 1 && rules[0]?.toLowerCase() === "off";
-  const tooLarge = growthBytes > 0 && !isSwitchedOff ? refuseGrowth(words, !known, after) : undefined;
+  const isSwitchedOff = storedRules && rules.length === 1 && rules[0]?.toLowerCase() === "off";
+  const tooLarge = growthBytes > 0 && !isSwitchedOff ? refuseGrowth(words, !storedRules, after) : undefined;
   if (tooLarge) return asCommandResult(tooLarge);
   const operations = metadata.changeNow("users", [[name, text]], context);
   users.stored.setTotals(parts, after);
@@ -148,13 +148,13 @@ function disconnectSubscribers(session: Session, user: User): void {
   const meter = checkMeterFor(clients.reduce((sum, one) => sum + countOf(one) + one.subscriptions.shard.size, 0));
   for (const other of clients) {
     const { channel, pattern, shard } = other.subscriptions;
-    const mayGoOn = checkWithin(
+    const isAllowed = checkWithin(
       meter,
       () =>
         [...channel, ...shard].every((name) => user.mayListen(name, false)) &&
         [...pattern].every((name) => user.mayListen(name, true)),
     );
-    if (mayGoOn !== true) session.disconnect(other);
+    if (isAllowed !== true) session.disconnect(other);
   }
 }
 
@@ -214,9 +214,9 @@ function* getUser({ server, transaction, respVersion }: Session, args: Args): St
 const categories: Handler = ({ server }, args) => {
   if (args.length === 1) return CATEGORIES;
   if (args.length > 2) return wrongNumber(args);
-  const wanted = latin1(args[1]).toLowerCase();
-  if (!CATEGORIES.includes(wanted)) return new ReplyError(`ERR Unknown category '${latin1(args[1]).slice(0, 128)}'`);
-  return server.users.catalog.namesIn(wanted);
+  const category = latin1(args[1]).toLowerCase();
+  if (!CATEGORIES.includes(category)) return new ReplyError(`ERR Unknown category '${latin1(args[1]).slice(0, 128)}'`);
+  return server.users.catalog.namesIn(category);
 };
 
 const wrongNumber = ([word]: Args): ReplyError =>
@@ -295,7 +295,7 @@ function* list({ server: { users } }: Session): Steps<Reply> {
   return lines;
 }
 
-/** Up to this size of its rules or names, a subcommand runs in one piece. */
+/** Up to this size of rules or names, a subcommand runs without yielding to other clients. */
 const SHORT_BYTES = 32 * 1024;
 
 function takesTurns({ server: { users } }: Session, args: Args): boolean {
@@ -309,7 +309,7 @@ const readHandler =
   (session, args) =>
     (takesTurns(session, args) ? inTurns : atOnce)(show(session, args));
 
-/** A large change is a long plan, beside which no other write can change the user. */
+/** Runs a change atomically. A large one returns LONG to restart in time slices, while other writes wait. */
 const changeHandler =
   (change: Change): Handler =>
   (session, args) => {
@@ -340,9 +340,7 @@ const HANDLERS: Subcommands<Handler> = {
 const { subcommands, run } = container("acl", HANDLERS);
 const CHANGES: Readonly<Record<string, Change>> = { SETUSER: planSetUser, DELUSER: planDeleteUsers };
 
-/**
- * Inside a transaction, SETUSER and DELUSER are planned with the other changes; the other subcommands answer as usual.
- */
+/** ACL inside MULTI: SETUSER and DELUSER join the transaction's writes; other subcommands answer as usual. */
 function plan(session: Session, args: Args, context: ExecutionContext): CommandResult {
   const change = CHANGES[keyword(args[0])];
   return change ? atOnce(change(session, args, context)) : asCommandResult(run(session, args) as Reply);

@@ -52,30 +52,30 @@ function countBits(space: ReadableKeyspace, args: Args): Reply {
 
 /** BITPOS key bit [start [end [BYTE|BIT]]] */
 function findBit(space: ReadableKeyspace, [key, word, ...range]: Args): Reply {
-  const wanted = integer(word);
-  if (wanted !== 0 && wanted !== 1) throw refusal("The bit argument must be 1 or 0.");
+  const bit = integer(word);
+  if (bit !== 0 && bit !== 1) throw refusal("The bit argument must be 1 or 0.");
   if (range.length > 3) throw refusal(SYNTAX_ERROR);
   const start = range[0] ? integer(range[0]) : 0;
   const unit = range[2] ? { BYTE: 8, BIT: 1 }[keyword(range[2])] : 8;
   if (unit === undefined) throw refusal(SYNTAX_ERROR);
   const end = range[1] ? integer(range[1]) : -1;
   const value = valueAt(space, key as Buffer);
-  if (!value) return wanted === 1 ? -1 : 0;
+  if (!value) return bit === 1 ? -1 : 0;
   const total = (value.length * 8) / unit;
   const position = (index: number): number => Math.max(0, index < 0 ? index + total : index);
   const [from, to] = [position(start) * unit, Math.min(total, position(end) + 1) * unit];
   if (from >= to) return -1;
-  const found = firstBit(value, wanted, from, to);
+  const found = firstBit(value, bit, from, to);
   // Without an explicit end, the string counts as followed by zeros.
-  return found < to || (wanted === 0 && !range[1]) ? found : -1;
+  return found < to || (bit === 0 && !range[1]) ? found : -1;
 }
 
 /** Returns `end` if there is no such bit before it. */
-function firstBit(value: Buffer, wanted: number, start: number, end: number): number {
-  const passed = wanted === 1 ? 0 : 0xff;
+function firstBit(value: Buffer, bit: number, start: number, end: number): number {
+  const skippedByte = bit === 1 ? 0 : 0xff;
   let at = start;
-  while (at < end && bitOf(value, at) !== wanted)
-    if ((at & 7) === 0 && value[at >> 3] === passed) at += 8;
+  while (at < end && bitOf(value, at) !== bit)
+    if ((at & 7) === 0 && value[at >> 3] === skippedByte) at += 8;
     else at++;
   return Math.min(at, end);
 }
@@ -85,13 +85,12 @@ function countIn(value: Buffer, start: number, end: number): number {
   let ones = 0;
   let at = start;
   for (; at < end && (at & 7) !== 0; at++) ones += bitOf(value, at);
-  for (; at + 8 <= end; at += 8) ones += ONES[value[at >> 3] as number] as number;
+  for (; at + 8 <= end; at += 8) ones += ONES_IN_BYTE[value[at >> 3] as number] as number;
   for (; at < end; at++) ones += bitOf(value, at);
   return ones;
 }
 
-/** The number of ones in each byte value. */
-const ONES = Uint8Array.from({ length: 256 }, (_, byte) => byte.toString(2).replaceAll("0", "").length);
+const ONES_IN_BYTE = Uint8Array.from({ length: 256 }, (_, byte) => byte.toString(2).replaceAll("0", "").length);
 
 const BITFIELD_RO = readCommand({
   name: "bitfield_ro",

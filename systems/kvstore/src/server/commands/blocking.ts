@@ -1,6 +1,7 @@
 /**
- * Commands that wait until a key has something to return. Inside transactions and scripts they try once and do not
- * wait.
+ * Blocking commands, such as BLPOP and BLMOVE, which wait until a key has something to return. An attempt runs on a
+ * throwaway overlay of the data, and returns a reply and the operations to log (session/planned.ts). If the first
+ * attempt finds nothing, the client waits in session/waiters.ts, which tries again when one of its keys changes.
  */
 import { itemsOf, NO_LIST, type Reply, ReplyError } from "../../reply.ts";
 import { type CollectionType, typeOf } from "../../store/collections/head.ts";
@@ -13,31 +14,30 @@ import type { FindCommand, LongPlanCommand, SessionCommand } from "../session/co
 import { type FirstAttempt, runPlanned, writeNow } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 
-/** What a call waits for. */
+/** The parsed arguments of a blocking command. */
 export interface BlockingRequest {
   readonly keys: readonly Buffer[];
   /** 0: wait for ever. Negative: do not wait. */
   readonly timeoutMs: number;
   /** The reply if there is nothing to return. */
   readonly timeoutReply: Reply;
-  readonly waitGroup?: string;
-  /** Whether the client must also be told when a key is removed. */
-  readonly noticesRemoval?: boolean;
-  /**
-   * Takes something, or returns undefined if there is nothing. A client that already waits ignores keys of other types.
-   */
+  /** The type of value awaited. If one client finds nothing, others that await that type are not tried. */
+  readonly awaitedType?: string;
+  /** Whether deleting a key also unblocks the client. */
+  readonly wakesOnDelete?: boolean;
+  /** One attempt; undefined if there is nothing. A client that already waits ignores keys of other types. */
   take(session: Session, context: ExecutionContext, isWaiting: boolean): CommandResult | undefined;
-  /** Replaces a first `take` that is long, in a long plan. Returns `timeoutReply` if there is nothing. */
+  /** Runs instead if the first `take` is too slow for the event loop. Returns `timeoutReply` if there is nothing. */
   readonly takeLong?: (session: Session, context: ExecutionContext) => Promise<CommandResult>;
 }
 
-export interface BlockingRow extends Omit<SessionCommand, "kind" | "run" | "plan"> {
-  readonly read: (args: Args) => BlockingRequest | ReplyError;
+export interface BlockingDefinition extends Omit<SessionCommand, "kind" | "run" | "plan"> {
+  readonly parse: (args: Args) => BlockingRequest | ReplyError;
 }
 
-export function blocking({ read, ...row }: BlockingRow): SessionCommand {
-  const once = (
-    wanted: BlockingRequest,
+export function blocking({ parse, ...definition }: BlockingDefinition): SessionCommand {
+  const tryOnce = (
+    request: BlockingRequest,
     session: Session,
     args: Args,
     context: ExecutionContext,
@@ -45,8 +45,8 @@ export function blocking({ read, ...row }: BlockingRow): SessionCommand {
   ): CommandResult => {
     session.server.eviction.used(session, command, args, context.space.index);
     try {
-      const taken = metered(new WorkMeter(session.server.workLimits), () => wanted.take(session, context, isWaiting));
-      return taken ?? { reply: wanted.timeoutReply, operations: [] };
+      const taken = metered(new WorkMeter(session.server.workLimits), () => request.take(session, context, isWaiting));
+      return taken ?? { reply: request.timeoutReply, operations: [] };
     } catch (error) {
       const refusal = refusalOf(error);
       if (refusal) return { reply: refusal, operations: [] };
@@ -54,32 +54,44 @@ export function blocking({ read, ...row }: BlockingRow): SessionCommand {
     }
   };
   const command: SessionCommand = {
-    ...row,
-    flags: ["blocking", ...(row.flags ?? [])],
+    ...definition,
+    flags: ["blocking", ...(definition.flags ?? [])],
     kind: "session",
+    // Inside a transaction or script: try once, and never wait.
     plan: (session, args, context) => {
-      const wanted = read(args);
-      return wanted instanceof ReplyError ? { reply: wanted, operations: [] } : once(wanted, session, args, context);
+      const request = parse(args);
+      return request instanceof ReplyError
+        ? { reply: request, operations: [] }
+        : tryOnce(request, session, args, context);
     },
     run: async (session, args) => {
-      const wanted = read(args);
-      if (wanted instanceof ReplyError) return wanted;
-      const first = await firstAttempt(wanted, session, (context) => once(wanted, session, args, context));
-      if (first !== wanted.timeoutReply || wanted.timeoutMs < 0 || session.hasLeft) return first;
+      const request = parse(args);
+      if (request instanceof ReplyError) return request;
+      const first = await firstAttempt(request, session, (context) => tryOnce(request, session, args, context));
+      if (first !== request.timeoutReply || request.timeoutMs < 0 || session.hasLeft) return first;
       const tryServe = (context: ExecutionContext): CommandResult | undefined => {
         // The user may have lost its rights while it waited.
         const denial = session.client.user !== DEFAULT_USER && session.server.users.denial(session, command, args);
         if (denial) return { reply: denial, operations: [] };
-        const outcome = once(wanted, session, args, context, true);
-        return outcome.reply === wanted.timeoutReply ? undefined : outcome;
+        const outcome = tryOnce(request, session, args, context, true);
+        return outcome.reply === request.timeoutReply ? undefined : outcome;
       };
-      return session.server.waiters.wait({ waitGroup: undefined, noticesRemoval: false, ...wanted, session, tryServe });
+      return session.server.waiters.wait({
+        awaitedType: undefined,
+        wakesOnDelete: false,
+        ...request,
+        session,
+        tryServe,
+      });
     },
   };
   return command;
 }
 
-/** If it turns out to be long, it starts again as a long plan, which counts as a script, like a long transaction. */
+/**
+ * Runs `take`. If that exceeds its time slice (`LONG`), its changes are dropped and `takeLong` runs asynchronously.
+ * Meanwhile the command counts as a running script: other writes wait or get BUSY, and SCRIPT KILL ends it.
+ */
 function firstAttempt(
   { takeLong }: BlockingRequest,
   session: Session,
@@ -87,18 +99,18 @@ function firstAttempt(
 ): Promise<Reply> {
   if (!takeLong) return runPlanned((_, __, context) => take(context), session, []);
   const { longScript, workLimits } = session.server;
-  const plan: FirstAttempt = (_, __, context) => {
+  const tryInTimeSlice: FirstAttempt = (_, __, context) => {
     const outcome = unlessLong(workLimits, () => take(context), MAX_ATTEMPT_MS);
     if (outcome !== LONG) return outcome;
     longScript.expect({ name: session.lastCommand, isFunction: false, words: [] }, performance.now());
     return LONG;
   };
-  const planLong: LongPlanCommand = async (_, __, context) => {
+  const retryAsync: LongPlanCommand = async (_, __, context) => {
     const outcome = await takeLong(session, context);
     longScript.check();
     return outcome;
   };
-  return runPlanned(plan, session, [], planLong);
+  return runPlanned(tryInTimeSlice, session, [], retryAsync);
 }
 
 export function isOfKind(space: ReadableKeyspace, key: Buffer, kind: CollectionType): boolean {
@@ -118,7 +130,7 @@ function timeoutIn(arg: Buffer): number | ReplyError {
   return seconds < 0 ? new ReplyError("ERR timeout is negative") : Math.min(2 ** 31 - 1, Math.ceil(seconds * 1000));
 }
 
-/** Runs an ordinary command, by its name. */
+/** Runs a non-blocking write command, by its name. */
 type Write = (session: Session, context: ExecutionContext, name: string, args: Args) => CommandResult;
 
 export function blockingCommands(find: FindCommand): readonly SessionCommand[] {
@@ -128,42 +140,45 @@ export function blockingCommands(find: FindCommand): readonly SessionCommand[] {
       ? writeNow(session, command, args, context)
       : { reply: new ReplyError(`ERR unknown command '${name}'`), operations: [] };
   };
-  return [...POPS.map((row) => blockingPop(row, write)), ...TIMED.map((row) => withTimeout(row, write))];
+  return [
+    ...POPS.map((definition) => blockingPop(definition, write)),
+    ...TIMED.map((definition) => withTimeout(definition, write)),
+  ];
 }
 
-/** Pops from the first key that is not empty, using the ordinary command `of`. */
-interface PopRow {
+/** A command that runs `baseCommand` on the first key that is not empty. */
+interface PopDefinition {
   readonly name: string;
-  readonly of: string;
+  readonly baseCommand: string;
   readonly kind: CollectionType;
   readonly summary: string;
 }
 
-const POPS: readonly PopRow[] = [
-  { name: "blpop", of: "lpop", kind: "list", summary: "Takes the first item of a list, or waits for one." },
-  { name: "brpop", of: "rpop", kind: "list", summary: "Takes the last item of a list, or waits for one." },
+const POPS: readonly PopDefinition[] = [
+  { name: "blpop", baseCommand: "lpop", kind: "list", summary: "Takes the first item of a list, or waits for one." },
+  { name: "brpop", baseCommand: "rpop", kind: "list", summary: "Takes the last item of a list, or waits for one." },
   {
     name: "bzpopmin",
-    of: "zpopmin",
+    baseCommand: "zpopmin",
     kind: "zset",
     summary: "Takes the member with the lowest score, or waits for one.",
   },
   {
     name: "bzpopmax",
-    of: "zpopmax",
+    baseCommand: "zpopmax",
     kind: "zset",
     summary: "Takes the member with the highest score, or waits for one.",
   },
 ];
 
-const blockingPop = ({ name, of, kind, summary }: PopRow, write: Write): SessionCommand =>
+const blockingPop = ({ name, baseCommand, kind, summary }: PopDefinition, write: Write): SessionCommand =>
   blocking({
     name,
     arity: -3,
     ...(kind === "zset" ? { group: "sorted-set", flags: ["write", "fast"] } : { flags: ["write"] }),
     keys: [1, -2, 1],
     summary,
-    read: (args) => {
+    parse: (args) => {
       const timeoutMs = timeoutIn(args.at(-1) as Buffer);
       if (typeof timeoutMs !== "number") return timeoutMs;
       const keys = args.slice(0, -1);
@@ -171,44 +186,44 @@ const blockingPop = ({ name, of, kind, summary }: PopRow, write: Write): Session
         const { space } = context;
         const key = keys.find((one) => (isWaiting ? isOfKind(space, one, kind) : space.get(one) !== undefined));
         if (!key) return undefined;
-        const { reply, operations } = write(session, context, of, [key]);
+        const { reply, operations } = write(session, context, baseCommand, [key]);
         if (reply instanceof ReplyError) return { reply, operations };
         const rest: readonly Reply[] = kind === "zset" ? itemsOf(reply) : [reply as Reply];
         return { reply: [key, ...rest], operations };
       };
-      return { keys, timeoutMs, timeoutReply: NO_LIST, waitGroup: kind, take };
+      return { keys, timeoutMs, timeoutReply: NO_LIST, awaitedType: kind, take };
     },
   });
 
-/** The ordinary command `of`, with a time-out before or after its arguments. */
-interface TimedRow extends Pick<BlockingRow, "name" | "arity" | "group" | "flags" | "access" | "keys" | "summary"> {
-  readonly of: string;
+/** A command that takes the arguments of `baseCommand`, with a timeout before or after them. */
+interface TimedDefinition
+  extends Pick<BlockingDefinition, "name" | "arity" | "group" | "flags" | "access" | "keys" | "summary"> {
+  readonly baseCommand: string;
   readonly kind: CollectionType;
-  /** Whether the time-out comes before the other arguments. */
-  readonly isFirst: boolean;
+  readonly isTimeoutFirst: boolean;
   readonly timeoutReply: Reply;
   readonly keysIn: (args: Args) => Args;
-  /** The arguments for a single one of the keys. */
-  readonly only: (args: Args, key: Buffer) => Args;
+  /** Rewrites the arguments so that they name only this key. */
+  readonly argsForKey: (args: Args, key: Buffer) => Args;
 }
 
-const withTimeout = (row: TimedRow, write: Write): SessionCommand => {
-  const { of, isFirst, timeoutReply, kind, keysIn, only, ...rest } = row;
+const withTimeout = (definition: TimedDefinition, write: Write): SessionCommand => {
+  const { baseCommand, isTimeoutFirst, timeoutReply, kind, keysIn, argsForKey, ...rest } = definition;
   return blocking({
     ...rest,
-    ...(isFirst && { keysIn: (args: Args) => keysIn(args.slice(1)) }),
-    read: (words) => {
-      const timeoutMs = timeoutIn(isFirst ? at(words, 0) : (words.at(-1) as Buffer));
+    ...(isTimeoutFirst && { keysIn: (args: Args) => keysIn(args.slice(1)) }),
+    parse: (words) => {
+      const timeoutMs = timeoutIn(isTimeoutFirst ? at(words, 0) : (words.at(-1) as Buffer));
       if (typeof timeoutMs !== "number") return timeoutMs;
-      const args = isFirst ? words.slice(1) : words.slice(0, -1);
+      const args = isTimeoutFirst ? words.slice(1) : words.slice(0, -1);
       const take: BlockingRequest["take"] = (session, context, isWaiting) => {
         const ready = isWaiting ? keysIn(args).find((key) => isOfKind(context.space, key, kind)) : undefined;
         if (isWaiting && !ready) return undefined;
-        const outcome = write(session, context, of, ready ? only(args, ready) : args);
+        const outcome = write(session, context, baseCommand, ready ? argsForKey(args, ready) : args);
         const isNothing = outcome.reply === null || outcome.reply === NO_LIST;
         return isNothing ? undefined : outcome;
       };
-      return { keys: keysIn(args), timeoutMs, timeoutReply, waitGroup: kind, take };
+      return { keys: keysIn(args), timeoutMs, timeoutReply, awaitedType: kind, take };
     },
   });
 };
@@ -219,51 +234,51 @@ const MOVE = {
   flags: ["write", "deny-oom"],
   access: ["rw", "w"],
   keys: [1, 2, 1],
-  isFirst: false,
+  isTimeoutFirst: false,
   timeoutReply: null,
   keysIn: (args: Args): Args => args.slice(0, 1),
-  only: (args: Args): Args => args,
+  argsForKey: (args: Args): Args => args,
 } as const;
 
-const counted = keysCounted();
+const keysAfterNumkeys = keysCounted();
 const ONE = Buffer.from("1");
 
-/** These commands name any number of keys, after their count. */
-const COUNTED = {
+/** BLMPOP and BZMPOP take `numkeys` and then that many keys. */
+const MULTI_POP = {
   arity: -5,
   flags: ["write"],
-  isFirst: true,
+  isTimeoutFirst: true,
   timeoutReply: NO_LIST,
-  keysIn: counted,
-  only: (args: Args, key: Buffer): Args => [ONE, key, ...args.slice(1 + counted(args).length)],
+  keysIn: keysAfterNumkeys,
+  argsForKey: (args: Args, key: Buffer): Args => [ONE, key, ...args.slice(1 + keysAfterNumkeys(args).length)],
 } as const;
 
-const TIMED: readonly TimedRow[] = [
+const TIMED: readonly TimedDefinition[] = [
   {
     ...MOVE,
     name: "blmove",
-    of: "lmove",
+    baseCommand: "lmove",
     arity: 6,
     summary: "Moves an item from one list to another, or waits for one.",
   },
   {
     ...MOVE,
     name: "brpoplpush",
-    of: "rpoplpush",
+    baseCommand: "rpoplpush",
     arity: 4,
     summary: "Moves the last item of a list to the front of another, or waits for one.",
   },
   {
-    ...COUNTED,
+    ...MULTI_POP,
     name: "blmpop",
-    of: "lmpop",
+    baseCommand: "lmpop",
     kind: "list",
     summary: "Takes items of the first list that has some, or waits for them.",
   },
   {
-    ...COUNTED,
+    ...MULTI_POP,
     name: "bzmpop",
-    of: "zmpop",
+    baseCommand: "zmpop",
     group: "sorted-set",
     kind: "zset",
     summary: "Takes members of the first sorted set that has some, or waits for them.",

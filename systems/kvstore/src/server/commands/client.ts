@@ -64,9 +64,9 @@ function listFilter(args: Args): Filter | ReplyError {
 /** The filters of CLIENT KILL's newer form, by name. */
 const KILL_FILTERS: Readonly<Record<string, (value: Buffer, caller: Session) => Filter | ReplyError>> = {
   ID: (value) => {
-    const wanted = parseInteger(value);
-    if (wanted === undefined || wanted < 1n) return new ReplyError("ERR client-id should be greater than 0");
-    return ({ id }) => BigInt(id) === wanted;
+    const targetId = parseInteger(value);
+    if (targetId === undefined || targetId < 1n) return new ReplyError("ERR client-id should be greater than 0");
+    return ({ id }) => BigInt(id) === targetId;
   },
   TYPE: typeFilter,
   MAXAGE: (value) => {
@@ -76,12 +76,12 @@ const KILL_FILTERS: Readonly<Record<string, (value: Buffer, caller: Session) => 
     return ({ connectedAt }) => Date.now() - connectedAt >= Number(seconds) * 1000;
   },
   ADDR: (value) => {
-    const wanted = value.toString();
-    return ({ address }) => address === wanted;
+    const target = value.toString();
+    return ({ address }) => address === target;
   },
   LADDR: (value) => {
-    const wanted = value.toString();
-    return ({ localAddress }) => localAddress === wanted;
+    const target = value.toString();
+    return ({ localAddress }) => localAddress === target;
   },
   USER: (value, { server }) => {
     const user = value.toString("latin1");
@@ -91,14 +91,11 @@ const KILL_FILTERS: Readonly<Record<string, (value: Buffer, caller: Session) => 
   },
 };
 
-/**
- * CLIENT KILL addr:port, or CLIENT KILL filter value ... The second form returns how many connections were ended, and
- * spares the caller unless SKIPME is no.
- */
+/** CLIENT KILL addr:port, or CLIENT KILL filter value ..., which returns a count and by default spares the caller. */
 function kill(session: Session, args: Args): Reply {
   if (args.length === 2) {
     const found = session.server.sessions().filter(({ address }) => address === at(args, 1).toString());
-    return end(session, found) > 0 ? OK : new ReplyError("ERR No such client");
+    return disconnectAll(session, found) > 0 ? OK : new ReplyError("ERR No such client");
   }
   const filters: Filter[] = [];
   let skipsMe = true;
@@ -114,12 +111,12 @@ function kill(session: Session, args: Args): Reply {
     if (filter instanceof ReplyError) return filter;
     filters.push(filter);
   }
-  const isMeant = (other: Session): boolean =>
+  const matches = (other: Session): boolean =>
     !(skipsMe && other === session) && filters.every((filter) => filter(other));
-  return end(session, session.server.sessions().filter(isMeant));
+  return disconnectAll(session, session.server.sessions().filter(matches));
 }
 
-function end(caller: Session, sessions: readonly Session[]): number {
+function disconnectAll(caller: Session, sessions: readonly Session[]): number {
   for (const session of sessions) caller.disconnect(session);
   return sessions.length;
 }
@@ -138,7 +135,7 @@ const toggle =
 function setReplies({ client }: Session, args: Args): Reply {
   const word = keyword(args[1]);
   if (word !== "ON" && word !== "OFF" && word !== "SKIP") return SYNTAX_ERROR;
-  client.setSilence(word);
+  client.setReplyMode(word);
   return OK;
 }
 
@@ -184,7 +181,7 @@ const CLIENT: Subcommands<(session: Session, args: Args) => Reply> = {
   REPLY: { arity: 3, run: setReplies },
   PAUSE: { arity: -3, flags: ["admin"], run: pause },
   UNPAUSE: { arity: 2, flags: ["admin"], run: unpause },
-  // This only shows in CLIENT LIST. When clients take too much memory, the largest is disconnected in any case.
+  // This only shows in CLIENT LIST. When clients take too much memory, the largest is disconnected regardless.
   "NO-EVICT": { arity: 3, flags: ["admin"], run: toggle("isNoEvict") },
   "NO-TOUCH": { arity: 3, run: toggle("isNoTouch") },
   ...TRACKING,

@@ -23,12 +23,12 @@ import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";
 
 const NO_CLUSTER = new ReplyError("ERR This instance has cluster support disabled");
-/** A transaction would walk for all its commands in one turn. */
+/** In a transaction, these full scans would block the event loop. */
 const WALK_IN_MULTI = new ReplyError("ERR the keys of a slot can't be counted or listed inside MULTI");
 
 type Handler = (session: Session, args: Args, shards: Shards) => Reply | Promise<Reply>;
 
-const ofLayout =
+const withLayout =
   (reply: (layout: Layout, session: Session, args: Args, shards: Shards) => Reply): Handler =>
   (session, args, shards) =>
     reply(layoutOf(shards, session), session, args, shards);
@@ -36,10 +36,10 @@ const ofLayout =
 const nodesText = ({ id, shards }: Layout): Reply =>
   new VerbatimString(shards.flatMap((shard) => nodesOf(shard).map((node) => `${nodeLine(node, id)}\n`)).join(""));
 
-function replicas({ id, shards }: Layout, _: Session, [, wanted]: Args): Reply {
+function replicas({ id, shards }: Layout, _: Session, [, nodeId]: Args): Reply {
   const nodes = shards.flatMap(nodesOf);
-  const found = nodes.find((node) => node.id === String(wanted));
-  if (!found) return new ReplyError(`ERR Unknown node ${wanted?.toString("utf8", 0, 128)}`);
+  const found = nodes.find((node) => node.id === String(nodeId));
+  if (!found) return new ReplyError(`ERR Unknown node ${nodeId?.toString("utf8", 0, 128)}`);
   if (found.master !== undefined) return new ReplyError("ERR The specified node is not a master");
   return nodes.filter(({ master }) => master === found.id).map((node) => nodeLine(node, id));
 }
@@ -77,31 +77,33 @@ const keysInSlot: Handler = (session, args, shards) => {
   return new Promise((resolve, reject) => answerReads(session, [call], ([reply]) => resolve(reply ?? null), reject));
 };
 
-const ANSWERED: Subcommands<Handler> = {
+const SUPPORTED: Subcommands<Handler> = {
   COUNTKEYSINSLOT: { arity: 3, run: keysInSlot },
   GETKEYSINSLOT: { arity: 4, run: keysInSlot },
   INFO: {
     arity: 2,
-    run: ofLayout((layout, _, __, shards) => new VerbatimString(infoText(layout, shards.progress().slotsUnavailable))),
+    run: withLayout(
+      (layout, _, __, shards) => new VerbatimString(infoText(layout, shards.progress().slotsUnavailable)),
+    ),
   },
   KEYSLOT: { arity: 3, run: (_, args) => slotOf(at(args, 1)) },
   MYID: { arity: 2, run: ({ server }) => nodeIdOf(server.backend.log.status().id) },
   MYSHARDID: { arity: 2, run: (_, __, { topology }) => shardIdOf(topology.shard) },
-  NODES: { arity: 2, run: ofLayout(nodesText) },
-  REPLICAS: { arity: 3, run: ofLayout(replicas) },
+  NODES: { arity: 2, run: withLayout(nodesText) },
+  REPLICAS: { arity: 3, run: withLayout(replicas) },
   SHARDS: {
     arity: 2,
-    run: ofLayout((layout, { server }) => shardsReply(layout, server.backend.log.status().applied.index)),
+    run: withLayout((layout, { server }) => shardsReply(layout, server.backend.log.status().applied.index)),
   },
-  SLAVES: { arity: 3, run: ofLayout(replicas) },
-  SLOTS: { arity: 2, run: ofLayout(slotsReply) },
+  SLAVES: { arity: 3, run: withLayout(replicas) },
+  SLOTS: { arity: 2, run: withLayout(slotsReply) },
   // Only kvstore has these two.
-  LAYOUT: { arity: 2, run: ofLayout((layout) => JSON.stringify(layout)) },
+  LAYOUT: { arity: 2, run: withLayout((layout) => JSON.stringify(layout)) },
   PROGRESS: { arity: 2, run: (_, __, shards) => JSON.stringify(shards.progress()) },
 };
 
-/** What to do instead, and the subcommands with their number of words. */
-const REFUSED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+/** Maps the advice in the error message to the subcommands that get it, each with its arity. */
+const UNSUPPORTED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   "kvstore assigns and moves slots itself. Change the setting SHARDS, or run: coracle scale kvstore --shards N": {
     ...{ ADDSLOTS: -3, ADDSLOTSRANGE: -4, DELSLOTS: -3, DELSLOTSRANGE: -4, FLUSHSLOTS: 2, SETSLOT: -4 },
   },
@@ -116,7 +118,7 @@ const REFUSED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
 };
 
 const refusals: Subcommands<Handler> = Object.fromEntries(
-  Object.entries(REFUSED).flatMap(([advice, arities]) =>
+  Object.entries(UNSUPPORTED).flatMap(([advice, arities]) =>
     Object.entries(arities).map(([name, arity]) => {
       const refusal = new ReplyError(`ERR CLUSTER ${name} is not supported: ${advice}`);
       return [name, { arity, run: () => refusal }];
@@ -124,11 +126,11 @@ const refusals: Subcommands<Handler> = Object.fromEntries(
   ),
 );
 
-/** HELP lists only those that are answered. */
-const subcommands: Subcommands<Handler> = { ...container("cluster", ANSWERED).subcommands, ...refusals };
+/** HELP lists only the supported subcommands. */
+const subcommands: Subcommands<Handler> = { ...container("cluster", SUPPORTED).subcommands, ...refusals };
 
-const command = (row: Omit<SessionCommand, "kind" | "run">, run: Handler): SessionCommand => ({
-  ...row,
+const command = (definition: Omit<SessionCommand, "kind" | "run">, run: Handler): SessionCommand => ({
+  ...definition,
   kind: "session",
   run: (session, args) => {
     const shards = activeShards(session.server.backend);

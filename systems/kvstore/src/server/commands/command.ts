@@ -8,10 +8,10 @@ import type { Command, SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
 import { container, withFewArguments } from "./container.ts";
 
-type All = () => readonly Command[];
+type GetCommands = () => readonly Command[];
 
 /** `all` returns the command table, of which this command is itself a part. */
-export function commandCommand(all: All): SessionCommand {
+export function commandCommand(all: GetCommands): SessionCommand {
   const { subcommands, run } = container("command", {
     COUNT: { arity: 2, run: () => all().length },
     LIST: { arity: -2, run: (_: Session, args: Args) => list(all(), args) },
@@ -30,7 +30,7 @@ export function commandCommand(all: All): SessionCommand {
 }
 
 /** The subcommands as commands of their own, named like `config|get`. */
-const innerOf = (command: Command): readonly Command[] =>
+const subcommandsOf = (command: Command): readonly Command[] =>
   command.name.includes("|")
     ? []
     : Object.entries(command.subcommands ?? {}).map(([word, { arity }]) => ({
@@ -40,17 +40,15 @@ const innerOf = (command: Command): readonly Command[] =>
       }));
 
 function find(commands: readonly Command[], name: Buffer): Command | undefined {
-  const wanted = name.toString("latin1").toLowerCase();
-  const [parent] = wanted.split("|");
+  const fullName = name.toString("latin1").toLowerCase();
+  const [parent] = fullName.split("|");
   const command = commands.find((one) => one.name === parent);
-  return command && [command, ...innerOf(command)].find((one) => one.name === wanted);
+  return command && [command, ...subcommandsOf(command)].find((one) => one.name === fullName);
 }
 
-/**
- * COMMAND LIST [FILTERBY PATTERN glob | ACLCAT category | MODULE name]. There are no modules, so MODULE finds nothing.
- */
+/** COMMAND LIST [FILTERBY PATTERN glob | ACLCAT category | MODULE name]. There are no modules to find. */
 function list(commands: readonly Command[], [, filter, kind, value, ...more]: Args): Reply {
-  const all = commands.flatMap((command) => [command, ...innerOf(command)]);
+  const all = commands.flatMap((command) => [command, ...subcommandsOf(command)]);
   const names = all.map(({ name }) => name);
   if (!filter) return names;
   if (keyword(filter) !== "FILTERBY" || !value || more.length > 0) return SYNTAX_ERROR;
@@ -76,12 +74,12 @@ function keysAmong(commands: readonly Command[], [name, ...args]: Args): Reply {
 
 /** Describes the named commands in the order of the names, with null for unknown ones. Without names, all. */
 function info(commands: readonly Command[], names: Args): Reply {
-  if (names.length === 0) return commands.map(row);
-  const rows = new Map<string, Reply>();
+  if (names.length === 0) return commands.map(infoOf);
+  const infoByName = new Map<string, Reply>();
   return names.map((name) => {
     const id = name.toString("latin1").toLowerCase();
-    if (!rows.has(id)) rows.set(id, row(find(commands, name)));
-    return rows.get(id) ?? null;
+    if (!infoByName.has(id)) infoByName.set(id, infoOf(find(commands, name)));
+    return infoByName.get(id) ?? null;
   });
 }
 
@@ -91,7 +89,7 @@ const FLAGS: Readonly<Record<Command["kind"], readonly string[]>> = {
   session: ["loading", "stale", "fast"],
 };
 
-function row(command: Command | undefined): Reply {
+function infoOf(command: Command | undefined): Reply {
   if (!command) return null;
   const { name, arity, kind, channels, keys = channels ?? [0, 0, 0], keysIn } = command;
   const categories = categoriesOf(command, name);
@@ -99,7 +97,7 @@ function row(command: Command | undefined): Reply {
   const more = [...(categories.includes("pubsub") ? ["pubsub"] : []), ...(keysIn ? ["movablekeys"] : [])];
   const flags = [...FLAGS[kind], ...more].map((flag) => new SimpleString(flag));
   const acl = new ReplySet(categories.map((category) => new SimpleString(`@${category}`)));
-  return [name, arity, new ReplySet(flags), ...keys, acl, [], [], innerOf(command).map(row)];
+  return [name, arity, new ReplySet(flags), ...keys, acl, [], [], subcommandsOf(command).map(infoOf)];
 }
 
 function docs(commands: readonly Command[], names: Args): Reply {

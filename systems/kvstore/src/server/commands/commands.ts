@@ -35,8 +35,9 @@ import { STREAM_COMMANDS } from "./streams.ts";
 import { STRING_COMMANDS } from "./strings.ts";
 import { TRANSACTION_COMMANDS } from "./transactions.ts";
 
-/** A row may name another group than that of its file. */
-const inGroup = (group: Group, ...rows: readonly Command[]): Command[] => rows.map((row) => ({ group, ...row }));
+/** Sets the group of the commands that don't name their own. */
+const inGroup = (group: Group, ...commands: readonly Command[]): Command[] =>
+  commands.map((command) => ({ group, ...command }));
 
 const find = (name: string): Command | undefined => findCommand(name);
 

@@ -24,7 +24,7 @@ const fixedSettings = ({ server }: Session): Readonly<Record<string, string>> =>
 
 const EVENTS = "notify-keyspace-events";
 
-const all = (session: Session): Readonly<Record<string, string>> => ({
+const allSettings = (session: Session): Readonly<Record<string, string>> => ({
   ...fixedSettings(session),
   [EVENTS]: session.server.events.flags,
   ...session.server.config.texts,
@@ -34,9 +34,9 @@ const all = (session: Session): Readonly<Record<string, string>> => ({
 });
 
 function get(session: Session, args: Args): Reply {
-  const settings = Object.entries(all(session));
+  const settings = Object.entries(allSettings(session));
   const found = new Set<string>();
-  // One pattern after the other, since each change of pattern fills a table.
+  // Patterns are the outer loop, since switching patterns reloads the matcher's tables (glob.ts).
   for (const pattern of args.slice(1)) {
     const glob = compileGlob(pattern.toString("latin1").toLowerCase());
     for (const [name] of settings) if (glob.matches(name)) found.add(name);
@@ -45,7 +45,7 @@ function get(session: Session, args: Args): Reply {
 }
 
 const WRONG_EVENTS = "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.";
-const FIXED =
+const IMMUTABLE =
   "can't set immutable config: it comes from the environment and flags of `kvstore server`; restart it to change it";
 
 const setError = (name: string, why: string): ReplyError =>
@@ -61,13 +61,13 @@ function setOne(session: Session, name: string, text: string): string | undefine
   }
   if (EVICTION_CONFIG.has(name)) return session.server.eviction.set(name, text);
   if (config.has(name)) return config.set(name, text);
-  return fixedSettings(session)[name] === text.toLowerCase() ? undefined : FIXED;
+  return fixedSettings(session)[name] === text.toLowerCase() ? undefined : IMMUTABLE;
 }
 
 /** CONFIG SET name value ...: changes all of the settings or none. */
 function set(session: Session, [, ...words]: Args): Reply {
   if (words.length % 2 !== 0) return SYNTAX_ERROR;
-  const before = all(session);
+  const before = allSettings(session);
   const pairs: (readonly [name: string, text: string])[] = [];
   for (let i = 0; i < words.length; i += 2) {
     const name = String(words[i]).toLowerCase();

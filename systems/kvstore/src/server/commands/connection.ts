@@ -17,7 +17,7 @@ function ping(session: Session, args: Args): Reply {
   return args[0] ?? new SimpleString("PONG");
 }
 
-/** The check takes the same time for every password. */
+/** The password is compared in constant time. */
 function logIn(session: Session, user: Buffer | undefined, password: Buffer): Reply {
   const name = user?.toString("latin1") ?? DEFAULT_USER;
   const reply = name === DEFAULT_USER ? logInDefault(session, user, password) : undefined;

@@ -3,7 +3,7 @@ import { type Reply, ReplyError, SimpleString } from "../../reply.ts";
 import { type Args, keyword, type Subcommand } from "../command.ts";
 import type { SessionCommand } from "../session/command.ts";
 
-/** Rows by subcommand, in upper case. `arity` counts the command and the subcommand too. */
+/** Definitions by subcommand name, in upper case. `arity` counts the command and the subcommand too. */
 export type Subcommands<Run> = Readonly<Record<string, Subcommand & { readonly run: Run }>>;
 
 /** The context is either a session or the data. */
@@ -15,23 +15,27 @@ type Handler<Context, Rest extends readonly unknown[], R> = (context: Context, a
  */
 export function container<Context, Rest extends readonly unknown[], R>(
   name: string,
-  rows: Subcommands<Handler<Context, Rest, R | Reply>>,
-): { subcommands: typeof rows; run: Handler<Context, Rest, R | Reply> } {
-  const lines = [`${name.toUpperCase()} <subcommand> [<arg> ...]. Subcommands are:`, ...Object.keys(rows), "HELP"];
+  definitions: Subcommands<Handler<Context, Rest, R | Reply>>,
+): { subcommands: typeof definitions; run: Handler<Context, Rest, R | Reply> } {
+  const lines = [
+    `${name.toUpperCase()} <subcommand> [<arg> ...]. Subcommands are:`,
+    ...Object.keys(definitions),
+    "HELP",
+  ];
   const help = lines.map((line) => new SimpleString(line));
-  const subcommands: typeof rows = { ...rows, HELP: { arity: 2, run: () => help } };
+  const subcommands: typeof definitions = { ...definitions, HELP: { arity: 2, run: () => help } };
   return {
     subcommands,
     run: (context, args, ...rest) => subcommands[keyword(args[0])]?.run(context, args, ...rest) ?? null,
   };
 }
 
-/** The row of a session command that has nothing but its subcommands. */
+/** Defines a session command that only consists of subcommands. */
 export const containerCommand = (
   name: string,
   summary: string,
-  rows: Subcommands<SessionCommand["run"]>,
-): SessionCommand => ({ kind: "session", name, arity: -2, summary, ...container(name, rows) });
+  definitions: Subcommands<SessionCommand["run"]>,
+): SessionCommand => ({ kind: "session", name, arity: -2, summary, ...container(name, definitions) });
 
 const MAX_NAMES = 1024;
 const MAX_NAMES_BYTES = 64 * 1024;
@@ -39,7 +43,7 @@ const TOO_MANY_NAMES = new ReplyError(
   `ERR this subcommand takes at most ${MAX_NAMES} arguments of ${MAX_NAMES_BYTES} bytes in all`,
 );
 
-/** For a subcommand that compares each argument with a whole table, or gives a long answer for each. */
+/** Limits the number and size of the arguments, for a subcommand that does much work for each. */
 export const withFewArguments =
   <Context>(run: (context: Context, args: Args) => Reply) =>
   (context: Context, args: Args): Reply =>

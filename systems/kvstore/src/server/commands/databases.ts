@@ -35,7 +35,7 @@ function swappedBy(args: Args): readonly [number, number] | ReplyError {
 function planSwap(args: Args): Operation | ReplyError {
   const swapped = swappedBy(args);
   if (swapped instanceof ReplyError) return swapped;
-  // An empty transaction, which members of every version know.
+  // A no-op that members of every version support.
   return swapped[0] === swapped[1] ? operation("transaction") : operation("swap", ...swapped.map(String));
 }
 
@@ -62,7 +62,7 @@ function planCopy(args: Args, database: number): Operation | ReplyError {
   return from.equals(to) ? SAME_OBJECT : operation("copy", from, to, flags);
 }
 
-const write = (row: Omit<WriteCommand, "kind">): WriteCommand => ({ ...row, kind: "write" });
+const write = (definition: Omit<WriteCommand, "kind">): WriteCommand => ({ ...definition, kind: "write" });
 
 const flush = (name: string, scope: "database" | "all", summary: string): WriteCommand =>
   write({

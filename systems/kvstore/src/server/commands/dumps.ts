@@ -17,9 +17,9 @@ import { runPlanned, writeNow } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import { edit } from "./edits.ts";
 
-const BUSY = new ReplyError("BUSYKEY Target key name already exists.");
-const BAD = new ReplyError("ERR Bad data format");
-const WRONG = new ReplyError("ERR DUMP payload version or checksum are wrong");
+const BUSY_KEY = new ReplyError("BUSYKEY Target key name already exists.");
+const BAD_FORMAT = new ReplyError("ERR Bad data format");
+const BAD_CHECKSUM = new ReplyError("ERR DUMP payload version or checksum are wrong");
 const TOO_LARGE = new ReplyError("ERR the value is too large for one write (twice MAX_VALUE_MIB); use kvstore restore");
 
 const dump = readCommand({
@@ -32,7 +32,7 @@ const dump = readCommand({
   },
 });
 
-/** The rows for store/collections/restore-edits.ts. They are not among the commands of clients. */
+/** Internal commands for importing dumps (store/collections/restore-edits.ts). Clients can't call them. */
 const RESTORE_STEPS: ReadonlyMap<string, WriteCommand> = new Map(
   Object.entries({ "restore-consumer": 6, "restore-pending": -7, "restore-new": 2 }).map(([name, arity]) => [
     name.toUpperCase(),
@@ -40,7 +40,7 @@ const RESTORE_STEPS: ReadonlyMap<string, WriteCommand> = new Map(
   ]),
 );
 
-/** A command that the elements of a dump may become. */
+/** Looks up a command into which a dump is translated, including the internal ones. */
 export const findRestoreCommand = ({ server }: Session, name: string): Command | undefined =>
   RESTORE_STEPS.get(name) ?? server.findCommand(name);
 
@@ -67,43 +67,43 @@ function optionsIn(words: Args): Options {
   return options;
 }
 
-function integerUpTo(word: Buffer | undefined, max: number, otherwise: string): number {
+function integerUpTo(word: Buffer | undefined, max: number, errorText: string): number {
   const value = integer(word);
-  if (value < 0 || value > max) throw refusal(otherwise);
+  if (value < 0 || value > max) throw refusal(errorText);
   return value;
 }
 
-/** The commands that RESTORE stands for. The arguments are checked in the same order as in Redis. */
+/** Translates RESTORE into ordinary write commands. The arguments are checked in the same order as in Redis. */
 function commandsFor(
   args: Args,
   { replaces, isAbsolute }: Options,
   { space, now }: ExecutionContext,
 ): readonly Words[] {
   const key = at(args, 0);
-  if (space.get(key) && !replaces) throw refusal(BUSY);
+  if (space.get(key) && !replaces) throw refusal(BUSY_KEY);
   const ttl = integerUpTo(args[1], Number.POSITIVE_INFINITY, "Invalid TTL value, must be >= 0");
   const elements = elementsInPayload(at(args, 2));
-  if (!elements) throw refusal(WRONG);
+  if (!elements) throw refusal(BAD_CHECKSUM);
   const expiresAt = ttl === 0 ? undefined : Math.min(MAX_TIME_MS, isAbsolute ? ttl : now + ttl);
-  const maker = new KeyCommands({ database: space.index, key, expiresAt }, now, Number.POSITIVE_INFINITY);
+  const translator = new KeyCommands({ database: space.index, key, expiresAt }, now, Number.POSITIVE_INFINITY);
   const commands: Words[] = [["DEL", key]];
   let isEmpty = true;
   for (const element of elements) {
     if (element.kind === "unsupported") throw refusal(`the payload ${element.reason}; that can't be kept here`);
-    commands.push(...maker.add(element));
+    commands.push(...translator.add(element));
     isEmpty = false;
   }
-  if (isEmpty) throw refusal(BAD);
-  return expiresAt !== undefined && expiresAt <= now ? [["DEL", key]] : [...commands, ...maker.end()];
+  if (isEmpty) throw refusal(BAD_FORMAT);
+  return expiresAt !== undefined && expiresAt <= now ? [["DEL", key]] : [...commands, ...translator.end()];
 }
 
-/** Runs the commands on the context's data, all or none of them. */
+/** Runs the commands on the context's throwaway overlay, all or none of them. */
 function perform(session: Session, commands: readonly Words[], context: ExecutionContext): CommandResult {
   const operations: Operation[] = [];
   for (const [name, ...rest] of commands) {
     const words = rest.map((word) => (typeof word === "string" ? Buffer.from(word) : word));
     const outcome = writeNow(session, findRestoreCommand(session, String(name)) as WriteCommand, words, context);
-    // The data has the commands before it by now, so the plan must fail as a whole.
+    // The earlier commands have already changed the overlay, so throw to have it discarded.
     if (outcome.reply instanceof ReplyError) throw new KvStoreError("ended", outcome.reply.message);
     operations.push(...outcome.operations);
   }
@@ -121,7 +121,7 @@ const plan: PlanCommand = (session, args, context) => {
     const setAccess = (): void => session.server.eviction.setAccess(database, at(args, 0), options);
     return { ...perform(session, commands, context), ...(hasAccess && { afterCommit: [setAccess] }) };
   } catch (error) {
-    const reply = error instanceof KvStoreError && error.code === "bad-snapshot" ? BAD : refusalOf(error);
+    const reply = error instanceof KvStoreError && error.code === "bad-snapshot" ? BAD_FORMAT : refusalOf(error);
     if (reply) return { reply, operations: [] };
     throw error;
   }

@@ -4,21 +4,18 @@ import { operationOn } from "../../store/operations.ts";
 import { COLLECTIONS_VERSION } from "../../store/versions.ts";
 import { type Args, at, hasWord, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
 
-type EditRow = Omit<WriteCommand, "kind" | "plan"> & {
-  /**
-   * Turns the arguments into those for the log, for commands that depend on chance or the clock. Returns an error if
-   * they are invalid.
-   */
+type EditDefinition = Omit<WriteCommand, "kind" | "plan"> & {
+  /** Rewrites the arguments for the log, for commands that depend on chance or the clock, or returns an error. */
   readonly prepare?: (args: Args, now: number) => Args | ReplyError;
 };
 
 /** The log's operation has the command's name. By default the first argument is the only key. */
-export const edit = ({ prepare, ...row }: EditRow): WriteCommand => {
-  const name = Buffer.from(row.name);
+export const edit = ({ prepare, ...definition }: EditDefinition): WriteCommand => {
+  const name = Buffer.from(definition.name);
   return {
     keys: [1, 1, 1],
     since: COLLECTIONS_VERSION,
-    ...row,
+    ...definition,
     kind: "write",
     plan: (args, now) => {
       const prepared = prepare ? prepare(args, now) : args;
@@ -33,10 +30,7 @@ export const readUnless =
   (args) =>
     hasWord(args, ...words) ? undefined : read;
 
-/**
- * A `keysIn` for the first key and the key after one of these options, which begin at the argument `from`. If there are
- * several, the last one counts.
- */
+/** A `keysIn` for the first key and the key after the last of these options, which begin at argument `from`. */
 export const keysWith =
   (options: readonly string[], from: number) =>
   (args: Args): Args => {

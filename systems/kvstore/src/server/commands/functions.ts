@@ -33,7 +33,7 @@ const BAD_PAYLOAD = new ReplyError("ERR failed loading the given functions paylo
 
 type Handler = (session: Session, args: Args, context: ExecutionContext) => Reply | CommandResult;
 
-const current = ({ server }: Session, { space }: ExecutionContext): LibrarySet => server.libraries.at(space.parts);
+const librariesOf = ({ server }: Session, { space }: ExecutionContext): LibrarySet => server.libraries.at(space.parts);
 
 /** Replaces the present libraries by `libraries`. */
 function save(
@@ -42,7 +42,7 @@ function save(
   libraries: readonly FunctionLibrary[],
   reply: Reply,
 ): CommandResult {
-  const before = current(session, context);
+  const before = librariesOf(session, context);
   const { metadata } = session.server;
   const refused = metadata.refusal();
   if (refused) return { reply: refused, operations: [] };
@@ -86,7 +86,7 @@ const load: Handler = (session, [, ...words], context) => {
   const unknown = options.find((word) => keyword(word) !== "REPLACE");
   if (unknown) throw refusal(`Unknown option given: ${unknown}`);
   const library = session.server.libraries.compile(words.at(-1) as Buffer);
-  const before = current(session, context);
+  const before = librariesOf(session, context);
   if (options.length === 0 && before.libraries.has(library.name))
     throw refusal(`Library '${library.name}' already exists`);
   return save(session, context, mergeLibraries([...before.libraries.values()], [library]), library.name);
@@ -102,7 +102,7 @@ export function libraryToRestore({ server }: Session, args: Args): Operation | R
 }
 
 const remove: Handler = (session, args, context) => {
-  const before = current(session, context);
+  const before = librariesOf(session, context);
   const name = at(args, 1).toString("latin1");
   if (!before.libraries.has(name)) throw refusal("Library not found");
   const rest = [...before.libraries.values()].filter((library) => library.name !== name);
@@ -128,14 +128,14 @@ const list: Handler = (session, [, ...words], context) => {
       glob = compileGlob(String(words[++i]).toLowerCase());
     } else throw refusal(`Unknown argument ${words[i]}`);
   }
-  const wanted = [...current(session, context).libraries.values()].filter(
+  const matching = [...librariesOf(session, context).libraries.values()].filter(
     ({ name }) => glob?.matches(name.toLowerCase()) ?? true,
   );
-  return wanted.map((library) => describe(library, withCode));
+  return matching.map((library) => describe(library, withCode));
 };
 
 function describe({ name, code, functions }: FunctionLibrary, withCode: boolean): Reply {
-  const rows = [...functions.values()].map(
+  const descriptions = [...functions.values()].map(
     ({ name, description, flags }) =>
       new ReplyMap([
         ["name", name],
@@ -146,14 +146,14 @@ function describe({ name, code, functions }: FunctionLibrary, withCode: boolean)
   return new ReplyMap([
     ["library_name", name],
     ["engine", ENGINE],
-    ["functions", rows],
+    ["functions", descriptions],
     ...(withCode ? [["library_code", code] as const] : []),
   ]);
 }
 
 const stats: Handler = (session, _, context) => {
   const { longScript } = session.server;
-  const { libraryCount, functionCount } = current(session, context);
+  const { libraryCount, functionCount } = librariesOf(session, context);
   const counts: (readonly [Reply, Reply])[] = [
     ["libraries_count", libraryCount],
     ["functions_count", functionCount],
@@ -177,7 +177,7 @@ const runningFunction = ({ current: script }: LongScript): Reply =>
     : null;
 
 const dump: Handler = (session, _, context) =>
-  payloadOfLibraries([...current(session, context).libraries.values()].map(({ code }) => code));
+  payloadOfLibraries([...librariesOf(session, context).libraries.values()].map(({ code }) => code));
 
 /** FUNCTION RESTORE payload [FLUSH|APPEND|REPLACE] */
 const restore: Handler = (session, args, context) => {
@@ -195,7 +195,7 @@ const restore: Handler = (session, args, context) => {
     return library;
   });
   const added = mergeLibraries([], compiled);
-  const before = current(session, context);
+  const before = librariesOf(session, context);
   if (policy === "FLUSH") return save(session, context, added, OK);
   const known = policy === "APPEND" && added.find(({ name }) => before.libraries.has(name));
   if (known) throw refusal(`Library ${known.name} already exists`);
@@ -213,12 +213,12 @@ const HANDLERS: Subcommands<Handler> = {
   KILL: { arity: 2, flags: ["allow-busy"], run: ({ server }) => server.longScript.kill(true) },
 };
 
-const { subcommands, run: runRow } = container("function", HANDLERS);
+const { subcommands, run: runSubcommand } = container("function", HANDLERS);
 
 /** Returns the error if an argument is invalid. */
 const planFunction: PlanCommand = (session, args, context) => {
   try {
-    return asCommandResult(runRow(session, args, context));
+    return asCommandResult(runSubcommand(session, args, context));
   } catch (error) {
     const isBadPayload = error instanceof KvStoreError && error.code === "bad-snapshot";
     const reply = isBadPayload ? BAD_PAYLOAD : refusalOf(error);
@@ -227,7 +227,7 @@ const planFunction: PlanCommand = (session, args, context) => {
   }
 };
 
-/** These answer while a script takes long, when nothing can be planned. */
+/** These bypass the write queue, which a slow script blocks. */
 const ALLOWED_WHILE_BUSY = new Set(["KILL", "STATS"]);
 
 function runFunction(session: Session, args: Args): Reply | Promise<Reply> {
@@ -242,7 +242,7 @@ const error = (text: string): ReplyError => new ReplyError(`ERR ${text}`);
 const prepareCall =
   (find: (name: string) => Command | undefined, isReadonly: boolean): Prepare =>
   (session, [name, ...words], context) => {
-    const found = current(session, context).find((name as Buffer).toString("latin1"));
+    const found = librariesOf(session, context).find((name as Buffer).toString("latin1"));
     if (!found) return error("Function not found");
     const given = keysAndArguments(words, error("Bad number of keys provided"));
     if (given instanceof ReplyError) return given;
@@ -251,8 +251,8 @@ const prepareCall =
     if (isReadonly && !onlyReads) return error("Can not execute a script with write flag using *_ro command.");
     const check = callCheckOf(session.server.backend, given.keys, callee.flags);
     if (check instanceof ReplyError) return check;
-    const full = session.server.eviction.refusalByFlags(callee.flags);
-    if (full) return full;
+    const oomError = session.server.eviction.refusalByFlags(callee.flags);
+    if (oomError) return oomError;
     const host = new ScriptCalls(session, context, resolver(find), onlyReads, callee.flags, check);
     return {
       name: callee.name,

@@ -33,7 +33,7 @@ const search = (name: string, arity: number, form: SearchForm): ReadCommand => (
   run: (space, args) => resultReply(runSearch(space, args, { form, name })),
 });
 
-const STORING = ["STORE", "STOREDIST"];
+const STORE_OPTIONS = ["STORE", "STOREDIST"];
 
 const radius = (name: string, arity: number, form: SearchForm, summary: string): readonly Command[] => {
   const read = search(`${name}_ro`, arity, form);
@@ -43,9 +43,9 @@ const radius = (name: string, arity: number, form: SearchForm, summary: string):
       arity,
       flags: ["touch"],
       access: ["r", "w"],
-      keysIn: keysWith(STORING, -arity - 1),
+      keysIn: keysWith(STORE_OPTIONS, -arity - 1),
       summary,
-      asRead: readUnless(STORING, read),
+      asRead: readUnless(STORE_OPTIONS, read),
     }),
     read,
   ];

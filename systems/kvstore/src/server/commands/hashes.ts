@@ -22,7 +22,7 @@ const hsetCommand = (name: string): Command =>
     prepare: (args) => (args.length % 2 === 1 ? args : wrongArity(name)),
   });
 
-/** These free room later, but the expiry of a field takes some first. */
+/** These commands free space later, but storing a field's expiry takes some first. */
 const expireCommand = (name: string, summary: string): Command =>
   edit({ name, arity: -6, flags: ["fast", "deny-oom"], access: ["w"], since: SHARDS_VERSION, frees: "later", summary });
 

@@ -42,18 +42,16 @@ function listKeys(space: ReadableKeyspace, args: Args): Reply {
   return keys;
 }
 
-/** How many keys after a random position the second random choice considers. */
+/** RANDOMKEY picks among this many keys after a random position. */
 const NEIGHBOURS = 32;
 
-/**
- * Starts at random bytes between the first and the last key. Any key may be returned, but not all are equally likely.
- */
-function anyKey(space: ReadableKeyspace): Reply {
+/** RANDOMKEY: seeks to random bytes between the first and the last key. The choice is not uniform. */
+function randomKey(space: ReadableKeyspace): Reply {
   const keysOf = (query: RangeQuery): Buffer[] => Array.from(withoutRetaining(space.range(query)), ({ key }) => key);
   const [[first], [last]] = [keysOf({ limit: 1 }), keysOf({ limit: 1, isReverse: true })];
   if (!first || !last) return null;
-  const behind = keysOf({ start: randomPositionBetween(first, last), limit: NEIGHBOURS });
-  const found = [...behind, ...keysOf({ limit: NEIGHBOURS - behind.length })];
+  const following = keysOf({ start: randomPositionBetween(first, last), limit: NEIGHBOURS });
+  const found = [...following, ...keysOf({ limit: NEIGHBOURS - following.length })];
   return found[randomBelow(found.length)] ?? first;
 }
 
@@ -127,7 +125,7 @@ export const KEY_COMMANDS: readonly Command[] = [
     },
   }),
   { kind: "read", name: "dbsize", arity: 1, flags: ["fast"], summary: "Counts the keys.", run: (space) => space.size },
-  { kind: "read", name: "randomkey", arity: 1, summary: "Returns some key.", run: anyKey },
+  { kind: "read", name: "randomkey", arity: 1, summary: "Returns some key.", run: randomKey },
   {
     kind: "read",
     name: "keys",

@@ -16,23 +16,23 @@ const CELLS_PER_STEP = 128;
 type Range = readonly [first: number, last: number];
 type Match = readonly [Range, Range];
 
-function commonOf(space: ReadableKeyspace, [first, second, ...words]: Args): Reply {
+function lcs(space: ReadableKeyspace, [first, second, ...words]: Args): Reply {
   const stored = [first, second].map((key) => space.get(key as Buffer));
   if (stored.some((value) => value && isCollection(value)))
     return new ReplyError("ERR The specified keys must contain string values");
   const [a = EMPTY, b = EMPTY] = stored.map((value) => (value ? valueIn(value) : EMPTY));
-  let [withIndexes, isCounted, withLengths, minLength] = [false, false, false, 0];
+  let [withIndexes, onlyLength, withLengths, minLength] = [false, false, false, 0];
   readOptions(words, {
     IDX: [0, () => (withIndexes = true)],
-    LEN: [0, () => (isCounted = true)],
+    LEN: [0, () => (onlyLength = true)],
     WITHMATCHLEN: [0, () => (withLengths = true)],
     MINMATCHLEN: [1, (word) => (minLength = integer(word))],
   });
-  if (withIndexes && isCounted) throw refusal("If you want both the length and indexes, please just use IDX.");
+  if (withIndexes && onlyLength) throw refusal("If you want both the length and indexes, please just use IDX.");
   if ((a.length + 1) * (b.length + 1) > MAX_CELLS)
     throw refusal(`the strings are too long: their lengths may give ${MAX_CELLS} at most when multiplied`);
-  const { text, matches } = walk(a, b, lengthsOf(a, b));
-  if (!withIndexes) return isCounted ? text.length : text;
+  const { text, matches } = backtrack(a, b, lengthsOf(a, b));
+  if (!withIndexes) return onlyLength ? text.length : text;
   const shown = matches.flatMap((match): Reply[] => {
     const length = match[0][1] - match[0][0] + 1;
     return length >= minLength ? [withLengths ? [...match, length] : match] : [];
@@ -64,7 +64,7 @@ function lengthsOf(a: Buffer, b: Buffer): Uint32Array {
 }
 
 /** Walks the table from its end to its start, so that of several solutions the same one is found as in Redis. */
-function walk(
+function backtrack(
   a: Buffer,
   b: Buffer,
   lengths: Uint32Array,
@@ -72,10 +72,10 @@ function walk(
   const width = b.length + 1;
   const bytes: number[] = [];
   const matches: Match[] = [];
-  let open: Match | undefined;
+  let currentMatch: Match | undefined;
   const close = (): void => {
-    if (open) matches.push(open);
-    open = undefined;
+    if (currentMatch) matches.push(currentMatch);
+    currentMatch = undefined;
   };
   for (let [i, j] = [a.length, b.length]; i > 0 && j > 0; ) {
     if (a[i - 1] !== b[j - 1]) {
@@ -87,11 +87,11 @@ function walk(
     i--;
     j--;
     bytes.push(a[i] as number);
-    if (open && (open[0][0] !== i + 1 || open[1][0] !== j + 1)) close();
-    open = open
+    if (currentMatch && (currentMatch[0][0] !== i + 1 || currentMatch[1][0] !== j + 1)) close();
+    currentMatch = currentMatch
       ? [
-          [i, open[0][1]],
-          [j, open[1][1]],
+          [i, currentMatch[0][1]],
+          [j, currentMatch[1][1]],
         ]
       : [
           [i, i],
@@ -108,5 +108,5 @@ export const LCS_COMMAND: ReadCommand = {
   arity: -3,
   keys: [1, 2, 1],
   summary: "Returns what two strings have in common, in order.",
-  run: commonOf,
+  run: lcs,
 };

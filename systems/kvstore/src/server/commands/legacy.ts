@@ -34,19 +34,13 @@ function batchKeys(args: Args): Args {
   return latin1(at(args, 0)).split(SEPARATOR).map(fromLatin1);
 }
 
-/**
- * Checks the length of the keys, since keys inside a list are only known here. A batch is stored entirely or not at
- * all.
- */
+/** Checks the length of the keys, which for a list are only known here. A batch is stored entirely or not at all. */
 function planPairs(pairs: Args): Operation | ReplyError {
   const isTooLong = pairs.some((key, index) => index % 2 === 0 && key.length > MAX_KEY_BYTES);
   return isTooLong ? KEY_TOO_LONG : operationOn("put", storedPairs(pairs));
 }
 
-/**
- * READRANGE start end [LIMIT n] [AFTER key]. Both ends are included. AFTER continues after the last key of the previous
- * page.
- */
+/** READRANGE start end [LIMIT n] [AFTER key]. Both ends are included. AFTER names the previous page's last key. */
 function rangeQuery(args: Args): RangeQuery | ReplyError {
   let query: RangeQuery = { start: at(args, 0), end: at(args, 1) };
   for (let i = 2; i < args.length; i += 2) {

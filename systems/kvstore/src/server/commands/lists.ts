@@ -37,7 +37,7 @@ const NO_RANK =
   "RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list";
 
 /** LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len] */
-function rankOf(space: ReadableKeyspace, [key, item, ...words]: Args): Reply {
+function findPositions(space: ReadableKeyspace, [key, item, ...words]: Args): Reply {
   let [rank, max, length]: [number, number | undefined, number] = [1, undefined, 0];
   readOptions(words, {
     RANK: [
@@ -135,5 +135,5 @@ export const LIST_COMMANDS: readonly Command[] = [
   }),
   readCommand({ name: "lrange", arity: 4, summary: "Returns a range of items.", run: range }),
   readCommand({ name: "lindex", arity: 3, summary: "Returns the item at a place.", run: itemAt }),
-  readCommand({ name: "lpos", arity: -3, summary: "Tells where an item stands.", run: rankOf }),
+  readCommand({ name: "lpos", arity: -3, summary: "Tells where an item stands.", run: findPositions }),
 ];

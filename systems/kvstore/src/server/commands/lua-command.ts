@@ -1,7 +1,7 @@
 /**
  * Builds the commands that run Lua (EVAL, FCALL and their variants). A script runs on a throwaway overlay of the data
- * ("scratch") and yields a reply and the operations to replicate. `plan` tries this on the serving thread. If the
- * script exceeds its time slice, `planLong` runs it again in a worker thread.
+ * and returns a reply and the operations to replicate. `plan` tries this on the serving thread. If the script exceeds
+ * its time slice, `planLong` runs it again in a worker thread.
  */
 
 import { latin1 } from "../../buffers.ts";
@@ -28,7 +28,7 @@ export interface PreparedScript {
   readonly source: Buffer;
   /** Whether `name` is a function of the library `source`. */
   readonly isFunction: boolean;
-  /** Runs the program here. Throws ScriptLimitError when the time is over. */
+  /** Runs the program on this thread. Throws ScriptLimitError after `timeMs`. */
   run(timeMs: number): Result;
 }
 
@@ -36,7 +36,10 @@ export interface PreparedScript {
 export type Prepare = (session: Session, args: Args, context: ExecutionContext) => PreparedScript | ReplyError;
 
 export function luaCommand(
-  { isReadonly, ...row }: Omit<SessionCommand, "kind" | "run" | "plan" | "planLong"> & { readonly isReadonly: boolean },
+  {
+    isReadonly,
+    ...definition
+  }: Omit<SessionCommand, "kind" | "run" | "plan" | "planLong"> & { readonly isReadonly: boolean },
   prepare: Prepare,
 ): SessionCommand {
   const plan: PlanCommand = (session, args, context) => {
@@ -47,7 +50,7 @@ export function luaCommand(
       return outcomeOf(prepared, prepared.run(context.deadline - startedAt));
     } catch (error) {
       const { name, isFunction } = prepared;
-      const words = [Buffer.from(row.name), ...args];
+      const words = [Buffer.from(definition.name), ...args];
       if (error instanceof ScriptLimitError) session.server.longScript.expect({ name, isFunction, words }, startedAt);
       throw error;
     }
@@ -62,7 +65,7 @@ export function luaCommand(
     ? { flags: ["no-script"], access: ["r"] }
     : { flags: ["no-script", "may-replicate"] };
   return {
-    ...row,
+    ...definition,
     ...traits,
     kind: "session",
     plan,

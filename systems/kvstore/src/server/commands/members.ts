@@ -10,7 +10,7 @@ import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { type Args, at, type ReadCommand } from "../command.ts";
 import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
 
-type ReadRow = Omit<ReadCommand, "kind" | "run" | "keys"> & {
+type ReadDefinition = Omit<ReadCommand, "kind" | "run" | "keys"> & {
   readonly run: (members: ReadableMembers, args: Args) => Reply;
 };
 
@@ -20,17 +20,17 @@ const membersAt = (space: ReadableKeyspace, key: Buffer, kind: CollectionType): 
 /** `run` receives the key's members and the arguments after the key. */
 export const readerOf =
   (kind: CollectionType) =>
-  ({ run, ...row }: ReadRow): ReadCommand => ({
-    ...row,
+  ({ run, ...definition }: ReadDefinition): ReadCommand => ({
+    ...definition,
     kind: "read",
     keys: [1, 1, 1],
     run: (space, args) => run(membersAt(space, at(args, 0), kind), args.slice(1)),
   });
 
-type Show = (member: Member) => readonly Reply[];
+type FormatMember = (member: Member) => readonly Reply[];
 
-/** HSCAN, SSCAN or ZSCAN. `show` returns what the client sees of a member. */
-export const scanOf = (kind: CollectionType, name: string, show: Show): ReadCommand => ({
+/** HSCAN, SSCAN or ZSCAN. `format` returns what the client sees of a member. */
+export const scanOf = (kind: CollectionType, name: string, format: FormatMember): ReadCommand => ({
   kind: "read",
   name,
   arity: -3,
@@ -45,16 +45,19 @@ export const scanOf = (kind: CollectionType, name: string, show: Show): ReadComm
     if (!("count" in options)) return options;
     const page = members.page(Number(cursor), options.count);
     const found = page.members.filter(([name]) => options.match?.matches(name.toString("latin1")) ?? true);
-    return [String(page.next), collectBounded(options.withValues ? found.flatMap(show) : found.map(([name]) => name))];
+    return [
+      String(page.next),
+      collectBounded(options.withValues ? found.flatMap(format) : found.map(([name]) => name)),
+    ];
   },
 });
 
-/** Returns random members. The option `word` also asks for their values, which `show` converts for the client. */
+/** HRANDFIELD and the like. The keyword `valuesOption` asks for values too, which `format` converts. */
 export const randomOf = (
   kind: CollectionType,
   name: string,
-  word?: string,
-  show: (value: Buffer) => Reply = (value) => value,
+  valuesOption?: string,
+  format: (value: Buffer) => Reply = (value) => value,
 ): ReadCommand => ({
   kind: "read",
   name,
@@ -62,13 +65,13 @@ export const randomOf = (
   keys: [1, 1, 1],
   summary: "Returns random members.",
   run: (space, [key, ...words]) => {
-    const { count, withValues } = randomCount(words, word);
+    const { count, withValues } = randomCount(words, valuesOption);
     const members = membersAt(space, key as Buffer, kind);
     if (count === undefined) return members.any(Math.random())?.[0] ?? null;
     checkWork(count < 0 ? -count : Math.min(count, members.size));
     const found = pickRandom(members, count, Math.random);
     return withValues
-      ? new ReplyPairs(collectBounded(found, ([name, value]) => [name, show(value)] as const))
+      ? new ReplyPairs(collectBounded(found, ([name, value]) => [name, format(value)] as const))
       : collectBounded(found, ([name]) => name);
   },
 });

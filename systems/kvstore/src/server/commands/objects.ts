@@ -23,7 +23,7 @@ const NOT_IN_SCRIPT = new ReplyError(
   "ERR idle time and access frequency can't be read in a script, or beside writes in MULTI",
 );
 
-/** Each member has its own record of accesses, so what goes through the log can't use it. */
+/** Access times are local to each member, so commands that go through the replicated log can't read them. */
 const ofAccess =
   (describe: (access: Access) => number): Run =>
   (space, args) => {
@@ -40,7 +40,7 @@ const OBJECT: Subcommands<Run> = {
   FREQ: { arity: 3, access: ["none"], run: ofAccess(({ frequency }) => frequency) },
 };
 
-/** MEMORY USAGE key [SAMPLES n]. With n = 0 all parts are measured. */
+/** MEMORY USAGE key [SAMPLES n]. With n = 0 all elements are measured. */
 function usage(space: ReadableKeyspace, args: Args): Reply {
   if (args.length !== 2 && (args.length !== 4 || keyword(args[2]) !== "SAMPLES")) return SYNTAX_ERROR;
   const samples = args[3] ? parseInteger(args[3]) : 0n;

@@ -1,6 +1,7 @@
 /**
- * Transactions that contain scripts, or other commands with a plan. They run on a throwaway overlay first, and the log
- * receives their writes. One that takes long starts again as a long plan, beside which reads go on.
+ * Transactions that contain scripts, or other commands that read before they write (a `plan`). They run on a throwaway
+ * overlay of the data, and only their writes are logged. `#plan` tries this in one time slice. If that is too short, it
+ * returns LONG, and `#planLong` starts over asynchronously, while reads continue and other writes wait.
  */
 import { ScriptLimitError } from "../../lua/machine.ts";
 import { NO_LIST, type Reply, SimpleString } from "../../reply.ts";
@@ -17,11 +18,11 @@ import { type Session, stopMessages } from "../session/session.ts";
 import type { WatchedKey } from "../session/transaction.ts";
 import { MANY_COMMANDS, type QueuedInDatabase, ReplyBudget, someTakeTurns, takesTurns } from "./transaction-replies.ts";
 
-/** Longer than other turns, since what was done until then is done again. */
+/** Longer than other time slices, since exceeding it throws away the work done so far. */
 const FIRST_ATTEMPT_MS = 40;
-const START_AGAIN = new SimpleString("a script takes long");
+const RETRY_WITH_THREADS = new SimpleString("a script takes long");
 
-const isAsWatched = ([key, digest, database]: WatchedKey, { space }: ExecutionContext): boolean =>
+const isWatchedKeyUnchanged = ([key, digest, database]: WatchedKey, { space }: ExecutionContext): boolean =>
   guardHolds(space.database(database), key, digest);
 
 export class PlannedTransaction {
@@ -29,8 +30,8 @@ export class PlannedTransaction {
   readonly #queued: readonly QueuedInDatabase[];
   readonly #watched: readonly WatchedKey[];
   /**
-   * Whether each script of the long plan gets a thread. Starting one takes far longer than most scripts, so they get
-   * none if the transaction is only long because it has many commands.
+   * Whether `#planLong` runs each script on a worker thread. Starting one takes far longer than most scripts, so none
+   * is used if the transaction is only slow because it has many commands.
    */
   #needsThreads = true;
 
@@ -42,19 +43,19 @@ export class PlannedTransaction {
 
   async run(): Promise<Reply> {
     const reply = await runPlanned(this.#plan, this.#session, [], this.#planLong);
-    if (reply !== START_AGAIN) return reply;
+    if (reply !== RETRY_WITH_THREADS) return reply;
     this.#needsThreads = true;
-    return runPlanned(() => this.#giveUp(), this.#session, [], this.#planLong);
+    return runPlanned(() => this.#restartAsLong(), this.#session, [], this.#planLong);
   }
 
   readonly #plan: FirstAttempt = (session, _, context) => {
     const turn = new Turn(FIRST_ATTEMPT_MS);
     const isUnchanged =
       !session.transaction.hasChanged &&
-      unlessLong(session.server.workLimits, () => this.#watched.every((one) => isAsWatched(one, context)));
+      unlessLong(session.server.workLimits, () => this.#watched.every((one) => isWatchedKeyUnchanged(one, context)));
     if (!isUnchanged) return asCommandResult(NO_LIST);
     const budget = new ReplyBudget(session, this.#queued);
-    // Known beforehand, so that commands such as CLIENT SETNAME need not run twice.
+    // Decided up front, so that commands such as CLIENT SETNAME do not run twice.
     const needsTurns =
       isUnchanged === LONG || this.#queued.length > MANY_COMMANDS || someTakeTurns(session, this.#queued);
     const outcomes = unlessLong(session.server.workLimits, () => {
@@ -68,43 +69,43 @@ export class PlannedTransaction {
       }
       return done;
     });
-    return outcomes === LONG ? this.#giveUp() : this.#combined(outcomes);
+    return outcomes === LONG ? this.#restartAsLong() : this.#combined(outcomes);
   };
 
-  #giveUp(): typeof LONG {
+  #restartAsLong(): typeof LONG {
     this.#session.server.longScript.expect({ name: "exec", isFunction: false, words: [] }, performance.now());
     return LONG;
   }
 
   readonly #planLong: LongPlanCommand = async (session, _, context) => {
-    const areUnchanged = await mapInTurns(this.#watched, (one) => isAsWatched(one, context));
+    const areUnchanged = await mapInTurns(this.#watched, (one) => isWatchedKeyUnchanged(one, context));
     if (session.transaction.hasChanged || areUnchanged.includes(false)) return asCommandResult(NO_LIST);
     const { backend, longScript, connectionOf } = session.server;
     const budget = new ReplyBudget(session, this.#queued);
-    const atStart = refuseWrite(backend, undefined);
-    /** Set if this member has begun or ceased to refuse writes between two turns, which would split the transaction. */
+    const refusalAtStart = refuseWrite(backend, undefined);
+    /** Set if this member starts or stops refusing writes midway, which would apply only part of the transaction. */
     let refusal: Reply | undefined;
     try {
       const outcomes = await mapInTurns(this.#queued, (item) => {
         longScript.check();
-        const now = refuseWrite(backend, undefined);
-        if (!now !== !atStart) refusal ??= now ?? atStart;
+        const refusalNow = refuseWrite(backend, undefined);
+        if (!refusalNow !== !refusalAtStart) refusal ??= refusalNow ?? refusalAtStart;
         return refusal ? asCommandResult(refusal) : this.#runOne(item, context, budget);
       });
       longScript.check();
       return refusal ? asCommandResult(refusal) : this.#combined(outcomes);
     } catch (error) {
-      if (error instanceof ScriptLimitError && !this.#needsThreads) return asCommandResult(START_AGAIN);
+      if (error instanceof ScriptLimitError && !this.#needsThreads) return asCommandResult(RETRY_WITH_THREADS);
       throw error;
     } finally {
       if (!connectionOf(session)) stopMessages(session);
     }
   };
 
-  /** Only in a long plan is the outcome ever a promise. */
-  #runOne(item: QueuedInDatabase, around: ExecutionContext, budget: ReplyBudget): MaybePromise<CommandResult> {
+  /** Returns a promise only when called from `#planLong`. */
+  #runOne(item: QueuedInDatabase, outerContext: ExecutionContext, budget: ReplyBudget): MaybePromise<CommandResult> {
     const { command, args, database } = item;
-    const context = contextIn(around, database);
+    const context = contextIn(outerContext, database);
     if (command.kind === "write") return writeOrOffload(this.#session, command, args, context);
     if (command.kind === "read")
       return andThen(
@@ -112,7 +113,7 @@ export class PlannedTransaction {
         asCommandResult,
       );
     return andThen(this.#runInSession(command, item, context), (outcome) => {
-      const reply = budget.fitted(outcome.reply);
+      const reply = budget.admitReply(outcome.reply);
       return reply === outcome.reply ? outcome : { ...outcome, reply };
     });
   }

@@ -13,14 +13,14 @@ import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
 import { containerCommand, type Subcommands } from "./container.ts";
 
-const total = (session: Session, kind: ChannelKind): number =>
+const subscriptionCount = (session: Session, kind: ChannelKind): number =>
   kind === "shard" ? session.subscriptions.shard.size : countOf(session);
 
 /** In cluster mode, messages reach the replicas too. Some clients subscribe at any member. */
 const refuseOnReplica = ({ server: { backend } }: Session): ReplyError | undefined =>
   activeShards(backend) ? undefined : refuseUnlessPrimary(backend);
 
-/** Handles and confirms each channel. */
+/** Calls `each` for every channel and returns its confirmations. With many channels, yields to other clients. */
 function confirm<T>(session: Session, names: readonly T[], each: (name: T) => Reply): MaybePromise<Reply> {
   if (names.length <= FEW_CHANNELS) return new MultipleReplies(names.map(each));
   const { channels, connectionOf } = session.server;
@@ -55,7 +55,7 @@ const subscribeCommand = (word: string, kind: ChannelKind, summary: string): Ses
       names,
       (name) =>
         session.server.channels.subscribe(session, kind, name) ??
-        new PushMessage([word, Buffer.from(name), total(session, kind)]),
+        new PushMessage([word, Buffer.from(name), subscriptionCount(session, kind)]),
     ),
 });
 
@@ -68,10 +68,10 @@ const unsubscribeCommand = (word: string, kind: ChannelKind, summary: string): S
   takesTurns: (session, names) => (names.length || session.subscriptions[kind].size) > FEW_CHANNELS,
   run: (session, given) => {
     const ids = given.length > 0 ? given.map(latin1) : [...session.subscriptions[kind]];
-    if (ids.length === 0) return new PushMessage([word, null, total(session, kind)]);
+    if (ids.length === 0) return new PushMessage([word, null, subscriptionCount(session, kind)]);
     return confirm(session, ids, (id) => {
       session.server.channels.unsubscribe(session, kind, id);
-      return new PushMessage([word, fromLatin1(id), total(session, kind)]);
+      return new PushMessage([word, fromLatin1(id), subscriptionCount(session, kind)]);
     });
   },
 });

@@ -8,7 +8,7 @@ import { type Args, keyword } from "../command.ts";
 import { compileGlob, type Glob } from "../glob.ts";
 
 const DEFAULT_COUNT = 10;
-/** The most keys or members that one call examines, so that no call blocks the others. */
+/** The maximum number of keys or members that one call examines, so that no call blocks the others. */
 const MAX_COUNT = 10_000;
 
 export const BAD_CURSOR = new ReplyError("ERR invalid cursor");

@@ -1,6 +1,6 @@
 /**
- * Runs the commands that a Lua script calls with `redis.call`. They run on a throwaway overlay of the data ("scratch");
- * their writes are collected, and later applied by every member.
+ * Runs the commands that a Lua script calls with `redis.call`. They run on a throwaway overlay of the data; their
+ * writes are collected, and later applied by every member.
  */
 
 import { fromLatin1 } from "../../buffers.ts";
@@ -26,15 +26,14 @@ import type { Session } from "../session/session.ts";
 /** Returns the command with that name, or the reason why scripts may not call it. */
 export type Resolve = (name: string, args: Args) => Command | ReplyError;
 
-/** The most that one script may write, since all of it goes into one log entry. */
+/** The maximum size of a script's writes, since they all go into one log entry. */
 const MAX_WRITTEN_BYTES = 16 * 1024 * 1024;
-const TOO_MUCH = new ReplyError(
+const WRITE_LIMIT_REACHED = new ReplyError(
   `ERR the script has written ${MAX_WRITTEN_BYTES / 1024 / 1024} MiB, and may write no more`,
 );
 const READONLY = new ReplyError("ERR Write commands are not allowed from read-only scripts.");
-/** How many lines one run may write to the server's log, and how long they may be. */
-const MAX_LINES = 100;
-const MAX_LINE_LENGTH = 1024;
+const MAX_LOG_LINES = 100;
+const MAX_LOG_LINE_LENGTH = 1024;
 
 export class ScriptCalls implements ScriptHost {
   readonly operations: Operation[] = [];
@@ -47,9 +46,9 @@ export class ScriptCalls implements ScriptHost {
   readonly #isReadonly: boolean;
   readonly #allowsOom: boolean;
   /** Only in cluster mode. */
-  readonly #check: CallCheck | undefined;
+  readonly #clusterCheck: CallCheck | undefined;
   #writtenBytes = 0;
-  #lines = 0;
+  #logLines = 0;
 
   constructor(
     session: Session,
@@ -64,10 +63,10 @@ export class ScriptCalls implements ScriptHost {
     this.#resolve = resolve;
     this.#isReadonly = isReadonly;
     this.#allowsOom = flags.includes("allow-oom");
-    this.#check = check;
+    this.#clusterCheck = check;
   }
 
-  /** For a program on this thread. A long command moves it to a thread of its own, as a long loop does. */
+  /** For a script on the main thread. A slow command throws, which restarts the script on a worker thread. */
   call(words: readonly string[]): Value {
     const value = unlessLong(this.#session.server.workLimits, () => this.callFromThread(words));
     if (value === LONG) throw new ScriptLimitError();
@@ -83,7 +82,7 @@ export class ScriptCalls implements ScriptHost {
     if (monitors.isOn) monitors.notify("lua", this.#context.space.index, command, name, args);
     const startedAt = performance.now();
     return andThen(this.#run(name, command, args), (reply) => {
-      if (this.#check) abortIfWrongSlot(reply);
+      if (this.#clusterCheck) abortIfWrongSlot(reply);
       commandStats.inScript(command, args, reply, performance.now() - startedAt);
       return toLua(reply, this.respVersion);
     });
@@ -96,15 +95,16 @@ export class ScriptCalls implements ScriptHost {
   }
 
   log(level: number, text: string): void {
-    if (level < LOG_LEVELS.LOG_NOTICE || ++this.#lines > MAX_LINES) return;
+    if (level < LOG_LEVELS.LOG_NOTICE || ++this.#logLines > MAX_LOG_LINES) return;
     const { logger } = this.#session.server;
-    const message = { text: fromLatin1(text.slice(0, MAX_LINE_LENGTH)).toString() };
+    const message = { text: fromLatin1(text.slice(0, MAX_LOG_LINE_LENGTH)).toString() };
     if (level === LOG_LEVELS.LOG_WARNING) logger.warn("a script warns", message);
     else logger.info("a script says", message);
   }
 
   #run(name: string, command: Command, args: Args): MaybePromise<Reply> {
-    const denial = this.#session.server.users.denialInScript(this.#session, name, args) ?? this.#check?.(command, args);
+    const denial =
+      this.#session.server.users.denialInScript(this.#session, name, args) ?? this.#clusterCheck?.(command, args);
     if (denial) return denial;
     if (this.#isReadonly && mayWrite(this.#session, command, args)) return READONLY;
     const { eviction } = this.#session.server;
@@ -114,13 +114,13 @@ export class ScriptCalls implements ScriptHost {
       return readOrOffload(this.#session, command, args, this.#context);
     }
     // As in Redis, a script that has begun to write is not stopped halfway.
-    const full =
+    const oomError =
       this.#allowsOom || this.operations.length > 0 ? undefined : eviction.refusal(this.#session, command, args);
-    if (full) return full;
-    if (this.#writtenBytes > MAX_WRITTEN_BYTES && mayWrite(this.#session, command, args)) return TOO_MUCH;
+    if (oomError) return oomError;
+    if (this.#writtenBytes > MAX_WRITTEN_BYTES && mayWrite(this.#session, command, args)) return WRITE_LIMIT_REACHED;
     if (command.kind === "session") {
       const outcome = runSessionCommand(this.#session, command, args, this.#context);
-      // A message stays in memory until the script's writes are safe.
+      // A message stays in memory until the script's writes are committed.
       if (outcome.afterCommit) for (const arg of args) this.#writtenBytes += arg.length + ARGUMENT_BYTES;
       return this.#record(outcome);
     }

@@ -1,4 +1,4 @@
-/** EVAL and related commands: Lua scripts, each of which runs as a whole at one moment. */
+/** EVAL and related commands: Lua scripts, which run atomically. */
 
 import { EMPTY } from "../../buffers.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
@@ -26,7 +26,7 @@ import { type Resolve, ScriptCalls } from "./script-calls.ts";
 
 const NO_SCRIPT = new ReplyError("NOSCRIPT No matching script. Please use EVAL.");
 
-/** The arguments behind the script or function: their number of keys, the keys, then the others. */
+/** Splits the arguments after the script or function: `numkeys`, the keys, then the others. */
 export function keysAndArguments(words: Args, wrongCount: ReplyError): { keys: Args; args: Args } | ReplyError {
   const keys = parseInteger(words[0] ?? EMPTY);
   if (keys === undefined) return wrongCount;
@@ -62,7 +62,7 @@ function declaresReadonly({ server: { scripts, backend } }: Session, isBySha: bo
 
 /** `find` looks up any command, including these. */
 export function scriptCommands(find: FindCommand): readonly Command[] {
-  const row = (name: string, summary: string): SessionCommand => {
+  const evalCommand = (name: string, summary: string): SessionCommand => {
     const [isBySha, isReadonly] = [name.startsWith("evalsha"), name.endsWith("_ro")];
     const prepare: Prepare = (session, words, context) => {
       const { scripts } = session.server;
@@ -74,8 +74,8 @@ export function scriptCommands(find: FindCommand): readonly Command[] {
       const { keys, args } = given;
       const check = callCheckOf(session.server.backend, keys, script.flags);
       if (check instanceof ReplyError) return check;
-      const full = script.declaresFlags && session.server.eviction.refusalByFlags(script.flags);
-      if (full) return full;
+      const oomError = script.declaresFlags && session.server.eviction.refusalByFlags(script.flags);
+      if (oomError) return oomError;
       const host = new ScriptCalls(
         session,
         context,
@@ -98,10 +98,10 @@ export function scriptCommands(find: FindCommand): readonly Command[] {
     return luaCommand({ name, arity: -3, keysIn: countedKeysIn, summary, isReadonly, onlyReads }, prepare);
   };
   return [
-    row("eval", "Runs a script."),
-    row("evalsha", "Runs a script that the server knows by its checksum."),
-    row("eval_ro", "Runs a script that only reads."),
-    row("evalsha_ro", "Runs a script that only reads and that the server knows."),
+    evalCommand("eval", "Runs a script."),
+    evalCommand("evalsha", "Runs a script that the server knows by its checksum."),
+    evalCommand("eval_ro", "Runs a script that only reads."),
+    evalCommand("evalsha_ro", "Runs a script that only reads and that the server knows."),
     SCRIPT_COMMAND,
   ];
 }
@@ -109,8 +109,8 @@ export function scriptCommands(find: FindCommand): readonly Command[] {
 type Handler = (session: Session, args: Args, context: ExecutionContext) => Reply | CommandResult;
 
 /**
- * If the data can't take the script now, only this member keeps it. redis-py loads each script before its first call,
- * and those that only read or remove must run even if the disk is full.
+ * SCRIPT LOAD. If the script can't be replicated now, it is only cached on this member. redis-py loads each script
+ * before its first call, and those that only read or remove must run even if the disk is full.
  */
 const load: Handler = ({ server: { scripts, metadata } }, args, context) => {
   const script = scripts.add(at(args, 1));
@@ -150,7 +150,7 @@ const SCRIPT_COMMAND: SessionCommand = {
   summary: "Keeps scripts that clients call by their checksum.",
   subcommands,
   plan: planScript,
-  // A script can be killed while it takes long, when nothing can be planned.
+  // KILL bypasses the write queue, which the running script blocks.
   run: (session, args) =>
     keyword(args[0]) === "KILL" ? session.server.longScript.kill(false) : runPlanned(planScript, session, args),
 };

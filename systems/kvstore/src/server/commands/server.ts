@@ -15,12 +15,12 @@ import { WAIT_COMMANDS } from "./wait.ts";
 function role({ server }: Session): Reply {
   const { log, clientAddress } = server.backend;
   const status = log.status();
-  if (status.role === "primary") return ["master", status.last.index, replicaRows(status, clientAddress)];
+  if (status.role === "primary") return ["master", status.last.index, describeReplicas(status, clientAddress)];
   const { host, port } = split((status.primary && clientAddress(status.primary)) ?? "");
   return ["slave", host, port, Number.isFinite(status.staleMs) ? "connected" : "connect", status.applied.index];
 }
 
-const replicaRows = (status: LogStatus, addressOf: (id: string) => string | undefined): Reply =>
+const describeReplicas = (status: LogStatus, addressOf: (id: string) => string | undefined): Reply =>
   status.replicas.map(({ id, durableIndex }) => {
     const { host, port } = split(addressOf(id) ?? id);
     return [host, String(port), String(durableIndex)];

@@ -1,6 +1,4 @@
-/**
- * The options that SET and GETEX share. At most one kind of expiry is allowed; if it is repeated, the last time counts.
- */
+/** The options that SET and GETEX share. At most one kind of expiry is allowed; if repeated, the last one counts. */
 import { ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { type Args, at, keyword } from "../command.ts";
 import { futureTime, TIME_OPTIONS } from "./expiry.ts";
@@ -16,10 +14,7 @@ const FLAGS: Readonly<Record<string, string>> = { NX: "N", XX: "X", GET: "G", KE
 /** Groups of flags that exclude each other; T stands for a time. */
 const EXCLUSIVE = ["NX", "KPT"];
 
-/**
- * `allowed` are the flags that the command accepts. As in Redis, the syntax of all options is checked before the time
- * is.
- */
+/** `allowed` are the command's flags. As in Redis, the syntax of all options is checked before the time is. */
 export function setOptions(command: string, allowed: string, args: Args, now: number): SetOptions | ReplyError {
   let flags = "";
   let time: { readonly option: string; readonly value: Buffer } | undefined;

@@ -53,20 +53,20 @@ const history: Handler = ({ server: { commandStats } }, args) =>
 
 /** LATENCY RESET [kind ...]: answers how many kinds were reset. */
 const reset: Handler = ({ server: { commandStats } }, [, ...kinds]) => {
-  const wanted =
+  const requested =
     kinds.length > 0 ? kinds.map((kind) => String(kind).toLowerCase()) : [...commandStats.latencyMonitor.all.keys()];
-  return wanted.filter((kind) => commandStats.latencyMonitor.forget(kind)).length;
+  return requested.filter((kind) => commandStats.latencyMonitor.forget(kind)).length;
 };
 
 /** LATENCY HISTOGRAM [command ...] */
 const histogram: Handler = ({ server: { commandStats } }, [, ...names]) => {
-  const wanted = names.map((name) => String(name).toLowerCase());
-  const isWanted = (name: string): boolean =>
-    wanted.length === 0 || wanted.some((one) => name === one || name.startsWith(`${one}|`));
-  const rows = [...commandStats.commands].flatMap(([name, { latency }]) =>
-    latency && isWanted(name) ? [[name, distribution(latency)] as const] : [],
+  const requested = names.map((name) => String(name).toLowerCase());
+  const isRequested = (name: string): boolean =>
+    requested.length === 0 || requested.some((one) => name === one || name.startsWith(`${one}|`));
+  const histograms = [...commandStats.commands].flatMap(([name, { latency }]) =>
+    latency && isRequested(name) ? [[name, distribution(latency)] as const] : [],
   );
-  return new ReplyMap(rows);
+  return new ReplyMap(histograms);
 };
 
 const distribution = (latency: NonNullable<CommandActivity["latency"]>): Reply =>

@@ -15,7 +15,7 @@ import { randomOf, readerOf, scanOf } from "./members.ts";
 
 const read = readerOf("zset");
 
-const shown = (members: Iterable<ScoredMember>, withScores: boolean): Reply =>
+const membersReply = (members: Iterable<ScoredMember>, withScores: boolean): Reply =>
   withScores ? new ReplyPairs(collectBounded(members, pairOf)) : collectBounded(members, ({ name }) => name);
 
 const range = (name: string, summary: string, form: RangeForm): ReadCommand => ({
@@ -75,7 +75,7 @@ const combineCommand = (name: string, summary: string, combination: Combination)
   summary,
   run: (space, args) => {
     const { members, withScores } = combineSortedSets(space, args, { name, combination });
-    return shown(inOrder(members), withScores);
+    return membersReply(inOrder(members), withScores);
   },
 });
 

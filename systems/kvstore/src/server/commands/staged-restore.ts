@@ -42,7 +42,7 @@ const NOT_HELD = new ReplyError(
   "ERR this kvstore has shards, which must be restored together: use `kvstore restore` of its version. Nothing was changed",
 );
 
-/** Keeps this shard's slots as they are until the client disconnects. Answers them, as JSON. */
+/** Stops slot migration for this shard until the client disconnects. Replies with its slots, as JSON. */
 async function hold(session: Session): Promise<Reply> {
   const { backend } = session.server;
   const shards = activeShards(backend);
@@ -56,7 +56,7 @@ async function hold(session: Session): Promise<Reply> {
   );
 }
 
-/** Answers the id and the largest argument that the server accepts. */
+/** Replies with the id of the restore and the maximum size of an argument. */
 async function begin(session: Session): Promise<Reply> {
   const { backend } = session.server;
   const refusal = refuseWrite(backend, undefined) ?? refuseIfMembersOutdated(backend, STAGED_RESTORE_VERSION);
@@ -70,11 +70,11 @@ async function begin(session: Session): Promise<Reply> {
 }
 
 /** Arguments: `id number (key expiry value)*`. The expiry is in milliseconds since 1970, or empty. */
-function planPart([, id, number, ...rows]: Args): Operation | ReplyError {
-  if (rows.length % 3 !== 0) return SYNTAX_ERROR;
+function planPart([, id, number, ...triples]: Args): Operation | ReplyError {
+  if (triples.length % 3 !== 0) return SYNTAX_ERROR;
   const pairs: Buffer[] = [];
-  for (let i = 0; i < rows.length; i += 3) {
-    const [key, expiry, value] = [at(rows, i), at(rows, i + 1), at(rows, i + 2)];
+  for (let i = 0; i < triples.length; i += 3) {
+    const [key, expiry, value] = [at(triples, i), at(triples, i + 1), at(triples, i + 2)];
     const expiresAt = expiry.length === 0 ? undefined : Number(parseInteger(expiry) ?? -1);
     if (key.length > MAX_KEY_BYTES) return KEY_TOO_LONG;
     if (expiresAt !== undefined && (expiresAt < 0 || expiresAt > MAX_TIME_MS)) return NOT_AN_INTEGER;
@@ -100,7 +100,7 @@ const planRows =
     return isWrong ? SYNTAX_ERROR : restoreOperation(name, String(id), rest);
   };
 
-function perform(session: Session, [, id, number, ...words]: Args): Reply | Promise<Reply> {
+function runCommands(session: Session, [, id, number, ...words]: Args): Reply | Promise<Reply> {
   const operations: Buffer[] = [];
   let database = 0;
   for (let i = 0; i < words.length; ) {
@@ -126,14 +126,14 @@ function perform(session: Session, [, id, number, ...words]: Args): Reply | Prom
   return session.commit(restoreOperation("perform", String(id), [String(number), ...operations]));
 }
 
-const write =
+const committing =
   (plan: (args: Args) => Operation | ReplyError) =>
   (session: Session, args: Args): Reply | Promise<Reply> => {
     const planned = refuseWrite(session.server.backend, undefined) ?? plan(args);
     return planned instanceof ReplyError ? planned : session.commit(planned);
   };
 
-/** Whether a client has sent users or function libraries besides keys. */
+/** The kinds of metadata, such as users or function libraries, that each client has sent. */
 const sentMetadata = new WeakMap<Session, Set<MetadataKind>>();
 
 /**
@@ -151,10 +151,7 @@ function metadataToKeep(session: Session, id: string, number: number): readonly 
   return [restoreOperation("perform", id, [String(number), ...operations])];
 }
 
-/**
- * Commits the extra part and the last step together. If only one of them were logged, a client that repeats the request
- * would fail.
- */
+/** Commits the kept metadata and the last step in one log entry. If only one were logged, a retry would fail. */
 async function finish(session: Session, args: Args): Promise<Reply> {
   const refusal = refuseWrite(session.server.backend, undefined);
   if (refusal) return refusal;
@@ -168,7 +165,7 @@ async function finish(session: Session, args: Args): Promise<Reply> {
   return reply;
 }
 
-const commitParts = write(planRows("addParts"));
+const commitParts = committing(planRows("addParts"));
 
 function addParts(session: Session, args: Args): Reply | Promise<Reply> {
   const keys = args.slice(3).filter((_, i) => i % 2 === 0);
@@ -178,28 +175,28 @@ function addParts(session: Session, args: Args): Reply | Promise<Reply> {
   return commitParts(session, args);
 }
 
-const ROWS: Subcommands<(session: Session, args: Args) => Reply | Promise<Reply>> = {
+const SUBCOMMANDS: Subcommands<(session: Session, args: Args) => Reply | Promise<Reply>> = {
   /** In cluster mode, this comes first. */
   HOLD: { arity: 2, run: hold },
   BEGIN: { arity: 2, run: begin },
-  PART: { arity: -4, run: write(planPart) },
+  PART: { arity: -4, run: committing(planPart) },
   /** `id number key bytes`: appends to the value of a key from an earlier part. */
-  MORE: { arity: 6, run: write(([, id, ...rest]) => restoreOperation("extend", String(id), rest)) },
+  MORE: { arity: 6, run: committing(([, id, ...rest]) => restoreOperation("extend", String(id), rest)) },
   /** `id number (key row)*`: the stored rows of keys that hold collections. */
-  ROWS: { arity: -6, run: write(planRows("add")) },
-  /** Like ROWS, for the parts of collections. MORE-PART appends to a row from an earlier part. */
+  ROWS: { arity: -6, run: committing(planRows("add")) },
+  /** Like ROWS, for the rows that hold the elements of large collections. MORE-PART appends to such a row. */
   PARTS: { arity: -6, run: addParts },
-  "MORE-PART": { arity: 6, run: write(planRows("extendPart")) },
+  "MORE-PART": { arity: 6, run: committing(planRows("extendPart")) },
   /**
    * `id number (count word*)*`: runs write commands on the content sent so far. `count` is the number of words of the
    * command. They run in database 0, until one of them is a SELECT.
    */
-  DO: { arity: -6, run: perform },
+  DO: { arity: -6, run: runCommands },
   /** `id parts`. A client that lost the answer may repeat this on any connection. */
   FINISH: { arity: 4, run: finish },
 };
 
-const { run, subcommands } = container("replacement", ROWS);
+const { run, subcommands } = container("replacement", SUBCOMMANDS);
 
 export const STAGED_RESTORE_COMMAND: SessionCommand = {
   kind: "session",
@@ -212,9 +209,7 @@ export const STAGED_RESTORE_COMMAND: SessionCommand = {
   run: (session, args) => (session.transaction.isOpen ? IN_MULTI : run(session, args)),
 };
 
-/**
- * Drops what a disconnected client has sent, on all members. The first entry of another primary has the same effect.
- */
+/** Drops a disconnected client's upload on all members. The first entry of a new primary has the same effect. */
 export async function abandonRestore({ backend, proposer }: ServerContext, id: string): Promise<void> {
   do {
     await new Promise<void>((resolve) => {

@@ -47,14 +47,14 @@ const pending: ReadCommand["run"] = (space, [key, name, ...words]) => {
   const span = pendingSpan(words);
   const { groups, group } = groupOf(space, key, name);
   if (!span) return summary(groups, group);
-  const rows: Reply[] = [];
+  const replies: Reply[] = [];
   for (const entry of groups.pending(group.name, span.start)) {
-    if (entry.id > span.end || rows.length >= span.maxCount) break;
+    if (entry.id > span.end || replies.length >= span.maxCount) break;
     const age = space.now - entry.deliveredAt;
     if (age < span.minIdle || (span.consumer && Buffer.compare(span.consumer, entry.consumer) !== 0)) continue;
-    rows.push([textOfId(entry.id), entry.consumer, Math.max(0, age), entry.deliveries]);
+    replies.push([textOfId(entry.id), entry.consumer, Math.max(0, age), entry.deliveries]);
   }
-  return rows;
+  return replies;
 };
 
 function summary(groups: GroupsReader, { name }: Group): Reply {
@@ -69,7 +69,7 @@ function summary(groups: GroupsReader, { name }: Group): Reply {
   return [total, textOfId(first), textOfId(last), consumers.map((one) => [one.name, String(one.pending)])];
 }
 
-type Info = (space: ReadableKeyspace, args: Args) => Reply;
+type InfoHandler = (space: ReadableKeyspace, args: Args) => Reply;
 
 /** [FULL [COUNT n]]: how many entries to show of each list. Undefined without FULL. */
 function fullLimit(word: Buffer | undefined, [full, option, value, ...more]: Args): number | undefined {
@@ -83,7 +83,7 @@ function fullLimit(word: Buffer | undefined, [full, option, value, ...more]: Arg
 
 const DEFAULT_SHOWN = 10;
 
-const infoStream: Info = (space, [word, key, ...words]) => {
+const infoStream: InfoHandler = (space, [word, key, ...words]) => {
   const stream = readStream(space, key as Buffer);
   if (!stream) return new ReplyError("ERR no such key");
   const limit = fullLimit(word, words);
@@ -118,18 +118,18 @@ const infoStream: Info = (space, [word, key, ...words]) => {
 const first = (stream: StreamReader, isReverse: boolean) => [...stream.range({ limit: 1, isReverse })][0];
 
 function firstOf<T>(items: Iterable<T>, count: number): readonly T[] {
-  if (count > 0) chargeSteps(WALK_STEPS);
+  if (count > 0) chargeSteps(SEEK_STEPS);
   return [...upTo(count, items)];
 }
 
-/** The description of a group or consumer costs much more than its row, to make and to encode. */
+/** Charges the work meter for the reply map of a group or consumer, which costs much more than reading its row. */
 function chargeMap(): void {
   chargeSteps(MAP_STEPS);
   chargeMemory(MAP_BYTES);
 }
 
-/** For beginning a walk, however few rows it reads. */
-const WALK_STEPS = 60;
+/** Costs in steps of the work meter (store/meter.ts). A range scan costs this much however few rows it reads. */
+const SEEK_STEPS = 60;
 const MAP_STEPS = 45;
 const ENTRY_STEPS = 4;
 const MAP_BYTES = 3 * OBJECT_BYTES;
@@ -171,7 +171,7 @@ function fullGroup(stream: StreamReader, groups: GroupsReader, group: Group, lim
   ]);
 }
 
-const infoGroups: Info = (space, [, key]) => {
+const infoGroups: InfoHandler = (space, [, key]) => {
   const stream = readStream(space, key as Buffer);
   if (!stream) return new ReplyError("ERR no such key");
   const groups = new GroupsReader(stream.parts);
@@ -189,7 +189,7 @@ const infoGroups: Info = (space, [, key]) => {
   });
 };
 
-const infoConsumers: Info = (space, [, key, name]) => {
+const infoConsumers: InfoHandler = (space, [, key, name]) => {
   const stream = readStream(space, key as Buffer);
   if (!stream) return new ReplyError("ERR no such key");
   const groups = new GroupsReader(stream.parts);
@@ -205,7 +205,7 @@ const infoConsumers: Info = (space, [, key, name]) => {
   });
 };
 
-const INFO: Subcommands<Info> = {
+const INFO: Subcommands<InfoHandler> = {
   STREAM: { arity: -3, run: infoStream },
   GROUPS: { arity: 3, run: infoGroups },
   CONSUMERS: { arity: 4, run: infoConsumers },

@@ -33,7 +33,7 @@ const range =
     return limit === 0 ? NO_LIST : [...stream.range({ start, end, limit, isReverse })].map(entryReply);
   };
 
-interface ReadWords {
+interface ReadOptions {
   readonly count: number | undefined;
   /** Undefined: do not wait. */
   readonly blockMs: number | undefined;
@@ -47,9 +47,9 @@ const onlyGroups = (option: string): string =>
   `The ${option} option is only supported by XREADGROUP. You called XREAD instead.`;
 
 /** [GROUP name consumer] [COUNT n] [BLOCK ms] [NOACK] STREAMS key ... id ... */
-function readWords(isGroup: boolean, words: Args): ReadWords {
+function parseReadOptions(isGroup: boolean, words: Args): ReadOptions {
   let [limit, blockMs, noAck]: [number, number | undefined, boolean] = [0, undefined, false];
-  let group: ReadWords["group"];
+  let group: ReadOptions["group"];
   for (let i = 0; i < words.length; i++) {
     const [option, more] = [keyword(words[i]), words.length - i - 1];
     if (option === "BLOCK" && more > 0) {
@@ -77,12 +77,12 @@ const unbalanced = (name: string, symbol: string): string =>
   `Unbalanced '${name}' list of streams: for each stream key an ID or '${symbol}' must be specified.`;
 
 /** BLOCK takes milliseconds, where 0 means for ever. Without BLOCK the result is -1: do not wait. */
-const timeoutOf = ({ blockMs }: ReadWords): number => (blockMs === undefined ? -1 : Math.min(blockMs, 2 ** 31 - 1));
+const timeoutOf = ({ blockMs }: ReadOptions): number => (blockMs === undefined ? -1 : Math.min(blockMs, 2 ** 31 - 1));
 
 /** How many arguments the options before STREAMS have. */
 const OPTION_WORDS: Readonly<Record<string, number>> = { BLOCK: 1, COUNT: 1, GROUP: 2 };
 
-/** The first half of the words after STREAMS. A group may have that name too. */
+/** The first half of the arguments after STREAMS. Options are skipped, since a group may be named STREAMS. */
 function streamKeys(args: Args): Args {
   let at = 0;
   while (at < args.length && keyword(args[at]) !== "STREAMS") at += 1 + (OPTION_WORDS[keyword(args[at])] ?? 0);
@@ -93,7 +93,7 @@ function streamKeys(args: Args): Args {
 const ONLY_WITH_GROUP =
   "The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.";
 
-/** The id behind which XREAD begins. `$` means the present last entry, and `+` the id before that. */
+/** The id after which XREAD begins. `$` means the current last entry, and `+` the id before that. */
 function startIn(word: Buffer | undefined, stream: StreamReader | undefined): Id {
   if (String(word) === ">") throw refusal(ONLY_WITH_GROUP);
   const lastId = stream?.meta.lastId ?? 0n;
@@ -108,21 +108,21 @@ const xread = blocking({
   flags: ["readonly", "touch"],
   access: ["r"],
   summary: "Reads entries of streams behind given ids, or waits for some.",
-  read: (args) =>
+  parse: (args) =>
     orReplyError(() => {
-      const words = readWords(false, args);
-      const limit = words.count ?? Number.POSITIVE_INFINITY;
+      const parsed = parseReadOptions(false, args);
+      const limit = parsed.count ?? Number.POSITIVE_INFINITY;
       /** Where to start reading, decided at the first attempt. */
       let starts: readonly Id[] | undefined;
       return {
-        keys: words.keys,
-        timeoutMs: timeoutOf(words),
+        keys: parsed.keys,
+        timeoutMs: timeoutOf(parsed),
         timeoutReply: NO_LIST,
         take: (_, { space }, isWaiting) => {
-          const streams = words.keys.map((key, i) => {
-            const isPassed = isWaiting && !isOfKind(space, key, "stream");
-            const stream = isPassed ? undefined : readStream(space, key);
-            return { key, stream, start: starts?.[i] ?? startIn(words.ids[i], stream) };
+          const streams = parsed.keys.map((key, i) => {
+            const isSkipped = isWaiting && !isOfKind(space, key, "stream");
+            const stream = isSkipped ? undefined : readStream(space, key);
+            return { key, stream, start: starts?.[i] ?? startIn(parsed.ids[i], stream) };
           });
           starts ??= streams.map(({ start }) => start);
           const found = streams.flatMap(({ key, stream, start }): [Reply, Reply][] => {
@@ -151,34 +151,34 @@ const groupCommand = edit({ name: "xreadgroup", arity: -4, summary: "" });
 
 /** A read that finds nothing is logged only this often. Otherwise consumers that poll would keep the disks busy. */
 const SEEN_EVERY_MS = 1000;
-/** Reading a consumer's history behind this id returns nothing, but records that the consumer was seen. */
-const BEHIND_ALL = Buffer.from(textOfId(LAST_ID));
+/** Reading a consumer's history after this id returns nothing, but records that the consumer was seen. */
+const MAX_ID = Buffer.from(textOfId(LAST_ID));
 
 function wasSeenLately(space: ReadableKeyspace, key: Buffer, group: Buffer, consumer: Buffer): boolean {
   const known = new GroupsReader((readStream(space, key) as StreamReader).parts).consumer(group, consumer);
   return known !== undefined && space.now - known.seenAt < SEEN_EVERY_MS;
 }
 
-function checkGroups({ keys, ids, group }: ReadWords, space: ReadableKeyspace): void {
+function checkGroups({ keys, ids, group }: ReadOptions, space: ReadableKeyspace): void {
   for (const [i, key] of keys.entries()) checkGroup(space, key, group?.[0], ids[i]);
 }
 
-/** Reads the stream at index `i`. The outcome is only a promise if that of `write` is. */
+/** XREADGROUP for the stream at index `i`. Returns a promise only if `write` does. */
 function readForGroup(
-  words: ReadWords,
+  parsed: ReadOptions,
   i: number,
   space: ReadableKeyspace,
   isWaiting: boolean,
   write: (args: Args) => MaybePromise<CommandResult>,
 ): MaybePromise<CommandResult> {
-  const key = words.keys[i] as Buffer;
-  const [group, consumer] = words.group as NonNullable<ReadWords["group"]>;
-  const options = [Buffer.from(String(words.count ?? 0)), Buffer.from(words.noAck ? "NOACK" : "")];
+  const key = parsed.keys[i] as Buffer;
+  const [group, consumer] = parsed.group as NonNullable<ReadOptions["group"]>;
+  const options = [Buffer.from(String(parsed.count ?? 0)), Buffer.from(parsed.noAck ? "NOACK" : "")];
   const read = (id: Buffer) => write([key, group, consumer, id, ...options]);
-  return andThen(read(words.ids[i] as Buffer), (outcome) => {
+  return andThen(read(parsed.ids[i] as Buffer), (outcome) => {
     if (outcome.reply !== NO_LIST) return outcome;
     if (isWaiting || wasSeenLately(space, key, group, consumer)) return { reply: NO_LIST, operations: [] };
-    return andThen(read(BEHIND_ALL), ({ operations }): CommandResult => ({ reply: NO_LIST, operations }));
+    return andThen(read(MAX_ID), ({ operations }): CommandResult => ({ reply: NO_LIST, operations }));
   }) as MaybePromise<CommandResult>;
 }
 
@@ -201,40 +201,40 @@ const xreadgroup = blocking({
   flags: ["write", "touch"],
   access: ["r"],
   summary: "Reads entries for a consumer of a group, or waits for some.",
-  read: (args) =>
+  parse: (args) =>
     orReplyError(() => {
-      const words = readWords(true, args);
+      const parsed = parseReadOptions(true, args);
       const take: BlockingRequest["take"] = (session, context, isWaiting) => {
-        checkGroups(words, context.space);
+        checkGroups(parsed, context.space);
         const write = (one: Args) => writeNow(session, groupCommand, one, context);
-        const outcomes = words.keys.map((_, i) => readForGroup(words, i, context.space, isWaiting, write));
-        return joinOutcomes(words.keys, outcomes as CommandResult[]);
+        const outcomes = parsed.keys.map((_, i) => readForGroup(parsed, i, context.space, isWaiting, write));
+        return joinOutcomes(parsed.keys, outcomes as CommandResult[]);
       };
       const takeLong: BlockingRequest["takeLong"] = async (session, context) => {
         const { space } = context;
-        // The writes before this one in the first attempt's batch may have failed.
-        const indexes = [...words.keys.keys()];
+        // Check the groups again: writes that the first attempt saw in its batch may have failed since.
+        const indexes = [...parsed.keys.keys()];
         const { longScript } = session.server;
         const refusals = await mapInTurns(indexes, (i) => {
           longScript.check();
-          return orReplyError(() => checkGroup(space, words.keys[i] as Buffer, words.group?.[0], words.ids[i]));
+          return orReplyError(() => checkGroup(space, parsed.keys[i] as Buffer, parsed.group?.[0], parsed.ids[i]));
         });
         const refused = refusals.find((refusal) => refusal instanceof ReplyError);
         if (refused) return { reply: refused, operations: [] };
         const write = (one: Args) => writeOrOffload(session, groupCommand, one, context, session.respVersion);
         const outcomes = await mapInTurns(indexes, (i) => {
           longScript.check();
-          return readForGroup(words, i, space, false, write);
+          return readForGroup(parsed, i, space, false, write);
         });
-        return joinOutcomes(words.keys, outcomes);
+        return joinOutcomes(parsed.keys, outcomes);
       };
-      const isNew = words.ids.every((id) => String(id) === ">");
-      const timeoutMs = isNew ? timeoutOf(words) : -1;
-      return { keys: words.keys, timeoutMs, timeoutReply: NO_LIST, noticesRemoval: true, take, takeLong };
+      const isNew = parsed.ids.every((id) => String(id) === ">");
+      const timeoutMs = isNew ? timeoutOf(parsed) : -1;
+      return { keys: parsed.keys, timeoutMs, timeoutReply: NO_LIST, wakesOnDelete: true, take, takeLong };
     }),
 });
 
-const GROUP_ROWS: Subcommands<() => Reply> = {
+const GROUP_SUBCOMMANDS: Subcommands<() => Reply> = {
   CREATE: { arity: -5, access: ["w"], run: () => null },
   SETID: { arity: -5, flags: ["allow-oom"], access: ["w"], run: () => null },
   DESTROY: { arity: 4, flags: ["allow-oom"], access: ["w"], run: () => null },
@@ -242,7 +242,7 @@ const GROUP_ROWS: Subcommands<() => Reply> = {
   DELCONSUMER: { arity: 5, flags: ["allow-oom"], access: ["w"], run: () => null },
 };
 
-const GROUP_CONTAINER = container("xgroup", GROUP_ROWS);
+const GROUP_CONTAINER = container("xgroup", GROUP_SUBCOMMANDS);
 
 const GROUP_HELP = readCommand({
   name: "xgroup",

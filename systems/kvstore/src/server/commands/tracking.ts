@@ -1,7 +1,4 @@
-/**
- * CLIENT TRACKING and related commands: clients that cache what they have read are told when it changes
- * (session/tracking.ts).
- */
+/** CLIENT TRACKING and related subcommands, for client-side caching (see session/tracking.ts). */
 
 import { latin1 } from "../../buffers.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, ReplyMap, ReplySet, SYNTAX_ERROR } from "../../reply.ts";
@@ -19,7 +16,7 @@ interface Options {
 }
 
 const error = (text: string): ReplyError => new ReplyError(`ERR ${text}`);
-/** The most prefixes that one client may have, because every changed key is compared with each of them. */
+/** Per client, because every changed key is compared with each of them. */
 const MAX_PREFIXES = 100;
 const TOO_MANY_PREFIXES = error(`more than ${MAX_PREFIXES} prefixes`);
 
@@ -69,10 +66,10 @@ function conflict({ words, prefixes }: Options, before: TrackingMode | undefined
 }
 
 function overlap(prefixes: readonly string[], known: readonly string[]): ReplyError | undefined {
-  const meet = (a: string, b: string): boolean => a.startsWith(b) || b.startsWith(a);
+  const overlaps = (a: string, b: string): boolean => a.startsWith(b) || b.startsWith(a);
   for (const [i, prefix] of prefixes.entries()) {
-    const old = known.find((other) => meet(prefix, other));
-    const later = prefixes.slice(i + 1).find((other) => meet(prefix, other));
+    const old = known.find((other) => overlaps(prefix, other));
+    const later = prefixes.slice(i + 1).find((other) => overlaps(prefix, other));
     const [which, other] = old === undefined ? ["another provided", later] : ["an existing", old];
     if (other !== undefined)
       return error(
@@ -96,13 +93,13 @@ function track(session: Session, [, word, ...words]: Args): Reply {
   const refusal = conflict(options, before);
   if (refusal) return refusal;
   const { target, words: chosen, prefixes } = options;
-  const beginnings = [...(before?.prefixes ?? []), ...(prefixes.length > 0 ? prefixes : [""])];
+  const allPrefixes = [...(before?.prefixes ?? []), ...(prefixes.length > 0 ? prefixes : [""])];
   tracking.start(session, {
     target,
-    prefixes: chosen.has("BCAST") ? new Set(beginnings) : undefined,
+    prefixes: chosen.has("BCAST") ? new Set(allPrefixes) : undefined,
     opt: optOf(chosen),
     isNoLoop: chosen.has("NOLOOP"),
-    isMarked: false,
+    isCachingSet: false,
     isBroken: false,
   });
   return OK;
@@ -116,10 +113,12 @@ function setCaching({ client: { tracking } }: Session, args: Args): Reply {
     );
   const word = keyword(args[1]);
   if (word !== "YES" && word !== "NO") return SYNTAX_ERROR;
-  const wanted = word === "YES" ? "in" : "out";
-  if (tracking.opt !== wanted)
-    return error(`CLIENT CACHING ${word} is only valid when tracking is enabled in OPT${wanted.toUpperCase()} mode.`);
-  tracking.isMarked = true;
+  const requiredOpt = word === "YES" ? "in" : "out";
+  if (tracking.opt !== requiredOpt)
+    return error(
+      `CLIENT CACHING ${word} is only valid when tracking is enabled in OPT${requiredOpt.toUpperCase()} mode.`,
+    );
+  tracking.isCachingSet = true;
   return OK;
 }
 
@@ -127,12 +126,12 @@ const redirection = ({ client: { tracking } }: Session): number => (tracking ? (
 
 function info(session: Session): Reply {
   const { tracking } = session.client;
-  const { opt, prefixes, isMarked, isNoLoop, isBroken } = tracking ?? {};
+  const { opt, prefixes, isCachingSet, isNoLoop, isBroken } = tracking ?? {};
   const flags = [
     tracking ? "on" : "off",
     prefixes && "bcast",
     opt && `opt${opt}`,
-    isMarked && (opt === "in" ? "caching-yes" : "caching-no"),
+    isCachingSet && (opt === "in" ? "caching-yes" : "caching-no"),
     isNoLoop && "noloop",
     isBroken && "broken_redirect",
   ];

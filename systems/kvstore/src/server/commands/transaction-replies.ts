@@ -7,18 +7,19 @@ import { countOf, FEW_CHANNELS } from "../session/channels.ts";
 import type { Session } from "../session/session.ts";
 import type { QueuedCommand } from "../session/transaction.ts";
 
-/** With more commands or watched keys, each pass over them takes long enough to serve others in between. */
+/** With more commands or watched keys than this, EXEC yields to the event loop between its passes over them. */
 export const MANY_COMMANDS = 10_000;
 
-/** A queued command, and the database that is selected when its turn comes. */
+/** A queued command, and the database that is selected when it runs. */
 export interface QueuedInDatabase extends QueuedCommand {
   readonly database: number;
 }
 
+/** Whether the command has so much work that it yields to other clients before it is done. */
 export const takesTurns = (session: Session, { command, args }: QueuedCommand): boolean =>
   command.kind === "session" && command.takesTurns?.(session, args) === true;
 
-/** Like `takesTurns` before any command has run. An UNSUBSCRIBE may end the subscriptions of all before it. */
+/** Predicts `takesTurns` for a whole transaction, in which an UNSUBSCRIBE may undo many earlier SUBSCRIBEs. */
 export function someTakeTurns(session: Session, queued: readonly QueuedCommand[]): boolean {
   let channels = countOf(session) + session.subscriptions.shard.size;
   return queued.some((item) => {
@@ -47,8 +48,8 @@ export class ReplyBudget {
     return andThen(metered(this.#meter, run), (reply) => this.#counted(reply));
   }
 
-  /** For a script or another command of the session, which runs even if there is no room for its reply. */
-  fitted(reply: Reply): Reply {
+  /** Counts the reply of a script or session command, which has already run. Over the limit, returns an error. */
+  admitReply(reply: Reply): Reply {
     if (this.#sizeBytes > MAX_REPLY_BYTES) return TOO_LARGE_A_REPLY;
     if (isFlat(reply)) return this.#counted(reply);
     const bytes = this.#counted(encoded(reply, this.#session.respVersion));

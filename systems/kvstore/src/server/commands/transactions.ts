@@ -1,6 +1,7 @@
 /**
- * MULTI, EXEC, DISCARD, WATCH. A transaction is one operation in the log, so every replica runs it entirely or not at
- * all.
+ * MULTI, EXEC, DISCARD, WATCH. A transaction with writes or watched keys is one operation in the log, so it is atomic
+ * on every replica (`commit`). One that only reads needs no log entry (`readAll`). For those with scripts, see
+ * planned-transactions.ts. Session commands, such as PUBLISH or CLIENT, touch no data and may run last (`finish`).
  */
 import { NO_LIST, OK, type Reply, ReplyError } from "../../reply.ts";
 import { DIGESTED_PER_STEP, digestAt } from "../../store/digest.ts";
@@ -24,8 +25,8 @@ import { checkStepsFor } from "../session/users.ts";
 import { PlannedTransaction } from "./planned-transactions.ts";
 import { MANY_COMMANDS, type QueuedInDatabase, ReplyBudget, takesTurns } from "./transaction-replies.ts";
 
-const command = (row: Omit<SessionCommand, "kind" | "insideMulti">): SessionCommand => ({
-  ...row,
+const command = (definition: Omit<SessionCommand, "kind" | "insideMulti">): SessionCommand => ({
+  ...definition,
   kind: "session",
   insideMulti: true,
 });
@@ -79,10 +80,10 @@ const CHANGED_USER = new ReplyError(
   "EXECABORT Transaction discarded because the rules of this user have changed. Send it again.",
 );
 
-/** Each command was checked when it was queued, which still holds if the user has not changed since MULTI. */
-function refuseByRules(session: Session, queued: readonly QueuedCommand[], atMulti?: User): ReplyError | undefined {
+/** Repeats the ACL checks, if the user's rules have changed since MULTI. */
+function refuseByAcl(session: Session, queued: readonly QueuedCommand[], userAtMulti?: User): ReplyError | undefined {
   const { client, server } = session;
-  if (client.user === DEFAULT_USER || (atMulti && atMulti === server.users.find(client.user))) return undefined;
+  if (client.user === DEFAULT_USER || (userAtMulti && userAtMulti === server.users.find(client.user))) return undefined;
   const maxSteps = client.checkSteps + checkStepsFor(queued.reduce((words, { args }) => words + args.length, 0));
   for (const { command, args } of queued) {
     if (client.checkSteps > maxSteps) return CHANGED_USER;
@@ -91,7 +92,7 @@ function refuseByRules(session: Session, queued: readonly QueuedCommand[], atMul
   return undefined;
 }
 
-/** Nothing was done: a CLIENT PAUSE has begun while others were served, so EXEC must start again after it. */
+/** Nothing was done: CLIENT PAUSE began while EXEC had yielded to other clients, so EXEC restarts after the pause. */
 const PAUSED = Symbol("paused");
 type Attempt = Reply | typeof PAUSED;
 
@@ -104,7 +105,7 @@ async function exec(session: Session): Promise<Reply> {
   try {
     if (isAborted) return EXEC_ABORT;
     for (;;) {
-      const reply = refuseByRules(session, queued, user) ?? (await runQueued(session, queued, watched));
+      const reply = refuseByAcl(session, queued, user) ?? (await runQueued(session, queued, watched));
       if (reply !== PAUSED) return reply;
       if (!session.isClosed) await new Promise<void>((resume) => session.server.pause.wait(session, resume));
       if (session.isClosed) return null;
@@ -151,52 +152,54 @@ type WatchedKeys = Session["transaction"]["watched"];
 
 const isPlanned = (command: Command): boolean => command.kind === "session" && command.plan !== undefined;
 
-/** A transaction that only reads needs no log entry, since nothing can happen between its reads. */
+/** Runs a read-only transaction on one state of the data: on this thread or, if it is slow, on a worker thread. */
 async function readAll(session: Session, queued: readonly QueuedInDatabase[]): Promise<Reply> {
   const refusal = await admitRead(session);
   if (refusal) return refusal;
-  const mayMove =
+  const mayUseWorker =
     !session.client.tracking &&
     queued.every(({ command }) => command.kind === "read" || hasFlag(command, "repeatable"));
-  if (!mayMove) return readHere(session, queued);
+  if (!mayUseWorker) return readOnThisThread(session, queued);
   const reads = queued
     .filter(({ command }) => command.kind === "read")
     .map(({ command, args, database }) => ({ name: command.name, args, database }));
   const replies =
-    reads.length > MANY_COMMANDS ? LONG : unlessLong(session.server.workLimits, () => readHere(session, queued));
+    reads.length > MANY_COMMANDS
+      ? LONG
+      : unlessLong(session.server.workLimits, () => readOnThisThread(session, queued));
   if (replies !== LONG) return replies;
   const answers = (await answerLongReads(session, reads))?.values();
-  if (!answers) return (await admitRead(session)) ?? readHere(session, queued);
-  const known = queued.map(({ command }) => (command.kind === "session" ? LATER : (answers.next().value ?? null)));
+  if (!answers) return (await admitRead(session)) ?? readOnThisThread(session, queued);
+  const known = queued.map(({ command }) => (command.kind === "session" ? DEFERRED : (answers.next().value ?? null)));
   return finish(session, queued, known, new ReplyBudget(session, queued));
 }
 
-/** These decide which of the reads behind them are tracked, so they can't wait. */
+/** These decide which of the later reads are tracked, so they can't be deferred. */
 const ABOUT_TRACKING = /^client\|(tracking|trackinginfo|caching|getredir)$/;
 const isAboutTracking = ({ command, args }: QueuedCommand): boolean =>
   command.name === "client" && ABOUT_TRACKING.test(fullNameOf(command, args));
 
-/** Runs the commands in order for one turn. Of the rest, the reads run at once, and the others later. */
-function readHere(session: Session, queued: readonly QueuedInDatabase[]): Promise<Reply> {
+/** Runs all reads now, on this thread. Session commands are deferred once the time slice is used up. */
+function readOnThisThread(session: Session, queued: readonly QueuedInDatabase[]): Promise<Reply> {
   const budget = new ReplyBudget(session, queued);
   const turn = new Turn();
-  let isLate = false;
+  let isDeferring = false;
   const replies = queued.map((item) => {
     const { command, args, database } = item;
     if (command.kind === "write") return null;
     if (command.kind === "read") return budget.read(() => session.runRead(command, args, database));
-    isLate ||= turn.isOver() || takesTurns(session, item);
-    return isLate && !isAboutTracking(item) ? LATER : runInSession(session, item, budget);
+    isDeferring ||= turn.isOver() || takesTurns(session, item);
+    return isDeferring && !isAboutTracking(item) ? DEFERRED : runInSession(session, item, budget);
   });
   return finish(session, queued, replies, budget, turn);
 }
 
-/** Stands for the reply to a command of the session that has not run yet. */
-const LATER = Symbol("later");
-type PendingReply = MaybePromise<Reply> | typeof LATER;
+/** A placeholder for the reply to a session command that has not run yet. */
+const DEFERRED = Symbol("later");
+type PendingReply = MaybePromise<Reply> | typeof DEFERRED;
 
 function runInSession(session: Session, { command, args }: QueuedCommand, budget: ReplyBudget): MaybePromise<Reply> {
-  const reply = andThen((command as SessionCommand).run(session, args), (given) => budget.fitted(given));
+  const reply = andThen((command as SessionCommand).run(session, args), (given) => budget.admitReply(given));
   // It may fail before `finish` awaits it, which must not end the process.
   if (reply instanceof Promise) reply.catch(() => {});
   return reply;
@@ -205,8 +208,8 @@ function runInSession(session: Session, { command, args }: QueuedCommand, budget
 const isPublishing = ({ command }: QueuedCommand): boolean => command.name === "publish" || command.name === "spublish";
 
 /**
- * Runs the commands that are left. They touch no data, so if they take long, other clients are served in between.
- * Messages keep their place among those of other transactions and scripts.
+ * Runs the deferred session commands. They touch no data, so other clients may be served in between. Published messages
+ * stay in commit order with those of other transactions and scripts.
  */
 async function finish(
   session: Session,
@@ -226,10 +229,11 @@ async function finish(
     // Commands such as WAIT do their work at once, and may wait side by side.
     return isAwaited ? reply : undefined;
   };
-  const left: number[] = [];
-  for (let index = replies.indexOf(LATER); index >= 0; index = replies.indexOf(LATER, index + 1)) left.push(index);
-  if (left.length > 0) {
-    const runAll = () => mapInTurns(left, runOne, turn);
+  const deferredIndexes: number[] = [];
+  for (let index = replies.indexOf(DEFERRED); index >= 0; index = replies.indexOf(DEFERRED, index + 1))
+    deferredIndexes.push(index);
+  if (deferredIndexes.length > 0) {
+    const runAll = () => mapInTurns(deferredIndexes, runOne, turn);
     const done = queued.some(isPublishing) ? afterCommit.run(runAll) : runAll();
     if (done instanceof Promise) {
       // An invalidation must not come before the reply that it is about, nor a message before its subscription.
@@ -241,27 +245,24 @@ async function finish(
   for (let index = 0; index < replies.length; index++) {
     const reply = replies[index];
     if (reply instanceof Promise) replies[index] = await reply;
-    else if (reply === LATER) replies[index] = null;
+    else if (reply === DEFERRED) replies[index] = null;
   }
   return replies as Reply[];
 }
 
-/**
- * A command that is refused here, because of its arguments or a full disk, returns its error. The others still run, as
- * in Redis.
- */
+/** Logs the transaction. As in Redis, a command with an error (arguments, full disk) does not stop the others. */
 async function commit(session: Session, queued: readonly QueuedInDatabase[], watched: WatchedKeys): Promise<Attempt> {
-  const isElsewhere = queued.some(({ command, database }) => database !== 0 && command.kind !== "session");
+  const usesOtherDatabase = queued.some(({ command, database }) => database !== 0 && command.kind !== "session");
   const refusal =
-    isElsewhere || watched.some(([, , database]) => database !== 0)
+    usesOtherDatabase || watched.some(([, , database]) => database !== 0)
       ? refuseDatabases(session.server.backend)
       : undefined;
   if (refusal) return refusal;
   const now = Date.now();
-  // In one piece: the time, and whether this member takes writes, must be the same for all commands.
-  const planned = queued.map((item) => plan(session, item, now));
+  // No await here: all commands must see the same time, and the same answer to whether writes are accepted.
+  const planned = queued.map((item) => operationFor(session, item, now));
   const operations = planned.filter(isOperation);
-  // The form of a flush depends on whether there are users or libraries, so nobody may add one until it is proposed.
+  // A flush is logged differently if users or libraries exist, so don't yield: nobody may add one until it is proposed.
   const mayTakeTurns = !queued.some(({ command }) => command.kind === "write" && command.frees === "all");
   const encoding = mayTakeTurns ? mapInTurns(operations, encodeOperation) : operations.map(encodeOperation);
   const transaction = transactionOfEncoded(watched, encoding instanceof Promise ? await encoding : encoding);
@@ -281,12 +282,9 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
   return finish(session, queued, replies, new ReplyBudget(session, queued));
 }
 
-/**
- * Commands that are not about the data, such as PUBLISH, run after the commit: nobody may receive a message before the
- * transaction's writes are safe.
- */
-function plan(session: Session, { command, args, database }: QueuedInDatabase, now: number) {
-  if (command.kind === "session") return LATER;
+/** The operation to log for a command. Session commands wait for the commit, so that PUBLISH follows the writes. */
+function operationFor(session: Session, { command, args, database }: QueuedInDatabase, now: number) {
+  if (command.kind === "session") return DEFERRED;
   return command.kind === "write" ? session.planWrite(command, args, now, database) : queryOf(command, args, database);
 }
 

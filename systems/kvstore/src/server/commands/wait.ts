@@ -12,18 +12,18 @@ import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
 
 const MAX_WAIT_MS = 60_000;
-const STEP_MS = 5;
+const POLL_MS = 5;
 
 interface WaitRequest {
   readonly replicas: number;
   readonly timeoutMs: number;
 }
 
-interface WaitRow extends Pick<SessionCommand, "name" | "arity" | "summary"> {
+interface WaitDefinition extends Pick<SessionCommand, "name" | "arity" | "summary"> {
   /** Throws for invalid arguments. */
-  readonly read: (args: Args) => WaitRequest;
+  readonly parse: (args: Args) => WaitRequest;
   readonly answer: (replicas: number) => Reply;
-  readonly onReplica: string;
+  readonly replicaError: string;
 }
 
 function timeoutIn(word: Buffer | undefined): number {
@@ -47,23 +47,24 @@ function counterFor({ server }: Session): () => number {
 }
 
 async function waitFor(session: Session, { replicas, timeoutMs }: WaitRequest): Promise<number> {
-  const holders = counterFor(session);
+  const countReplicas = counterFor(session);
   const startedAt = performance.now();
-  while (holders() < replicas && performance.now() - startedAt < timeoutMs && !session.isClosed) await delay(STEP_MS);
+  while (countReplicas() < replicas && performance.now() - startedAt < timeoutMs && !session.isClosed)
+    await delay(POLL_MS);
   session.client.waited(performance.now() - startedAt);
-  return holders();
+  return countReplicas();
 }
 
-/** In a transaction or a script the command does not wait, and the writes beside it are not made yet. */
-function waitCommand({ read, answer, onReplica, ...row }: WaitRow): SessionCommand {
+/** In a transaction or script, the command does not wait, and ignores their writes, which are not logged yet. */
+function waitCommand({ parse, answer, replicaError, ...definition }: WaitDefinition): SessionCommand {
   const requestOf = ({ server }: Session, args: Args): WaitRequest | ReplyError => {
-    const request = orReplyError(() => read(args));
+    const request = orReplyError(() => parse(args));
     return request instanceof ReplyError || isPrimary(server.backend.log.status())
       ? request
-      : new ReplyError(onReplica);
+      : new ReplyError(replicaError);
   };
   return {
-    ...row,
+    ...definition,
     group: "connection",
     flags: ["blocking"],
     kind: "session",
@@ -84,22 +85,22 @@ export const WAIT_COMMANDS: readonly SessionCommand[] = [
     name: "wait",
     arity: 3,
     summary: "Waits until replicas hold all writes so far.",
-    read: ([replicas, timeout]) => ({ replicas: integer(replicas), timeoutMs: timeoutIn(timeout) }),
+    parse: ([replicas, timeout]) => ({ replicas: integer(replicas), timeoutMs: timeoutIn(timeout) }),
     answer: (replicas) => replicas,
-    onReplica:
+    replicaError:
       "ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to be writable (which is not the default) writes to replicas are just local and are not propagated.",
   }),
   waitCommand({
     name: "waitaof",
     arity: 4,
     summary: "Waits until all writes so far are on the disks of the primary and of replicas.",
-    read: ([local, replicas, timeout]) => {
+    parse: ([local, replicas, timeout]) => {
       if (![0, 1].includes(integer(local))) throw refusal("value is out of range, value must between 0 and 1");
       return { replicas: count(replicas), timeoutMs: timeoutIn(timeout) };
     },
     // In every mode, a write is on the primary's disk before it is acknowledged.
     answer: (replicas) => [1, replicas],
-    onReplica:
+    replicaError:
       "ERR WAITAOF cannot be used with replica instances. Please also note that writes to replicas are just local and are not propagated.",
   }),
 ];

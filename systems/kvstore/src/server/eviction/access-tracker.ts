@@ -1,9 +1,9 @@
 /**
- * Tracks when and how often keys were used, for LRU and LFU eviction. Redis has this in each key; here that would make
- * a write of every read. So it is in memory, in a table of bounded size that holds no keys, only their hashes.
+ * Tracks when and how often keys were used, for LRU and LFU eviction. Redis has this in each key; here that would turn
+ * every read into a write. So it is in memory, in a table of bounded size that holds no keys, only their hashes.
  *
- * A hash belongs to one bucket of a few slots. If the bucket is full and the table can't grow, the key that would be
- * evicted first is forgotten. A key that is not known counts as used before all others, which is then nearly true.
+ * The table is set-associative: a hash maps to a bucket of a few slots. If that is full and the table can't grow, its
+ * coldest entry is dropped. An untracked key ranks as colder than all others, which is then nearly true.
  */
 import { hashOf } from "../../store/key-hash.ts";
 import type { LayeredKeyspace } from "../../store/layered-keyspace.ts";
@@ -14,14 +14,14 @@ const FIRST_SLOTS = 2 ** 16;
 /** A full bucket makes the table grow only once this share of all slots is taken. */
 const MIN_LOAD = 0.4;
 
-/** Redis' counter of accesses and its defaults: it starts at 5, grows ever more slowly, and loses 1 in each idle minute. */
+/** Redis' LFU counter and its defaults: it starts at 5, grows logarithmically, and loses 1 per idle minute. */
 const FIRST_COUNT = 5;
 const MAX_COUNT = 255;
 const LOG_FACTOR = 10;
 const DECAY_MS = 60_000;
 /** Accesses in one millisecond get times that differ by this much, so that they keep their order. */
 const TICK_MS = 2 ** -12;
-/** More than any time. */
+/** Greater than any timestamp, so that LFU ranks by count first and by time second. */
 const COUNT_WEIGHT = 2 ** 43;
 
 export interface Access {
@@ -30,14 +30,13 @@ export interface Access {
   readonly frequency: number;
 }
 
-/** By the physical database, which stays with the keys through SWAPDB. */
+/** A key's hash in the table. It includes the physical database, not its number, so that it survives SWAPDB. */
 export const idOf = (space: Pick<LayeredKeyspace, "physicalDbOf">, database: number, key: Uint8Array): number =>
   hashOf(key) ^ Math.imul(space.physicalDbOf(database), 0x9e3779b1);
 
 export class AccessTracker {
-  /** What counts for `rankOf`. */
   order: "lru" | "lfu" = "lru";
-  /** How many keys are known. */
+  /** The number of tracked keys. */
   size = 0;
   readonly #maxSlots: number;
   readonly #now: () => number;

@@ -11,7 +11,7 @@ export function isDeniedOnOom(command: CommandSpec, args: Args): boolean {
   return command.frees === undefined && !hasFlag(command, "allow-oom", args) && !command.asRead?.(args);
 }
 
-/** Other writes count when they change a key. */
+/** Whether the command counts as an access to all its keys. Other writes only count for the keys that they change. */
 export function usesKeys(command: CommandSpec, args: Args): boolean {
   if (command.kind === "read") return !hasFlag(command, "no-touch");
   return hasFlag(command, "touch") || command.asRead?.(args) !== undefined;

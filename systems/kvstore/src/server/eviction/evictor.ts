@@ -5,8 +5,8 @@
  * of writes with plain deletes, chosen from the data as it is then. So nothing comes between the choice and
  * the removal, and the replicas need to know nothing of eviction.
  *
- * Clients' writes join a batch only if its removals bring the data within the bound, or at least below where it was at
- * their last turn. So no writer can outrun eviction, and lowering the bound does not stop writes.
+ * Clients' writes join a batch only if its deletes bring the data within `maxmemory`, or at least below its size when
+ * writes were last admitted. So no writer can outrun eviction, and lowering `maxmemory` does not stop writes.
  */
 import { inDatabase, type Operation, operationSize } from "../../store/entry.ts";
 import { type CurrentOperation, MAX_KEY_BYTES } from "../../store/keyspace.ts";
@@ -21,20 +21,20 @@ import { KeySampler } from "./sampler.ts";
 import { type EvictionSettings, POLICIES } from "./settings.ts";
 import { VictimPool } from "./victims.ts";
 
-/** How often the primary looks at the bound while nobody writes. */
+/** How often the primary checks the limit while nobody writes. */
 const CHECK_MS = 100;
-/** The rows of one slice of the first count, which takes about a hundredth of a second. */
+/** The initial count of the data's size reads this many rows at a time, in about a hundredth of a second. */
 const COUNT_ROWS = 4096;
-/** The most that one batch removes, and the time for choosing it. */
+/** Limits per batch: the number of evicted keys, the size of their names, and the time for choosing them. */
 const MAX_VICTIMS = 4096;
 const MAX_KEYS_BYTES = 128 * 1024;
 const CHOOSING_MS = 20;
-/** Frees so many rows of removed collections and flushed databases. */
+/** Garbage collection: frees up to 2000 rows of deleted collections and flushed databases. */
 const REAP = operation("reap", "2000");
-/** By how much the data must have shrunk for each turn of the writers, while it is far above the bound. */
+/** While the data is far above the limit, it must shrink by this much before writes are admitted again. */
 const PROGRESS_BYTES = 16 * 1024;
-/** After one very large write, the others get a turn after so many batches. */
-const MAX_BATCHES_ALONE = 64;
+/** Evicting for one very large write may take many batches. Other writes are admitted after this many. */
+const MAX_EVICTION_ONLY_BATCHES = 64;
 
 export interface EvictorOptions {
   readonly backend: Backend;
@@ -45,7 +45,7 @@ export interface EvictorOptions {
   readonly isPaused: () => boolean;
 }
 
-interface Step {
+interface Evictions {
   readonly operations: readonly Operation[];
   readonly freedBytes: number;
 }
@@ -59,15 +59,15 @@ export class Evictor {
   #maxBytes = 0;
   #victims: VictimPool | undefined;
   #timer: NodeJS.Timeout | undefined;
-  /** Above this, writers wait. It is the bound, unless the data is on its way down from far above. */
+  /** Above this size, writes wait. It is `maxmemory`, or higher while the data is still shrinking towards that. */
   #ceilingBytes = Number.POSITIVE_INFINITY;
-  #batchesAlone = 0;
+  #evictionOnlyBatches = 0;
   /** Whether the last batch found nothing to evict. */
   #isStuck = false;
   /** The store's version for which `isFull` was last decided, and the answer. */
-  #known: readonly [version: number, isFull: boolean] | undefined;
+  #isFullCache: readonly [version: number, isFull: boolean] | undefined;
   /** How many operations at the start of the batch under way are evictions. */
-  #removals = 0;
+  #evictionsInFlight = 0;
   #hasRequestedBatch = false;
 
   constructor(options: EvictorOptions, settings: EvictionSettings) {
@@ -88,7 +88,7 @@ export class Evictor {
     const sources = { accesses: this.accesses, sampler: this.#sampler };
     this.#maxBytes = maxmemory;
     this.#victims = policy && new VictimPool(this.#store, sources, policy, maxmemorySamples);
-    [this.#ceilingBytes, this.#isStuck, this.#known] = [Number.POSITIVE_INFINITY, false, undefined];
+    [this.#ceilingBytes, this.#isStuck, this.#isFullCache] = [Number.POSITIVE_INFINITY, false, undefined];
   }
 
   stop(): void {
@@ -105,12 +105,12 @@ export class Evictor {
     return Math.max(0, this.#storedBytes - (isRestoring ? 0 : (ownership.record?.hiddenBytes ?? 0)));
   }
 
-  /** With the keys that come from another shard, or have gone to one. */
+  /** Includes the keys of slots that are migrating in or out. */
   get #storedBytes(): number {
     return this.#sizeCounters[0].bytes + this.#sizeCounters[1].bytes;
   }
 
-  /** Whether the data would be above the bound for good if the keys that are coming in were this shard's. */
+  /** Whether the data would exceed the limit with the keys that are migrating in, under `noeviction`. */
   get wouldOverflow(): boolean {
     return !this.#victims && this.#storedBytes > this.#maxBytes;
   }
@@ -127,9 +127,9 @@ export class Evictor {
   get isFull(): boolean {
     if (!this.isOverLimit || this.#options.backend.log.refusal()) return false;
     const { version } = this.#store;
-    if (this.#known?.[0] !== version)
-      this.#known = [version, (this.#victims?.hasNone ?? true) && (this.#isStuck || !this.#hasGarbage)];
-    return this.#known[1];
+    if (this.#isFullCache?.[0] !== version)
+      this.#isFullCache = [version, (this.#victims?.hasNone ?? true) && (this.#isStuck || !this.#hasGarbage)];
+    return this.#isFullCache[1];
   }
 
   get #hasGarbage(): boolean {
@@ -158,7 +158,7 @@ export class Evictor {
   /** Returns whether the key was evicted. */
   removed(database: number, key: Uint8Array, operation: CurrentOperation | undefined): boolean {
     this.accesses.forget(idOf(this.#store.ownership.space, database, key));
-    return operation?.code === OPERATIONS.remove.code && this.#store.place < this.#removals;
+    return operation?.code === OPERATIONS.remove.code && this.#store.place < this.#evictionsInFlight;
   }
 
   /** Call this when the keys of a database, or of all, were removed or replaced at once. */
@@ -168,19 +168,19 @@ export class Evictor {
     this.#victims?.expiring?.restart();
   }
 
-  /** What goes before the writes of the next batch. Call this only while no batch is under way. */
-  open(): PriorityWrite | undefined {
+  /** The evictions with which the next batch starts. Call this only while no batch is in flight. */
+  nextEvictions(): PriorityWrite | undefined {
     const excessBytes = this.usedBytes - this.#maxBytes;
     if (this.isCounting) this.#ceilingBytes = Number.POSITIVE_INFINITY;
     else if (excessBytes <= 0) [this.#ceilingBytes, this.#isStuck] = [this.#maxBytes, false];
     if (excessBytes <= 0 || refuseWrite(this.#options.backend, "now")) return undefined;
-    const { operations, freedBytes } = this.#step(excessBytes);
+    const { operations, freedBytes } = this.#planEvictions(excessBytes);
     const needsOwnBatch = this.#holdsWriters(this.usedBytes - freedBytes);
     if (operations.length === 0) return undefined;
-    this.#removals = operations.length;
+    this.#evictionsInFlight = operations.length;
     const ended = (isDone: boolean): void => {
-      this.#removals = 0;
-      // The proposal that has led to this batch is answered after this one.
+      this.#evictionsInFlight = 0;
+      // Deferred, since the empty proposal of `#requestBatch` is only acknowledged after this one.
       if (isDone && freedBytes < excessBytes && (!this.#isStuck || this.#store.nextReap() === 0))
         queueMicrotask(() => this.#requestBatch());
     };
@@ -193,19 +193,19 @@ export class Evictor {
     };
   }
 
-  #step(excessBytes: number): Step {
-    // The parts of removed collections still count. Evicting more keys meanwhile would take too many.
+  #planEvictions(excessBytes: number): Evictions {
+    // Deleted collections count until their rows are collected. Evicting more keys meanwhile would evict too many.
     const hasLeftovers = this.#store.nextReap() === 0;
-    const step = hasLeftovers ? undefined : this.#choose(excessBytes);
-    // A search that has not ended needs a batch too, so that writers wait and another batch follows.
+    const evictions = hasLeftovers ? undefined : this.#chooseVictims(excessBytes);
+    // An unfinished search for victims needs a batch too, so that writers wait and another batch follows.
     const isSearching = this.#victims?.mayFindMore ?? false;
-    this.#isStuck = hasLeftovers ? this.#isStuck : !step && !isSearching;
-    this.#known = undefined;
-    return step ?? { operations: isSearching || this.#hasGarbage ? [REAP] : [], freedBytes: 0 };
+    this.#isStuck = hasLeftovers ? this.#isStuck : !evictions && !isSearching;
+    this.#isFullCache = undefined;
+    return evictions ?? { operations: isSearching || this.#hasGarbage ? [REAP] : [], freedBytes: 0 };
   }
 
   /** Undefined if no key was found that may be evicted. */
-  #choose(excessBytes: number): Step | undefined {
+  #chooseVictims(excessBytes: number): Evictions | undefined {
     const keys = new Map<number, Buffer[]>();
     const deadline = performance.now() + CHOOSING_MS;
     let [freedBytes, keysBytes, left] = [0, 0, Math.min(MAX_VICTIMS, this.#store.maxOperations)];
@@ -215,15 +215,20 @@ export class Evictor {
       keysBytes += key.length;
       if (freedBytes >= excessBytes || --left <= 0 || keysBytes > MAX_KEYS_BYTES || performance.now() > deadline) break;
     }
-    const operations = [...keys].map(([database, some]) => inDatabase(operationOn("remove", some), database));
+    const operations = [...keys].map(([database, victims]) => inDatabase(operationOn("remove", victims), database));
     return operations.length === 0 ? undefined : { operations, freedBytes };
   }
 
-  /** `levelBytes` is what will be left after this batch's removals. */
-  #holdsWriters(levelBytes: number): boolean {
-    if (!this.#isStuck && levelBytes > this.#ceilingBytes && this.#batchesAlone++ < MAX_BATCHES_ALONE) return true;
-    this.#ceilingBytes = Math.max(this.#maxBytes, levelBytes - PROGRESS_BYTES);
-    this.#batchesAlone = 0;
+  /** Whether clients' writes must stay out of this batch. `remainingBytes` is the data's size after its evictions. */
+  #holdsWriters(remainingBytes: number): boolean {
+    if (
+      !this.#isStuck &&
+      remainingBytes > this.#ceilingBytes &&
+      this.#evictionOnlyBatches++ < MAX_EVICTION_ONLY_BATCHES
+    )
+      return true;
+    this.#ceilingBytes = Math.max(this.#maxBytes, remainingBytes - PROGRESS_BYTES);
+    this.#evictionOnlyBatches = 0;
     return false;
   }
 
@@ -239,7 +244,7 @@ export class Evictor {
     this.#timer = setTimeout(() => this.#check(), hasMore ? 0 : CHECK_MS).unref();
   }
 
-  /** If there is something to do: an empty proposal leads to a batch, which `takePriorityWrite` then fills. */
+  /** If the data is over the limit, starts a batch with an empty proposal. `nextEvictions` then fills it. */
   #requestBatch(): void {
     const { backend, proposer, isPaused } = this.#options;
     if (!this.isOverLimit || this.#hasRequestedBatch || isPaused() || refuseWrite(backend, "now")) return;

@@ -15,15 +15,15 @@ import type { FoundKey } from "./sampler.ts";
 
 type ExpiringCandidate = FoundKey & ExpiringKey;
 
-/** The most rows that one search passes in a table. */
-const MAX_PASSED = 2048;
+/** The maximum number of rows that one search skips in a table. */
+const MAX_SKIPPED_ROWS = 2048;
 
 export class ExpiringKeys {
   readonly #ownership: Store["ownership"];
   readonly #isEvictable: (found: FoundKey) => boolean;
   readonly #cursors = new Map<LayeredRows, ExpiringKey>();
   /** The slot ownership for which the cursors hold. */
-  #record: Store["ownership"]["record"];
+  #ownershipRecord: Store["ownership"]["record"];
   #isEmpty = false;
 
   constructor(ownership: Store["ownership"], isEvictable: (found: FoundKey) => boolean) {
@@ -31,9 +31,9 @@ export class ExpiringKeys {
     this.#isEvictable = isEvictable;
   }
 
-  /** Whether all rows were passed, and none may go. */
+  /** Whether the whole index was searched, and no key can be evicted. */
   get isEmpty(): boolean {
-    this.#followSlots();
+    this.#restartIfSlotsMoved();
     return this.#isEmpty;
   }
 
@@ -54,36 +54,36 @@ export class ExpiringKeys {
 
   /** The keys that are due first, up to `limit` of each table. There may be more even if it finds none: see `isEmpty`. */
   search(limit: number): readonly FoundKey[] {
-    this.#followSlots();
+    this.#restartIfSlotsMoved();
     const { keys, space } = this.#ownership;
-    const slices = (space.hasDatabases ? [keys, space.parts] : [keys]).map((table) => this.#slice(table, limit));
-    const found = slices.flatMap((slice) => slice.found);
-    this.#isEmpty = found.length === 0 && slices.every(({ isLast }) => isLast);
+    const results = (space.hasDatabases ? [keys, space.parts] : [keys]).map((table) => this.#searchTable(table, limit));
+    const found = results.flatMap((result) => result.found);
+    this.#isEmpty = found.length === 0 && results.every(({ isLast }) => isLast);
     return found.sort((a, b) => a.expiresAt - b.expiresAt);
   }
 
-  #slice(
+  #searchTable(
     table: LayeredRows,
     limit: number,
   ): { readonly found: readonly ExpiringCandidate[]; readonly isLast: boolean } {
     const { areas: physicalDbs } = readDirectory(this.#ownership.space.parts) ?? FIRST_DIRECTORY;
     const isMain = table === this.#ownership.keys;
     const found: ExpiringCandidate[] = [];
-    let read = 0;
+    let rowsRead = 0;
     for (const { key, expiresAt } of table.byExpiry(MAX_TIME_MS, this.#cursors.get(table))) {
       const database = physicalDbs.indexOf(isMain ? MAIN_DB : (physicalDbOf(key) as number));
       const row = { database, key: isMain ? key : keyIn(key), expiresAt };
       if (database >= 0 && this.#isEvictable(row)) found.push(row);
       else if (found.length === 0) this.#cursors.set(table, { key: Buffer.from(key), expiresAt });
-      if (found.length === limit || ++read - found.length === MAX_PASSED) return { found, isLast: false };
+      if (found.length === limit || ++rowsRead - found.length === MAX_SKIPPED_ROWS) return { found, isLast: false };
     }
     return { found, isLast: true };
   }
 
-  /** Keys that were passed may go once their slot is open. */
-  #followSlots(): void {
+  /** Restarts when slot ownership changes, since skipped keys may have become evictable. */
+  #restartIfSlotsMoved(): void {
     const { record } = this.#ownership;
-    if (record !== this.#record) this.restart();
-    this.#record = record;
+    if (record !== this.#ownershipRecord) this.restart();
+    this.#ownershipRecord = record;
   }
 }

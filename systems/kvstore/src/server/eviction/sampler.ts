@@ -1,11 +1,11 @@
 /**
  * Samples keys from the whole keyspace as candidates for eviction. A B-tree can't give a random key: random bytes
- * mostly lead to the few keys behind large gaps. One walk through all keys won't do either, since neighbours are alike:
- * it would pass long stretches that are all in use, and have to evict some of them.
+ * mostly lead to the few keys behind large gaps. A single cursor over all keys won't do either, since adjacent keys are
+ * alike: in a long run of hot keys, it would have to evict some of them.
  *
- * So the keys are divided into segments of about equal size, each with a walk of its own, and a draw takes the next few
- * keys of a random segment. The first borders come from a survey of all keys, and later ones from random new keys. A
- * segment that turns out too large is split, and one that is too small joins its neighbour.
+ * So the keys are divided into segments of about equal size, each with its own cursor, and `draw` returns the next few
+ * keys of a random segment. The boundaries are keys picked at random: at first in a scan of all keys (`survey`), later
+ * among new keys. A segment that turns out too large is split, and one that is too small is merged with its neighbour.
  */
 import { firstIndex } from "../../store/collections/runs.ts";
 import { DATABASES } from "../../store/databases/directory.ts";
@@ -13,7 +13,7 @@ import { REMOVED } from "../../store/layer.ts";
 import type { LayeredKeyspace } from "../../store/layered-keyspace.ts";
 import { randomBelow } from "../cursors.ts";
 
-/** The database as one character, then the key. These sort as the keys of one database after the other do. */
+/** One character for the database, then the key. So positions sort by database, then by key. */
 export type Position = string;
 
 export const positionOf = (database: number, key: Uint8Array): Position =>
@@ -29,31 +29,31 @@ export const keyAt = (position: Position): FoundKey => ({
   key: Buffer.from(position.slice(1), "latin1"),
 });
 
-/** Keys that were just removed count as rows, so that no walk has to pass an unknown number of them. */
+/** Tombstones count as rows, so that a scan never has to skip an unbounded number of them. */
 interface FoundRow extends FoundKey {
   readonly isRemoved: boolean;
 }
 
 interface Segment {
   readonly start: Position;
-  /** Where its walk goes on. */
+  /** The segment's cursor. */
   next: Position;
-  /** The rows that the walk has passed since the start. */
+  /** The number of rows between `start` and the cursor. */
   passed: number;
 }
 
 const FIRST: Position = "\0";
 const DRAW_ROWS = 32;
-const WANTED_SEGMENTS = 1024;
-const MAX_SEGMENTS = 4 * WANTED_SEGMENTS;
+const TARGET_SEGMENTS = 1024;
+const MAX_SEGMENTS = 4 * TARGET_SEGMENTS;
 const MIN_SEGMENT_ROWS = 2 * DRAW_ROWS;
 
 export class KeySampler {
   readonly #space: Pick<LayeredKeyspace, "rowsOf" | "hasDatabases">;
   #segments: Segment[] = [];
   #segmentRows = MIN_SEGMENT_ROWS;
-  /** Where the survey goes on; undefined once it has ended. */
-  #surveyed: Position | undefined;
+  /** The cursor of the initial scan; undefined once that has ended. */
+  #surveyCursor: Position | undefined;
 
   constructor(space: Pick<LayeredKeyspace, "rowsOf" | "hasDatabases">) {
     this.#space = space;
@@ -61,52 +61,52 @@ export class KeySampler {
   }
 
   get isSurveying(): boolean {
-    return this.#surveyed !== undefined;
+    return this.#surveyCursor !== undefined;
   }
 
-  /** Tells about how many keys there are. */
+  /** Sizes the segments for about this many keys. */
   expect(keys: number): void {
-    this.#segmentRows = Math.max(MIN_SEGMENT_ROWS, keys / WANTED_SEGMENTS);
+    this.#segmentRows = Math.max(MIN_SEGMENT_ROWS, keys / TARGET_SEGMENTS);
   }
 
   /** Call this when all keys were replaced. */
   restart(): void {
     this.#segments = [{ start: FIRST, next: FIRST, passed: 0 }];
-    this.#surveyed = FIRST;
+    this.#surveyCursor = FIRST;
   }
 
-  /** Goes on with the survey for so many rows. */
+  /** Continues the initial scan for up to `limit` rows. */
   survey(limit: number): void {
-    if (this.#surveyed === undefined) return;
-    const [rows, next] = this.#walk(this.#surveyed, undefined, limit);
+    if (this.#surveyCursor === undefined) return;
+    const [rows, next] = this.#scan(this.#surveyCursor, undefined, limit);
     for (const { database, key } of rows) this.added(database, key);
-    this.#surveyed = next;
+    this.#surveyCursor = next;
   }
 
   /** Call this for each new key. */
   added(database: number, key: Uint8Array): void {
-    if (Math.random() * this.#segmentRows < 1) this.#divideAt(positionOf(database, key));
+    if (Math.random() * this.#segmentRows < 1) this.#splitAt(positionOf(database, key));
   }
 
   /** A few neighbouring keys, or none. */
   draw(): readonly FoundKey[] {
     const index = randomBelow(this.#segments.length);
     const segment = this.#segments[index] as Segment;
-    const [rows, next] = this.#walk(segment.next, this.#segments[index + 1]?.start, DRAW_ROWS);
+    const [rows, next] = this.#scan(segment.next, this.#segments[index + 1]?.start, DRAW_ROWS);
     const passed = segment.passed + rows.length;
-    const goesOn = next !== undefined && passed < 2 * this.#segmentRows;
-    Object.assign(segment, goesOn ? { next, passed } : { next: segment.start, passed: 0 });
-    if (next !== undefined && !goesOn) this.#divideAt(next);
+    const continues = next !== undefined && passed < 2 * this.#segmentRows;
+    Object.assign(segment, continues ? { next, passed } : { next: segment.start, passed: 0 });
+    if (next !== undefined && !continues) this.#splitAt(next);
     if (next === undefined && passed < this.#segmentRows / 2) this.#segments.splice(Math.max(1, index), 1);
     return rows.filter(({ isRemoved }) => !isRemoved);
   }
 
   /** The first keys, if there are any. */
   first(limit: number): readonly FoundKey[] {
-    return this.#walk(FIRST, undefined, limit, false)[0];
+    return this.#scan(FIRST, undefined, limit, false)[0];
   }
 
-  #divideAt(start: Position): void {
+  #splitAt(start: Position): void {
     const segments = this.#segments;
     if (segments.length >= MAX_SEGMENTS) segments.splice(1 + randomBelow(segments.length - 1), 1);
     const index = firstIndex(segments.length, (i) => (segments[i] as Segment).start >= start);
@@ -114,7 +114,7 @@ export class KeySampler {
   }
 
   /** Up to `limit` rows before `end`, and the position of the next one if there are more. */
-  #walk(from: Position, end: Position | undefined, limit: number, withRemoved = true): [FoundRow[], Position?] {
+  #scan(from: Position, end: Position | undefined, limit: number, withRemoved = true): [FoundRow[], Position?] {
     const rows: FoundRow[] = [];
     if (end !== undefined && from >= end) return [rows];
     const [first, last] = [keyAt(from), end === undefined ? undefined : keyAt(end)];

@@ -23,7 +23,7 @@ export type PolicyName = keyof typeof POLICIES;
 export const POLICY_NAMES = Object.keys(POLICIES) as [PolicyName, ...PolicyName[]];
 
 export interface EvictionSettings {
-  /** The bound on the data in bytes; 0 for none. */
+  /** The limit on the data's size in bytes; 0 for none. */
   readonly maxmemory: number;
   readonly maxmemoryPolicy: PolicyName;
   /** How many keys are looked at for each one that is evicted. */

@@ -1,7 +1,7 @@
 /**
- * Chooses the keys to evict, as Redis does: it looks at a few keys for each one that it takes, and keeps the best of them
- * in a pool. The keys come from the sampler in runs of neighbours, so the pool is larger than Redis' and is filled from
- * many runs at once.
+ * Chooses the keys to evict, as Redis does: it samples a few keys for each eviction, and keeps the best candidates in a
+ * pool. The keys come from the sampler in runs of neighbours, so the pool is larger than Redis' and is filled from many
+ * runs at once.
  */
 import { KvStoreError } from "../../errors.ts";
 import { usageOf } from "../../store/collections/encodings.ts";
@@ -15,19 +15,19 @@ import { type FoundKey, type KeySampler, keyAt, type Position, positionOf } from
 import type { Policy } from "./settings.ts";
 
 export interface Victim extends FoundKey {
-  /** About what its removal frees. */
+  /** An estimate of the space that evicting it frees. */
   readonly sizeBytes: number;
 }
 
 type Candidate = readonly [position: Position, rank: number];
 
 const POOL_KEYS = 1024;
-/** The most rows and draws for filling the pool once, which takes some milliseconds. */
+/** The maximum number of rows, and of samples drawn, for one refill of the pool, which takes some milliseconds. */
 const MAX_ROWS = 8192;
 const MAX_DRAWS = 256;
-/** If fewer keys than one in this many expire, they are found by the index of expiries. */
-const SPARSE = 8;
-/** The most that a member of a collection takes beside its bytes. Too high an estimate only leads to another step. */
+/** If fewer than one key in this many has an expiry, candidates come from the expiry index instead of samples. */
+const SPARSE_EXPIRY_RATIO = 8;
+/** The maximum overhead of a collection's element. An overestimate only leads to another round of eviction. */
 const MEMBER_BYTES = 2 * ROW_BYTES;
 
 export class VictimPool {
@@ -40,9 +40,9 @@ export class VictimPool {
   readonly #samples: number;
   /** The best candidate is last. */
   #pool: Candidate[] = [];
-  /** How many of the keys that were looked at are not yet paid for by evictions. */
-  #credit = 0;
-  /** Taken in this step, but still in the data. */
+  /** Sampled keys left before the pool is refilled. Each eviction uses up `maxmemory-samples` of them. */
+  #samplesLeft = 0;
+  /** Victims already chosen for this batch, which are still in the data. */
   readonly #taken = new Set<Position>();
 
   constructor(
@@ -76,7 +76,7 @@ export class VictimPool {
     try {
       for (let found = this.#best(); found; found = this.#best()) {
         this.#taken.add((this.#pool.pop() as Candidate)[0]);
-        this.#credit -= this.#samples;
+        this.#samplesLeft -= this.#samples;
         yield { database: found.database, key: found.key, sizeBytes: this.#sizeOf(found) };
       }
     } finally {
@@ -84,15 +84,15 @@ export class VictimPool {
     }
   }
 
-  /** Leaves it at the end of the pool. */
+  /** The best candidate, which stays in the pool. Refills the pool if needed. */
   #best(): (FoundKey & { readonly stored: Buffer }) | undefined {
-    const best = this.#credit > 0 ? this.#bestOfPool() : undefined;
+    const best = this.#samplesLeft > 0 ? this.#bestOfPool() : undefined;
     if (best) return best;
-    this.#fill();
+    this.#refill();
     return this.#bestOfPool();
   }
 
-  /** Drops the candidates before it that were removed, used or changed since they were drawn. */
+  /** The best valid candidate. Drops those that were deleted, accessed or changed since they were sampled. */
   #bestOfPool(): (FoundKey & { readonly stored: Buffer }) | undefined {
     const { now } = this.#store.reader();
     for (let last = this.#pool.at(-1); last; last = this.#pool.at(-1)) {
@@ -122,26 +122,28 @@ export class VictimPool {
     return unlessDamaged(() => this.#store.ownership.space.rowsOf(database).getHeader(key));
   }
 
-  #fill(): void {
+  #refill(): void {
     const fresh = new Map<Position, number>();
-    for (const source of this.#sources()) if (fresh.size === 0) this.#rank(source(), fresh);
+    for (const source of this.#sources()) if (fresh.size === 0) this.#addRanks(source(), fresh);
     const older = this.#pool.filter(([position]) => !fresh.has(position));
     this.#pool = [...older, ...fresh].sort((a, b) => b[1] - a[1]).slice(-POOL_KEYS);
-    this.#credit = fresh.size;
+    this.#samplesLeft = fresh.size;
   }
 
-  /** The second is for when the first has no key that may be evicted. Of few keys, all are looked at. */
+  /** Sources of candidates; the second is the fallback if the first has none. A small keyspace is read in full. */
   #sources(): readonly (() => Iterable<FoundKey>)[] {
     const { size, expiring } = this.#store.written;
     const first = () => this.#sampler.first(MAX_ROWS);
-    const drawn = Math.max(size, this.#accesses.size) > POOL_KEYS ? () => this.#drawn() : first;
-    if (!this.expiring) return [drawn, first];
+    const sampled = Math.max(size, this.#accesses.size) > POOL_KEYS ? () => this.#sampledKeys() : first;
+    if (!this.expiring) return [sampled, first];
     if (this.expiring.isEmpty) return [];
     const soonest = () => this.expiring?.search(POOL_KEYS + this.#taken.size) ?? [];
-    return this.#policy.order === "ttl" || expiring * SPARSE < size ? [soonest, drawn] : [drawn, soonest];
+    return this.#policy.order === "ttl" || expiring * SPARSE_EXPIRY_RATIO < size
+      ? [soonest, sampled]
+      : [sampled, soonest];
   }
 
-  #rank(keys: Iterable<FoundKey>, ranks: Map<Position, number>): void {
+  #addRanks(keys: Iterable<FoundKey>, ranks: Map<Position, number>): void {
     let left = POOL_KEYS;
     for (const found of keys) {
       const position = positionOf(found.database, found.key);
@@ -152,7 +154,7 @@ export class VictimPool {
     }
   }
 
-  *#drawn(): Generator<FoundKey> {
+  *#sampledKeys(): Generator<FoundKey> {
     for (let left = MAX_DRAWS; left > 0; left--) yield* this.#sampler.draw();
   }
 
@@ -166,7 +168,7 @@ export class VictimPool {
   }
 }
 
-/** A damaged row that nobody has asked for must not end the primary. */
+/** A corrupt row that no client has asked for must not crash the primary. */
 function unlessDamaged<T>(read: () => T): T | undefined {
   try {
     return read();

@@ -1,9 +1,9 @@
 /**
- * Reads that take long, such as KEYS or all of a large hash. Each has first run on the serving thread for a moment
- * (reads.ts). Then it runs again in a thread of its own, while other clients read and write.
+ * Runs slow reads, such as KEYS or all of a large hash. A read that exceeds its time slice on the main thread
+ * (session/reads.ts) starts again on a worker thread, while other clients read and write.
  *
- * That thread sees only the LMDB file. So the changes in memory are written first, and the read has the data of one
- * moment between its request and its reply. One read runs at a time, which bounds their memory.
+ * That thread sees only the LMDB file. So buffered changes are flushed first, and the read sees a snapshot from between
+ * its request and its reply. One read runs at a time, which bounds their memory.
  */
 import { Worker } from "node:worker_threads";
 import { createSerialQueue } from "@coracle/base/async";
@@ -19,7 +19,7 @@ import { inTurns, mapInTurns, nextTurn } from "../../turns.ts";
 import type { Args } from "../command.ts";
 import type { ScanCursors } from "../cursors.ts";
 
-/** Nobody but other long reads waits for the thread, so a read may take some minutes there. */
+/** Some minutes of work (store/meter.ts). That is acceptable, since only other slow reads wait for the thread. */
 const MAX_STEPS = 250_000_000;
 /** The thread ends after a read that took this much memory, since an idle thread collects no garbage. */
 const LARGE_BYTES = 32 * 1024 * 1024;
@@ -34,26 +34,24 @@ export interface LongRead {
 export interface ReadOptions {
   /** How the replies are encoded. */
   readonly encoding: RespVersion | "plain";
-  /** For SCAN: where its cursor leads, if this server knows. */
+  /** For SCAN: the key position of the request's cursor, if it is cached. */
   readonly position?: string | undefined;
 }
 
 export interface ReadJob extends ReadOptions {
   /** The words of the reads, as the operations of an entry. One buffer is copied to the thread much faster than many. */
   readonly reads: Uint8Array;
-  /** The entry that the data must include. */
+  /** The index of the log entry that the snapshot must include. */
   readonly index: number;
   readonly now: number;
 }
 
 export interface ReadResult {
-  /**
-   * The length of each reply in `bytes`, or the message of an error reply. Undefined if the LMDB file was not ready.
-   */
+  /** Each reply's length in `bytes`, or its error message. Undefined if the LMDB file was not up to date. */
   readonly replies?: readonly (number | string)[] | undefined;
   readonly bytes?: Uint8Array<ArrayBuffer>;
   readonly failure?: { readonly code: KvStoreErrorCode; readonly message: string };
-  /** For SCAN: where the cursor of the reply leads. */
+  /** For SCAN: the key position of the reply's cursor. */
   readonly position?: string | undefined;
   readonly heldBytes: number;
 }
@@ -69,7 +67,7 @@ export class LongReads {
   readonly #store: ReadStore;
   readonly #cursors: ScanCursors;
   readonly #thread: JobThread<ReadJob, ReadResult>;
-  readonly #inTurn = createSerialQueue();
+  readonly #queue = createSerialQueue();
   #isStopped = false;
 
   constructor(store: ReadStore, cursors: ScanCursors, limits: Pick<WorkLimits, "maxBytes">) {
@@ -84,20 +82,19 @@ export class LongReads {
     this.#thread = new JobThread(start, { idleMs: 10_000 });
   }
 
-  /** Calls `turn` when those before it are over. */
-  inTurn<T>(turn: () => Promise<T>): Promise<T> {
-    return this.#inTurn(turn);
+  /** Runs `task` once all earlier tasks are done. */
+  enqueue<T>(task: () => Promise<T>): Promise<T> {
+    return this.#queue(task);
   }
 
   /**
-   * Answers the reads from the data of one moment. Call this in a turn. Resolves with undefined if LMDB can't have
-   * the data now, as on a full disk.
+   * Answers the reads from one snapshot. Call this within `enqueue`. Undefined if flushing fails, as on a full disk.
    */
-  async run(wanted: readonly LongRead[], options: ReadOptions): Promise<readonly Reply[] | undefined> {
+  async run(requests: readonly LongRead[], options: ReadOptions): Promise<readonly Reply[] | undefined> {
     const store = this.#store;
-    // The first attempt has just used up its time.
+    // Yield, since the attempt on the main thread has just used a whole time slice.
     await nextTurn();
-    const operations = await mapInTurns(wanted, ({ name, args, database }) =>
+    const operations = await mapInTurns(requests, ({ name, args, database }) =>
       inDatabase({ code: 0, args: [fromLatin1(name)].concat(args) }, database),
     );
     const reads = await inTurns(encodeEntryInSteps(0, operations));
@@ -110,7 +107,8 @@ export class LongReads {
       );
       if (!isFlushed || this.#isStopped) break;
       const answer = await this.#thread.call({ ...options, reads, index, now: store.reader().now });
-      if (answer instanceof Error) return wanted.map(() => new ReplyError(`ERR the read was ended: ${answer.message}`));
+      if (answer instanceof Error)
+        return requests.map(() => new ReplyError(`ERR the read was ended: ${answer.message}`));
       const { replies, bytes, failure, position, heldBytes } = answer;
       if (heldBytes > LARGE_BYTES) await this.#thread.end();
       if (failure) throw new KvStoreError(failure.code, failure.message);

@@ -16,7 +16,7 @@ export class ScriptCache {
   /** The most recently used script comes last. */
   readonly #scripts = new Map<string, Script>();
   #sizeBytes = 0;
-  #nodes = 0;
+  #astNodes = 0;
 
   get count(): number {
     return this.#scripts.size;
@@ -34,13 +34,13 @@ export class ScriptCache {
 
   find(word: string, parts: ReadablePartsTable): Script | undefined {
     const sha = word.toLowerCase();
-    return this.#known(sha) ?? this.#open(loadedSource(parts, sha));
+    return this.#getAndTouch(sha) ?? this.#compileStored(loadedSource(parts, sha));
   }
 
   /** Returns the cached script, or compiles it. Returns an error if the source does not compile. */
   add(source: Buffer, maxNodes = MAX_NODES): Script | ReplyError {
     const sha = shaOf(source);
-    const known = this.#known(sha);
+    const known = this.#getAndTouch(sha);
     if (known) return known;
     const shebang = shebangOf(source.toString("latin1"));
     if (shebang instanceof ReplyError) return shebang;
@@ -48,8 +48,8 @@ export class ScriptCache {
       const script = new Script(source, sha, shebang, maxNodes);
       this.#scripts.set(sha, script);
       this.#sizeBytes += script.source.length;
-      this.#nodes += script.nodes;
-      this.#forgetOldest();
+      this.#astNodes += script.nodes;
+      this.#evictOldest();
       return script;
     } catch (error) {
       if (!(error instanceof LuaError)) throw error;
@@ -60,10 +60,10 @@ export class ScriptCache {
   clear(): void {
     this.#scripts.clear();
     this.#sizeBytes = 0;
-    this.#nodes = 0;
+    this.#astNodes = 0;
   }
 
-  #known(sha: string): Script | undefined {
+  #getAndTouch(sha: string): Script | undefined {
     const script = this.#scripts.get(sha);
     if (!script) return undefined;
     this.#scripts.delete(sha);
@@ -71,18 +71,18 @@ export class ScriptCache {
     return script;
   }
 
-  /** The script was compiled when it was loaded, but perhaps by another version, which may have had no limit. */
-  #open(source: Buffer | undefined): Script | undefined {
+  /** Applies no size limit, since an earlier version without one may have stored the script. */
+  #compileStored(source: Buffer | undefined): Script | undefined {
     const script = source && this.add(source, Number.POSITIVE_INFINITY);
     return script instanceof Script ? script : undefined;
   }
 
-  #forgetOldest(): void {
+  #evictOldest(): void {
     for (const script of this.#scripts.values()) {
-      if (this.#scripts.size === 1 || (this.#sizeBytes <= MAX_BYTES && this.#nodes <= MAX_NODES)) return;
+      if (this.#scripts.size === 1 || (this.#sizeBytes <= MAX_BYTES && this.#astNodes <= MAX_NODES)) return;
       this.#scripts.delete(script.sha);
       this.#sizeBytes -= script.source.length;
-      this.#nodes -= script.nodes;
+      this.#astNodes -= script.nodes;
     }
   }
 }

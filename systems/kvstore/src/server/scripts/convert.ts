@@ -68,12 +68,9 @@ const MAX_DEPTH = 100;
 const ITEM_BYTES = 16;
 const MAX_ITEMS = MAX_REPLY_BYTES / ITEM_BYTES;
 /** Once a table was cut off, only so many items may follow: a table that contains itself twice has 2^100 of them. */
-const MAX_ITEMS_BEHIND = 1000;
+const MAX_ITEMS_AFTER_CUTOFF = 1000;
 
-/**
- * Converts a script's result into the reply for the client. Numbers lose their fraction, and lists end at the first
- * nil.
- */
+/** Converts a script's result into its reply. Numbers lose their fraction, and lists end at the first nil. */
 export function toReply(value: Value): Reply {
   const budget = { items: MAX_ITEMS };
   const reply = convertValue(value, 0, budget);
@@ -93,7 +90,7 @@ function convertValue(value: Value, depth: number, budget: ItemBudget): Reply {
   if (value === true) return 1;
   if (!(value instanceof LuaTable) || value.type !== "table") return null;
   if (depth > MAX_DEPTH) {
-    budget.items = Math.min(budget.items, MAX_ITEMS_BEHIND);
+    budget.items = Math.min(budget.items, MAX_ITEMS_AFTER_CUTOFF);
     return new ReplyError("ERR reached lua stack limit");
   }
   return (

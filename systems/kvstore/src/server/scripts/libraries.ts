@@ -1,6 +1,4 @@
-/**
- * The function libraries that are stored in the data (store/metadata.ts). They are compiled when they are first needed.
- */
+/** The function libraries in the replicated store (store/metadata.ts), compiled when they are first needed. */
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
 import { MAX_NODES } from "../../lua/ast.ts";
@@ -51,7 +49,7 @@ export class Libraries {
   readonly #logger: Pick<Logger, "warn">;
   /** Compiled libraries by their code: those in the data, and those that were compiled for loading. */
   #compiled = new Map<string, FunctionLibrary>();
-  /** The nodes of the libraries that were compiled since only those in the data were kept. */
+  /** The syntax tree nodes of the libraries compiled since the last `#keepOnly`. */
   #addedNodes = 0;
   #version: Buffer | undefined;
   #current = NONE;
@@ -77,7 +75,9 @@ export class Libraries {
     const version = versionOf(parts, "libraries");
     if (version === undefined) return NONE;
     if (this.#version?.equals(version)) return this.#current;
-    const libraries = [...readAllMetadata(parts, "libraries")].flatMap(([name, code]) => this.#open(name, code));
+    const libraries = [...readAllMetadata(parts, "libraries")].flatMap(([name, code]) =>
+      this.#compileStored(name, code),
+    );
     this.#version = Buffer.from(version);
     this.#current = new LibrarySet(libraries);
     this.#keepOnly(libraries);
@@ -89,8 +89,8 @@ export class Libraries {
     this.#compiled = new Map([...libraries].map((library) => [library.code.toString("latin1"), library]));
   }
 
-  /** The library could be loaded once, but perhaps by another version, which may have had no limit. */
-  #open(name: string, code: Buffer): readonly FunctionLibrary[] {
+  /** Applies no size limit, since an earlier version without one may have stored the library. */
+  #compileStored(name: string, code: Buffer): readonly FunctionLibrary[] {
     try {
       return [this.compile(code, Number.POSITIVE_INFINITY)];
     } catch (error) {

@@ -37,7 +37,7 @@ export interface ScriptHost {
   log(level: number, text: string): void;
 }
 
-/** The host of a program that runs on a thread of its own. Its commands may take long. */
+/** The host of a program on a worker thread. Its commands may finish asynchronously. */
 export interface ThreadHost extends Omit<ScriptHost, "call"> {
   callFromThread(words: readonly string[]): Value | Promise<Value>;
 }
@@ -67,9 +67,9 @@ export function redisLibrary(machine: Machine, host: () => ScriptHost): LuaTable
     },
     setresp: (args) => {
       if (args.values.length !== 1) throw redisError(machine, "redis.setresp() requires one argument.");
-      const wanted = args.integer(1);
-      if (wanted !== 2 && wanted !== 3) throw redisError(machine, "RESP version must be 2 or 3.");
-      host().respVersion = wanted;
+      const version = args.integer(1);
+      if (version !== 2 && version !== 3) throw redisError(machine, "RESP version must be 2 or 3.");
+      host().respVersion = version;
       return [];
     },
     acl_check_cmd: (args) => {

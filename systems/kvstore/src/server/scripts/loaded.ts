@@ -14,8 +14,8 @@ export const loadedSource = (parts: ReadablePartsTable, sha: string): Buffer | u
   SHA.test(sha) ? readMetadata(parts, "scripts", sha) : undefined;
 
 /**
- * The changes by which the data gets the script. If there is no room, they keep only half of what fits, and remove the
- * other scripts. `recent` has the scripts that were used here, the latest first.
+ * The metadata changes that store the script. At the limit, they evict the other scripts, except for recently used ones
+ * up to half the limit. `recent` lists the scripts used on this member, the latest first.
  */
 export function changesToLoad(
   parts: ReadablePartsTable,

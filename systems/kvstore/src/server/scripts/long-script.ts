@@ -13,7 +13,6 @@ import type { ThreadHost } from "./library.ts";
 import type { Result } from "./program.ts";
 import { type Job, killedError, type ProgramThread, startThread } from "./thread.ts";
 
-/** What a client has called. */
 export interface ScriptCall {
   /** The function, or the checksum of the script. */
   readonly name: string;
@@ -29,10 +28,10 @@ interface RunningScript extends ScriptCall {
   isOverdue?: boolean;
   thread?: ProgramThread;
   /** Why the script must end. */
-  ending?: Error;
+  stopReason?: Error;
 }
 
-/** How long a script may run on this thread, which serves nobody meanwhile, not even the other members. */
+/** How long a script may run on the main thread, where it blocks clients and replication. */
 const TIME_SLICE_MS = 80;
 /** After this time, a script is ended, since no data can change meanwhile. */
 const MAX_MINUTES = 10;
@@ -68,7 +67,6 @@ export class LongScript {
     return isBusy ? busyWith(running) : undefined;
   }
 
-  /** How long a script may run on this thread. */
   get timeSliceMs(): number {
     return Math.min(TIME_SLICE_MS, this.#busyMs);
   }
@@ -79,7 +77,7 @@ export class LongScript {
     return running && { ...running, durationMs: Math.round(performance.now() - running.startedAt) };
   }
 
-  /** Call this when the script has used up its time on this thread. `run` and `end` must follow. */
+  /** Registers a script that has exceeded its time slice and will be restarted. `run` and `end` must follow. */
   expect(call: ScriptCall, startedAt: number): void {
     const waitMs = Math.min(MAX_TIMER_MS, Math.max(0, this.#busyMs - (performance.now() - startedAt)));
     const timer = setTimeout(() => this.#stopWaiting(), waitMs).unref();
@@ -100,9 +98,9 @@ export class LongScript {
     }
   }
 
-  /** Throws if the script, or the transaction that counts as one, must end. */
+  /** Throws if the running script was killed. A slow transaction or XREADGROUP counts as a script too. */
   check(): void {
-    if (this.#running?.ending) throw this.#running.ending;
+    if (this.#running?.stopReason) throw this.#running.stopReason;
   }
 
   end(): void {
@@ -126,7 +124,7 @@ export class LongScript {
   /** Ends the script, if there is one, with this error. */
   stop(reason: Error): void {
     if (!this.#running) return;
-    this.#running.ending ??= reason;
+    this.#running.stopReason ??= reason;
     this.#running.thread?.end(reason);
   }
 

@@ -10,22 +10,22 @@ import type { ScriptHost } from "./library.ts";
 import type { Result } from "./program.ts";
 import { Script, shaOf } from "./script.ts";
 import { type Shebang, shebangOf } from "./shebang.ts";
-import { ANSWERED, ASKED, count, type Message, type ThreadData } from "./thread.ts";
+import { incrementAndNotify, type Message, REQUESTS, RESPONSES, type ThreadData } from "./thread.ts";
 
 const { job, maxBytes, port, counts } = workerData as ThreadData;
 allowMemory(maxBytes);
 
 function send(message: Message): void {
   port.postMessage(message);
-  count(counts, ASKED);
+  incrementAndNotify(counts, REQUESTS);
 }
 
-/** Sends a question and blocks until the answer is there. */
-function request(question: Message): Cloneable {
-  const before = Atomics.load(counts, ANSWERED);
-  send(question);
-  // The wait may also end because of an answer that was read before its notice came.
-  while (Atomics.load(counts, ANSWERED) === before) Atomics.wait(counts, ANSWERED, before);
+/** Sends a request to the main thread and blocks until the response arrives. */
+function request(message: Message): Cloneable {
+  const before = Atomics.load(counts, RESPONSES);
+  send(message);
+  // Loop, since a late notification for the previous response can also end the wait.
+  while (Atomics.load(counts, RESPONSES) === before) Atomics.wait(counts, RESPONSES, before);
   return (receiveMessageOnPort(port) as { message: Cloneable }).message;
 }
 

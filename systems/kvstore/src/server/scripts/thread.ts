@@ -1,7 +1,6 @@
 /**
- * Runs a Lua program in a thread of its own, so that it may take long while this thread serves clients. The commands
- * that the program calls run here, one by one, and long ones in the thread for long writes. Meanwhile the program's
- * thread waits.
+ * Runs a slow Lua program on a worker thread, so that the main thread can serve clients. Each `redis.call` is a request
+ * to the main thread, on which the worker blocks. Slow commands go on to the thread for slow writes.
  */
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
@@ -15,11 +14,11 @@ import type { ThreadHost } from "./library.ts";
 import type { Result } from "./program.ts";
 
 const THREAD = compiledPath("./thread-program.js", import.meta.url);
-/** The least memory for a program, which includes its garbage. The thread's heap has twice as much. */
+/** The minimum memory limit for a program, which includes its garbage. The thread's heap has twice as much. */
 const MIN_PROGRAM_BYTES = 96 * 1024 * 1024;
 /**
- * Most programs call many commands in quick succession. So after an answer, this thread waits for the next question for
- * up to `PAUSE_MS`: going through the event loop would take several times as long. After `TURN_MS` others have their turn.
+ * Most programs call many commands in quick succession. So after a response, the main thread blocks for up to
+ * `PAUSE_MS` for the next request, which is several times faster than the event loop. It yields after `TURN_MS`.
  */
 const PAUSE_MS = 1;
 const TURN_MS = 5;
@@ -38,15 +37,15 @@ export interface ThreadData {
   readonly job: Job;
   readonly maxBytes: number;
   readonly port: MessagePort;
-  /** How many questions were asked, and how many were answered. Each change is notified. */
+  /** Shared counters of requests and responses, for `Atomics.wait`. */
   readonly counts: Int32Array;
 }
 
 /** Indexes into `counts`. */
-export const ASKED = 0;
-export const ANSWERED = 1;
+export const REQUESTS = 0;
+export const RESPONSES = 1;
 
-export function count(counts: Int32Array, index: number): void {
+export function incrementAndNotify(counts: Int32Array, index: number): void {
   Atomics.add(counts, index, 1);
   Atomics.notify(counts, index);
 }
@@ -85,9 +84,9 @@ export function startThread(job: Job, host: ThreadHost, commandBytes: number): P
     let turn: Turn;
     const send = (value: Cloneable): void => {
       port.postMessage(value);
-      count(counts, ANSWERED);
+      incrementAndNotify(counts, RESPONSES);
     };
-    // The last answer of a turn waits: Node would hand over a question that follows it at once, before it reads any socket.
+    // At the end of a time slice, delay the response: Node would deliver the next request before it reads any socket.
     const answer = (value: Cloneable): void => {
       if (turn.isOver())
         nextTurn()
@@ -95,7 +94,7 @@ export function startThread(job: Job, host: ThreadHost, commandBytes: number): P
           .catch(reject);
       else send(value);
     };
-    const take = (message: Message): void => {
+    const handle = (message: Message): void => {
       if (message.kind === "log") {
         host.log(message.level, message.text);
         answer(undefined);
@@ -111,13 +110,13 @@ export function startThread(job: Job, host: ThreadHost, commandBytes: number): P
     port.on("message", (first: Message) => {
       turn = Turn.byClock(TURN_MS);
       try {
-        take(first);
+        handle(first);
         while (!turn.isOver()) {
-          // Every question so far has its answer, so any other number means that there is a new one.
-          Atomics.wait(counts, ASKED, Atomics.load(counts, ANSWERED), PAUSE_MS);
+          // Every request so far has its response, so the counters only differ if there is a new one.
+          Atomics.wait(counts, REQUESTS, Atomics.load(counts, RESPONSES), PAUSE_MS);
           const next = receiveMessageOnPort(port) as { readonly message: Message } | undefined;
           if (!next) break;
-          take(next.message);
+          handle(next.message);
         }
       } catch (error) {
         reject(error);

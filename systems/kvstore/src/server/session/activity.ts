@@ -58,9 +58,7 @@ export class CommandStats {
     return this.#errorCount;
   }
 
-  /**
-   * Wraps `done`, so that the time and outcome of these calls are recorded before it is called. The time starts now.
-   */
+  /** Wraps `done`, so that the time (from now) and outcome of these calls are recorded before it is called. */
   timed(session: Session, kind: Call["kind"], calls: readonly Call[], done: OnReplies): OnReplies {
     const startedAt = performance.now();
     return (replies) => {
@@ -99,10 +97,10 @@ export class CommandStats {
       do {
         if (replies[i] instanceof ReplyError) {
           failed++;
-          this.#noteError(replies[i] as ReplyError);
+          this.#countError(replies[i] as ReplyError);
         }
         i++;
-      } while (i < replies.length && call.kind !== "reply" && isLike(calls[i] as Call, call.command));
+      } while (i < replies.length && call.kind !== "reply" && isSameCommand(calls[i] as Call, call.command));
       if (call.kind === "reply") continue;
       this.#add(this.#activityOf(call.command, call.args), i - first, failed, eachMs);
       if (isSlow) for (let at = first; at < i; at++) this.#addSlow(session, calls[at] as Call, eachMs);
@@ -125,7 +123,7 @@ export class CommandStats {
     this.slowLog.add(call.name, call.args, Math.round(ms * 1000), session, this.#config.slowLogLength);
   }
 
-  #noteError({ message }: ReplyError): void {
+  #countError({ message }: ReplyError): void {
     this.#errorCount++;
     const code = /^\S{1,32}(?= )/.exec(message)?.[0] ?? "ERR";
     const known = this.#errors.has(code) || this.#errors.size < MAX_ERROR_CODES ? code : OTHERS;
@@ -143,5 +141,5 @@ export class CommandStats {
   }
 }
 
-const isLike = (call: Call, command: Command): boolean =>
+const isSameCommand = (call: Call, command: Command): boolean =>
   call.kind !== "reply" && call.command === command && command.subcommands === undefined;

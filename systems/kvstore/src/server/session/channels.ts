@@ -23,15 +23,15 @@ interface Pattern extends Subscription {
 
 const isPattern = (subscription: Subscription): subscription is Pattern => "glob" in subscription;
 
-/** Up to so many channels are handled in one piece. */
+/** Up to this many channels are handled without yielding to other clients. */
 export const FEW_CHANNELS = 1000;
 
-/** The most subscriptions that one client may have. */
+/** Per client. */
 const MAX_SUBSCRIPTIONS = 65_536;
 const TOO_MANY = new ReplyError("ERR too many subscriptions on one connection");
 const NO_MEMORY = new ReplyError("ERR the subscriptions of all clients would need more memory than MAX_COMMAND_MIB");
 
-/** The most passes over one channel's name that all patterns together may need (`Glob.scans`). */
+/** The maximum cost of matching one channel against all patterns, in passes over its name (`Glob.scans`). */
 const MAX_SCANS = 4096;
 const TOO_MANY_SCANS = new ReplyError(
   `ERR a channel would have to be searched for more than ${MAX_SCANS} patterns; begin them with different literal text, or use one * and no other wildcard`,
@@ -73,7 +73,7 @@ export class Channels {
     const known = this.#kinds[kind].get(id);
     const bytes = subscriberBytesOf(id) + (known ? 0 : bytesOf(kind, id));
     if (this.#sizeBytes + bytes > this.#maxBytes) return NO_MEMORY;
-    const subscription = known ?? this.#open(kind, id);
+    const subscription = known ?? this.#createSubscription(kind, id);
     if (!subscription) return TOO_MANY_SCANS;
     subscription.sessions.add(session);
     session.subscriptions[kind].add(id);
@@ -93,7 +93,7 @@ export class Channels {
     this.#sizeBytes -= bytesOf(kind, id);
   }
 
-  /** Ends all subscriptions of a client, very many in turns. */
+  /** Ends all subscriptions of a client. With very many, yields to other clients in between. */
   forget(session: Session): MaybePromise<unknown> {
     if (!isSubscribed(session)) return undefined;
     const steps = (["channel", "pattern", "shard"] as const).flatMap((kind) =>
@@ -134,7 +134,7 @@ export class Channels {
   }
 
   /** Undefined for a pattern that would make some channel too costly. */
-  #open(kind: ChannelKind, id: string): Subscription | undefined {
+  #createSubscription(kind: ChannelKind, id: string): Subscription | undefined {
     const sessions = new Set<Session>();
     const subscription = kind === "pattern" ? { sessions, glob: compileGlob(id), bytes: fromLatin1(id) } : { sessions };
     if (isPattern(subscription)) {

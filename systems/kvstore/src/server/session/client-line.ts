@@ -20,10 +20,7 @@ function flagsOf(session: Session): string {
   return flags.filter(Boolean).join("") || "N";
 }
 
-/**
- * Some clients (redis-py) require every number that Redis returns. So numbers about buffers that do not exist here are
- * 0.
- */
+/** Some clients (redis-py) require every field that Redis returns, so those that don't apply here are 0. */
 export function clientLine(session: Session): string {
   const age = (since: number): number => Math.floor((Date.now() - since) / 1000);
   const { isOpen, queued } = session.transaction;

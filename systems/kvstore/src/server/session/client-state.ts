@@ -3,43 +3,42 @@ import type { TrackingMode } from "./tracking.ts";
 
 export const DEFAULT_USER = "default";
 
-/** How many of the following replies are left out. */
-export const REPLIES = { ON: 0, SKIP: 2, OFF: Number.POSITIVE_INFINITY } as const;
+/** By mode of CLIENT REPLY. The count includes the reply to CLIENT REPLY itself. */
+export const REPLIES_TO_SKIP = { ON: 0, SKIP: 2, OFF: Number.POSITIVE_INFINITY } as const;
 
 export class ClientState {
   user = DEFAULT_USER;
-  /** What checking the present group of commands against the user's rules has cost, in steps of store/meter.ts. */
+  /** The cost of the ACL checks for the current group of pipelined commands, in steps of work (store/meter.ts). */
   checkSteps = 0;
   isNoEvict = false;
   /** Whether the client has sent READONLY, and so accepts the data of a replica. */
   isReadonly = false;
   /** Whether the client's reads, except TOUCH, don't count as uses of their keys. */
   isNoTouch = false;
-  /** How many replies to leave out, counted from the command that set this; undefined if nothing has changed. */
-  #silence: number | undefined;
-  #isMute = false;
+  /** Set by CLIENT REPLY, until the connection picks it up. */
+  #repliesToSkip: number | undefined;
+  #areRepliesOff = false;
   tracking: TrackingMode | undefined;
-  /** How long the command that runs now has only been waiting. */
+  /** How long the current command was blocked, which SLOWLOG does not count. */
   #waitedMs = 0;
 
-  setSilence(replies: keyof typeof REPLIES): void {
-    if (replies === "SKIP" && this.#isMute) return;
-    this.#isMute = replies === "OFF";
-    this.#silence = REPLIES[replies];
+  setReplyMode(replies: keyof typeof REPLIES_TO_SKIP): void {
+    if (replies === "SKIP" && this.#areRepliesOff) return;
+    this.#areRepliesOff = replies === "OFF";
+    this.#repliesToSkip = REPLIES_TO_SKIP[replies];
   }
 
   /** Returns and clears what CLIENT REPLY has set since the last call. */
-  takeSilence(): number | undefined {
-    const silence = this.#silence;
-    this.#silence = undefined;
-    return silence;
+  takeRepliesToSkip(): number | undefined {
+    const count = this.#repliesToSkip;
+    this.#repliesToSkip = undefined;
+    return count;
   }
 
   waited(ms: number): void {
     this.#waitedMs += ms;
   }
 
-  /** Returns and clears the waiting time since the last call. */
   takeWaitedMs(): number {
     const ms = this.#waitedMs;
     this.#waitedMs = 0;
@@ -52,7 +51,7 @@ export class ClientState {
     this.isNoEvict = false;
     this.isReadonly = false;
     this.isNoTouch = false;
-    this.setSilence("ON");
+    this.setReplyMode("ON");
     this.tracking = undefined;
   }
 }

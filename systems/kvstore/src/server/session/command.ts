@@ -17,24 +17,20 @@ export interface SessionCommand extends SessionCommandSpec {
   readonly insideMulti?: boolean;
   run(session: Session, args: Args): Reply | Promise<Reply>;
   /**
-   * For commands that read and write at one moment, such as scripts. `run` does the same outside of transactions and
-   * scripts.
+   * For commands that read and write atomically, such as scripts. Transactions and scripts call it instead of `run`.
    */
   readonly plan?: PlanCommand;
-  /** Does the same as `plan`, for when that takes too long. Other work runs meanwhile, but no data changes. */
+  /** An asynchronous `plan`, used if that exceeds its time slice. Meanwhile reads continue and other writes wait. */
   readonly planLong?: LongPlanCommand;
-  /** Replaces `plan` in a long transaction, and may let other clients be served before it is done. */
+  /** Replaces `plan` in a transaction that was restarted as slow. May yield to other clients. */
   readonly planInTurns?: (session: Session, args: Args, context: ExecutionContext) => MaybePromise<CommandResult>;
-  /** Whether `run` may let other clients be served before it is done (turns.ts). It then needs no plan. */
+  /** Whether `run` may yield to other clients before it is done (turns.ts). */
   readonly takesTurns?: (session: Session, args: Args) => boolean;
   /** Whether the command certainly changes nothing, such as a script that says so. */
   readonly onlyReads?: (session: Session, args: Args) => boolean;
 }
 
-/**
- * Runs the command on the context's throwaway overlay, and returns operations that make the same changes to the real
- * data.
- */
+/** Runs the command on the context's throwaway overlay of the data, and returns its reply and the operations to log. */
 export type PlanCommand = (session: Session, args: Args, context: ExecutionContext) => CommandResult;
 
 export type LongPlanCommand = (session: Session, args: Args, context: ExecutionContext) => Promise<CommandResult>;
@@ -43,6 +39,9 @@ export type Command = ReadCommand | WriteCommand | SessionCommand;
 
 export type FindCommand = (name: string) => Command | undefined;
 
-export const sessionCommand = (row: Omit<SessionCommand, "kind">): SessionCommand => ({ ...row, kind: "session" });
+export const sessionCommand = (definition: Omit<SessionCommand, "kind">): SessionCommand => ({
+  ...definition,
+  kind: "session",
+});
 
 export const isScript = (command: Command): boolean => command.kind === "session" && command.planLong !== undefined;

@@ -43,13 +43,13 @@ export interface ClientConnection {
   readonly unsentBytes: number;
   /** Whether the client has ended its side of the connection, or was disconnected. */
   readonly hasLeft: boolean;
-  /** Call this when the client begins to wait for others, so that it is noticed if it leaves meanwhile. */
+  /** Call this when the client blocks, so that a disconnect is still noticed. */
   keepReading(): void;
   /** Disconnects the client at once. */
   destroy(): void;
 }
 
-/** Give it no getters: V8 keeps an object literal with one as a hash table, and each request reads this many times. */
+/** Add no getters: V8 would store the object as a hash table, and each request reads it many times. */
 export interface ServerContext {
   readonly backend: Backend;
   /** Undefined for a member that can't have shards. */

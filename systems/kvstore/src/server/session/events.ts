@@ -9,13 +9,13 @@ import type { Args } from "../command.ts";
 import type { Channels } from "./channels.ts";
 
 /** Redis' letters for the kinds of events, in Redis' order. `A` stands for all except the last one. */
-const ALL = "g$lshzxetd";
-const KINDS = `${ALL}n`;
+const ALL_CLASSES = "g$lshzxetd";
+const KINDS = `${ALL_CLASSES}n`;
 const LETTERS = /^[KEAg$lshzxetdmn]*$/;
 const CLASS_OF = { string: "$", list: "l", set: "s", hash: "h", zset: "z", stream: "t" } as const;
 
 /** The event names of operations that are not named like their event. */
-const NAMES: Partial<Readonly<Record<OperationName, string>>> = {
+const OPERATION_EVENTS: Partial<Readonly<Record<OperationName, string>>> = {
   put: "set",
   putIf: "set",
   putAllIfAbsent: "set",
@@ -33,11 +33,8 @@ const NAMES: Partial<Readonly<Record<OperationName, string>>> = {
 };
 const GENERIC = new Set(["expire", "persist", "rename_to", "copy_to", "move_to", "restore"]);
 
-/**
- * One or more event names, separated by spaces. `isFirst` tells whether the changed key is the first one that the
- * command names.
- */
-type Name = string | ((args: Args, isFirst: boolean) => string);
+/** Event names, separated by spaces. `isFirst` tells whether the changed key is the command's first key. */
+type EventNames = string | ((args: Args, isFirst: boolean) => string);
 
 /** An item that is moved within one list causes both events. */
 const move = (args: Args, isFirst: boolean, [taken, given]: readonly [string, string]): string =>
@@ -49,9 +46,9 @@ const argAfterKeys = (args: Args): Buffer | undefined => args[1 + Number(args[0]
 
 /**
  * The event names of commands on collections, where they differ from the command's name. An empty name means that the
- * edit itself reports its event, if there is one.
+ * command's implementation reports its event, if there is one.
  */
-const EDIT_NAMES: Readonly<Record<string, Name>> = {
+const COLLECTION_EVENTS: Readonly<Record<string, EventNames>> = {
   hmset: "hset",
   hsetnx: "hset",
   hpexpire: "hexpire",
@@ -100,8 +97,8 @@ export interface KeyEvent {
   readonly name: string;
 }
 
-function editName({ event, args: [word, ...args] }: CurrentOperation, key: Uint8Array): string {
-  const name = EDIT_NAMES[String(word)] ?? String(word);
+function collectionEventOf({ event, args: [word, ...args] }: CurrentOperation, key: Uint8Array): string {
+  const name = COLLECTION_EVENTS[String(word)] ?? String(word);
   const isFirst = args[0] !== undefined && Buffer.compare(args[0], key) === 0;
   return event ?? (typeof name === "string" ? name : name(args, isFirst));
 }
@@ -115,7 +112,10 @@ function eventsOf(
 ): readonly KeyEvent[] {
   const operation = current && BY_CODE.get(current.code);
   if (!operation) return [];
-  const name = operation === "edit" ? editName(current, key) : (current.event ?? NAMES[operation] ?? operation);
+  const name =
+    operation === "edit"
+      ? collectionEventOf(current, key)
+      : (current.event ?? OPERATION_EVENTS[operation] ?? operation);
   if (!stored) {
     if (current === EVICTED) return [{ letter: "e", name }];
     if (name === "reap") return [{ letter: "x", name: "expired" }];
@@ -146,9 +146,9 @@ export class KeyEvents {
   /** Returns false for unknown letters. */
   set(flags: string): boolean {
     if (!LETTERS.test(flags)) return false;
-    const letters = new Set(flags.replace("A", ALL));
+    const letters = new Set(flags.replace("A", ALL_CLASSES));
     const given = (order: string): string => [...order].filter((letter) => letters.has(letter)).join("");
-    this.#flags = `${given(KINDS).replace(ALL, "A")}${given("KEm")}`;
+    this.#flags = `${given(KINDS).replace(ALL_CLASSES, "A")}${given("KEm")}`;
     return true;
   }
 
@@ -169,7 +169,7 @@ export class KeyEvents {
     database: number,
   ): void {
     for (const { letter, name } of eventsOf(key, stored, operation, isNew)) {
-      if (!this.#flags.includes(letter) && !(this.#flags.includes("A") && ALL.includes(letter))) continue;
+      if (!this.#flags.includes(letter) && !(this.#flags.includes("A") && ALL_CLASSES.includes(letter))) continue;
       const bytes = Buffer.from(key);
       if (this.#flags.includes("K"))
         this.#channels.publish(

@@ -30,7 +30,7 @@ export class Eviction {
     return this.#settings;
   }
 
-  /** Undefined while there is no bound. */
+  /** Undefined while `maxmemory` is unset. */
   get evictor(): Pick<Evictor, "usedBytes" | "isCounting" | "isFull" | "wouldOverflow" | "accesses"> | undefined {
     return this.#evictor;
   }
@@ -54,7 +54,7 @@ export class Eviction {
     else {
       const evictor = new Evictor(this.#options, this.#settings);
       this.#evictor = evictor;
-      this.#options.proposer.takePriorityWrite = () => evictor.open();
+      this.#options.proposer.takePriorityWrite = () => evictor.nextEvictions();
     }
   }
 
@@ -102,12 +102,12 @@ export class Eviction {
     return false;
   }
 
-  /** Undefined while there is no bound. */
+  /** Undefined while `maxmemory` is unset. */
   accessOf(database: number, key: Uint8Array): Access | undefined {
     return this.#evictor?.accesses.of(idOf(this.#options.backend.store.ownership.space, database, key));
   }
 
-  /** For a key that comes from another server. */
+  /** Sets a key's idle time or frequency, for RESTORE. */
   setAccess(database: number, key: Uint8Array, access: Partial<Access>): void {
     this.#evictor?.accesses.set(idOf(this.#options.backend.store.ownership.space, database, key), access);
   }

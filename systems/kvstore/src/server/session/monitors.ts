@@ -8,7 +8,7 @@ import type { Command } from "./command.ts";
 import type { Session } from "./session.ts";
 
 export class Monitors {
-  /** Writes that did not fit into their entry are executed again. */
+  /** Calls already shown. Writes that did not fit into a log entry are executed again, and must not show twice. */
   readonly #shown = new WeakSet<Call>();
   readonly #sessions = new Set<Session>();
 
@@ -47,7 +47,9 @@ export class Monitors {
     const now = Date.now();
     const time = `${Math.floor(now / 1000)}.${String((now % 1000) * 1000).padStart(6, "0")}`;
     const words = [Buffer.from(name, "latin1"), ...withoutSecrets(name, args)];
-    const line = new SimpleString(`${time} [${selectedBy(command, args) ?? database} ${source}] ${shown(words)}`);
+    const line = new SimpleString(
+      `${time} [${selectedBy(command, args) ?? database} ${source}] ${formatCommand(words)}`,
+    );
     for (const session of this.#sessions) session.push(line);
   }
 
@@ -81,7 +83,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 /** How much of a command is shown. Escaping a long one would take seconds, in which this member serves nobody. */
 const MAX_SHOWN_BYTES = 16 * 1024;
 
-function shown(words: Args): string {
+function formatCommand(words: Args): string {
   const texts: string[] = [];
   let room = MAX_SHOWN_BYTES;
   for (const word of words) {

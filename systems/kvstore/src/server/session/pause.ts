@@ -39,6 +39,7 @@ export class ClientPause {
     for (const resume of waiting.values()) resume();
   }
 
+  /** Whether the pause applies to any of these calls. */
   holds(session: Session, calls: readonly Call[]): boolean {
     return calls.some(
       (call) =>

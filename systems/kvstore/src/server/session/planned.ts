@@ -1,6 +1,8 @@
 /**
  * Runs commands that read and write atomically, such as scripts and transactions that contain them. Each is a "plan":
- * it runs on a throwaway overlay of the data, and yields a reply and the operations to log.
+ * it runs on a throwaway overlay of the data, and returns a reply and the operations to log. A plan that exceeds its
+ * time slice is discarded and restarted as a "long plan": asynchronously and in a batch of its own, while other writes
+ * wait.
  */
 import type { LeaseLogError } from "@coracle/lease-log";
 import { EMPTY } from "../../buffers.ts";
@@ -28,7 +30,7 @@ import type { LongPlan, Offload, Plan, Proposal } from "../proposal.ts";
 import type { LongPlanCommand, PlanCommand, SessionCommand } from "./command.ts";
 import type { Session } from "./session.ts";
 
-/** Why no plan can run here. Too few replicas only stop plans that write, and whether one does is not known before. */
+/** Why no plan can run here. A lack of replicas is ignored, since the plan may turn out to only read. */
 function refusalOfPlans({ log }: Backend): LeaseLogError | undefined {
   const refusal = log.refusal();
   return refusal?.code === "blocked" ? undefined : refusal;
@@ -37,12 +39,12 @@ function refusalOfPlans({ log }: Backend): LeaseLogError | undefined {
 /** Like a PlanCommand, but it may return LONG to start again as a long plan. Its changes to the overlay are dropped. */
 export type FirstAttempt = (...parameters: Parameters<PlanCommand>) => CommandResult | typeof LONG;
 
-/** Only a plan that throws makes the proposer drop the overlay. */
+/** Thrown for LONG, since the proposer only discards the overlay of a plan that throws. */
 const RESTART = new KvStoreError("ended", "ERR the command must start again as a long plan");
 
 /**
- * Runs the plan, and resolves with its reply once everything that it wrote is safe. If it returns LONG, or has a script
- * that exceeds its limits, `planLong` runs instead. Never rejects.
+ * Runs the plan, and resolves with its reply once its writes are committed. If it returns LONG, or a script exceeds its
+ * time slice, `planLong` runs instead. Never rejects.
  */
 export function runPlanned(
   plan: FirstAttempt,
@@ -62,14 +64,14 @@ export function runPlanned(
       const result = plan(session, args, { space, now, deadline: performance.now() + longScript.timeSliceMs });
       if (result === LONG) throw RESTART;
       outcome = result;
-      // A plan that writes nothing is acknowledged before anybody else is served.
+      // A plan without writes is acknowledged without yielding, so yield before its side effects if it took long.
       if (outcome.afterCommit?.length && outcome.operations.length === 0 && turn.isOver())
         outcome = { ...outcome, afterCommit: [nextTurn, ...outcome.afterCommit] };
       return outcome.operations;
     };
     const runLong: LongPlan = async (space, now, offload) => {
       try {
-        // The first attempt has just used up its time.
+        // Yield, since the first attempt has just used a whole time slice.
         await nextTurn();
         // If this member has lost its role since the call, nothing else would end the script.
         const lost = refusalOfPlans(backend);
@@ -89,7 +91,7 @@ export function runPlanned(
   });
 }
 
-/** A proposal that answers with the outcome once its operations are safe. */
+/** A proposal that answers with the outcome once its operations are committed. */
 export const proposalOf = (
   session: Session,
   outcome: () => CommandResult,
@@ -119,7 +121,9 @@ export function writeNow(
   return write(session, command, args, context, undefined) as CommandResult;
 }
 
-/** The same, but in a long plan, a long write runs on another thread. With `respVersion`, its reply may come encoded. */
+/**
+ * Like `writeNow`, but a long plan runs a slow write on a worker thread. With `respVersion`, it may encode the reply.
+ */
 export function writeOrOffload(
   session: Session,
   command: WriteCommand,
@@ -168,10 +172,7 @@ export const queryOf = ({ name }: ReadCommand, args: Args, database: number): Op
 
 const NOT_IN_SCRIPT = new ReplyError("ERR this command can't be in a script, or in one transaction with a script");
 
-/**
- * Runs a command that is not about the data, as a part of a script or transaction. Messages are only sent once the
- * writes before them are safe.
- */
+/** Runs a session command inside a script or transaction. Messages are only published after the commit. */
 export function runSessionCommand(
   session: Session,
   command: SessionCommand,

@@ -6,10 +6,7 @@ import type { Session } from "./session.ts";
 
 export const LOADING = new ReplyError("LOADING kvstore is copying the data from the primary; try again in a moment");
 
-/**
- * Refuses a read that this member may not answer. The primary answers reads, and replicas do if configured so. Resolves
- * with undefined once the read may run.
- */
+/** Resolves with undefined once a read may run, or with the error if this member (a replica, say) may not answer. */
 export async function admitRead(session: Session): Promise<ReplyError | undefined> {
   const { backend } = session.server;
   if (backend.store.isRestoring) return LOADING;

@@ -13,20 +13,20 @@ import type { Call, OnReplies } from "./call.ts";
 import { admitRead } from "./read-access.ts";
 import type { Session } from "./session.ts";
 
-/** Some hundredths of a second. */
+/** The work in one time slice, in steps of about a microsecond (store/meter.ts). */
 const SLICE_STEPS = 50_000;
 /** `unlessLong` allows half of these steps. */
 const SLICE_LIMITS = { ...NO_LIMITS, longSteps: 2 * SLICE_STEPS };
-/** If checking the reads against the rules of their user took more, others are served before the slice. */
+/** If the group's ACL checks took more steps than this, other clients are served before its reads run. */
 const LONG_CHECK_STEPS = 5000;
 /** Once the replies to a group of reads reach this size, the remaining reads wait. */
-const PART_BYTES = 1024 * 1024;
+const MAX_SLICE_REPLY_BYTES = 1024 * 1024;
 /** Replies up to this size are sent even while those of other clients take too much memory. */
-const SMALL_BYTES = 16 * 1024;
+const SMALL_REPLY_BYTES = 16 * 1024;
 
 type Read = Call & { kind: "read" };
 
-/** Calls `done` with the replies to the first calls, at least one. It does so before it returns, if it can. */
+/** Calls `done` with the replies to a prefix of the calls, at least one. Does so synchronously if it can. */
 export function answerReads(
   session: Session,
   calls: readonly Call[],
@@ -39,7 +39,7 @@ export function answerReads(
       .catch(failed);
     return;
   }
-  const replies = canReadNow(session.server.backend) ? inSlice(session, calls) : undefined;
+  const replies = canReadNow(session.server.backend) ? runTimeSlice(session, calls) : undefined;
   if (Array.isArray(replies)) done(replies);
   else answerLater(session, calls, done, replies === "long").catch(failed);
 }
@@ -50,18 +50,21 @@ async function answerLater(session: Session, calls: readonly Call[], done: OnRep
   for (let isFirst = true; outcome === "no room"; isFirst = false) {
     if (!isFirst) await outputBudget.waitForSpace();
     const refusal = await admitRead(session);
-    outcome = refusal ? calls.map((call) => (call.kind === "reply" ? call.reply : refusal)) : inSlice(session, calls);
+    outcome = refusal
+      ? calls.map((call) => (call.kind === "reply" ? call.reply : refusal))
+      : runTimeSlice(session, calls);
   }
   if (outcome !== "long") return done(outcome);
-  await longReads.inTurn(async () => {
+  await longReads.enqueue(async () => {
     while (outputBudget.isFull) await outputBudget.waitForSpace();
     done([await answerLong(session, calls[0] as Read)]);
   });
 }
 
+/** `long`: the first read needs the worker thread. `no room`: the clients' output buffers are full. */
 type Outcome = Reply[] | "long" | "no room";
 
-function inSlice(session: Session, calls: readonly Call[]): Outcome {
+function runTimeSlice(session: Session, calls: readonly Call[]): Outcome {
   const { cursors, lookups, tracking, outputBudget, workLimits, eviction } = session.server;
   const space = lookups.reader(session.database);
   const replies: Reply[] = [];
@@ -69,13 +72,13 @@ function inSlice(session: Session, calls: readonly Call[]): Outcome {
   let sizeBytes = 0;
   const answerAll = (): void => {
     for (const call of calls) {
-      // Words take time even if they touch no row, as for a key that does not exist.
+      // Arguments take time even if they touch no row, as for a key that does not exist.
       if (call.kind === "read" && call.args.length > SLICE_STEPS) break;
       const reply = call.kind === "read" ? answerRead(call.command, space, call.args, cursors) : replyOf(call);
       replies.push(reply);
       if (call.kind === "read") eviction.used(session, call.command, call.args);
       sizeBytes += replyBytes(reply);
-      if (sizeBytes > PART_BYTES) break;
+      if (sizeBytes > MAX_SLICE_REPLY_BYTES) break;
     }
   };
   const first = calls[0];
@@ -87,7 +90,7 @@ function inSlice(session: Session, calls: readonly Call[]): Outcome {
     if (!isTooLarge(error)) throw error;
   }
   if (replies.length === 0) return "long";
-  if (sizeBytes > SMALL_BYTES && outputBudget.isFull && !session.isClosed) return "no room";
+  if (sizeBytes > SMALL_REPLY_BYTES && outputBudget.isFull && !session.isClosed) return "no room";
   if (session.client.tracking) tracking.readAll(session, calls.slice(0, replies.length));
   return replies;
 }
@@ -109,7 +112,7 @@ async function answerLong(session: Session, { command, name, args, isPlain }: Re
 /** For the reads of a transaction. Resolves with undefined if they must run on this thread after all. */
 export function answerLongReads(session: Session, reads: readonly LongRead[]): Promise<readonly Reply[] | undefined> {
   const { outputBudget, longReads } = session.server;
-  return longReads.inTurn(async () => {
+  return longReads.enqueue(async () => {
     while (outputBudget.isFull) await outputBudget.waitForSpace();
     return session.isClosed ? [] : longReads.run(reads, { encoding: session.respVersion });
   });

@@ -18,7 +18,7 @@ import type { QueuedCommand } from "./transaction.ts";
 type CommandCall = Exclude<Call, { kind: "reply" }>;
 
 const NOT_SERVED = new ReplyError("CLUSTERDOWN Hash slot not served");
-const OVERDUE = new ReplyError("TRYAGAIN a handover between two shards has not ended; nothing was done");
+const HANDOVER_TIMED_OUT = new ReplyError("TRYAGAIN a handover between two shards has not ended; nothing was done");
 /** How access.ts points to the primary. It knows nothing of slots. */
 const TO_PRIMARY = "MOVED 0 ";
 
@@ -49,24 +49,24 @@ export class Router {
           .then((isOver) => {
             if (session.isClosed) return;
             if (isOver) session.execute(kind, calls, answer);
-            else session.run(kind, [refused(session, call, OVERDUE)], answer);
+            else session.run(kind, [refused(session, call, HANDOVER_TIMED_OUT)], answer);
           });
         return;
       }
-      const refusal = isRefused ? slot : this.#elsewhere(session, slot);
+      const refusal = isRefused ? slot : this.#redirectFor(session, slot);
       routed.push(refusal && call.kind !== "reply" ? refused(session, call, refusal) : call);
       slots.push(isRefused ? undefined : slot);
     }
-    session.writeBarrier = () => this.#obstacle(session, slots);
+    session.writeBarrier = () => this.#writeBarrier(session, slots);
     session.run(kind, routed, (replies) => {
       const corrected = (reply: Reply, i: number): Reply =>
-        routed[i]?.kind === "reply" ? reply : this.#corrected(session, reply, slots[i]);
+        routed[i]?.kind === "reply" ? reply : this.#correctRedirect(session, reply, slots[i]);
       answer(replies.some(isError) ? replies.map(corrected) : replies);
     });
   }
 
   /** The redirection for a slot that this shard does not own. */
-  #elsewhere(session: Session, slot: number | undefined): ReplyError | undefined {
+  #redirectFor(session: Session, slot: number | undefined): ReplyError | undefined {
     if (slot === undefined) return undefined;
     const route = this.#shards.route(slot, false);
     if (route.kind === "moved") return this.#toPrimaryOf(session, route.shard, slot);
@@ -82,27 +82,31 @@ export class Router {
     return shards.route(slot, false).kind === "wait" || commandsOf(session, call).some(writes);
   }
 
-  /** The last check before the log. A write that reached a frozen slot would end its move. */
-  #obstacle(session: Session, slots: readonly (number | undefined)[]): Promise<void> | undefined {
-    const [only] = slots.length === 1 ? slots : [];
+  /**
+   * The last check before the log: writes wait while their slot is handed over, since one would abort the migration.
+   */
+  #writeBarrier(session: Session, slots: readonly (number | undefined)[]): Promise<void> | undefined {
+    const [onlySlot] = slots.length === 1 ? slots : [];
     // The store would refuse the commands of a transaction one by one.
-    if (only !== undefined && this.#elsewhere(session, only)) return Promise.reject(abortError(wrongSlotReply(only)));
+    if (onlySlot !== undefined && this.#redirectFor(session, onlySlot))
+      return Promise.reject(abortError(wrongSlotReply(onlySlot)));
     const isOver = (): boolean => !slots.some((slot) => slot !== undefined && isFrozen(this.#shards, slot));
     if (!this.#shards.isHandingOver || isOver()) return undefined;
     return this.#handovers
       .until(isOver)
-      .then((isInTime) => (isInTime ? undefined : Promise.reject(abortError(OVERDUE))));
+      .then((isInTime) => (isInTime ? undefined : Promise.reject(abortError(HANDOVER_TIMED_OUT))));
   }
 
-  /** For a call that was refused after it had been routed here. */
-  #corrected(session: Session, reply: Reply, slot: number | undefined): Reply {
-    if (isWrongSlot(reply)) return this.#elsewhere(session, slot) ?? reply;
+  /** Turns the error of a call that was refused after routing into a MOVED with the right slot and address. */
+  #correctRedirect(session: Session, reply: Reply, slot: number | undefined): Reply {
+    if (isWrongSlot(reply)) return this.#redirectFor(session, slot) ?? reply;
     if (!isError(reply) || !reply.message.startsWith(TO_PRIMARY)) return reply;
-    // Clients note the slot of a redirection, so it must be one of this shard even if the command has no keys.
-    const named = slot ?? servedRanges(this.#shards)[0]?.[0];
-    return named === undefined
+    // Clients cache the slot of a redirection, so it must be one of this shard even if the command has no keys.
+    const redirectSlot = slot ?? servedRanges(this.#shards)[0]?.[0];
+    return redirectSlot === undefined
       ? new ReplyError(`READONLY this member is a replica; its primary is ${reply.message.slice(TO_PRIMARY.length)}`)
-      : (this.#elsewhere(session, named) ?? this.#toPrimaryOf(session, this.#shards.topology.shard, named));
+      : (this.#redirectFor(session, redirectSlot) ??
+          this.#toPrimaryOf(session, this.#shards.topology.shard, redirectSlot));
   }
 
   #toPrimaryOf(session: Session, shard: number, slot: number): ReplyError {

@@ -23,12 +23,10 @@ export class Session {
   /** The server's address, `host:port`. */
   readonly localAddress: string;
   readonly server: ServerContext;
-  /** Whether the client speaks TLS. */
   readonly isEncrypted: boolean;
   readonly connectedAt = Date.now();
   readonly transaction: Transaction;
   readonly client = new ClientState();
-  /** The database that the client has selected. */
   database = 0;
   name = "";
   library = "";
@@ -40,22 +38,22 @@ export class Session {
   /** Set this to end the connection once everything before is answered. */
   isEnding = false;
   /**
-   * This member is no longer the primary. A client that connected to a primary must not get old data, even if replicas
-   * are allowed to answer reads.
+   * Set once this member is no longer the primary. A client that connected to a primary must not get stale data, even
+   * if replicas may answer reads.
    */
   isDemoted = false;
   /** The names of the channels as text. */
   readonly subscriptions = { channel: new Set<string>(), pattern: new Set<string>(), shard: new Set<string>() };
   /** The id of the staged restore that this client is sending (commands/staged-restore.ts). */
   restoreId: string | undefined;
-  /** In cluster mode: keeps the writes of the present calls out of the log while one of their slots is frozen. */
+  /** In cluster mode: keeps the writes of the present calls out of the log while one of their slots is handed over. */
   writeBarrier: WriteBarrier | undefined;
   /** Set while this client keeps the shard's slots from moving, for a restore. */
   movePause: AbortController | undefined;
   /** If set, the connection sends this stream (SNAPSHOT) after the reply. */
   replyStream: (() => AsyncIterable<Uint8Array>) | undefined;
 
-  #held: Reply[] | undefined;
+  #heldPushes: Reply[] | undefined;
   #heldBytes = 0;
 
   constructor(
@@ -75,7 +73,7 @@ export class Session {
 
   /** Sends a message that the client has not asked for. `recipients` is how many clients get the same one. */
   push(reply: Reply, recipients?: number): void {
-    if (this.#held) this.#hold(this.#held, reply);
+    if (this.#heldPushes) this.#hold(this.#heldPushes, reply);
     else this.server.connectionOf(this)?.push(reply, recipients);
   }
 
@@ -87,18 +85,18 @@ export class Session {
 
   /** Holds messages back until the command under way is answered, as Redis does for a client that publishes to itself. */
   holdPushes(): void {
-    this.#held ??= [];
+    this.#heldPushes ??= [];
   }
 
   pushHeld(): void {
-    const held = this.#held;
+    const held = this.#heldPushes;
     if (!held) return;
-    this.#held = undefined;
+    this.#heldPushes = undefined;
     this.#heldBytes = 0;
     for (const reply of held) this.push(reply);
   }
 
-  /** Ends a client's connection for a command of this one, whose own only ends after the reply. */
+  /** Disconnects `other`. If that is this session, the connection only ends after the current reply. */
   disconnect(other: Session): void {
     if (other === this) this.isEnding = true;
     else this.server.connectionOf(other)?.destroy();
@@ -129,7 +127,7 @@ export class Session {
     else this.run(kind, calls, answer);
   }
 
-  /** Like `execute`, for calls that nothing holds back or sends elsewhere. */
+  /** Like `execute`, after CLIENT PAUSE and cluster routing have let the calls pass. */
   run(kind: Call["kind"], calls: readonly Call[], answer: OnReplies): void {
     const { commandStats, tracking, monitors } = this.server;
     this.lastActiveAt = Date.now();
@@ -235,10 +233,7 @@ export class Session {
     return since === undefined ? undefined : refuseIfMembersOutdated(backend, since);
   }
 
-  /**
-   * Logs one operation and returns the reply. It is an error if the log did not acknowledge the operation. Never
-   * rejects. The reply is null if `isCancelled` returns true when the operation's turn has come.
-   */
+  /** Logs one operation. Resolves with its reply, an error reply if that fails, or null if `isCancelled`. */
   async commit(operation: Operation, options?: CommitOptions): Promise<Reply> {
     return (await this.commitAll([operation], options))[0] ?? null;
   }
@@ -266,7 +261,7 @@ export const isOperation = (planned: Operation | Reply | symbol): planned is Ope
 const answerOf = (call: Call, reply: Reply): Reply =>
   call.kind === "write" ? replyToWrite(call.command, reply) : reply;
 
-/** Ends all that sends messages to a client. Call this when it has disconnected. */
+/** Ends a client's subscriptions, MONITOR and tracking. Call this when it has disconnected. */
 export function stopMessages(session: Session): void {
   const { channels, monitors, tracking } = session.server;
   void channels.forget(session);

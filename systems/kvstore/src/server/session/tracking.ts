@@ -1,10 +1,10 @@
 /**
- * CLIENT TRACKING: tells clients that cache what they have read when it changes. The server remembers who has read
- * which key or, with BCAST, which key prefixes a client wants to hear about. Once it has told the readers of a key, it
- * forgets them.
+ * CLIENT TRACKING, for client-side caching: sends invalidation messages when keys change. The server remembers who has
+ * read which key or, with BCAST, which prefixes a client subscribes to. Invalidating a key clears its readers.
  *
- * Messages are sent at the end of the turn, so that a client first gets the reply to its own change. When a member
- * stops being the primary, its clients are disconnected, which tells them that everything they cached may be outdated.
+ * Messages are sent at the end of the event loop's turn, so that a client first gets the reply to its own change. When
+ * a member stops being the primary, its clients are disconnected, which tells them that everything they cached may be
+ * outdated.
  */
 
 import { fromLatin1 } from "../../buffers.ts";
@@ -30,7 +30,7 @@ export interface TrackingMode {
   /** Whether the client is not told of its own changes (NOLOOP). */
   readonly isNoLoop: boolean;
   /** Whether CLIENT CACHING was called for the next command. */
-  isMarked: boolean;
+  isCachingSet: boolean;
   /** Whether the client that should receive the messages is gone. */
   isBroken: boolean;
 }
@@ -38,7 +38,7 @@ export interface TrackingMode {
 const CHANNEL = "__redis__:invalidate";
 
 export class Tracking {
-  readonly #tuning: RuntimeConfig;
+  readonly #config: RuntimeConfig;
   /** Clients that use tracking, by id. */
   readonly #clients = new Map<number, Session>();
   /** For each key, the ids of the clients that have read it. Usually that is only one. */
@@ -47,11 +47,11 @@ export class Tracking {
   /** Messages for the end of the turn: a client and a key that it has read, or null for all keys. */
   #pending: (readonly [Session, string | null])[] = [];
   /** With BCAST: the changed keys to report to each client at the end of the turn. */
-  readonly #changed = new Map<Session, Set<string>>();
+  readonly #broadcastKeys = new Map<Session, Set<string>>();
   #isScheduled = false;
 
   constructor(config: RuntimeConfig) {
-    this.#tuning = config;
+    this.#config = config;
   }
 
   get isOn(): boolean {
@@ -80,11 +80,11 @@ export class Tracking {
     this.#clients.set(session.id, session);
   }
 
-  /** The keys that the client has read are forgotten when they change. */
+  /** The client's entries in `#readers` are removed lazily, when their keys change. */
   stop(session: Session): void {
     session.client.tracking = undefined;
     this.#clients.delete(session.id);
-    this.#changed.delete(session);
+    this.#broadcastKeys.delete(session);
     if (this.isOn) return;
     this.#readers.clear();
     this.#items = 0;
@@ -97,33 +97,33 @@ export class Tracking {
 
   read(session: Session, command: Pick<Command, "name" | "keys" | "keysIn">, args: Args): void {
     this.readInScript(session, command, args);
-    this.#passed(session, command);
+    this.#clearCachingFlag(session, command);
   }
 
   /** Like `read`, but CLIENT CACHING goes on to apply to the rest of the script. */
   readInScript(session: Session, command: Pick<Command, "keys" | "keysIn">, args: Args): void {
     const mode = session.client.tracking;
     if (!mode || mode.prefixes) return;
-    const counts = mode.opt === undefined || (mode.opt === "in") === mode.isMarked;
-    if (counts) for (const key of keysOf(command, args)) this.#remember(session.id, key.toString("latin1"));
+    const isTracked = mode.opt === undefined || (mode.opt === "in") === mode.isCachingSet;
+    if (isTracked) for (const key of keysOf(command, args)) this.#remember(session.id, key.toString("latin1"));
     this.trim();
   }
 
-  /** Call this before each row of calls. Returns the function that must receive the replies, in place of `done`. */
+  /** Call this before each group of pipelined calls. Returns a callback to use in place of `done`. */
   before(session: Session, calls: readonly Call[], done: OnReplies): OnReplies {
     if (!session.client.tracking) return done;
     // Invalidations caused by the client's previous commands are sent between the replies.
     this.#notifyPending(session);
-    if (!session.client.tracking.isMarked) return done;
+    if (!session.client.tracking.isCachingSet) return done;
     return (replies) => {
-      for (const call of calls) if (call.kind !== "reply") this.#passed(session, call.command);
+      for (const call of calls) if (call.kind !== "reply") this.#clearCachingFlag(session, call.command);
       done(replies);
     };
   }
 
   /** CLIENT CACHING only applies to one command, or to one transaction. */
-  #passed({ client: { tracking }, transaction }: Session, { name }: Pick<Command, "name">): void {
-    if (tracking?.isMarked && name !== "client" && !transaction.isOpen) tracking.isMarked = false;
+  #clearCachingFlag({ client: { tracking }, transaction }: Session, { name }: Pick<Command, "name">): void {
+    if (tracking?.isCachingSet && name !== "client" && !transaction.isOpen) tracking.isCachingSet = false;
   }
 
   /** `author` is the session that made the change, if it is connected here. */
@@ -131,12 +131,12 @@ export class Tracking {
     const id = (key as Buffer).toString("latin1");
     this.#notifyReaders(id, author);
     for (const session of this.#clients.values()) {
-      const { prefixes, isNoLoop: isOwnLeftOut } = session.client.tracking ?? {};
-      if (!prefixes || (isOwnLeftOut && session === author)) continue;
+      const { prefixes, isNoLoop } = session.client.tracking ?? {};
+      if (!prefixes || (isNoLoop && session === author)) continue;
       if (![...prefixes].some((prefix) => id.startsWith(prefix))) continue;
-      const keys = this.#changed.get(session);
+      const keys = this.#broadcastKeys.get(session);
       if (keys) keys.add(id);
-      else this.#changed.set(session, new Set([id]));
+      else this.#broadcastKeys.set(session, new Set([id]));
       this.#schedule();
     }
   }
@@ -145,7 +145,7 @@ export class Tracking {
   changedAll(): void {
     this.#readers.clear();
     this.#items = 0;
-    this.#changed.clear();
+    this.#broadcastKeys.clear();
     this.#pending = [...this.#clients.values()].map((session) => [session, null]);
     if (this.isOn) this.#schedule();
   }
@@ -159,20 +159,17 @@ export class Tracking {
     else {
       known.add(client);
       // The set still has the ids of clients that are gone.
-      if (known.size > 2 * this.#clients.size) this.#tidy(known);
+      if (known.size > 2 * this.#clients.size) this.#dropDisconnected(known);
     }
   }
 
-  #tidy(readers: Set<number>): void {
+  #dropDisconnected(readers: Set<number>): void {
     for (const id of readers) if (!this.#clients.has(id) && readers.delete(id)) this.#items--;
   }
 
-  /**
-   * Limits the number of tracked keys, also after the limit has changed. Clients that have read a forgotten key are told
-   * to drop it.
-   */
+  /** Evicts tracked keys beyond `tracking-table-max-keys`, and sends invalidations for them. */
   trim(): void {
-    const limit = this.#tuning.maxTrackedKeys;
+    const limit = this.#config.maxTrackedKeys;
     if (limit === 0 || this.#readers.size <= limit) return;
     for (const key of this.#readers.keys()) {
       if (this.#readers.size <= limit) return;
@@ -209,19 +206,19 @@ export class Tracking {
   #notifyAll(): void {
     this.#isScheduled = false;
     this.#notifyPending();
-    for (const [session, keys] of this.#changed)
+    for (const [session, keys] of this.#broadcastKeys)
       for (const prefix of [...(session.client.tracking?.prefixes ?? [])].sort()) {
         const found = [...keys].filter((key) => key.startsWith(prefix));
         if (found.length > 0) this.#notify(session, found.sort().map(fromLatin1));
       }
-    this.#changed.clear();
+    this.#broadcastKeys.clear();
   }
 
   /** Sends the pending messages of one client, or of all. */
-  #notifyPending(only?: Session): void {
+  #notifyPending(onlySession?: Session): void {
     if (this.#pending.length === 0) return;
-    const due = this.#pending.filter(([session]) => !only || session === only);
-    this.#pending = only ? this.#pending.filter(([session]) => session !== only) : [];
+    const due = this.#pending.filter(([session]) => !onlySession || session === onlySession);
+    this.#pending = onlySession ? this.#pending.filter(([session]) => session !== onlySession) : [];
     for (const [session, key] of due) this.#notify(session, key === null ? null : [fromLatin1(key)]);
   }
 

@@ -12,7 +12,7 @@ export interface QueuedCommand {
 
 export type WatchedKey = readonly [key: Buffer, digest: Buffer, database: number];
 
-/** The most commands in one transaction, and the most memory for them. Both are more than one log entry can take. */
+/** The maximum number and size of a transaction's commands. Both are more than one log entry can take. */
 const MAX_QUEUED = 65_536;
 const MAX_QUEUED_BYTES = 128 * 1024 * 1024;
 const MAX_WATCHED = 65_536;

@@ -34,7 +34,7 @@ const namesKeys = (option: string): boolean => option === "BY" || option === "GE
 
 const USER_DELETED = new ReplyError("NOPERM this user does not exist any more");
 
-/** What checking one command may cost, and how much more for each of its words. */
+/** The work limit for one command's ACL check, in steps of about a microsecond: a base, and more per argument. */
 const MAX_CHECK_STEPS = 30_000;
 const CHECK_STEPS_PER_WORD = 4;
 const PARSED_BYTES_PER_STEP = 4;
@@ -42,7 +42,7 @@ const TOO_COSTLY = new ReplyError(
   "ERR checking this command against the patterns of the user needs too much work; nothing was done. Name fewer keys or channels at once, or begin the patterns with literal text",
 );
 
-/** The most steps for checking commands that have so many words in all. */
+/** The work limit for the ACL checks of commands with this many arguments in all. */
 export const checkStepsFor = (words: number): number => MAX_CHECK_STEPS + CHECK_STEPS_PER_WORD * words;
 
 export const checkMeterFor = (words: number): WorkMeter =>
@@ -83,7 +83,7 @@ export class Users {
   *peek(name: string): Steps<User | undefined> {
     if (name === DEFAULT_USER) return this.#defaultUser();
     const text = storedUser(this.#parts, name);
-    return text && (yield* this.stored.open(name, text));
+    return text && (yield* this.stored.parseOrDeny(name, text));
   }
 
   /** The length of the user's stored rules; 0 if there are none. */
@@ -112,7 +112,7 @@ export class Users {
     );
   }
 
-  /** For a port with sessions of its own. `client` describes one, in the format of CLIENT INFO. */
+  /** Logs a failed AUTH on the Sentinel port. `client` is in the format of CLIENT INFO. */
   deniedLogInElsewhere(client: string, user: string): void {
     const entry = { reason: "auth", context: "toplevel", object: "AUTH", user, client } as const;
     this.aclLog.add(entry, this.#options.config.denialsLength);

@@ -1,7 +1,8 @@
 /**
  * Clients that are blocked on a key (BLPOP and related commands). They are served in arrival order, in the same batch
- * of writes that fills the key. So they have their item as soon as the writer has its reply. After a long
- * write, they come first in the next batch. A client that has timed out or disconnected never pops anything.
+ * of writes that fills the key. So they have their item as soon as the writer has its reply. After a slow write, which
+ * has a batch to itself, they come first in the next one. A client that has timed out or disconnected never pops
+ * anything.
  */
 import { type Reply, ReplyError } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
@@ -20,14 +21,11 @@ export interface WaitingCall {
   readonly timeoutMs: number;
   /** The reply when the time is over. */
   readonly timeoutReply: Reply;
-  /**
-   * If one waiting client finds nothing, the others with the same `waitGroup` would not find anything either, and are
-   * skipped.
-   */
-  readonly waitGroup: string | undefined;
-  /** Whether the client must also be told when a key is removed. */
-  readonly noticesRemoval: boolean;
-  /** Takes something. Returns undefined, without changing anything, if there is still nothing. */
+  /** If one client finds nothing at a key, the others that await the same type of value are skipped. */
+  readonly awaitedType: string | undefined;
+  /** Whether deleting a key also unblocks the client. */
+  readonly wakesOnDelete: boolean;
+  /** Runs the command. Returns undefined, without changing anything, if there is still nothing to return. */
   readonly tryServe: (context: ExecutionContext) => CommandResult | undefined;
 }
 
@@ -35,19 +33,18 @@ interface Waiter {
   readonly call: WaitingCall;
   readonly ids: readonly string[];
   readonly done: (reply: Reply) => void;
-  /** An attempt in a batch of its own that is under way. */
+  /** A pending attempt that was proposed separately, not as part of a writer's batch. */
   attempt: Promise<Reply> | undefined;
-  /** Whether the client has taken something and only waits until that is safe. */
+  /** Whether the client has popped something and only waits for the commit. */
   hasTaken: boolean;
   /** The reply that ended the waiting while an attempt was under way. The attempt may still succeed. */
-  ending: Reply | undefined;
+  endReply: Reply | undefined;
   isDone: boolean;
 }
 
 /** How long one batch may spend on waiting clients. The remaining ones are served in later batches. */
 const SERVE_MS = 10;
-/** The most waiting clients that one batch serves. */
-const MAX_SERVED = 1000;
+const MAX_SERVED_PER_BATCH = 1000;
 
 /** Operations whose keys are not examined, so that they may concern anybody. */
 const MAY_TOUCH_ANY_KEY = new Set<number>(
@@ -57,10 +54,10 @@ const MAY_TOUCH_ANY_KEY = new Set<number>(
 export class Waiters implements Omit<BlockedClients, "touched"> {
   readonly #byKey = new Map<string, Set<Waiter>>();
   readonly #bySession = new Map<Session, Waiter>();
-  /** Keys that have changed in the batch that is being planned. */
-  readonly #touched = new Set<string>();
-  /** Keys whose waiting clients will be tried in batches of their own. */
-  #changed = new Set<string>();
+  /** Keys that have changed in the batch whose dry run is under way. */
+  readonly #readyKeys = new Set<string>();
+  /** Keys whose clients will be retried by separate proposals. */
+  #keysToRetry = new Set<string>();
 
   get count(): number {
     return this.#bySession.size;
@@ -72,7 +69,7 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
 
   /** How many keys have a client that waits for their removal too. */
   get removalKeyCount(): number {
-    const calls = [...this.#bySession.values()].filter(({ call }) => call.noticesRemoval);
+    const calls = [...this.#bySession.values()].filter(({ call }) => call.wakesOnDelete);
     return new Set(calls.flatMap(({ ids }) => ids)).size;
   }
 
@@ -96,7 +93,7 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
         clearTimeout(timer);
         resolve(reply);
       };
-      const state = { attempt: undefined, hasTaken: false, ending: undefined, isDone: false };
+      const state = { attempt: undefined, hasTaken: false, endReply: undefined, isDone: false };
       const waiter: Waiter = { call, ids, done, ...state };
       this.#bySession.set(call.session, waiter);
       call.session.server.connectionOf(call.session)?.keepReading();
@@ -105,7 +102,7 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
         if (waiting) waiting.add(waiter);
         else this.#byKey.set(id, new Set([waiter]));
         // The key may have changed between the first attempt and now.
-        this.#serveKey(id);
+        this.#scheduleRetry(id);
       }
     });
   }
@@ -119,27 +116,27 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
   }
 
   touched(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): void {
-    for (const id of this.#noticed(database, key, isGone)) this.#touched.add(id);
+    for (const id of this.#idsToWake(database, key, isGone)) this.#readyKeys.add(id);
   }
 
   hasReadyKeys(): boolean {
-    return this.#touched.size > 0;
+    return this.#readyKeys.size > 0;
   }
 
   serve(space: Keyspace, now: number, batch: PlannedWrite[]): boolean {
     const context: ExecutionContext = { space, now, deadline: performance.now() + SERVE_MS };
-    const max = batch.length + MAX_SERVED;
+    const max = batch.length + MAX_SERVED_PER_BATCH;
     // Serving a client may change further keys. They are added to the end of this set while it is walked.
-    for (const id of this.#touched) {
-      this.#touched.delete(id);
-      const unlucky = new Set<string | undefined>();
+    for (const id of this.#readyKeys) {
+      this.#readyKeys.delete(id);
+      const exhaustedTypes = new Set<string | undefined>();
       for (const waiter of this.#byKey.get(id) ?? []) {
         if (batch.length >= max || performance.now() > context.deadline) {
-          this.#serveKey(id);
+          this.#scheduleRetry(id);
           break;
         }
-        const { waitGroup, session } = waiter.call;
-        if (waitGroup !== undefined && unlucky.has(waitGroup)) continue;
+        const { awaitedType, session } = waiter.call;
+        if (awaitedType !== undefined && exhaustedTypes.has(awaitedType)) continue;
         let outcome: CommandResult | undefined;
         try {
           outcome = this.#tryServe(waiter, context);
@@ -161,29 +158,26 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
               (reply) => this.#finish(waiter, reply),
             ),
           });
-        else if (mayTake(waiter)) unlucky.add(waitGroup);
+        else if (mayTake(waiter)) exhaustedTypes.add(awaitedType);
       }
     }
     return true;
   }
 
   serveLater(): void {
-    for (const id of this.#touched) this.#serveKey(id);
-    this.#touched.clear();
+    for (const id of this.#readyKeys) this.#scheduleRetry(id);
+    this.#readyKeys.clear();
   }
 
   /**
-   * Call this for keys that change other than by a client's write. `isGone` tells that the key was removed; without a
-   * key, all of the database have changed, and without a database, those of all.
+   * Call this for changes other than a client's write, such as expiry. `isGone` means deleted. Without `key`, the whole
+   * database has changed; without `database`, all have.
    */
   changed(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): void {
-    for (const id of this.#noticed(database, key, isGone)) this.#serveKey(id);
+    for (const id of this.#idsToWake(database, key, isGone)) this.#scheduleRetry(id);
   }
 
-  /**
-   * Ends a client's waiting with `reply`, or with the reply for an expired time-out. Returns whether the client was
-   * waiting.
-   */
+  /** Unblocks a client with `reply`, by default the timeout reply. Returns whether the client was blocked. */
   end(session: Session, reply?: Reply): boolean {
     const waiter = this.#bySession.get(session);
     if (waiter) this.#end(waiter, reply ?? waiter.call.timeoutReply);
@@ -194,12 +188,13 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
     for (const waiter of [...this.#bySession.values()]) this.#end(waiter, reply);
   }
 
-  *#noticed(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): Generator<string> {
+  /** The ids of the changed keys that have a client to wake. */
+  *#idsToWake(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): Generator<string> {
     if (this.#byKey.size === 0) return;
     const start = database === undefined ? "" : idOf(database, key);
     for (const id of key ? [start] : [...this.#byKey.keys()].filter((other) => other.startsWith(start))) {
       const waiting = this.#byKey.get(id);
-      if (waiting && (!isGone || [...waiting].some(({ call }) => call.noticesRemoval))) yield id;
+      if (waiting && (!isGone || [...waiting].some(({ call }) => call.wakesOnDelete))) yield id;
     }
   }
 
@@ -211,43 +206,43 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
   }
 
   /** Tries the clients that wait for this key, once the replies of this turn were sent. */
-  #serveKey(id: string): void {
-    if (this.#changed.size === 0)
+  #scheduleRetry(id: string): void {
+    if (this.#keysToRetry.size === 0)
       setImmediate(() => {
-        const changed = this.#changed;
-        this.#changed = new Set();
-        for (const key of changed) void this.#serve(key);
+        const changed = this.#keysToRetry;
+        this.#keysToRetry = new Set();
+        for (const key of changed) void this.#retry(key);
       });
-    this.#changed.add(id);
+    this.#keysToRetry.add(id);
   }
 
-  async #serve(id: string): Promise<void> {
-    const unlucky = new Set<string | undefined>();
+  async #retry(id: string): Promise<void> {
+    const exhaustedTypes = new Set<string | undefined>();
     for (const waiter of [...(this.#byKey.get(id) ?? [])]) {
       // Another changed key may have caused an attempt already.
       while (waiter.attempt) await waiter.attempt;
-      const { waitGroup, timeoutReply: nothing, session } = waiter.call;
-      if (waiter.isDone || waiter.hasTaken || (waitGroup !== undefined && unlucky.has(waitGroup))) continue;
+      const { awaitedType, timeoutReply: nothing, session } = waiter.call;
+      if (waiter.isDone || waiter.hasTaken || (awaitedType !== undefined && exhaustedTypes.has(awaitedType))) continue;
       const plan = (_: unknown, __: unknown, context: ExecutionContext): CommandResult =>
         this.#tryServe(waiter, context) ?? { reply: nothing, operations: [] };
       waiter.attempt = runPlanned(plan, session, []);
       const reply = await waiter.attempt;
       waiter.attempt = undefined;
-      // While a script takes long, the client goes on waiting.
+      // While a slow script runs, the client goes on waiting.
       const isBusy = reply instanceof ReplyError && reply.message.startsWith("BUSY ");
       if (reply !== nothing && !isBusy) this.#finish(waiter, reply);
       // The client was served in another client's batch, which will send the reply.
       else if (waiter.hasTaken) continue;
-      else if (waiter.ending !== undefined) this.#finish(waiter, waiter.ending);
+      else if (waiter.endReply !== undefined) this.#finish(waiter, waiter.endReply);
       else if (isBusy) {
-        this.#serveKey(id);
+        this.#scheduleRetry(id);
         return;
-      } else if (mayTake(waiter)) unlucky.add(waitGroup);
+      } else if (mayTake(waiter)) exhaustedTypes.add(awaitedType);
     }
   }
 
   #end(waiter: Waiter, reply: Reply): void {
-    if (waiter.attempt || waiter.hasTaken) waiter.ending ??= reply;
+    if (waiter.attempt || waiter.hasTaken) waiter.endReply ??= reply;
     else this.#finish(waiter, reply);
   }
 
@@ -264,7 +259,7 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
   }
 }
 
-const mayTake = ({ isDone, hasTaken, ending, call }: Waiter): boolean =>
-  !isDone && !hasTaken && ending === undefined && !call.session.hasLeft;
+const mayTake = ({ isDone, hasTaken, endReply, call }: Waiter): boolean =>
+  !isDone && !hasTaken && endReply === undefined && !call.session.hasLeft;
 
 const NOTHING: CommandResult = { reply: null, operations: [] };

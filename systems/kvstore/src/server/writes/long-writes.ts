@@ -27,16 +27,16 @@ const MAX_COPIED_BYTES = 48 * 1024 * 1024;
 /** The thread ends after a write that took this much memory, which frees all of it. A new one takes some tenths of a second. */
 const LARGE_BYTES = 96 * 1024 * 1024;
 /**
- * Clients' writes wait for an attempt, but a removal of expired keys may have been under way. The data only goes on
- * changing if this member is no longer the primary.
+ * Preparing is retried if the data changed meanwhile. Clients' writes wait, so that only happens if expired keys were
+ * being removed, or if this member is no longer the primary.
  */
 const MAX_ATTEMPTS = 3;
-/** All other writes wait for the thread. It may take any time, but hangs if it has taken no step for this long. */
+/** A job may take any time, but it blocks all writes. So it counts as hung after this long without progress. */
 const MAX_STALL_MS = 10_000;
 
 /**
- * Node keeps some of it for itself, which leaves less than the main thread has. With the usual 4 MiB, the dry run would
- * admit a write that overflows the stack of every member that applies it unprepared.
+ * The worker's stack, which leaves it less than the main thread has. With the default 4 MiB, the dry run would accept a
+ * write that overflows the stack of a member that applies it on the main thread.
  */
 const STACK_MIB = 1;
 
@@ -46,10 +46,7 @@ export interface ThreadData {
   readonly progress: Int32Array;
 }
 
-/**
- * What becomes of the answers. With a version of RESP, large ones are encoded on the thread. With `none`,
- * nobody waits for them, and the entry was admitted before.
- */
+/** How replies are returned: as values, large ones encoded in this RESP version, or not at all (on a replica). */
 export type ReplyMode = "values" | RespVersion | "none";
 
 export interface WriteJob {
@@ -80,8 +77,8 @@ export class LongWrites implements LongEntryPreparer {
   readonly #store: PreparingStore;
   readonly #watchdog = { progress: new Int32Array(new SharedArrayBuffer(4)), maxStallMs: MAX_STALL_MS };
   readonly #thread: JobThread<WriteJob, WriteAnswer>;
-  /** Jobs take turns. A member that becomes the primary may still have one as a replica. */
-  readonly #inTurn = createSerialQueue();
+  /** Runs one job at a time. A newly elected primary may still have a job from its time as a replica. */
+  readonly #queue = createSerialQueue();
   #isStopped = false;
 
   constructor(store: PreparingStore, limits: WorkLimits) {
@@ -98,7 +95,7 @@ export class LongWrites implements LongEntryPreparer {
   /** Prepares a committed entry. If this rejects, the store applies it unprepared. */
   prepare(command: Uint8Array): Promise<void> {
     const { version } = this.#store;
-    return this.#inTurn(async () => {
+    return this.#queue(async () => {
       if (this.#store.version === version) await this.#run(command, "none");
     });
   }
@@ -107,9 +104,9 @@ export class LongWrites implements LongEntryPreparer {
     void this.#thread.end();
   }
 
-  /** Encodes the operations in turns, and resolves with their entry once `attempt` has prepared it. */
+  /** Encodes the operations in time slices, and resolves with their log entry once `attempt` has prepared it. */
   async prepareEntry(now: number, operations: readonly Operation[], replies: ReplyMode): Promise<Buffer> {
-    // Reading the request, or a first attempt, has used up this turn.
+    // Yield, since parsing the request or a first attempt has just used a whole time slice.
     await nextTurn();
     const entry = await inTurns(encodeEntryInSteps(now, operations));
     await this.attempt(entry, replies);
@@ -118,7 +115,7 @@ export class LongWrites implements LongEntryPreparer {
 
   /** Prepares an entry that is not logged yet. Rejects with `too-large` if it exceeds a limit. */
   attempt(command: Uint8Array, replies: ReplyMode = "values"): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#queue(async () => {
       for (let left = MAX_ATTEMPTS; left > 0; left--) if (await this.#run(command, replies)) return;
       throw new KvStoreError("busy", "TRYAGAIN the data has changed while the write was prepared; nothing was written");
     });
@@ -126,7 +123,7 @@ export class LongWrites implements LongEntryPreparer {
 
   /** Runs one command of a script on the data of the script's dry run, which then has its changes. */
   runIn(dryRun: DryRun, operation: Operation, replies: ReplyMode = "values"): Promise<Reply> {
-    return this.#inTurn(async () => {
+    return this.#queue(async () => {
       const base = await this.#base();
       const { rows, parts } = dryRun.space.changes;
       const generations = [...base.generations, { rows: copyOfOverlay(rows), parts: copyOfOverlay(parts) }];
@@ -156,7 +153,7 @@ export class LongWrites implements LongEntryPreparer {
 
   async #base(): Promise<BaseState> {
     const store = this.#store;
-    // On a full disk they are copied after all.
+    // If the flush fails, as on a full disk, the pending changes are copied after all.
     if (!this.#isStopped && store.use.pendingBytes > MAX_COPIED_BYTES) await store.flush().catch(() => {});
     if (this.#isStopped) throw abortedError("this server is shutting down");
     return store.baseState();
