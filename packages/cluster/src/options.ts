@@ -98,6 +98,7 @@ const isTexts = (value: unknown): boolean =>
 /** The fields of a program. Each has a description of its form and a check. `command` or `files` is required. */
 const programFields: Readonly<Record<string, readonly [form: string, check: (value: unknown) => boolean]>> = {
   command: ["a list of texts", isWords],
+  executable: ["a name", (value) => typeof value === "string"],
   args: ["a list of texts", isWords],
   pathDirs: ["a list of folders", isWords],
   hostDirs: ["a list of folders", isWords],

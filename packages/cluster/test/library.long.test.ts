@@ -223,6 +223,7 @@ it.each([
   [{ images: { "acme/tool": { command: "/bin/tool" } } }, "images: acme/tool: command must be a list of texts"],
   [{ images: { "acme/tool": { args: [] } } }, "images: acme/tool: has no command"],
   [{ images: { "acme/tool": { command: [], comand: [] } } }, "has no setting comand"],
+  [{ images: { "acme/tool": { command: [], executable: 1 } } }, "executable must be a name"],
   [{ images: { "acme/tool": null } }, "is not a program"],
 ])("the cluster option %j is refused", async (options, reason) => {
   const refusal = { code: "bad-option", message: expect.stringContaining(reason) };
