@@ -47,7 +47,7 @@ export interface ApiServerOptions {
   readonly limits?: Partial<ConnectionLimits> | undefined;
   /** Serves exec, attach and port-forward. If absent, those requests are refused. */
   readonly podStreams?: PodStreamHandler | undefined;
-  /** Called for every authorized request before it is served. */
+  /** Called before an authorized request is served, unless it upgrades its connection. */
   readonly faults?: RequestFaults | undefined;
   /**
    * Called with errors that are the server's own fault. Clients see them as InternalError. By default they are printed.

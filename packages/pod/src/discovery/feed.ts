@@ -24,7 +24,7 @@ export interface PeerReporter {
   failed(error: unknown, retryInMs: number): void;
 }
 
-/** A larger set is refused: the selector must be wrong. */
+/** Further peers are ignored: with so many, the selector must be wrong. */
 const MAX_PEERS = 10_000;
 
 export interface FeedOptions {
