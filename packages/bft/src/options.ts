@@ -169,7 +169,7 @@ export function resolve(options: BftOptions): Settings {
 function withDefaults<T extends object>(what: string, defaults: T, given: Partial<T> = {}): T {
   const entries = Object.entries(given).filter(([, value]) => value !== undefined);
   for (const [name, value] of entries)
-    if (!(name in defaults) || !Number.isFinite(value) || Number(value) < 0)
+    if (!Object.hasOwn(defaults, name) || !Number.isFinite(value) || Number(value) < 0)
       throw new BftError(
         "invalid",
         `${what}.${name} can't be ${value}: known are ${Object.keys(defaults).join(", ")}, each a number`,

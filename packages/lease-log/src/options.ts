@@ -198,7 +198,8 @@ export function resolveNumbers<T extends object>(defaults: T, given: Partial<T> 
   const resolved = { ...defaults };
   for (const [key, value] of Object.entries(given ?? {})) {
     if (value === undefined) continue;
-    if (!(key in defaults)) throw new LeaseLogError("invalid-options", `${what}: there is no option "${key}"`);
+    if (!Object.hasOwn(defaults, key))
+      throw new LeaseLogError("invalid-options", `${what}: there is no option "${key}"`);
     if (typeof value !== "number" || !(value > 0)) {
       throw new LeaseLogError("invalid-options", `${what}.${key} must be a number above 0, not ${String(value)}`);
     }

@@ -13,6 +13,7 @@ test("a log line has time, level, message, and the fields of all parent loggers"
 test.each([
   ["warn", ["warn", "error"]],
   ["nonsense", ["info", "warn", "error"]],
+  ["constructor", ["info", "warn", "error"]],
 ])("LOG_LEVEL=%s sets the lowest level that is logged", (level, expected) => {
   const seen: string[] = [];
   const write = (line: string) => void seen.push(JSON.parse(line).level);

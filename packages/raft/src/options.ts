@@ -227,7 +227,7 @@ function resolveNumbers<T extends object>(defaults: T, given: Partial<T> | undef
   const resolved = { ...defaults };
   for (const [key, value] of Object.entries(given ?? {})) {
     if (value === undefined) continue;
-    if (!(key in defaults)) throw invalid(`${what}: there is no option "${key}"`);
+    if (!Object.hasOwn(defaults, key)) throw invalid(`${what}: there is no option "${key}"`);
     if (typeof value !== "number" || !(value > 0))
       throw invalid(`${what}.${key} must be a number above 0, not ${String(value)}`);
     Object.assign(resolved, { [key]: value });

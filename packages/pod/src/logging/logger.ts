@@ -33,7 +33,7 @@ export const silentLogger: Logger = {
 /** An unknown level must not keep a pod from starting, so info is used instead. */
 const levelOf = (text: string | undefined): LogLevel => {
   const level = text?.toLowerCase() ?? "";
-  return level in order ? (level as LogLevel) : "info";
+  return Object.hasOwn(order, level) ? (level as LogLevel) : "info";
 };
 
 class SinkLogger implements Logger {

@@ -57,7 +57,8 @@ function pendingDisruptions({ budget, pods, now }: ObservedBudget): Record<strin
 export function budgetStatus(observed: ObservedBudget): PodDisruptionBudgetStatus {
   const { budget, pods, now } = observed;
   const disruptedPods = pendingDisruptions(observed);
-  const isHealthy = (pod: Stored<Pod>) => isActive(pod) && isReady(pod) && !(pod.metadata.name in disruptedPods);
+  const isHealthy = (pod: Stored<Pod>) =>
+    isActive(pod) && isReady(pod) && !Object.hasOwn(disruptedPods, pod.metadata.name);
   const { expected, desired } = expectedPodCounts(observed) ?? { expected: pods.length, desired: pods.length };
   const currentHealthy = pods.filter(isHealthy).length;
   const disruptionsAllowed = expected > 0 ? Math.max(0, currentHealthy - desired) : 0;

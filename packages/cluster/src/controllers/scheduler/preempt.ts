@@ -70,7 +70,7 @@ function protectedPods(pods: readonly Stored<Pod>[], budgets: readonly PodDisrup
     const isCovered = (pod: Stored<Pod>) =>
       pod.metadata.namespace === metadata?.namespace &&
       matchesSelector(selector, pod.metadata.labels) &&
-      !(pod.metadata.name in (status?.disruptedPods ?? {}));
+      !Object.hasOwn(status?.disruptedPods ?? {}, pod.metadata.name);
     for (const pod of pods.filter(isCovered).slice(status?.disruptionsAllowed ?? 0)) found.add(pod);
   }
   return found;
