@@ -268,6 +268,7 @@ function contextOf(
     port: options.port,
     hasTls: () => options.gate?.certificate.credentials !== undefined,
     maxClients: options.maxClients ?? 10_000,
+    idleTimeoutMs: options.idleTimeoutMs ?? 0,
     maxBulkBytes: (options.limits ?? DEFAULT_REQUEST_LIMITS).maxBulkBytes,
     passwords,
   };

@@ -19,7 +19,7 @@ const fixedSettings = ({ server }: Session): Readonly<Record<string, string>> =>
   databases: String(DATABASES),
   port: String(server.port),
   "proto-max-bulk-len": String(server.maxBulkBytes),
-  timeout: "0",
+  timeout: String(Math.ceil(server.idleTimeoutMs / 1000)),
 });
 
 const EVENTS = "notify-keyspace-events";

@@ -69,7 +69,7 @@ export class Channels {
   subscribe(session: Session, kind: ChannelKind, name: Buffer): ReplyError | undefined {
     const id = latin1(name);
     if (session.subscriptions[kind].has(id)) return undefined;
-    if (countOf(session) >= MAX_SUBSCRIPTIONS) return TOO_MANY;
+    if (totalOf(session) >= MAX_SUBSCRIPTIONS) return TOO_MANY;
     const known = this.#kinds[kind].get(id);
     const bytes = subscriberBytesOf(id) + (known ? 0 : bytesOf(kind, id));
     if (this.#sizeBytes + bytes > this.#maxBytes) return NO_MEMORY;
@@ -160,7 +160,9 @@ export class Channels {
 /** The client's number of subscriptions as SUBSCRIBE reports it. Those of SSUBSCRIBE are counted separately. */
 export const countOf = ({ subscriptions: { channel, pattern } }: Session): number => channel.size + pattern.size;
 
-export const isSubscribed = (session: Session): boolean => countOf(session) + session.subscriptions.shard.size > 0;
+const totalOf = (session: Session): number => countOf(session) + session.subscriptions.shard.size;
+
+export const isSubscribed = (session: Session): boolean => totalOf(session) > 0;
 
 function send(sessions: ReadonlySet<Session> | undefined, items: readonly Reply[]): number {
   if (!sessions) return 0;

@@ -94,6 +94,8 @@ export interface ServerContext {
   /** Whether the server has a certificate for its clients. */
   hasTls(): boolean;
   readonly maxClients: number;
+  /** 0 if idle clients stay connected. */
+  readonly idleTimeoutMs: number;
   /** The longest argument that a request may have. */
   readonly maxBulkBytes: number;
   /** If there are any, clients must log in with one of them (AUTH). */
