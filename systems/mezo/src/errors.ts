@@ -23,7 +23,7 @@ export function listMistakes(mistakes: readonly string[]): string {
   return lines.map((line) => `\n  ${line}`).join("");
 }
 
-/** A provider has refused a request because of their number. That says nothing about the request itself. */
+/** A provider has refused a request because of its rate limit. That says nothing about the request itself. */
 export class RateLimited extends MezoError {
   constructor(message: string) {
     super("unreachable", message);

@@ -16,9 +16,8 @@ export interface AuditOptions {
   readonly ethereum: EthereumNode;
   /** Address of the contract. Default: the one that the node has recorded. */
   readonly bridge?: string | undefined;
-  /** In how many of the newest blocks to compare each credit. Older ones are compared by their sum. */
+  /** In how many of the newest blocks each mint is compared with its deposit. Older mints are compared by their sum. */
   readonly maxBlocks: number;
-  /** Default: 1000. */
   readonly retryMs?: number;
   /** In milliseconds since 1970. Default: `Date.now`. */
   readonly now?: () => number;
@@ -27,35 +26,35 @@ export interface AuditOptions {
 
 const sumOf = (entries: readonly Entry[]): bigint => entries.reduce((sum, { amount }) => sum + amount, 0n);
 
-/** Rejects if a chain can't be read completely. The order of the reads is the one that `ChainsSnapshot` asks for. */
+/** Rejects if a chain can't be read completely. Reads the chains in the order that `ChainsSnapshot` requires. */
 export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
   const { mezo, ethereum: node, maxBlocks, retryMs = 1000, now = Date.now, signal } = options;
   const totals = await readTotals(mezo, signal);
   const identity = await identityOf(options, totals);
-  const outer = await EthereumSide.open({ node, identity, retryMs, now, signal }, totals.lockedTip);
-  const { number, time } = outer.head;
+  const ethereumSide = await EthereumSide.open({ node, identity, retryMs, now, signal }, totals.lastDeposit);
+  const { number, time } = ethereumSide.head;
   const isOld = time !== undefined && now() - time * 1000 > NETWORKS.mainnet.maxFinalAgeMs;
   const later = await readTotals(mezo, signal);
-  const withdrawals = await readWithdrawals(mezo, later.unlockedTip, signal);
-  const locks = await outer.locks(totals.lockedStart);
+  const withdrawals = await readWithdrawals(mezo, later.lastWithdrawal, signal);
+  const locks = await ethereumSide.locks(totals.depositStart);
   const deposits = locks.map(({ sequence, recipient, amount }) => ({
     id: String(sequence),
     to: `0x${recipient}`,
     amount,
   }));
-  const paid = await outer.payouts(withdrawals, locks.at(-1)?.block);
+  const paid = await ethereumSide.payouts(withdrawals, locks.at(-1)?.block);
   const seen = await readCredits(mezo, totals, maxBlocks, signal);
 
   const seenIds = new Set(seen.map(({ id }) => id));
-  const summed = deposits.filter(({ id }) => BigInt(id) <= totals.lockedTip && !seenIds.has(id));
+  const summed = deposits.filter(({ id }) => BigInt(id) <= totals.lastDeposit && !seenIds.has(id));
   const credits = [...seen, ...summed];
   const known = new Set(withdrawals.map(({ id }) => id));
   const settled = withdrawals.filter(({ id, to, amount }) => later.settled.has(settledName(id, to, amount)));
-  // If the contract has paid a settled withdrawal itself, that has ended twice.
+  // A manually settled withdrawal that the contract has also paid was paid twice, so it does not count as lost.
   const isLost = ({ id, to, amount }: Entry): boolean =>
     known.has(id)
       ? settled.some((one) => one.id === id && (one.to !== to || one.amount !== amount))
-      : BigInt(id) <= later.unlockedStart;
+      : BigInt(id) <= later.withdrawalStart;
   const lost = paid.filter(isLost);
   const report = audit({
     deposits,
@@ -63,9 +62,9 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
     withdrawals,
     payouts: [...paid.filter((payout) => !isLost(payout)), ...settled],
     returns: [],
-    held: outer.held,
-    circulating: totals.supply - (later.burnt - totals.burnt),
-    unbacked: totals.supply - (totals.minted - totals.burnt),
+    held: ethereumSide.held,
+    circulating: totals.supply - (later.withdrawn - totals.withdrawn),
+    unbacked: totals.supply - (totals.minted - totals.withdrawn),
   });
   const differences = [...report.differences, ...totalsProblems(totals, credits)];
   const unchecked = [
@@ -76,7 +75,7 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
     settled.length > 0 &&
       `whether the operator has paid what bridge.settled-withdrawals lists: ${settled.map(({ id }) => id).join(", ")}`,
     isOld && `what came after Ethereum's block ${number}, of ${new Date(time * 1000).toISOString()}`,
-    outer.sequence < totals.lockedTip &&
+    ethereumSide.sequence < totals.lastDeposit &&
       "whether the Ethereum node lags behind; it has fewer final deposits than were minted",
   ].filter((what) => what !== false);
   return { ...report, isClean: report.isClean && differences.length === 0, differences, unchecked };
@@ -92,8 +91,11 @@ async function identityOf({ ethereum, bridge, signal }: AuditOptions, totals: To
   return found;
 }
 
-function totalsProblems({ minted, lockedStart, lockedTip }: Totals, credits: readonly Entry[]): readonly Difference[] {
+function totalsProblems(
+  { minted, depositStart, lastDeposit }: Totals,
+  credits: readonly Entry[],
+): readonly Difference[] {
   if (sumOf(credits) === minted) return [];
   const problem = `add up to ${btc(sumOf(credits))}, and ${btc(minted)} were minted for them`;
-  return [{ direction: "deposit", id: `${lockedStart + 1n} to ${lockedTip}`, problem }];
+  return [{ direction: "deposit", id: `${depositStart + 1n} to ${lastDeposit}`, problem }];
 }

@@ -1,6 +1,6 @@
 /**
- * Reads the bridge's half on Ethereum, up to a final block. Logs are believed only as far as the contract's state
- * confirms that none is missing, so a node that lags behind or has deleted old logs makes this fail.
+ * Reads the bridge's deposits ("locks") and payouts from Ethereum, up to a finalized block. The logs are checked for
+ * completeness against the contract's state, so a node that lags or has pruned old logs makes this fail.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Entry } from "@coracle/bridge";
@@ -25,7 +25,7 @@ const MAX_HEAD_AGE_MS = 120_000;
 export interface EthereumSideOptions {
   readonly node: EthereumNode;
   readonly identity: EthereumIdentity;
-  /** The pause after the first failure of a request. Each later one is twice as long. */
+  /** The delay before the first retry of a request. It doubles with each retry. */
   readonly retryMs: number;
   /** In milliseconds since 1970. */
   readonly now: () => number;
@@ -36,7 +36,7 @@ export class EthereumSide {
   readonly #options: EthereumSideOptions;
   readonly #block: number;
   readonly head: BlockHead;
-  /** The contract's tBTC, and the number of its newest lock. */
+  /** The contract's tBTC balance, and the sequence number of its newest deposit. */
   readonly held: bigint;
   readonly sequence: bigint;
 
@@ -48,9 +48,7 @@ export class EthereumSide {
     this.sequence = sequence;
   }
 
-  /**
-   * Reads the state at once, because nodes keep it only for a short time. `minted` is the last lock that was minted.
-   */
+  /** Reads the state at once, since nodes soon prune it. `minted` is the sequence number of the last minted deposit. */
   static async open(options: EthereumSideOptions, minted: bigint): Promise<EthereumSide> {
     const { node, identity, signal } = options;
     return retrying(options, async () => {
@@ -78,16 +76,16 @@ export class EthereumSide {
       top: this.#block,
     });
     const found: LockedEvent[] = [];
-    // Only a lock counts as success. A search that starts again gets many empty answers before it fails again.
+    // Only finding a lock resets the retry count: a restarted search gets many empty answers before it fails again.
     const findMore = async (): Promise<void> => {
       for (const { length } = found; found.length === length; )
         for (const lock of await search.next(start + 1n, signal)) found.push(lock);
     };
-    while (search.wanted > start) await retrying(this.#options, findMore);
+    while (search.nextSequence > start) await retrying(this.#options, findMore);
     return found;
   }
 
-  /** Resolves with all payouts from block `first` on, and with older ones if the contract has paid more of these. */
+  /** Resolves with all payouts from block `first` on, and older ones until every paid withdrawal has been found. */
   async payouts(withdrawals: readonly Entry[], first: number | undefined): Promise<readonly Entry[]> {
     const ranges = this.#ranges(ASSETS_UNLOCK_CONFIRMED);
     const byId = new Map(withdrawals.map((withdrawal) => [withdrawal.id, withdrawal]));
@@ -142,7 +140,7 @@ async function finalHead({ node, identity, now, signal }: EthereumSideOptions): 
   return head;
 }
 
-/** Whether the node explains why lock `minted` is not final there. If not, coins were minted without a deposit. */
+/** Whether lag explains why deposit `minted` is not final here. If not, coins were minted without a deposit. */
 async function isLagging({ node, identity, now, signal }: EthereumSideOptions, minted: bigint): Promise<boolean> {
   const head = await readHead(node, "latest", signal);
   if (!head) return true;

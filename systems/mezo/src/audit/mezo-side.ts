@@ -1,4 +1,4 @@
-/** Reads the bridge's half on the validators' chain, over JSON-RPC. */
+/** Reads the bridge's mints (credits), withdrawals and totals from a mezo node's JSON-RPC, for `mezod audit`. */
 import { setMaxListeners } from "node:events";
 import type { Entry } from "@coracle/bridge";
 import { fromHex, SYSTEM_SENDER, toHex, toQuantity } from "@coracle/evm";
@@ -10,14 +10,14 @@ import { mintedBy } from "../precompiles/assets-bridge/assets-bridge.ts";
 /** The bridge in one block. */
 export interface Totals {
   readonly height: number;
-  /** The chain has minted the locks after number `lockedStart`, up to `lockedTip`. */
-  readonly lockedStart: bigint;
-  readonly lockedTip: bigint;
-  /** New withdrawals have numbers above `unlockedStart`. It rises when the chain is restored. */
-  readonly unlockedStart: bigint;
-  readonly unlockedTip: bigint;
+  /** The chain has minted the deposits with sequence numbers above the first of these, up to the second. */
+  readonly depositStart: bigint;
+  readonly lastDeposit: bigint;
+  /** New withdrawals have sequence numbers above this. It rises when the chain is restored. */
+  readonly withdrawalStart: bigint;
+  readonly lastWithdrawal: bigint;
   readonly minted: bigint;
-  readonly burnt: bigint;
+  readonly withdrawn: bigint;
   readonly supply: bigint;
   readonly ethereum: EthereumIdentity | undefined;
   /** The withdrawals that the node's operator says it has paid by hand, by `settledName`. */
@@ -35,12 +35,12 @@ export async function readTotals(mezo: EthereumNode, signal: AbortSignal): Promi
   };
   return {
     height: Number(number("blockNumber")),
-    lockedStart: number("assetsLockedSequenceStart"),
-    lockedTip: number("assetsLockedSequenceTip"),
-    unlockedStart: number("assetsUnlockedSequenceStart"),
-    unlockedTip: number("assetsUnlockedSequenceTip"),
+    depositStart: number("assetsLockedSequenceStart"),
+    lastDeposit: number("assetsLockedSequenceTip"),
+    withdrawalStart: number("assetsUnlockedSequenceStart"),
+    lastWithdrawal: number("assetsUnlockedSequenceTip"),
     minted: number("btcMinted"),
-    burnt: number("btcBurnt"),
+    withdrawn: number("btcBurnt"),
     supply: number("btcSupply"),
     ethereum: (status.ethereum ?? undefined) as EthereumIdentity | undefined,
     settled: new Set(status.settledWithdrawals as readonly string[] | undefined),
@@ -76,7 +76,7 @@ export async function readWithdrawals(
  */
 export async function readCredits(
   mezo: EthereumNode,
-  { height, lockedStart, lockedTip }: Totals,
+  { height, depositStart, lastDeposit }: Totals,
   maxBlocks: number,
   signal: AbortSignal,
 ): Promise<readonly Entry[]> {
@@ -84,7 +84,7 @@ export async function readCredits(
   // Each request listens to the signal, and Node.js warns of more than ten.
   setMaxListeners(2 * BLOCKS_AT_ONCE, signal);
   const floor = Math.max(1, height + 1 - maxBlocks);
-  for (let top = height; top >= floor && found.length < lockedTip - lockedStart; top -= BLOCKS_AT_ONCE) {
+  for (let top = height; top >= floor && found.length < lastDeposit - depositStart; top -= BLOCKS_AT_ONCE) {
     const numbers = Array.from({ length: Math.min(BLOCKS_AT_ONCE, top + 1 - floor) }, (_, index) => top - index);
     const blocks = await Promise.all(numbers.map((number) => creditsIn(mezo, number, signal)));
     found.push(...blocks.flatMap((credits) => credits ?? []));

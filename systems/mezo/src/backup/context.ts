@@ -1,4 +1,4 @@
-/** The names and types that backing up and restoring mezo's validators share. */
+/** The names and types shared by the backup and the restore of mezo's validators. */
 import type { BackupContext } from "@coracle/drill";
 import { nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
@@ -9,7 +9,6 @@ export const HOME = "/mnt/.mezod";
 /** A ConfigMap, and the file in it that has the chain id. The same goes for `SETTINGS`. */
 export const GENESIS = { map: "mezo-genesis-config", file: "genesis.json" };
 export const SETTINGS = { map: "mezo-node-config", file: "client.toml" };
-/** The names of the files in a backup's folder. */
 export const FILES = { chain: "chain", objects: "objects.json" };
 
 /** The ConfigMaps of the chain, and its Secrets if the backup includes keys. */
@@ -18,7 +17,6 @@ export interface SavedObjects {
   readonly secrets: readonly Secret[];
 }
 
-/** Returns the validators' StatefulSets, ordered by name. */
 export async function validatorSets({ kube, namespace }: BackupContext): Promise<readonly StatefulSet[]> {
   const { items } = await kube.list(resources.statefulSets, { namespace });
   return items

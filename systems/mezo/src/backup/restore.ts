@@ -45,7 +45,7 @@ export async function restore(
       "missing",
       `${only ?? "mezo"} is not here. There are: ${all.map(nameOf).join(", ") || "none"}.`,
     );
-  // Undefined too if the ConfigMaps were lost.
+  // The current objects, to put back if the restore fails. Undefined for one validator, or if the ConfigMaps are lost.
   const before = only === undefined ? await readObjects(context, true).catch(ifFound) : undefined;
   const blocks: LastBlock[] = [];
   const changed = new Set<StatefulSet>();
@@ -56,7 +56,7 @@ export async function restore(
     for (const set of sets) blocks.push(await restoreVolume(context, set, join(folder, FILES.chain), changed));
   } catch (error) {
     if (only === undefined && changed.size > 0) throw partialRestoreError(error, changed.size, sets.length);
-    // The validators go on with the chains that they had. Those that an earlier restore left stopped stay so.
+    // Restart the validators with their old chains. Those that an earlier restore left stopped stay stopped.
     if (before) await applyObjects(context, before);
     await Promise.all(sets.map((set) => scale(context, set, set.spec?.replicas ?? 1)));
     throw error;
@@ -109,8 +109,8 @@ const podExists = async ({ kube, namespace }: BackupContext, name: string): Prom
   (await kube.get(resources.pods, name, { namespace }).catch(ifFound)) !== undefined;
 
 /**
- * Restores the data with a temporary pod that uses the validator's volume. Notes in `changed` that the validator may no
- * longer have its own chain: if the connection breaks, the command may still succeed.
+ * Restores the data with a temporary pod that mounts the validator's volume. Adds the validator to `changed` before the
+ * command runs, because the command may succeed even if the connection breaks.
  */
 async function restoreVolume(
   context: BackupContext,

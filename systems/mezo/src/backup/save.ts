@@ -12,7 +12,6 @@ import { CONTAINER, FILES, GENESIS, HOME, type SavedObjects, SETTINGS } from "./
 
 export interface Saved {
   readonly folder: string;
-  /** Height of the newest block in the backup. */
   readonly height: number;
   readonly sizeBytes: number;
   readonly withKeys: boolean;
@@ -35,7 +34,7 @@ export async function save(
   return { ...saved, withKeys, text: `The chain up to block ${saved.height} is in ${saved.folder}. ${keys}` };
 }
 
-/** Returns a validator that follows the chain, if there is one, because the others have fewer blocks. */
+/** Prefers a ready validator, because the others have fewer blocks. */
 async function sourcePod({ kube, namespace }: BackupContext): Promise<Pod> {
   const { items } = await kube.list(resources.pods, { namespace });
   const running = items.filter(({ status }) =>

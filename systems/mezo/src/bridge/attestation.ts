@@ -1,7 +1,7 @@
 /**
- * The signatures with which validators authorize the contract on Ethereum to pay out a withdrawal, or to accept other
- * signers. They are EIP-712's, and valid for one contract on one Ethereum chain, and one Mezo chain. Contracts of the
- * first version have the format of mezod's MezoBridge, which names only Ethereum's chain and the token.
+ * The EIP-712 signatures with which validators authorize the bridge contract on Ethereum to pay out a withdrawal, or to
+ * change its signers. Each is valid for one contract, one Ethereum chain and one Mezo chain. Version 1 of the contract
+ * uses the format of mezod's MezoBridge instead, which names only Ethereum's chain and the token.
  */
 import {
   type Address,
@@ -25,7 +25,7 @@ export interface PayoutContract {
   readonly chainId: bigint;
   /** Address of the tBTC contract. */
   readonly token: Address;
-  /** The contract's own address. Older sidecars don't tell it. */
+  /** The contract's own address. Older sidecars don't report it. */
   readonly bridge?: Address | undefined;
   /** The EVM chain id of the chain that it serves. Undefined in the first version, whose signers never change. */
   readonly mezoChainId?: bigint | undefined;
@@ -33,11 +33,11 @@ export interface PayoutContract {
 
 /** Tells the contract who its signers are from now on. */
 export interface SignerHandover {
-  /** In lower-case hex and rising order. */
+  /** In lower-case hex, sorted ascending. */
   readonly accounts: readonly string[];
   /**
-   * A time of the Mezo chain at which these had the bridge privilege, in seconds since 1970. The contract accepts only
-   * rising times, so neither an old signature nor one of a node that replays old blocks brings former signers back.
+   * A Mezo block time at which these accounts had the bridge privilege, in Unix seconds. The contract accepts only
+   * increasing times, so neither an old signature nor one of a node that replays old blocks restores former signers.
    */
   readonly asOf: bigint;
 }
@@ -98,7 +98,7 @@ export function withdrawalDigest(withdrawal: Withdrawal, payoutContract: PayoutC
 export const handoverDigest = ({ accounts, asOf }: SignerHandover, payoutContract: PayoutContract): Bytes =>
   typedDigest(payoutContract, hashWords(HANDOVER, hashWords(...accounts.map((account) => fromHex(account))), asOf));
 
-/** What the contract remembers of a payout, besides its number. Logs have only the hash of the recipient. */
+/** The hash of recipient and amount that the contract stores for each payout. Logs have only the recipient's hash. */
 export const fingerprintOf = (recipientHash: Bytes, amount: bigint): bigint =>
   toInteger(hashWords(recipientHash, amount));
 

@@ -10,19 +10,19 @@ import type { PayoutStatus, Signers } from "./payout-report.ts";
 
 export class PayoutClaim {
   readonly withdrawal: Withdrawal;
-  /** By their signers. */
+  /** By signer address. */
   readonly signatures = new Map<string, Bytes>();
-  /** When a validator has first and last asked about it. */
+  /** When a validator first and last asked about the withdrawal. */
   readonly firstAskedAt: number;
   askedAt: number;
-  /** What was paid under its number, in the newest block and in a final one. Undefined until that was read. */
+  /** The contract's payout record for this sequence number, at `latest` and `finalized`. Undefined until read. */
   latest: bigint | undefined;
   final: bigint | undefined;
-  /** A final block in which it was not paid, or 0. */
+  /** A finalized block in which the withdrawal was still unpaid, or 0. */
   unpaidAt = 0;
-  /** Whether the search for the log of its payout has begun. Most are found at once. */
+  /** Whether the search for the payout's log has begun. Most logs are found at once. */
   isLogSearchStarted = false;
-  /** Set if the contract did not pay it in the last dry run. */
+  /** Set if the last dry run of the payout failed: the block, and the contract's tBTC balance then. */
   refused: { readonly block: number; readonly held: bigint } | undefined;
 
   constructor(withdrawal: Withdrawal, now: number) {
@@ -31,7 +31,7 @@ export class PayoutClaim {
     this.askedAt = now;
   }
 
-  /** Whether its number was paid in a final block, so that the contract has nothing new to say. */
+  /** Whether the sequence number was paid in a finalized block, so that the contract's record can't change any more. */
   get isSettled(): boolean {
     return this.final !== undefined && this.final !== UNPAID;
   }
@@ -44,7 +44,7 @@ export class PayoutClaim {
     return accounts.filter((account) => this.signatures.has(account)).length;
   }
 
-  /** Returns it with as many signatures as the contract needs; each further one would cost gas. */
+  /** Returns the withdrawal with exactly the required number of signatures; each further one would cost gas. */
   signedBy({ accounts, threshold }: Signers): Signed<Withdrawal> {
     const signatures = accounts.flatMap((account) => this.signatures.get(account) ?? []);
     return { ...this.withdrawal, signatures: signatures.slice(0, threshold) };
@@ -53,7 +53,7 @@ export class PayoutClaim {
 
 export interface PayoutContext {
   readonly signers: Signers | undefined;
-  /** The hash of the transaction that waits for a block, if it pays this withdrawal. */
+  /** The hash of the pending transaction, if it pays this withdrawal. */
   readonly sentIn: string | undefined;
   /** Why the sidecar can pay nothing. */
   readonly problem: string | undefined;
@@ -95,14 +95,14 @@ export function progressOf(claim: PayoutClaim, { signers, sentIn, problem }: Pay
   return { state, waitsFor: sentIn ? `a block of Ethereum with ${sentIn}` : "the sidecar's next transaction" };
 }
 
-/** The code that creates a batch has at most 49,152 bytes, and a transaction at most 2^24 gas. */
+/** A batch runs as init code, which is limited to 49,152 bytes. A transaction is limited to 2^24 gas. */
 const MAX_BATCH_BYTES = 40_000;
 const MAX_BATCH = 50;
 const BYTES_WITHOUT_SIGNATURES = 500;
 /** A payout that was refused is tried again after this many blocks. */
 const RETRY_BLOCKS = 5;
 
-/** Returns what to try next: the oldest of those that were never refused, and then the others in turn. */
+/** Returns the next claims to pay: first the oldest that were never refused, then the least recently refused. */
 export function nextBatch(claims: Iterable<PayoutClaim>, signers: Signers, block: number): readonly PayoutClaim[] {
   const size = Math.min(MAX_BATCH, MAX_BATCH_BYTES / (BYTES_WITHOUT_SIGNATURES + 65 * signers.threshold));
   const triedAt = ({ refused }: PayoutClaim): number => refused?.block ?? -RETRY_BLOCKS;

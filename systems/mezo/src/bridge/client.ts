@@ -15,7 +15,6 @@ import { type ReaderClient, readerClient } from "./reader.ts";
 
 export interface Lock {
   readonly sequence: bigint;
-  /** 20 bytes. */
   readonly recipient: Uint8Array;
   /** In 1e-18 BTC. */
   readonly amount: bigint;
@@ -38,7 +37,7 @@ export interface SidecarClient extends ReaderClient {
    * is final.
    */
   attest(withdrawal: Withdrawal, signature: Uint8Array): Promise<boolean>;
-  /** Sends signatures, and resolves with how far the withdrawals are. Undefined if the sidecar is too old for this. */
+  /** Sends signatures, and resolves with the withdrawals' status. Undefined if the sidecar is too old for this call. */
   payouts(request: PayoutsRequest): Promise<PayoutsReport | undefined>;
   close(): void;
 }
@@ -50,7 +49,7 @@ export interface SidecarClient extends ReaderClient {
 export function connectSidecar(address: string, timeoutMs: number): SidecarClient {
   const client = new Client(address, credentials.createInsecure(), {
     "grpc.max_receive_message_length": 1024 * 1024,
-    // gRPC's pauses grow to two minutes, for which transfers would wait after the sidecar is back.
+    // gRPC's default backoff grows to two minutes, which would delay transfers after the sidecar is back.
     "grpc.max_reconnect_backoff_ms": 3000,
   });
   const call = <T>(name: keyof typeof METHODS, request: object): Promise<T> =>

@@ -107,7 +107,7 @@ export class ContractClient {
   }
 }
 
-/** Returns the data of a call, in hex. */
+/** Returns the calldata, in hex. */
 export function inputOf<M extends Interface>(
   { methods }: Pick<Contract<M>, "methods">,
   name: string & keyof M,

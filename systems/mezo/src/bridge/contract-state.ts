@@ -1,4 +1,4 @@
-/** Reads Ethereum's blocks, and the bridge's counter and coins in one of them. */
+/** Reads Ethereum's head blocks, and the bridge contract's deposit counter and tBTC balance at a block. */
 import { fromHex, toQuantity } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import { btc } from "../precompiles/btc.ts";
@@ -26,17 +26,16 @@ export async function readHead(
   return { number: quantityOf(number), time: timestamp === undefined ? undefined : quantityOf(timestamp) };
 }
 
-/** A node that has stopped following Ethereum answers every request, and hides all that is new. */
+/** Returns an error text if the block is too old. A stalled node still answers, but hides all new events. */
 export function stalenessOf({ number, time }: BlockHead, maxAgeMs: number, nowMs: number): string | undefined {
   if (time === undefined || nowMs - time * 1000 <= maxAgeMs) return undefined;
   return `The Ethereum node's newest final block, ${number}, is of ${new Date(time * 1000).toISOString()}. The node lags behind, or Ethereum does not finalize.`;
 }
 
-/** Resolves with the number of the newest lock. */
+/** Resolves with the sequence number of the newest deposit. */
 export const readSequence = (node: EthereumNode, bridge: string, block: number, signal: AbortSignal): Promise<bigint> =>
   readNumber(node, { to: bridge, data: inputOf(bitcoinBridge(bridge), "sequence", []) }, block, signal);
 
-/** Resolves with the contract's tBTC. */
 export const readTokenBalance = (
   node: EthereumNode,
   { bridge, token }: EthereumIdentity,

@@ -6,9 +6,8 @@ import type { EthereumIdentity } from "./identity.ts";
 import type { LockFollower } from "./lock-follower.ts";
 
 export interface Deposit {
-  /** The lock's number, in digits. */
+  /** The sequence number, in decimal. */
   readonly id: string;
-  /** 0x and 40 digits. */
   readonly to: string;
   /** In 1e-18 BTC, in digits. */
   readonly amount: string;
@@ -19,14 +18,14 @@ export interface Deposit {
   readonly time?: number | undefined;
 }
 
-/** The identity comes with the deposits, so that they can't be from two different sidecars. */
+/** Includes the Ethereum identity, so that identity and deposits can't come from two different sidecars. */
 export interface DepositReport {
   readonly identity: EthereumIdentity;
-  /** The number of the contract's newest final lock, and its tBTC in the same block. */
+  /** The sequence number of the contract's newest final deposit, and its tBTC balance in the same block. */
   readonly sequence: string;
   readonly held: string;
   readonly deposits: readonly Deposit[];
-  /** The number of locks that are not final yet. */
+  /** The number of deposits that are not final yet. */
   readonly confirming: number;
   /** Why the report may be out of date or lack deposits. */
   readonly problem?: string | undefined;
@@ -35,13 +34,13 @@ export interface DepositReport {
 export interface DepositSource {
   /** Resolves with at most `limit` final deposits from number `first` on; undefined if the sidecar is too old. */
   report(first: bigint, limit: number): Promise<DepositReport | undefined>;
-  /** `id` is a lock's number, or the hash of a transaction on Ethereum. */
+  /** `id` is a deposit's sequence number, or the hash of a transaction on Ethereum. */
   find(id: string): Promise<readonly Deposit[]>;
 }
 
 export const isHash = (id: string): boolean => /^0x[0-9a-f]{64}$/i.test(id);
 
-/** Answers from the follower's memory, so that no question costs a request to Ethereum. */
+/** Answers from the follower's memory, so that no query costs a request to Ethereum. */
 export const depositsOf = (follower: LockFollower): DepositSource => ({
   async report(first, limit) {
     const { identity, final, failure, events, confirming } = follower;
@@ -68,7 +67,7 @@ export const depositsOf = (follower: LockFollower): DepositSource => ({
       ...confirming.filter(matches).map((event) => depositOf(event, false)),
     ];
     if (found.length > 0 || number === undefined || number > (final?.sequence ?? 0n)) return found;
-    follower.want(number);
+    follower.requestOlder(number);
     throw new MezoError("unreachable", failure ?? `lock ${number} is being searched for in Ethereum's logs`);
   },
 });
@@ -77,7 +76,7 @@ function depositOf({ sequence, recipient, amount, block, transaction, time }: Lo
   return { id: String(sequence), to: `0x${recipient}`, amount: String(amount), block, isFinal, transaction, time };
 }
 
-/** `tip` is the number of the last lock that was minted. `waitsFor` says what a final deposit needs. */
+/** `tip` is the sequence number of the last minted deposit. `waitsFor` says why a final deposit is not minted yet. */
 export function transferOf(deposit: Deposit, tip: bigint, waitsFor: string): Transfer {
   const { id, to, amount, block, isFinal, transaction, time } = deposit;
   const progress: Pick<Transfer, "state" | "waitsFor"> =

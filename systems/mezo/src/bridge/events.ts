@@ -11,9 +11,7 @@ export interface LockedEvent {
   /** 20 bytes in hex without 0x. */
   readonly recipient: string;
   readonly amount: bigint;
-  /** Number of the Ethereum block that contains it. */
   readonly block: number;
-  /** Hash of its transaction. */
   readonly transaction?: string;
   /** The block's time in seconds since 1970. Not all nodes tell it. */
   readonly time?: number;

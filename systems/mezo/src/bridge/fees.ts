@@ -1,4 +1,4 @@
-/** The gas prices that the sidecar offers for its transactions on Ethereum. All are in wei for a unit of gas. */
+/** The EIP-1559 fees that the Ethereum sidecar pays for its transactions, and their bumps. All are in wei per gas. */
 
 export interface Fees {
   readonly maxFee: bigint;
@@ -7,7 +7,7 @@ export interface Fees {
 
 export interface MarketFees {
   readonly baseFee: bigint;
-  /** What the node suggests. */
+  /** The priority fee that the node suggests. */
   readonly tip: bigint;
 }
 
@@ -24,8 +24,8 @@ export const firstFees = ({ baseFee, tip }: MarketFees, ceiling: bigint): Fees =
   capFees({ maxFee: 2n * baseFee + tip, tip }, ceiling);
 
 /**
- * Returns the fees of a transaction that replaces one with the fees `old`. Mempools want a tenth more of both. Returns
- * undefined if that is above the ceiling.
+ * Returns the fees of a transaction that replaces one with the fees `old`. Mempools require both to be 10% higher.
+ * Returns undefined if that is above the ceiling.
  */
 export function replacementFees(old: Fees, market: MarketFees, ceiling: bigint): Fees | undefined {
   if (bumpPrice(old.maxFee, 10n) > ceiling) return undefined;
@@ -34,8 +34,8 @@ export function replacementFees(old: Fees, market: MarketFees, ceiling: bigint):
 }
 
 /**
- * An offer that leaves no room for another is the last one. So it goes to the ceiling, and has a tip that makers of
- * blocks will take once the base fee has fallen: nobody could raise it afterwards.
+ * If no further 10% bump fits under the ceiling, this is the last replacement. It then bids the ceiling, with a tip of
+ * at least a tenth of it, so that it is mined once the base fee has fallen.
  */
 function capFees({ maxFee, tip }: Fees, ceiling: bigint): Fees {
   if (bumpPrice(maxFee, 10n) <= ceiling) return { maxFee, tip: min(tip, maxFee) };

@@ -9,18 +9,17 @@ interface Proposal extends SignerHandover {
   readonly madeAt: number;
 }
 
-/** Validators sign a new one every ten seconds while it is due. */
+/** Validators sign a new proposal every ten seconds while a handover is due. */
 const MAX_AGE_MS = 120_000;
 const MAX_PROPOSALS = 256;
 
 export class SignerHandovers {
   readonly #proposals = new Map<string, Proposal>();
-  /** Since when signers have asked for a handover without a pause. */
+  /** Since when there has continuously been a proposal. */
   #dueSince = 0;
 
   /**
-   * The present and the proposed signers sign in any order. Anybody can propose itself, so room is kept for the
-   * present.
+   * Current and proposed signers sign in any order. Anybody can propose itself, so half the slots are for current ones.
    */
   add(
     { accounts, asOf, signature }: SignerHandover & { signature: Bytes },
@@ -37,14 +36,14 @@ export class SignerHandovers {
     this.#proposals.get(name)?.signatures.set(signer, signature);
   }
 
-  /** Forgets those that are outdated. */
+  /** Drops the proposals that are expired, superseded or already in effect. */
   prune(signers: Signers, now: number): void {
     for (const [name, { accounts, asOf, madeAt }] of this.#proposals)
       if (asOf <= signers.asOf || accounts.join() === signers.accounts.join() || now - madeAt > MAX_AGE_MS)
         this.#proposals.delete(name);
   }
 
-  /** Returns the newest one that the contract would accept. */
+  /** Returns the newest proposal that has a quorum of both the current and the proposed signers. */
   ready(signers: Signers): Signed<SignerHandover> | undefined {
     const [newest] = [...this.#proposals.values()]
       .filter(({ accounts, signatures }) =>
@@ -58,7 +57,7 @@ export class SignerHandovers {
     return { accounts: newest.accounts, asOf: newest.asOf, signatures };
   }
 
-  /** Whether one has lacked signatures for a long time. */
+  /** Whether proposals have lacked a quorum for longer than `MAX_AGE_MS`. */
   isStalled(signers: Signers, now: number): boolean {
     return this.#proposals.size > 0 && now - this.#dueSince > MAX_AGE_MS && !this.ready(signers);
   }

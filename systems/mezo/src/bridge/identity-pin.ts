@@ -3,7 +3,7 @@ import { codeOf, MezoError } from "../errors.ts";
 import { jsonText, readJson, replaceFile } from "../files.ts";
 import { differenceOf, type EthereumIdentity, isIdentity } from "./identity.ts";
 
-/** Where the identity of the first contact is kept. */
+/** Stores the identity of the first Ethereum that the node connected to. */
 export interface IdentityRecord {
   read(): Promise<EthereumIdentity | undefined>;
   write(identity: EthereumIdentity): Promise<void>;
@@ -12,7 +12,7 @@ export interface IdentityRecord {
 export interface IdentityPinOptions {
   /** Default: in memory. */
   readonly record?: IdentityRecord | undefined;
-  /** Returns what the genesis says. */
+  /** Returns the parts of the identity that the genesis specifies. */
   readonly named: () => Partial<EthereumIdentity>;
   /** Whether a coin has crossed the bridge. Until then, a wrong address can still be corrected. */
   readonly isUsed: () => boolean;
@@ -39,7 +39,7 @@ export class IdentityPin {
 
   /**
    * Rejects with MezoError `config` if this is not the chain's Ethereum, and `unreachable` if it only lags. `sequence`
-   * is the number of the contract's newest final lock, and `tip` that of the chain's.
+   * is the sequence number of the contract's newest final deposit, and `tip` that of the last minted one.
    */
   async check(found: EthereumIdentity, sequence: bigint, tip: bigint): Promise<void> {
     const { record, named, isUsed } = this.#options;

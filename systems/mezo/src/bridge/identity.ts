@@ -1,7 +1,7 @@
 /**
- * Identifies the Ethereum chain and bridge contract that a mezo chain belongs to. The numbers of deposits and
- * withdrawals mean something for one contract only. With another, the chain would skip as many deposits as it has
- * minted, and pay that contract's coins for its own.
+ * Identifies the Ethereum chain and bridge contract that a mezo chain belongs to. Sequence numbers of deposits and
+ * withdrawals are valid for one contract only. With another, the chain would skip as many deposits as it has minted,
+ * and pay its withdrawals from that contract's coins.
  */
 import { toHex } from "@coracle/evm";
 import { codeOf, MezoError } from "../errors.ts";
@@ -13,7 +13,7 @@ import { quantityOf } from "./logs.ts";
 /** It is plain JSON. Hashes and addresses are in lower case. */
 export interface EthereumIdentity {
   readonly chainId: number;
-  /** Tells apart chains for tests, which share their id. Undefined if the node has deleted block 0. */
+  /** Tells apart test chains, which share their id. Undefined if the node has pruned block 0. */
   readonly genesisHash?: string | undefined;
   readonly bridge: string;
   readonly token: string;
@@ -21,7 +21,7 @@ export interface EthereumIdentity {
 
 const NAMES = { chainId: "chain id", genesisHash: "genesis block", bridge: "contract", token: "token" } as const;
 
-/** Returns words such as "its chain id is 1, not 31337", or undefined if all that both know is the same. */
+/** Returns a text such as "its chain id is 1, not 31337", or undefined if all fields that both have are equal. */
 export function differenceOf(expected: Partial<EthereumIdentity>, found: EthereumIdentity): string | undefined {
   const key = (Object.keys(NAMES) as (keyof typeof NAMES)[]).find(
     (name) => expected[name] !== undefined && found[name] !== undefined && expected[name] !== found[name],

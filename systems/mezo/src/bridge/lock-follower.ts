@@ -17,7 +17,6 @@ import { NETWORKS, type Network } from "./networks.ts";
 
 export interface LockFollowerOptions {
   readonly node: EthereumNode;
-  /** Address of the BitcoinBridge contract. */
   readonly bridge: string;
   readonly network: Network;
   /** The number of blocks to request at once if the node refuses to answer for all. Fewer, if it refuses that too. */
@@ -31,9 +30,9 @@ export interface LockFollowerOptions {
 /** The contract in a finalized block. */
 export interface FinalState {
   readonly block: number;
-  /** The number of its newest lock. */
+  /** The sequence number of its newest lock. */
   readonly sequence: bigint;
-  /** Its tBTC. */
+  /** Its tBTC balance. */
   readonly held: bigint;
 }
 
@@ -41,19 +40,19 @@ export interface FinalState {
 const LOOK_BACK = 220_000;
 const MAX_LOOK_BACK_FAILURES = 10;
 const MAX_PAUSE_MS = 60_000;
-/** A step makes at most this many requests for each of its searches, so that none keeps the others waiting. */
+/** Maximum number of requests per search in one step, so that no search starves the others. */
 const MAX_REQUESTS = 50;
 
 export class LockFollower {
   readonly events: LockedEvents;
   readonly #options: LockFollowerOptions;
   readonly #ranges: LogRanges;
-  /** A provider that refuses old blocks must not make the ranges for new ones small. */
+  /** Separate, so that a provider that refuses old blocks does not shrink the ranges for new ones. */
   readonly #olderRanges: LogRanges;
   #identity: EthereumIdentity | undefined;
   #identityMismatch: string | undefined;
   #final: FinalState | undefined;
-  /** The first final state. Its locks are the older ones, and all after it the newer ones. */
+  /** The first finalized state that was read. Locks up to it are "older", and later ones "newer". */
   #start: FinalState | undefined;
   #newer: { readonly search: LockSearch; readonly found: LockedEvent[] } | undefined;
   #older: LockSearch | undefined;
@@ -61,12 +60,12 @@ export class LockFollower {
   #failure: string | undefined = "nothing read yet";
   #staleness: string | undefined;
   /**
-   * The lowest numbers, older than all known locks, that a validator needs and that somebody wants to look at. A need
-   * lasts for one step: validators ask every second, and one that has caught up from its peers no longer does.
+   * The lowest sequence numbers, below all known locks, that a validator needs and that a user has looked up. The first
+   * is cleared at each step: validators ask every second, and stop once they have caught up from their peers.
    */
   #needed: bigint | undefined;
-  #wanted: bigint | undefined;
-  /** Why the search for older locks has failed. Only those who need them are told. */
+  #lookedUp: bigint | undefined;
+  /** Why the search for older locks has failed. Reported only to callers that need such locks. */
   #olderFailure: string | undefined;
   #lookBackFailures = 0;
 
@@ -88,7 +87,7 @@ export class LockFollower {
     return this.#staleness;
   }
 
-  /** The Ethereum of the first contact. Undefined before it, and while the node belongs to another one. */
+  /** The identity that was read first. Undefined before that, and while the node serves another chain. */
   get identity(): EthereumIdentity | undefined {
     return this.#identityMismatch === undefined ? this.#identity : undefined;
   }
@@ -102,7 +101,7 @@ export class LockFollower {
     return this.#final?.block;
   }
 
-  /** The locks in blocks that are not final yet. They may vanish, and their numbers may go to others. */
+  /** The locks in blocks that are not final yet. A reorg may remove them and reuse their sequence numbers. */
   get confirming(): readonly LockedEvent[] {
     return this.#confirming.filter(({ sequence }) => sequence > (this.#final?.sequence ?? 0n));
   }
@@ -121,8 +120,8 @@ export class LockFollower {
   }
 
   /** Requests an older lock for a user's query. It is no failure if the node has deleted its log. */
-  want(sequence: bigint): void {
-    if (sequence < (this.#wanted ?? this.#oldest)) this.#wanted = sequence;
+  requestOlder(sequence: bigint): void {
+    if (sequence < (this.#lookedUp ?? this.#oldest)) this.#lookedUp = sequence;
   }
 
   /**
@@ -157,7 +156,7 @@ export class LockFollower {
       if (head) await this.#readFinal(identity, head.number, signal);
       await this.#readNewer(signal);
       await this.#readOlder(signal).catch((error: unknown) => {
-        this.#wanted = undefined;
+        this.#lookedUp = undefined;
         this.#lookBackFailures++;
         this.#olderFailure = messageOf(error);
       });
@@ -170,7 +169,7 @@ export class LockFollower {
     }
   }
 
-  /** The number of the oldest lock that is known, or of the first one to come. */
+  /** The sequence number of the oldest known lock or, if there is none, of the first one to come. */
   get #oldest(): bigint {
     return this.events.first?.sequence ?? (this.#start?.sequence ?? 0n) + 1n;
   }
@@ -179,7 +178,7 @@ export class LockFollower {
     return this.events.last?.sequence ?? this.#start?.sequence ?? 0n;
   }
 
-  /** Asks in every step, because the node behind an address can change without a sign. */
+  /** Checks the node's chain in every step, because the node behind a URL can change unnoticed. */
   async #identify(signal: AbortSignal): Promise<EthereumIdentity> {
     const { node, network, bridge } = this.#options;
     const chainId = await readChainId(node, signal);
@@ -220,7 +219,7 @@ export class LockFollower {
       this.#newer ??= { search: this.#search(sequence, this.events.last?.block ?? 0, block), found: [] };
       const { search, found } = this.#newer;
       for (const event of await this.#next(search, this.#newest + 1n, signal)) found.push(event);
-      if (search.wanted > this.#newest) continue;
+      if (search.nextSequence > this.#newest) continue;
       this.#newer = undefined;
       const events = this.events.add(found);
       this.#options.logger.info("locked in the bridge", { events, last: String(this.#newest), block });
@@ -231,14 +230,14 @@ export class LockFollower {
     const needed = this.#needed;
     this.#needed = undefined;
     for (let requests = 0; requests < MAX_REQUESTS; requests++) {
-      if (this.#wanted !== undefined && this.#wanted >= this.#oldest) this.#wanted = undefined;
-      const isAsked = (needed !== undefined && needed < this.#oldest) || this.#wanted !== undefined;
+      if (this.#lookedUp !== undefined && this.#lookedUp >= this.#oldest) this.#lookedUp = undefined;
+      const isAsked = (needed !== undefined && needed < this.#oldest) || this.#lookedUp !== undefined;
       if (!this.#start || this.#oldest === 1n || !(isAsked || this.#isLookingBack(this.#start))) {
         this.#olderFailure = undefined;
         return;
       }
       const top = this.events.first?.block ?? this.#start.block;
-      if (this.#older?.wanted !== this.#oldest - 1n)
+      if (this.#older?.nextSequence !== this.#oldest - 1n)
         this.#older = this.#search(this.#oldest - 1n, 0, top, this.#olderRanges);
       const found = await this.#next(this.#older, 1n, signal);
       if (found.length === 0) continue;
@@ -247,11 +246,11 @@ export class LockFollower {
     }
   }
 
-  /** Whether the reading of the last 30 days goes on. It is over too once old locks were dropped to make room. */
+  /** Whether the initial scan of the last 30 days is still running. It also ends once old locks were evicted. */
   #isLookingBack(start: FinalState): boolean {
-    const { wanted, cursor } = this.#older ?? { wanted: start.sequence, cursor: start.block };
+    const { nextSequence, cursor } = this.#older ?? { nextSequence: start.sequence, cursor: start.block };
     const isWorking = this.#lookBackFailures < MAX_LOOK_BACK_FAILURES;
-    return isWorking && wanted === this.#oldest - 1n && cursor >= start.block - LOOK_BACK;
+    return isWorking && nextSequence === this.#oldest - 1n && cursor >= start.block - LOOK_BACK;
   }
 
   /** Logs don't say which chain they are from. So they count only if the node is still the right one afterwards. */
@@ -274,7 +273,7 @@ export class LockFollower {
     const { sequence, block } = this.#final;
     const search = this.#search(await readSequence(node, bridge, head.number, signal), block + 1, head.number);
     let found: readonly LockedEvent[] = [];
-    for (let requests = 0; requests < MAX_REQUESTS && search.wanted > sequence; requests++)
+    for (let requests = 0; requests < MAX_REQUESTS && search.nextSequence > sequence; requests++)
       found = found.concat(await search.next(sequence + 1n, signal));
     this.#confirming = found.toReversed();
   }

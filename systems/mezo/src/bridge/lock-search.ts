@@ -1,7 +1,7 @@
 /**
- * Searches Ethereum's logs for locks (deposits) that must exist according to the contract's `sequence()`, from the
- * newest to the oldest. An empty answer proves nothing: one address may belong to several nodes, and one that lags
- * behind returns no logs for blocks that it does not have yet. So only the numbers say when a search is over.
+ * Searches Ethereum's logs, newest first, for the locks (deposits) that the contract's `sequence()` has counted. An
+ * empty answer proves nothing: one URL may belong to several nodes, and one that lags returns no logs for blocks that
+ * it does not have yet. So a search ends only when all sequence numbers are found.
  */
 import { MezoError } from "../errors.ts";
 import type { LockedEvent } from "./events.ts";
@@ -16,27 +16,27 @@ export interface SearchOptions {
   readonly bridge: string;
   /** The number of the newest lock to find. */
   readonly sequence: bigint;
-  /** No lock that is searched for is in a block before `floor` or after `top`. */
+  /** The range of blocks to search, inclusive. */
   readonly floor: number;
   readonly top: number;
 }
 
 export class LockSearch {
   readonly #options: SearchOptions;
-  #wanted: bigint;
+  #nextSequence: bigint;
   #top: number;
   #cursor: number;
   #depth = FIRST_DEPTH;
 
   constructor(options: SearchOptions) {
     this.#options = options;
-    this.#wanted = options.sequence;
+    this.#nextSequence = options.sequence;
     this.#top = this.#cursor = options.top;
   }
 
-  /** The number of the newest lock that was not found yet. */
-  get wanted(): bigint {
-    return this.#wanted;
+  /** The sequence number of the newest lock that was not found yet. */
+  get nextSequence(): bigint {
+    return this.#nextSequence;
   }
 
   /** The newest block that the next request covers. */
@@ -45,23 +45,24 @@ export class LockSearch {
   }
 
   /**
-   * Makes one request. Resolves with the next locks, newest first, without a gap and not below number `lowest`. Rejects
-   * with MezoError `invalid` if the node has left out the wanted one; the next call then looks for it again.
+   * Makes one request. Resolves with the next locks, newest first, without a gap and not below sequence number
+   * `lowest`. Rejects with MezoError `invalid` if the node has omitted `nextSequence`; the next call looks for it
+   * again.
    */
   async next(lowest: bigint, signal: AbortSignal): Promise<readonly LockedEvent[]> {
     const { ranges, bridge, floor } = this.#options;
     const to = this.#cursor;
     const { from, answer } = await ranges.back(Math.min(floor, to), to, signal);
-    const older = lockedEvents(answer, bridge, from, to).filter(({ sequence }) => sequence <= this.#wanted);
+    const older = lockedEvents(answer, bridge, from, to).filter(({ sequence }) => sequence <= this.#nextSequence);
     const byNumber = new Map(older.map((event) => [event.sequence, event]));
     const found: LockedEvent[] = [];
     for (
-      let event = byNumber.get(this.#wanted);
+      let event = byNumber.get(this.#nextSequence);
       event && event.sequence >= lowest;
-      event = byNumber.get(this.#wanted)
+      event = byNumber.get(this.#nextSequence)
     ) {
       found.push(event);
-      this.#wanted--;
+      this.#nextSequence--;
       this.#top = event.block;
       this.#depth = FIRST_DEPTH;
     }
@@ -70,11 +71,11 @@ export class LockSearch {
     if (isTooDeep) this.#depth *= 4;
     this.#cursor = isPassed || isTooDeep ? this.#top : from - 1;
     if (!isPassed || found.length > 0) return found;
-    // Some providers cut a long answer short without saying so.
+    // Some providers silently truncate a long answer.
     if (older.length > 0) ranges.shrink(to + 1 - from);
     throw new MezoError(
       "invalid",
-      `The Ethereum node left out lock ${this.#wanted}, which the contract has counted. It lags behind, or has deleted old logs. If this lasts, use another node.`,
+      `The Ethereum node left out lock ${this.#nextSequence}, which the contract has counted. It lags behind, or has deleted old logs. If this lasts, use another node.`,
     );
   }
 }

@@ -15,7 +15,7 @@ export interface LockWatchOptions {
   readonly sidecar: Pick<SidecarClient, "locksFrom"> & Partial<Pick<DepositSource, "report">>;
   /** Default: any Ethereum is accepted. */
   readonly identityPin?: Pick<IdentityPin, "load" | "check">;
-  /** Returns the number of the last lock that the chain has minted. */
+  /** Returns the sequence number of the last lock that the chain has minted. */
   readonly tip: () => bigint;
   readonly logger: BftLogger;
   readonly pollMs?: number;
@@ -44,7 +44,7 @@ export class LockWatch {
     return this.#failure;
   }
 
-  /** The sidecar's last answer, if it was of this chain's Ethereum. */
+  /** The sidecar's last report, if it passed the identity check. */
   get report(): DepositReport | undefined {
     return this.#report;
   }
@@ -93,7 +93,7 @@ export class LockWatch {
     try {
       this.#options.onAsked?.();
     } catch (error) {
-      // The chain may have been closed while the sidecar was asked.
+      // The chain may have been closed during the request.
       logger.warn({ reason: messageOf(error) }, "the bridge's health could not be updated");
     }
   }

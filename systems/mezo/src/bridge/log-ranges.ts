@@ -14,9 +14,9 @@ export interface LogFilter {
 }
 
 const MAX_BLOCKS = 2 ** 20;
-/** A provider that has refused a range is asked for a larger one only after this many answers. */
+/** The range doubles after this many successful requests. */
 const ANSWERS_BEFORE_GROWING = 16;
-/** After this many rate limits without an answer, the provider may be charging by the size of the range. */
+/** After this many rate limit errors in a row the range shrinks too: the provider may be charging by its size. */
 const MAX_RATE_LIMITS = 8;
 
 export class LogRanges {
@@ -55,7 +55,7 @@ export class LogRanges {
     }
   }
 
-  /** Says that a request for this many blocks has failed, or that its answer was cut short. */
+  /** Halves the range after a request for this many blocks has failed, or its answer was truncated. */
   shrink(blocks: number): void {
     this.#blocks = Math.min(this.#batchSize, Math.ceil(blocks / 2));
     this.#answers = 0;

@@ -15,7 +15,7 @@ export const NETWORKS = {
   developer: { chainId: undefined, pollMs: 1000, maxFinalAgeMs: Number.POSITIVE_INFINITY, bridge: TEST_BRIDGE },
 } as const;
 
-/** Any other chain is taken for one for tests. */
+/** Any other chain counts as a development chain. */
 export const networkOf = (chainId: number) =>
   Object.values(NETWORKS).find((network) => network.chainId === chainId) ?? NETWORKS.developer;
 

@@ -1,6 +1,6 @@
 /**
- * The withdrawals of the chain that are not known to be paid. Nothing is stored and nothing is assumed: after a start,
- * all earlier ones are compared with Ethereum again, the newest first and thousands at a time, while new ones go on.
+ * Tracks the chain's withdrawals that are not known to be paid on Ethereum. Nothing is persisted: after a restart, all
+ * earlier withdrawals are checked against Ethereum again, newest first and thousands at a time, alongside new ones.
  *
  * Invariant: each index up to `#lastIndex` is unchecked (up to `#unchecked`), in `#entries`, in `#deferred`, or paid.
  */
@@ -14,7 +14,7 @@ export interface Withdrawals {
   readonly count: bigint;
   /** Address of the tBTC contract, from the chain's genesis. */
   readonly token: Address;
-  /** Returns a withdrawal by its index, from 1 to `count`. Their numbers rise. */
+  /** Returns a withdrawal by its index, from 1 to `count`. Sequence numbers increase with the index. */
   get(index: bigint): Withdrawal;
   /** Returns when it was made, in ISO 8601. If that is no longer known, a later time. */
   timeOf?(index: bigint): string | undefined;
@@ -23,7 +23,7 @@ export interface Withdrawals {
 export interface OpenWithdrawal {
   readonly index: bigint;
   readonly withdrawal: Withdrawal;
-  /** Whether it was made before the start. Most of these are paid, so they don't count until that is known. */
+  /** Whether it predates this process. Most such withdrawals are paid, so they count as unpaid only once checked. */
   readonly isOld: boolean;
   status: PayoutStatus;
   since?: string | undefined;
@@ -49,22 +49,22 @@ export class OpenWithdrawals {
   readonly #isSettled: (withdrawal: Withdrawal) => boolean;
   readonly #entries = new Map<bigint, OpenWithdrawal>();
   /**
-   * The indexes of those whose numbers are paid, and that wait for their turn to be compared with the logs. A provider
-   * may lack those for good, so they must not keep older ones from being checked.
+   * Indexes of withdrawals whose sequence numbers are paid ("spent"), queued to have their recipients checked in the
+   * logs. A provider may have pruned those logs, so they must not keep older withdrawals from being checked.
    */
   readonly #deferred = new Set<bigint>();
   #lastIndex = 0n;
   #unchecked = 0n;
 
-  /** `isSettled` says whether the operator has paid one by hand. It then counts as paid, and is never due. */
+  /** `isSettled` says whether the operator has paid a withdrawal by hand. It then counts as paid. */
   constructor(chain: () => Withdrawals, isSettled: (withdrawal: Withdrawal) => boolean) {
     this.#chain = chain;
     this.#isSettled = isSettled;
-    this.forget();
+    this.reset();
   }
 
-  /** Begins again, as after a start. */
-  forget(): void {
+  /** Marks all withdrawals as unchecked, as after a restart. */
+  reset(): void {
     this.#entries.clear();
     this.#deferred.clear();
     this.#lastIndex = this.#chain().count;
@@ -81,13 +81,13 @@ export class OpenWithdrawals {
     return this.#deferred.size + [...this.#entries.values()].filter(isSpent).length;
   }
 
-  /** Returns those that are known not to have ended, the oldest first. */
+  /** Returns the withdrawals that are known to be unpaid, oldest first. */
   unpaid(): readonly OpenWithdrawal[] {
     this.#syncWithChain();
     return this.#sorted().filter((entry) => !isChecking(entry) && !isSpent(entry));
   }
 
-  /** Returns those to ask the sidecar about, the oldest first. */
+  /** Returns the withdrawals to ask the sidecar about, oldest first. */
   due(): readonly OpenWithdrawal[] {
     const { get } = this.#syncWithChain();
     let room = MAX_CHECKING - [...this.#entries.values()].filter(isChecking).length;
@@ -99,11 +99,11 @@ export class OpenWithdrawals {
     return this.#sorted();
   }
 
-  note(entry: OpenWithdrawal, status: PayoutStatus): void {
+  setStatus(entry: OpenWithdrawal, status: PayoutStatus): void {
     if (status.state === "paid") this.#entries.delete(entry.index);
     else if (status.isSpent) entry.status = SPENT;
     else if (status.state !== "unknown") entry.status = status;
-    // A sidecar that has restarted knows less than it has told before.
+    // Keep the last known state: a restarted sidecar reports `unknown` at first.
     else entry.status = { ...entry.status, needsSignature: status.needsSignature };
   }
 
@@ -122,7 +122,7 @@ export class OpenWithdrawals {
   #syncWithChain(): Withdrawals {
     const chain = this.#chain();
     // The node has jumped to a snapshot.
-    if (chain.count < this.#lastIndex || chain.count > this.#lastIndex + BigInt(MAX_CHECKING)) this.forget();
+    if (chain.count < this.#lastIndex || chain.count > this.#lastIndex + BigInt(MAX_CHECKING)) this.reset();
     while (this.#lastIndex < chain.count) {
       const index = ++this.#lastIndex;
       const status = { ...UNKNOWN, needsSignature: true };
@@ -135,7 +135,7 @@ export class OpenWithdrawals {
     if (!this.#isSettled(entry.withdrawal)) this.#entries.set(entry.index, entry);
   }
 
-  /** Keeps asking about the newest ones, whose logs a provider is most likely to have. */
+  /** Defers the spent entries beyond `MAX_CHECKING`. Keeps the newest, whose logs most likely still exist. */
   #limitSpent(get: Withdrawals["get"]): void {
     const spent = this.#sorted().filter(isSpent);
     for (const { index } of spent.slice(0, -MAX_CHECKING).reverse()) {

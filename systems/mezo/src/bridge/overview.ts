@@ -1,4 +1,4 @@
-/** What a validator tells people about the bridge: its health, and the state of each transfer. */
+/** Computes the bridge's health and the state of each deposit, for a validator's status. */
 import type { BridgeHealth, Transfer } from "@coracle/bridge";
 import { type Deposit, transferOf } from "./deposits.ts";
 import type { LockWatch } from "./lock-watch.ts";
@@ -7,10 +7,10 @@ import { Shortfall } from "./shortfall.ts";
 
 /** The bridge on the validators' chain, in its newest block. */
 export interface BridgeChainState {
-  /** The number of the last lock that was minted. */
+  /** The sequence number of the last minted deposit. */
   readonly tip: bigint;
   readonly minted: bigint;
-  readonly burnt: bigint;
+  readonly withdrawn: bigint;
   readonly isInPaused: boolean;
   /** The number of validators with the bridge privilege, and without it. */
   readonly privileged: number;
@@ -39,26 +39,26 @@ const NO_REPORTS =
 export class BridgeOverview {
   readonly #options: OverviewOptions;
   readonly #shortfall = new Shortfall();
-  /** When this node first saw that the next deposit waits, for nodes of Ethereum that tell no times. */
+  /** When this node first saw the next pending deposit. Used if the Ethereum node reports no block times. */
   #seen: { readonly id: string; readonly time: number } | undefined;
 
   constructor(options: OverviewOptions) {
     this.#options = options;
   }
 
-  /** Call this after each question to the sidecar. */
+  /** Call this after each poll of the sidecar. */
   update(): void {
     const { chain, locks, withdrawals, isBehind, now = Date.now } = this.#options;
-    const { tip, minted, burnt } = chain();
+    const { tip, minted, withdrawn } = chain();
     const pending = this.#pending(tip);
     const [next] = pending;
     if (next?.id !== this.#seen?.id) this.#seen = next && { id: next.id, time: Math.floor(now() / 1000) };
     const { report, failure } = locks;
-    if (!report || failure !== undefined || report.problem !== undefined || isBehind?.()) this.#shortfall.forget();
+    if (!report || failure !== undefined || report.problem !== undefined || isBehind?.()) this.#shortfall.reset();
     else if (tip <= BigInt(report.sequence)) {
-      const bridged = pending.reduce((sum, { amount }) => sum + BigInt(amount), minted - burnt);
+      const bridged = pending.reduce((sum, { amount }) => sum + BigInt(amount), minted - withdrawn);
       const isComplete = withdrawals.isChecked && tip + BigInt(pending.length) === BigInt(report.sequence);
-      this.#shortfall.note({ held: BigInt(report.held), bridged, owed: withdrawals.owed, isComplete }, now());
+      this.#shortfall.observe({ held: BigInt(report.held), bridged, owed: withdrawals.owed, isComplete }, now());
     }
   }
 

@@ -13,17 +13,17 @@ export interface Block {
   readonly baseFee: bigint;
 }
 
-/** What `ContractState.payouts` has for a number that is not paid. */
+/** The value in `ContractState.payouts` for a sequence number that is not paid. */
 export const UNPAID = 0n;
-/** What it has for a number that a contract of the first version has paid. Only the logs tell to whom. */
+/** The value for a sequence number that version 1 of the contract has paid. Only the logs tell to whom. */
 export const PAID_TO_SOMEBODY = 1n;
 
 export interface ContractState {
   readonly payoutContract: PayoutContract;
-  /** Its tBTC. */
+  /** The contract's tBTC balance. */
   readonly held: bigint;
   readonly signers: Signers;
-  /** For each number that was asked about: one of the constants above, or the fingerprint of what was paid. */
+  /** For each requested sequence number: one of the constants above, or the hash of the paid recipient and amount. */
   readonly payouts: readonly bigint[];
 }
 
@@ -49,22 +49,22 @@ export interface TransactionTerms extends Fees {
 }
 
 /**
- * Blocks are named by their numbers, so that answers from several nodes behind one address fit together. All methods
- * reject with MezoError `unreachable` if no answer comes, and `invalid` with the node's words if it refuses.
+ * Blocks are named by number, so that answers from several nodes behind one URL are consistent. All methods reject with
+ * MezoError `unreachable` if no answer comes, and `invalid` with the node's message if it refuses.
  */
 export interface PayoutChain {
   /** Undefined if there is no such block yet. */
   block(tag: "latest" | "finalized"): Promise<Block | undefined>;
-  /** At most a page of numbers. `accounts` may be signers. Undefined if the contract is newer than the block. */
+  /** Takes at most `PAGE_SIZE` sequence numbers. `accounts` are candidate signers. Undefined before the deployment. */
   read(block: number, numbers: readonly bigint[], accounts: readonly string[]): Promise<ContractState | undefined>;
   /** Returns fingerprints by number, from block `to` back towards `floor`, as far as one request goes. */
   logs(floor: number, to: number): Promise<{ readonly from: number; readonly payouts: ReadonlyMap<bigint, bigint> }>;
-  /** Returns which of these the contract would pay, one after the other. */
+  /** Simulates the payouts in order, and returns for each whether it would succeed. */
   dryRun(block: number, payouts: readonly Signed<Withdrawal>[]): Promise<readonly boolean[]>;
-  /** Undefined if there is none. */
+  /** Undefined if the sidecar has no account for fees. */
   account(block: number): Promise<FeeAccount | undefined>;
   tip(): Promise<bigint>;
   gas(job: PayoutJob): Promise<bigint>;
-  /** Resolves with the nonce that the transaction has got, which differs only if others use the account too. */
-  send(job: PayoutJob, offer: TransactionTerms): Promise<{ readonly nonce: number; readonly hash: string }>;
+  /** Resolves with the actual nonce, which differs from the given one only if others share the account. */
+  send(job: PayoutJob, terms: TransactionTerms): Promise<{ readonly nonce: number; readonly hash: string }>;
 }

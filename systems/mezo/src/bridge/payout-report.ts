@@ -1,4 +1,4 @@
-/** What a validator and its sidecar tell each other about withdrawals. Accounts are in lower-case hex with 0x. */
+/** The messages about withdrawals between a validator and its Ethereum sidecar. Accounts are lower-case 0x hex. */
 import type { Bytes } from "@coracle/evm";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 import type { SignerHandover } from "./attestation.ts";
@@ -8,10 +8,10 @@ export const PAGE_SIZE = 500;
 
 /** The accounts whose signatures the contract accepts. */
 export interface Signers {
-  /** In rising order. A contract of the first version can't list them, so these are the ones that were asked about. */
+  /** Sorted ascending. Contract version 1 can't list its signers, so these are the candidates that it confirmed. */
   readonly accounts: readonly string[];
   readonly threshold: number;
-  /** The time of the last handover, or 0. */
+  /** The time of the last change of signers (handover), or 0. */
   readonly asOf: bigint;
 }
 
@@ -32,11 +32,11 @@ export interface PayoutStatus {
   readonly waitsFor: string;
   /** Whether the sidecar could use a signature of the request's signer, and has none. */
   readonly needsSignature: boolean;
-  /** Set if it is `unknown` although its number is paid in a final block: Ethereum's logs have not told to whom. */
+  /** Set if the state is `unknown` only because no log has named the recipient of the finalized payout yet. */
   readonly isSpent?: boolean;
 }
 
-/** What the sidecar knew when it was asked. It never waits for Ethereum to answer. */
+/** The sidecar's cached knowledge. It never waits for Ethereum before it answers. */
 export interface PayoutsReport {
   /** One for each withdrawal of the request. */
   readonly statuses: readonly PayoutStatus[];

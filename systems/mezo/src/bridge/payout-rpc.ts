@@ -23,13 +23,11 @@ import type {
 
 export interface PayoutRpcOptions {
   readonly node: EthereumNode;
-  /** Address of the BitcoinBridge contract. */
   readonly bridge: string;
   /** The account that pays Ethereum's fees. Default: an account of the node, which development nodes have. */
   readonly account?: Account | undefined;
   /** The number of blocks whose logs are requested at once, if the node refuses more. Default: 1000. */
   readonly batchSize?: number;
-  /** Aborts pending requests. */
   readonly signal: AbortSignal;
 }
 
@@ -46,7 +44,7 @@ interface Log {
   readonly data: string;
 }
 
-/** Some providers cut a long answer short without saying so. An answer of this length may have been cut. */
+/** Some providers silently truncate a long answer. One with this many logs may be truncated. */
 const MIN_CUT_LOGS = 1_000;
 
 export class PayoutRpc implements PayoutChain {
@@ -128,25 +126,25 @@ export class PayoutRpc implements PayoutChain {
     return (integerOf(estimate) * 12n) / 10n;
   }
 
-  async send(job: PayoutJob, offer: TransactionTerms) {
+  async send(job: PayoutJob, terms: TransactionTerms) {
     const { account } = this.#options;
-    if (!account) return this.#sendByNode(job, offer);
+    if (!account) return this.#sendByNode(job, terms);
     const { to, data } = this.#callOf(job);
     const fields = {
       type: 2,
       chainId: this.#chainId,
-      nonce: BigInt(offer.nonce),
+      nonce: BigInt(terms.nonce),
       to: to === undefined ? undefined : fromHex(to),
       value: 0n,
       data: fromHex(data),
-      gasLimit: offer.gas,
-      maxPriorityFeePerGas: offer.tip,
-      maxFeePerGas: offer.maxFee,
+      gasLimit: terms.gas,
+      maxPriorityFeePerGas: terms.tip,
+      maxFeePerGas: terms.maxFee,
       accessList: [],
     } as const;
     const { encoded, hash } = signTransaction(fields, account.privateKey);
     await this.#request("eth_sendRawTransaction", toHex(encoded));
-    return { nonce: offer.nonce, hash: toHex(hash) };
+    return { nonce: terms.nonce, hash: toHex(hash) };
   }
 
   /** Others use the node's account too, and their transactions must not be replaced. So the node chooses new nonces. */

@@ -1,7 +1,9 @@
 /**
- * Finds out what version 1 of the bridge's contract has paid under a withdrawal's number. Only its logs tell, and they
- * are read back from the newest final block, no further than needed. A lagging node leaves logs out, so a search that
- * finds nothing begins again. But the provider may have deleted them for good, so each time it waits twice as long.
+ * Searches Ethereum's logs for the recipient and amount that version 1 of the bridge contract has paid under a
+ * withdrawal's sequence number. Logs are read backwards from the newest finalized block, no further than needed.
+ *
+ * A lagging node omits logs, so a search that finds nothing is retried. The provider may also have pruned them, so
+ * retries back off exponentially.
  */
 import { codeOf } from "../errors.ts";
 import type { PayoutChain } from "./payout-chain.ts";
@@ -20,20 +22,20 @@ interface Search extends PayoutQuery {
   resumeAt: number;
 }
 
-/** Requests in one round, and the time after which it begins no more. Payouts go on between the rounds. */
+/** Limits of one `step`: its requests, and the time after which it starts no more. Payouts go on between steps. */
 const MAX_REQUESTS = 20;
 const MAX_ROUND_MS = 3_000;
 /** About 100 MB. */
 const MAX_FOUND = 1_000_000;
 const FIRST_PAUSE_MS = 10_000;
 const MAX_PAUSE_MS = 3_600_000;
-/** A request without an answer holds up its round for 30 s, so most rounds must go without it. */
+/** The delay after a request timed out. A timeout blocks its round for 30 s, so most rounds must skip the search. */
 const RETRY_MS = 60_000;
 
 export class PayoutSearch {
   readonly #chain: Pick<PayoutChain, "logs">;
   readonly #now: () => number;
-  /** Also those that nobody has asked for yet: after a start, validators ask for one page after the other. */
+  /** Payout hashes by sequence number, even if not requested yet: after a restart, validators ask page by page. */
   readonly #found = new Map<bigint, bigint>();
   #searches = new Map<bigint, Search>();
 
@@ -47,7 +49,8 @@ export class PayoutSearch {
   }
 
   /**
-   * Searches for a while. All of `queries` were paid by block `final`. Never rejects, because no payout depends on it.
+   * Runs the searches, within the limits above. All `queries` were paid by block `final`. Never rejects: no payout
+   * depends on it.
    */
   async step(queries: readonly PayoutQuery[], final: number): Promise<void> {
     if (this.#found.size > MAX_FOUND) this.#found.clear();

@@ -1,7 +1,7 @@
 /**
- * Sends the sidecar's transactions, one at a time and always with the account's first free nonce. So whatever it sends
- * replaces what waits, even if that is from before a restart, and nothing is ever queued behind a transaction that is
- * stuck. One transaction carries many payouts, so this costs little speed.
+ * Sends the Ethereum sidecar's transactions, one at a time and always with the account's first unmined nonce. So each
+ * replaces the pending one, even one from before a restart, and nothing queues behind a stuck transaction. One
+ * transaction carries many payouts, so this costs little throughput.
  */
 import type { Logger } from "@coracle/pod";
 import { codeOf, messageOf } from "../errors.ts";
@@ -38,7 +38,7 @@ export class PayoutSender {
     return this.#problem;
   }
 
-  /** The transaction that waits for a block. */
+  /** The pending transaction. */
   get sent(): { readonly job: PayoutJob; readonly hash: string } | undefined {
     return this.#sent;
   }
@@ -67,24 +67,24 @@ export class PayoutSender {
     if (baseFee > ceiling) return lacksEther(account);
     const [old, market] = [this.#attempt, { baseFee, tip }];
     const higher = old ? replacementFees(old, market, ceiling) : firstFees(market, ceiling);
-    // At the ceiling it is sent again as it is, because Ethereum's mempool may have dropped it.
-    const { maxFee, tip: offered } = higher ?? firstFees({ baseFee: ceiling, tip: old?.tip ?? tip }, ceiling);
-    const offer = { nonce: account.nonce, gas, maxFee, tip: offered };
+    // At the ceiling, resend with unchanged fees, because Ethereum's mempool may have dropped the transaction.
+    const { maxFee, tip: cappedTip } = higher ?? firstFees({ baseFee: ceiling, tip: old?.tip ?? tip }, ceiling);
+    const terms = { nonce: account.nonce, gas, maxFee, tip: cappedTip };
     try {
-      const { nonce, hash } = await this.#chain.send(job, offer);
-      this.#attempt = { ...offer, nonce, dueAt: number + MAX_MISSED_BLOCKS };
+      const { nonce, hash } = await this.#chain.send(job, terms);
+      this.#attempt = { ...terms, nonce, dueAt: number + MAX_MISSED_BLOCKS };
       this.#sent = { job, hash };
       const what = "handover" in job ? { signers: job.handover.accounts } : { withdrawals: job.payouts.length };
       this.#logger.info("sent to Ethereum", { ...what, hash, nonce, maxFee: gwei(maxFee) });
     } catch (error) {
       if (NONCE_TOO_LOW.test(messageOf(error))) return undefined;
       if (!NONCE_IN_USE.test(messageOf(error))) {
-        // The offer may be above what the node allows for one transaction, so the next begins at the market's fees.
+        // The fee may exceed the node's cap per transaction, so the next attempt starts from the market's fees.
         if (codeOf(error) === "invalid") this.#attempt = undefined;
         throw error;
       }
-      // A transaction from before a restart waits, with fees that are not known. Outbid it step by step.
-      this.#attempt = { ...offer, dueAt: number + 1 };
+      // A transaction from before a restart is pending, with unknown fees. Outbid it step by step.
+      this.#attempt = { ...terms, dueAt: number + 1 };
     }
     if (higher) return undefined;
     return ceiling < this.#ceiling ? lacksEther(account) : this.#tooExpensive(baseFee);

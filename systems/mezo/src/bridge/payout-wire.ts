@@ -54,7 +54,7 @@ export const withdrawalMessage = (
 export function withdrawalOf({ unlock_sequence, recipient, amount }: WithdrawalMessage): Withdrawal {
   if (![unlock_sequence, amount].every((text) => isNumber(text) && text !== "0") || recipient.length !== 20)
     refuse("A withdrawal has a number, a recipient of 20 bytes, and an amount.");
-  // A copy, so that what is kept does not keep the whole request.
+  // Copy the bytes: a view would keep the whole request in memory.
   return { sequence: BigInt(unlock_sequence), recipient: Uint8Array.from(recipient), amount: BigInt(amount) };
 }
 

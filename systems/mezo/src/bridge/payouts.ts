@@ -1,10 +1,10 @@
 /**
- * The sidecar's part of a withdrawal: collects validators' signatures, and asks the bridge's contract on Ethereum to
- * pay once there are enough. Nothing is decided here: the contract checks each signature and pays each number only
- * once. Nothing is stored, because validators ask about a withdrawal until its payout is final.
+ * The Ethereum sidecar's part of a withdrawal: collects validators' signatures, and calls the bridge contract once
+ * there are enough. The contract checks each signature, and pays each sequence number only once. Nothing is persisted,
+ * because validators keep asking about a withdrawal until its payout is final.
  *
- * Validators get what is known at that moment. Their questions start a round of work with Ethereum in the background,
- * so a slow provider makes rounds longer, and nothing else.
+ * Validators are answered from memory. Their requests start a round of calls to Ethereum in the background, so a slow
+ * provider only makes rounds longer.
  */
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
@@ -37,13 +37,13 @@ export type PayoutsOptions = (PayoutRpcOptions | { readonly chain: PayoutChain }
 
 /** About 100 MB. Further withdrawals stay unknown until there is room. */
 const MAX_CLAIMS = 50_000;
-/** The answer of Ethereum has room for this many, next to a page of withdrawals. */
+/** Maximum number of candidate signers that fit in one `eth_call` result, beside a page of withdrawals. */
 const MAX_CANDIDATES = 200;
 /** A claim is forgotten after nobody has asked about it for this long. */
 const CLAIM_TTL_MS = 60_000;
-/** Validators sign within seconds. */
+/** A signer counts as silent after this time. Validators normally sign within seconds. */
 const SIGNING_MS = 120_000;
-/** Batches to try in one round, if the contract would pay nothing of them. */
+/** Maximum number of batches to simulate per round, while every payout in them fails. */
 const MAX_DRY_RUNS = 10;
 
 const UNKNOWN: PayoutStatus = { state: "unknown", waitsFor: "", needsSignature: false };
@@ -57,7 +57,7 @@ export class Payouts {
   readonly #search: PayoutSearch;
   readonly #handovers = new SignerHandovers();
   readonly #claims = new Map<string, PayoutClaim>();
-  /** Accounts that may be signers of a contract that can't list its own, and whether it was asked about them. */
+  /** Possible signers of a version 1 contract, which can't list them, and whether each was checked with it. */
   readonly #candidates = new Map<string, boolean>();
   #state: ContractState | undefined;
   #finalSigners: Signers | undefined;
@@ -91,14 +91,14 @@ export class Payouts {
     await this.#round;
   }
 
-  /** Returns which contract pays. Waits for Ethereum only the first time. */
-  async terms(): Promise<PayoutContract> {
+  /** Returns the contract that pays. Waits for Ethereum only the first time. */
+  async contract(): Promise<PayoutContract> {
     if (!this.#state) await this.#startRound();
     if (this.#state) return this.#state.payoutContract;
     throw new MezoError("unreachable", this.#failure ?? "The bridge's contract has not been read yet.");
   }
 
-  /** Takes a validator's signatures, and tells it how far its withdrawals are. Signatures of others are ignored. */
+  /** Stores a validator's signatures, and returns its withdrawals' status. Signatures of non-signers are ignored. */
   exchange({ signer, validators, withdrawals, handover }: PayoutsRequest): PayoutsReport {
     this.#addCandidates(signer === undefined ? validators : [signer, ...validators]);
     const state = this.#state;
@@ -119,12 +119,12 @@ export class Payouts {
   }
 
   /**
-   * Takes a signature from an older validator. Resolves with whether the number is paid in a final block, to whomever:
-   * such a validator offers the same 50 withdrawals until it hears that, and signs no others meanwhile. Rejects with
-   * MezoError `invalid` if the contract would not accept the signature.
+   * Takes a signature from a validator of an older version. Resolves with whether the sequence number is paid in a
+   * final block, to any recipient: until then, such a validator resends the same 50 withdrawals and signs no others.
+   * Rejects with MezoError `invalid` if the contract would not accept the signature.
    */
-  async offer(withdrawal: Withdrawal, signature: Bytes): Promise<boolean> {
-    await this.terms();
+  async attest(withdrawal: Withdrawal, signature: Bytes): Promise<boolean> {
+    await this.contract();
     const signer = this.#signerOf(withdrawal, signature);
     if (signer !== undefined) this.#addCandidates([signer]);
     const isInDoubt = signer !== undefined && this.#candidates.get(signer) === false;
@@ -227,7 +227,7 @@ export class Payouts {
     this.#state = state;
     for (const account of candidates) if (this.#candidates.has(account)) this.#candidates.set(account, true);
     this.#handovers.prune(state.signers, this.#now());
-    // Neither waits for the other, nor fails with it.
+    // Sending and the finality check run concurrently, and a failure of one does not stop the other.
     const results = await Promise.allSettled([
       this.#sender.step(block, () => this.#nextJob(block.number, state)),
       final && this.#checkFinality(final.number, claims, candidates),
@@ -239,14 +239,14 @@ export class Payouts {
     block: number,
     claims: readonly PayoutClaim[],
     candidates: readonly string[],
-    note: (claim: PayoutClaim, payout: bigint) => void,
+    onPayout: (claim: PayoutClaim, payout: bigint) => void,
   ): Promise<ContractState | undefined> {
     let state: ContractState | undefined;
     for (const page of pagesOf(claims)) {
       const numbers = page.map(({ withdrawal }) => withdrawal.sequence);
       state = await this.#chain.read(block, numbers, candidates);
       if (state) this.#requireSameContract(state.payoutContract);
-      for (const [index, claim] of page.entries()) note(claim, state?.payouts[index] ?? UNPAID);
+      for (const [index, claim] of page.entries()) onPayout(claim, state?.payouts[index] ?? UNPAID);
     }
     return state;
   }
@@ -279,14 +279,14 @@ export class Payouts {
     }
   }
 
-  /** Logs don't say which chain they are from, so the contract is asked afterwards. */
+  /** Logs don't say which chain they are from, so check the contract's identity afterwards. */
   async #logs(floor: number, to: number): ReturnType<PayoutChain["logs"]> {
     const found = await this.#chain.logs(floor, to);
     if (found.payouts.size > 0) await this.#read(this.#finalBlock, [], [], () => {});
     return found;
   }
 
-  /** A handover goes first: those who sign it may be about to leave. */
+  /** A change of signers (handover) goes first: those who sign it may be about to leave. */
   async #nextJob(block: number, { signers, held }: ContractState): Promise<PayoutJob | undefined> {
     const handover = this.#handovers.ready(signers);
     if (handover) return { handover };
@@ -294,9 +294,9 @@ export class Payouts {
       const batch = nextBatch(this.#claims.values(), signers, block);
       if (batch.length === 0) break;
       const payouts = batch.map((claim) => claim.signedBy(signers));
-      const made = await this.#chain.dryRun(block, payouts);
-      for (const [index, claim] of batch.entries()) claim.refused = made[index] ? undefined : { block, held };
-      if (made.includes(true)) return { payouts: payouts.filter((_, index) => made[index]) };
+      const wouldPay = await this.#chain.dryRun(block, payouts);
+      for (const [index, claim] of batch.entries()) claim.refused = wouldPay[index] ? undefined : { block, held };
+      if (wouldPay.includes(true)) return { payouts: payouts.filter((_, index) => wouldPay[index]) };
     }
     return undefined;
   }

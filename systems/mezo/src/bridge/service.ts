@@ -19,7 +19,7 @@ import { addReader, type EthereumReader } from "./reader.ts";
  * ask again from the last event on.
  */
 const MAX_EVENTS = 10_000;
-/** A page of signed withdrawals, and hundreds of accounts. */
+/** Enough for a page of signed withdrawals, and hundreds of accounts. */
 const MAX_REQUEST_BYTES = 256 * 1024;
 
 interface RangeRequest {
@@ -29,9 +29,9 @@ interface RangeRequest {
 
 export interface ServiceOptions {
   readonly events: Pick<LockedEvents, "range">;
-  /** Returns why locks from this number on can't be served yet, or undefined if they can. */
+  /** Returns why deposits from this sequence number on can't be served yet, or undefined if they can. */
   readonly notReady: (first: bigint | undefined) => string | undefined;
-  readonly payouts: Pick<Payouts, "terms" | "offer" | "exchange">;
+  readonly payouts: Pick<Payouts, "contract" | "attest" | "exchange">;
   readonly reader?: EthereumReader;
   readonly version: string;
   /** `host:port`. Port 0 chooses a free port. */
@@ -63,12 +63,12 @@ export async function serveSidecar(options: ServiceOptions): Promise<SidecarServ
     };
   });
   const contract = unaryHandler(async () => {
-    const { chainId, token, bridge, mezoChainId = "" } = await payouts.terms();
+    const { chainId, token, bridge, mezoChainId = "" } = await payouts.contract();
     const addresses = { token: toHex(token), bridge: bridge && toHex(bridge) };
     return { chain_id: String(chainId), ...addresses, mezo_chain_id: String(mezoChainId) };
   });
   const attest = unaryHandler(async (request: WithdrawalMessage) => ({
-    is_confirmed: await payouts.offer(withdrawalOf(request), request.signature),
+    is_confirmed: await payouts.attest(withdrawalOf(request), request.signature),
   }));
   const exchange = unaryHandler(async (request: RequestMessage) => reportMessage(payouts.exchange(requestOf(request))));
   server.addService(METHODS, {

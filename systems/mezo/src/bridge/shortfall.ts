@@ -1,19 +1,21 @@
 /**
- * Computes how much tBTC the bridge's contract lacks to back the chain's coins, from what a validator already knows. A
- * payout lowers the contract's coins a moment before the validator learns that it is no longer owed. So what is missing
- * even without the open withdrawals is reported at once, and what is missing only with them after it has lasted.
+ * Computes how much tBTC the bridge contract lacks to back the chain's coins, from what a validator already knows.
+ *
+ * A payout lowers the contract's balance shortly before the validator learns that it is no longer owed. So a deficit
+ * that exists without counting unpaid withdrawals is reported at once, and one that depends on them only after a
+ * minute.
  */
 import { max, min } from "./fees.ts";
 
 /** All amounts are in 1e-18 BTC. */
 export interface Balance {
-  /** The contract's tBTC in a final block. */
+  /** The contract's tBTC balance in a finalized block. */
   readonly held: bigint;
   /** The deposits up to that block, less all withdrawals. */
   readonly bridged: bigint;
   /** The withdrawals that are not known to be paid. */
   readonly owed: bigint;
-  /** Whether both sums have all transfers. If not, more may be missing than they show. */
+  /** Whether both sums include all transfers. If not, the deficit may be larger. */
   readonly isComplete: boolean;
 }
 
@@ -22,7 +24,7 @@ const LASTING_MS = 60_000;
 
 export class Shortfall {
   #amount: bigint | undefined;
-  /** The lowest value with the open withdrawals, in the last whole period and in the current one. */
+  /** The lowest deficit, unpaid withdrawals included, in the last whole period and in the current one. */
   #lasting = 0n;
   #period: { readonly since: number; lowest: bigint } | undefined;
 
@@ -31,7 +33,7 @@ export class Shortfall {
     return this.#amount;
   }
 
-  note({ held, bridged, owed, isComplete }: Balance, nowMs: number): void {
+  observe({ held, bridged, owed, isComplete }: Balance, nowMs: number): void {
     const possible = max(0n, bridged + owed - held);
     this.#period ??= { since: nowMs, lowest: possible };
     this.#period.lowest = min(this.#period.lowest, possible);
@@ -44,8 +46,8 @@ export class Shortfall {
     this.#amount = isComplete || amount > 0n ? amount : undefined;
   }
 
-  /** Says that the balance can't be read. */
-  forget(): void {
+  /** Call this when the balance can't be read. */
+  reset(): void {
     this.#amount = undefined;
     this.#period = undefined;
   }

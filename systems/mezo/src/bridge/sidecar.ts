@@ -23,7 +23,7 @@ export interface SidecarOptions {
   readonly version: string;
   /** The account that pays Ethereum's fees for payouts of withdrawals. */
   readonly account?: Account | undefined;
-  /** The most that it pays for a unit of gas, in wei. */
+  /** Maximum fee per gas, in wei. */
   readonly maxFee: bigint;
 }
 
@@ -59,7 +59,7 @@ export async function runSidecar(options: SidecarOptions): Promise<PodRuntime> {
 
   const stopping = new AbortController();
   const { account, maxFee } = options;
-  // Validators ask every second while there is work, so a whole block's time would often mean two.
+  // Half a block time: validators poll every second, so with a whole one, rounds would often be two blocks apart.
   const intervalMs = NETWORKS[network].pollMs / 2;
   const payouts = new Payouts({
     node,

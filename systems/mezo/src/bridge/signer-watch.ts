@@ -1,7 +1,7 @@
 /**
- * Compares the signers of the bridge's contract on Ethereum with the validator set. A node signs as long as the
- * contract knows its account, but only validators are sure to keep running. So enough of the signers must stay
- * validators, until the contract has others.
+ * Compares the signers of the bridge contract on Ethereum with the validator set, proposes changes of signers
+ * (handovers), and decides whether a validator may leave. Any node whose account is a signer signs, but only validators
+ * are sure to keep running. So a quorum of the signers must stay validators until the contract has others.
  */
 import type { PayoutContract, SignerHandover } from "./attestation.ts";
 import { type PayoutsReport, type Signers, thresholdOf } from "./payout-report.ts";
@@ -32,23 +32,23 @@ const countIn = ({ accounts }: Signers, validators: readonly string[]): number =
 export class SignerWatch {
   #latest: Signers | undefined;
   #final: Signers | undefined;
-  #canFollow = false;
+  #canChangeSigners = false;
   #active: readonly string[] = [];
   #silent: readonly string[] = [];
-  /** The handovers that were due, and that the contract could still accept. */
+  /** Handovers that this node has proposed, and that the contract could still accept. */
   readonly #proposed = new Map<string, Signers>();
 
-  /** Undefined until the sidecar has told them. */
+  /** Undefined until the sidecar has reported them. */
   get signers(): Signers | undefined {
     return this.#latest;
   }
 
-  note(
+  update(
     payoutContract: PayoutContract,
     { signers, finalSigners, active = [], silent = [] }: Partial<PayoutsReport>,
   ): void {
     [this.#active, this.#silent] = [active, silent];
-    this.#canFollow = payoutContract.mezoChainId !== undefined;
+    this.#canChangeSigners = payoutContract.mezoChainId !== undefined;
     this.#latest = signers ?? this.#latest;
     this.#final = finalSigners ?? this.#final;
     for (const [name, { asOf }] of this.#proposed) if (asOf <= (this.#final?.asOf ?? 0n)) this.#proposed.delete(name);
@@ -59,10 +59,10 @@ export class SignerWatch {
     [this.#active, this.#silent] = [[], []];
   }
 
-  /** Returns the handover to sign, if the contract's signers are not those with the privilege. */
+  /** Returns the handover to sign, if the contract's signers differ from the validators with the bridge privilege. */
   propose({ privileged, time }: ValidatorSetView): SignerHandover | undefined {
     const [latest, name, asOf] = [this.#latest, privileged.join(), time - (time % PERIOD)];
-    if (!this.#canFollow || !latest || name === "" || name === latest.accounts.join() || asOf <= latest.asOf)
+    if (!this.#canChangeSigners || !latest || name === "" || name === latest.accounts.join() || asOf <= latest.asOf)
       return undefined;
     this.#proposed.set(name, signersOf(privileged, asOf));
     return { accounts: privileged, asOf };
@@ -81,15 +81,19 @@ export class SignerWatch {
     if (!latest)
       return `this node's Ethereum sidecar has not told who must sign withdrawals. Try again when it has. ${LOCKDOWN_ADVICE}`;
     const unheard = latest.accounts.filter((account) => !this.#active.includes(account));
-    // Signers that never change may be too few already, and then nothing is gained by a refusal.
-    if (!this.#canFollow && this.problem(validatorSet) && unheard.every((account) => this.#silent.includes(account)))
+    // If the signers are fixed and already too few, a refusal gains nothing.
+    if (
+      !this.#canChangeSigners &&
+      this.problem(validatorSet) &&
+      unheard.every((account) => this.#silent.includes(account))
+    )
       return undefined;
-    // Only those that are known to sign can replace it, even if it is silent itself: it may be the one that comes back.
+    // Count only signers known to be active, even if the leaver is silent: it may be the one that comes back.
     const absent = unheard.filter((account) => account !== operator);
     const staying = validatorSet.validators.filter(
       (validator) => validator !== operator && !absent.includes(validator),
     );
-    const coming = this.#canFollow ? [...this.#proposed.values(), signersOf(validatorSet.privileged)] : [];
+    const coming = this.#canChangeSigners ? [...this.#proposed.values(), signersOf(validatorSet.privileged)] : [];
     const broken = [latest, this.#final ?? latest, ...coming].find(
       (signers) => signers.accounts.includes(operator) && countIn(signers, staying) < signers.threshold,
     );
@@ -101,7 +105,7 @@ export class SignerWatch {
     const missed = absent.filter((account) => validators.includes(account));
     if (missed.length > 0)
       return `Not heard from: ${missed.join(", ")}. Their nodes and the sidecar must run. ${LOCKDOWN_ADVICE}`;
-    if (!this.#canFollow)
+    if (!this.#canChangeSigners)
       return `This contract is of the first version, whose signers never change. ${LOCKDOWN_ADVICE}`;
     return this.#final?.accounts.join() === privileged.join()
       ? `First run mezod poa remove-bridge ${operator}, and keep its node running until that is final on Ethereum.`

@@ -56,7 +56,7 @@ export function webSocketTransport(url: URL): Transport {
         const before = answers;
         const abort = (): void => {
           waiting.get(id)?.reject(signal.reason);
-          // A connection can die without a sign. If it has been silent for a whole timeout, make a new one.
+          // A connection can die silently. If nothing has arrived for a whole timeout, reconnect.
           if (answers === before && signal.reason?.name === "TimeoutError") current.terminate();
         };
         waiting.set(id, { resolve: settle(resolve), reject: settle(reject) });

@@ -20,7 +20,7 @@ export interface WithdrawalWatchOptions {
   readonly withdrawals: () => Withdrawals;
   /** Default: the contract's signers are not compared with the validators. */
   readonly validatorSet?: () => ValidatorSetView;
-  /** The accounts whose keys this node has. It signs with each that the contract knows, or is about to. */
+  /** The accounts whose keys this node has. It signs with each that is a current or a proposed signer. */
   readonly accounts?: readonly string[];
   /** Returns the private key of one of them, or without an account the node's first. */
   readonly privateKey: (account?: string) => Bytes | undefined;
@@ -37,7 +37,7 @@ export interface WithdrawalWatchOptions {
 
 const IDLE_POLL_MS = 5000;
 const BUSY_POLL_MS = 1000;
-/** Signatures in one round. They are made on the thread of consensus. */
+/** Maximum number of signatures per round, because signing blocks the consensus thread. */
 const MAX_SIGNATURES = 100;
 /** A node whose newest block is older than this may not know who the validators are now. */
 const MAX_BLOCK_AGE_MS = 600_000;
@@ -54,14 +54,14 @@ export class WithdrawalWatch {
   readonly #now: () => number;
   readonly #open: OpenWithdrawals;
   #payoutContract: PayoutContract | undefined;
-  /** Why the sidecar's contract is not this chain's. It lasts until the sidecar shows one that is. */
+  /** Why the sidecar's contract is not this chain's. Cleared when the sidecar reports the right contract. */
   #mismatch: string | undefined;
-  /** Whether an older sidecar has called a withdrawal paid, which it decides by the number alone. */
+  /** Whether an older sidecar has reported a payout. It checks only the sequence number, not the recipient. */
   #hasTrustedNumbers = false;
   #failures: readonly string[] = [];
   #reportedAt = 0;
   #isBusy = false;
-  /** The position at which the next round with an older sidecar begins. */
+  /** The withdrawal index at which the next round with an older sidecar begins. */
   #resumeAt = 0n;
 
   constructor(options: WithdrawalWatchOptions) {
@@ -124,7 +124,7 @@ export class WithdrawalWatch {
     return this.#open.unpaid().length;
   }
 
-  /** Their sum, in 1e-18 BTC. */
+  /** The sum of these withdrawals, in 1e-18 BTC. */
   get owed(): bigint {
     return this.#open.unpaid().reduce((sum, { withdrawal }) => sum + withdrawal.amount, 0n);
   }
@@ -141,14 +141,14 @@ export class WithdrawalWatch {
 
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await this.offer();
+      await this.poll();
       const { pollMs = this.#isBusy ? BUSY_POLL_MS : IDLE_POLL_MS } = this.#options;
       await pause(pollMs, signal);
     }
   }
 
   /** Asks the sidecar once about all open withdrawals, and sends the signatures that it lacks. */
-  async offer(): Promise<void> {
+  async poll(): Promise<void> {
     const before = this.failure;
     this.#isBusy = false;
     // A chain without a token has no withdrawals.
@@ -169,7 +169,7 @@ export class WithdrawalWatch {
     const validatorSet = this.#options.validatorSet?.();
     const isCurrent = validatorSet !== undefined && this.#now() - Number(validatorSet.time) * 1000 < MAX_BLOCK_AGE_MS;
     const proposed = isCurrent ? this.signers.propose(validatorSet) : undefined;
-    // A contract of the first version tells only whether it knows an account, and this may be a former validator's.
+    // Contract version 1 can only be asked about given accounts. Include ours, which may be a former validator's.
     const validators = [...new Set([...(validatorSet?.validators ?? []), ...accounts])];
     const senders = this.#keys(validatorSet).map((key) => {
       const handover = key &&
@@ -191,12 +191,12 @@ export class WithdrawalWatch {
         })),
       );
       if (!report) return this.#attestEach(due, payoutContract, senders[0]?.key);
-      for (const [index, entry] of page.entries()) this.#open.note(entry, report.statuses[index] ?? entry.status);
-      this.signers.note(payoutContract, report);
+      for (const [index, entry] of page.entries()) this.#open.setStatus(entry, report.statuses[index] ?? entry.status);
+      this.signers.update(payoutContract, report);
       [problems, this.#reportedAt] = [report.problems, this.#now()];
     }
-    // This sidecar also compares recipients.
-    if (this.#hasTrustedNumbers) this.#open.forget();
+    // The sidecar was upgraded and now checks recipients, so recheck what the older one reported as paid.
+    if (this.#hasTrustedNumbers) this.#open.reset();
     this.#hasTrustedNumbers = false;
     const isMoving = due.some(({ status }) => status.state !== "stuck" && !status.isSpent);
     this.#isBusy = proposed !== undefined || (isMoving && problems.length === 0);
@@ -204,15 +204,15 @@ export class WithdrawalWatch {
     return tooFew ? [...problems, tooFew] : problems;
   }
 
-  /** Returns at least one entry, because a node without a key asks too. */
+  /** Returns the keys to sign with. At least one entry, because a node without a key polls the sidecar too. */
   #keys(validatorSet: ValidatorSetView | undefined): readonly (Bytes | undefined)[] {
     const { accounts = [], privateKey } = this.#options;
-    const wanted = [...(this.signers.signers?.accounts ?? []), ...(validatorSet?.privileged ?? [])];
-    const own = [...new Set(wanted)].filter((account) => accounts.includes(account));
+    const signers = [...(this.signers.signers?.accounts ?? []), ...(validatorSet?.privileged ?? [])];
+    const own = [...new Set(signers)].filter((account) => accounts.includes(account));
     return own.length > 0 ? own.map((account) => privateKey(account)) : [privateKey()];
   }
 
-  /** Sends one page for each key. Resolves with the last report, in which a signature of any key may be needed. */
+  /** Sends one request per key. Resolves with the last report, with `needsSignature` set if it was set for any key. */
   async #ask(requests: readonly PayoutsRequest[]): Promise<PayoutsReport | undefined> {
     let last: PayoutsReport | undefined;
     for (const request of requests) {
@@ -251,7 +251,7 @@ export class WithdrawalWatch {
     const known = this.#payoutContract;
     const isOtherContract = known?.bridge && payoutContract.bridge && !areEqual(known.bridge, payoutContract.bridge);
     // What one contract has paid says nothing about another.
-    if (isOtherContract || (known && known.chainId !== payoutContract.chainId)) this.#open.forget();
+    if (isOtherContract || (known && known.chainId !== payoutContract.chainId)) this.#open.reset();
     [this.#payoutContract, this.#mismatch] = [payoutContract, undefined];
     return payoutContract;
   }
@@ -260,7 +260,7 @@ export class WithdrawalWatch {
     return this.#scheme.sign(withdrawalDigest(withdrawal, payoutContract), key);
   }
 
-  /** Older sidecars take one withdrawal at a time, and only with a signature. All take turns, so none blocks others. */
+  /** Older sidecars take one signed withdrawal per call. Goes round-robin, so that no withdrawal blocks the others. */
   async #attestEach(
     due: readonly OpenWithdrawal[],
     payoutContract: PayoutContract,
@@ -275,7 +275,7 @@ export class WithdrawalWatch {
       this.#resumeAt = entry.index + 1n;
       const isPaid = await this.#options.sidecar.attest(entry.withdrawal, this.#sign(entry, payoutContract, key));
       this.#hasTrustedNumbers ||= isPaid;
-      this.#open.note(entry, isPaid ? PAID : SIGNED);
+      this.#open.setStatus(entry, isPaid ? PAID : SIGNED);
     }
     return [];
   }

@@ -56,7 +56,7 @@ export function addExportCommand(program: Command, { home, print }: CommandConte
     });
 }
 
-/** A chain that only wants later rules is healthy, and would go on without this node. */
+/** A chain that is exported only for a hard fork is healthy, so its other validators would go on without this node. */
 async function requireHalted(home: string, height: bigint): Promise<void> {
   const { settings } = await readSettings(home);
   if (height > 0n && BigInt(settings["halt-height"]) === height) return;

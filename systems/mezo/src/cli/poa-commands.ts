@@ -70,8 +70,8 @@ const CHANGES: readonly (readonly [usage: string, about: string, send: Send])[] 
 ];
 
 /**
- * Deposits need two thirds of the validators with the privilege, and two thirds of the others. A single validator
- * without it would be all the others, and would stop every deposit when it is down.
+ * Also grants the bridge privilege if all validators have it. Deposits need two thirds of the validators with it, and
+ * two thirds of the others, so a single validator without it would stop every deposit while it is down.
  */
 async function approve(client: ContractClient, account: Account, operator: Address): Promise<string> {
   const [validators] = await client.view(validatorPool, "validators");
@@ -111,7 +111,7 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
   const send = async (options: Options, work: (client: ContractClient, account: Account) => SentTransaction) => {
     const account = await withPrompter(async (prompter) => {
       const keyring = await unlockKeyring(home().keyring, prompter);
-      return keyring.get(options.from ?? onlyOf(await keyring.names()));
+      return keyring.get(options.from ?? soleKeyName(await keyring.names()));
     });
     const hash = await withClient(options, (client) => work(client, account));
     print(hash === undefined ? "Nothing had to be changed." : `Done in transaction ${hash}`);
@@ -174,7 +174,7 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
     });
 }
 
-function onlyOf(names: readonly string[]): string {
+function soleKeyName(names: readonly string[]): string {
   const [name] = names;
   if (name !== undefined && names.length === 1) return name;
   throw new MezoError("usage", `Name the key with --from: there are ${names.slice(0, 20).join(", ") || "none"}.`);

@@ -9,7 +9,6 @@ export interface Prompter {
 
 /** How a command communicates with the user. */
 export interface Terminal {
-  /** Prints a line of the result to stdout. */
   readonly print: (line: string) => void;
   /** Prints any other line to stderr. */
   readonly note: (line: string) => void;
@@ -23,7 +22,6 @@ export interface CommandContext extends Terminal {
   readonly home: () => Home;
 }
 
-/** Collects the values of an option that may be given more than once. */
 export const collectRepeated = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];
 
 /** Calls `work` with the connection, and closes that afterwards. */

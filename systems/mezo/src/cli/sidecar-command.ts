@@ -55,11 +55,11 @@ export function addSidecarCommand(program: Command): void {
     const textOf = (name: Name): string => given[flags.get(name)?.attributeName() ?? ""] ?? "";
     const network = checked("network", textOf("network"), networkPattern, Object.keys(NETWORKS).join(", ")) as Network;
     const file = textOf("mnemonic-file");
-    const words = (file === "" ? (process.env[MNEMONIC] ?? "") : await readText(file)).trim();
+    const mnemonic = (file === "" ? (process.env[MNEMONIC] ?? "") : await readText(file)).trim();
     const countOf = (name: Name, text = textOf(name)) => Number(checked(name, text, COUNT, "a whole number above 0"));
     const maxFeeGwei = countOf("max-fee-gwei", textOf("max-fee-gwei") || String(DEFAULT_MAX_FEE_GWEI));
     const options = {
-      account: file === "" && words === "" ? undefined : await accountFromMnemonic(words),
+      account: file === "" && mnemonic === "" ? undefined : await accountFromMnemonic(mnemonic),
       maxFee: BigInt(maxFeeGwei) * 10n ** 9n,
       address: textOf("address"),
       ethereumNodeAddress: textOf("ethereum-node-address"),

@@ -9,8 +9,8 @@ import { tomlOf } from "../toml/write.ts";
 export function valueAt(found: ReadonlyMap<string, TomlValue>, key: string, file: string): TomlValue {
   const value = found.get(key);
   if (value !== undefined) return value;
-  const row = knownSpec(key);
-  throw new MezoError("missing", `${key} is not in ${file}; its default is ${tomlOf(row.default)}`);
+  const spec = knownSpec(key);
+  throw new MezoError("missing", `${key} is not in ${file}; its default is ${tomlOf(spec.default)}`);
 }
 
 /**
@@ -18,12 +18,12 @@ export function valueAt(found: ReadonlyMap<string, TomlValue>, key: string, file
  * `file`.
  */
 export function assignment(key: string, text: string, file: string): TomlValue {
-  const row = knownSpec(key);
+  const spec = knownSpec(key);
   const home = FILE_NAMES.find((name) => Object.hasOwn(FILES[name], key));
   // Other file names are allowed, because people edit copies.
   if (home !== file && FILE_NAMES.some((name) => name === file))
     throw new MezoError("config", `${key} belongs in ${home}, not in ${file}`);
-  const value = row.fromText(text);
-  if (value === undefined || row.read(value) === undefined) throw refusal(key, row, text);
+  const value = spec.fromText(text);
+  if (value === undefined || spec.read(value) === undefined) throw refusal(key, spec, text);
   return value;
 }

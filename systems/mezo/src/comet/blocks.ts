@@ -28,7 +28,7 @@ export class Blocks {
     this.#chain = chain;
   }
 
-  /** While consensus executes a slow block, this is the status as of the newest block, if the feed has seen that. */
+  /** While consensus is busy executing a block, returns the cached status, if that is at the chain's height. */
   status(): Promise<NodeStatus> {
     const now = performance.now();
     if (this.#status && now <= this.#status.until) return this.#status.answer;
@@ -61,7 +61,7 @@ export class Blocks {
     return known && known.height > status.height ? known : status;
   };
 
-  /** Sends a request to consensus when it is its turn. */
+  /** Sends a request to consensus, queueing it while `MAX_CONCURRENT_REQUESTS` are in flight. */
   async ask<T>(request: (consensus: Consensus) => Promise<T>): Promise<T> {
     if (this.#inFlight >= MAX_CONCURRENT_REQUESTS) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     else this.#inFlight++;
@@ -84,7 +84,6 @@ export class Blocks {
     return block;
   }
 
-  /** The height of the chain's newest block. */
   get executedHeight(): number {
     return Number(this.#chain.header(this.#chain.heads().latest)?.number ?? 0n);
   }

@@ -1,4 +1,4 @@
-/** Converts requests to answers, for JSON-RPC and URLs, with CometBFT's error codes. */
+/** Dispatches requests of CometBFT's RPC, as JSON-RPC or URLs, to their routes, and maps errors to CometBFT's codes. */
 import { setImmediate as turn } from "node:timers/promises";
 import { RawJson, RequestMemory } from "@coracle/evm";
 import { messageOf } from "../errors.ts";

@@ -16,7 +16,6 @@ export interface NodeInfo {
   readonly chainId: string;
   readonly nodeId: string;
   readonly moniker: string;
-  /** The version of this program. */
   readonly version: string;
   /** The public key that verifies this node's votes, in hex. */
   readonly publicKey: string;

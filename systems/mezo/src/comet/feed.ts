@@ -1,4 +1,4 @@
-/** Follows the chain block by block. Adds each block to the index and then tells the listeners. */
+/** Follows the chain for CometBFT's RPC: adds each new block to the hash index, and then notifies the listeners. */
 
 import { pause } from "@coracle/base/async";
 import type { BlockIndex } from "./block-index.ts";
@@ -54,7 +54,7 @@ export class BlockFeed {
       const { height, firstHeight } = await this.#blocks.refreshStatus();
       for (let next = Math.max(this.#index.last + 1, firstHeight); next <= height && !this.#isStopped; next++)
         await this.#indexBlock(next, firstHeight);
-      // The chain tells of a block before it is on the disk, and consensus counts it only afterwards, without an event.
+      // The chain announces a block before it is on disk. Consensus counts it later, without an event, so poll.
       if (height < this.#blocks.executedHeight) {
         this.#isBehind = true;
         await pause(POLL_MS);
@@ -64,10 +64,10 @@ export class BlockFeed {
 
   async #indexBlock(height: number, firstHeight: number): Promise<void> {
     const decided = await this.#blocks.decided(height);
-    // The block has already been deleted, as old blocks are.
+    // The block has already been pruned.
     if (!decided || !this.#blocks.isKept(height)) return;
     const hashes = this.#blocks.transactions(height).map(hashOf);
-    // Twice as many as are added, so that the index shrinks.
+    // Scan twice as many entries as are added, so that the index shrinks.
     if (firstHeight > 1) this.#index.sweep(firstHeight, 2 * (hashes.length + 8));
     await this.#index.add(height, decided.commit.hash, this.#isIndexed ? hashes : []);
     for (const listener of this.#listeners) await listener({ height, hashes });

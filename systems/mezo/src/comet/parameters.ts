@@ -1,5 +1,5 @@
 /**
- * Parses parameters in CometBFT's formats. In JSON, 64-bit numbers are strings and bytes are base64 or hex. In a URL,
+ * Parses parameters of CometBFT's RPC. In JSON, 64-bit numbers are strings and bytes are base64 or hex. In a URL,
  * values are plain, quoted or 0x...
  */
 import { MezoError } from "../errors.ts";

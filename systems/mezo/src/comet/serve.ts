@@ -12,7 +12,6 @@ import { consensusClient } from "./source.ts";
 import { type SubscriptionLimits, Subscriptions } from "./subscriptions.ts";
 
 export interface CometOptions {
-  /** The folder of the index. */
   readonly dir: string;
   readonly facts: NodeInfo;
   readonly server: ServerOptions;

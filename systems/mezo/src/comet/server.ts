@@ -1,4 +1,4 @@
-/** The server: URLs and JSON-RPC over HTTP, and JSON-RPC with events over WebSocket at /websocket. */
+/** The server of CometBFT's RPC: URLs and JSON-RPC over HTTP, and JSON-RPC with events over WebSocket at /websocket. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
@@ -146,16 +146,16 @@ class RequestHandler {
   /** Returns undefined if the body is too long. */
   async #body(request: IncomingMessage, response: ServerResponse): Promise<string | undefined> {
     const chunks: Uint8Array[] = [];
-    const counted: (() => void)[] = [];
+    const reservations: (() => void)[] = [];
     response.once("close", () => {
-      for (const forget of counted) forget();
+      for (const release of reservations) release();
     });
     let length = 0;
     for await (const chunk of request as AsyncIterable<Uint8Array>) {
       length += chunk.length;
       if (length > this.#options.maxBodyBytes) return undefined;
       chunks.push(chunk);
-      if (!response.destroyed) counted.push(this.#backlog.add(chunk.length, () => response.destroy()));
+      if (!response.destroyed) reservations.push(this.#backlog.add(chunk.length, () => response.destroy()));
     }
     return Buffer.concat(chunks).toString("utf8");
   }

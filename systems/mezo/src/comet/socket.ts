@@ -1,4 +1,4 @@
-/** Serves one WebSocket: answers requests in order, and sends events of its subscriptions in between. */
+/** Serves one WebSocket of CometBFT's RPC: answers requests in order, and sends subscribed events in between. */
 import type { Backlog } from "@coracle/evm";
 import type { WebSocket } from "ws";
 import { type Dispatch, resultText } from "./dispatch.ts";
@@ -24,18 +24,18 @@ export function serveSocket(
   { backlog, ...limits }: SocketLimits & { readonly backlog: Backlog },
   onDisconnect: (client: object) => void,
 ): void {
-  const requests: { readonly body: string; readonly forget: () => void }[] = [];
-  const count = (text: string) => backlog.add(text.length, () => socket.terminate());
+  const requests: { readonly body: string; readonly release: () => void }[] = [];
+  const reserve = (text: string) => backlog.add(text.length, () => socket.terminate());
   let unsent = 0;
   let isBusy = false;
   const send = (text: string): Promise<void> =>
     new Promise((resolve) => {
       unsent++;
-      const forget = count(text);
+      const release = reserve(text);
       socket.once("close", resolve);
       socket.send(text, () => {
         unsent--;
-        forget();
+        release();
         socket.off("close", resolve);
         resolve();
       });
@@ -60,7 +60,7 @@ export function serveSocket(
     isBusy = true;
     for (let next = requests.shift(); next !== undefined; next = requests.shift()) {
       if (requests.length < limits.waitingAnswers && socket.isPaused) socket.resume();
-      const { text } = await dispatch.byBody(next.body, callerFor).finally(next.forget);
+      const { text } = await dispatch.byBody(next.body, callerFor).finally(next.release);
       if (socket.readyState !== socket.OPEN) break;
       // Wait until the answer was sent, so that no more are produced for a client that does not read.
       if (text !== undefined) await send(text);
@@ -69,7 +69,7 @@ export function serveSocket(
   };
   socket.on("message", (data) => {
     const body = String(data);
-    requests.push({ body, forget: count(body) });
+    requests.push({ body, release: reserve(body) });
     // Stop reading, so that TCP slows the client down.
     if (requests.length >= limits.waitingAnswers) socket.pause();
     void work();
@@ -79,7 +79,7 @@ export function serveSocket(
   const stopPinging = keepAlive(socket);
   socket.once("close", () => {
     stopPinging();
-    for (const { forget } of requests.splice(0)) forget();
+    for (const { release } of requests.splice(0)) release();
     onDisconnect(socket);
   });
 }

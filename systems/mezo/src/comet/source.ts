@@ -21,7 +21,6 @@ export interface DecidedSummary {
 
 export interface NodeStatus {
   readonly height: number;
-  /** Height of the oldest block that this node still has. */
   readonly firstHeight: number;
   readonly isCatchingUp: boolean;
   /** The validators that vote on the next block. */
@@ -39,7 +38,6 @@ export interface UnconfirmedTransactions {
 export interface Consensus {
   status(): Promise<NodeStatus>;
   block(height: number): Promise<DecidedSummary | undefined>;
-  /** Returns the state of the current height. */
   state(): Promise<HeightState & Pick<ChainState, "time" | "validators">>;
   waiting(limit: number): Promise<UnconfirmedTransactions>;
 }

@@ -1,4 +1,4 @@
-/** The event subscriptions of WebSocket clients. */
+/** The event subscriptions of the WebSocket clients of CometBFT's RPC. */
 import { MezoError } from "../errors.ts";
 import type { Blocks } from "./blocks.ts";
 import type { BlockEvent } from "./feed.ts";

@@ -64,7 +64,7 @@ class TransferLoop {
     const [first] = validators.all;
     if (!name || !address || !first) return undefined;
     const ethereum = nodeAt(context, name, address);
-    // These two answers decide for the whole drill, so a slow one must not count as none.
+    // These two answers decide whether the whole drill moves coins, so wait longer for them.
     const { ask } = withRetries(context, first);
     const own = (await ask<{ readonly ethereum?: EthereumIdentity | null }>("mezo_bridgeStatus"))?.ethereum;
     const signal = AbortSignal.timeout(ATTEMPT_MS);
@@ -93,7 +93,7 @@ class TransferLoop {
     await this.#running;
   }
 
-  /** Resolves with words that say what was moved. */
+  /** Waits until all transfers have completed, and resolves with a summary for the report. */
   async settle(): Promise<string> {
     const context = this.#context;
     await context.waitFor("a deposit and a withdrawal", async () => (await this.#progress()).withdrawals > 0);
@@ -107,7 +107,7 @@ class TransferLoop {
     return `${this.#deposits.length} deposits credited, ${withdrawals} withdrawals paid`;
   }
 
-  /** Faults make attempts fail. What has got into a block counts, whatever its sender has heard. */
+  /** Ignores errors, since faults make attempts fail. The final checks go by the chains, not by these results. */
   async #repeat(attempt: (signal: AbortSignal) => Promise<void>): Promise<void> {
     for (const { signal } = this.#stopping; !signal.aborted; await this.#context.pause(PAUSE_MS))
       await attempt(withTimeout(signal, ATTEMPT_MS)).catch(() => undefined);
@@ -130,11 +130,11 @@ class TransferLoop {
     const { address } = this.#account;
     try {
       const mezo = this.#nextValidator(signal);
-      const { lockedTip, unlockedTip } = await readTotals(mezo, signal);
-      const own = (await readWithdrawals(mezo, unlockedTip, signal)).filter(({ to }) => to === toHex(address));
+      const { lastDeposit, lastWithdrawal } = await readTotals(mezo, signal);
+      const own = (await readWithdrawals(mezo, lastWithdrawal, signal)).filter(({ to }) => to === toHex(address));
       const token = { ...btc, address: fromHex(this.#contracts.token) };
       const [paid] = await new ContractClient(this.#ethereum, "finalized").view(token, "balanceOf", address);
-      const isCredited = this.#deposits.every((sequence) => sequence <= lockedTip);
+      const isCredited = this.#deposits.every((sequence) => sequence <= lastDeposit);
       return {
         withdrawals: own.length,
         hasEnded: isCredited && own.length > 0 && paid >= BigInt(own.length) * WITHDRAWAL,

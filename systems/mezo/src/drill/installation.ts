@@ -20,7 +20,6 @@ export interface Chain {
   /** The chain id, which is part of everything that validators sign. */
   readonly name: string;
   readonly evmChainId: bigint;
-  /** Public keys of the validators. */
   readonly keys: readonly string[];
   /** For each node id, the name of the validator's Service. */
   readonly services: ReadonlyMap<string, string>;
@@ -63,9 +62,9 @@ async function fileIn(
  */
 export async function readFunder({ ownFolder }: Pick<ScenarioContext, "ownFolder">): Promise<Account> {
   const file = process.env[MNEMONIC_FILE_VARIABLE] ?? join(ownFolder, "testnet", "mezo-faucet", "mnemonic.txt");
-  const words = await readText(file).catch((cause: unknown) => {
+  const mnemonic = await readText(file).catch((cause: unknown) => {
     const hint = `Name a file with the 24 words of an account that has 50 BTC: ${MNEMONIC_FILE_VARIABLE}=FILE`;
     throw new DrillError("impossible", `${file} is missing, so the drill can't make payments. ${hint}`, { cause });
   });
-  return accountFromMnemonic(checkedMnemonic(words));
+  return accountFromMnemonic(checkedMnemonic(mnemonic));
 }

@@ -10,7 +10,7 @@ import { type Chain, readChain, readFunder } from "./installation.ts";
 import { type Validator, Validators } from "./validators.ts";
 
 const TURN_MS = 500;
-/** 10 BTC. */
+/** 10 BTC, in 1e-18 BTC. */
 export const FUNDS = 10n ** 19n;
 
 export interface DrillMonitor {

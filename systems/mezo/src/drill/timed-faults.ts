@@ -43,7 +43,7 @@ export const apiUnavailable = timedFault(({ context }) =>
   injectFault(context, "api-away", injectedSpec("api-away"), context.holdMs),
 );
 
-/** Votes then contain no locks. */
+/** Votes then report no deposits. */
 export const sidecarUnavailable = timedFault(({ context }) => stopWorkload(context, "ethereum-sidecar"));
 
 export const restart: FaultStep = ({ context, validators }) => restartWorkloads(context, validators.map(setOf));

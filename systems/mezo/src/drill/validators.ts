@@ -48,7 +48,6 @@ export class Validators {
   }
 }
 
-/** Returns the name of the validator's StatefulSet. */
 export const setOf = ({ pod }: Validator): string => pod.metadata?.ownerReferences?.[0]?.name ?? "";
 
 const isValidator = ({ spec }: Pod): boolean => spec?.containers.some(({ name }) => name === CONTAINER) ?? false;

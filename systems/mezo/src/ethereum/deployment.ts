@@ -18,7 +18,7 @@ const POLL_MS = 1000;
 export interface DeploymentOptions {
   readonly node: EthereumNode;
   readonly genesis: Genesis;
-  /** It pays the fee, and has no rights in the contract. */
+  /** Pays the deployment's fee, and has no rights in the contract. */
   readonly account: Account;
   /** Called with the hash of the transaction, once the node has it. */
   readonly onSent: (hash: string) => void;

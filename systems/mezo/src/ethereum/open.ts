@@ -28,7 +28,7 @@ export interface EthereumOptions {
   readonly validators?: readonly string[];
   /** The EVM chain id of their chain. Default: 31611. */
   readonly mezoChainId?: bigint | undefined;
-  /** The time between blocks in milliseconds. Default: 1000. */
+  /** The time between blocks. Default: 1000. */
   readonly blockMs?: number;
   /** Called when the thread of JSON-RPC has died. It is then replaced. */
   readonly onExit?: (error: Error | undefined) => void;

@@ -33,11 +33,11 @@ function bridgeSlots(bridge: Genesis["app_state"]["bridge"]): NewSlots {
   const state = new BridgeState(slots);
   const { token_min_bridge_out_amounts: [min] = [], current_outflow_limits: [max] = [] } = bridge;
   if (bridge.source_btc_token) state.sourceToken.bytes = addressOf(bridge.source_btc_token);
-  state.lockedTip.number = BigInt(bridge.assets_locked_sequence_tip ?? 0);
-  if (bridge.assets_unlocked_sequence_tip) state.unlockedOffset.number = BigInt(bridge.assets_unlocked_sequence_tip);
+  state.lastDeposit.number = BigInt(bridge.assets_locked_sequence_tip ?? 0);
+  if (bridge.assets_unlocked_sequence_tip) state.sequenceOffset.number = BigInt(bridge.assets_unlocked_sequence_tip);
   for (const recipient of bridge.refused_recipients ?? []) state.refusedRecipients.add(addressOf(recipient));
-  state.minBridgeOutAmount.number = BigInt(min?.amount ?? 0);
-  state.outflowLimit.number = BigInt(max?.limit ?? 0);
+  state.minWithdrawal.number = BigInt(min?.amount ?? 0);
+  state.withdrawalLimit.number = BigInt(max?.limit ?? 0);
   return slots;
 }
 

@@ -36,7 +36,6 @@ export function withAccount<G extends Genesis>(genesis: G, address: Uint8Array, 
   });
 }
 
-/** Returns the sum of all coins of all accounts. */
 export const sumOf = (balances: AppState["bank"]["balances"]): bigint =>
   balances.flatMap(({ coins }) => coins).reduce((sum, { amount }) => sum + BigInt(amount), 0n);
 

@@ -13,8 +13,8 @@ const address = fromHex(addresses.validatorPool);
 
 /**
  * Every node creates the same file from the same block. `leaving` are validators that will not take part, so that the
- * others can continue without them. `genesis` is the current genesis, whose parameters are kept. `hardfork` may name
- * later rules for the new chain.
+ * others can continue without them. `genesis` is the current genesis, whose parameters are kept. `hardfork` may name a
+ * later hard fork for the new chain.
  */
 export function exportGenesis(
   genesis: Genesis,
@@ -61,7 +61,7 @@ function changesIn(slots: NewSlots, state: ExportedChain["state"]): StateChanges
   return storage.length === 0 ? [] : [{ address, account, isStorageCleared: false, storage }];
 }
 
-/** Adds the contracts that later rules need. Coins that were sent to their addresses stay there. */
+/** Adds the system contracts that the later hard fork needs. Coins that were sent to their addresses stay there. */
 function upgradeOf(from: Hardfork, to: Hardfork, state: ExportedChain["state"]): StateChanges {
   if (HARDFORKS.indexOf(to) < HARDFORKS.indexOf(from))
     throw new MezoError("usage", `This chain follows ${from}, and its contracts may not work under ${to}.`);

@@ -36,7 +36,7 @@ export interface TestnetOptions {
   readonly source?: { readonly token: string; readonly chainId: string } | undefined;
 }
 
-/** Each account gets 1,000 BTC. */
+/** 1,000 BTC for each account. */
 const AMOUNT = "1000000000000000000000";
 const FAUCET = "mezo-faucet";
 const P2P_PORT = 26656;

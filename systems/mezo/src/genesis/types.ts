@@ -66,9 +66,9 @@ export interface BridgeGenesis {
   readonly source_btc_token?: string;
   /** The id of Ethereum's chain, in digits. mezod does not have this. Default: the chain that a node meets first. */
   readonly source_chain_id?: string;
-  /** Number of the last lock on Ethereum that does not belong to this chain. */
+  /** Sequence number of the last deposit on Ethereum that predates this chain. */
   readonly assets_locked_sequence_tip?: string;
-  /** Number of the last withdrawal that does not belong to this chain. */
+  /** Sequence number of the last withdrawal that predates this chain. */
   readonly assets_unlocked_sequence_tip?: string;
   /** `token` is the address of the BTC precompile. */
   readonly token_min_bridge_out_amounts?: readonly { readonly token: string; readonly amount: string }[];

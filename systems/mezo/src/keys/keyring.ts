@@ -38,7 +38,6 @@ export interface Keyring {
   names(): Promise<readonly string[]>;
 }
 
-/** Whether the folder already has a password. */
 export const hasPassword = async (dir: string): Promise<boolean> => (await fileNamesIn(dir)).includes("keyhash");
 
 /**

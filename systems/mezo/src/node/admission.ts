@@ -1,8 +1,10 @@
 /**
- * Refuses transactions of clients that would burn coins for nothing, or leave the contract on Ethereum without its
- * signers. These are not rules of the chain, which knows nothing of that contract, and whose rules can't change. So a
- * call that goes through another contract is not seen here. Running the transaction first would not help: a contract
- * can act otherwise in the block, and anybody could make the thread of consensus work without paying.
+ * Mempool admission checks: refuses withdrawals whose coins would be lost, and validator exits that would leave the
+ * bridge contract on Ethereum without a quorum of signers.
+ *
+ * These are not consensus rules: the chain knows nothing of that contract, and its rules can't change. So a call
+ * through another contract is not caught. Simulating the transaction would not help: a contract can behave differently
+ * in the block, and anybody could load the consensus thread for free.
  */
 import { btc } from "@coracle/bridge";
 import { type Address, areEqual, EvmError, type Transaction, toHex } from "@coracle/evm";
@@ -38,10 +40,10 @@ export const admission =
 function withdrawalRefusal({ chain, watch }: AdmissionOptions, call: Call): string | undefined {
   const [, amount, , recipient] = argumentsOf(call, assetsBridge, "bridgeOut") ?? [];
   if (amount === undefined || !recipient) return undefined;
-  const { sourceToken, minBridgeOutAmount } = bridgeAfter(chain.state);
+  const { sourceToken, minWithdrawal } = bridgeAfter(chain.state);
   if (areEqual(recipient, sourceToken.address) || toHex(recipient) === watch.contract)
     return `nothing was withdrawn: ${toHex(recipient)} is the token or the bridge itself, where the coins would be lost`;
-  if (minBridgeOutAmount.number === 0n && amount < MIN_WITHDRAWAL)
+  if (minWithdrawal.number === 0n && amount < MIN_WITHDRAWAL)
     return `nothing was withdrawn: less than ${btc(MIN_WITHDRAWAL)} is not worth Ethereum's fee. The pool's owner can set another minimum with setMinBridgeOutAmount`;
   const problem = watch.mismatch ?? watch.signers.problem(validatorSetOf(chain));
   return problem && `nothing was withdrawn. ${problem}`;
@@ -51,9 +53,9 @@ function leaveRefusal({ chain, watch, waiting }: AdmissionOptions, call: Call): 
   const owner = () => validatorPoolAfter(chain.state).owner.address;
   const leaver = leaverOf(call, owner);
   if (leaver === undefined) return undefined;
-  const { sourceToken, minted, burnt, outPaused } = bridgeAfter(chain.state);
-  const isUnused = !watch.signers.signers && minted.number === 0n && burnt.number === 0n;
-  if (isEmpty(sourceToken.bytes) || isUnused || outPaused.number) return undefined;
+  const { sourceToken, minted, withdrawn, withdrawalsPaused } = bridgeAfter(chain.state);
+  const isUnused = !watch.signers.signers && minted.number === 0n && withdrawn.number === 0n;
+  if (isEmpty(sourceToken.bytes) || isUnused || withdrawalsPaused.number) return undefined;
   const leaving = new Set(waiting().map((other) => leaverOf(other, owner)));
   const validatorSet = validatorSetOf(chain);
   const validators = validatorSet.validators.filter((validator) => validator === leaver || !leaving.has(validator));

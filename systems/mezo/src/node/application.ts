@@ -1,6 +1,7 @@
 /**
- * The application on which validators agree. Its payloads are whole EVM blocks. A validator executes each block before
- * it votes, so a block with wrong roots gets no votes, and every node has the state that the block's header names.
+ * The consensus application, like an ABCI app. Its payloads are whole EVM blocks. A validator executes each block
+ * before it votes, so a block with wrong roots gets no votes, and every node has the state that the block's header
+ * names.
  */
 import { createHash } from "node:crypto";
 import type { Application, BftLogger, BlockContext, CommitContext, CommitResult, ProposalContext } from "@coracle/bft";
@@ -38,7 +39,7 @@ export interface ApplicationOptions {
   readonly submit: (raw: Uint8Array, senderOf: (hash: Hash) => Address | undefined) => void;
   /** The key with which this node votes while the state lists it as a validator. */
   readonly publicKey: string;
-  /** The last part of the chain's id. Default: 1. */
+  /** The chain's revision: the last number of its id, which rises with each restore. Default: 1. */
   readonly revision?: number;
   /**
    * Returns this node's extension for its vote on a block, based on the state after that block. Default: no extension.

@@ -1,11 +1,11 @@
-/** The `mezo_*` methods of JSON-RPC that tell what the sidecar has reported, which only the chain's thread knows. */
+/** `mezo_bridgeStatus` and `mezo_getTransfers` of JSON-RPC. Only the chain's thread has the sidecar's reports. */
 import { invalidParameters, type NodeService, RpcError, toQuantity } from "@coracle/evm";
 import { isHash } from "../bridge/deposits.ts";
 import { messageOf } from "../errors.ts";
 import type { Bridge } from "./bridge.ts";
 import { QUANTITY } from "./bridge-reads.ts";
 
-type Row = (bridge: Bridge, parameters: readonly unknown[]) => unknown;
+type BridgeMethod = (bridge: Bridge, parameters: readonly unknown[]) => unknown;
 
 /** Reads a transaction's hash, or a number in digits or as a quantity. */
 function idOf(value: unknown): string {
@@ -18,15 +18,15 @@ function idOf(value: unknown): string {
 /** EIP-1474's "resource unavailable". */
 const UNAVAILABLE = -32002;
 
-const methods: Readonly<Record<string, Row>> = {
+const methods: Readonly<Record<string, BridgeMethod>> = {
   mezo_bridgeStatus(bridge) {
-    const { lockedTip, unlockedTip, minted, burnt, pending, lockFailure, withdrawalFailure, ...flags } =
+    const { lastDeposit, lastWithdrawal, minted, withdrawn, pending, lockFailure, withdrawalFailure, ...flags } =
       bridge.status();
     return {
-      assetsLockedSequenceTip: toQuantity(lockedTip),
-      assetsUnlockedSequenceTip: toQuantity(unlockedTip),
+      assetsLockedSequenceTip: toQuantity(lastDeposit),
+      assetsUnlockedSequenceTip: toQuantity(lastWithdrawal),
       btcMinted: toQuantity(minted),
-      btcBurnt: toQuantity(burnt),
+      btcBurnt: toQuantity(withdrawn),
       bridgeInPaused: flags.isInPaused,
       bridgeOutPaused: flags.isOutPaused,
       pendingAssetsLocked: toQuantity(pending),
@@ -34,8 +34,8 @@ const methods: Readonly<Record<string, Row>> = {
       attestation: { lastError: withdrawalFailure ?? null },
       blockNumber: toQuantity(flags.height),
       btcSupply: toQuantity(flags.supply),
-      assetsLockedSequenceStart: toQuantity(flags.lockedStart),
-      assetsUnlockedSequenceStart: toQuantity(flags.unlockedStart),
+      assetsLockedSequenceStart: toQuantity(flags.depositStart),
+      assetsUnlockedSequenceStart: toQuantity(flags.withdrawalStart),
       settledWithdrawals: flags.settled,
       ethereum: flags.ethereum ?? null,
       health: bridge.health(),

@@ -1,4 +1,4 @@
-/** The `mezo_*` method that needs only the chain's state. The thread of JSON-RPC imports this module by its URL. */
+/** The JSON-RPC method `mezo_assetsUnlockedEvents`, which lists withdrawals. The RPC thread imports this by its URL. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { compiledUrl } from "@coracle/base/threads";
 import { type Backend, type ChainReader, type CustomMethods, invalidParameters, toHex, toQuantity } from "@coracle/evm";

@@ -1,4 +1,4 @@
-/** The bridge on one node: the extensions of its votes, its signatures for withdrawals, and its status. */
+/** The bridge on one node: reports deposits ("locks") in its vote extensions, signs withdrawals, and has a status. */
 
 import type { BftLogger } from "@coracle/bft";
 import type { BridgeHealth } from "@coracle/bridge";
@@ -21,12 +21,12 @@ export interface BridgeOptions {
   readonly chain: WatchedChain;
   /** Default: no sidecar. This node's votes then contain no locks. */
   readonly sidecar?: Pick<SidecarClient, "locksFrom" | "payer" | "attest"> & Partial<DepositSource>;
-  /** Where to keep which Ethereum this node has met first. Default: in memory. */
+  /** Stores the identity of the first Ethereum that this node connects to. Default: in memory. */
   readonly record?: IdentityRecord;
   /** The id of Ethereum's chain, if the genesis names it. */
   readonly ethereumChainId?: number | undefined;
-  /** The number of the last lock that does not belong to this chain. Default: 0. */
-  readonly lockedStart?: bigint;
+  /** The sequence number of the last deposit that predates this chain. Default: 0. */
+  readonly depositStart?: bigint;
   /** Whether this node lacks blocks. Default: false. */
   readonly isBehind?: () => boolean;
   /** The accounts whose keys this node has. Each that the contract on Ethereum knows signs withdrawals. */
@@ -52,7 +52,7 @@ const silent: BftLogger = { info: () => {}, warn: () => {} };
 export class Bridge {
   readonly transfers: Transfers;
   readonly #chain: BridgeOptions["chain"];
-  readonly #lockedStart: bigint;
+  readonly #depositStart: bigint;
   readonly #settled: readonly string[];
   readonly #identityPin: IdentityPin;
   readonly #overview: BridgeOverview;
@@ -63,8 +63,8 @@ export class Bridge {
     const { chain, sidecar = noSidecar, accounts = [], logger = silent, pollMs, onLocks } = options;
     this.#chain = chain;
     const polling = { logger, ...(pollMs !== undefined && { pollMs }) };
-    const tip = () => bridgeAfter(chain.state).lockedTip.number;
-    this.#lockedStart = options.lockedStart ?? 0n;
+    const tip = () => bridgeAfter(chain.state).lastDeposit.number;
+    this.#depositStart = options.depositStart ?? 0n;
     this.#settled = [...(options.settled ?? [])];
     this.#identityPin = identityPinOf(options);
     const onAsked = () => this.#overview.update();
@@ -99,7 +99,7 @@ export class Bridge {
 
   /** Returns this validator's extension for its vote on a block. `state` is the state after that block. */
   extensionAfter(state: StateReader): Uint8Array {
-    return encodeExtension(this.#locks.after(bridgeAfter(state).lockedTip.number));
+    return encodeExtension(this.#locks.after(bridgeAfter(state).lastDeposit.number));
   }
 
   /** The number of locks that the sidecar has reported but the chain has not minted yet. At most 100. */
@@ -122,15 +122,15 @@ export class Bridge {
       height: this.#chain.head.number,
       supply: supplyAfter(this.#chain.state),
       ethereum: this.#identityPin.recorded,
-      lockedStart: this.#lockedStart,
-      unlockedStart: state.unlockedOffset.number,
-      lockedTip: state.lockedTip.number,
-      unlockedTip: state.withdrawal(state.unlockedCount.number).sequence,
+      depositStart: this.#depositStart,
+      withdrawalStart: state.sequenceOffset.number,
+      lastDeposit: state.lastDeposit.number,
+      lastWithdrawal: state.withdrawal(state.withdrawalCount.number).sequence,
       settled: this.#settled,
       minted: state.minted.number,
-      burnt: state.burnt.number,
-      isInPaused: state.inPaused.number === 1n,
-      isOutPaused: state.outPaused.number === 1n,
+      withdrawn: state.withdrawn.number,
+      isInPaused: state.depositsPaused.number === 1n,
+      isOutPaused: state.withdrawalsPaused.number === 1n,
       pending: this.pending,
       /** Why the sidecar's last answers could not be used. Undefined if everything works. */
       lockFailure: this.#locks.failure,
@@ -149,10 +149,10 @@ const identityPinOf = ({ chain, record, ethereumChainId }: BridgeOptions): Ident
         ...(!isEmpty(sourceToken.bytes) && { token: toHex(sourceToken.address) }),
       };
     },
-    isUsed: () => bridgeAfter(chain.state).minted.number > 0n || bridgeAfter(chain.state).burnt.number > 0n,
+    isUsed: () => bridgeAfter(chain.state).minted.number > 0n || bridgeAfter(chain.state).withdrawn.number > 0n,
   });
 
-/** Returns a sidecar whose calls reject if `check` does, so that no other Ethereum gets a signature or is believed. */
+/** Runs `check` before each call, so that a sidecar on the wrong Ethereum gets no signature and is not trusted. */
 function guardSidecar<Sidecar extends object>(sidecar: Sidecar, check: () => Promise<void>): Sidecar {
   const calls = Object.entries(sidecar).map(([name, call]) => [
     name,

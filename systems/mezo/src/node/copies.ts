@@ -12,7 +12,6 @@ import type { Home } from "../home.ts";
 import { chainOptions } from "./evm-genesis.ts";
 import { validatorPoolAfter } from "./validators.ts";
 
-/** The newest block of a copy. */
 export type NewestBlock = Pick<LastBlock, "height" | "hash">;
 
 const dataOf = ({ dir }: Home): string => join(dir, "data");

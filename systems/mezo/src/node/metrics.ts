@@ -8,7 +8,6 @@ import type { MezoNode } from "./open.ts";
 
 export interface MetricsOptions {
   readonly registry: Registry;
-  /** The prefix of all names. */
   readonly namespace: string;
   /** Returns undefined while the node is being opened. */
   readonly node: () => MezoNode | undefined;

@@ -22,7 +22,7 @@ import { BRIDGE_PRIVILEGE } from "../precompiles/validator-pool/state.ts";
 import { validatorPoolAfter } from "./validators.ts";
 
 const assetsBridge = fromHex(addresses.assetsBridge);
-/** Minting ten locks takes less than a fifth of this. */
+/** Minting ten deposits takes less than a fifth of this. */
 const GAS_LIMIT = 500_000n;
 
 export const bridgeAfter = (state: StateReader): BridgeState => new BridgeState(slotsAfter(state, assetsBridge));
@@ -43,14 +43,14 @@ export function bridgeValidators(state: StateReader) {
 export const supplyAfter = (state: StateReader): bigint => supplyOf(slotsAfter(state, fromHex(addresses.btc))).number;
 
 export function bridgeChainStateAfter(state: StateReader): BridgeChainState {
-  const { lockedTip, minted, burnt, inPaused } = bridgeAfter(state);
+  const { lastDeposit, minted, withdrawn, depositsPaused } = bridgeAfter(state);
   const validatorPool = validatorPoolAfter(state);
   const privileged = validatorPool.privileged(BRIDGE_PRIVILEGE).size;
   return {
-    tip: lockedTip.number,
+    tip: lastDeposit.number,
     minted: minted.number,
-    burnt: burnt.number,
-    isInPaused: inPaused.number === 1n,
+    withdrawn: withdrawn.number,
+    isInPaused: depositsPaused.number === 1n,
     privileged,
     others: validatorPool.validators.size - privileged,
   };
@@ -58,16 +58,16 @@ export function bridgeChainStateAfter(state: StateReader): BridgeChainState {
 
 /**
  * Returns the system call with which the next block after `state` must begin, or undefined if there is none. It mints
- * the locks that two thirds of both groups confirm. Before that, it begins the chain's revision, unless that is the
- * first one.
+ * the deposits that the votes agree on (`agreedLocks`). After a restore, the first call instead records the chain's new
+ * revision, the last number of its id.
  */
 export function systemCallAfter(state: StateReader, votes: Votes, revision: bigint): SystemCall | undefined {
   const bridge = bridgeAfter(state);
   if (revision > 1n && bridge.revision.number < revision)
     return { to: assetsBridge, data: revisionInput(revision), gasLimit: GAS_LIMIT };
-  if (bridge.inPaused.number) return undefined;
+  if (bridge.depositsPaused.number) return undefined;
   const keys = new Set(bridgeValidators(state).map(({ publicKey }) => publicKey));
-  const locks = agreedLocks(votes, bridge.lockedTip.number, (publicKey) => keys.has(publicKey));
+  const locks = agreedLocks(votes, bridge.lastDeposit.number, (publicKey) => keys.has(publicKey));
   if (locks.length === 0) return undefined;
   return { to: assetsBridge, data: mintingInput(locks, bridge.sourceToken.address), gasLimit: GAS_LIMIT };
 }
@@ -91,9 +91,9 @@ export function surplusOf(
   before: StateReader,
   { changed, state, burnt }: Pick<Candidate, "changed" | "state" | "burnt">,
 ): bigint {
-  const grown = (measure: (state: StateReader) => bigint): bigint => measure(state.reader) - measure(before);
-  const balances = (of: StateReader) =>
-    changed.reduce((sum, address) => sum + (of.account(address)?.balance ?? 0n), 0n);
-  const bridged = (of: StateReader) => bridgeAfter(of).minted.number - bridgeAfter(of).burnt.number;
-  return grown(balances) - grown(bridged) + burnt;
+  const growthOf = (measure: (state: StateReader) => bigint): bigint => measure(state.reader) - measure(before);
+  const balances = (reader: StateReader) =>
+    changed.reduce((sum, address) => sum + (reader.account(address)?.balance ?? 0n), 0n);
+  const bridged = (reader: StateReader) => bridgeAfter(reader).minted.number - bridgeAfter(reader).withdrawn.number;
+  return growthOf(balances) - growthOf(bridged) + burnt;
 }

@@ -34,7 +34,6 @@ type ConsensusOptions = Pick<
 >;
 
 export interface MezoNodeOptions extends ConsensusOptions {
-  /** The folder for this node's data. */
   readonly dir: string;
   readonly genesis: Genesis;
   readonly nodeKey: Ed25519Key;
@@ -48,7 +47,6 @@ export interface MezoNodeOptions extends ConsensusOptions {
   /** Default: no snapshots are made. */
   readonly snapshots?: SnapshotSettings | undefined;
   readonly timing?: Partial<BftTiming>;
-  /** Limits of the transaction pool. */
   readonly pool?: Partial<PoolLimits>;
   /** For how many blocks the state stays readable. */
   readonly keptStates?: number;
@@ -73,7 +71,7 @@ export interface MezoNode {
   stop(): Promise<void>;
 }
 
-/** Beyond this many, states go with their blocks: nobody can ask for the state of a block that is gone. */
+/** Pruning blocks also prunes their states, which nobody could query any more, but keeps at least this many. */
 const MIN_STATES = 1000;
 
 /** Opens the chain and consensus. Call `bft.start` to let the node take part. */
@@ -97,7 +95,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
       chain,
       record: identityFile(`${dir}/ethereum.json`),
       ethereumChainId: Number(genesis.app_state.bridge.source_chain_id) || undefined,
-      lockedStart: BigInt(genesis.app_state.bridge.assets_locked_sequence_tip ?? 0),
+      depositStart: BigInt(genesis.app_state.bridge.assets_locked_sequence_tip ?? 0),
       isBehind: () => !bft || lagOf(syncStatusOf({ bft }), Date.now()) !== undefined,
       logger: options.logger,
       onLocks: () => bft?.wake(),

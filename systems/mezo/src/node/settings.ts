@@ -134,7 +134,7 @@ export const ethereumRpc = (settings: Settings): Omit<ThreadOptions, "backend"> 
   },
 });
 
-/** Added to the time that an answer may wait for its block. */
+/** The HTTP timeout is this plus the time that `broadcast_tx_commit` may wait for its block. */
 const READ_MS = 10_000;
 
 export function cometRpc(settings: Settings, { dir }: Pick<Home, "dir">): Omit<CometOptions, "dir" | "facts"> {

@@ -21,9 +21,7 @@ export interface SnapshotSettings {
 const SNAPSHOT_BLOCKS = 256;
 
 export interface SnapshotOptions extends SnapshotSettings {
-  /** The folder for snapshots. */
   readonly dir: string;
-  /** The chain's folder. */
   readonly chainDir: string;
   readonly chain: Chain;
   readonly logger?: BftLogger | undefined;

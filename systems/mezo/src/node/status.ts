@@ -16,7 +16,6 @@ export interface NodeStatus {
    */
   readonly signs: "yes" | "no" | "watches" | "follows";
   readonly peers: number;
-  /** The number of transactions in the pool. */
   readonly pool: number;
   /** All validators, and whether each has signed the last block. */
   readonly validators: readonly { readonly publicKey: string; readonly power: number; readonly hasSigned: boolean }[];
@@ -35,7 +34,7 @@ export function statusOf({ bft, node, publicKey }: MezoNode, now: number): NodeS
     hasSigned: signers.has(member.publicKey),
   }));
   const own = validators.find((validator) => validator.publicKey === publicKey);
-  // A new revision of the chain begins with a block that its validators have not decided themselves.
+  // After a restore, consensus has no time for the block that the chain resumes from, so use the header's.
   const madeAt = time || Number(node.chain.head.timestamp) * 1000;
   return {
     height,

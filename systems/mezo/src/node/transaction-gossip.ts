@@ -15,7 +15,7 @@ export class TransactionGossip {
   readonly #admit: Admit | undefined;
   #bft: Pick<Bft, "broadcast"> | undefined;
 
-  /** `admit` throws to refuse a client's transaction. Those of peers were admitted there. */
+  /** `admit` throws to refuse a client's transaction. It is skipped for gossip, which the first node has checked. */
   constructor(node: ChainNode, broadcasts: boolean, admit?: Admit) {
     this.#admit = admit;
     this.#node = node;

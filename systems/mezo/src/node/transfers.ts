@@ -1,4 +1,4 @@
-/** Finds transfers by their number, or by the hash of a transaction on either chain. */
+/** Finds bridge deposits and withdrawals by sequence number, or by the hash of a transaction on either chain. */
 import type { Direction, Transfer } from "@coracle/bridge";
 import { areEqual, type Chain, fromHex, toHex, toInteger } from "@coracle/evm";
 import { isHash } from "../bridge/deposits.ts";
@@ -7,7 +7,7 @@ import { AssetsUnlocked, assetsBridge, mintedBy } from "../precompiles/assets-br
 
 export interface TransferSources {
   readonly chain: Pick<Chain, "reader">;
-  /** `id` is a lock's number, or the hash of a transaction on Ethereum. */
+  /** `id` is a deposit's sequence number, or the hash of a transaction on Ethereum. */
   readonly deposits: (id: string) => Promise<readonly Transfer[]>;
   readonly withdrawal: (sequence: bigint) => Transfer | undefined;
 }

@@ -18,7 +18,7 @@ export const withdrawalSources = (
   withdrawals() {
     const state = bridgeAfter(chain.state);
     return {
-      count: state.unlockedCount.number,
+      count: state.withdrawalCount.number,
       token: state.sourceToken.address,
       get: (index) => state.withdrawal(index),
       timeOf: (index) => timeOf(chain, index),
@@ -45,7 +45,8 @@ function timeOf({ head, reader }: WatchedChain, index: bigint): string {
     const middle = (low + high) / 2n;
     const hash = reader.hashAt(middle);
     const [state, header] = hash ? [reader.state(hash), reader.header(hash)] : [];
-    if (state && header && bridgeAfter(state).unlockedCount.number >= index) [high, time] = [middle, header.timestamp];
+    if (state && header && bridgeAfter(state).withdrawalCount.number >= index)
+      [high, time] = [middle, header.timestamp];
     else low = middle + 1n;
   }
   return new Date(Number(time) * 1000).toISOString();

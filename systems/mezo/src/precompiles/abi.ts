@@ -15,7 +15,7 @@ const WORD = 32;
 export interface AbiType<T> {
   /** The name in signatures such as `transfer(address,uint256)`. */
   readonly name: string;
-  /** The size among its neighbours. Dynamic types have only an offset there. */
+  /** The size in the head of the enclosing tuple. Dynamic types have only an offset there. */
   readonly headBytes: number;
   readonly isDynamic: boolean;
   /** Throws MezoError `invalid` if the data does not contain such a value. */
@@ -98,7 +98,6 @@ function uint(bits: number): AbiType<bigint> {
 export const uint256 = uint(256);
 export const uint8 = uint(8);
 
-/** 20 bytes. */
 export const address: AbiType<Bytes> = word(
   "address",
   (value) => concat(new Uint8Array(WORD - value.length), value),

@@ -11,17 +11,17 @@ const BridgeLockdownSet = event("BridgeLockdownSet", [], [bool, bool]);
 const bridgeOf = ({ state }: MethodCall) => new BridgeState(slotsIn(state, fromHex(addresses.assetsBridge)));
 
 export const maintenance = precompile(addresses.maintenance, {
-  /** Pauses minting, withdrawals or both. BTC that is locked during a pause is minted afterwards. */
+  /** Pauses minting, withdrawals or both. Deposits made during a pause are minted afterwards. */
   setBridgeLockdown: write([bool, bool], [bool], (call, isInPaused, isOutPaused) => {
     requireOwner(call);
-    const { inPaused, outPaused } = bridgeOf(call);
-    inPaused.number = BigInt(isInPaused);
-    outPaused.number = BigInt(isOutPaused);
+    const { depositsPaused, withdrawalsPaused } = bridgeOf(call);
+    depositsPaused.number = BigInt(isInPaused);
+    withdrawalsPaused.number = BigInt(isOutPaused);
     call.emit(BridgeLockdownSet, isInPaused, isOutPaused);
     return [true];
   }),
   getBridgeLockdown: view([], [bool, bool], (call) => {
-    const { inPaused, outPaused } = bridgeOf(call);
-    return [inPaused.number === 1n, outPaused.number === 1n];
+    const { depositsPaused, withdrawalsPaused } = bridgeOf(call);
+    return [depositsPaused.number === 1n, withdrawalsPaused.number === 1n];
   }),
 });

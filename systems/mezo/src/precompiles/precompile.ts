@@ -1,6 +1,6 @@
 /**
- * A precompile is defined by a table of methods. This module handles what they have in common: arguments and results,
- * selectors, gas, events and errors. It also refuses coins, and changes by calls that must not change anything.
+ * Builds a precompile from a table of methods, and handles what they have in common: ABI coding, selectors, gas, events
+ * and errors. It also refuses calls with value, and writes in static or delegated calls.
  */
 import {
   type Address,
@@ -25,7 +25,6 @@ export interface MethodCall {
   readonly block: BlockContext;
   /** The storage of the precompile's own address. */
   readonly slots: Slots;
-  /** Access to balances. */
   readonly state: HostState;
   emit<I extends AbiTypes, D extends AbiTypes>(
     event: PrecompileEvent<I, D>,

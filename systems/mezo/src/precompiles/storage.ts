@@ -76,7 +76,6 @@ export const isEmpty = (word: Hash): boolean => areEqual(word, EMPTY_WORD);
 const slotOf = (name: string, ...keys: readonly Bytes[]): Hash =>
   keccak256(concat(padded(Buffer.from(name)), ...keys.map(padded)));
 
-/** A single value. */
 export class Word {
   readonly #slots: Slots;
   readonly #slot: Hash;

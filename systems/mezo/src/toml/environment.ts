@@ -11,7 +11,7 @@ const PREFIX = "MEZOD_";
 export const variableOf = (key: string): string => PREFIX + key.toUpperCase().replaceAll(/[.-]/g, "_");
 
 const byVariable: ReadonlyMap<string, readonly [string, SettingSpec<unknown>]> = new Map(
-  [...allSpecs()].map(([key, row]) => [variableOf(key), [key, row]]),
+  [...allSpecs()].map(([key, spec]) => [variableOf(key), [key, spec]]),
 );
 
 /** Variables with the same prefix that do not set keys: flags of commands, and variables of container images. */
@@ -33,13 +33,13 @@ export function environmentValues(env: Readonly<Record<string, string | undefine
   const warnings: string[] = [];
   for (const [name, text] of Object.entries(env)) {
     if (!name.startsWith(PREFIX) || !text || OTHERS.test(name)) continue;
-    const [key, row] = byVariable.get(name) ?? [];
-    if (key === undefined || row === undefined) {
+    const [key, spec] = byVariable.get(name) ?? [];
+    if (key === undefined || spec === undefined) {
       warnings.push(`${name.slice(0, 100)} stands for no key${suggestion(name, byVariable.keys())}`);
       continue;
     }
-    const value = row.fromText(text);
-    if (value === undefined) mistakes.push(refusal(name, row, text).message);
+    const value = spec.fromText(text);
+    if (value === undefined) mistakes.push(refusal(name, spec, text).message);
     else values.set(key, value);
   }
   return { values, mistakes, warnings };

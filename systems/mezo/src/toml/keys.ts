@@ -16,15 +16,15 @@ export const FILE_NAMES = Object.keys(FILES) as readonly FileName[];
 const ALL = { ...APP_KEYS, ...CLIENT_KEYS, ...CONFIG_KEYS } as const;
 export type Settings = ValuesOf<typeof ALL>;
 
-const rows: ReadonlyMap<string, SettingSpec<unknown>> = new Map(Object.entries(ALL satisfies SettingSpecs));
+const specs: ReadonlyMap<string, SettingSpec<unknown>> = new Map(Object.entries(ALL satisfies SettingSpecs));
 
-export const specOf = (key: string): SettingSpec<unknown> | undefined => rows.get(key);
-export const allSpecs = (): Iterable<[string, SettingSpec<unknown>]> => rows;
+export const specOf = (key: string): SettingSpec<unknown> | undefined => specs.get(key);
+export const allSpecs = (): Iterable<[string, SettingSpec<unknown>]> => specs;
 
 /**
  * Returns " (did you mean X?)" with the known key that is most similar to `key`, or an empty string if none is similar.
  */
-export function suggestion(key: string, known: Iterable<string> = rows.keys()): string {
+export function suggestion(key: string, known: Iterable<string> = specs.keys()): string {
   if (key.length > 100) return "";
   let best: { readonly name: string; readonly distance: number } | undefined;
   for (const name of known) {

@@ -13,7 +13,7 @@ import { refusal, type SettingSpec, type TomlValue } from "./rows.ts";
 
 export interface ReadSettings {
   readonly settings: Settings;
-  /** Warnings for the log, each only once: keys that have no effect here, and unknown variables. */
+  /** Warnings for the log, without duplicates: keys that have no effect here, and unknown variables. */
   readonly warnings: readonly string[];
 }
 
@@ -36,11 +36,11 @@ export function settingsOf(texts: ReadonlyMap<FileName, string>, env: Environmen
   const withoutEffect: string[] = [];
   for (const [file, text] of texts) {
     for (const [key, value] of flatKeys(text, file)) {
-      const row = rowIn(file, key);
-      if (typeof row === "string") mistakes.push(row);
+      const spec = specIn(file, key);
+      if (typeof spec === "string") mistakes.push(spec);
       else {
         given.set(key, value);
-        if (!row.isUsed && !isDefault(row, value)) withoutEffect.push(key);
+        if (!spec.isUsed && !isDefault(spec, value)) withoutEffect.push(key);
       }
     }
   }
@@ -51,28 +51,28 @@ export function settingsOf(texts: ReadonlyMap<FileName, string>, env: Environmen
   return { settings, warnings: [...unusedKeys, ...fromEnvironment.warnings] };
 }
 
-function rowIn(file: FileName, key: string): SettingSpec<unknown> | string {
-  const rows: Readonly<Record<string, SettingSpec<unknown>>> = FILES[file];
-  if (Object.hasOwn(rows, key)) return rows[key] as SettingSpec<unknown>;
+function specIn(file: FileName, key: string): SettingSpec<unknown> | string {
+  const specs: Readonly<Record<string, SettingSpec<unknown>>> = FILES[file];
+  if (Object.hasOwn(specs, key)) return specs[key] as SettingSpec<unknown>;
   const home = FILE_NAMES.find((name) => Object.hasOwn(FILES[name], key));
   if (home) return `${file}: ${key} belongs into ${home}`;
-  return `${file}: unknown key ${key.slice(0, 100)}${suggestion(key, Object.keys(rows))}`;
+  return `${file}: unknown key ${key.slice(0, 100)}${suggestion(key, Object.keys(specs))}`;
 }
 
 function valuesOf(given: ReadonlyMap<string, TomlValue>, mistakes: string[]): Settings {
   const settings: Record<string, unknown> = {};
-  for (const [key, row] of allSpecs()) {
-    const value = given.get(key) ?? row.default;
-    settings[key] = row.read(value);
-    if (settings[key] === undefined) mistakes.push(refusal(key, row, value).message);
+  for (const [key, spec] of allSpecs()) {
+    const value = given.get(key) ?? spec.default;
+    settings[key] = spec.read(value);
+    if (settings[key] === undefined) mistakes.push(refusal(key, spec, value).message);
   }
   if (mistakes.length === 0) return settings as Settings;
   throw new MezoError("config", `The settings can't be used:${listMistakes(mistakes)}`);
 }
 
 /** Don't warn about keys with their default value, because every file that mezod writes contains them. */
-const isDefault = (row: SettingSpec<unknown>, value: TomlValue): boolean =>
-  JSON.stringify(row.read(value)) === JSON.stringify(row.read(row.default));
+const isDefault = (spec: SettingSpec<unknown>, value: TomlValue): boolean =>
+  JSON.stringify(spec.read(value)) === JSON.stringify(spec.read(spec.default));
 
 async function contentOf(path: string): Promise<string> {
   try {
@@ -83,9 +83,9 @@ async function contentOf(path: string): Promise<string> {
   }
 }
 
-/** Returns the row of a key that a person named. Throws MezoError `config` with the most similar known key. */
+/** Returns the spec of a key that a user named. Throws MezoError `config` with the most similar known key. */
 export function knownSpec(key: string): SettingSpec<unknown> {
-  const row = specOf(key);
-  if (row) return row;
+  const spec = specOf(key);
+  if (spec) return spec;
   throw new MezoError("config", `mezod knows no key ${key.slice(0, 100)}${suggestion(key)}`);
 }

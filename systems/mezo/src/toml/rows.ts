@@ -1,7 +1,6 @@
-/** The rows in the tables of mezod's TOML settings. Each describes a key: its type, its default, and its effect. */
+/** Builders for the specs of mezod's TOML settings. A spec describes one key: its type, its default, and its effect. */
 import { MezoError } from "../errors.ts";
 
-/** The TOML values that these keys can have. */
 export type TomlValue = string | number | bigint | boolean | readonly TomlValue[];
 
 /** A key of a TOML file. `T` is the type that programs read. The file may write it in several ways. */
@@ -51,7 +50,6 @@ export const text = kind<string>({
   fromText: (given) => given,
 });
 
-/** One of a few words. */
 export const choice = (words: readonly string[]) =>
   kind<string>({
     expected: `one of ${words.join(", ")}`,
@@ -113,7 +111,7 @@ export const commaList = (value: string, about: string): SettingSpec<readonly st
 });
 
 /** A key that is accepted but has no effect. Its description should say what replaces it here, or that nothing does. */
-export const unused = <T>(row: SettingSpec<T>): SettingSpec<T> => ({ ...row, isUsed: false });
+export const unused = <T>(spec: SettingSpec<T>): SettingSpec<T> => ({ ...spec, isUsed: false });
 
 const unitsMs: Readonly<Record<string, number>> = {
   ns: 1e-6,
@@ -133,7 +131,7 @@ function millisecondsOf(given: string): number | undefined {
   return parts.reduce((sum, [, digits, unit]) => sum + Number(digits) * (unitsMs[unit ?? ""] ?? 0), 0);
 }
 
-/** The error for a value that its row refuses. */
+/** The error for a value that does not match its spec. */
 export const refusal = (where: string, { expected }: SettingSpec<unknown>, value: unknown): MezoError =>
   new MezoError("config", `${where} must be ${expected}, and is ${formatValue(value)}`);
 

@@ -16,15 +16,15 @@ export function fileText(file: FileName, changes: Readonly<Record<string, TomlVa
     `# ${file} of mezod. Every key is also a variable: MEZOD_, then the key in capitals with _ for . and -`,
   ];
   let section = "";
-  for (const [key, row] of Object.entries<SettingSpec<unknown>>(FILES[file])) {
+  for (const [key, spec] of Object.entries<SettingSpec<unknown>>(FILES[file])) {
     const at = key.lastIndexOf(".");
     const home = key.slice(0, Math.max(at, 0));
     if (home !== section) {
       lines.push("", `[${home}]`);
       section = home;
     }
-    const about = row.isUsed ? row.about : `Without effect. ${row.about}`;
-    lines.push("", `# ${about}`, `${key.slice(at + 1)} = ${tomlOf(changes[key] ?? row.default)}`);
+    const about = spec.isUsed ? spec.about : `Without effect. ${spec.about}`;
+    lines.push("", `# ${about}`, `${key.slice(at + 1)} = ${tomlOf(changes[key] ?? spec.default)}`);
   }
   return `${lines.join("\n")}\n`;
 }

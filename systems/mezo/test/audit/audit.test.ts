@@ -17,14 +17,14 @@ const nodeOf = (methods) => ({ request: async (method, params) => methods[method
 function auditOf(changes = {}) {
   const both = [entry(1, 10), entry(2, 20)];
   const world = { deposits: both, credits: both, withdrawals: [entry(1, 5)], payouts: [entry(1, 5)], ...changes };
-  const { deposits, credits, withdrawals, payouts, gifts = 0n, oldestBlock = 1, unlockedStart = 0n } = world;
+  const { deposits, credits, withdrawals, payouts, gifts = 0n, oldestBlock = 1, withdrawalStart = 0n } = world;
   const [minted, burnt] = [sum(credits), sum(withdrawals)];
   const mezo = nodeOf({
     mezo_bridgeStatus: () => ({
       blockNumber: "0x9",
       assetsLockedSequenceStart: "0x0",
       assetsLockedSequenceTip: toQuantity(credits.length),
-      assetsUnlockedSequenceStart: toQuantity(unlockedStart),
+      assetsUnlockedSequenceStart: toQuantity(withdrawalStart),
       assetsUnlockedSequenceTip: toQuantity(withdrawals.length),
       btcMinted: toQuantity(minted),
       btcBurnt: toQuantity(burnt),
@@ -110,7 +110,7 @@ it("the audit reports what it could not compare because blocks were pruned", asy
 });
 
 it("the audit shows withdrawals that a restore has lost as a shortfall, until somebody covers it", async () => {
-  const restored = { payouts: [entry(1, 5), entry(2, 7)], unlockedStart: 1000n };
+  const restored = { payouts: [entry(1, 5), entry(2, 7)], withdrawalStart: 1000n };
   expect(await auditOf(restored)).toMatchObject({ isClean: false, shortfall: "7", differences: [] });
   expect(await auditOf({ ...restored, gifts: 7n })).toMatchObject({
     isClean: true,

@@ -28,7 +28,7 @@ describe("stored AssetsLocked events", () => {
     [7n, 900n, [7, 8]],
     [9n, 10n, []],
     [1n, 2n, []],
-  ])("from %s to before %s, at most three, are %s", (start, end, expected) => {
+  ])("in the range [%s, %s), limited to three, are %s", (start, end, expected) => {
     const events = new LockedEvents();
     events.add([event(5), event(6), event(7), event(8)]);
     expect(numbers(events.range(start, end, 3))).toEqual(expected);

@@ -114,7 +114,7 @@ describe("the sidecar's reader of Ethereum deposits", () => {
     expect(ethereum.requests.map(({ method }) => method)).not.toContain("eth_getLogs");
   });
 
-  it.each(["http", "ws"])("keeps its range of blocks when the provider limits the rate, over %s", async (scheme) => {
+  it.each(["http", "ws"])("does not shrink its block range on rate limit errors, over %s", async (scheme) => {
     ethereum.finalized = 20;
     const follower = await follow({}, scheme);
     await follower.step(signal);
@@ -139,7 +139,7 @@ describe("the sidecar's reader of Ethereum deposits", () => {
     expect(numbers(follower)).toEqual([1, 2, 3, 4, 5, 6]);
   });
 
-  it("finds an old deposit that no newer one follows, and does not search for one that does not exist", async () => {
+  it("finds an old deposit that has no successor, and does not search for a nonexistent one", async () => {
     ethereum.finalized = 400_200;
     ethereum.mostBlocks = 100_000;
     const follower = await follow({ batchSize: 100_000 });

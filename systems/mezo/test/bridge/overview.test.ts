@@ -12,7 +12,7 @@ const deposit = (id: number, more = {}) => ({
 
 /** Three deposits of 10 were minted, and a withdrawal of 5 was paid. */
 function bridge() {
-  const chain = { tip: 3n, minted: 30n, burnt: 5n, isInPaused: false, privileged: 5, others: 0 };
+  const chain = { tip: 3n, minted: 30n, withdrawn: 5n, isInPaused: false, privileged: 5, others: 0 };
   const report = { sequence: "3", held: "25", deposits: [], confirming: 0, problem: undefined };
   const locks = { report, failure: undefined };
   const withdrawals = { waiting: 0, oldest: undefined, owed: 0n, isChecked: true, problems: [] };
@@ -58,7 +58,7 @@ it("bridge health reports a shortfall at once, and clears it when it is covered"
   expect(after(1).shortfall).toBe("0");
 });
 
-it("bridge health reports a shortfall that an unseen payout could explain only if it persists", () => {
+it("bridge health reports a shortfall only after a delay if a payout in flight could explain it", () => {
   const { withdrawals, after } = bridge();
   after(1);
   withdrawals.owed = 5n;

@@ -147,7 +147,7 @@ async function start(bridge: string, withdrawals: readonly Withdrawal[], options
   );
   const watch = watches[0]!;
   const round = async (signers = [0, 1, 2]) => {
-    for (const index of signers) await watches[index]?.offer();
+    for (const index of signers) await watches[index]?.poll();
     await payouts.idle();
     return withdrawals.map(({ sequence }) => watch.transfer(sequence)?.state);
   };
@@ -158,7 +158,7 @@ const numbered = (recipient: Uint8Array, amounts: readonly bigint[]): Withdrawal
   amounts.map((amount, index) => ({ sequence: BigInt(index + 1), recipient, amount }));
 
 describe.each([1, 2])("with a contract of version %i", (version) => {
-  it("withdrawals are paid in a batch despite an unpayable one, and a reused number never counts as paid", async () => {
+  it("a batch is paid despite an unpayable withdrawal, and a reused sequence number never counts as paid", async () => {
     const bridge = await deploy(version);
     const account = accountOf(new Uint8Array(32).fill(10 + version));
     const recipient = someone(10 + version);
@@ -200,7 +200,7 @@ it("validators of an older version still get withdrawals paid, and a non-validat
   expect(await balanceOf(someone(21))).toBe(7n);
 }, 120_000);
 
-it("validators sign nothing for another contract than their chain's", async () => {
+it("validators sign no withdrawal for a bridge contract other than their chain's", async () => {
   const { own, watch, round } = await start(await deploy(2), numbered(someone(22), [1n]));
   own.bridge = toHex(someone(23));
   expect(await round()).toEqual(["waiting"]);

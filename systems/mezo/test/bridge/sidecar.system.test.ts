@@ -29,7 +29,7 @@ it("the sidecar takes its settings from flags and variables, and exits on the wr
   expect(output).not.toContain("secret");
 });
 
-it("a validator with payout-server-address learns from that sidecar that its provider has stalled", async () => {
+it("a validator reports a stalled Ethereum provider of the sidecar at its payout-server-address", async () => {
   const stopped = await fakeEthereum();
   stopped.chainId = 1;
   const settings = { network: "mainnet", "ethereum-node-address": `http://${stopped.host}`, "bridge-address": bridge };
@@ -48,7 +48,7 @@ it("a validator with payout-server-address learns from that sidecar that its pro
   const events = new LockedEvents();
   events.add([{ sequence: 1n, recipient: "ab".repeat(20), amount: 7n, block: 1 }]);
   const unused = () => Promise.reject(new Error("the node's own sidecar was asked about payouts"));
-  const payouts = { terms: unused, offer: unused, exchange: () => ({ statuses: [], problems: [] }) };
+  const payouts = { contract: unused, attest: unused, exchange: () => ({ statuses: [], problems: [] }) };
   const own = await serveSidecar({ events, payouts, notReady: () => undefined, version: "1", address: "127.0.0.1:0" });
   onTestFinished(async () => {
     child.kill();
@@ -67,7 +67,7 @@ it("a validator with payout-server-address learns from that sidecar that its pro
   expect(await sidecar.report(1n, 1)).toBeUndefined();
   const problems = async () => (await sidecar.payouts({ validators: [], withdrawals: [] }))?.problems.join();
   await expect.poll(problems, SOON).toContain("newest final block, 100, is of 2023");
-  // Its Ethereum is too simple for payouts, so it has no terms to tell.
+  // Its Ethereum is too simple for payouts, so it has no contract to report.
   const withdrawal = { sequence: 1n, recipient: new Uint8Array(20), amount: 1n };
   for (const ask of [() => sidecar.payer(), () => sidecar.attest(withdrawal, new Uint8Array(65))])
     await expect(ask()).rejects.toThrow(`The Ethereum sidecar at 127.0.0.1:${portOf()} `);

@@ -5,7 +5,7 @@ const signers = { accounts: [..."abcdef"], threshold: 5, asOf: 0n };
 const poolOf = (names: string) => ({ chainId: 1n, time: 0n, validators: [...names], privileged: [...names] });
 function watching(attendance = {}) {
   const watch = new SignerWatch();
-  watch.note({ chainId: 1n, token: new Uint8Array(20) }, { signers, finalSigners: signers, ...attendance });
+  watch.update({ chainId: 1n, token: new Uint8Array(20) }, { signers, finalSigners: signers, ...attendance });
   return watch;
 }
 
@@ -21,7 +21,7 @@ it("an unresponsive signer may not leave while too few others sign, since it may
   expect(watch.leaveRefusal("f", poolOf("abcdef"))).toContain("Not heard from: e.");
 });
 
-it("after the sidecar's start, a signer counts only once it was heard from", () => {
+it("after the sidecar starts, a signer counts towards the quorum only once it has been seen active", () => {
   expect(watching({ active: [..."abcde"] }).leaveRefusal("a", poolOf("abcdef"))).toContain("Not heard from: f.");
   // A former validator may be signing too, so it is not known that they are too few already.
   expect(watching({ active: [..."abcd"] }).leaveRefusal("a", poolOf("abcd"))).toContain("could not be paid");

@@ -38,7 +38,9 @@ it("the bridge simulation is deterministic for its seed", { timeout: 60_000 }, a
   expect(await run(5)).toEqual(await run(5));
 });
 
-it("after a start, a withdrawal behind thousands that can't be paid is found", { timeout: 120_000 }, async () => {
+it("after a restart, a payable withdrawal is found behind thousands of unpayable ones", {
+  timeout: 120_000,
+}, async () => {
   const random = new Random(1);
   const world = new MezoWorld(random);
   for (let step = 0; step < 8; step++) await world.step(random);
@@ -53,7 +55,7 @@ it("after a start, a withdrawal behind thousands that can't be paid is found", {
   expect(world.reporter.watch).toMatchObject({ isChecked: true, waiting: 5200 });
 });
 
-it("too few signers are reported while withdrawals keep coming", { timeout: 60_000 }, async () => {
+it("a lack of signers is reported even while new withdrawals keep arriving", { timeout: 60_000 }, async () => {
   const random = new Random(1);
   const world = new MezoWorld(random, { count: 2 });
   world.faults.down(random);
@@ -71,7 +73,7 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the bridge", () 
     [
       "takes old withdrawals for paid",
       "open-withdrawals.ts",
-      "this.#unchecked = this.#taken;",
+      "this.#unchecked = this.#lastIndex;",
       "this.#unchecked = 0n;",
     ],
     [

@@ -60,13 +60,16 @@ describe("with a contract of the first version, whose old logs the provider has 
 it.each([
   ["whose log is deleted", numbered(1), true],
   ["that went to somebody else", numbered(1, 0x55), false],
-])("a validator of an older version is told to stop offering a withdrawal %s", async (_, payout, isPruned) => {
-  const { world, steps, prune } = await worldOf({ made: [numbered(1)], paid: [payout] });
-  if (isPruned) prune(false);
-  await steps(3);
-  const signature = scheme.sign(withdrawalDigest(numbered(1), world.ethereum.payoutContract), Uint8Array.of(0));
-  expect(await world.sidecar.payouts.offer(numbered(1), signature)).toBe(true);
-});
+])(
+  "an older validator gets `paid`, so that it stops resending its signature, for a withdrawal %s",
+  async (_, payout, isPruned) => {
+    const { world, steps, prune } = await worldOf({ made: [numbered(1)], paid: [payout] });
+    if (isPruned) prune(false);
+    await steps(3);
+    const signature = scheme.sign(withdrawalDigest(numbered(1), world.ethereum.payoutContract), Uint8Array.of(0));
+    expect(await world.sidecar.payouts.attest(numbered(1), signature)).toBe(true);
+  },
+);
 
 it("a withdrawal that an older sidecar reported as paid is checked again after its upgrade", async () => {
   const { world, steps, stateOf } = await worldOf({ made: [numbered(1)], paid: [numbered(1, 0x55)] });
@@ -115,7 +118,7 @@ it("a node refuses to let a signer leave while its sidecar is unavailable", asyn
   await steps(3);
   const { watch, pool } = world.reporter;
   expect(watch.signers.leaveRefusal(first, pool())).toBeUndefined();
-  vi.spyOn(world.sidecar.payouts, "terms").mockRejectedValue(new Error("no answer"));
+  vi.spyOn(world.sidecar.payouts, "contract").mockRejectedValue(new Error("no answer"));
   await steps(3);
   expect(watch.signers.leaveRefusal(first, pool())).toContain("Not heard from");
 });

@@ -54,7 +54,7 @@ describe("mezod testnet init-files", () => {
     expect(await readdir(dir)).toEqual(["net"]);
   });
 
-  it.skipIf(!kubectl)("makes what the keystore script puts into a Secret", async () => {
+  it.skipIf(!kubectl)("creates the files that the keystore script puts into a Secret", async () => {
     const env = { ...process.env, MEZO_TESTNET_DIR: join(dir, "net"), KUBECONFIG: "/dev/null" };
     const args = ["0", "--dry-run=client", "-o", "json"];
     const { stdout } = await run(here("scripts/generate-mezo-node-keystore.sh"), args, { env });

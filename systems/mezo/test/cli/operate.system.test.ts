@@ -58,7 +58,7 @@ describe("mezod tendermint", () => {
     expect(await readFile(signState, "utf8")).toBe(signed);
   });
 
-  it("allows a running node to sign, once", async () => {
+  it("allow-signing gives a running node one permit to sign", async () => {
     let allowed = 0;
     const stop = await takePermits(homeAt(dir).signState, () => {
       allowed++;

@@ -30,7 +30,7 @@ afterAll(async () => {
 const mezod = async (...args) => (await runMezod([...args, "--home", home], [password])).split("\n");
 const poa = (...args) => mezod("poa", ...args, "--node", chain.url);
 
-it("mezod poa shows who votes, and brings a new validator in", async () => {
+it("mezod poa lists the validators, and adds a new one", async () => {
   expect(await poa("owner")).toEqual([`${accountBech32(accounts[0]!)} (${toHex(accounts[0]!)})`]);
   const [first, ...others] = (await poa("validators")).map((line) => JSON.parse(line));
   expect(first).toMatchObject({ operator: toHex(accounts[0]!), moniker: "v0", privileges: ["bridge"] });

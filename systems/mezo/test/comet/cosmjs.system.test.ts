@@ -41,7 +41,7 @@ describe("a client that detects the server's version", () => {
     expect(await client.health()).toBeNull();
   });
 
-  it("reads blocks whose hashes chain them", async () => {
+  it("reads blocks that link to their parents by hash", async () => {
     const [first, second] = [await client.block(1), await client.block(2)];
     expect(first.block.lastCommit).toBeNull();
     expect(second.block.header.lastBlockId).toEqual(first.blockId);

@@ -33,7 +33,7 @@ function feedOf(lateAnswers: number) {
   return { feed, blocks, consensus, chain, announced };
 }
 
-it("a block is announced without a further one, even if consensus still waited for the disk at its event", async () => {
+it("the feed announces a block that was not yet on disk at its event, without waiting for the next block", async () => {
   const { feed, announced } = feedOf(2);
   await feed.catchUp();
   expect(announced).toEqual([1]);
@@ -46,7 +46,7 @@ it("a client can ask for a block as soon as it is announced, although the status
   expect(await blocks.status()).toMatchObject({ height: 1 });
 });
 
-it("the status is that of the last block while consensus executes a slow one", async () => {
+it("status answers with the last block while consensus is executing a slow one", async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
   onTestFinished(() => void vi.useRealTimers());
   const { feed, blocks, consensus } = feedOf(0);
@@ -90,7 +90,7 @@ it("a commit is canonical once the chain has the next block, even if the cached 
   expect(await commit(environment, { height: 1 })).toMatchObject({ canonical: true });
 });
 
-it("the status waits for consensus if the chain has a block that the feed has not seen", async () => {
+it("status waits for consensus if the chain has a block that the feed has not processed", async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
   onTestFinished(() => void vi.useRealTimers());
   const { feed, blocks, consensus, chain } = feedOf(0);
@@ -103,7 +103,7 @@ it("the status waits for consensus if the chain has a block that the feed has no
   expect(await answer).toMatchObject({ height: 2 });
 });
 
-it("a status that was asked for before a block and comes after it does not lower the height", async () => {
+it("a late status response from before a block does not lower the reported height", async () => {
   const { feed, blocks, consensus } = feedOf(1);
   const { block } = consensus;
   let finishRead = () => {};
@@ -122,7 +122,7 @@ it("a status that was asked for before a block and comes after it does not lower
   expect(await overtaken).toMatchObject({ height: 1 });
 });
 
-it("the feed stops while it waits for consensus", async () => {
+it("the block feed can be stopped while it waits for consensus", async () => {
   const { feed, announced } = feedOf(Number.POSITIVE_INFINITY);
   await Promise.all([feed.catchUp(), feed.stop()]);
   expect(announced).toEqual([]);

@@ -5,7 +5,7 @@ import { BlockIndex } from "../../src/comet/block-index.ts";
 import { sha256 } from "../../src/comet/format/encodings.ts";
 import { startChain, transfer } from "./chain.ts";
 
-it("old blocks leave the chain and the index, and clients learn the lowest height", async () => {
+it("pruned blocks are removed from the chain and the index, and clients are told the lowest height", async () => {
   const chain = await startChain({ node: { timing: { pauseMs: 5, tickMs: 5 }, limits: { retainedBlocks: 20 } } });
   const ask = async (path: string) => (await fetch(`${chain.url}/${path}`)).json();
   const index = new BlockIndex(join(chain.dir, "index"));

@@ -101,7 +101,7 @@ describe("a CometBFT RPC route", () => {
     expect([...CASES.map(([name]) => name), ...others].sort()).toEqual(Object.keys(ROUTES).sort());
   });
 
-  it("finds a block by its hash, and a transaction by its own", async () => {
+  it("finds a block and a transaction by their hashes", async () => {
     const { block_id: id, block } = (await byUrl("block?height=2")).body.result;
     expect((await byUrl(`block_by_hash?hash=0x${id.hash}`)).body.result.block).toEqual(block);
     expect((await byUrl(`header_by_hash?hash=0x${id.hash}`)).body.result.header).toEqual(block.header);
@@ -195,7 +195,7 @@ describe("over WebSocket", () => {
     return end;
   };
 
-  it("events follow a subscription until it ends", async () => {
+  it("a subscription delivers events until it is cancelled", async () => {
     const { socket, messages, ask } = await connect();
     const query = "tm.event='NewBlockHeader'";
     expect(await ask("subscribe", { query }, 1)).toEqual({ jsonrpc: "2.0", id: 1, result: {} });

@@ -39,7 +39,7 @@ const kick = (sender: number, kicked: number) => call(sender, validatorPool, "ki
 function admitting({ signers = undefined, mezoChainId = undefined, waiting = [] } = {}) {
   const watch = { contract: toHex(bridge), mismatch: undefined, signers: new SignerWatch() };
   const told = signers && { accounts: [...signers].sort(), threshold: 4, asOf: 0n };
-  watch.signers.note({ chainId: 1n, token, mezoChainId }, { signers: told, finalSigners: told, active: signers });
+  watch.signers.update({ chainId: 1n, token, mezoChainId }, { signers: told, finalSigners: told, active: signers });
   const admit = admission({ chain: chain.node.chain, watch, waiting: () => waiting });
   return (transaction) => expect(() => admit(transaction));
 }

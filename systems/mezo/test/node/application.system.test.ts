@@ -76,20 +76,20 @@ it("a proposed block is rejected unless it mints exactly the deposits that the v
   expect(next.transactions).toEqual([]);
 });
 
-it("a restored chain records its new revision number once, before it mints", async () => {
+it("a restored chain records its new chain id revision once, before it mints any deposit", async () => {
   const context = contextOf([{ sequence: 2n, recipient: thief, amount: 5n }]);
   const first = await applicationOf(2).prepareProposal(context);
   expect((await applicationOf(2).processProposal(first, context)).accept).toBe(true);
   expect((await applicationOf(1).processProposal(first, context)).accept).toBe(false);
   const application = applicationOf(2);
   await application.commit(first, { ...context, evidence: [] } as never);
-  const { revision, unlockedOffset, lockedTip } = bridgeAfter(chain.node.chain.state);
-  expect([revision.number, lockedTip.number]).toEqual([2n, 1n]);
-  expect(unlockedOffset.number).toBe(decodeBlock(first).header.timestamp * 1_000_000n);
+  const { revision, sequenceOffset, lastDeposit } = bridgeAfter(chain.node.chain.state);
+  expect([revision.number, lastDeposit.number]).toEqual([2n, 1n]);
+  expect(sequenceOffset.number).toBe(decodeBlock(first).header.timestamp * 1_000_000n);
   const next = contextOf([{ sequence: 2n, recipient: thief, amount: 5n }]);
   const second = await application.prepareProposal(next);
   await application.commit(second, { ...next, evidence: [] } as never);
-  expect(bridgeAfter(chain.node.chain.state).lockedTip.number).toBe(2n);
+  expect(bridgeAfter(chain.node.chain.state).lastDeposit.number).toBe(2n);
 });
 
 it("the sender of a proposed transaction is not recovered again when a peer's broadcast comes late", async () => {

@@ -10,7 +10,7 @@ it("mezo_assetsUnlockedEvents lists at most 1,000 withdrawals, and lets other wo
   const numbers = Array.from({ length: 1_002 }, (_, index) => {
     // A restore leaves a gap in the numbers, here between two slices.
     if (index === 101) bridge.beginRevision(2n, 1n);
-    return bridge.unlock(new Uint8Array(20), 1n, 1n);
+    return bridge.recordWithdrawal(new Uint8Array(20), 1n, 1n);
   });
   const chain = { heads: () => ({}), state: () => ({ storage: (_, slot) => slots.read(slot) }) };
   const otherWork = vi.fn();

@@ -40,7 +40,7 @@ async function start(member) {
   void opened.bridge.run(loop.signal);
 }
 const chains = () => network.running.map(({ node }) => node.chain);
-const tips = () => network.running.map(({ bridge }) => Number(bridge.status().lockedTip));
+const tips = () => network.running.map(({ bridge }) => Number(bridge.status().lastDeposit));
 const heights = () => chains().map(({ head }) => Number(head.number));
 const balanceOf = (chain, address) => chain.state.account(address)?.balance ?? 0n;
 const all = (value) => network.running.map(() => value);

@@ -24,7 +24,7 @@ async function snapshotHeight({ index }) {
   return Math.max(0, ...names.map(Number).filter(Number.isInteger));
 }
 
-it("a node with an empty disk begins with a snapshot, and never executes what came before", async () => {
+it("a node with an empty disk state-syncs from a snapshot, and executes no earlier block", async () => {
   const snapshots = { interval: 5, keepRecent: 1 };
   for (const member of members.slice(0, 4)) await network.start(member, { snapshots });
   const [first] = network.running;
@@ -64,7 +64,7 @@ describe("restoring from a copy of the chain", () => {
     await expect.poll(signers, SOON).toContainEqual(expect.objectContaining({ validator: publicKey }));
   }, 120_000);
 
-  it("all validators continue under a new chain id revision, whatever they have signed since", async () => {
+  it("all validators continue under a new chain id revision, even if they signed blocks after the copy", async () => {
     for (const member of members.slice(0, 4)) await network.start(member);
     await network.running[0].service.pool.add(pay(0n).encoded);
     await expect.poll(() => balanceAt(network.running[0]), SOON).toBe(ETHER);

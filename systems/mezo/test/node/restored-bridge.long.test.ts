@@ -127,7 +127,7 @@ it("after a restore, every deposit is minted once, and every withdrawal is paid 
   network.genesis = nextRevision(network.genesis, await network.restore(validator));
   const restored = await start();
   await expect.poll(() => balance(depositor), SOON).toBe(8n * ETHER);
-  expect(restored.bridge.status()).toMatchObject({ lockedTip: 3n, minted: 8n * ETHER, burnt: 3n });
+  expect(restored.bridge.status()).toMatchObject({ lastDeposit: 3n, minted: 8n * ETHER, withdrawn: 3n });
   await withdraw(3, 4n);
   await withdraw(4, 5n);
   await expect.poll(paid, SOON).toEqual([1n, 2n, 3n, 4n, 5n]);
@@ -137,6 +137,6 @@ it("after a restore, every deposit is minted once, and every withdrawal is paid 
   expect(all.map(({ amount }) => amount)).toEqual([1n, 2n, 4n, 5n]);
   expect(all.slice(0, 2).map(({ sequence }) => sequence)).toEqual([1n, 2n]);
   expect(state.withdrawals(3n, 2n ** 64n, 10)).toEqual(all.slice(2));
-  expect(restored.bridge.status().unlockedTip).toBe(all[3]?.sequence);
+  expect(restored.bridge.status().lastWithdrawal).toBe(all[3]?.sequence);
   expect(restored.surplus()).toBe(0n);
 }, 180_000);

@@ -10,7 +10,7 @@ const nodeWith = (time: number) => ({
   publicKey: "01",
 });
 
-it("a node's status has the age of the last block, also right after the start of a new revision", () => {
+it("a node's status has the age of the last block, even right after a restore", () => {
   expect(statusOf(nodeWith(1_002_000) as never, 1_005_000).blockAge).toBe("3 s");
   expect(statusOf(nodeWith(0) as never, 1_005_000).blockAge).toBe("5 s");
 });

@@ -73,7 +73,7 @@ it("the bridge precompile burns withdrawals within its limits, and records their
   await refused(out(41n)).toThrow("only 40 can leave");
 });
 
-it("mezo_assetsUnlockedEvents is answered from the files, by a node whose own thread has no such method", async () => {
+it("mezo_assetsUnlockedEvents is answered by the RPC thread from the database, without the chain's thread", async () => {
   expect(await chain.ask("mezo_assetsUnlockedEvents")).toEqual([
     { unlockSequence: "0x1", recipient: toHex(recipient), amount: "0x3c" },
   ]);
@@ -90,14 +90,14 @@ it("the bridge precompile can be paused in each direction, by its owner only", a
   await refused(out(5n)).toThrow("withdrawals are paused");
 });
 
-it("the bridge precompile gives withdrawals new numbers after a restore, and finds the old ones", async () => {
+it("the bridge precompile uses new withdrawal sequence numbers after a restore, and finds the old ones", async () => {
   await refused(revisionInput(2n)).toThrow("only the chain itself");
   const bridge = new BridgeState(new NewSlots());
-  for (const amount of [1n, 2n]) bridge.unlock(recipient, amount, 1n);
+  for (const amount of [1n, 2n]) bridge.recordWithdrawal(recipient, amount, 1n);
   bridge.beginRevision(2n, 1_800_000_000n);
-  expect(bridge.unlock(recipient, 3n, 1n)).toBe(1_800_000_000_000_003n);
+  expect(bridge.recordWithdrawal(recipient, 3n, 1n)).toBe(1_800_000_000_000_003n);
   bridge.beginRevision(3n, 1_800_000_001n);
-  expect(bridge.unlock(recipient, 4n, 1n)).toBe(1_800_000_001_000_004n);
+  expect(bridge.recordWithdrawal(recipient, 4n, 1n)).toBe(1_800_000_001_000_004n);
   const all = [1n, 2n, 3n, 4n].map((place) => bridge.withdrawal(place));
   expect(all.map(({ sequence }) => sequence)).toEqual([1n, 2n, 1_800_000_000_000_003n, 1_800_000_001_000_004n]);
   expect(all.every((withdrawal) => toHex(withdrawal.recipient) === toHex(recipient))).toBe(true);
@@ -107,12 +107,12 @@ it("the bridge precompile gives withdrawals new numbers after a restore, and fin
   }
 });
 
-it("the bridge's outflow limit resets every 25,000 blocks", () => {
+it("the bridge's withdrawal limit resets every 25,000 blocks", () => {
   const bridge = new BridgeState(new NewSlots());
-  bridge.outflowLimit.number = 100n;
-  expect(bridge.unlock(recipient, 70n, 24_999n)).toBe(1n);
+  bridge.withdrawalLimit.number = 100n;
+  expect(bridge.recordWithdrawal(recipient, 70n, 24_999n)).toBe(1n);
   expect(bridge.capacity(24_999n)).toEqual({ left: 30n, resetHeight: 25_000n });
   expect(bridge.capacity(25_000n)).toEqual({ left: 100n, resetHeight: 50_000n });
-  expect(bridge.unlock(recipient, 10n, 25_001n)).toBe(2n);
+  expect(bridge.recordWithdrawal(recipient, 10n, 25_001n)).toBe(2n);
   expect(bridge.capacity(49_999n).left).toBe(90n);
 });

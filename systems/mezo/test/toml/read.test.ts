@@ -9,7 +9,7 @@ const read = (texts: Partial<Record<FileName, string>>, env = {}) =>
   settingsOf(new Map(Object.entries(texts) as [FileName, string][]), env);
 
 describe("the table of settings", () => {
-  it("has every key in one file only, and a variable of its own for each that is used", () => {
+  it("has every key in one file only, and a distinct environment variable for each used key", () => {
     const keys = FILE_NAMES.flatMap((name) => Object.keys(FILES[name]));
     expect(new Set(keys).size).toBe(keys.length);
     const used = [...allSpecs()].filter(([, row]) => row.isUsed).map(([key]) => variableOf(key));

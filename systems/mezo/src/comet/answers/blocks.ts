@@ -106,7 +106,7 @@ export async function blockResults(environment: Environment, { height }: AtHeigh
   };
 }
 
-/** The status has those of the next block, so consensus is not asked for a block that it may be executing. */
+/** The status has the next block's validators, so consensus is not asked for a block that it may be executing. */
 async function validatorsAt({ blocks }: Environment, height: number): Promise<ValidatorSet> {
   const status = await blocks.status();
   const decided = height <= status.height ? await blocks.decided(height) : undefined;

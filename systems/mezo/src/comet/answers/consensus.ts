@@ -1,4 +1,4 @@
-/** The progress of the current height, in the format that tools for validators read. */
+/** The routes `consensus_state` and `dump_consensus_state` of CometBFT's RPC: the rounds and votes of this height. */
 import type { HeightState, ValidatorSet, Vote } from "@coracle/bft";
 import type { Environment } from "../environment.ts";
 import { blockIdJson } from "../format/block.ts";

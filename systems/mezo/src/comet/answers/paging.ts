@@ -22,11 +22,11 @@ export function pageOf<T>(items: readonly T[], { page = 1, per_page }: Paging): 
 }
 
 /** Throws MezoError `usage` if `order` is not valid. */
-export function inOrder<T>(items: readonly T[], order: string | undefined, usual: "asc" | "desc"): readonly T[] {
-  const wanted = order || usual;
-  if (wanted !== "asc" && wanted !== "desc")
+export function inOrder<T>(items: readonly T[], order: string | undefined, defaultOrder: "asc" | "desc"): readonly T[] {
+  const direction = order || defaultOrder;
+  if (direction !== "asc" && direction !== "desc")
     throw new MezoError("usage", "expected order_by to be either `asc` or `desc` or empty");
-  return wanted === "asc" ? items : items.toReversed();
+  return direction === "asc" ? items : items.toReversed();
 }
 
 /** The maximum size of the blocks and transactions in an answer, in bytes. */

@@ -1,4 +1,4 @@
-/** Answers for raw Ethereum transactions: sends new ones, and finds those in blocks. */
+/** The routes of CometBFT's RPC that broadcast raw Ethereum transactions, list pending ones, and find mined ones. */
 import { MezoError, messageOf } from "../../errors.ts";
 import type { TxPosition } from "../block-index.ts";
 import type { Environment } from "../environment.ts";
@@ -48,12 +48,12 @@ export async function broadcastCommit(environment: Environment, { tx = NOTHING }
     const result = resultJson(environment.blocks.executed(height), index);
     return { check_tx: checked, tx_result: result, hash, height: String(height) };
   } finally {
-    included.forget();
+    included.cancel();
   }
 }
 
 function inclusion({ feed, facts }: Environment, hash: string) {
-  let forget = (): void => {};
+  let cancel = (): void => {};
   const position = new Promise<TxPosition>((resolve, reject) => {
     const late = new MezoError("unreachable", "timed out waiting for tx to be included in a block");
     const timer = setTimeout(() => reject(late), facts.commitMs);
@@ -61,14 +61,14 @@ function inclusion({ feed, facts }: Environment, hash: string) {
       const index = hashes.indexOf(hash);
       if (index !== -1) resolve({ height, index });
     });
-    forget = () => {
+    cancel = () => {
       clearTimeout(timer);
       unsubscribe();
     };
   });
   // Ignore the rejection if nobody is waiting any more.
   position.catch(() => undefined);
-  return { position, forget: () => forget() };
+  return { position, cancel: () => cancel() };
 }
 
 export async function unconfirmed({ blocks }: Environment, { limit }: { readonly limit?: number }) {

@@ -2,7 +2,6 @@
 import { type Block, type Log, type Receipt, type Transaction, toChecksumAddress, toHex } from "@coracle/evm";
 import { base64, sha256, upperHex } from "./encodings.ts";
 
-/** A block of the EVM with its receipts. */
 export interface ExecutedBlock {
   readonly hash: Uint8Array;
   readonly block: Block;
@@ -91,7 +90,6 @@ export function transactionJson(executed: ExecutedBlock, index: number) {
   };
 }
 
-/** The events of the block itself. */
 export const blockEvents = ({ block }: ExecutedBlock): readonly Event[] => [
   eventOf("fee_market", { base_fee: String(block.header.baseFeePerGas ?? 0) }),
 ];

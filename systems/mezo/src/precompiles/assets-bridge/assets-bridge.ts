@@ -1,6 +1,6 @@
 /**
- * The AssetsBridge precompile: mints BTC that arrives from Ethereum, and destroys BTC that is sent back. Names, limits
- * and defaults are mezod's, but only the parts for BTC exist here.
+ * The AssetsBridge precompile: mints BTC for deposits ("locks") on Ethereum, and burns it for withdrawals
+ * (`bridgeOut`). Names, limits and defaults are mezod's, but only the parts for BTC exist here.
  */
 import { type Address, areEqual, type Bytes, fromHex, keccak256, SYSTEM_SENDER, toHex } from "@coracle/evm";
 import { refuse } from "../../errors.ts";
@@ -59,13 +59,13 @@ function mint(
 ): void {
   if (!areEqual(call.caller, SYSTEM_SENDER))
     refuse("two thirds of the validators mint BTC, and nobody else can ask for it");
-  const { lockedTip, minted } = stateOf(call);
+  const { lastDeposit, minted } = stateOf(call);
   for (const { sequenceNumber, recipient, amount } of locks) {
-    if (sequenceNumber !== lockedTip.number + 1n)
-      refuse(`lock ${sequenceNumber} does not follow lock ${lockedTip.number}`);
+    if (sequenceNumber !== lastDeposit.number + 1n)
+      refuse(`lock ${sequenceNumber} does not follow lock ${lastDeposit.number}`);
     changeSupply(call, recipient, amount);
     minted.number += amount;
-    lockedTip.number = sequenceNumber;
+    lastDeposit.number = sequenceNumber;
   }
 }
 
@@ -80,15 +80,15 @@ function withdraw(call: MethodCall, amount: bigint, recipient: Bytes): void {
   if (new BridgeState(slotsIn(state, own)).refusedRecipients.has(recipient))
     refuse("the coins would be lost at this recipient");
   if (isEmpty(bridge.sourceToken.bytes)) refuse("the genesis of this chain names no tBTC that could be paid out");
-  if (bridge.outPaused.number) refuse("withdrawals are paused");
-  if (amount === 0n || amount < bridge.minBridgeOutAmount.number)
-    refuse(`at least ${bridge.minBridgeOutAmount.number || 1n} can be withdrawn`);
+  if (bridge.withdrawalsPaused.number) refuse("withdrawals are paused");
+  if (amount === 0n || amount < bridge.minWithdrawal.number)
+    refuse(`at least ${bridge.minWithdrawal.number || 1n} can be withdrawn`);
   if (amount > left) refuse(`only ${left} can leave before block ${resetHeight}`);
   if (amount > balance) refuse(`${toHex(caller)} has ${balance}, not ${amount}`);
   spendAllowance(slotsIn(state, btc), caller, own, amount);
   changeSupply(call, caller, -amount);
-  bridge.burnt.number += amount;
-  const sequence = bridge.unlock(recipient, amount, block.number);
+  bridge.withdrawn.number += amount;
+  const sequence = bridge.recordWithdrawal(recipient, amount, block.number);
   emit(AssetsUnlocked, sequence, recipient, bridge.sourceToken.address, caller, amount, ETHEREUM);
 }
 
@@ -100,13 +100,13 @@ export const assetsBridge = precompile(addresses.assetsBridge, {
     mint(call, locks);
     return done;
   }),
-  /** The chain itself calls this in the first block of a new revision; see `BridgeState.beginRevision`. */
+  /** A system call in the first block after a restore; see `BridgeState.beginRevision`. */
   beginRevision: write([uint256], [bool], (call, revision) => {
     if (!areEqual(call.caller, SYSTEM_SENDER)) refuse("only the chain itself begins a revision");
     stateOf(call).beginRevision(revision, call.block.timestamp);
     return done;
   }),
-  getCurrentSequenceTip: view([], [uint256], (call) => [stateOf(call).lockedTip.number]),
+  getCurrentSequenceTip: view([], [uint256], (call) => [stateOf(call).lastDeposit.number]),
   getSourceBTCToken: view([], [address], (call) => [stateOf(call).sourceToken.address]),
   /** Takes the coins from the caller, who must have approved it with `approve` of the BTC precompile. */
   bridgeOut: write([address, uint256, uint8, bytes], [bool], (call, token, amount, chain, recipient) => {
@@ -118,12 +118,12 @@ export const assetsBridge = precompile(addresses.assetsBridge, {
   setOutflowLimit: write([address, uint256], [bool], (call, token, limit) => {
     requireOwner(call);
     requireBtc(token);
-    stateOf(call).outflowLimit.number = limit;
+    stateOf(call).withdrawalLimit.number = limit;
     return done;
   }),
   getOutflowLimit: view([address], [uint256], (call, token) => {
     requireBtc(token);
-    return [stateOf(call).outflowLimit.number];
+    return [stateOf(call).withdrawalLimit.number];
   }),
   getOutflowCapacity: view([address], [uint256, uint256], (call, token) => {
     requireBtc(token);
@@ -134,29 +134,29 @@ export const assetsBridge = precompile(addresses.assetsBridge, {
     requireOwner(call);
     requireBtc(token);
     if (min === 0n) refuse("the least amount is above 0");
-    stateOf(call).minBridgeOutAmount.number = min;
+    stateOf(call).minWithdrawal.number = min;
     call.emit(MinBridgeOutAmountSet, token, min);
     return done;
   }),
   getMinBridgeOutAmount: view([address], [uint256], (call, token) => {
     requireBtc(token);
-    return [stateOf(call).minBridgeOutAmount.number];
+    return [stateOf(call).minWithdrawal.number];
   }),
 });
 
-/** Returns the input of the call with which a new revision of the chain begins. */
+/** Returns the calldata of `beginRevision`. */
 export const revisionInput = (revision: bigint): Bytes => {
   const { inputs } = assetsBridge.methods.beginRevision;
   return Buffer.concat([selectorOf("beginRevision", inputs), encodeValues(inputs, [revision])]);
 };
 
-/** Returns the locks that a call with this input mints. */
+/** Returns the deposits that a call with this calldata mints. */
 export function mintedBy(input: Bytes) {
   const { inputs } = assetsBridge.methods.bridge;
   return areEqual(input.slice(0, 4), selectorOf("bridge", inputs)) ? decodeValues(inputs, input.slice(4))[0] : [];
 }
 
-/** Returns the input of a call that mints these locks. */
+/** Returns the calldata that mints these deposits. */
 export const mintingInput = (
   locks: readonly { readonly sequence: bigint; readonly recipient: Address; readonly amount: bigint }[],
   token: Address,

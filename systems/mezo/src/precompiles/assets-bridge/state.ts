@@ -1,6 +1,7 @@
 /**
- * The state of the AssetsBridge precompile. Its methods and the node read it, and the genesis sets it. Amounts are in
- * 1e-18 BTC.
+ * The storage of the AssetsBridge precompile, which mints BTC for deposits on Ethereum and burns it for withdrawals.
+ * Both are numbered by sequence numbers. Amounts are in 1e-18 BTC. The slots' names are hashed into the state: keep
+ * them.
  */
 import { type Address, concat, toInteger, toWord } from "@coracle/evm";
 import { type Slots, Word, WordSet } from "../storage.ts";
@@ -8,87 +9,84 @@ import { type Slots, Word, WordSet } from "../storage.ts";
 /** BTC that is sent back to Ethereum. */
 export interface Withdrawal {
   readonly sequence: bigint;
-  /** 20 bytes. */
   readonly recipient: Address;
-  /** In 1e-18 BTC. */
   readonly amount: bigint;
 }
 
-/** The number of blocks for which the withdrawal limit applies. Then it starts again. */
-const WINDOW = 25_000n;
+/** The withdrawal limit applies to each window of this many blocks. */
+const WINDOW_BLOCKS = 25_000n;
 /** More withdrawals than any chain can make within a second. */
-const NUMBERS_PER_SECOND = 1_000_000n;
+const SEQUENCES_PER_SECOND = 1_000_000n;
 const ADDRESS_BYTES = 20;
 
 export class BridgeState {
-  /** Number of the last lock on Ethereum that was minted on this chain. */
-  readonly lockedTip: Word;
-  /** How many withdrawals this chain has made. */
-  readonly unlockedCount: Word;
-  /** What is added to this count to get the number of a new withdrawal. 0 until `beginRevision`. */
-  readonly unlockedOffset: Word;
-  /** The last part of the chain's id, if `beginRevision` was called for it. */
+  /** The sequence number of the last minted deposit. */
+  readonly lastDeposit: Word;
+  readonly withdrawalCount: Word;
+  /** A new withdrawal's sequence number is this plus the count. Set by the genesis and by `beginRevision`. */
+  readonly sequenceOffset: Word;
+  /** The last number of the chain id (2 in `mezo_31611-2`), which rises with each restore. 0 until `beginRevision`. */
   readonly revision: Word;
   /** The total amounts that were ever minted and withdrawn. Neither includes the coins of the genesis. */
   readonly minted: Word;
-  readonly burnt: Word;
+  readonly withdrawn: Word;
   /** Address of the tBTC contract on Ethereum. */
   readonly sourceToken: Word;
-  /** Only the genesis sets them. */
+  /** Addresses on Ethereum to which nothing may be withdrawn. Only the genesis sets them. */
   readonly refusedRecipients: WordSet;
-  readonly minBridgeOutAmount: Word;
-  readonly outflowLimit: Word;
-  /** 1 while minting or withdrawals are paused. */
-  readonly inPaused: Word;
-  readonly outPaused: Word;
+  readonly minWithdrawal: Word;
+  readonly withdrawalLimit: Word;
+  /** 1 while paused. */
+  readonly depositsPaused: Word;
+  readonly withdrawalsPaused: Word;
   readonly #slots: Slots;
-  readonly #outflow: Word;
+  readonly #withdrawnInWindow: Word;
   readonly #window: Word;
 
   constructor(slots: Slots) {
     this.#slots = slots;
-    this.lockedTip = new Word(slots, "locked tip");
-    this.unlockedCount = new Word(slots, "unlocked tip");
-    this.unlockedOffset = new Word(slots, "unlocked offset");
+    this.lastDeposit = new Word(slots, "locked tip");
+    this.withdrawalCount = new Word(slots, "unlocked tip");
+    this.sequenceOffset = new Word(slots, "unlocked offset");
     this.revision = new Word(slots, "revision");
     this.minted = new Word(slots, "minted");
-    this.burnt = new Word(slots, "burnt");
+    this.withdrawn = new Word(slots, "burnt");
     this.sourceToken = new Word(slots, "source token");
     this.refusedRecipients = new WordSet(slots, "refused recipients");
-    this.minBridgeOutAmount = new Word(slots, "least out");
-    this.outflowLimit = new Word(slots, "outflow limit");
-    this.inPaused = new Word(slots, "in paused");
-    this.outPaused = new Word(slots, "out paused");
-    this.#outflow = new Word(slots, "outflow");
+    this.minWithdrawal = new Word(slots, "least out");
+    this.withdrawalLimit = new Word(slots, "outflow limit");
+    this.depositsPaused = new Word(slots, "in paused");
+    this.withdrawalsPaused = new Word(slots, "out paused");
+    this.#withdrawnInWindow = new Word(slots, "outflow");
     this.#window = new Word(slots, "outflow window");
   }
 
   /** Returns how much may still be withdrawn, and the height from which on the whole limit is available again. */
   capacity(height: bigint): { readonly left: bigint; readonly resetHeight: bigint } {
-    const limit = this.outflowLimit.number;
-    const gone = this.#outflowAt(height);
-    return { left: limit > gone ? limit - gone : 0n, resetHeight: (height / WINDOW + 1n) * WINDOW };
+    const limit = this.withdrawalLimit.number;
+    const used = this.#withdrawnInWindowAt(height);
+    return { left: limit > used ? limit - used : 0n, resetHeight: (height / WINDOW_BLOCKS + 1n) * WINDOW_BLOCKS };
   }
 
   /**
-   * Gives all further withdrawals numbers that were never used. A restored chain has lost its newest withdrawals, but
-   * the contract on Ethereum has paid them, and pays no number twice. The time, in seconds since 1970, makes the new
-   * numbers higher than all earlier ones, including those that this chain does not know.
+   * Called once after a restore, to move all further withdrawals to unused sequence numbers. The chain has lost its
+   * newest withdrawals, but the contract on Ethereum has paid them, and pays no sequence number twice. An offset
+   * derived from `time`, in Unix seconds, is above all earlier sequence numbers, including the lost ones.
    */
   beginRevision(revision: bigint, time: bigint): void {
     this.revision.number = revision;
-    this.unlockedOffset.number = time * NUMBERS_PER_SECOND;
+    this.sequenceOffset.number = time * SEQUENCES_PER_SECOND;
   }
 
-  /** Records a withdrawal and returns its number. */
-  unlock(recipient: Address, amount: bigint, height: bigint): bigint {
-    const index = this.unlockedCount.number + 1n;
-    const offset = this.unlockedOffset.number;
-    const gone = this.#outflowAt(height);
-    this.#window.number = height / WINDOW;
-    this.#outflow.number = gone + amount;
-    this.unlockedCount.number = index;
-    // The recipient leaves room for the offset, which later revisions change.
+  /** Returns the new withdrawal's sequence number. */
+  recordWithdrawal(recipient: Address, amount: bigint, height: bigint): bigint {
+    const index = this.withdrawalCount.number + 1n;
+    const offset = this.sequenceOffset.number;
+    const used = this.#withdrawnInWindowAt(height);
+    this.#window.number = height / WINDOW_BLOCKS;
+    this.#withdrawnInWindow.number = used + amount;
+    this.withdrawalCount.number = index;
+    // One slot holds the current offset (12 bytes) and the recipient (20), since a restore changes the offset.
     this.#recipient(index).bytes = concat(toWord(offset).subarray(ADDRESS_BYTES), recipient);
     this.#amount(index).number = amount;
     return offset + index;
@@ -101,16 +99,16 @@ export class BridgeState {
     return { sequence: offset + index, recipient: recipient.address, amount: this.#amount(index).number };
   }
 
-  /** Returns the withdrawals from number `first` to before `end`, at most `limit`. */
+  /** Returns at most `limit` withdrawals with sequence numbers in [`first`, `end`). */
   withdrawals(first: bigint, end: bigint, limit: number): readonly Withdrawal[] {
     const from = this.indexOf(first);
     const length = Math.min(Number(this.indexOf(end) - from), limit);
     return Array.from({ length }, (_, index) => this.withdrawal(from + BigInt(index)));
   }
 
-  /** Returns the index of the first withdrawal whose number is `sequence` or higher. Numbers rise, but have gaps. */
+  /** Returns the index of the first withdrawal at or above `sequence`. Sequence numbers increase, but have gaps. */
   indexOf(sequence: bigint): bigint {
-    let [low, high] = [1n, this.unlockedCount.number + 1n];
+    let [low, high] = [1n, this.withdrawalCount.number + 1n];
     while (low < high) {
       const middle = (low + high) / 2n;
       if (this.withdrawal(middle).sequence < sequence) low = middle + 1n;
@@ -119,8 +117,8 @@ export class BridgeState {
     return low;
   }
 
-  #outflowAt(height: bigint): bigint {
-    return this.#window.number === height / WINDOW ? this.#outflow.number : 0n;
+  #withdrawnInWindowAt(height: bigint): bigint {
+    return this.#window.number === height / WINDOW_BLOCKS ? this.#withdrawnInWindow.number : 0n;
   }
 
   #recipient(index: bigint): Word {

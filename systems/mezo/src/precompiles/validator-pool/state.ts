@@ -8,7 +8,6 @@ import { timeoutBlocksOf, type ValidatorCount } from "./liveness.ts";
 import { type Candidate, ValidatorList } from "./validator-list.ts";
 
 export const BRIDGE_PRIVILEGE = 1n;
-/** Privileges by their id. */
 export const privileges: ReadonlyMap<bigint, string> = new Map([[BRIDGE_PRIVILEGE, "bridge"]]);
 
 export class ValidatorPoolState {
@@ -43,7 +42,6 @@ export class ValidatorPoolState {
     this.#cleanups.number += 1n;
   }
 
-  /** Returns the operators that have the privilege. */
   privileged(id: bigint): WordSet {
     return new WordSet(this.#slots, "privileged", toWord(id));
   }

@@ -93,10 +93,10 @@ export function startValidator(
   const watch = new WithdrawalWatch({
     sidecar: {
       payer: async () => ({
-        ...(await (await payouts()).terms()),
+        ...(await (await payouts()).contract()),
         ...(world.isSidecarOld && { bridge: undefined }),
       }),
-      attest: async (withdrawal, signature) => (await payouts()).offer(withdrawal, signature),
+      attest: async (withdrawal, signature) => (await payouts()).attest(withdrawal, signature),
       async payouts(request) {
         const report = world.isSidecarOld ? undefined : (await payouts()).exchange(request);
         heard.isFromOldSidecar = report === undefined;
@@ -119,8 +119,8 @@ export function startValidator(
   const chain = () => {
     const { credits, withdrawals, validators, privileged } = world.mezo;
     const groups = { privileged: privileged.length, others: validators.length - privileged.length };
-    return { tip: tip(), minted: sumOf(credits), burnt: sumOf(withdrawals), isInPaused: false, ...groups };
+    return { tip: tip(), minted: sumOf(credits), withdrawn: sumOf(withdrawals), isInPaused: false, ...groups };
   };
   const overview = new BridgeOverview({ chain, locks, withdrawals: watch, now });
-  return { locks, watch, overview, pool, heard, loops: [loopOf(() => locks.ask()), loopOf(() => watch.offer())] };
+  return { locks, watch, overview, pool, heard, loops: [loopOf(() => locks.ask()), loopOf(() => watch.poll())] };
 }
