@@ -39,8 +39,8 @@ export class ConflictingChainError extends MojaveError {
 }
 
 /**
- * A block can't be taken as Bitcoin stands now: `invalid` if it breaks a rule, `missing` if this node's Bitcoin node
- * can't tell yet. Try again later.
+ * A block fails validation against Bitcoin: `invalid` if it breaks a rule, `missing` if this node's Bitcoin node can't
+ * tell yet. Either may change, so retry later.
  */
 export class BlockRejectedError extends MojaveError {
   /** Set if the block would be taken once a later one is known to name this forced transaction. */

@@ -15,7 +15,7 @@ const PROGRAMS = {
 /** Exit codes: 0 done, 1 refused or not found, 2 wrong usage or settings, 3 no answer. */
 const EXIT_CODES: Readonly<Record<string, number>> = { unreachable: 3, usage: 2, config: 2 };
 
-/** In a pod, and where it says so, a server runs in this process and not in the background. */
+/** With `--no-daemon` or in a pod, a server runs in this process and not in the background. */
 const mayServe = (argv: readonly string[]): boolean =>
   argv.includes("--no-daemon") || process.env.KUBERNETES_SERVICE_HOST !== undefined;
 

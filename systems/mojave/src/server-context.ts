@@ -1,17 +1,17 @@
-/** What the sequencer, the node, the prover and the signer all begin with. */
+/** The startup that sequencer, node, prover and signer share: logger, listen address and health server. */
 import { type ConfigOf, createLogger, listenHost, podIdentity, serveHealth } from "@coracle/pod";
 import type { HEALTH_OPTIONS, LOG_LEVEL } from "./options/common.ts";
 
 /** Kubernetes gives pods 60 s to stop. */
 export const GRACE_MS = 50_000;
 
-/** `notes` are written to the log. `host` is the address to listen on, unless a setting names another. */
+/** `notes` are logged as warnings. `host` is the address to listen on, unless a setting names another. */
 export function serverContext(
   settings: ConfigOf<typeof HEALTH_OPTIONS & typeof LOG_LEVEL>,
   notes: readonly string[] = [],
 ) {
   const { name, inKubernetes } = podIdentity();
-  // Passed as the variable, the level may be in any case, and an unknown one counts as info.
+  // Passed as LOG_LEVEL, the level is case-insensitive, and an unknown one counts as info.
   const logger = createLogger({ env: { LOG_LEVEL: settings["log.level"] }, fields: inKubernetes ? { pod: name } : {} });
   for (const note of notes) logger.warn(note);
   const host = inKubernetes ? listenHost() : "127.0.0.1";

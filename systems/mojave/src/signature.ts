@@ -1,4 +1,4 @@
-/** The signatures in seals and proofs: r, s and the parity. */
+/** ECDSA signatures of blocks, commitments and proofs: r, s and the parity. */
 import { type Address, type Bytes, concat, type Hash, recoverAddress, sign, toInteger, toWord } from "@coracle/evm";
 
 export const SIGNATURE_BYTES = 65;

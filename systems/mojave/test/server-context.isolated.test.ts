@@ -7,7 +7,7 @@ it.each([
   ["ERROR", 0],
   ["WARN", 1],
   ["trace", 1],
-])("with the log level %s, a server writes %i of one warning", (level, count) => {
+])("with the log level %s, one warning produces %i log lines", (level, count) => {
   const write = vi.spyOn(process.stdout, "write").mockClear().mockReturnValue(true);
   serverContext({ "log.level": level } as never, ["a warning"]);
   const written = write.mock.calls.length;

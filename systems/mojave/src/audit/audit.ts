@@ -1,7 +1,7 @@
 /**
- * Audits the bridge from the two chains. The sequencers' database supplies the bridge's first address, the height on
- * Bitcoin at which it began, and the transfer that each credit (a mint on the rollup) claims to complete. Those claims
- * are checked against the blocks.
+ * Audits the bridge by comparing Bitcoin's blocks with the rollup's. The sequencers' database supplies the bridge's
+ * first address, its start height on Bitcoin, and the transfer that each credit (a mint on the rollup) claims to
+ * complete. Those claims are checked against the blocks.
  */
 
 import { type AuditReport, audit, btc, type Difference } from "@coracle/bridge";
@@ -24,7 +24,7 @@ import { snapshotOf } from "./match.ts";
 import { type RollupSide, readRollup } from "./rollup.ts";
 
 export interface AuditSources {
-  /** Opened just before. It is closed as soon as it has been read, since Bitcoin may take hours. */
+  /** A freshly opened view of the rollup. It is closed once it is read, since scanning Bitcoin may take hours. */
   readonly view: ChainView;
   readonly records: Records;
   readonly bitcoin: Bitcoin;
@@ -39,8 +39,8 @@ export interface Unspent {
 }
 
 /**
- * Bitcoin's tip is fixed right after the rollup's. So every credit has its deposit, and every payout its withdrawal,
- * which was committed at least one block of Bitcoin earlier.
+ * Reads Bitcoin's tip right after the rollup's. So every credit's deposit is in range, and so is every payout's
+ * withdrawal, which was committed at least one Bitcoin block earlier.
  */
 export async function auditBridge({ view, records, bitcoin: given, unspent }: AuditSources): Promise<AuditReport> {
   const bitcoin = onSameChain(given, { records, signal: new AbortController().signal, record: async () => undefined });
@@ -63,7 +63,7 @@ export async function auditBridge({ view, records, bitcoin: given, unspent }: Au
   }
 }
 
-/** The bridge can't spend what it has never read, so such deposits are still unspent. */
+/** Finds deposits from before the bridge's start height. The bridge has never seen them, so they are still unspent. */
 async function depositsUpTo(start: BlockRef, unspent: () => Promise<readonly Unspent[]>) {
   const differenceOf = ({ txid, height, satoshis }: Unspent): Difference => ({
     direction: "deposit",

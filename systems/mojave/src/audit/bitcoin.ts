@@ -22,7 +22,7 @@ export interface Payment {
   readonly outpoint: string;
   readonly script: string;
   readonly satoshis: bigint;
-  /** Its share of the fee. It is exact unless the change was too small for an output. */
+  /** Bounds of its share of the fee. They are equal unless the change was dust. */
   readonly minFee: bigint;
   readonly maxFee: bigint;
   /** The numbers of the withdrawals that its transaction names, if it does. */
@@ -33,13 +33,13 @@ export interface BitcoinSide {
   readonly deposits: readonly Deposit[];
   /** Oldest first. */
   readonly payments: readonly Payment[];
-  /** The fees of the transactions that merged coins for a withdrawal, by its number and fingerprint. */
+  /** The fees of UTXO consolidations, by the number and fingerprint of the withdrawal that pays them. */
   readonly consolidationFees: ReadonlyMap<string, bigint>;
-  /** In satoshis. */
+  /** The bridge's balance, in satoshis. */
   readonly held: bigint;
 }
 
-/** With more coins than this, a block is parsed instead of searched for each. */
+/** With more UTXOs than this, parsing a block is faster than searching its bytes for each. */
 const MAX_SEARCHES = 256;
 const OP_RETURN = 0x6a;
 /** OP_RETURN, and a push of 20 bytes. */
@@ -74,7 +74,7 @@ class BitcoinScan {
   readonly payments: Payment[] = [];
   readonly consolidationFees = new Map<string, bigint>();
   readonly coins = new Map<string, bigint>();
-  /** The coins that were in a vault when the next one began to take deposits. */
+  /** The UTXOs that were left at a former bridge address (vault) when the next one began to take deposits. */
   readonly #left = new Set<string>();
   #own: Bytes;
 
@@ -82,7 +82,7 @@ class BitcoinScan {
     this.#own = own;
   }
 
-  /** A transaction that leaves no change does not contain the bridge's script, but it names the coins. */
+  /** A transaction without change lacks the bridge's script, so also search for the ids of the bridge's UTXOs. */
   #mayConcern(block: BitcoinBlock): boolean {
     if (this.coins.size > MAX_SEARCHES || mentions(block, this.#own)) return true;
     return [...this.coins.keys()].some((outpoint) => mentions(block, mentionOf(outpoint.slice(0, 64))));
@@ -126,7 +126,7 @@ class BitcoinScan {
       this.#follow(vaultMoveIn(transaction)?.script ?? this.#own);
     const paying = [...outputs.entries()].filter(([, { script, value }]) => script[0] !== OP_RETURN || value > 0n);
     const hasChange = areEqual(paying.at(-1)?.[1].script ?? new Uint8Array(), this.#own);
-    // The payments fill a smaller change up to this amount.
+    // Change below the dust limit is topped up to it, at the payments' expense.
     const filled = hasChange && paying.at(-1)?.[1].value === DUST ? DUST : 0n;
     if (hasChange) paying.pop();
     const fee = spent.length === inputs.length ? had - sumOf(outputs.map(({ value }) => value)) : 0n;

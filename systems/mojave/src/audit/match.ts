@@ -34,14 +34,14 @@ export function snapshotOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: stri
   };
 }
 
-/** A credit (a mint) that belongs to no transfer gets an id that no transfer has. */
+/** A credit (a mint) that belongs to no transfer gets a placeholder id. */
 const entryOf = ({ index, to, wei }: CreditEntry, id = `(credit ${index} for ${to})`): Entry => ({
   id,
   to,
   amount: wei,
 });
 
-/** Each pruned withdrawal may have one return, which is only counted. */
+/** Matches refunds ("returns") to withdrawals. Each pruned withdrawal may have one refund, which is only counted. */
 function returnsOf({ credits, withdrawals, prunedWithdrawals }: RollupSide) {
   const senders = new Map(withdrawals.map(({ number, from }) => [String(number), toHex(from)]));
   const pruned = new Set<string>();
@@ -66,7 +66,7 @@ const fits = ({ satoshis, minFee, maxFee, numbers }: Payment, { id, amount }: En
 function payoutsOf(payments: readonly Payment[], open: readonly Entry[], all: readonly Entry[], pruned: number) {
   const [unpaid, known] = [byRecipient(open), byRecipient(all)];
   const paid = new Map<Payment, Entry>();
-  // The newest first, so that the payment of a pruned withdrawal takes no other's place. Exact amounts choose first.
+  // Match exact amounts first, and then the newest, so that a pruned withdrawal's payment takes no other's place.
   const isExact = ({ minFee, maxFee }: Payment) => Number(minFee === maxFee);
   for (const payment of payments.toReversed().sort((a, b) => isExact(b) - isExact(a))) {
     const candidates = unpaid.get(payment.script) ?? [];

@@ -62,7 +62,7 @@ export function readRollup(view: Omit<ChainView, "close">, records: Records): Ro
     withdrawals,
     firstHeight: first,
     prunedWithdrawals: first > 1n ? Number(withdrawalCount(state)) - withdrawals.length : 0,
-    // Nothing ever leaves the contract.
+    // Withdrawn coins stay in the withdrawal contract for ever, so they are out of circulation.
     circulating: supply.newest - (state.account(WITHDRAWALS_ADDRESS)?.balance ?? 0n),
     unbacked: all.reduce((sum, { origin, wei }) => (origin === origins.beginning ? sum + wei : sum), supply.first),
   };

@@ -4,7 +4,6 @@ export const SEQUENCERS = "mojave-sequencer-deployment";
 export const NODES = "mojave-node";
 export const LEASE = "sequencer-leader";
 export const CONTAINER = "mojave-sequencer";
-/** The file's name in the folder of a backup. */
 export const FILE = "rollup";
 export const SIGNERS = "mojave-signer";
 /** The ConfigMap with `CUSTODY`, and the file of a backup that has its value. */

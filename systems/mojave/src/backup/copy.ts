@@ -42,7 +42,7 @@ export interface RestoreOptions {
   /** The name of the sequencer that will use the folder. This is its pod's name. */
   readonly id: string;
   readonly network: Network;
-  /** Called with the hash of the backup's newest block, and with what its records say about the vaults. */
+  /** Called with the hash of the backup's newest block, and with the bridge addresses (vaults) in its records. */
   readonly onRestored?: (hash: Bytes, vaults: RecordedVaults) => void;
   /** Called with each folder in which `replaceByBackup` has kept former data, now or earlier. */
   readonly onKept?: (dir: string) => void;
@@ -58,7 +58,7 @@ export async function restoreBackup(options: RestoreOptions, chunks: AsyncIterab
     throw new MojaveError("exists", `${dir} is not empty. Nothing was changed.`);
   await privateFolder(dir);
   try {
-    return await fill(options, chunks);
+    return await restoreInto(options, chunks);
   } catch (error) {
     for (const name of await readdir(dir)) await rm(join(dir, name), { recursive: true, force: true });
     throw error;
@@ -86,7 +86,10 @@ export async function replaceByBackup(options: RestoreOptions, chunks: AsyncIter
   return height;
 }
 
-async function fill({ dir, id, network, onRestored }: RestoreOptions, chunks: AsyncIterable<Bytes>): Promise<number> {
+async function restoreInto(
+  { dir, id, network, onRestored }: RestoreOptions,
+  chunks: AsyncIterable<Bytes>,
+): Promise<number> {
   const { head, rest } = await readHead(chunks);
   const chainDir = chainDirIn(dir);
   const chain = await openChain({ dir: chainDir, genesis: network.genesis });

@@ -1,6 +1,6 @@
 /**
- * Gives a restored rollup its own `CUSTODY`. The cluster's may be another rollup's: `coracle up` creates a new vault.
- * No key is touched, and a text that is replaced is printed.
+ * Restores `CUSTODY`, the setting that lists the bridge's multisig addresses (vaults). The cluster's value may be
+ * another rollup's, since `coracle up` creates a new vault. No key is touched, and a replaced value is printed.
  */
 import { join } from "node:path";
 import { readText } from "@coracle/base/text";
@@ -45,12 +45,12 @@ export async function restoreCustody(
   const { CUSTODY: current, SIGNER_URLS: urls } = settings?.data ?? {};
   const first = recorded.firstScript ?? scriptsOf(saved)[0] ?? recorded.keyScript;
   const fits = (text: string | undefined) => first !== undefined && scriptsOf(text)[0] === first;
-  // Vaults are only appended, and the coins may have moved on since the backup. So the longest text is right.
-  const [wanted] = [current, saved, recorded.custody]
+  // Vaults are only appended, and the coins may have moved since the backup. So the longest list is right.
+  const [rollupCustody] = [current, saved, recorded.custody]
     .filter(fits)
     .toSorted((a, b) => scriptsOf(b).length - scriptsOf(a).length);
-  // Sequencers don't start with CUSTODY alone.
-  const next = urls || wanted === current ? wanted : undefined;
+  // Sequencers don't start with CUSTODY but no SIGNER_URLS.
+  const next = urls || rollupCustody === current ? rollupCustody : undefined;
   const object = await kube.get(resources.statefulSets, SIGNERS, { namespace }).catch(ifFound);
   const signers = object && ({ kind: resources.statefulSets, object } as Workload);
   const isChanged = next !== current;
@@ -68,13 +68,13 @@ export async function restoreCustody(
   return [
     ...former,
     ...(saved && !fits(saved) ? [`The file ${CUSTODY_FILE} was not used: this rollup began with another vault.`] : []),
-    ...adviceFor({ wanted, next, hasSigners, isChanged: isChanged || wasInterrupted }),
+    ...adviceFor({ rollupCustody, next, hasSigners, isChanged: isChanged || wasInterrupted }),
   ];
 }
 
 interface Outcome {
   /** The rollup's `CUSTODY`, if it is known. */
-  readonly wanted: string | undefined;
+  readonly rollupCustody: string | undefined;
   /** What the ConfigMap has now. */
   readonly next: string | undefined;
   /** Whether the bridge began with a vault of signers. */
@@ -82,9 +82,9 @@ interface Outcome {
   readonly isChanged: boolean;
 }
 
-function adviceFor({ wanted, next, hasSigners, isChanged }: Outcome): readonly string[] {
+function adviceFor({ rollupCustody, next, hasSigners, isChanged }: Outcome): readonly string[] {
   if (next) return isChanged ? [`CUSTODY in ${WHERE} is now "${next}".`, IMPORT_KEYS, SIGNERS_STOP] : [SIGNERS_STOP];
-  if (wanted) return [`Set SIGNER_URLS and CUSTODY="${wanted}" in ${WHERE}, ${RESTART}.`, IMPORT_KEYS];
+  if (rollupCustody) return [`Set SIGNER_URLS and CUSTODY="${rollupCustody}" in ${WHERE}, ${RESTART}.`, IMPORT_KEYS];
   const setIt = `set CUSTODY in ${WHERE} to the text that you kept with their keys, ${RESTART}.`;
   if (hasSigners) return [`Signers hold this rollup's coins. The bridge waits until you ${setIt}`, IMPORT_KEYS];
   if (!isChanged) return [];
@@ -94,7 +94,7 @@ function adviceFor({ wanted, next, hasSigners, isChanged }: Outcome): readonly s
   ];
 }
 
-/** They have followed another rollup, and derive this one from Bitcoin. */
+/** Deletes the signers' chain data, which is another rollup's. They then derive this rollup from Bitcoin. */
 async function removeSignerData({ kube, namespace }: BackupContext): Promise<void> {
   const names = async () =>
     (await kube.list(claims, { namespace })).items.map(nameOf).filter((name) => name.startsWith(SIGNER_DATA));

@@ -8,7 +8,7 @@ import { openRecords } from "../records/store.ts";
 import { recordsDirIn } from "../sequencer/open.ts";
 
 const LATER_KEY_PREFIX = recordNames.laterKey(0n).replace(/\d+$/, "");
-/** More than a key or its record's name, which may lie across two chunks of the file. */
+/** Chunks overlap by more than the length of a key or a record's name, so that one on a chunk boundary is found. */
 const OVERLAP_BYTES = 64;
 
 /** Whether the folder `old` may have a key that the folder `restored` lacks: another rollup's, or one from a rotation. */

@@ -32,7 +32,7 @@ export interface Restored {
   readonly text: string;
 }
 
-/** The first sequencer's volume. */
+/** Whether the first sequencer's volume may already have been overwritten. */
 interface Disk {
   mayBeReplaced: boolean;
 }
@@ -136,7 +136,7 @@ async function restoreVolume(context: BackupContext, set: StatefulSet, file: str
   const restorer = volumePodOf(set, "mojave-restore");
   const name = nameOf(restorer);
   await kube.create(claims, claimOf(set), { namespace }).catch(ignoreExisting);
-  // A restore that was broken off may have left its pod.
+  // An interrupted restore may have left its pod.
   await remove(context, resources.pods, name, 0);
   await kube.create(resources.pods, restorer, { namespace });
   try {

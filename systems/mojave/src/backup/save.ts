@@ -10,7 +10,6 @@ const KEEP_KEYS = "Keep a copy of each, apart from the others: mojave-signer exp
 
 export interface Saved {
   readonly folder: string;
-  /** The height of the newest block in the backup. */
   readonly height: number;
   readonly sizeBytes: number;
   readonly text: string;
@@ -27,7 +26,7 @@ export async function save(
       "A rollup can't go on without its key, so every backup has it. Keep backups secret.",
     );
   const name = await sourcePod(context);
-  // It has only public keys. But without all of them, nobody can write the vault's script, and so spend its coins.
+  // CUSTODY has only public keys, but all of them are needed to rebuild the multisig's script and spend its coins.
   const settings = await context.kube
     .get(resources.configMaps, CUSTODY_MAP, { namespace: context.namespace })
     .catch(ifFound);

@@ -6,14 +6,12 @@ import type { RecordedVaults } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
 import { podsOf, replicasOf, type Workload } from "./workloads.ts";
 
-/** The newest block of a backup. */
 export interface LastBlock {
   /** The folders with former data that may have another key. */
   readonly keptIn?: readonly string[];
   readonly height: number;
-  /** Sequencers of version 0.1.0 don't print it. */
+  /** Sequencers of version 0.1.0 print neither `hash` nor `vaults`. */
   readonly hash?: string;
-  /** Nor these. */
   readonly vaults?: RecordedVaults;
 }
 
@@ -32,14 +30,14 @@ export async function untilServed(
   workloads: readonly Workload[],
   last: LastBlock,
 ): Promise<void> {
-  const wanted = workloads.reduce((sum, workload) => sum + replicasOf(workload), 0);
+  const podCount = workloads.reduce((sum, workload) => sum + replicasOf(workload), 0);
   const serving = new Set<string>();
-  await until(`${wanted} sequencers and nodes to serve block ${last.height}`, async () => {
+  await until(`${podCount} sequencers and nodes to serve block ${last.height}`, async () => {
     for (const workload of workloads)
       for (const pod of await podsOf(context, workload))
         if (!serving.has(nameOf(pod)) && isPodReady(pod) && (await serves(context, pod, last)))
           serving.add(nameOf(pod));
-    return serving.size >= wanted;
+    return serving.size >= podCount;
   });
 }
 

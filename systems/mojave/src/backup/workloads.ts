@@ -12,7 +12,7 @@ export interface Workload<T extends StatefulSet | Deployment = StatefulSet | Dep
   readonly object: T;
 }
 
-/** The number of replicas, for as long as a restore has changed it. So one that was broken off can be run again. */
+/** The annotation that keeps the original replica count during a restore, so that an interrupted one can be rerun. */
 const REPLICAS = "coracle.dev/replicas-before-restore";
 
 export const isInRestore = ({ object }: Workload): boolean => object.metadata?.annotations?.[REPLICAS] !== undefined;
@@ -46,7 +46,7 @@ export const resize = (context: BackupContext, workload: Workload, replicas: num
 export const resume = (context: BackupContext, workload: Workload): Promise<unknown> =>
   patch(context, workload, replicasOf(workload), null);
 
-/** Both kinds of nodes have the same labels, so either gives the pods of both. */
+/** The nodes' StatefulSet and Deployment have the same labels, so either returns the pods of both. */
 export async function podsOf({ kube, namespace }: BackupContext, { object }: Workload): Promise<readonly Pod[]> {
   const labels = Object.entries(object.spec?.selector.matchLabels ?? {});
   const labelSelector = labels.map(([name, value]) => `${name}=${value}`).join();

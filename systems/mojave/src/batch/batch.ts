@@ -12,9 +12,7 @@ export interface Batch {
   readonly last: bigint;
   /** The hash of the block before the first one. */
   readonly parentHash: Hash;
-  /** The hash of the last block. */
   readonly hash: Hash;
-  /** The state root after the last block. */
   readonly stateRoot: Hash;
 }
 

@@ -1,4 +1,4 @@
-/** The address of the Bitcoin node and the credentials for it. */
+/** The options for the Bitcoin node's URL and credentials. */
 import { readText } from "@coracle/kube/text";
 import { type ConfigOf, setting } from "@coracle/pod";
 import { InvalidArgumentError } from "commander";

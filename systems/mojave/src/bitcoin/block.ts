@@ -12,7 +12,7 @@ export interface Outpoint {
   readonly index: number;
 }
 
-/** The sequence of an input whose transaction may be replaced by one that pays more (BIP 125). */
+/** The input sequence that signals replace-by-fee (BIP 125). */
 export const REPLACEABLE = 0xfffffffd;
 
 export interface BitcoinInput extends Outpoint {
@@ -31,7 +31,7 @@ export interface BitcoinTransaction {
   readonly inputs: readonly BitcoinInput[];
   readonly outputs: readonly BitcoinOutput[];
   readonly lockTime: number;
-  /** The transaction as it is sent. */
+  /** The serialized transaction. */
   readonly bytes: Bytes;
 }
 
@@ -39,7 +39,7 @@ export interface BitcoinBlock {
   readonly height: number;
   readonly hash: string;
   readonly previous: string;
-  /** The block as it is sent and stored. */
+  /** The serialized block. */
   readonly bytes: Buffer;
 }
 
@@ -62,7 +62,7 @@ export function readBlock(bytes: Buffer, height: number): BitcoinBlock {
  */
 export const mentions = ({ bytes }: BitcoinBlock, part: Bytes): boolean => bytes.indexOf(part) >= 0;
 
-/** The bytes that a transaction contains if it spends an output of this one. */
+/** The txid in wire order: the bytes that any transaction spending one of its outputs contains. */
 export const mentionOf = (txid: string): Bytes => Buffer.from(txid, "hex").reverse();
 
 /** When the block was mined, in seconds since 1970. */

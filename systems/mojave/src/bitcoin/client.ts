@@ -101,7 +101,7 @@ export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): B
   };
 }
 
-/** Once a node has left its first download, it never says again that it is behind. */
+/** `initialblockdownload` never turns true again once it is false, so check the headers and the tip's age too. */
 const isSyncing = ({ initialblockdownload, headers, blocks, chain, time }: ChainInfo): boolean =>
   initialblockdownload ||
   headers - blocks > MAX_BLOCKS_BEHIND ||

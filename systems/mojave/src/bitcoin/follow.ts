@@ -36,11 +36,11 @@ export interface ChainUpdate {
 
 export type BlockSource = Pick<Bitcoin, "tip" | "hashAt" | "block">;
 
-/** The most blocks per step, since each may have four million bytes. */
+/** Maximum number of blocks per step, since each may have 4 MB. */
 const MAX_BLOCKS = 16;
-/** `blockByBlock` fetches about this much at once, judging by the blocks before. */
+/** `blockByBlock` aims to fetch this many bytes per step, estimated from the previous blocks' sizes. */
 const STEP_BYTES = 1_000_000;
-/** Every block up to this far below the last block is kept. */
+/** A locator lists every block up to this depth, and older ones sparsely. */
 const DENSE_BLOCKS = 32;
 
 /**
@@ -116,7 +116,7 @@ export async function* blockByBlock(bitcoin: BlockSource, start: BlockLocator): 
     const { undoneAbove, blocks } = step;
     if (undoneAbove === undefined && blocks.length === 0) return;
     if (undoneAbove !== undefined) {
-      // The first block of the new branch comes with the undoing, so that callers never see a state between the two.
+      // Yield the rollback with the new branch's first block, so that callers never see a state between the two.
       const single = count === 1 ? step : await nextBlocks(bitcoin, locator, 1);
       locator = single.locator;
       yield single;
@@ -132,8 +132,8 @@ export async function* blockByBlock(bitcoin: BlockSource, start: BlockLocator): 
 }
 
 /**
- * Whether the node's tip lies between two blocks of a thinned locator, and it agrees with the lower one; or below all
- * of them, unless it has a chain that may begin anew.
+ * Whether the node merely lags: its tip is below the locator's, and it has the locator's nearest block below. A tip
+ * below the whole locator counts as lag too, except on regtest, where the chain may have been reset.
  */
 async function isBehind(
   bitcoin: BlockSource,
@@ -177,7 +177,7 @@ export function decodeLocator(bytes: Bytes): BlockLocator {
   })) as readonly BlockRef[] as BlockLocator;
 }
 
-/** Presents the node as if its newest blocks, which lack confirmations, did not exist. */
+/** Wraps a block source so that it shows only blocks with this many confirmations. */
 export function confirmed(bitcoin: BlockSource, confirmations: number): BlockSource {
   const unconfirmed = confirmations - 1;
   const lastHeight = async () => (await bitcoin.tip()).height - unconfirmed;

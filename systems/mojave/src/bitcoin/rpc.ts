@@ -7,7 +7,6 @@ import { messageOf } from "../errors.ts";
 import { BitcoinError } from "./errors.ts";
 
 export interface BitcoinAddress {
-  /** For example `http://127.0.0.1:18443`. */
   readonly url: string;
   /** In the form `user:password`. Read before each call, since a node writes a new cookie at each start. */
   readonly credentials: () => Promise<string> | string;

@@ -15,14 +15,14 @@ import { Draft } from "./draft.ts";
 import { problemIn } from "./problems.ts";
 import { isRescanning } from "./rescan.ts";
 
-/** Does nothing before the policy's height, and nothing twice. The bridge must have begun. */
+/** Does nothing before the height in the rollup's policy, or if already announced. The bridge must have started. */
 export async function announceChecks(context: BridgeContext): Promise<void> {
   const { records, rollup, wallet, confirmations, logger } = context;
   const { checksFrom } = policyIn(records);
   if (checksFrom === 0 || rollup.head() + 1n < checksFrom || records.get(recordNames.checks)) return;
   // A rescan may still credit old deposits, which nodes would not count.
   if (isRescanning(records)) return;
-  // Deposits that have their credits lie ahead of the locator. Nodes would count them, and accept a second credit.
+  // After a rebuild, credited deposits lie ahead of the locator. Nodes would count them, and accept a second credit.
   if (problemIn(records, "rebuilt")) return;
   const locator = decodeLocator(records.get(recordNames.bridgeLocator) as Bytes);
   const [due] = records.list("due/", { limit: 1 });

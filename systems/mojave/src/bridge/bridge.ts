@@ -32,7 +32,7 @@ import { upgradeRecords } from "./upgrade.ts";
 import { ownScript, vaultWith } from "./vaults.ts";
 import { addWithdrawal, outcomeOf } from "./withdrawal-queue.ts";
 
-/** The rollup's blocks, and the withdrawals, between two pauses. */
+/** The number of rollup blocks, and of withdrawals, to index before yielding to the event loop. */
 const BLOCKS_AT_ONCE = 250n;
 const WITHDRAWALS_AT_ONCE = 25n;
 /** A draft is recorded when it has this many changes, or covers this many blocks. */
@@ -49,7 +49,7 @@ export class Bridge {
   readonly #confirmed: BlockSource;
   readonly #recentBlocks: RecentBlocks;
   readonly #payer: Payer;
-  /** The last block read when the node refused a block to the rescan. It is asked again after the next one. */
+  /** The bridge's last read block when the node denied the rescan a block. It is retried after the next block. */
   #refusedAt: string | undefined;
 
   constructor(context: BridgeContext) {
@@ -82,7 +82,7 @@ export class Bridge {
     return this.#context.requiresChecks === true && !checksIn(this.#context.records);
   }
 
-  /** Such a node has nothing new, and would call coins spent that it has not seen yet. */
+  /** Whether the Bitcoin node lacks blocks that the bridge has read. It would report their coins as spent. */
   async #isNodeBehind(read: BlockRef): Promise<boolean> {
     const isBehind = (await this.#context.bitcoin.tip()).height < read.height;
     const problem = `the Bitcoin node lacks block ${read.height}, which the bridge has read. Transfers wait until it has caught up`;
@@ -90,7 +90,7 @@ export class Bridge {
     return isBehind;
   }
 
-  /** The first version can misread a payout of this one, and would then pay again. */
+  /** Whether a standby runs the first version, which can misread this version's payouts and would then pay again. */
   async #awaitsUpgrade(): Promise<boolean> {
     const isMixed = this.#context.hasOlderStandby?.() ?? false;
     const problem = "they wait until all sequencers are upgraded, because the first version could pay them twice";
@@ -98,7 +98,7 @@ export class Bridge {
     return isMixed;
   }
 
-  /** A node that lacks old blocks stops only the rescan. */
+  /** If the Bitcoin node lacks old blocks, only the rescan stops. */
   async #rescan(read: BlockRef): Promise<boolean> {
     if (this.#refusedAt === read.hash) return false;
     try {
@@ -114,7 +114,7 @@ export class Bridge {
     }
   }
 
-  /** Records the address together with the place from which Bitcoin is read, so that no deposit comes before it. */
+  /** Stores the deposit address and the first Bitcoin block to read in one write, so that no deposit is missed. */
   async #begin(): Promise<BlockLocator> {
     const { records, wallet, vaults } = this.#context;
     // Records that were rebuilt from Bitcoin know the first vault only from the activation message.
@@ -142,7 +142,7 @@ export class Bridge {
   /** Not Bitcoin's tip: these records may be from a backup that was made before the address was first given out. */
   async #startHeight(): Promise<number> {
     const { rollup, startHeight, vaults } = this.#context;
-    // It would begin earlier than the signers, and might take another coin for the oldest.
+    // Otherwise the bridge would start reading before the signers, and might disagree on the oldest coin.
     if (vaults && (startHeight ?? 0) > (await this.#confirmed.tip()).height + 1)
       throw new MojaveError("refused", `The bridge begins once Bitcoin has confirmed the blocks below ${startHeight}.`);
     try {
@@ -161,7 +161,7 @@ export class Bridge {
   async #indexWithdrawals(): Promise<boolean> {
     const { records, rollup, wallet, pause } = this.#context;
     const [head, count, from] = [rollup.head(), rollup.count(), nextIndexed(records)];
-    // Without new withdrawals, the cursor only keeps near the head, so that queries have few blocks to search.
+    // Without new withdrawals, advance the cursor only now and then, so that queries have few blocks to search.
     if (from.number === count && head - from.height < BLOCKS_AT_ONCE) return false;
     const draft = new Draft(records);
     let { number, height } = from;
@@ -203,7 +203,7 @@ export class Bridge {
   }
 }
 
-/** The withdrawals from `first` to below `end` are in blocks that were deleted. All of them should have ended before. */
+/** Reports a problem if a withdrawal in [`first`, `end`), whose blocks are pruned, was neither paid nor refunded. */
 function notePruned(draft: Draft, first: bigint, end: bigint): void {
   for (let number = first; number < end; number++) {
     const problem = `number ${number} has not ended, and its block is pruned. It must be paid by hand`;

@@ -8,9 +8,7 @@ export interface Coin {
   /** `ID:INDEX` of the output on Bitcoin. */
   readonly outpoint: string;
   readonly satoshis: bigint;
-  /** The height of the block that contains it. */
   readonly height: number;
-  /** The height of the block in which it was spent. */
   readonly spentAt?: number | undefined;
   /** Whether the next payout must spend it. See `anchorsFirst`. */
   readonly isAnchor?: boolean;
@@ -18,7 +16,7 @@ export interface Coin {
   readonly script?: Bytes;
 }
 
-/** No reorganisation has ever been this deep, so coins that were spent earlier are forgotten. */
+/** No reorganisation has ever been this deep, so the records of coins that were spent earlier are deleted. */
 export const FINAL_AFTER = 1_000;
 const MAX_FORGOTTEN_AT_ONCE = 5_000;
 
@@ -62,7 +60,7 @@ export function removeCoin(draft: Draft, outpoint: string): void {
   else draft.delete(recordNames.spent(coin.spentAt, outpoint));
 }
 
-/** Forgets the coins whose spending is final when Bitcoin has this height. */
+/** Deletes the coins that were spent more than `FINAL_AFTER` blocks before this height. */
 export function forgetSpent(draft: Draft, height: number): void {
   if (height <= FINAL_AFTER) return;
   const after = recordNames.spent(height - FINAL_AFTER, "");
@@ -75,7 +73,7 @@ export function forgetSpent(draft: Draft, height: number): void {
 
 const largestFirst = (a: Coin, b: Coin): number => (a.satoshis > b.satoshis ? -1 : a.satoshis < b.satoshis ? 1 : 0);
 
-/** The unspent coins, largest first. It reads all of them without a pause. */
+/** The unspent coins, largest first. Reads all of them without yielding to the event loop. */
 export const coinsIn = (records: Records): readonly Coin[] =>
   Array.from(records.list(COINS), ([name, value]) => decodeCoin(name, value))
     .filter(isUnspent)
@@ -97,9 +95,9 @@ export interface CoinOrder {
 }
 
 /**
- * Every payout spends the change of the one before, and the first spends the oldest coin. So two payouts that were made
- * from the same state of Bitcoin conflict, and only one can be confirmed: even if the records have lost one of them in a
- * restore, or it was given up after a reorganisation. The largest coins follow.
+ * Orders the coins: first the anchors, which the next payout must spend, then the others by size. The anchor is the
+ * previous payout's change, or the oldest coin for the first payout. So two payouts built on the same state of Bitcoin
+ * conflict, and only one can be confirmed, even if a restore lost one or it was abandoned after a reorganisation.
  */
 export async function anchorsFirst(records: Records, pause: Pause): Promise<CoinOrder> {
   const anchors: Coin[] = [];
@@ -110,8 +108,8 @@ export async function anchorsFirst(records: Records, pause: Pause): Promise<Coin
 }
 
 /**
- * A payout of an earlier version spends the coin that was the largest when it was made. To conflict with one that the
- * records have lost, this also requires the last coins that have been the largest, until `maxRequired` are.
+ * An earlier version's payout spends the coin that was the largest at the time. To conflict with such a payout that a
+ * restore has lost, this also requires the coins that were most recently the largest, up to `maxRequired` in all.
  */
 export function withFormerLargest({ coins, required }: CoinOrder, maxRequired: number): CoinOrder {
   const [first, rest] = [coins.slice(0, required), [] as Coin[]];

@@ -12,7 +12,7 @@ import { vaultMoveIn } from "./payout-tag.ts";
 import { extendsPayoutChain, headIn, isAt, laterScripts, undoVaults } from "./vaults.ts";
 import { reopenWithdrawal } from "./withdrawal-queue.ts";
 
-/** The inputs and outputs between two pauses. */
+/** The number of inputs and outputs to process before yielding to the event loop. */
 const SLICE = 500;
 
 /** Calls `visit` for all transactions but the coinbase, whose coins can't be spent for 100 blocks. */
@@ -32,8 +32,8 @@ export async function visitBlock(
 }
 
 /**
- * Takes the next block that has enough confirmations. Its cost depends on the block, not on what the bridge holds. `first`
- * is the script with which the bridge began.
+ * Applies the next confirmed block. The cost depends on the block's size, not on the number of the bridge's coins.
+ * `first` is the script of the bridge's first address (vault).
  */
 export async function connectBlock(draft: Draft, block: BitcoinBlock, first: Bytes, pause: Pause): Promise<void> {
   const { height } = block;
@@ -43,7 +43,7 @@ export async function connectBlock(draft: Draft, block: BitcoinBlock, first: Byt
   await visitBlock(block, pause, (transaction) => {
     const spent = transaction.inputs.flatMap((input) => coinAt(draft, outpointOf(input)) ?? []);
     for (const coin of spent) putCoin(draft, { ...coin, spentAt: height });
-    // Whoever has an earlier vault's keys can spend what is left there, but that is no payout and no move.
+    // Holders of an earlier vault's keys can spend what is left there, but that counts as neither a payout nor a sweep.
     const isOwn = spent.some((coin) => isAt(coin, own, first));
     const move = isOwn ? vaultMoveIn(transaction) : undefined;
     const isHandover = move !== undefined && !areEqual(move.script, own);
@@ -72,8 +72,8 @@ export async function connectBlock(draft: Draft, block: BitcoinBlock, first: Byt
 }
 
 /**
- * Bitcoin has undone the blocks above this height, although they had counted as confirmed. Resolves with false if the
- * coins did not add up to the total: an earlier version has begun to undo them, which leaves no other trace.
+ * Rolls back the confirmed blocks above this height after a deep reorganisation. Resolves with false if the coins did
+ * not add up to the stored total, the only sign that an earlier version had already begun the rollback.
  */
 export async function undoAbove(draft: Draft, height: number, pause: Pause): Promise<boolean> {
   let uncounted = -draft.totals.held;
@@ -97,7 +97,7 @@ export async function undoAbove(draft: Draft, height: number, pause: Pause): Pro
   return uncounted === 0n;
 }
 
-/** Usually it returns in another block. So it is sent again, if any withdrawal waits for it. */
+/** A reorganised payout is usually mined again. So it is rebroadcast, if it pays any withdrawal. */
 function undoPayout(draft: Draft, name: string): void {
   const payout = payoutIn(draft, name);
   if (!payout) return;

@@ -14,9 +14,9 @@ export interface BridgeContext extends Pick<Term, "records" | "record" | "logger
   readonly rollup: RollupView;
   /** Its address and script are those with which the bridge began. */
   readonly wallet: Wallet;
-  /** Undefined if the sequencers' key holds the coins, and is to go on doing so. */
+  /** The multisig addresses. Undefined if the sequencers' key holds the coins, and no multisig is configured. */
   readonly vaults?: Vaults | undefined;
-  /** Whether signers would count coins that are minted before the activation of the checks as unbacked. */
+  /** Whether minting must wait until nodes validate blocks against Bitcoin: signers count earlier mints as unbacked. */
   readonly requiresChecks?: boolean;
   readonly pause: Pause;
   /** The last block of the rollup whose withdrawals may be paid. */
@@ -25,11 +25,11 @@ export interface BridgeContext extends Pick<Term, "records" | "record" | "logger
   readonly confirmations: number;
   /** The highest fee rate of a payout, in satoshis per virtual byte. */
   readonly maxFeeRate: number;
-  /** The most coins that one transaction spends. */
+  /** Maximum number of inputs per transaction. */
   readonly maxInputs: number;
   /** The first block that a new bridge reads, if the operator names one. */
   readonly startHeight?: number | undefined;
-  /** Whether a sequencer of the first version follows, and could take over. */
+  /** Whether a standby sequencer runs the first version, and could take over. */
   readonly hasOlderStandby?: (() => boolean) | undefined;
 }
 

@@ -22,7 +22,7 @@ function decodeCursor(found: Bytes | undefined): WithdrawalCursor {
   return { number, height };
 }
 
-/** Where a leader of an earlier version would go on paying. It must not pay what this one has taken up. */
+/** The cursor from which an earlier version would resume paying. It must stay past all that this version has signed. */
 export const legacyCursorIn = (records: Records): WithdrawalCursor =>
   decodeCursor(records.get(recordNames.nextWithdrawal));
 
@@ -35,7 +35,7 @@ export const nextIndexed = (records: Records): WithdrawalCursor => decodeCursor(
 /** The height of the oldest block with a withdrawal that a leader may still have to read. Undefined if there is none. */
 export function firstNeededHeight(records: Records, state: StateReader): bigint | undefined {
   const count = withdrawalCount(state);
-  // An earlier version may have lost any withdrawal that it has taken up. So each needs its record before its block goes.
+  // An earlier version may have lost any withdrawal that it began to pay. So index each before its block is pruned.
   const cursors = [legacyCursorIn(records), ...(records.get(recordNames.bridgeLocator) ? [nextIndexed(records)] : [])];
   const heights = [...cursors.filter(({ number }) => number < count), ...pendingPayouts(records)].map(
     ({ height }) => height,

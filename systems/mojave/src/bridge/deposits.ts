@@ -32,8 +32,8 @@ export const receivedIn = ({ id, outputs }: BitcoinTransaction, own: Bytes) =>
 export const accountScript = (account: Bytes): Bytes => Buffer.concat([ACCOUNT_PREFIX, account]);
 
 /**
- * A deposit for this account is a gift like one for the contract. Nodes also let it stand in for the deposits that credits
- * lack (`checks/accounting.ts`). Other gifts don't, or the sequencers could take them back by minting.
+ * A deposit for this account is a donation that covers a shortfall. Nodes also count it against mints that lack a
+ * deposit (`checks/accounting.ts`). Other donations don't count, or the sequencers could take them back by minting.
  */
 export const COVER_ACCOUNT = fromHex("0x00000000000000000000000000000000000b17c1");
 
@@ -80,7 +80,7 @@ export function applyDeposit(draft: Draft, transaction: BitcoinTransaction, sato
   // After a deep reorganisation, the same deposit may appear again.
   if (draft.get(recordNames.deposit(id))) return;
   const to = accountIn(outputs);
-  // Coins never leave the contract. So a deposit for it is a gift, with which an operator makes up a shortfall.
+  // Coins never leave the withdrawal contract. So a deposit for it is a donation, which can cover a shortfall.
   if (!to || !areEqual(to, WITHDRAWALS_ADDRESS)) draft.totals.owed += satoshis;
   if (!to) {
     draft.set(recordNames.uncredited("unnamed", id), encodeUncredited(transaction, satoshis, mined));

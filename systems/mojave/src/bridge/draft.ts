@@ -12,11 +12,11 @@ export type Pause = () => Promise<void>;
 export const PRESENT: Bytes = Uint8Array.of(1);
 
 export interface BridgeTotals {
-  /** The bridge's coins on Bitcoin, in satoshis. */
+  /** The bridge's balance on Bitcoin, in satoshis. */
   held: bigint;
   /** All deposits minus all withdrawals that were paid, in satoshis. */
   owed: bigint;
-  /** The number of `due` records. */
+  /** The number of withdrawals that are neither paid nor refunded. */
   due: bigint;
 }
 
@@ -28,15 +28,15 @@ export const encodeJson = (value: object): Bytes =>
 export const decodeJson = <Value>(bytes: Bytes): Value => JSON.parse(Buffer.from(bytes).toString()) as Value;
 
 /**
- * A leader of an earlier version does not keep the totals. Whatever it does begins with a change of one of these two
- * records, so the stamp shows whether it has worked since.
+ * A fingerprint of the two records that an earlier version changes first whenever it leads. That version does not
+ * update the totals, so they are stale if their stored stamp differs from this one.
  */
 function stampOf(records: Records): string {
   const locator = records.get(recordNames.bridgeLocator) ?? EMPTY;
   return Buffer.concat([locator.subarray(0, 48), records.get(recordNames.nextWithdrawal) ?? EMPTY]).toString("hex");
 }
 
-/** The totals as last written. While they are not current, the records of single withdrawals aren't either. */
+/** The totals as last written. If `isCurrent` is false, they and the withdrawals' records need `upgradeRecords`. */
 export function totalsIn(records: Records): BridgeTotals & { readonly isCurrent: boolean } {
   const found = records.get(recordNames.bridgeTotals);
   if (!found) return { held: 0n, owed: 0n, due: 0n, isCurrent: false };
@@ -44,7 +44,7 @@ export function totalsIn(records: Records): BridgeTotals & { readonly isCurrent:
   return { held: BigInt(held), owed: BigInt(owed), due: BigInt(due), isCurrent: stamp === stampOf(records) };
 }
 
-/** The records as they will be after some changes, which are written all at once or not at all. */
+/** A write batch that reads through to the records. Its changes are written atomically. */
 export class Draft implements Records {
   readonly totals: BridgeTotals;
   readonly #records: Records;
@@ -57,7 +57,6 @@ export class Draft implements Records {
     this.#records = records;
   }
 
-  /** The number of changed records. */
   get size(): number {
     return this.#changes.size;
   }
@@ -92,7 +91,7 @@ export class Draft implements Records {
     return exists;
   }
 
-  /** Queues a mint, and returns its number. For nodes that check, a refund follows a label that names its withdrawal. */
+  /** Queues a mint, and returns its number. For validating nodes, a zero mint before a refund names its withdrawal. */
   addCredit(credit: Credit): bigint {
     if (credit.origin === origins.returned && this.get(recordNames.checks))
       this.addCredit({ origin: origins.label, to: labelOf(BigInt(credit.source)), gwei: 0n, source: "" });
@@ -102,7 +101,7 @@ export class Draft implements Records {
     return number;
   }
 
-  /** Returns the changes so far without the totals, and forgets them. The caller must record them. */
+  /** Returns and clears the changes so far, without the totals. The caller must write them. */
   takePart(): readonly RecordChange[] {
     const changes = [...this.#changes];
     this.#changes.clear();

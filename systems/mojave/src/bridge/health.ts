@@ -70,7 +70,7 @@ export function countWithdrawals({ records, rollup }: BridgeView): number {
   return sent.length + Number(rollup.count() - legacyCursorIn(records).number);
 }
 
-/** In wei. Undefined while the totals can't show that nothing is lacking. */
+/** In wei. Undefined while the totals are stale, or show no shortfall but may be incomplete. */
 function shortfallIn(records: Records): bigint | undefined {
   const { isCurrent, held, owed } = totalsIn(records);
   if (!isCurrent || problemIn(records, "rebuilt")) return undefined;
@@ -84,7 +84,7 @@ function shortfallProblem(records: Records, lacking: bigint): string {
   const cause = undone
     ? `Bitcoin has undone deposit ${undone[0].slice(UNDONE.length)} after its credit`
     : "its coins have paid what the rollup has no withdrawal for, as after a restore";
-  // Nodes count only the cover account, and the whole deposit even if the bridge had coins to spare.
+  // Nodes accept only a deposit for `COVER_ACCOUNT`, and need the full amount even if the bridge has a surplus.
   const remedy =
     undone && checksIn(records)
       ? `Nodes stop until it is mined again. If it never is, deposit the amount that they name for the account ${toHex(COVER_ACCOUNT)}. If they name none, deposit what is lacking for the withdrawal contract`
@@ -113,7 +113,7 @@ function firstWithdrawal(view: BridgeView): Transfer | undefined {
   return ifKnown(view, due ? numberOf(due[0]) : nextIndexed(view.records).number);
 }
 
-/** The leader has not looked further than one payout's worth of withdrawals that have no obstacle. */
+/** The first withdrawal that the bridge lacks coins for. Like the leader, looks no further than one full payout. */
 function firstStuck(view: BridgeView): Transfer | undefined {
   let freeSlots = MAX_PAYMENTS;
   for (const [name, value] of view.records.list("due/")) {

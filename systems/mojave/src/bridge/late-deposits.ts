@@ -1,7 +1,7 @@
 /**
- * Late deposits: payments to an earlier vault, that is an address at which the bridge used to keep its coins. They
- * can't count as deposits, since who has the old keys could take them back after the mint. So each is forwarded to
- * the present vault, in a transaction that is a deposit like any other.
+ * Late deposits: payments to a former address (vault) of the bridge. They can't be minted, since holders of the old
+ * keys could take them back afterwards. So each is forwarded to the current vault, in a transaction that is an ordinary
+ * deposit.
  */
 import { type Bytes, fromHex, toHex } from "@coracle/evm";
 import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
@@ -57,7 +57,7 @@ export const undoLateDeposits = (draft: Draft, height: number, pause: Pause): Pr
       draft.set(name, encodeJson({ ...late, spentBy: undefined, spentAt: undefined }));
   });
 
-/** Those that are not forwarded yet, largest first. */
+/** The late deposits that are not forwarded yet, largest first. */
 export async function pendingLateDeposits(records: Records, pause: Pause): Promise<readonly LateDeposit[]> {
   const waiting: LateDeposit[] = [];
   await walk({ records, pause }, LATE, (name, value) => {

@@ -20,7 +20,6 @@ export function getTransfers(view: BridgeView, id: unknown): readonly Transfer[]
   }
 }
 
-/** Adds the method to others. */
 export const withTransfers = (others: Extension, view: BridgeView): Extension => ({
   methods: [...others.methods, GET_TRANSFERS],
   call: async (method, parameters) =>

@@ -1,4 +1,4 @@
-/** Selects the withdrawals that the leader offers to `plan.ts`. `vault` is the one that takes deposits. */
+/** Selects the withdrawals that `plan.ts` may put into the next payout. `vault` is the bridge's current address. */
 import { areEqual, EMPTY } from "@coracle/evm";
 import type { BridgeContext } from "./context.ts";
 import { consolidationFeesOf } from "./payments.ts";
@@ -8,8 +8,8 @@ import { firstForSigners, laterScripts, type Vault } from "./vaults.ts";
 import { dueFrom, dueIn, type IndexedWithdrawal } from "./withdrawal-queue.ts";
 
 /**
- * The oldest withdrawals that may be paid, and are in no payout. Those that could not be paid before take no place from
- * the others.
+ * The oldest settled withdrawals that are in no pending payout. Those that could not be paid last time don't count
+ * towards `MAX_PAYMENTS`.
  */
 export function payableWithdrawals(context: BridgeContext, vault: Vault | undefined): readonly PendingWithdrawal[] {
   const { records } = context;
@@ -26,16 +26,16 @@ export function payableWithdrawals(context: BridgeContext, vault: Vault | undefi
   return due.map((withdrawal) => pendingWithdrawalOf(context, vault, withdrawal));
 }
 
-/** A payment to the bridge itself would belong to nobody, so its address counts as none. */
+/** Clears the script of a withdrawal to the bridge itself, so that it is refunded: nobody would own the payment. */
 export function pendingWithdrawalOf(
   { records, wallet }: BridgeContext,
   vault: Vault | undefined,
   withdrawal: IndexedWithdrawal,
 ): PendingWithdrawal {
   const isOwn = [wallet.script, ...laterScripts(records)].some((script) => areEqual(withdrawal.script, script));
-  // A payment to a vault that was signed before the coins moved there has lost its head to the move.
+  // With a multisig, an already signed payment to it can't confirm: the sweep to that vault has spent its input.
   const isCircular = isOwn && (vault?.quorum || !dueIn(records, withdrawal.number)?.wasSigned);
-  // After restoring a backup from before the first move, a new withdrawal can get a number that signers never pay.
+  // After a restore from before the sweep to a multisig, a new withdrawal can get a number that signers never pay.
   const isPassed = vault?.quorum && withdrawal.number < firstForSigners(records);
   return {
     ...withdrawal,

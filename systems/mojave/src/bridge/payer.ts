@@ -1,6 +1,7 @@
 /**
- * Pays withdrawals on Bitcoin, one transaction at a time. Each is recorded before it is sent, so the next leader sends
- * the same bytes. Only reading Bitcoin's blocks makes a withdrawal paid (`payments.ts`).
+ * Pays withdrawals on Bitcoin, one transaction (payout) at a time. Each is recorded before it is broadcast, so the next
+ * leader sends the same bytes. A withdrawal counts as paid only once a confirmed block has it (`payments.ts`).
+ * Conflicting payouts share an input, the anchor (`coins.ts`). A "move" sweeps the coins to a new address (vault).
  */
 
 import type { Bytes } from "@coracle/evm";
@@ -49,24 +50,24 @@ import { advanceLegacyCursor, dueIn, endWithdrawal, type Obstacle, putDue, withd
 
 /** The fee is estimated for confirmation within this many blocks, since payouts are not urgent. */
 const WITHIN_BLOCKS = 6;
-/** How many coins to ask Bitcoin about at once. */
+/** Maximum number of concurrent `gettxout` calls. */
 const COINS_AT_ONCE = 16;
 /** Nodes accept a replacement only if it pays noticeably more. */
 const FEE_STEP = 1.5;
 const MIN_INCREMENT = 1;
-/** How many blocks must leave a payout out before anything is done about it. */
+/** The number of blocks that a payout must miss before its fee is bumped or it is abandoned. */
 const MISSED_BLOCKS = 3;
-/** For how many blocks a withdrawal that was returned for lack of coins stays a problem, unless another is paid. */
+/** For how many blocks a refund for lack of coins is reported as a problem, unless another withdrawal is paid. */
 const RETURN_SHOWN_BLOCKS = 144;
-/** Each costs the first withdrawals after an upgrade the fee of an input. */
+/** See `withFormerLargest`. Each such coin adds an input's fee to the first payout after an upgrade. */
 const MAX_FORMER_LARGEST = 4;
 
 export class Payer {
   readonly #context: BridgeContext;
   readonly #recentBlocks: Pick<RecentBlocks, "isSpent">;
-  /** The situation of the last plan. Planning reads all coins, so a plan that led to nothing is not repeated. */
+  /** The inputs of the last plan that produced no transaction. Planning reads all coins, so it is not repeated. */
   #lastFailedPlanKey: string | undefined;
-  /** Whether this term has once found none of the coins spent. */
+  /** Whether this leader has verified once that none of the coins that it would use is spent. */
   #hasCheckedCoins = false;
   readonly #signing: TransactionSigner;
   readonly #mover: VaultMover | undefined;
@@ -90,7 +91,7 @@ export class Payer {
     await report(this.#context, "vault", isKnown ? undefined : problem);
     if (!isKnown) return;
     const [oldest] = pendingPayouts(records);
-    if (oldest) await this.#follow(oldest);
+    if (oldest) await this.#rebroadcast(oldest);
     else if (!(await this.#move())) await this.#payDue();
     await this.#mover?.forward(() => this.#feeRate());
   }
@@ -101,7 +102,6 @@ export class Payer {
     return vaultWith(vaults?.list ?? [{ ...wallet, inputSize: KEY_INPUT_SIZE }], ownScript(records, wallet.script));
   }
 
-  /** What all plans have in common. */
   #planOptions(feeRate: number) {
     const { script: own, inputSize } = this.#vault as Vault;
     return { own, inputSize, feeRate, maxInputs: this.#context.maxInputs };
@@ -131,8 +131,8 @@ export class Payer {
     return this.#recordSigned(draft, name, { ...move, feeRate });
   }
 
-  /** Sends a payout again until it has enough confirmations. */
-  async #follow(payout: NamedPayout): Promise<void> {
+  /** Rebroadcasts a pending payout until it has enough confirmations, and bumps its fee if it is late. */
+  async #rebroadcast(payout: NamedPayout): Promise<void> {
     const { records, bitcoin, logger } = this.#context;
     const { name, spends } = payout;
     const coins = spends.map((outpoint) => coinAt(records, outpoint)).filter(isUnspent);
@@ -154,8 +154,8 @@ export class Payer {
   }
 
   /**
-   * Whether some blocks have come since the payout was recorded, and have their confirmations. Time would be no measure:
-   * while there are no blocks, no fee is high enough. The height falls if a test chain begins anew.
+   * Whether `MISSED_BLOCKS` blocks since the payout was recorded are confirmed. Counts blocks, not time: while none is
+   * mined, no fee is high enough. The height can fall if a test chain is reset.
    */
   #hasMissedBlocks(name: string): boolean {
     const { records, confirmations } = this.#context;
@@ -163,27 +163,27 @@ export class Payer {
   }
 
   /**
-   * Records a transaction with a higher fee in the place of a late payout, and returns it. If none of its withdrawals
-   * can afford what Bitcoin asks, others go first. If there are no others, the fee rises by one step.
+   * Replaces a late payout by one with a higher fee, and returns that. Tries in order: the same withdrawals at the
+   * estimated fee rate, other withdrawals at that rate, and the same ones at the smallest bump.
    */
   async #speedUp(payout: NamedPayout, coins: readonly Coin[]): Promise<Bytes | undefined> {
     const { feeRate } = payout;
     const step = Math.min(Math.max(feeRate * FEE_STEP, feeRate + MIN_INCREMENT), this.#context.maxFeeRate);
     if (step < feeRate + MIN_INCREMENT || !this.#signing.isDue()) return undefined;
-    const wanted = await this.#feeRate(step);
+    const targetRate = await this.#feeRate(step);
     if (vaultMoveIn(readTransaction(payout.transaction))) {
       const order = await this.#coinOrder(this.#context.records);
-      const moved = this.#mover?.isDue() ? await this.#recordMove(payout.name, order, wanted) : undefined;
-      return moved ?? this.#replace(payout, wanted);
+      const moved = this.#mover?.isDue() ? await this.#recordMove(payout.name, order, targetRate) : undefined;
+      return moved ?? this.#replace(payout, targetRate);
     }
     return (
-      (await this.#bumpFee(payout, coins, wanted)) ??
-      (await this.#replace(payout, wanted)) ??
+      (await this.#bumpFee(payout, coins, targetRate)) ??
+      (await this.#replace(payout, targetRate)) ??
       this.#bumpFee(payout, coins, step)
     );
   }
 
-  /** A version with the same coins, so only one of the two can be confirmed. Undefined if nobody can afford it. */
+  /** Re-signs with the same coins, so only one version can confirm. Undefined if no withdrawal can afford it. */
   async #bumpFee(payout: NamedPayout, coins: readonly Coin[], feeRate: number): Promise<Bytes | undefined> {
     const { records, logger } = this.#context;
     const request = { ...this.#planOptions(feeRate), coins, required: coins.length, maxInputs: coins.length };
@@ -193,15 +193,15 @@ export class Payer {
       .toSorted((a, b) => Number(a - b))
       .flatMap((number) => (dueIn(records, number) && withdrawalIn(records, number)) ?? [])
       .map((withdrawal) => pendingWithdrawalOf(this.#context, this.#vault, withdrawal));
-    // Signers choose the coins anew. The head is always among them.
-    const anew =
+    // Multisig signers select the coins themselves. Their selection always includes the previous payout's change.
+    const replanned =
       this.#vault?.quorum &&
       planPayout({ ...this.#planOptions(feeRate), ...(await this.#coinOrder(records)), withdrawals });
     const same = () =>
       consolidatesFor === undefined
         ? planPayout({ ...request, withdrawals }).payout
         : withdrawals[0] && planConsolidation(request, withdrawals[0]);
-    const planned = anew ? (anew.payout ?? anew.consolidation) : same();
+    const planned = replanned ? (replanned.payout ?? replanned.consolidation) : same();
     if (!planned) return undefined;
     logger.info("a payout is not in a block yet: sending it again with a higher fee", { payout: payout.name, feeRate });
     return this.#record(new Draft(records), payout.name, planned, feeRate);
@@ -219,7 +219,7 @@ export class Payer {
     const { payout, consolidation, obstacles } = planPayout({ ...order, ...this.#planOptions(feeRate), withdrawals });
     const planned = payout ?? consolidation;
     const draft = planned ? without : new Draft(records);
-    for (const withdrawal of withdrawals) this.#noteObstacle(draft, withdrawal, obstacles.get(withdrawal), false);
+    for (const withdrawal of withdrawals) this.#refundOrDefer(draft, withdrawal, obstacles.get(withdrawal), false);
     this.#lastFailedPlanKey = planned ? undefined : planKey;
     if (!planned) return commit(this.#context, draft).then(() => undefined);
     logger.info("a payout's withdrawals can't afford its fee: others go first", { payout: name, feeRate });
@@ -227,7 +227,7 @@ export class Payer {
     return this.#record(draft, name, planned, feeRate);
   }
 
-  /** Bitcoin's estimate or `atLeast`, whichever is higher, but never more than the ceiling. */
+  /** The node's estimate or `atLeast`, whichever is higher, capped at `maxFeeRate`. */
   async #feeRate(atLeast = 0): Promise<number> {
     const { bitcoin, maxFeeRate } = this.#context;
     return Math.min(Math.max(await bitcoin.feeRate(WITHIN_BLOCKS), atLeast), maxFeeRate);
@@ -252,12 +252,12 @@ export class Payer {
     const draft = new Draft(records);
     if (planned) draft.delete(recordNames.bridgeProblem("returned"));
     for (const withdrawal of withdrawals)
-      this.#noteObstacle(draft, withdrawal, obstacles.get(withdrawal), spent === undefined);
+      this.#refundOrDefer(draft, withdrawal, obstacles.get(withdrawal), spent === undefined);
     this.#lastFailedPlanKey = planned ? undefined : planKey;
     if (!planned) return commit(this.#context, draft);
     anchor(draft, order);
     const transaction = await this.#record(draft, recordNames.payout(last + 1n), planned, feeRate);
-    // Returns need no signature.
+    // Without a signature, still write the draft: it may contain refunds.
     await (transaction ? bitcoin.send(transaction) : commit(this.#context, draft));
   }
 
@@ -272,9 +272,9 @@ export class Payer {
   }
 
   /**
-   * The first coin that a transaction which is unknown here spends. After a restore, a payout that the records lack may
-   * still wait for its block or for confirmations. It spends the anchor, unless an earlier version made it. The records
-   * can't know whether one led after the backup, so each term begins by asking about more coins.
+   * The first coin that an unknown transaction spends. After a restore, a payout that the records lack may still be
+   * unconfirmed. It spends the anchor, unless an earlier version made it. The records can't show whether such a version
+   * led after the backup, so each new leader first checks up to `maxInputs` coins.
    */
   async #firstSpent({ coins, required }: CoinOrder): Promise<Coin | undefined> {
     const { records, bitcoin, maxInputs } = this.#context;
@@ -290,8 +290,8 @@ export class Payer {
   }
 
   /**
-   * Nobody raises the fee of a payout that the records lack. So the next one competes with it, if that is safe: if only one
-   * of the two can be confirmed.
+   * Whether to wait for a payout that the records lack. Nobody bumps its fee, so if it is not mined and the next payout
+   * is sure to conflict with it, the next one goes ahead instead.
    */
   async #awaitsUnknownPayout({ coins, required }: CoinOrder, spent: Coin | undefined): Promise<boolean> {
     const isMined = spent !== undefined && this.#recentBlocks.isSpent(spent.outpoint);
@@ -302,10 +302,10 @@ export class Payer {
   }
 
   /**
-   * Returns the coins of a withdrawal that can't be paid, unless a transaction for it may still be confirmed. Signers can't
-   * know that none may, so they accept a return only for the address.
+   * Refunds a withdrawal that can't be paid, unless a transaction for it may still confirm; then it only records why.
+   * Multisig signers can't rule that out, so they accept a refund only for an invalid address.
    */
-  #noteObstacle(
+  #refundOrDefer(
     draft: Draft,
     withdrawal: PendingWithdrawal,
     obstacle: Obstacle | undefined,
@@ -357,13 +357,13 @@ export class Payer {
 const planKeyOf = (records: Records, withdrawals: readonly PendingWithdrawal[], feeRate: number): string =>
   [heightRead(records), totalsIn(records).held, feeRate, ...withdrawals.map(({ number }) => number)].join();
 
-/** Whether the last payout is an earlier version's. A restore may then have lost another of its payouts. */
+/** Whether an earlier version made the last payout. A restore may then have lost another of that version's payouts. */
 function followsEarlierVersion(records: Records): boolean {
   const last = payoutIn(records, recordNames.payout(lastPayout(records)));
   return last ? !payoutTagIn(readTransaction(last.transaction)) : records.get(recordNames.bridgeUpgraded) !== undefined;
 }
 
-/** Whatever replaces a payout must spend the coins that it had to spend. */
+/** Marks the required coins as anchors, so that any replacement of the payout spends them too. */
 function anchor(draft: Draft, { coins, required }: CoinOrder): void {
   for (const coin of coins.slice(0, required)) putCoin(draft, { ...coin, isAnchor: true });
 }

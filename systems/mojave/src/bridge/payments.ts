@@ -29,17 +29,17 @@ import { virtualSize } from "./plan.ts";
 import { advanceLegacyCursor, endWithdrawal, type IndexedWithdrawal, withdrawalIn } from "./withdrawal-queue.ts";
 import type { Withdrawal } from "./withdrawals.ts";
 
-/** The least and the greatest possible value, as decimal numbers. */
+/** Inclusive bounds, as decimal strings. */
 type Range = readonly [string, string];
 
 /** A payment to a user. */
 export interface Payment {
   /** In hex. */
   readonly script: string;
-  /** What its withdrawal must be worth after the fees of consolidations, and what number it must have. */
+  /** The bounds of its withdrawal's amount, net of consolidation fees, and of its withdrawal's number. */
   readonly satoshis: Range;
   readonly numbers: Range;
-  /** Whether an earlier version has made it. That knows no consolidations, and may have paid the whole amount. */
+  /** Set if it has no tag. An earlier version made it, which deducts no consolidation fees. */
   readonly isUnmarked?: boolean;
   /** The name of its payout, if it has one. */
   readonly payout?: string;
@@ -54,7 +54,6 @@ export interface BridgeSpend {
   readonly transaction: BitcoinTransaction;
   /** The bridge's coins among its inputs. */
   readonly spent: readonly Coin[];
-  /** The height of its block. */
   readonly height: number;
   /** The script that pays the bridge. */
   readonly own: Bytes;
@@ -65,7 +64,7 @@ const UNMATCHED = recordNames.unmatched("");
 export const rangeOf = (min: bigint, max: bigint): Range => [String(min), String(max)];
 const isWithin = (value: bigint, [min, max]: Range): boolean => BigInt(min) <= value && value <= BigInt(max);
 
-/** Records a confirmed transaction that spends the bridge's coins. It takes the place of the payouts that spend them. */
+/** Records a confirmed transaction that spends the bridge's coins. It replaces conflicting pending payouts. */
 export function applySpend(draft: Draft, spending: BridgeSpend): void {
   const { transaction, spent, height, own } = spending;
   const { id, inputs, outputs, bytes } = transaction;
@@ -74,7 +73,7 @@ export function applySpend(draft: Draft, spending: BridgeSpend): void {
   const conflicts = pendingPayouts(draft).filter((payout) => payout.spends.some((outpoint) => taken.has(outpoint)));
   const name = conflicts[0]?.name ?? recordNames.payout(lastPayout(draft) + 1n);
   for (const conflict of conflicts) dropPayout(draft, conflict.name, conflict.spends);
-  // No block could have had a payout that spends this one's change.
+  // A payout that spends this one's change could not be mined earlier, so restart its count of missed blocks.
   for (const next of pendingPayouts(draft))
     if (next.spends.some((outpoint) => outpoint.startsWith(id))) markPending(draft, next.name);
   // The bridge never signs for the coins of others, so this was made with a copy of its key.
@@ -120,8 +119,8 @@ export function paymentsIn(
   const change = last && areEqual(last.script, own) ? last.value : undefined;
   const outputs = transaction.outputs.slice(0, change === undefined ? undefined : -1);
   const size = BigInt(outputs.length);
-  // The shares are equal, and add up to the fee. But they also fill the change up to `DUST`, and earlier versions gave a
-  // smaller change to the miners.
+  // The payments share the fee equally. But they also top the change up to `DUST`, and earlier versions gave a smaller
+  // change to the miners.
   const minShares = change === undefined ? fee - (DUST - 1n) : fee;
   const maxShares = change === DUST ? fee + DUST : fee;
   const tag = payoutTagIn(transaction);
@@ -136,8 +135,8 @@ export function paymentsIn(
 }
 
 /**
- * Ends the withdrawals that have a payment. A payment is kept while the rollup has not reached its number: after a
- * restore, the same withdrawal may get into a block again.
+ * Marks the withdrawals that match a payment as paid. A payment is kept while the rollup has not reached its number:
+ * after a restore, the same withdrawal may get into a block again.
  */
 export function matchPayments(draft: Draft): void {
   const count = nextIndexed(draft).number;
@@ -169,7 +168,7 @@ export function matchPayments(draft: Draft): void {
   }
 }
 
-/** No withdrawal is due below `first`, and none exists from `count` on. */
+/** The first unpaid withdrawal that matches the payment. All unpaid ones have numbers in [`first`, `count`). */
 function withdrawalFor(
   records: Records,
   payment: Payment,

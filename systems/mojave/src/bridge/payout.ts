@@ -14,7 +14,7 @@ export interface Payout {
   readonly height: bigint;
   /** The signed transaction: the version that was confirmed, or else the newest. */
   readonly transaction: Bytes;
-  /** The coins that it spends, as `ID:INDEX`. Earlier versions empty this when they give the payout up. */
+  /** The coins that it spends, as `ID:INDEX`. Earlier versions empty this when they abandon the payout. */
   readonly spends: readonly string[];
   /** In satoshis per virtual byte. */
   readonly feeRate: number;
@@ -28,7 +28,7 @@ export interface NamedPayout extends Payout {
 /** Bitcoin's nodes relay every output of at least this amount, whatever its script. */
 export const DUST = 546n;
 
-/** How many payouts to read between two pauses. One may have thousands of inputs. */
+/** How many payouts to read before yielding to the event loop. One may have thousands of inputs. */
 export const PAYOUTS_AT_ONCE = 10;
 
 /** Undefined if the text is not an address of this network. */
@@ -76,7 +76,7 @@ export function heightRead(records: Records): number {
 export const markPending = (draft: Draft, name: string): void =>
   draft.set(recordNames.pending(name), fromInteger(BigInt(heightRead(draft))));
 
-/** The height that the bridge had read when this payout began to wait. Undefined if it does not. */
+/** The Bitcoin height that the bridge had read when this payout became pending. Undefined if it is not pending. */
 export function pendingSince(records: Records, name: string): number | undefined {
   const found = records.get(recordNames.pending(name));
   return found && Number(toInteger(found));
@@ -90,8 +90,8 @@ export const pendingPayouts = (records: Records): readonly NamedPayout[] =>
 export const lastPayout = (records: Records): bigint => lastNumber(records, "payout");
 
 /**
- * Forgets a payout, so that its withdrawals are paid by another. Anybody may have kept its bytes, so the next payout
- * must spend one of its coins.
+ * Abandons a payout, so that another pays its withdrawals. Anybody may have kept its bytes, so one of its coins becomes
+ * the anchor, which the next payout must spend.
  */
 export function dropPayout(draft: Draft, name: string, spends: readonly string[]): void {
   draft.delete(name);

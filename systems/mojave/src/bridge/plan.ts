@@ -15,7 +15,7 @@ export interface PendingWithdrawal extends IndexedWithdrawal {
 }
 
 export interface PlanRequest extends CoinOrder {
-  /** In the order of their numbers. */
+  /** In ascending order of their numbers. */
   readonly withdrawals: readonly PendingWithdrawal[];
   /** The script that pays the bridge. */
   readonly own: Bytes;
@@ -46,7 +46,7 @@ export interface PayoutPlan {
   readonly obstacles: ReadonlyMap<PendingWithdrawal, Obstacle>;
 }
 
-/** With all its payments, a payout then weighs a third of the 400,000 units that Bitcoin's nodes relay. */
+/** With `MAX_PAYMENTS` outputs, a payout then weighs a third of the standard limit of 400,000 weight units. */
 export const MAX_INPUTS = 500;
 export const MAX_PAYMENTS = 100;
 /**
@@ -61,7 +61,7 @@ export const virtualSize = (inputs: number, outputs: readonly { readonly script:
 
 const worthOf = ({ satoshis, consolidationFees }: PendingWithdrawal): bigint => satoshis - consolidationFees;
 
-/** A payment tells its withdrawal's script, and its amount to within `DUST`. `offset` gives the neighbouring amounts. */
+/** Payments match withdrawals by script, and by amount to within `DUST`. `offset` selects a neighbouring bucket. */
 const matchKeyOf = (withdrawal: PendingWithdrawal, offset = 0n): string =>
   `${toHex(withdrawal.script)}/${worthOf(withdrawal) / (DUST + 1n) + offset}`;
 
@@ -73,7 +73,7 @@ export function planPayout(request: PlanRequest): PayoutPlan {
   // A payment counts for the first withdrawal in the payout's range that it matches, so none may overtake a similar one.
   const passedOver = new Set<string>();
   for (const withdrawal of request.withdrawals) {
-    const alone = withdrawal.script.length > 0 ? selector.of([withdrawal]) : undefined;
+    const alone = withdrawal.script.length > 0 ? selector.select([withdrawal]) : undefined;
     if (!alone) obstacles.set(withdrawal, withdrawal.script.length > 0 ? "coins" : "address");
     else if (alone.inputs > request.maxInputs) {
       const own = selector.canConsolidate(withdrawal, alone) ? selector.consolidation(withdrawal) : undefined;
@@ -95,18 +95,18 @@ export const planConsolidation = (
 
 interface CoinSelection {
   readonly inputs: number;
-  /** What is taken from each payment. */
+  /** The fee that is deducted from each payment. */
   readonly share: bigint;
   readonly change: bigint;
 }
 
 interface PayoutBatch extends CoinSelection {
   readonly withdrawals: readonly PendingWithdrawal[];
-  /** The highest share that all of them accept. */
+  /** The highest `share` that all these withdrawals accept. */
   readonly maxShare: bigint;
 }
 
-/** Shares are equal, so a small withdrawal stays out of a payout in which it would pay for the coins of a large one. */
+/** Adds a withdrawal to the batch, unless it would pay for a large one's inputs: the fee is split equally. */
 function joined(
   batch: PayoutBatch | undefined,
   withdrawal: PendingWithdrawal,
@@ -116,7 +116,7 @@ function joined(
   const withdrawals = [...(batch?.withdrawals ?? []), withdrawal];
   const limits = [2n * alone.share, worthOf(withdrawal) - DUST, ...(batch ? [batch.maxShare] : [])];
   const maxShare = limits.reduce((a, b) => (a < b ? a : b));
-  const selection = withdrawals.length <= MAX_PAYMENTS ? selector.of(withdrawals) : undefined;
+  const selection = withdrawals.length <= MAX_PAYMENTS ? selector.select(withdrawals) : undefined;
   return selection && selector.fits(selection) && selection.share <= maxShare
     ? { ...selection, withdrawals, maxShare }
     : undefined;
@@ -133,10 +133,10 @@ class CoinSelector {
   }
 
   /**
-   * Undefined if the bridge has too few coins. There is always change, for the next payout to spend. If too little is
-   * left for that, the payments fill it up.
+   * Undefined if the bridge has too few coins. There is always a change output, for the next payout to spend. If it
+   * would be dust, the payments top it up.
    */
-  of(withdrawals: readonly PendingWithdrawal[]): CoinSelection | undefined {
+  select(withdrawals: readonly PendingWithdrawal[]): CoinSelection | undefined {
     const amount = withdrawals.reduce((sum, withdrawal) => sum + worthOf(withdrawal), 0n);
     const inputs = this.#inputsFor(amount + DUST);
     const rest = (this.#sums[inputs] as bigint) - amount;
@@ -150,7 +150,7 @@ class CoinSelector {
     return inputs <= this.#request.maxInputs;
   }
 
-  /** Consolidations can't be taken back, so one is made only if all fees to come leave half of the withdrawal. */
+  /** A consolidation is irreversible, so one is made only if all remaining fees take at most half of the withdrawal. */
   canConsolidate(withdrawal: PendingWithdrawal, { inputs, share }: CoinSelection): boolean {
     const consolidations = BigInt(Math.ceil(inputs / (this.#request.maxInputs - 1)));
     return 2n * (consolidations * this.#fee(1, []) + share) <= worthOf(withdrawal);

@@ -23,11 +23,11 @@ export const hasContract = (state: StateReader): boolean =>
 export interface BackingOptions {
   /** Whether the genesis gives coins to any account. */
   readonly hasGenesisCoins?: boolean | undefined;
-  /** Whether the operator answers for coins that no deposit has brought. */
+  /** Whether the operator accepts coins that no deposit backs. */
   readonly allowsUnbacked?: boolean | undefined;
 }
 
-/** Rejects with `config` if the bridge must not run on the chain of Bitcoin that has this name. */
+/** Rejects with `config` if the bridge must not run on the Bitcoin network named `bitcoin`. */
 export async function requirePreconditions(
   { chain, records, record }: Term,
   bitcoin: string,

@@ -5,23 +5,23 @@ import type { BridgeContext } from "./context.ts";
 import { decodeJson, encodeJson } from "./draft.ts";
 import { heightRead } from "./payout.ts";
 
-/** There is at most one problem of each kind. The value is the word with which its text begins. */
+/** The kinds of problems, at most one of each, with the prefix of their texts in the status. */
 const SUBJECTS = {
   /** The Bitcoin node lacks blocks that the bridge has read. */
   behind: "bridge",
   rescan: "bridge",
-  /** The signers require the checks, which are not on yet. */
+  /** The signers require that nodes validate blocks against Bitcoin, which is not on yet. */
   checks: "bridge",
   /** The records were rebuilt, and have credits (mints) for deposits that the bridge has not read yet. */
   rebuilt: "bridge",
-  /** The next payout does not get to Bitcoin. */
+  /** The next payout is refused or blocked. */
   payout: "withdrawals",
   /** A sequencer of the first version could take over. */
   upgrade: "withdrawals",
   /** Too few of the vault's signers sign, or the sequencers don't know them. */
   signers: "withdrawals",
   vault: "withdrawals",
-  /** Coins are not in the last vault yet. */
+  /** Coins have not been swept to the newest multisig address (vault) yet. */
   move: "custody",
   forward: "late deposits",
   returned: "withdrawals",
@@ -50,7 +50,7 @@ export const problemsIn = (records: Records): readonly string[] =>
 export const problemChange = (records: Records, kind: ProblemKind, text: string) =>
   [recordNames.bridgeProblem(kind), encodeJson({ text, height: heightRead(records) })] as const;
 
-/** Records a problem, or with undefined its end, unless the records say so already. */
+/** Records a problem, or clears it if `text` is undefined. Writes nothing if it is unchanged. */
 export async function report(
   { records, record, logger }: Pick<BridgeContext, "records" | "record" | "logger">,
   kind: ProblemKind,

@@ -16,8 +16,8 @@ import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 const CATCHING_UP = "the rollup was rebuilt. Transfers wait until the bridge has read Bitcoin's blocks again";
 
 /**
- * The changes after which the bridge will never credit these transfers again. The credits must be those that the next
- * block has paid out. Throws `invalid` if they contradict the records, or each other.
+ * Returns the changes that mark these credits' transfers as minted, so that none is minted again. The credits must be
+ * those of the next block. Throws `invalid` if they contradict the records, or each other.
  */
 export function adoptCredits(
   records: Records,

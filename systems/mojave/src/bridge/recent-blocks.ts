@@ -48,14 +48,14 @@ export class RecentBlocks {
       const hash = await bitcoin.hashAt(height);
       if (hash) blocks.set(hash, this.#blocks.get(hash) ?? (await this.#read({ height, hash })));
     }
-    const wanted = new Map([...blocks.values()].flatMap(({ deposits }) => [...deposits]));
+    const confirming = new Map([...blocks.values()].flatMap(({ deposits }) => [...deposits]));
     const draft = new Draft(records);
     for (const [name, value] of [...records.list(PREFIX)]) {
-      const next = wanted.get(name);
+      const next = confirming.get(name);
       if (!next) draft.delete(name);
-      else if (Buffer.compare(next, value) === 0) wanted.delete(name);
+      else if (Buffer.compare(next, value) === 0) confirming.delete(name);
     }
-    for (const [name, value] of wanted) draft.set(name, value);
+    for (const [name, value] of confirming) draft.set(name, value);
     await commit(this.#context, draft);
     this.#blocks = blocks;
     this.#seen = confirmed.hash + tip.hash;

@@ -1,12 +1,10 @@
 /**
- * Corrects the bridge's stored state after a rescan of Bitcoin's blocks (`rescan.ts`). A withdrawal that counts as paid
- * stays so if
- *
- * 1. a confirmed transaction has the coins and the recipients of its payout, whatever its fee, or else
+ * Corrects the bridge's stored state after a rescan of Bitcoin's blocks (`rescan.ts`). A withdrawal stays marked paid
+ * if
+ * 1. a confirmed transaction has the inputs and the recipients of its payout, whatever its fee, or else
  * 2. a confirmed payment that is for no other withdrawal has its address and amount.
  *
- * All others are due again. What the bridge owes is counted anew.
- * A credit is a mint on the rollup (`records/credits.ts`).
+ * All others become unpaid again, and the total owed is recomputed. A credit is a mint on the rollup.
  */
 import { createHash } from "node:crypto";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
@@ -46,7 +44,7 @@ export interface RescannedSpend {
 interface ConfirmedSpend {
   readonly id: string;
   readonly height: number;
-  /** Those that have no withdrawal yet. */
+  /** The outputs that are not matched to a withdrawal yet. */
   readonly payments: Payment[];
   /** The name of its payout. */
   payout?: string;
@@ -65,12 +63,12 @@ export const reconcile = (context: BridgeContext): Promise<void> => new Reconcil
 class Reconciliation {
   readonly #context: BridgeContext;
   readonly #source: { readonly records: Records; readonly pause: Pause };
-  /** Changes that are true by themselves, and are written in parts. */
+  /** Changes that are valid independently of each other, and so may be written in several batches. */
   readonly #corrections: Draft;
   readonly #draft: Draft;
-  /** By `partiesOf`. */
+  /** The confirmed transactions, by the hash of their inputs and recipients (`partiesOf`). */
   readonly #spendings = new Map<string, ConfirmedSpend>();
-  /** The withdrawals that count as paid, and have no payment so far. */
+  /** The withdrawals that are marked paid, but for which no payment has been found yet. */
   readonly #unproven = new Map<bigint, PaidWithdrawal>();
 
   constructor(context: BridgeContext) {
@@ -115,13 +113,13 @@ class Reconciliation {
     await walk(
       source,
       recordNames.uncredited("unnamed", ""),
-      (name) => isFound(idIn(name)) || corrections.delete(name),
+      (name) => isFound(txidInName(name)) || corrections.delete(name),
     );
     await walk(source, recordNames.rescanned("deposit", ""), (name, value) => {
       const { to, satoshis } = decodeJson<UncreditedDeposit>(value);
       if (to !== "") return;
       sum += BigInt(satoshis);
-      corrections.set(recordNames.uncredited("unnamed", idIn(name)), value);
+      corrections.set(recordNames.uncredited("unnamed", txidInName(name)), value);
     });
     return sum;
   }
@@ -180,7 +178,7 @@ class Reconciliation {
     return undone;
   }
 
-  /** These are payments that an earlier version has read as advances. Each gets the transaction that it names, if it can. */
+  /** Matches the remaining withdrawals to unmatched payments. Each first tries the transaction that it names. */
   async #matchPayments(): Promise<void> {
     const { records } = this.#context;
     const open = [...this.#spendings.values()].filter(({ payments }) => payments.length > 0);
@@ -206,7 +204,7 @@ class Reconciliation {
     );
   }
 
-  /** By its payout, a withdrawal becomes due again if Bitcoin undoes the transaction later. */
+  /** Links the withdrawal to a payout record, so that it is reopened if a reorganisation removes the transaction. */
   #addToPayout({ number, height }: PaidWithdrawal, spending: ConfirmedSpend): void {
     const draft = this.#draft;
     spending.payout ??= recordNames.payout(lastPayout(draft) + 1n);
@@ -228,8 +226,8 @@ class Reconciliation {
   }
 
   /**
-   * It is sent again first, as after any reorganisation, unless one of its withdrawals has another payment, or the very
-   * same transaction has paid another withdrawal.
+   * Makes an unconfirmed payout pending again, as after a reorganisation. Drops it instead if one of its withdrawals
+   * has another payment, or if the very same transaction has paid another withdrawal.
    */
   #undo(payout: NamedPayout): void {
     const { name, numbers, spends, transaction } = payout;
@@ -242,7 +240,7 @@ class Reconciliation {
   }
 }
 
-const idIn = (name: string): string => name.slice(name.indexOf("/") + 1);
+const txidInName = (name: string): string => name.slice(name.indexOf("/") + 1);
 
 /** The same for all versions of a payout that differ only in their fee. */
 function partiesOf({ inputs, outputs }: BitcoinTransaction): string {

@@ -1,9 +1,9 @@
 /**
- * Reads Bitcoin's blocks again after an earlier version has led. Its records can't tell a payout that Bitcoin has undone
- * from one that was confirmed long ago, and paying again on a guess could pay twice.
+ * Rescans Bitcoin's blocks after an earlier version has led the bridge. That version's records can't tell a payout that
+ * a reorganisation removed from one that was confirmed long ago, and paying again on a guess could pay twice.
  *
- * This may take hours, so it runs in slices between the bridge's other work, and keeps what it finds in records of its
- * own. When it has caught up, `reconcile.ts` corrects the bridge's records by them.
+ * A rescan may take hours, so it runs in steps between the bridge's other work, and stores its findings in separate
+ * records. When it has caught up, `reconcile.ts` corrects the bridge's records from them.
  */
 import type { Bytes } from "@coracle/evm";
 import { type BitcoinBlock, outpointOf, timeOf } from "../bitcoin/block.ts";
@@ -24,7 +24,7 @@ const DELETED_AT_ONCE = 2_000;
 
 export const isRescanning = (records: Records): boolean => records.get(recordNames.rescanLocator) !== undefined;
 
-/** Orders a rescan, unless one is under way or the bridge has never read Bitcoin. */
+/** Schedules a rescan, unless one is under way or the bridge has never read Bitcoin. */
 export async function beginRescan(draft: Draft, pause: Pause): Promise<void> {
   const locator = draft.get(recordNames.bridgeLocator);
   if (!locator || isRescanning(draft)) return;

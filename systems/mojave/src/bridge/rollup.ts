@@ -8,20 +8,16 @@ export interface IncludedWithdrawal extends Withdrawal {
   /** The height of its block, and that block's time in seconds since 1970. */
   readonly height: bigint;
   readonly time: number;
-  /** The hash of its transaction. */
   readonly hash: string;
 }
 
 export interface RollupView {
-  /** The height of the newest block. */
   head(): bigint;
   /** The time of the oldest block after the genesis, in seconds since 1970. Now, if there is none. */
   oldestTime(): number;
-  /** The number of withdrawals up to the newest block. */
   count(): bigint;
   /** Empty if the block was deleted. */
   withdrawalsAt(height: bigint): readonly IncludedWithdrawal[];
-  /** The height of the block that contains this transaction. */
   heightOf(hash: Bytes): bigint | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** The state of the bridge, for people. Any sequencer can report it. */
+/** The bridge's status for operators. Any sequencer can report it. */
 import type { BridgeHealth } from "@coracle/bridge";
 import { type Chain, toChecksumAddress } from "@coracle/evm";
 import { freeCredit, nextCredit } from "../records/credits.ts";
@@ -17,11 +17,11 @@ export interface BridgeStatus extends BridgeHealth {
   readonly address?: string;
   /** The vaults, as in the setting CUSTODY. Undefined if the sequencers' key holds the coins. */
   readonly custody?: string;
-  /** The bridge's coins on Bitcoin. */
+  /** The bridge's balance on Bitcoin. */
   readonly satoshis: string;
-  /** Deposits and returned withdrawals that no block has paid out yet. */
+  /** Deposits and refunds that no block has minted yet. */
   readonly creditsWaiting: number;
-  /** The contract for withdrawals. */
+  /** The address of the withdrawal contract. */
   readonly withdrawals: string;
   /** The number of transactions on Bitcoin that pay withdrawals, or consolidate coins for them. */
   readonly payouts: number;

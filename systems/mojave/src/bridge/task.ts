@@ -27,17 +27,17 @@ export interface BridgeOptions extends BackingOptions {
   readonly settled?: (records: Records) => bigint | undefined;
   /** The highest fee rate of a payout, in satoshis per virtual byte. Default: 200. */
   readonly maxFeeRate?: number;
-  /** The most coins that one transaction spends. Default: 500. */
+  /** Maximum number of inputs per transaction. Default: 500. */
   readonly maxInputs?: number;
   /** The first block that a new bridge reads. Default: a day before the rollup's oldest block. */
   readonly startHeight?: number | undefined;
-  /** Whether a sequencer of the first version follows, and could take over. Default: none does. */
+  /** Whether a standby sequencer runs the first version, and could take over. Default: false. */
   readonly hasOlderStandby?: () => boolean;
   /** Called before each round, with the name of Bitcoin's chain. Resolves with the same object while nothing changes. */
   readonly custody?: (term: Term, chain: string) => Promise<CustodyConfig | undefined>;
 }
 
-/** What is different if signers hold the coins, or are to. */
+/** The options that change if a multisig holds the coins, or is about to. */
 export interface CustodyConfig {
   readonly vaults: Vaults;
   readonly maxInputs: number;
@@ -53,7 +53,7 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
     const { everyMs = 5_000, settled = settledHeight } = options;
     const { maxFeeRate = DEFAULT_MAX_FEE_RATE, maxInputs = MAX_INPUTS, startHeight } = options;
     const { records, record, logger, signal } = term;
-    // With fewer than the activation message names, nodes would stop at each deposit.
+    // With fewer confirmations than nodes were told to require (`records/checks.ts`), they would stall at each deposit.
     const confirmations = Math.max(
       options.confirmations ?? DEFAULT_CONFIRMATIONS,
       checksIn(records)?.confirmations ?? 0,

@@ -7,10 +7,10 @@ import type { UnsignedTransaction } from "./plan.ts";
 import { report } from "./problems.ts";
 import type { SigningProposal } from "./vaults.ts";
 
-/** Signers read Bitcoin on their own, and are often a few seconds behind. So the first refusals are no problem. */
+/** Signers read Bitcoin on their own, and often lag by a few seconds. So the first refusals are retried at once. */
 const QUICK_ATTEMPTS = 4;
 const ATTEMPTS_BEFORE_PROBLEM = 8;
-/** After the quick attempts, signers are asked in one of so many rounds, and after each block of Bitcoin. */
+/** After the quick attempts, signers are asked once in this many rounds, and after each block of Bitcoin. */
 const ROUNDS_PER_ATTEMPT = 8;
 
 export class TransactionSigner {
@@ -20,13 +20,13 @@ export class TransactionSigner {
   #rounds = 0;
   #height = 0;
 
-  /** Refusals that last are reported as this kind of problem. */
+  /** Persistent refusals are reported as this kind of problem. */
   constructor(context: BridgeContext, problem: "signers" | "move" | "forward") {
     this.#context = context;
     this.#problem = problem;
   }
 
-  /** Whether this round should try. Call it once in each. */
+  /** Whether this round should ask for signatures. Call it once per round. */
   isDue(): boolean {
     if (this.#refusals < QUICK_ATTEMPTS) return true;
     return ++this.#rounds % ROUNDS_PER_ATTEMPT === 0 || heightRead(this.#context.records) !== this.#height;
@@ -48,7 +48,7 @@ export class TransactionSigner {
     }
   }
 
-  /** Nothing waits for signatures any more. */
+  /** Resets the count of refusals, and clears the reported problem. */
   clear(): Promise<void> {
     this.#refusals = 0;
     return report(this.#context, this.#problem, undefined);

@@ -74,7 +74,7 @@ export function depositTransfer(records: Records, id: string): Transfer | undefi
   return { ...names, ...progress, amount: String(BigInt(satoshis) * WEI_PER_SATOSHI), to, since: isoOf(time) };
 }
 
-/** Once it is forwarded, it has the state of the deposit that has forwarded it. */
+/** A deposit to a former bridge address. Once forwarded, it has the state of the forwarding transaction. */
 function lateTransfer(records: Records, id: string): Transfer | undefined {
   const late = lateDeposit(records, id);
   const forwarded = late?.spentBy && depositTransfer(records, late.spentBy);

@@ -39,7 +39,7 @@ export async function upgradeRecords(
   let lacking = draft.totals.owed - draft.totals.held;
   await walk(source, "mined/", (name) => markMinedAsPending(draft, name));
   await walk(source, "payout/", (name, value) => takePayout(draft, { name, ...decodePayout(value) }), PAYOUTS_AT_ONCE);
-  // An earlier version may have deleted a payout. The next one with its name must not count as pending.
+  // An earlier version may have deleted a payout. A later payout with the same record name must not count as pending.
   await walk({ records: draft, pause }, PENDING, (name) => draft.get(name.slice(PENDING.length)) ?? draft.delete(name));
   await walk(source, "credit/", (name, value) => {
     const { origin, source: number } = decodeCredit(value);
@@ -78,7 +78,7 @@ function markMinedAsPending(draft: Draft, name: string): void {
     draft.set(recordNames.pending(payout.join("/")), fromInteger(BigInt(Number(height))));
 }
 
-/** Whether coins that were spent near this height can't be forgotten yet. */
+/** Whether this height is recent enough that the records of coins spent near it still exist. */
 const isRecent = (draft: Draft, height: number | undefined): boolean =>
   height !== undefined && heightRead(draft) - height <= FINAL_AFTER / 2;
 
@@ -87,7 +87,7 @@ function takePayout(draft: Draft, payout: NamedPayout): void {
   const signed = readTransaction(payout.transaction);
   const { id, inputs, outputs } = signed;
   const coins = spends.flatMap((outpoint) => coinAt(draft, outpoint) ?? []);
-  // Without its coins, Bitcoin has undone them, unless they were spent so long ago that they are forgotten.
+  // If its coins have no records, a reorganisation has removed them, unless they were spent long ago and pruned.
   const wasPending = draft.delete(recordNames.undone(name)) || isRecent(draft, pendingSince(draft, name));
   if (spends.length === 0 || coins.some(isUnspent) || (wasPending && coins.length === 0)) {
     undoSpend(draft, payout);
@@ -99,9 +99,9 @@ function takePayout(draft: Draft, payout: NamedPayout): void {
     return;
   }
   draft.delete(recordNames.pending(name));
-  // The record may have another version than the one that was confirmed. Its change tells.
+  // Another fee version may have been confirmed. This one was if its change output is among the bridge's coins.
   const change = coinAt(draft, outpointOf({ txid: id, index: outputs.length - 1 }));
-  // An earlier version that reads the block does not mark the change.
+  // An earlier version that reads the block does not mark the change as the anchor, which the next payout must spend.
   if (isUnspent(change) && payoutTagIn(signed)) putCoin(draft, { ...change, isAnchor: true });
   for (const number of numbers) endUnchecked(draft, number, change && id);
   if (change && outputs.length === 1 && coins.length === inputs.length)

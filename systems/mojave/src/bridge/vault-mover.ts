@@ -19,9 +19,9 @@ import { TransactionSigner } from "./transaction-signer.ts";
 import { planForward, planVaultMove, type VaultMove } from "./vault-moves.ts";
 import { laterScripts, ownScript, type Vault, type VaultCoinOrder, type Vaults, vaultWith } from "./vaults.ts";
 
-/** For each block of Bitcoin. */
+/** Maximum number of late deposits to forward per Bitcoin block. */
 const MAX_FORWARDS = 8;
-/** Coins that are split between two vaults stop payouts. So the first move waits for enough to pay rising fees too. */
+/** Coins split between two vaults stop payouts. So the first sweep waits for a surplus of twice the total fees. */
 const FEE_MARGIN = 2n;
 
 export interface SignedVaultMove extends VaultMove {
@@ -33,7 +33,7 @@ export class VaultMover {
   readonly #vaults: Vaults["list"];
   readonly #moves: TransactionSigner;
   readonly #forwards: TransactionSigner;
-  /** The heights of Bitcoin at which nothing more was to be done. */
+  /** The Bitcoin heights at which there was last nothing to sweep, and nothing to forward. */
   #movedAt: number | undefined;
   #forwardedAt: number | undefined;
 
@@ -44,7 +44,7 @@ export class VaultMover {
     this.#forwards = new TransactionSigner(context, "forward");
   }
 
-  /** Whether a move may be needed. It is cheap to ask. */
+  /** A cheap test of whether a sweep may be needed. */
   isDue(): boolean {
     return this.#vaults.length > 1 && this.#movedAt !== heightRead(this.#context.records) && this.#moves.isDue();
   }
@@ -82,8 +82,8 @@ export class VaultMover {
   }
 
   /**
-   * Sends late deposits on, at the present fee rate, once for each block of Bitcoin. Nothing is recorded: each version
-   * spends the same coin for the same account, so it does not matter which is confirmed.
+   * Forwards late deposits at the current fee rate, once per Bitcoin block. Nothing is recorded: each version spends
+   * the same coin for the same account, so it does not matter which is confirmed.
    */
   async forward(feeRate: () => Promise<number>): Promise<void> {
     const { records, wallet, bitcoin, pause } = this.#context;
@@ -107,8 +107,8 @@ export class VaultMover {
 }
 
 /**
- * Signers can't know what the sequencers' key has paid. So the first move names a number: all withdrawals below it have
- * ended, and none from it on was touched. Undefined while there is no such number.
+ * The first withdrawal that the multisig's signers will pay. They can't know what the sequencers' key has paid, so the
+ * first sweep names it. Undefined until all earlier withdrawals have completed and no later one has been started.
  */
 function firstUntouched(records: Records): bigint | undefined {
   const [[due], [ended]] = [records.list("due/", { limit: 1 }), records.list("ended/", { isReversed: true, limit: 1 })];

@@ -19,7 +19,7 @@ export interface VaultMoveRequest extends VaultCoinOrder {
 export interface VaultMove extends PlannedTransaction {
   /** No user pays it, so the bridge must hold this much more than it owes. */
   readonly fee: bigint;
-  /** Roughly, of this move and of those that must follow. */
+  /** The estimated fees of this sweep and of those that must follow. */
   readonly totalFee: bigint;
 }
 
@@ -32,7 +32,7 @@ export interface LateDeposit extends Coin {
 const inputsSize = (vaults: VaultMoveRequest["vaults"], coins: readonly Coin[]): number =>
   coins.reduce((sum, { script }) => sum + ((script && vaultWith(vaults, script)) ?? vaults[0]).inputSize, 0);
 
-/** Like a payout, a move spends the head. Undefined if all coins are in the last vault, or too few to pay the fee. */
+/** Like a payout, a sweep spends the last change output. Undefined if all coins have moved, or can't pay the fee. */
 export function planVaultMove(request: VaultMoveRequest): VaultMove | undefined {
   const { vaults, own, left, required, feeRate, maxInputs, firstWithdrawal = 0n } = request;
   const { script } = vaults.at(-1) as Vault;

@@ -13,7 +13,7 @@ import type { UnsignedTransaction } from "./plan.ts";
 export interface Vault {
   readonly address: string;
   readonly script: Bytes;
-  /** Of an input that spends one of its coins, in virtual bytes. */
+  /** The size of an input that spends one of its coins, in virtual bytes. */
   readonly inputSize: number;
   /** Undefined if the sequencers' key spends the coins. */
   readonly quorum?: Quorum;
@@ -38,7 +38,7 @@ export interface SigningProposal {
 }
 
 export interface Vaults {
-  /** Oldest first. The coins belong in the last. */
+  /** Oldest first. Coins are swept to the last one. */
   readonly list: readonly [Vault, ...Vault[]];
   /** Rejects with `refused` if too few signers sign. */
   sign(transaction: UnsignedTransaction, proposal: SigningProposal): Promise<Bytes>;
@@ -66,7 +66,7 @@ export const laterScripts = (records: Records): readonly Bytes[] =>
 /** The script that takes deposits now. `first` is the one with which the bridge began. */
 export const ownScript = (records: Records, first: Bytes): Bytes => laterScripts(records).at(-1) ?? first;
 
-/** Signers take all withdrawals below this number for ended: the move from the sequencers' key has said so. */
+/** Signers treat all withdrawals below this number as completed. The sweep from the sequencers' key names it. */
 export const firstForSigners = (records: Records): bigint => BigInt(textIn(records, recordNames.firstForSigners) ?? 0);
 
 export function headIn(records: Records): string | undefined {
@@ -94,8 +94,8 @@ export interface VaultCoinOrder extends CoinOrder {
 }
 
 /**
- * The order in which the leader and all signers take coins. The head comes first, or the oldest coin while there is none.
- * So all transactions form one chain, and of two that were signed for the same place Bitcoin confirms at most one.
+ * The coin order that the leader and all signers use. First comes the head (the last change output), or the oldest coin
+ * while there is none. So all transactions form one chain, and of two that spend the same head, at most one confirms.
  */
 export function vaultCoinOrder({ coins, own, head }: VaultCoins, first: Bytes): VaultCoinOrder {
   const sorted = coins.toSorted(largestFirst);

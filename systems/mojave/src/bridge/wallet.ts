@@ -1,4 +1,4 @@
-/** The bridge's key on Bitcoin, and the transactions that it signs. */
+/** The bridge's single-key wallet on Bitcoin, and the Taproot signing and serialization of its transactions. */
 import { createHash } from "node:crypto";
 import { type Bytes, EMPTY } from "@coracle/evm";
 import { schnorr } from "@noble/curves/secp256k1.js";
@@ -23,7 +23,7 @@ export interface Wallet {
 }
 
 const NO_RANDOMNESS = new Uint8Array(32);
-/** Version 0 of keys, and the position -1. */
+/** BIP 342's key version 0, and the code separator position 0xffffffff. */
 const NO_CODE_SEPARATOR = Uint8Array.of(0, 0xff, 0xff, 0xff, 0xff);
 
 /** `chain` is the name of the Bitcoin chain. Signing pauses after each input. */
@@ -55,7 +55,7 @@ export function keySigner(sequencersKey: Bytes): (hash: Bytes) => Bytes {
 export const withWitnesses = (transaction: UnsignedTransaction, witnesses: Bytes[][]): Bytes =>
   RawTx.encode({ ...fieldsOf(transaction), segwitFlag: true, witnesses });
 
-/** It has the id that it will have with them. */
+/** The unsigned transaction. Witnesses don't change the txid, so it has its final one. */
 export const withoutSignatures = (transaction: UnsignedTransaction): BitcoinTransaction =>
   readTransaction(RawTx.encode({ ...fieldsOf(transaction), segwitFlag: false, witnesses: undefined }));
 
@@ -70,9 +70,9 @@ export function fieldsOf({ coins, outputs, tag }: UnsignedTransaction) {
 }
 
 /**
- * The hashes that BIP 341 signs with SIGHASH_DEFAULT: for the key path, or for the script with this leaf hash (BIP 342).
- * `first` is the script of coins that name none. The library hashes all inputs again for each one, which takes time with
- * the square of their number.
+ * Returns a function for BIP 341's signature hashes with SIGHASH_DEFAULT: for the key path, or for the script with a
+ * leaf hash (BIP 342). `first` is the script of coins that have none stored. Not the library's, which rehashes all
+ * inputs for each one and so takes quadratic time.
  */
 export function signatureHashes(
   transaction: UnsignedTransaction,

@@ -1,6 +1,6 @@
 /**
- * The records of withdrawals. Each is copied from its block, and is then due until Bitcoin has confirmed its payment or
- * its coins are returned. So none depends on a block that may be deleted, or on the withdrawals around it.
+ * The stored queue of withdrawals. Each is copied from its block, and is then "due" until Bitcoin has confirmed its
+ * payment or it is refunded ("returned"). So none depends on a block that may be pruned, or on other withdrawals.
  */
 import { type Address, type Bytes, decodeRlp, encodeRlp, fromHex, toHex, toInteger } from "@coracle/evm";
 import { numberOf, recordNames } from "../records/names.ts";

@@ -1,10 +1,8 @@
 /**
- * The accounts by which `checker.ts` verifies that Bitcoin backs the rollup's coins. What the rollup has minted and
- * what Bitcoin has brought in are kept apart, and compared only here. So either side may be read ahead of the other,
- * and Bitcoin's may be undone.
+ * The ledger with which `checker.ts` verifies that Bitcoin backs the rollup's coins. The rollup's mints and Bitcoin's
+ * deposits are summed separately, and compared only here. So either side may be read ahead, and Bitcoin's rolled back.
  *
- * - A credit (a mint) does not name its deposit. Deposits of one amount for one account are interchangeable, so the two
- *   sums of such a *kind* are compared.
+ * - A credit (a mint) does not name its deposit. So sums are compared for each *kind*: a pair of account and amount.
  * - A return (a refund) names its withdrawal. For each address on Bitcoin, the payments must not exceed the withdrawals
  *   that were not returned.
  *
@@ -22,7 +20,7 @@ export const names = {
   /** These come from the rollup (`checks/credits.ts`). */
   progress: "progress",
   credited: (kind: string) => `credited/${kind}`,
-  /** What was paid out before validation against Bitcoin began, and what nothing could ever back. */
+  /** The sums minted before validation against Bitcoin began, and minted without any possible backing. */
   unchecked: "unchecked",
   unbacked: "baseless",
   withdrawal: (number: bigint) => `withdrawal/${padded(number)}`,
@@ -38,12 +36,12 @@ export const names = {
   covered: "covered",
   payment: (script: string, outpoint: string) => `payment/${script}/${outpoint}`,
   undo: (height: number) => `undo/${padded(height)}`,
-  /** A kind or a script whose two sides may not agree. */
+  /** Marks a kind or a script whose two sides must be compared again. */
   recheck: (what: "kind" | "script", name: string) => `doubtful/${what}/${name}`,
 } as const;
 
 export interface Payment {
-  /** The least that its withdrawal is worth, and the range of its number. */
+  /** The minimum amount of its withdrawal, and the bounds of that withdrawal's number. */
   readonly gwei: string;
   readonly first: string;
   readonly last: string;
@@ -93,7 +91,7 @@ export interface Deficit {
 
 const satoshisOf = (gwei: bigint): string => `${Number(gwei) / Number(GWEI_PER_SATOSHI)} satoshis`;
 
-/** What the rollup has paid out and Bitcoin does not back. Removes the marks of those that agree. */
+/** The amount that the rollup has minted and Bitcoin does not back. Clears the recheck marks of balanced entries. */
 export function deficitOf(draft: Draft, numbers: WithdrawalRange): Deficit | undefined {
   const unbacked = amountIn(draft, names.unbacked);
   const causes = [{ gwei: unbacked, example: `${satoshisOf(unbacked)} come from no deposit and no withdrawal` }];

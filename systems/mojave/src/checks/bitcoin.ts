@@ -77,7 +77,7 @@ async function enterStep({ store, checks, chainId, pause }: ReadOptions, step: C
   store.write([...changes, ...rechecksAfter(store, changes), [names.locator, encodeLocator(step.locator)]]);
 }
 
-/** Keeps what it overwrites, so that the block can be undone. */
+/** Applies a block, and writes an undo record with the values that it overwrites. */
 async function enterBlock(outer: Draft, block: BitcoinBlock, checks: Activation, pause: Pause): Promise<void> {
   const draft = new Draft(outer);
   let own = depositScript(draft, checks);
@@ -101,7 +101,7 @@ function enterTransaction(draft: Draft, transaction: BitcoinTransaction, before:
     if (coin) draft.delete(name);
     return coin ? [decodeJson<Coin>(coin)] : [];
   });
-  // Only those who hold the coins now can pay withdrawals, or name their successor.
+  // Only the current vault (bridge address) can pay withdrawals, or name the next vault.
   const isOwn = spent.some(({ script }) => script === toHex(before));
   const own = (isOwn && vaultMoveIn(transaction)?.script) || before;
   if (!areEqual(own, before)) draft.set(names.script, Uint8Array.from(own));

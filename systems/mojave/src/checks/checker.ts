@@ -2,13 +2,15 @@
  * Validates the rollup's blocks against Bitcoin ("the checks"), for nodes, signers and the rebuild alike. Once the
  * sequencers have activated this by a message in the chain (`records/checks.ts`), a block is accepted only if:
  *
- * 1. Bitcoin backs all coins that it and the blocks before it have paid out (`accounting.ts`).
- * 2. It has the forced transaction that it names as its first, unless that can't be executed; and skips none.
- * 3. No forced transaction is overdue, unless the block is from before it, or a later block that the caller has seen names it.
+ * 1. Bitcoin backs all coins minted up to and including it (`accounting.ts`).
+ * 2. If it names a forced transaction (one that a user posted on Bitcoin), that is the next in the queue, and is its
+ *    first transaction unless it can't be executed.
+ * 3. No forced transaction is overdue, unless the block predates it, or a later block that the caller has seen names
+ *    it.
  *
- * The rules depend on the two chains alone, and on no clock. The height of Bitcoin that a block names only makes a node
- * wait: a sequencer gains nothing by lying about it. No verdict is final. A deposit may return after a reorganisation,
- * and sequencers that were down for long go on by including what they have missed.
+ * The rules depend on the two chains alone, and on no clock. The Bitcoin height in a block's header only makes a node
+ * wait: a sequencer gains nothing by lying about it. No rejection is final. A deposit may be mined again after a
+ * reorganisation, and sequencers that were down for long recover by including what they have missed.
  */
 import { setImmediate } from "node:timers/promises";
 import {
@@ -66,12 +68,12 @@ export interface AdmitOptions {
 }
 
 export interface CheckStatus {
-  /** Only `checked` says that the chain up to its head keeps the rules, as far as the other fields say. */
+  /** Only `checked` means that the chain is valid up to its head, within the limits that the other fields state. */
   readonly state: "off" | "waiting" | "refused" | "checked";
   readonly reason?: string;
-  /** What was paid out without a check, because the checks were off or blocks were pruned. Not test coins. */
+  /** The amount minted without a check, because the checks were off or blocks were pruned. Excludes test coins. */
   readonly uncheckedSatoshis?: number;
-  /** What blocks did with forced transactions was taken on trust up to this block, as from a copy of the chain. */
+  /** Up to this block, the handling of forced transactions was trusted and not verified, as after a snapshot. */
   readonly claimsTrustedTo?: number;
   readonly confirmations?: number;
   /** The last confirmed block of Bitcoin that was read. */
@@ -84,14 +86,14 @@ interface CheckerProgress {
   /** The last block in the store. */
   readonly height: number;
   readonly hash: string;
-  /** The highest block of Bitcoin that any of them needs. */
+  /** The highest Bitcoin block that any block in the store refers to. */
   readonly needed: number;
   readonly trustedTo?: number;
 }
 
 /** Blocks that change nothing in the store are saved only now and then. */
 const SAVE_EVERY_BLOCKS = 256;
-/** If so many blocks have no activation message, the rollup may well have none. More than a restart reads again. */
+/** After this many blocks without an activation message, assume that there is none. More than a restart rereads. */
 const LONG_SEARCH = 2 * SAVE_EVERY_BLOCKS;
 const READING = "it is reading Bitcoin's blocks";
 
@@ -122,8 +124,8 @@ export class Checker {
   }
 
   /**
-   * Enters the blocks that the chain has got without this checker. Call it before all else. It calls `mayFollow` if that
-   * takes long, and the checks seem to be off: the chain may then grow meanwhile, and those blocks are entered too.
+   * Indexes the blocks that were added to the chain without this checker. Call it first. If that takes long and the
+   * checks seem to be off, it calls `mayFollow`: the chain may then grow meanwhile, and those blocks are indexed too.
    */
   async resume(mayFollow?: () => void): Promise<void> {
     const { chain } = this.#options.node;
@@ -195,8 +197,8 @@ export class Checker {
   }
 
   /**
-   * Throws `BlockRejectedError` if the block can't follow the chain's head now. Otherwise returns the function to call
-   * once the chain has it, without waiting for anything in between.
+   * Throws `BlockRejectedError` if the block can't follow the chain's head now. Otherwise returns a function to call
+   * synchronously after the block is added to the chain.
    */
   admit(block: Block, options: AdmitOptions = {}): () => void {
     const draft = this.#draftOf(block);
@@ -320,7 +322,7 @@ export class Checker {
     return this.#checks && this.#failure;
   }
 
-  /** Why the last block that was offered is not taken. */
+  /** Why `admit` rejected the last block, if it did. */
   get lastRejection(): BlockRejectedError | undefined {
     return this.#lastRejection;
   }

@@ -14,7 +14,7 @@ import { addTo, kindOf, names } from "./accounting.ts";
 export interface CreditRules {
   /** Whether validation against Bitcoin must be on before any mint. Otherwise sequencers could just leave it off. */
   readonly isRequired: boolean;
-  /** What the first credit may pay out without a deposit, in gwei. */
+  /** The test coins that the first credit may mint without a deposit, in gwei. */
   readonly testGwei: bigint;
   /** The script of an address on the chain of this name. */
   readonly scriptOf: (address: string, chain: string) => Bytes | undefined;
@@ -38,7 +38,7 @@ export function enterCredit(draft: Draft, rules: CreditRules, credit: Credit, fi
   const checks = checksIn(draft);
   if (!checks) {
     const isTestCoins = origin === origins.beginning && index === 0n && amount <= rules.testGwei;
-    // Nodes don't check the numbers of credits, so there may be several with the first.
+    // Nodes don't check credits' indexes, so several may have index 0. Only one counts as the test coins.
     if (isTestCoins && !draft.get(names.credited("test"))) draft.set(names.credited("test"), fromInteger(amount));
     else addTo(draft, rules.isRequired ? names.unbacked : names.unchecked, amount);
   } else if (origin === origins.bitcoin) {

@@ -23,7 +23,7 @@ export function addAuditCommand(root: Command): void {
       const { readNetwork } = await import("../network/network.ts");
       const network = await readNetwork(settings.network);
       const report = await auditFolder(folderOf(root) ?? settings.datadir, network, address).catch((cause: unknown) => {
-        // The node's refusal must not end with the exit code of a difference.
+        // An error from the Bitcoin node must not get exit code 1, which means that the audit found a difference.
         if (!(cause instanceof BitcoinError && cause.kind === "error")) throw cause;
         throw new MojaveError("unreachable", `The audit could not be made. ${cause.message}`, { cause });
       });

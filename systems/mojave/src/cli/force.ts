@@ -39,7 +39,7 @@ export const forceCommand = (): Command =>
 
 async function force(text: string, settings: Settings): Promise<void> {
   const address = requireBitcoinAddress(settings);
-  const { raw, sender, hash } = read(text, (await readNetwork(settings.network)).chainId);
+  const { raw, sender, hash } = parseTransaction(text, (await readNetwork(settings.network)).chainId);
   const options = { bitcoin: connectBitcoin(address), call: rpcOf(address), feeRate: settings.feeRate };
   const { reveal, fee } = await sendForced(options, raw);
   process.stdout.write(
@@ -50,7 +50,7 @@ async function force(text: string, settings: Settings): Promise<void> {
   );
 }
 
-function read(text: string, chainId: bigint): { raw: Bytes; sender: Bytes; hash: Bytes } {
+function parseTransaction(text: string, chainId: bigint): { raw: Bytes; sender: Bytes; hash: Bytes } {
   let reason: string | undefined;
   try {
     const raw = fromHex(text);

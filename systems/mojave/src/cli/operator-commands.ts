@@ -11,13 +11,13 @@ import { addOptions } from "../options/table.ts";
 import { DATADIR } from "../sequencer/settings.ts";
 import type { SettlementStatus } from "../settlement/status.ts";
 
-interface Row {
+interface OperatorCommand {
   readonly name: string;
   readonly help: string;
   readonly options?: readonly (readonly [flags: string, help: string])[];
   /** The arguments in order, with the names that the call uses for them. */
   readonly arguments?: readonly (readonly [name: string, help: string])[];
-  /** The name of the call. Default: the command's name. */
+  /** The operator call that it makes (`operator/calls.ts`). Default: the command's name. */
   readonly call?: string;
   /** Whether the call gets standard input, as `input`. A secret among the arguments would show in `ps`. */
   readonly readsInput?: boolean;
@@ -39,7 +39,7 @@ const reasonsOf = ({ problems, paused }: SequencerStatus): readonly string[] => 
   ...(paused === undefined ? [] : [`paused: ${paused}`]),
 ];
 
-const ROWS: readonly Row[] = [
+const COMMANDS: readonly OperatorCommand[] = [
   {
     name: "status",
     help: "shows the role, the height, the batches, and which sequencers are in sync",
@@ -135,7 +135,7 @@ const ROWS: readonly Row[] = [
 ];
 
 export function addOperatorCommands(root: Command): void {
-  for (const { name, help, options = [], arguments: words = [], call = name, readsInput, text, exitCode } of ROWS) {
+  for (const { name, help, options = [], arguments: words = [], call = name, readsInput, text, exitCode } of COMMANDS) {
     const command = addOptions(root.command(name).description(help), DATADIR);
     for (const [flags, about] of options) command.option(flags, about);
     for (const [word, about] of words) command.argument(`<${word}>`, about);

@@ -25,12 +25,12 @@ import { GRACE_MS, serverContext } from "../server-context.ts";
 import { registerSettlementMetrics } from "../settlement/metrics.ts";
 import { notifyStarted } from "./background.ts";
 
-/** Resolves once the sequencer serves. A signal ends the process. `notes` are written to the log. */
+/** Resolves once the sequencer serves. A signal ends the process. `notes` are logged as warnings. */
 export async function runSequencer(settings: SequencerSettings, notes: readonly string[]): Promise<void> {
   const { inKubernetes, logger, host, startHealth } = serverContext(settings, notes);
   const key = configuredKey(settings.private_key, process.env);
   const network = await readNetwork(settings.network);
-  // In a cluster, an empty disk may belong to a rollup that exists. There the leader's bridge refuses instead.
+  // In a cluster, an empty disk may belong to an existing rollup, so there the leader's bridge makes this check.
   const isNew = !inKubernetes && !existsSync(logDirIn(settings.datadir));
   if (isNew && bitcoinAddress(settings) && !hasWithdrawals(network)) throw new MojaveError("config", NO_CONTRACT);
   const health = await startHealth();

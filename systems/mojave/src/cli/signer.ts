@@ -19,9 +19,9 @@ Exit codes: 0 done, 1 refused or not healthy, 2 wrong usage or settings, 3 nobod
 
 const STATUS_TIMEOUT_MS = 10_000;
 
-type Row = readonly [name: string, help: string, run: (settings: SignerSettings) => Promise<string>];
+type SignerCommand = readonly [name: string, help: string, run: (settings: SignerSettings) => Promise<string>];
 
-const COMMANDS: readonly Row[] = [
+const COMMANDS: readonly SignerCommand[] = [
   ["status", "shows the running signer's key and vault; exits with 1 if it could sign no payout", status],
   [
     "key",

@@ -7,7 +7,6 @@ import { MAX_ANSWER_BYTES, type RemoteSigner, SIGN_METHOD } from "./protocol.ts"
 /** Has no parameters, and answers with `SignerStatus`. */
 export const STATUS_METHOD = "moj_getSignerStatus";
 
-/** What a signer says of itself. */
 export interface SignerStatus {
   /** Its public key, as `CUSTODY` names it. */
   readonly key: string;
@@ -22,11 +21,11 @@ export interface SignerStatus {
 }
 
 export interface VaultStatus {
-  /** Where the coins are now. */
+  /** The multisig address that holds the coins now. */
   readonly address: string;
   /** The last block of Bitcoin that was read. */
   readonly bitcoinHeight: number;
-  /** The vault's coins, and what they lack to cover the rollup's. In satoshis, as decimal numbers. */
+  /** The vault's balance, and how much it lacks to back the rollup's coins. In satoshis, as decimal strings. */
   readonly held: string;
   readonly shortfall: string;
   /** Whether the signer's key is one of the vault's. */

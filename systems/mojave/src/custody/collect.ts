@@ -40,7 +40,7 @@ export async function collect(
   const ended = new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));
   const reasons = new Map(signers.map((signer) => [signer, `no answer within ${timeoutMs} ms`]));
   const unanswered = new Set(signers);
-  // While one is silent, another that was only behind gets further chances.
+  // Retry a signer that refused, since it may only lag, for as long as another has not answered.
   const ask = async (signer: RemoteSigner) => {
     for (let hasSigned = false; !hasSigned && !signal.aborted; ) {
       try {

@@ -21,7 +21,7 @@ import type { SettledTransfers } from "./transfers.ts";
 
 export interface CosignerOptions {
   readonly key: Bytes;
-  /** The signer's own setting. Whoever can change it for enough signers can move the coins. */
+  /** The signer's own list of multisig addresses (vaults). Whoever can change it for a quorum can move the coins. */
   readonly custody: Custody;
   /** The name of Bitcoin's chain. */
   readonly chain: string;
@@ -40,7 +40,7 @@ export interface CosignerOptions {
 }
 
 export interface CosignerStatus {
-  /** Of the vault that takes deposits. Undefined if the signer's setting lacks it. */
+  /** The vault that takes deposits. Undefined if the signer's setting lacks it. */
   readonly address: string | undefined;
   /** The last block of Bitcoin that was read. */
   readonly height: number | undefined;
@@ -48,7 +48,7 @@ export interface CosignerStatus {
   readonly held: string;
   readonly owed: string;
   readonly shortfall: string;
-  /** The number of withdrawals that signers have paid, and of the first one that was theirs to pay. */
+  /** The number of withdrawals that signers have paid, and the first withdrawal that was theirs to pay. */
   readonly paid: number;
   readonly firstWithdrawal: number;
   /** Whether the key is one of that vault's. */
@@ -95,7 +95,7 @@ export class Cosigner {
     const view = this.#view();
     const { liabilities, state, vaults } = view;
     const [vault, held] = [vaultWith(vaults, state.own), sumOf(orderOf(view).coins)];
-    // Signers don't follow the payouts of the sequencers' key, so until the first move they know of no debt.
+    // Signers don't track payouts by the sequencers' key, so they count no debt until the sweep to the multisig.
     const owed = vault?.quorum ? liabilities.owed : 0n;
     return {
       ...{ address: vault?.address, height: this.#reader.height, held: String(held), owed: String(owed) },

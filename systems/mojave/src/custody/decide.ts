@@ -70,7 +70,7 @@ function forWithdrawals(input: DecisionInput, { kind, numbers, feeRate }: Signin
   return kind === "merge" || readsAs(planned, withdrawals, input) ? planned : "the payout could be read as another";
 }
 
-/** Otherwise a withdrawal that was left out could count as paid, and the one that was paid could be paid again. */
+/** Whether the outputs match exactly these withdrawals. If not, a wrong one counts as paid, and one is paid twice. */
 function readsAs(
   payout: UnsignedTransaction,
   withdrawals: readonly PendingWithdrawal[],

@@ -17,7 +17,7 @@ import type { MintedCredit, SettledTransfers } from "./transfers.ts";
 export interface LiabilitySources {
   readonly state: VaultState;
   readonly transfers: Pick<SettledTransfers, "credits" | "withdrawals">;
-  /** Whether the sequencers' key has held the coins until the first move. */
+  /** Whether the sequencers' key held the coins before they were swept to a multisig. */
   readonly beganWithKey: boolean;
   /** Undefined if the text is no address. */
   readonly scriptOf: (address: string) => Bytes | undefined;
@@ -50,21 +50,21 @@ export function liabilitiesOf(sources: LiabilitySources): Liabilities {
   for (const spending of state.spendings)
     if (spending.vault > 0 || !beganWithKey) owed -= settle(due, spending, BigInt(transfers.withdrawals.length));
   const paid = count - due.size;
-  // The address alone decides between paying and returning. So no signature that a sequencer has kept outlives a return.
+  // Only the address decides between payment and refund. So a refunded withdrawal never has a signed payment to replay.
   const isUnpayable = ({ script }: PendingWithdrawal) =>
     script.length === 0 || state.scripts.some((own) => areEqual(own, script));
   const returnable = [...due.values()].filter(isUnpayable);
   for (const { number } of returnable) due.delete(number);
   const extra = unexplainedCredits(sources, returnable);
   for (const { gwei } of extra) owed += (gwei + GWEI_PER_SATOSHI - 1n) / GWEI_PER_SATOSHI;
-  // Returns from the time of the sequencers' key only undo what was subtracted for their withdrawals.
+  // Refunds from the time of the sequencers' key only cancel what was subtracted for their withdrawals.
   return { due, paid, owed, unexplained: extra.find(({ origin }) => first === 0n || origin !== origins.returned) };
 }
 
-/** Coins never leave the contract. */
+/** A deposit for the withdrawal contract is a donation, since coins never leave that contract. */
 const isGift = (to: Bytes): boolean => areEqual(to, WITHDRAWALS_ADDRESS);
 
-/** Returns by how much the bridge owes less. */
+/** Applies a payout or a consolidation to `due`. Returns the amount by which the bridge's debt falls. */
 function settle(due: Map<bigint, PendingWithdrawal>, { tag, fee, payments }: VaultSpend, count: bigint): bigint {
   if (!tag) return 0n;
   if (payments.length === 0) {
@@ -81,7 +81,7 @@ function settle(due: Map<bigint, PendingWithdrawal>, { tag, fee, payments }: Vau
   return sum;
 }
 
-/** Each payment ends the first withdrawal that it fits, as it does for the leader. None exists from `count` on. */
+/** Matches each payment to the first withdrawal that it fits, as the leader does. All numbers are below `count`. */
 export function withdrawalsPaidBy(
   due: Liabilities["due"],
   payments: readonly Payment[],
@@ -100,7 +100,7 @@ export function withdrawalsPaidBy(
   return [...paid];
 }
 
-/** A block does not say which transfer a credit ends, so each takes any with its account and amount. */
+/** The mints without a deposit or a refundable withdrawal, by account and amount: blocks don't name their source. */
 function unexplainedCredits(
   sources: LiabilitySources,
   returnable: readonly PendingWithdrawal[],

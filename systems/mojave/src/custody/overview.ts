@@ -7,7 +7,6 @@ import { parseCustody } from "./setting.ts";
 
 /** What the sequencers have recorded. */
 export interface CustodyRecords {
-  /** The address for deposits. */
   readonly address: string;
   /** The name of Bitcoin's chain. */
   readonly chain: string;
@@ -72,7 +71,7 @@ export function overviewOf(records: CustodyRecords, answers: readonly SignerRepo
   };
 }
 
-/** A signer may have a further vault before the sequencers get it. While the coins move, it must agree on where to. */
+/** A signer may list one more vault than the sequencers, except during a sweep, when both must agree on the target. */
 function mismatchOf({ custody = "" }: SignerReport, records: CustodyRecords, isMoving: boolean): string | undefined {
   const agrees = custody === records.custody || (!isMoving && custody.startsWith(`${records.custody};`));
   return agrees ? undefined : "its CUSTODY is not the sequencers'";

@@ -12,7 +12,7 @@ export const MAX_ANSWER_BYTES = 64 * 1024;
 export type SignRequest =
   /** `txid` is what the leader has planned. It only spares a signer that plans something else the work of signing. */
   | (SigningProposal & { readonly txid: string })
-  /** Asks for the signature of `acceptanceOf` the vault, before coins move there. */
+  /** Asks the signer to prove that it has its key of a new multisig address (vault), before coins move there. */
   | { readonly kind: "accept"; readonly address: string };
 
 /** There is a signature in hex for each input. It is empty where the key is not one of the input's vault. */
@@ -21,7 +21,7 @@ export type SignAnswer =
   | { readonly refusal: string };
 
 export interface RemoteSigner {
-  /** For people. */
+  /** For messages. */
   readonly name: string;
   /** Should resolve with a `SignAnswer`. */
   sign(request: SignRequest, signal: AbortSignal): Promise<unknown>;
@@ -33,7 +33,7 @@ export const printable = (text: unknown, maxLength = 500): string =>
     .slice(0, maxLength)
     .replace(/[^ -~]/g, "?");
 
-/** The tag keeps it from being the hash of any transaction. */
+/** The hash that a signer signs to accept a vault. The tag keeps it from being the hash of any transaction. */
 export const acceptanceOf = ({ script }: Vault): Bytes => tagSchnorr("mojave/vault", script);
 
 const KINDS: readonly unknown[] = ["payout", "merge", "move", "forward"] satisfies SigningProposal["kind"][];

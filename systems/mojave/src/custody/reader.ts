@@ -1,4 +1,7 @@
-/** Reads the bridge's coins, deposits and payouts from Bitcoin alone, and keeps them in memory. */
+/**
+ * A multisig signer's index of the bridge's coins, deposits and payouts. It is read from Bitcoin alone, and kept in
+ * memory. A vault is one of the bridge's addresses, and a move a sweep from one to the next.
+ */
 import { areEqual, type Bytes } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, outpointOf } from "../bitcoin/block.ts";
 import { type BlockLocator, type BlockSource, blockByBlock, startLocator } from "../bitcoin/follow.ts";
@@ -28,9 +31,9 @@ export interface VaultSpend {
   readonly payments: readonly Payment[];
 }
 
-/** What a prefix of Bitcoin's chain says about the bridge. */
+/** The bridge's state as of a Bitcoin block. */
 export class VaultState {
-  /** Of all vaults that have taken deposits. The last one does now. */
+  /** The scripts of all vaults so far. The last one takes deposits now. */
   readonly scripts: Bytes[];
   readonly deposits: Deposit[] = [];
   readonly spendings: VaultSpend[] = [];
@@ -39,7 +42,7 @@ export class VaultState {
   readonly late = new Map<string, LateDeposit>();
   /** The change output of the bridge's last transaction, which the next one must spend. */
   head: string | undefined;
-  /** The number that the first move has named. */
+  /** The first withdrawal that the signers pay, as the first move has named it. */
   firstWithdrawal = 0n;
 
   constructor(first: Bytes) {
@@ -91,14 +94,14 @@ export class VaultState {
 }
 
 export class VaultReader {
-  /** It changes only between two awaits, so it is always that of a whole number of blocks. */
+  /** It is updated synchronously for each block, so readers never see part of a block. */
   state: VaultState;
   /** Counts the changes of the state. */
   version = 0;
   readonly #bitcoin: BlockSource;
   readonly #fromHeight: number;
   #locator: BlockLocator | undefined;
-  /** The transactions that have changed the state. It is made again from them when Bitcoin undoes blocks. */
+  /** The transactions that have changed the state. They are replayed to rebuild it after a reorganisation. */
   #taken: { readonly transaction: BitcoinTransaction; readonly height: number }[] = [];
 
   /** `first` is the script with which the bridge began. */

@@ -13,7 +13,7 @@ import type { RecordChange, Records } from "../records/records.ts";
 import type { CustodyRecords } from "./overview.ts";
 import { checkCustody, parseCustody, scriptsOf } from "./setting.ts";
 
-/** Undefined if the sequencers' key holds the coins, and is to go on doing so. */
+/** Undefined if the sequencers' key holds the coins, and no multisig is configured. */
 export const custodyIn = (records: Records): string | undefined => textIn(records, recordNames.custody);
 
 /** Throws `refused` if the bridge has not begun. */

@@ -18,7 +18,7 @@ import { MojaveError, messageOf } from "../errors.ts";
 export interface Custody {
   /** The first block of Bitcoin that is read. */
   readonly fromHeight: number;
-  /** Oldest first. The coins belong in the last. */
+  /** Oldest first. Coins are swept to the last one. */
   readonly vaults: readonly [Vault, ...Vault[]];
 }
 
@@ -94,7 +94,7 @@ function signersVault(entry: string, chain: string): Vault {
   }
 }
 
-/** 41 bytes, and a quarter for each of the witness: its count, a length for each key, the signatures, and the script. */
+/** In virtual bytes: 41, plus a quarter of the witness (count, lengths, signatures, script and control block). */
 function inputSizeOf({ threshold, keys, leaf, controlBlock }: Quorum): number {
   const lengths = 1 + keys.length + (leaf.length < 253 ? 1 : 3) + 1;
   return 41 + Math.ceil((lengths + 64 * threshold + leaf.length + controlBlock.length) / 4);

@@ -8,7 +8,7 @@ import { custodyIn, custodyRecords } from "./record.ts";
 
 const POLL_MS = 10_000;
 
-/** Fails while too few can sign. That makes no leader unfit or unready: blocks and deposits go on. */
+/** The task fails while too few can sign. It is not vital: the leader stays ready, and blocks and deposits go on. */
 export const createSignerCheck = (urls: readonly string[]): LeaderTask => ({
   name: "signers",
   isVital: false,

@@ -10,7 +10,7 @@ import { MAX_VAULT_INPUTS, parseCustody } from "./setting.ts";
 import { openVaults } from "./vaults.ts";
 
 export interface CustodyBridgeOptions extends Omit<BridgeOptions, "custody"> {
-  /** Those of all vaults. */
+  /** The signers of all vaults. */
   readonly signers: () => readonly RemoteSigner[];
   /**
    * Called before each round. Resolves with the setting to record, or with undefined to leave the record. While it
@@ -33,7 +33,7 @@ export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
     if ((next ?? custodyIn(records)) !== undefined && !postsDataAfter(policyIn(records), term.chain.head.number))
       throw new MojaveError("config", NO_DATA);
     if (next !== undefined && next !== custodyIn(records)) {
-      // As a leader, it would give out the address of the sequencers' key again.
+      // If an older standby took over, it would give out the address of the sequencers' key again.
       if (hasOlderStandby?.())
         throw new MojaveError("refused", "CUSTODY takes effect once all sequencers are upgraded");
       await record([custodyChange(records, next, chain)]);

@@ -12,7 +12,7 @@ export interface MintedCredit {
   readonly gwei: bigint;
 }
 
-/** Both lists are those of the same first blocks of the rollup, at every moment. */
+/** Both lists always cover the same prefix of the rollup's blocks. */
 export interface SettledTransfers {
   readonly credits: readonly MintedCredit[];
   /** At the index of their number. */

@@ -14,7 +14,7 @@ import { creditIn } from "../records/credits.ts";
 import type { Records } from "../records/records.ts";
 import type { BlockData } from "./payload.ts";
 
-/** What every block has that follows this one. None of it is on Bitcoin, so a leader must choose nothing else. */
+/** The header fields that are derived instead of published on Bitcoin. So a leader must use exactly these values. */
 export const templateOf = (parent: Hash, sequencer: Address, extraData: Bytes) =>
   ({ coinbase: sequencer, prevRandao: parent, extraData }) satisfies Partial<BlockTemplate>;
 

@@ -42,7 +42,7 @@ export interface NumberedCredit extends Credit {
   readonly number: bigint;
 }
 
-/** What a reader accepts. The committer stays below these, even with the largest batch on a nearly full payload. */
+/** The decoder's limits. The committer stays below them, even if it adds the largest batch to a nearly full payload. */
 export const MAX_PAYLOAD_BYTES = 16 << 20;
 const MAX_BLOCKS = 1 << 15;
 const MAX_TRANSACTIONS = 1 << 17;
@@ -52,7 +52,7 @@ const VERSION = 1;
 /** No type of transaction has more. */
 const MAX_FIELDS = 14;
 const COLUMNS = 2 + 2 * MAX_FIELDS;
-/** RLP's first bytes of strings and of lists, and the longest that such a byte can give the length of. */
+/** RLP's prefixes for strings and lists, and the maximum length that fits in the prefix byte. */
 const [STRING, LIST, SHORT] = [0x80, 0xc0, 55];
 /** Higher levels take ten times as long, and gain less than a byte for a transfer. */
 const QUALITY = 9;

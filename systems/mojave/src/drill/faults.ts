@@ -1,4 +1,4 @@
-/** A drill's faults. While one lasts, such as a pause or a partition, blocks must continue under any leader. */
+/** The fault steps of `coracle drill mojave`. During a pause or a partition, blocks must continue under some leader. */
 import {
   blocksDuring,
   cutOff,
@@ -20,7 +20,7 @@ import type { FaultStep, StepInput } from "./scenario.ts";
 /** Added to the Lease's duration, so that another leader has time to take over. */
 const SPARE_MS = 3000;
 
-/** Creates a step from `begin`, which starts the fault. `forMs` returns the least time that it must last. */
+/** Creates a step from `begin`, which starts the fault. `forMs` returns the fault's minimum duration. */
 const lasting =
   (begin: (input: StepInput) => Promise<Heal>, forMs: (input: StepInput) => number = () => 0): FaultStep =>
   async (input) => {

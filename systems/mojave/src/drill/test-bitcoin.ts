@@ -27,10 +27,9 @@ const DEPOSIT = programOf(`
   return ask("getnewaddress");`);
 
 /**
- * Mines no more than the newest transaction lacks. Signers answer only once they have read up to the tip, and on a busy
- * machine they would never get there if each call mined blocks.
- *
- * It goes on for some seconds while an address has nothing, because starting a program costs more than all its calls.
+ * Mines only the confirmations that the newest transaction lacks. Signers answer only once they have read up to the
+ * tip, which they would never reach on a busy machine if each call mined blocks. Polls for up to 4 s while an address
+ * has received nothing, because starting a program costs more than all its calls.
  */
 const CONFIRM = programOf(`
   for (const end = Date.now() + 4000; ; await new Promise((resolve) => setTimeout(resolve, 500))) {

@@ -14,7 +14,7 @@ import { TestBitcoin } from "./test-bitcoin.ts";
 /** In BTC. Deposits are larger, so that the bridge always has coins for the withdrawals. */
 const DEPOSIT = 0.02;
 const WITHDRAWAL = 0.01;
-/** Fees may take this part of a transfer. */
+/** Maximum share of a transfer that fees may take. */
 const MAX_FEE_SHARE = 0.1;
 const WEI = 1e18;
 const FEES = { gasLimit: 200_000n, maxFeePerGas: 10n ** 11n, maxPriorityFeePerGas: 10n ** 9n };

@@ -42,7 +42,7 @@ export interface FeedClient {
   submit(raw: readonly Bytes[]): Promise<readonly SubmitResult[]>;
   /** Waiting transactions from this number on. Pass 0, or the `end` of the last answer. Answers within 15 seconds. */
   waiting(from: bigint): Promise<PendingResponse>;
-  /** The seals of the blocks from this height on, as many as fit in one answer. */
+  /** The sequencers' signatures (seals) of the blocks from this height on, as many as fit in one answer. */
   seals(from: bigint): Promise<readonly Bytes[]>;
   finality(): Promise<Finality>;
   /** The lowest tip to suggest to wallets, in wei. */

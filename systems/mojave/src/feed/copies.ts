@@ -11,12 +11,12 @@ import { CopyDeadline } from "./copy-deadline.ts";
 import { encodeCopyHead } from "./protocol.ts";
 import type { FeedSource } from "./source.ts";
 
-/** The most copies to send at the same time. */
+/** Maximum number of concurrent copies. */
 const MAX_COPIES = 2;
 /** The share of the source's time that copies may take, since it also has to make blocks. */
 const MAX_TIME_SHARE = 0.2;
 const TURN_MS = 5;
-/** The most seals in one answer. */
+/** Maximum number of seals per answer. */
 const MAX_SEALS = 512n;
 
 export type SendCopy = (head: Bytes, chunks: AsyncIterable<Bytes>, signal: AbortSignal) => Promise<void>;

@@ -1,7 +1,7 @@
 /**
- * The timeout for sending a snapshot ("copy") of the chain. There must be one: while a copy is being sent, the source's
- * files can't reuse the space that they free. But a copy that is cut off begins anew, so with a fixed limit no node
- * could ever join a chain that has outgrown it. Each byte that moves therefore extends the limit.
+ * The timeout for sending a snapshot ("copy") of the chain. One is needed because the source's database can't reuse
+ * freed space during a copy. But an aborted copy restarts from zero, so with a fixed timeout no node could join a large
+ * chain. Each transferred byte therefore extends the deadline.
  */
 import type { Bytes } from "@coracle/evm";
 
@@ -29,7 +29,6 @@ export class CopyDeadline {
     this.#cancel = after(COPY_MS, () => this.#extend());
   }
 
-  /** Aborts when the time is up. */
   get signal(): AbortSignal {
     return this.#end.signal;
   }
@@ -46,7 +45,7 @@ export class CopyDeadline {
   }
 
   #extend(): void {
-    // Saving up more than this would let a large copy stand still for days.
+    // Cap the extension, or a large copy could stall for days.
     const ms = Math.min(this.#earnedMs, COPY_MS);
     this.#earnedMs = 0;
     if (ms >= 1000) this.#cancel = this.#after(ms, () => this.#extend());

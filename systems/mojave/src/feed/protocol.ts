@@ -44,9 +44,9 @@ export const methods = {
 export const BLOCKS_POLL_MS = 1000;
 /** Longer than for blocks, since most blocks are empty. */
 export const WAITING_MS = 15_000;
-/** The most transactions in one request. */
+/** Maximum number of transactions per request. */
 export const MAX_SUBMITTED = 1000;
-/** The most bytes in one request. Transactions with blobs are the longest. */
+/** Maximum size of a request. Transactions with blobs are the largest. */
 export const MAX_REQUEST_BYTES = 4 << 20;
 
 export interface SealedBlock {

@@ -42,12 +42,12 @@ export interface FeedServer {
   stop(): Promise<void>;
 }
 
-/** The most blocks in one answer. */
+/** Maximum number of blocks per answer. */
 const MAX_BLOCKS = 64;
 const MAX_BYTES = 2 << 20;
 /** Further connections are refused. */
 const MAX_FOLLOWERS = 256;
-/** The most simultaneous requests of one follower. It waits for blocks and sends transactions at the same time. */
+/** Maximum number of concurrent requests per follower. It polls for blocks and sends transactions at the same time. */
 const MAX_REQUESTS = 16;
 /** A follower may leave this many bytes of answers unread. */
 const MAX_UNREAD_BYTES = 32 << 20;

@@ -12,10 +12,10 @@ export interface PendingResponse {
   readonly raw: readonly Bytes[];
 }
 
-/** The most transactions to keep for followers that were briefly disconnected. */
+/** Maximum number of transactions kept for followers that were briefly disconnected. */
 const MAX_TRANSACTIONS = 4096;
 const MAX_BYTES = 8 << 20;
-/** The most transactions in one answer. */
+/** Maximum number of transactions per answer. */
 const MAX_ANNOUNCED = 256;
 
 export class WaitingTransactions {

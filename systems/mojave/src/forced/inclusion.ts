@@ -1,4 +1,4 @@
-/** What a block must do with the next forced transaction. The leader and the nodes decide that by the same function. */
+/** Decides, for leader and nodes alike, whether a block includes a transaction that a user forced through Bitcoin. */
 import {
   type BlockTemplate,
   type Bytes,
@@ -33,7 +33,7 @@ export function decideInclusion(node: ChainNode, raw: Bytes, timestamp?: bigint)
 
 type ForcedTemplate = Pick<BlockTemplate, "extraData" | "first" | "maxBytes">;
 
-/** The part of the leader's next block that Bitcoin decides. It overrides the same fields of the template. */
+/** The fields of the leader's next block that depend on Bitcoin. They override those of the template. */
 export function planBlock(
   node: ChainNode,
   records: Records,

@@ -2,8 +2,8 @@
  * The queue of forced transactions: those that users have posted on Bitcoin and the rollup must include, in that order.
  * Sequencers and nodes keep this queue in the same way, each from its own Bitcoin node.
  *
- * A block deals with the first one by naming its id: its Bitcoin block's height (4 bytes), its position among the
- * forced transactions there (2), and the end of that block's hash (16). So after a reorganisation a transaction is
+ * A block includes or drops the first one, and names its id: its Bitcoin block's height (4 bytes), its position among
+ * the forced transactions there (2), and the end of that block's hash (16). So after a reorganisation a transaction is
  * simply a new entry, and no id in an earlier block turns out to be wrong.
  */
 import { type Bytes, decodeRlp, encodeRlp, type Header, toInteger } from "@coracle/evm";
@@ -18,8 +18,8 @@ import { FORCED_PROTOCOL_ID, forcedIn, whyIgnored } from "./envelope.ts";
 /** How many confirmed blocks of Bitcoin may follow that of a forced transaction before the rollup must have it. */
 export const DEADLINE_BLOCKS = 36;
 /**
- * So many become due with each block of Bitcoin, and the others later. None is lost: otherwise a censor could take all
- * places with transactions of its own. The rollup deals with one in each block, so it keeps up with a block in 4 seconds.
+ * At most this many become due per Bitcoin block, and the rest later. None is evicted, or a censor could fill the queue
+ * with its own. The rollup handles one per block, so it keeps up with a block time of up to 4 seconds.
  */
 const DUE_PER_BLOCK = 128;
 
@@ -65,7 +65,7 @@ export function neededHeight(header: Pick<Header, "number" | "extraData">): numb
   return Math.max(height, forcedId ? heightOf(forcedId) : 0);
 }
 
-/** The changes that follow from a block. The id is remembered, since Bitcoin's block may be read again, or later. */
+/** Dequeues the forced transaction that a block names. Keeps its id: its Bitcoin block may be read later or again. */
 export function forcedQueueChanges(header: Pick<Header, "number" | "extraData">): readonly RecordChange[] {
   const { forcedId } = bitcoinReferenceOf(header);
   if (!forcedId) return [];

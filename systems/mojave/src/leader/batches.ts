@@ -8,7 +8,7 @@ import type { LeaderTask } from "./task.ts";
 
 export interface BatchLimits {
   readonly blocks: number;
-  /** The blocks that have transactions or mints. */
+  /** Maximum number of blocks with transactions or mints. */
   readonly busyBlocks: number;
   readonly gas: bigint;
   /** The size of the transactions. */
@@ -88,8 +88,8 @@ class OpenBatch {
     return this.#before?.last ?? 0n;
   }
 
-  /** Undefined if there are no new blocks, or if it is too early for a batch. Up to `wanted`, it never is. */
-  next(batchMs: number, wanted: bigint): Batch | undefined {
+  /** Undefined if there are no new blocks, or no batch is due. One is due at once when it has block `endHeight`. */
+  next(batchMs: number, endHeight: bigint): Batch | undefined {
     const { head, reader } = this.#chain;
     while (this.#last < head.number) {
       const block = reader.block(reader.hashAt(this.#last + 1n) as Hash) as Block;
@@ -98,7 +98,7 @@ class OpenBatch {
       this.#last++;
     }
     if (this.#last === this.#parent) return undefined;
-    if (this.#parent < wanted && wanted <= this.#last) return this.#batch();
+    if (this.#parent < endHeight && endHeight <= this.#last) return this.#batch();
     const begin = reader.header(reader.hashAt(this.#parent + 1n) as Hash)?.timestamp ?? head.timestamp;
     return Number(head.timestamp - begin) * 1000 >= batchMs ? this.#batch() : undefined;
   }

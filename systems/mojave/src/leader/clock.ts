@@ -1,8 +1,7 @@
 /**
- * The time for new blocks. Contracts depend on it, it never goes back, and a leap ahead can't be undone.
- *
- * So if one machine's clock leaps, it is not trusted: time continues as before, unless the clocks of other sequencers
- * agree with the leap. They do if, for instance, all of them run on a machine that was suspended.
+ * The clock for block timestamps. Contracts depend on it, it never goes back, and a jump forward can't be undone. So a
+ * jump of one machine's clock is ignored, unless another sequencer's clock agrees with it, as after all of them were
+ * suspended.
  */
 import type { Chain } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";

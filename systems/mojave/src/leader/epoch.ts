@@ -15,7 +15,7 @@ const WITH_HEIGHT = EPOCH_BYTES + 4;
 const WITH_FORCED_ID = WITH_HEIGHT + 22;
 
 export interface BitcoinReference {
-  /** A node needs Bitcoin's confirmed blocks up to this one to check the block. 0 if the block names none. */
+  /** A node needs Bitcoin's confirmed blocks up to this height to validate the block. 0 if the block names none. */
   readonly height: number;
   /** Names the forced transaction that the block has, or drops (`forced/queue.ts`). */
   readonly forcedId?: Bytes | undefined;

@@ -1,13 +1,11 @@
 /**
- * Decides whether a leader should hand over to another sequencer. Its process may be running and its Lease renewed
- * although no blocks come.
- *
- * Two unfit sequencers must not hand the lead back and forth. So a leader that gives up records this, and nobody hands
- * over to a sequencer in that record.
+ * Decides whether a leader should step down. Its process may be running and its Lease renewed although it produces no
+ * blocks. To keep leadership from flapping, a leader records that it stepped down, and is not chosen as a successor for
+ * a while.
  */
 import { type Bytes, decodeRlp, encodeRlp, toInteger } from "@coracle/evm";
 
-/** The sequencers that gave up the lead because they were unfit, and the height at which the last of them did. */
+/** The sequencers that stepped down because they were unfit, and the height at which the last of them did. */
 export interface StepDowns {
   readonly height: bigint;
   readonly members: readonly string[];
@@ -37,7 +35,7 @@ export type Verdict =
 const STALLED_MS = 10_000;
 const STALLED_BLOCKS = 10;
 const FAILING_MS = 30_000;
-/** A sequencer that gave up may lead again after this many blocks. */
+/** A sequencer that stepped down may be chosen as a successor again after this many blocks. */
 const COOLDOWN_BLOCKS = 600n;
 
 export function assess(health: LeaderHealth): Verdict {
@@ -58,7 +56,7 @@ function whyUnfit({ pauseReason, sinceBlockMs, blockMs, failing }: LeaderHealth)
 const recentStepDowns = ({ stepDowns, height }: Pick<LeaderHealth, "stepDowns" | "height">): readonly string[] =>
   stepDowns && height <= stepDowns.height + COOLDOWN_BLOCKS ? stepDowns.members : [];
 
-/** The record after this sequencer has given up too. */
+/** Returns `stepDowns` with this sequencer added. */
 export const withStepDown = (health: Pick<LeaderHealth, "id" | "stepDowns" | "height">): StepDowns => ({
   height: health.height,
   members: [...new Set([...recentStepDowns(health), health.id])],

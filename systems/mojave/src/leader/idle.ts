@@ -16,7 +16,7 @@ export const isEmpty = ({ gasUsed, withdrawalsRoot = EMPTY_ROOT }: Header): bool
 
 type Blocks = Pick<Chain, "headHash" | "reader">;
 
-/** Goes by the chain and the records alone, so a standby knows when the leader's next block is due. */
+/** Uses only the chain and the replicated records, so a standby too knows when the leader's next block is due. */
 export class IdleTracker {
   readonly #chain: Blocks;
   readonly #records: Records;
@@ -28,7 +28,7 @@ export class IdleTracker {
     this.#records = records;
   }
 
-  /** Whether the leader of this epoch is idle. A new one never is, so its first block comes as soon as ever. */
+  /** Whether the leader of this epoch is idle. A new leader never is, so its first block is not delayed. */
   isIdle(epoch: number): boolean {
     return this.#countEmpty(epoch) >= IDLE_AFTER_BLOCKS;
   }

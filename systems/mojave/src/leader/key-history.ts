@@ -1,11 +1,11 @@
 /**
- * The accounts that have sealed for the sequencers, once their key has been rotated. The first one stays the rollup's
- * name. Each has signed a rotation that names the next:
+ * The history of the sequencers' key rotations, and the signatures ("seals") that carry it. The first account always
+ * identifies the rollup. Each account signs a rotation that names the next:
  *
  *     first account (20 bytes) | account (20) | first height (8) | signature (65) | account | ...
  *
- * From then on, every seal of a block or a commitment ends with these bytes. So whoever knows the first account can
- * check any one of them, without the blocks before it.
+ * After a rotation, every seal of a block or a commitment ends with these bytes. So whoever knows the first account can
+ * verify any seal, without the blocks before it.
  */
 import {
   type Address,
@@ -51,7 +51,7 @@ export const accountAt = ({ first, rotations }: KeyHistory, height?: bigint): Ad
 export const continues = (later: KeyHistory | undefined, earlier: KeyHistory | undefined): boolean =>
   !earlier || (later !== undefined && areEqual(later.encoded.subarray(0, earlier.encoded.length), earlier.encoded));
 
-/** Whether a seal with this key history counts for a block, for somebody who has seen the key history `known`. */
+/** Whether a seal with this key history is valid at this height, for a node that has seen the history `known`. */
 export function maySeal(keyHistory: KeyHistory | undefined, height: bigint, known: KeyHistory | undefined): boolean {
   if (continues(keyHistory, known)) return true;
   const next = known?.rotations[generationOf(keyHistory)];
@@ -75,7 +75,7 @@ export function withRotation(
   return { first, rotations: [...(before?.rotations ?? []), next], encoded };
 }
 
-/** Checks nothing: it is for a member's own records. */
+/** Decodes without verifying, so use it only for this process's own database. */
 export function decodeKeyHistory(bytes: Bytes): KeyHistory {
   const encoded = Uint8Array.from(bytes);
   const rotations: KeyRotation[] = [];
@@ -86,7 +86,7 @@ export function decodeKeyHistory(bytes: Bytes): KeyHistory {
   return { first: encoded.slice(0, ACCOUNT_BYTES), rotations, encoded };
 }
 
-/** Nearly all seals have the same key history as the one before. */
+/** A cache: nearly all seals have the same key history as the previous one. */
 let lastVerified: { readonly chainId: bigint; readonly keyHistory: KeyHistory } | undefined;
 
 /** Undefined unless each rotation is signed by the account before it. */
@@ -108,7 +108,7 @@ function verifiedKeyHistory(bytes: Bytes, chainId: bigint): KeyHistory | undefin
   return keyHistory;
 }
 
-/** What a seal signs: a word for its purpose, and then the content. */
+/** What a seal signs: a domain tag, and then the content. */
 type SealedFields = readonly (Bytes | bigint)[];
 
 const sealedHash = (fields: SealedFields, keyHistory: KeyHistory | undefined): Hash =>

@@ -9,9 +9,9 @@ import { type Policy, policyChange, policyIn, postsDataAfter } from "../records/
 import type { LeaderTask } from "./task.ts";
 
 export interface PolicyOptions {
-  /** What is undefined stays as the rollup has it. */
+  /** Undefined settings keep the rollup's current value. */
   readonly wanted: { readonly [Name in keyof Policy]?: Policy[Name] | undefined };
-  /** Whether a sequencer of an older version follows, and could take over. */
+  /** Whether a standby sequencer runs an older version, and could take over. */
   readonly hasOlderStandby: () => boolean;
   /** All other sequencers that the leader knows of. */
   readonly standbys: () => readonly Pick<LogStatus["replicas"][number], "id" | "state">[];
@@ -38,10 +38,10 @@ export const createPolicyTask = ({ wanted, hasOlderStandby, standbys }: PolicyOp
         "the blocks' data can't be switched off with CUSTODY, since signers would sign no payout. Unset BITCOIN_DATA",
       );
     if (!isDeepStrictEqual(policy, current)) {
-      // As a leader, it would not find the new commitments, and would commit the same batches again.
+      // If an older standby took over, it would not find the new commitments, and would commit the same batches again.
       if (hasOlderStandby())
         throw new MojaveError("refused", `${SETTINGS} take effect once all sequencers are upgraded`);
-      // One that is away may be older too. A rollup with the record has had this check, or began with this version.
+      // A disconnected standby may be older too. A rollup with a policy record passed this check, or needed none.
       const unavailable = !records.get(recordNames.policy) && standbys().find(({ state }) => state === "connecting");
       if (unavailable)
         throw new MojaveError("refused", `${SETTINGS} take effect once ${unavailable.id} is back and upgraded`);

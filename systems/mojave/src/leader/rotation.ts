@@ -1,4 +1,4 @@
-/** The sequencers' keys in their records, and the step from one to the next. */
+/** Reads the sequencers' private keys from the replicated database, and rotates to the next key. */
 import { type Address, addressOfKey, areEqual, type Bytes, fromInteger, toChecksumAddress } from "@coracle/evm";
 import { recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
@@ -28,7 +28,7 @@ export function keyAt(records: Records, generation: number): Bytes | undefined {
 /** Undefined until a sequencer has led. */
 export const newestKey = (records: Records): Bytes | undefined => keyAt(records, generationOf(keyHistoryIn(records)));
 
-/** What the leader seals with now. It may change within a term. */
+/** The key and key history with which the leader signs (seals) now. They may change within a term. */
 export function sealingOf({ records, key }: Pick<Term, "records" | "key">) {
   const keyHistory = keyHistoryIn(records);
   return { keyHistory, key: keyHistory ? (keyAt(records, generationOf(keyHistory)) as Bytes) : key };
@@ -51,7 +51,7 @@ export function whyNotNext(records: Records, account: Address): string | undefin
 }
 
 /**
- * Makes the key that an operator has given the newest, from the next block on. Only the block producer calls this,
+ * Rotates to the key that an operator has submitted, from the next block on. Only the block producer calls this,
  * between two blocks, so that no block of that height is under way.
  */
 export async function adoptNextKey(term: Term): Promise<void> {
@@ -65,7 +65,7 @@ export async function adoptNextKey(term: Term): Promise<void> {
   const [height, lowest] = [chain.head.number + 1n, before.keyHistory?.rotations.at(-1)?.firstHeight ?? 0n];
   const firstHeight = height > lowest ? height : lowest;
   const keyHistory = withRotation(before.keyHistory, { account, firstHeight }, chain.reader.chainId, before.key);
-  // The rotation gets to Bitcoin with the next commitment, which is not to wait for its time.
+  // End the batch now, so that the next commitment publishes the rotation on Bitcoin without delay.
   await record([...keyHistoryChanges(keyHistory, next), [recordNames.batchWanted, fromInteger(height)], done]);
   logger.info("the key is rotated", { account: toChecksumAddress(accountAt(keyHistory)), height: String(firstHeight) });
 }

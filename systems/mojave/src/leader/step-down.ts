@@ -9,7 +9,7 @@ import type { IdleTracker } from "./idle.ts";
 import type { Failure } from "./supervisor.ts";
 import type { Term } from "./task.ts";
 
-/** What there is of a term as soon as the sequencer holds the Lease. */
+/** The parts of a term that exist as soon as the sequencer holds the Lease. */
 export type WatchedTerm = Omit<Term, "key" | "nextChange">;
 
 export interface StepDownOptions {
@@ -28,12 +28,12 @@ export interface StepDownOptions {
 }
 
 /**
- * The time allowed for an orderly handover: one write, and the log's 2 s for a switchover. With a disk that hangs, it
- * never completes. With the 10 s that make a stall and one check, it leaves a successor time to begin within 15 s.
+ * The timeout of an orderly handover: one write, plus the log's 2 s for a switchover. A hung disk never completes it.
+ * Added to the 10 s that detect a stall and one poll, it lets a successor start within 15 s.
  */
 const HANDOVER_TIMEOUT_MS = 3_000;
 
-/** The in-sync replicas that are answering, the one that lacks least first. Under load, all lack the newest entries. */
+/** The in-sync replicas that are streaming, least lagging first. Under load, all of them lag a little. */
 export const successorsOf = ({ inSync, replicas }: Pick<LogStatus, "inSync" | "replicas">): readonly string[] =>
   replicas
     .filter(({ id, state, isFull }) => inSync.includes(id) && state === "streaming" && !isFull)
@@ -73,7 +73,7 @@ export async function watchLeader(options: StepDownOptions, term: WatchedTerm): 
   blockTimer.stop();
 }
 
-/** A replica that has written nothing of what it lacked at the last check may be the reason why no block comes. */
+/** Drops replicas that lagged at the last check and have written nothing since: one may be what stalls the blocks. */
 const withoutStuck = (replicas: LogStatus["replicas"], before: LogStatus["replicas"]): LogStatus["replicas"] =>
   replicas.filter(
     ({ id, durableIndex }) =>

@@ -1,7 +1,4 @@
-/**
- * Runs the leader's tasks for one term. A task that fails is started again after a pause, which grows while it keeps
- * failing.
- */
+/** Runs the leader's tasks for one term, and restarts a failed task with exponential backoff. */
 import { pause } from "@coracle/base/async";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { LeaderTask, Term } from "./task.ts";
@@ -10,7 +7,6 @@ import { waitForEvent } from "./wait-for-event.ts";
 export interface Failure {
   readonly task: string;
   readonly isVital: boolean;
-  /** The reason of the last failure. */
   readonly reason: string;
   /** When the task first failed without having run steadily since, by the monotonic clock. */
   readonly since: number;
@@ -19,7 +15,7 @@ export interface Failure {
 const FIRST_BLOCK_MS = 2_000;
 const FIRST_PAUSE_MS = 250;
 const MAX_PAUSE_MS = 30_000;
-/** After a failure for lack of an answer, so that the end of an outage is noticed soon. */
+/** The backoff's cap after an `unreachable` error, so that the end of an outage is noticed soon. */
 const UNREACHABLE_PAUSE_MS = 5_000;
 /** A task that has run for this long counts as recovered. */
 const STEADY_MS = 60_000;
@@ -32,7 +28,6 @@ export class Supervisor {
     this.#tasks = tasks;
   }
 
-  /** The tasks that are failing in this term. */
   get failures(): readonly Failure[] {
     return [...this.#failures.values()];
   }

@@ -12,9 +12,7 @@ export interface LeaderTask {
   readonly isVital: boolean;
   /**
    * Works until the term's signal aborts, and then ends soon. The next leader knows only the chain and the records, so
-   * any work that was not recorded is lost.
-   *
-   * If this returns earlier or throws, that is a failure. The supervisor then starts it again after a growing pause.
+   * any work that was not recorded is lost. If this returns earlier or throws, the supervisor restarts it with backoff.
    * The failure is reported until the task calls `onWorking`, or has run for a minute.
    */
   run(term: Term, onWorking?: () => void): Promise<void>;

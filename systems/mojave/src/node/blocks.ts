@@ -1,7 +1,4 @@
-/**
- * Checks blocks from other nodes and adds them to the chain. It trusts nothing except signatures by the sequencers'
- * account.
- */
+/** Validates blocks from peers and adds them to the chain. It trusts only the sequencers' signatures (seals). */
 import {
   type Address,
   areEqual,
@@ -57,7 +54,6 @@ export class SealedChain {
     while (this.#next > first && !records.get(recordNames.seal(this.#next - 1n))) this.#next--;
   }
 
-  /** The height of the next block that is needed. */
   get next(): bigint {
     return this.#next;
   }
@@ -77,8 +73,8 @@ export class SealedChain {
   }
 
   /**
-   * Throws `invalid`, with the reason, if the block can't be at this height of this chain; `BlockRejectedError` if not
-   * for now. `highest` is the height of its source.
+   * Throws `invalid` if the block can't be at this height of this chain, and `BlockRejectedError` if it fails
+   * validation against Bitcoin for now. `highest` is the height of the peer that sent it.
    */
   add(number: bigint, { block: encoded, seal }: SealedBlock, highest = number): void {
     try {
@@ -89,7 +85,7 @@ export class SealedChain {
     if (number === this.#next) this.#next++;
   }
 
-  /** Looks for what a rejected block lacks: on Bitcoin, or in the later blocks that `fetch` returns. */
+  /** Fetches what may clear a rejection: newer Bitcoin blocks, or a later block with the forced transaction. */
   async investigate(
     { forcedId }: BlockRejectedError,
     fetch: (from: bigint) => Promise<readonly SealedBlock[]>,

@@ -98,12 +98,12 @@ export class Follower {
       // Let JSON-RPC calls and probes run between blocks.
       await new Promise((resolve) => setImmediate(resolve));
     }
-    // The disk sets the pace, or the blocks would pile up in memory.
+    // Backpressure: wait for the disk, or the blocks would pile up in memory.
     if (blocks.length > 0) await this.#options.blocks.flush();
     return latest;
   }
 
-  /** The checker may have to read Bitcoin first, and find a transaction overdue only then. */
+  /** Tries three times: the checker may first have to read Bitcoin, and only then find a forced transaction overdue. */
   async #add(source: Source, known: bigint, number: bigint, block: SealedBlock): Promise<bigint> {
     const { blocks } = this.#options;
     for (let attempt = 1, height = known; ; attempt++) {
@@ -137,7 +137,7 @@ export class Follower {
         this.#lastAnswerAt = performance.now();
       }
     };
-    // A race for each answer would keep its blocks in memory until `work` is done, which may take hours.
+    // Race once, not per answer: each race would keep its answer in memory until `work` is done, which may take hours.
     await Promise.race([work, poll()]).finally(() => done.abort());
     return height;
   }

@@ -20,9 +20,9 @@ const RETRY_MS = 100;
  * is mined only once.
  */
 const STAGGER_MS = 1000;
-/** The most transactions on their way. Further ones are refused. */
+/** Maximum number of transactions in flight. Further ones are refused. */
 const MAX_WAITING = 10_000;
-/** The most batches on their way. Transactions that come meanwhile join the next batch. */
+/** Maximum number of batches in flight. Transactions that come meanwhile join the next batch. */
 const MAX_BATCHES_IN_FLIGHT = 8;
 const MAX_BYTES = MAX_REQUEST_BYTES / 2;
 

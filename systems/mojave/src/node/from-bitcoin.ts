@@ -44,7 +44,7 @@ export class BitcoinFollower {
   checker: Checker | undefined;
   readonly #options: BitcoinFollowerOptions;
   readonly #listeners = new Set<() => void>();
-  /** The last block of Bitcoin whose commitments were executed, or were found to be of no use. */
+  /** The last Bitcoin block whose commitments were executed or found unusable, and the resulting `lag`. */
   #done: { readonly hash: string | undefined; readonly lag: string | undefined } | undefined;
 
   constructor(options: BitcoinFollowerOptions) {
@@ -61,7 +61,7 @@ export class BitcoinFollower {
   async run(signal: AbortSignal): Promise<void> {
     const { node, records, confirmations, fromHeight, firstReveal, logger, pollMs = 5_000 } = this.#options;
     // The folder's tags may be from commitments that no longer count, or from other nodes.
-    this.#mark(0n);
+    this.#setFinalized(0n);
     const bitcoin = confirmed(this.#options.bitcoin.until(signal), confirmations);
     const sequencer = this.#options.sealer ?? records.get(SEALER);
     const rollup = { chainId: node.chain.reader.chainId, genesisHash: node.chain.genesisHash, sequencer, firstReveal };
@@ -90,19 +90,19 @@ export class BitcoinFollower {
     }
   }
 
-  #mark(height: bigint): void {
+  #setFinalized(height: bigint): void {
     markFinality(this.#options.node.chain, { safe: height, finalized: height });
     for (const listener of this.#listeners) listener();
   }
 
-  /** A part of Bitcoin's chain can show that a commitment no longer counts, but not that one does. */
+  /** After an error, `finalized` may only fall: a partial read can disprove a commitment, but not confirm one. */
   async #read(reader: CommitmentReader): Promise<void> {
     try {
       await reader.update();
     } catch (error) {
       const { chain } = this.#options.node;
       const height = verifiedHeight(chain, withoutReplaced(reader.commitments()).commitments);
-      if (height < finalityOf(chain).finalized) this.#mark(height);
+      if (height < finalityOf(chain).finalized) this.#setFinalized(height);
       this.#done = undefined;
       throw error;
     }
@@ -111,7 +111,7 @@ export class BitcoinFollower {
   async #take(reader: CommitmentReader, bitcoin: BlockSource, checker: Checker, signal: AbortSignal) {
     const { node, records, logger } = this.#options;
     const { commitments } = withoutReplaced(reader.commitments());
-    const verified = (height: bigint) => this.#mark(height);
+    const verified = (height: bigint) => this.#setFinalized(height);
     verified(verifiedHeight(node.chain, commitments));
     const last = commitments.at(-1);
     if (!last) return NO_COMMITMENT;
@@ -120,7 +120,7 @@ export class BitcoinFollower {
     await derive({ bitcoin, node, checker, verified, signal }, commitments);
     const fields = { height: String(last.batch.last), sequencer: toChecksumAddress(last.sequencer) };
     if (node.chain.head.number > before) logger.info("blocks from Bitcoin", { ...fields, transaction: last.txid });
-    // Signers must not pay while any transaction is overdue: a censor could work off a backlog of its own for ever.
+    // Report lag, which stops signers, while any forced transaction is overdue: a censor could keep a backlog for ever.
     const { state, reason } = checker.status;
     return state === "off" ? undefined : reason;
   }
@@ -134,7 +134,7 @@ const verifiedHeight = ({ reader }: Chain, commitments: readonly MinedCommitment
 const isTransient = (error: unknown): boolean =>
   error instanceof BitcoinError || (error instanceof BlockRejectedError && error.code === "missing");
 
-/** A later commitment may replace one that is of no use. */
+/** Turns the error of an unusable commitment into a `lag` text, since a later commitment may replace it. */
 function ifUnusable(error: unknown): string {
   if (error instanceof ConflictingChainError) return `${error.message} Empty this node's folder`;
   if (error instanceof MojaveError && !isTransient(error)) return error.message;

@@ -1,6 +1,7 @@
 /**
- * Starts a node with an empty disk. If there are few blocks, the node executes them all. Otherwise it begins with a
- * copy of a source's chain. A copy has only one state, so an archive takes one only if no source has the first block.
+ * The initial sync of a node with an empty disk. With few blocks, it executes them all. Otherwise it downloads a
+ * snapshot ("copy") of a peer's chain. A copy has only one state, so an archive node takes one only if no peer has
+ * block 1.
  */
 import { pause } from "@coracle/base/async";
 import { areEqual, EMPTY } from "@coracle/evm";
@@ -23,7 +24,7 @@ export interface InitialSyncOptions extends BlockOptions {
 }
 
 export interface InitialSync {
-  /** Resolves once the seals of the copied blocks are here. The node can already follow the chain meanwhile. */
+  /** Resolves once the copied blocks' signatures (seals) have arrived. The node can follow the chain meanwhile. */
   readonly seals: Promise<void>;
 }
 

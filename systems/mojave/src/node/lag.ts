@@ -17,7 +17,7 @@ export interface SyncStatus {
   readonly hasOtherBranch?: boolean;
 }
 
-/** A block this old should have been followed by those that the sources have. */
+/** A node whose newest block is older than this is late if its sources have newer ones. */
 const LATE_MS = 5000;
 /** A branch whose newest block is this old does not grow. An idle rollup has up to 25 s between its blocks. */
 const STALLED_MS = 30_000;

@@ -1,16 +1,15 @@
 /**
- * Searches the blocks that a node has not executed yet for the one that deals with an overdue forced
- * transaction. A node that catches up meets many blocks that were made before that one, and must tell them from those
- * of sequencers that censor.
+ * Searches the blocks that a node has not executed yet for the one that handles an overdue forced transaction (one that
+ * a user posted on Bitcoin). So a syncing node can tell blocks that merely precede that one from censorship.
  *
- * The blocks that were searched are pinned by their hashes. So sequencers can't show one branch and continue another.
+ * The hashes of searched blocks are pinned, so sequencers can't show one branch and continue another.
  */
 import { areEqual, type Bytes, decodeHeader, EMPTY, type Hash, keccak256, splitRlpList, toHex } from "@coracle/evm";
 import { ConflictingChainError, MojaveError } from "../errors.ts";
 import type { SealedBlock } from "../feed/protocol.ts";
 import { bitcoinReferenceOf } from "../leader/epoch.ts";
 
-/** Blocks of 48 days, and ids of more forced transactions than become due in a week. */
+/** Limits: 48 days of blocks, and more forced transactions than become due in a week. */
 const MAX_BLOCKS = 1n << 22n;
 const MAX_FORCED_IDS = 1 << 17;
 const PINNED_EVERY = 16n;
@@ -29,7 +28,7 @@ export interface LookaheadOptions {
 export class Lookahead {
   readonly #options: LookaheadOptions;
   readonly #pins = new Map<bigint, Hash>();
-  /** The heights of the blocks that have them. */
+  /** By forced transaction id, the height of the block that names it. */
   readonly #forcedIds = new Map<string, bigint>();
   #last: Position | undefined;
 
@@ -63,7 +62,7 @@ export class Lookahead {
       );
   }
 
-  /** Call this once the chain has the block. */
+  /** Releases the entries of a block that the chain has added. */
   pass(height: bigint, forcedId: Bytes | undefined): void {
     this.#pins.delete(height);
     if (forcedId) this.#forcedIds.delete(toHex(forcedId));

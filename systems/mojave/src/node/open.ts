@@ -56,7 +56,6 @@ export interface NodeOptions extends Pick<InitialSyncOptions, "manyBlocks"> {
   readonly logger: Logger;
 }
 
-/** The chain's folder in `dir`. */
 export const chainDirIn = (dir: string): string => join(dir, "chain");
 
 const BITCOIN_POLL_MS = 5_000;
@@ -129,7 +128,6 @@ export class MojaveNode {
     return heights.length === 0 ? undefined : heights.reduce((max, height) => (height > max ? height : max));
   }
 
-  /** The number of blocks that sources have and this node lacks. */
   get behind(): bigint {
     const ahead = (this.highest ?? 0n) - this.node.chain.head.number;
     return ahead > 0n ? ahead : 0n;
@@ -164,7 +162,6 @@ export class MojaveNode {
     return lagOf({ ...status, silentMs, areSourcesDown: this.#sources.areDown }, Date.now());
   }
 
-  /** What this node offers to other nodes. */
   get feed(): FeedSource {
     const { chain } = this.node;
     return {
@@ -179,7 +176,6 @@ export class MojaveNode {
     };
   }
 
-  /** The functions behind JSON-RPC. */
   get service(): NodeService {
     const { service } = this.node;
     const add: NodeService["pool"]["add"] = async (raw, sender) => hashOrThrow(await this.#submit(raw, sender));
@@ -192,7 +188,7 @@ export class MojaveNode {
       subscribe: (listener) => {
         const ends = [
           subscribe(listener),
-          // The thread of JSON-RPC sees new tags only with an event, and the next block may be an hour away.
+          // The RPC thread sees new finality tags only with an event, and the next block may be an hour away.
           this.#fromBitcoin?.subscribe(() => listener({ type: "head", disconnected: [], connected: [] })),
         ];
         return () => {
@@ -202,7 +198,6 @@ export class MojaveNode {
     };
   }
 
-  /** Follows the chain until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
     const running = this.#fromBitcoin?.run(signal) ?? this.#follow(signal);
     this.#running = running;

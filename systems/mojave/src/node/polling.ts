@@ -33,7 +33,7 @@ export async function followFinality(
   sources: () => readonly Source[],
   signal: AbortSignal,
 ): Promise<void> {
-  // A copy of a chain marks its newest block, and so did older versions.
+  // Reset both tags: a snapshot sets them to its newest block, and so did older versions.
   markFinality(chain, { safe: 0n, finalized: 0n });
   while (!signal.aborted) {
     for (const { client } of sources()) {
@@ -52,7 +52,6 @@ export class MinimumTip {
   /** In wei. */
   value = 0n;
 
-  /** Asks until the signal aborts. */
   async follow(sources: () => readonly Source[], signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const asked = sources();

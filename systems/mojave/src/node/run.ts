@@ -16,7 +16,7 @@ import { registerCalls, registerMetrics } from "./metrics.ts";
 import { chainDirIn, type MojaveNode, type NodeOptions, openNode } from "./open.ts";
 import type { NodeSettings } from "./settings.ts";
 
-/** Resolves once the node serves. A signal ends the process. `notes` are written to the log. */
+/** Resolves once the node serves. A signal ends the process. `notes` are logged as warnings. */
 export async function runNode(settings: NodeSettings, notes: readonly string[]): Promise<void> {
   const { inKubernetes, logger, host, startHealth } = serverContext(settings, notes);
   const { datadir: dir } = settings;

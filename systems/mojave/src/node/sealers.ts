@@ -1,4 +1,4 @@
-/** Whose seals a node accepts: those of the rollup's first account, and of the accounts that have succeeded it. */
+/** Decides whose block signatures (seals) a node accepts: the rollup's first account, and its rotated successors. */
 import { type Address, areEqual, type Bytes, type Chain, type Hash, toHex } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import { accountAt, generationOf, maySeal, type Sealer } from "../leader/key-history.ts";

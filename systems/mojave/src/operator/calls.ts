@@ -41,7 +41,7 @@ export const calls: Readonly<Record<string, Call>> = {
   bridge: ({ sequencer, status }) => ({ ...bridgeStatus(sequencer.records, sequencer.node.chain), ...status().bridge }),
   transfer: async ({ sequencer: { records, node } }, { id }) => {
     const transfers = findTransfers({ records, rollup: rollupOf(node.chain) }, id);
-    // JSON-RPC reads the files, and must not give an older answer afterwards.
+    // Wait for the disk: JSON-RPC reads from there, and must not give an older answer afterwards.
     await node.chain.settled();
     return transfers;
   },
@@ -100,10 +100,10 @@ function requireLeader({ sequencer: { log } }: OperatorSources): void {
   );
 }
 
-async function handOver(sources: OperatorSources, wanted: string | undefined): Promise<Switchover> {
+async function handOver(sources: OperatorSources, successor: string | undefined): Promise<Switchover> {
   requireLeader(sources);
   const { log, node, id, records } = sources.sequencer;
-  const to = wanted || successorsOf(log.status())[0];
+  const to = successor || successorsOf(log.status())[0];
   if (to === undefined)
     throw new MojaveError("refused", "No other sequencer is in sync. See: mojave-sequencer members");
   if (to === id) return { from: id, to, pauseMs: 0 };

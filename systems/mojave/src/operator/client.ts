@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { MojaveError, type MojaveErrorCode } from "../errors.ts";
 
-/** The most bytes in a request or an answer. */
+/** Maximum size of a request or an answer. */
 const MAX_BYTES = 1 << 20;
 /** The longest path that operating systems accept for a socket. */
 const MAX_PATH_LENGTH = 100;

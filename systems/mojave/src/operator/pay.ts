@@ -26,7 +26,7 @@ const GAS_LIMIT = 100_000n;
 const TIP = 10n ** 9n;
 const TIMEOUT_MS = 20_000;
 /** Two payments that are made at the same time would get the same nonce. */
-const inTurn = createSerialQueue();
+const serially = createSerialQueue();
 
 /** Resolves once the payment is in a block. Rejects with `usage` if the address or the amount is invalid. */
 export async function pay({ node, records, service }: Sources, to = "", coins = ""): Promise<Payment> {
@@ -46,7 +46,7 @@ export async function pay({ node, records, service }: Sources, to = "", coins = 
     gasLimit: GAS_LIMIT,
   };
   const rest = { data: new Uint8Array(), accessList: [] };
-  const hash = await inTurn(async () => {
+  const hash = await serially(async () => {
     const nonce = await service.pool.nonce(from);
     const signed = signTransaction({ type: 2, chainId: chain.forks.chainId, nonce, ...fees, ...given, ...rest }, key);
     return service.pool.add(signed.encoded);

@@ -1,4 +1,4 @@
-/** Gives the leader a new key for the sequencers. `leader/rotation.ts` takes it from there. */
+/** The operator's `rotate-key`: checks that a rotation is safe, and stores the new key for `leader/rotation.ts`. */
 import { setImmediate } from "node:timers/promises";
 import { addressOfKey, areEqual, type Bytes, toChecksumAddress } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
@@ -74,7 +74,7 @@ async function whyNotNow({ log, records, bitcoin }: Sources): Promise<string | u
   return "The Bitcoin node's last commitment is not one that this rollup knows, and may have rotated the key already. Nothing was changed. Try again once the leader and its Bitcoin node have caught up: mojave-sequencer settlement";
 }
 
-/** A second rotation from the same key would count here, but for no reader of Bitcoin. */
+/** Detects a rotation that a restore has lost. Readers of Bitcoin would reject a second one from the same key. */
 function missedRotation(records: Records): string | undefined {
   const onBitcoin = recordedLedger(records)?.minedTransactions.at(-1)?.generation ?? 0;
   if (onBitcoin <= generationOf(keyHistoryIn(records))) return undefined;
@@ -86,7 +86,7 @@ async function haveSignersTheDeposits(records: Records): Promise<boolean> {
   if (!text || !chain) return false;
   if (parseCustody(text, chain).vaults[0].quorum) return true;
   if (laterScripts(records).length === 0) return false;
-  // Many coins take several moves. Those without a script are still at the address of the sequencers' key.
+  // Many coins take several sweeps. Those without a script are still at the address of the sequencers' key.
   return (await unspentCoins(records, () => setImmediate())).every(({ script }) => script !== undefined);
 }
 

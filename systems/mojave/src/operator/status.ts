@@ -20,7 +20,6 @@ export interface SequencerStatus {
   readonly leader?: string;
   readonly epoch: number;
   readonly height: number;
-  /** The hash of the newest block. */
   readonly hash: string;
   /** The epoch in which the newest block was made. */
   readonly blockEpoch: number;
@@ -28,7 +27,6 @@ export interface SequencerStatus {
   readonly blockAge: string;
   /** Whether the last blocks were all empty, so that blocks and commitments may come less often. */
   readonly isIdle: boolean;
-  /** The number of transactions in the transaction pool. */
   readonly pool: number;
   /** The numbers of the last batch, the last proven one, and so on. */
   readonly batches: number;
@@ -39,7 +37,6 @@ export interface SequencerStatus {
   /** Why an operator has paused the blocks. Undefined if they are not paused. */
   readonly paused?: string;
   readonly bridge: BridgeHealth;
-  /** The current problems. Empty if all is well. */
   readonly problems: readonly string[];
 }
 

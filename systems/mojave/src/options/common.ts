@@ -53,7 +53,7 @@ const VOLUME = "/data/mojave";
 export const defaultDir = (component: string): string =>
   join(existsSync(VOLUME) ? VOLUME : join(homedir(), ".mojave"), component);
 
-/** A new node executes the blocks of a shorter chain instead of copying it, and needs them all. */
+/** A new node executes a chain shorter than this instead of copying it, and so needs all its blocks. */
 const MIN_BLOCKS = 10_000;
 
 export const MIN_RETAIN_BLOCKS = {

@@ -26,10 +26,10 @@ export interface ProofCoordinatorOptions {
   readonly resolve?: Resolve;
 }
 
-/** The most batches that provers have at the same time. */
+/** Maximum number of batches being proven at once. */
 const WINDOW = 4n;
 const IDLE_MS = 10_000;
-/** Without a prover, a day adds 864 batches to those that a new leader reads. */
+/** Batches to read before yielding to the event loop. Without a prover, 864 unproven batches accumulate per day. */
 const BATCHES_IN_TURN = 1000;
 
 /** Throws `config` if an address is invalid. */
@@ -118,7 +118,7 @@ class ProofCoordinator {
     for (let batch = batchOf(records, number); batch; batch = batchOf(records, number + BigInt(open.length)))
       if (open.push(batch) % BATCHES_IN_TURN === 0) await turn();
     await witnesses.keepOnly(open);
-    // Each attempt starts a thread. Those for states that are gone would delay the others until theirs are gone too.
+    // Skip batches whose state is pruned: each attempt starts a thread, and delays others until theirs is pruned too.
     const { oldest } = chain.stateHistory;
     number += BigInt(open.findLastIndex(({ first }) => first <= oldest) + 1);
     while (!signal.aborted) {

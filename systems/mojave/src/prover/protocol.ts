@@ -26,11 +26,9 @@ export interface ProofAnswer {
   /** The batch that was executed and signed, in hexadecimal. */
   readonly batch: string;
   readonly signature: string;
-  /** The prover's account. */
   readonly prover: string;
 }
 
-/** The codes of errors. */
 export const codes = {
   /** The same blocks are already pending here. */
   duplicate: -32020,
@@ -42,10 +40,10 @@ export const codes = {
   failed: -32023,
 } as const;
 
-/** The most bytes of a witness with its blocks, before Base64. */
+/** Maximum size of a witness with its blocks, before Base64. */
 export const MAX_INPUT_BYTES = 272 << 20;
 
-/** The most blocks in a batch: sixteen times what the leader puts into one. */
+/** Maximum number of blocks per batch: sixteen times what the leader puts into one. */
 const MAX_BLOCKS = 4096;
 
 /** The id of the job for these blocks, independent of their order: a hash of their sorted hashes. Throws `invalid`. */

@@ -55,7 +55,7 @@ export class ProverPool {
     return ready.sort((a, b) => load(a) - load(b))[0];
   }
 
-  /** Runs work that uses a prover. A prover that fails is not used for a while, longer each time. */
+  /** Runs work that uses a prover. A prover that fails is skipped, with exponential backoff. */
   async use<T>(address: string, work: () => Promise<T>, now: () => number): Promise<T> {
     const record = this.#recordOf(address);
     record.jobs++;

@@ -15,9 +15,9 @@ export interface Job {
 export type Outcome = { readonly batch: Batch } | { readonly reason: string };
 
 export interface QueueOptions {
-  /** The most pending jobs, including the one that is running. */
+  /** Maximum number of pending jobs, including the running one. */
   readonly capacity: number;
-  /** The most bytes of witnesses in the queue. An empty queue accepts a job of any size. */
+  /** Maximum total size of the queued witnesses. An empty queue accepts a job of any size. */
   readonly maxBytes: number;
   /** A job that takes longer than this has failed. */
   readonly limitMs: number;
@@ -26,7 +26,7 @@ export interface QueueOptions {
   readonly settled: (job: Job, outcome: Outcome, ms: number) => void;
 }
 
-/** The most results to keep. By then, whoever asked for an older one has received it. */
+/** Maximum number of results kept. By then, whoever asked for an older one has received it. */
 const MAX_OUTCOMES = 1000;
 
 export class ProofQueue {

@@ -10,7 +10,7 @@ import { readOrCreateKey } from "./key.ts";
 import { openProver, type Prover } from "./open.ts";
 import type { ProverSettings } from "./settings.ts";
 
-/** Resolves once the prover serves. A signal ends the process. `notes` are written to the log. */
+/** Resolves once the prover serves. A signal ends the process. `notes` are logged as warnings. */
 export async function runProver(settings: ProverSettings, notes: readonly string[]): Promise<void> {
   const { logger, host, startHealth } = serverContext(settings, notes);
   const { genesis, chainId } = await readNetwork(settings.network);

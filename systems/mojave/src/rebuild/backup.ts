@@ -34,7 +34,7 @@ import { findWallet } from "../settlement/sign.ts";
 import { derive } from "./derive.ts";
 import { adoptKeyHistory } from "./keys.ts";
 
-/** How often to read Bitcoin. Lost sequencers have left only a few commitments to be mined. */
+/** Maximum number of passes over Bitcoin. Dead sequencers have left only a few commitments still to be mined. */
 const MAX_ROUNDS = 3;
 
 export interface RebuildOptions {
@@ -50,7 +50,7 @@ export interface RebuildOptions {
   readonly key?: Bytes | undefined;
   /** An earlier backup. Only the blocks after it are rebuilt. */
   readonly backup?: AsyncIterable<Bytes> | undefined;
-  /** Called with each step, for people. */
+  /** Called with progress messages. */
   readonly log?: (text: string) => void;
 }
 
@@ -93,14 +93,14 @@ export async function rebuild(
   const ledger = await catchUp({ ...options, bitcoin, checker }, node, records);
   const { state, reason } = checker.status;
   log?.(state === "checked" ? "Bitcoin backs the credits since the checks began" : `checks: ${reason}`);
-  // Its records must not get into the backup.
+  // Delete the checker's records, which must not get into the backup.
   await checker.forget();
   records.write([[recordNames.settlement, encodeLedger(ledger)]]);
   // The next leader's epoch must be above that of every block.
   const { epoch, index } = positionIn(records, localRecordNames.recorded);
   const position = encodePosition({ epoch: Math.max(epoch, epochOf(chain.head)), index: index + 1 });
   const policy = policyIn(records);
-  // The checks can't be switched off again, so the default for new rollups must not switch them on.
+  // Validation against Bitcoin can't be switched off again, so the default for new rollups must not switch it on here.
   const checksFrom = hasBackup || records.get(recordNames.checks) ? policy.checksFrom : 0;
   records.write([
     [localRecordNames.recorded, position],
@@ -196,8 +196,8 @@ function batchChanges(records: RecordStore, commitments: readonly MinedCommitmen
 }
 
 /**
- * A committer that did not find the end of its commitment chain would commit all batches again, or begin one that
- * nobody reads.
+ * Rebuilds the committer's ledger. Without the end of its chain of transactions, the committer would commit all batches
+ * again, or start a chain that nobody reads.
  */
 async function ledgerOf(
   bitcoin: Bitcoin,

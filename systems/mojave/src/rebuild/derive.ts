@@ -25,13 +25,13 @@ import { type MinedCommitment, readPayload } from "../settlement/reader.ts";
 export interface DeriveOptions {
   readonly bitcoin: BlockSource;
   readonly node: ChainNode;
-  /** Checks the blocks against Bitcoin. It must have resumed. */
+  /** Validates the blocks against Bitcoin. Its `resume` must have finished. */
   readonly checker?: Checker;
-  /** Whether to take blocks that leave out an overdue transaction: sequencers need them to include it. */
+  /** Whether to accept blocks that omit an overdue forced transaction. Sequencers need them in order to include it. */
   readonly allowsOverdue?: boolean;
   /** Called after each new block. */
   readonly added?: (data: BlockData) => void;
-  /** Called after each span of batches whose last block has the hash on Bitcoin. Until then, they may be wrong. */
+  /** Called once a commitment's last block has the committed hash. Until then, its blocks may be wrong. */
   readonly verified?: (height: bigint) => void;
   readonly signal?: AbortSignal;
 }
@@ -98,7 +98,7 @@ async function admit(
   forcedIds: ForcedIdIndex,
 ) {
   const options = { minedAt: commitment.height, isHandledLater: allowsOverdue ? () => true : forcedIds.has };
-  // It may have to read Bitcoin first, and find a transaction overdue only then.
+  // Try three times: the checker may first have to read Bitcoin, and only then find a forced transaction overdue.
   for (let attempt = 1; ; attempt++) {
     try {
       return checker?.admit(block, options);
@@ -109,7 +109,7 @@ async function admit(
   }
 }
 
-/** A pruned block is not compared. */
+/** Throws unless the chain's block at this height has this hash. A pruned block is not compared. */
 function requireOwn({ chain }: ChainNode, height: bigint, hash: Hash): void {
   const own = chain.reader.hashAt(height);
   if (!own || areEqual(own, hash)) return;

@@ -90,7 +90,7 @@ export class Checkpoints {
     await this.#keep(height);
   }
 
-  /** Blocks are pruned up to a checkpoint only once its name is on the disk. */
+  /** Syncs the folder before it lists the checkpoint, because blocks are pruned up to a listed one. */
   async #keep(height: bigint): Promise<void> {
     if (this.#heights.includes(height)) return;
     await syncPath(this.#dir);

@@ -19,7 +19,7 @@ export interface Activation {
   /** The first block of Bitcoin whose deposits and forced transactions count. */
   readonly from: number;
   readonly confirmations: number;
-  /** All withdrawals before this one had ended. */
+  /** All withdrawals before this number had been paid or refunded. */
   readonly withdrawal: number;
 }
 

@@ -43,7 +43,7 @@ export interface Credit {
 export const GWEI_PER_SATOSHI = 10n;
 export const WEI_PER_SATOSHI = 10n ** 10n;
 
-/** The most credits per block. A block could hold more, but blocks come every second. */
+/** Maximum number of credits per block. A block could hold more, but blocks come every second. */
 const MAX_IN_BLOCK = 64n;
 
 export const encodeCredit = ({ origin, to, gwei, source }: Credit): Bytes =>

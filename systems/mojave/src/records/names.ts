@@ -1,4 +1,4 @@
-/** The names of all records, and which part of the program writes each. The strings are on disks, and never change. */
+/** The keys of all records in the sequencers' replicated database, and their writers. They are on disk: keep them. */
 import type { Records } from "./records.ts";
 
 const DIGITS = 15;
@@ -30,9 +30,9 @@ export const recordNames = {
   seal: numbered("seal"),
   /** Coins that are minted for an account, from Bitcoin or from the network's beginning (`credits.ts`). */
   credit: numbered("credit"),
-  /** The activation message that switches the checks on, once it has its credits (`records/checks.ts`). */
+  /** The activation message, which makes nodes validate blocks against Bitcoin (`records/checks.ts`). */
   checks: "checks",
-  /** A forced transaction that waits for a block, and one that has had it, by its id (`forced/queue.ts`). */
+  /** A forced transaction that waits for a block, and one that a block has handled, by its id (`forced/queue.ts`). */
   forced: (forcedId: string) => `forced/${forcedId}`,
   handledForced: (forcedId: string) => `claimed/${forcedId}`,
   /** The place in the queue after the forced transactions of Bitcoin's block at this height. */
@@ -59,7 +59,7 @@ export const recordNames = {
   vault: numbered("vault"),
   /** The first withdrawal that is the signers' to pay, in decimal digits. */
   firstForSigners: "first-for-signers",
-  /** The coin that the next payout of a vault spends, by the height of its block. */
+  /** The change output that the next multisig payout must spend, by the height of its block. */
   head: numbered("head"),
   /** A payment to an earlier vault, by `ID:INDEX` (`bridge/late-deposits.ts`). */
   late: (outpoint: string) => `late/${outpoint}`,
@@ -69,9 +69,9 @@ export const recordNames = {
   withdrawal: numbered("withdrawal"),
   /** The number of the next withdrawal to get such a record, and the height from which to search for it. */
   nextIndexed: "next-indexed-withdrawal",
-  /** Exists until the withdrawal of this number has ended. */
+  /** Exists until the withdrawal of this number is paid or refunded. */
   due: numbered("due"),
-  /** How the withdrawal of this number has ended. */
+  /** The outcome of the withdrawal of this number: paid or refunded. */
   ended: numbered("ended"),
   /** A transaction on Bitcoin that spends the bridge's coins (`bridge/payout.ts`). Counted from 1. */
   payout: numbered("payout"),
@@ -99,7 +99,7 @@ export const recordNames = {
   nextCredit: "next-credit",
   /** A batch, counted from 1 (`batch/batch.ts`). Written by the batch producer. */
   batch: numbered("batch"),
-  /** The height up to which an operator wants all blocks in batches, without waiting for their time. */
+  /** The height at which an operator has asked to end the batch early. */
   batchWanted: "batch-wanted",
   /** A batch's proof, by the number of the batch. Written by the proof coordinator. */
   proof: numbered("proof"),

@@ -6,7 +6,6 @@ import type { Bytes } from "@coracle/evm";
 
 export interface Records {
   get(name: string): Bytes | undefined;
-  /** The records whose names begin with the prefix, sorted by name. */
   list(prefix: string, options?: ListOptions): Iterable<NamedValue>;
 }
 

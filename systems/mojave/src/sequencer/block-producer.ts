@@ -28,7 +28,7 @@ import type { Records } from "../records/records.ts";
 import { Throttle, waitingSizes } from "../settlement/backlog.ts";
 import type { Sequencer } from "./open.ts";
 
-/** The most bytes of transactions in a block. A block is one entry of the log, which is limited to 16 MiB. */
+/** Maximum size of a block's transactions. A block is one entry of the log, which is limited to 16 MiB. */
 const MAX_BYTES = 4 << 20;
 /**
  * The share of the time between two blocks that may be spent on executing transactions. The other sequencers must

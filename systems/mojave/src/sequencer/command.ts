@@ -18,8 +18,8 @@ export type Command =
  */
 const COMMANDS_VERSION = 1;
 /**
- * What a sequencer tells its leader. From 2 on, it can take over payouts that have tags, consolidations and raised
- * fees. From 3 on, it follows the rollup's policy, and knows commitments to several batches.
+ * The feature level that a sequencer reports to its leader. 2: it can take over payouts with tags, consolidations and
+ * fee bumps. 3: it follows the rollup's policy, and knows commitments to several batches.
  */
 export const SEQUENCER_VERSION = 3;
 
@@ -33,7 +33,7 @@ const bodies: { readonly [K in Command["kind"]]: (command: Extract<Command, { ki
 
 export function encodeCommand(command: Command): Bytes {
   const body = (bodies[command.kind] as (command: Command) => readonly RlpInput[])(command);
-  // After the body, where sequencers that don't know them don't look.
+  // The senders follow the body, where older sequencers ignore them.
   const senders = command.kind === "transactions" && command.senders ? [command.senders] : [];
   return encodeRlp([COMMANDS_VERSION, KINDS.indexOf(command.kind) + 1, body, ...senders]);
 }

@@ -5,14 +5,14 @@ import type { Sequencer } from "./open.ts";
 
 /** A standby is not ready if its data is older than this. */
 const READY_LAG_MS = 10_000;
-/** The most log entries that may be waiting to be applied. A few are always on their way. */
+/** Maximum number of unapplied log entries for a ready standby. A few are always in flight. */
 const MAX_BACKLOG = 100;
 
 const EMPTY_DISK =
   "this disk is empty, and the Lease names a rollup. If all sequencers have lost their disks, run mojave-sequencer rebuild, " +
   "and then coracle restore mojave. Deleting the Lease instead begins a new rollup";
 
-/** Why a sequencer does not take the Lease. The log's own advice for an empty disk would give the rollup up. */
+/** Why a sequencer does not take the Lease. Replaces the log's advice for an empty disk, which loses the rollup. */
 export const withAdvice = (abstention: string): string =>
   abstention.startsWith("this disk is empty") ? EMPTY_DISK : abstention;
 

@@ -41,9 +41,7 @@ const GAUGES: GaugeTable<MetricSources> = {
 const BUCKETS = [0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
 export interface SequencerMetrics {
-  /** Functions that the log calls. */
   readonly log: LogMetrics;
-  /** Starts to report on this sequencer. */
   observe(observed: MetricSources): void;
 }
 

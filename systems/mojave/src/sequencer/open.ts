@@ -32,7 +32,6 @@ import { Submission, type SubmissionOptions } from "./submission.ts";
 export interface SequencerOptions
   extends Pick<SubmissionOptions, "forward" | "maxTransactionGas">,
     Pick<ReplicatedLogOptions, "proof" | "tls" | "timing" | "minInSync" | "fastFailover" | "isFull" | "metrics"> {
-  /** The pod's name. */
   readonly id: string;
   readonly dir: string;
   readonly network: Network;
@@ -45,7 +44,7 @@ export interface SequencerOptions
   readonly replicationPort: number;
   /** How many of the newest blocks to keep at least. Default: all. */
   readonly retainedBlocks?: number | undefined;
-  /** The most blocks in a batch. Default: 256. */
+  /** Maximum number of blocks per batch. Default: 256. */
   readonly batchBlocks?: number | undefined;
   /** Whether the data may be lost when the machine stops, as in tests. */
   readonly isTemporary?: boolean;
@@ -59,9 +58,7 @@ export interface Sequencer {
   readonly log: OpenReplicatedLog;
   readonly state: SequencerState;
   readonly idleTracker: IdleTracker;
-  /** The functions behind JSON-RPC. */
   readonly service: NodeService;
-  /** What this sequencer offers to nodes. */
   readonly feed: FeedSource;
   /** Resolves once every in-sync sequencer has the block. Rejects in the same way as `propose`. */
   addBlock(candidate: Candidate, encoded: Bytes, seal: Bytes): Promise<void>;
@@ -79,7 +76,6 @@ const NOBODY: PeerDirectory = { peers: () => [], subscribe: () => () => undefine
  */
 const SPARE_STATES = 744;
 
-/** The chain's folder in `dir`. */
 export const chainDirIn = (dir: string): string => join(dir, "chain");
 export const recordsDirIn = (dir: string): string => join(dir, "records");
 export const logDirIn = (dir: string): string => join(dir, "log");

@@ -1,6 +1,6 @@
 /**
- * The `moj_*` methods that a sequencer answers while its chain's thread executes a block. The thread of JSON-RPC imports
- * this module by its URL.
+ * The `moj_*` methods that a sequencer's RPC thread answers from disk, even while the chain's thread executes a block.
+ * The RPC thread imports this module by its URL.
  */
 import { compiledUrl } from "@coracle/base/threads";
 import type { Backend, ChainReader, CustomMethods } from "@coracle/evm";
@@ -28,7 +28,7 @@ export function methodsOver({ chain, refresh, extension }: Backend, records: Sto
       refresh?.();
       records.refresh();
       const view = storedView(chain, records);
-      // A search would hold up all other small reads here.
+      // Leave a search through blocks to the chain's thread: here it would hold up all other reads.
       return view && !needsSearch(view, id) ? getTransfers(view, id) : extension?.call(GET_TRANSFERS, [id]);
     },
   };

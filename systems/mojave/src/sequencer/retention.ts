@@ -37,10 +37,10 @@ export class Retention {
     const newest = checkpoints.newest ?? 0n;
     // While a checkpoint waits for proofs, a later one would be of no use.
     if (newest === base && head - base >= blocks / 2n && head - this.#triedAt >= blocks / 100n) this.#make(head, base);
-    const wanted = head - blocks + 1n;
-    if (wanted <= 1n) return 0n;
+    const oldestRetained = head - blocks + 1n;
+    if (oldestRetained <= 1n) return 0n;
     const unpublished = isPublishing(records) ? firstUnpublished(records, settledHeight(records) ?? 0n) : head;
-    return [wanted, base, unpublished, firstNeededHeight(records, chain.state) ?? head].reduce((a, b) =>
+    return [oldestRetained, base, unpublished, firstNeededHeight(records, chain.state) ?? head].reduce((a, b) =>
       a < b ? a : b,
     );
   }

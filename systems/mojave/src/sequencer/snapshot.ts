@@ -14,7 +14,7 @@ const VERSION = 1;
 const PREFIX_BYTES = 4;
 /** Records are combined into parts of about this size. */
 const PART_BYTES = 256 << 10;
-/** The most bytes in a part: the pool's 64 MiB and some overhead. */
+/** Maximum size of a part: the pool's 64 MiB and some overhead. */
 const MAX_BYTES = 80 << 20;
 
 export interface Snapshot {
@@ -52,7 +52,6 @@ function part(content: RlpInput): Bytes {
 }
 
 export interface SnapshotReader {
-  /** The transactions that were waiting. */
   readonly waiting: readonly Bytes[];
   /** Read the records to the end before reading the chain. */
   records(): AsyncIterable<readonly NamedValue[]>;

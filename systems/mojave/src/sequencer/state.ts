@@ -43,15 +43,14 @@ import { encodeSnapshot, readSnapshot } from "./snapshot.ts";
 export type Outcome = { readonly refused?: string };
 
 export interface StateOptions {
-  /** The chain's folder. */
   readonly chainDir: string;
   readonly node: ChainNode;
   readonly records: RecordStore;
   /** Whether this sequencer leads. A leader applies all entries at once, because its proposals need answers. */
   readonly isLeading?: () => boolean;
-  /** How long a standby may apply entries before other work gets a turn. Default: 50 ms. */
+  /** How long a standby may apply entries before it yields to the event loop. Default: 50 ms. */
   readonly turnMs?: number;
-  /** The queue of the chain and the records. A standby pauses while it is long. */
+  /** The disk write queue of the chain and the records. A standby pauses while it is long. */
   readonly queue?: Pick<WriteQueue, "length">;
 }
 
@@ -89,7 +88,6 @@ export class SequencerState implements StateMachine {
     return this.#applied;
   }
 
-  /** Calls the listener after entries were applied. */
   subscribe(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -105,8 +103,8 @@ export class SequencerState implements StateMachine {
   }
 
   /**
-   * Applies entries, as many as fit in its turn, and returns their outcomes. The log passes the remaining ones again
-   * with the next entries, unless they have been applied by then.
+   * Applies entries and returns their outcomes. A standby stops after `turnMs`. The log passes the remaining entries
+   * again with the next ones, unless they have been applied by then.
    */
   apply(entries: readonly Entry[]): readonly Outcome[] {
     const { turnMs = TURN_MS, isLeading = () => true, queue } = this.#options;

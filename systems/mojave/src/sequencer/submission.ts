@@ -42,7 +42,7 @@ export interface SubmissionOptions {
 /** How long a transaction may wait for a leader. It is longer than a Lease lasts. */
 const TIMEOUT_MS = 20_000;
 const RETRY_MS = 50;
-/** The most transactions that may wait for a leader. Further ones are refused. */
+/** Maximum number of transactions that may wait for a leader. Further ones are refused. */
 const MAX_WAITING = 10_000;
 /**
  * Transactions are submitted and logged in groups, which end once they have this size: about 150 transfers. A standby
@@ -60,7 +60,7 @@ interface QueuedTransaction {
 
 export class Submission {
   readonly #options: SubmissionOptions;
-  /** The entries of transactions that are in this pool but not yet in the log. */
+  /** The pending log proposals of transactions that are already in this pool. */
   readonly #uncommitted = new Set<Promise<unknown>>();
   /** What `submitOne` has got since the last microtask. */
   readonly #queued: QueuedTransaction[] = [];

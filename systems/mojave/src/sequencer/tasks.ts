@@ -28,7 +28,6 @@ export interface TaskSources {
   readonly sequencer: Sequencer;
   readonly settings: SequencerSettings;
   readonly network: Network;
-  /** The clocks of the other sequencers. */
   readonly times: () => Promise<readonly number[]>;
   readonly logger: Logger;
 }
@@ -54,7 +53,7 @@ export function leaderTasks(sources: TaskSources): readonly LeaderTask[] {
   ];
 }
 
-/** These also run without a Bitcoin node, so that no fee and no slowness stay from a time with one. */
+/** These tasks also run without a Bitcoin node, to clear a minimum tip or a throttle left from when there was one. */
 function policyTasks({ sequencer, settings }: TaskSources): readonly LeaderTask[] {
   const { "idle.blockTime": idleBlockMs, "idle.commitTime": idleCommitMs, "bitcoin.data": dataFrom } = settings;
   const address = bitcoinAddress(settings);

@@ -1,6 +1,6 @@
 /**
- * Slows the blocks down while Bitcoin can't keep up with their transactions. What is not on Bitcoin yet can't be
- * rebuilt from it, and withdrawals wait behind it.
+ * Throttles block size while too much transaction data waits to be published on Bitcoin. Unpublished blocks can't be
+ * rebuilt from Bitcoin, and withdrawals wait behind them.
  */
 import { setImmediate } from "node:timers/promises";
 import { pause } from "@coracle/base/async";
@@ -13,7 +13,7 @@ import type { Records } from "../records/records.ts";
 import { recordedFinality } from "./status.ts";
 
 export interface BacklogOptions {
-  /** The size of the transactions that may wait for Bitcoin before the blocks slow down. Infinity: any. */
+  /** Maximum size of unpublished transactions before blocks are throttled. Infinity: no limit. */
   readonly maxBytes: number;
   /** How often to look. Default: 1 s. */
   readonly pollMs?: number;
@@ -21,7 +21,7 @@ export interface BacklogOptions {
 
 /** About half of what Bitcoin takes: nodes keep 400 KB of one chain of transactions, for a block every ten minutes. */
 export const THROTTLED_BYTES_PER_SECOND = 300;
-/** The largest transaction fits after a while. */
+/** The token bucket's capacity. The largest transaction fits in it. */
 const MAX_SAVED_BYTES = 256 << 10;
 /** The share of the limit at which the blocks get their full size again. */
 const LOW_WATERMARK = 0.9;
@@ -51,7 +51,7 @@ export const createBacklogTask = ({ maxBytes, pollMs = 1_000 }: BacklogOptions):
   },
 });
 
-/** Records it, so that every sequencer's status shows it, and the next leader is slow from its first block on. */
+/** Records whether blocks are throttled, so that every status shows it and the next leader throttles at once. */
 async function publish({ records, record, logger }: Term, bytes: number, maxBytes: number): Promise<void> {
   const wasSlow = records.get(recordNames.throttled) !== undefined;
   const isSlow = bytes > (wasSlow ? LOW_WATERMARK : 1) * maxBytes;
@@ -107,8 +107,8 @@ export class Throttle {
   #lastAt: number | undefined;
 
   /**
-   * The most bytes of transactions for a block that is made `now`, by the monotonic clock in milliseconds. It ends before
-   * the first of `sizes` that does not fit. Otherwise smaller ones with lower tips would use up what is saved for it.
+   * Maximum size of the transactions in a block made at `now`, in monotonic milliseconds. Stops before the first of
+   * `sizes` that does not fit. Otherwise smaller transactions with lower tips would use up the budget saved for it.
    */
   allowance(records: Records, now: number, sizes: Iterable<number>): number {
     const isSlow = records.get(recordNames.throttled) !== undefined;

@@ -38,7 +38,7 @@ export interface Span {
   readonly part?: PayloadPart;
 }
 
-/** The blocks' data may need several reveals. Each has the whole commitment, which counts once the last is there. */
+/** A chunk of the blocks' data, one per reveal. Each reveal repeats the commitment, which counts after the last. */
 export interface PayloadPart {
   /** The hash of the data of all parts (`data/payload.ts`). */
   readonly id: Hash;

@@ -1,4 +1,7 @@
-/** Decides what the committer signs next. Pure: `submitter.ts` records the decision first, and then sends it. */
+/**
+ * Decides which commit and reveal transactions the committer signs next to publish batches on Bitcoin, including fee
+ * bumps. Each spends the previous one, forming the "commitment chain". Pure: `submitter.ts` records and sends them.
+ */
 import { areEqual } from "@coracle/evm";
 import { generationOf } from "../leader/key-history.ts";
 import type { CommitRevealPair } from "./commit-reveal.ts";
@@ -69,9 +72,9 @@ interface ChainPosition extends Pick<SignDecision, "inscription" | "from"> {
  * virtual bytes.
  */
 const FEE_BUMP_FACTOR = 1.5;
-/** Bitcoin Core takes a transaction that pays over 10,000 satoshis for each virtual byte for a mistake. */
+/** Bitcoin Core rejects a fee rate above 10,000 sat/vB as a mistake. */
 const MAX_OWN_RATE = 9_000;
-/** The virtual bytes of a pair besides its script, if its commit spends the most coins that it may. */
+/** The virtual size of a pair without its script, if the commit has the maximum number of inputs. */
 const MAX_PAIR_OVERHEAD = 1_500;
 
 export function decide(state: DecisionInput): Decision {
@@ -100,15 +103,12 @@ function afterRefusal(state: DecisionInput, { entry, transaction, reason }: Refu
     return {
       problem: `Batch ${batch} waits: Bitcoin wants higher fees than ${state.maxFeeRate} satoshis for each virtual byte, which is the most allowed.`,
     };
-  // A commit may have to outbid a conflicting transaction with all that follows it. Its reveal, which is far larger, need not.
+  // A commit may have to outbid a conflicting transaction and all its descendants. The far larger reveal need not.
   if (transaction === pair.commit) return wholePair(state, entry, rate);
   return withReveal(state, entry, pair.commit, commitOf(pair.reveal), atRate(rate)) ?? withNewCommit(state, entry);
 }
 
-/**
- * Raises the fee of the last reveal so that it pays for all unconfirmed transactions before it. Miners then take them
- * together.
- */
+/** Child pays for parent: raises the last reveal's fee so that it pays for all its unconfirmed ancestors. */
 function bumpFee(state: DecisionInput): Decision {
   const { pending, feeRate, maxFeeRate } = state;
   const last = pending.entries.at(-1);
@@ -118,8 +118,8 @@ function bumpFee(state: DecisionInput): Decision {
   const size = sizeOf(waiting);
   const paid = waiting.reduce((sum, each) => sum + each.fee, 0n);
   const rate = Math.min(maxFeeRate, Math.max(feeRate, (Number(paid) / size) * FEE_BUMP_FACTOR));
-  const [wanted, highest] = [atRate(rate)(size) - paid + reveal.fee, atRate(MAX_OWN_RATE)(reveal.size)];
-  const fee = wanted < highest ? wanted : highest;
+  const [targetFee, highest] = [atRate(rate)(size) - paid + reveal.fee, atRate(MAX_OWN_RATE)(reveal.size)];
+  const fee = targetFee < highest ? targetFee : highest;
   if (fee < reveal.fee + BigInt(reveal.size)) return undefined;
   return withReveal(state, last, commit, commitOf(reveal), () => fee);
 }
@@ -137,11 +137,11 @@ function nextInscription(state: DecisionInput): Decision {
   };
 }
 
-/** The commit has too few coins for its reveal. Once it is in a block, another commit can spend it, and add coins. */
+/** For a commit whose value can't pay its reveal. Once it is mined, another commit can spend it and add coins. */
 const withNewCommit = (state: DecisionInput, position: ChainPosition): Decision =>
   position.from?.leaf ? wholePair(state, position, state.feeRate) : withoutCoins(state, position);
 
-/** `rate` is that of the commit. */
+/** Signs a new commit and its reveal. `rate` is the commit's fee rate. */
 function wholePair(state: DecisionInput, position: ChainPosition, rate: number): Decision {
   const { ledger, pending, wallet, feeRate, isFundingLost } = state;
   const { from, inscription, pair } = position;

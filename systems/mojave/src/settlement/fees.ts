@@ -29,17 +29,17 @@ export interface DataFeeOptions {
 
 /** A byte in a witness counts as a quarter of a virtual one. */
 const BYTES_PER_VIRTUAL_BYTE = 4;
-/** The least gas for a byte of calldata that is not zero (EIP-7623). Runs of zeros compress to almost nothing. */
+/** The minimum gas for a non-zero byte of calldata (EIP-7623). Runs of zeros compress to almost nothing. */
 const GAS_PER_BYTE = 40;
 
 /** In wei per unit of gas. */
 export const tipFor = (feeRate: number, percent: number): bigint =>
   BigInt(Math.ceil((feeRate * Number(WEI_PER_SATOSHI) * percent) / (100 * BYTES_PER_VIRTUAL_BYTE * GAS_PER_BYTE)));
 
-/** Falls at once, but rises by at most an eighth. So a suggested tip is still enough after the next step. */
-export function nextTip(current: bigint, wanted: bigint): bigint {
+/** The minimum tip falls at once, but rises by at most an eighth, so that a suggested tip survives the next step. */
+export function nextTip(current: bigint, targetTip: bigint): bigint {
   const highest = current + current / 8n + 1n;
-  return current > 0n && wanted > highest ? highest : wanted;
+  return current > 0n && targetTip > highest ? highest : targetTip;
 }
 
 export const requiredTip = (records: Records): bigint => toInteger(records.get(recordNames.minimumTip) ?? EMPTY);
@@ -64,7 +64,7 @@ export const createDataFeeTask = (options: DataFeeOptions): LeaderTask => ({
     const { records, record, signal } = term;
     const { percent, maxFeeRate, pollMs = 30_000 } = options;
     const bitcoin = options.bitcoin && onSameChain(options.bitcoin, term);
-    const wanted = async (): Promise<bigint> => {
+    const targetTip = async (): Promise<bigint> => {
       if (!bitcoin || percent === 0 || !isPublishing(records)) return 0n;
       const { chain } = await bitcoin.tip();
       const feeRate = Math.min(maxFeeRate, await bitcoin.feeRate(SOON_BLOCKS));
@@ -73,7 +73,7 @@ export const createDataFeeTask = (options: DataFeeOptions): LeaderTask => ({
     while (!signal.aborted) {
       const current = requiredTip(records);
       // The committer reports a node that does not answer. The price stays meanwhile.
-      const tip = nextTip(current, await wanted().catch(unlessBitcoin(current)));
+      const tip = nextTip(current, await targetTip().catch(unlessBitcoin(current)));
       if (tip !== current) await record([[recordNames.minimumTip, tip > 0n ? fromInteger(tip) : undefined]]);
       await pause(isPublishing(records) ? pollMs : Math.min(pollMs, 1_000), signal);
     }

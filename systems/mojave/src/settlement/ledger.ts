@@ -63,8 +63,8 @@ const MIN_SATOSHIS = 1000n;
 export const heightOf = ({ locator }: CommitterLedger): number => locator[0].height;
 
 /**
- * The coins that may be added to the commitment chain after this point. Once it has left a wallet, that wallet's coins
- * are ignored: a thief of the old key could hold up commitments by spending them.
+ * The coins that may fund the commitment chain after this point. After a key rotation, the old wallet's coins are
+ * ignored: a thief of the old key could hold up commitments by spending them.
  */
 export const usableCoins = ({ coins }: CommitterLedger, after: CommitmentProgress | undefined): readonly Coin[] =>
   coins.filter(({ generation = 0 }) => generation >= (after?.generation ?? 0));
@@ -207,7 +207,7 @@ export const encodeLedger = ({ chain, confirmations, locator, coins, minedTransa
     minedTransactions.map(minedFields),
   ]);
 
-/** The first version reads only the first six. */
+/** The RLP fields of a transaction. The first version reads only the first six. */
 const minedFields = ({
   txid,
   height,
@@ -228,7 +228,7 @@ const minedFields = ({
 
 const number = (value: Bytes) => Number(toInteger(value));
 
-/** After the first three come four fields of an upload, if there is one, and the generation, unless it is 0. */
+/** Decodes the fields after the sixth: three fixed ones, four of an upload if any, and the generation unless 0. */
 function spanFields([leaf = EMPTY, spanReveals = EMPTY, hasData = EMPTY, ...rest]: readonly Bytes[]) {
   const [id, last, count, done] = rest;
   return {
@@ -240,14 +240,14 @@ function spanFields([leaf = EMPTY, spanReveals = EMPTY, hasData = EMPTY, ...rest
   };
 }
 
-type Row = readonly [Bytes, Bytes, Bytes, Bytes, Bytes, Bytes, ...Bytes[]];
+type EncodedEntry = readonly [Bytes, Bytes, Bytes, Bytes, Bytes, Bytes, ...Bytes[]];
 
 type Fields = readonly [
   chain: Bytes,
   confirmations: Bytes,
   locator: Bytes,
-  coins: readonly Row[],
-  minedTransactions: readonly Row[],
+  coins: readonly EncodedEntry[],
+  minedTransactions: readonly EncodedEntry[],
 ];
 
 export function decodeLedger(bytes: Bytes): CommitterLedger {

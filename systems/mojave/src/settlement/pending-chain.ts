@@ -1,6 +1,6 @@
 /**
- * Finds the recorded transactions that continue the commitment chain in Bitcoin's blocks. Other recorded ones are
- * obsolete and will be signed again when their turn comes.
+ * Finds the recorded, unconfirmed commit and reveal transactions that continue the committer's chain of mined ones
+ * (`ledger.ts`). Other recorded pairs are obsolete, and are signed again when they are next in the chain.
  */
 import type { Outpoint } from "../bitcoin/block.ts";
 import { recordNames } from "../records/names.ts";
@@ -33,7 +33,7 @@ export interface PendingInscription extends SignedInscription {
 export interface PendingChain {
   readonly entries: readonly PendingInscription[];
   readonly end: ChainEnd | undefined;
-  /** Whether further pairs are recorded, for which nodes have no room yet. That happens after a reorganisation. */
+  /** Whether further recorded pairs exceed the mempool's ancestor limit. That happens after a reorganisation. */
   readonly hasMore: boolean;
 }
 

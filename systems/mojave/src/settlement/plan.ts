@@ -1,12 +1,13 @@
 /**
- * Decides what to publish next, and when. A commitment covers a "span", all batches that have their proofs by then:
+ * Decides which commitment to publish on Bitcoin next, and when. A commitment covers a "span": all batches proven by
+ * then.
  *
- * - While none is on its way, the next is due at once. So a rollup with few transactions makes one for each block of
- *   Bitcoin at most. An idle rollup waits for `idleCommitMs`.
- * - While one is on its way, another follows it only if it has much data.
+ * - While none is unconfirmed, the next is due at once. So a rollup with few transactions makes at most one per Bitcoin
+ *   block. An idle rollup waits for `idleCommitMs`.
+ * - While one is unconfirmed, another follows only if it has at least half a part of data.
  *
- * Nothing of this is recorded. The commitment chain on Bitcoin shows which part is next, and a new leader compresses
- * the same blocks again. If its result differs, it begins again with the first part.
+ * None of this is stored. The transactions on Bitcoin show which part of the data is next, and a new leader compresses
+ * the same blocks again. If its result differs, it starts again with the first part.
  */
 import { setImmediate } from "node:timers/promises";
 import { areEqual, type Block, type Bytes, EMPTY, type Hash, type Header, keccak256, toInteger } from "@coracle/evm";
@@ -62,8 +63,8 @@ export class CommitmentPlanner {
     const { records } = this.#term;
     const policy = policyIn(records);
     if (policy.idleCommitMs === 0 && policy.dataFrom === 0 && !end.spanReveals) return this.single(end);
-    const wanted = records.get(recordNames.batchWanted);
-    const facts = [end.batch, end.upload?.id, end.upload?.done, isWaiting, lastProven(records), wanted];
+    const endHeight = records.get(recordNames.batchWanted);
+    const facts = [end.batch, end.upload?.id, end.upload?.done, isWaiting, lastProven(records), endHeight];
     const generations = [end.generation ?? 0, generationOf(keyHistoryIn(records))];
     const cacheKey = [...facts, ...generations, ...Object.values(policy)].join(" ");
     if (this.#known?.cacheKey !== cacheKey) this.#known = { cacheKey, inscription: await this.#plan(end, isWaiting) };
@@ -82,7 +83,7 @@ export class CommitmentPlanner {
     if (rest) return rest;
     const span = await this.#gather(end.batch);
     if (!span) return undefined;
-    // The last reveal pays for raising the fees of all before it, and a small one can't.
+    // The last reveal pays for fee bumps of all its ancestors, which a small one can't.
     const isDue = isWaiting ? (span.payload?.length ?? 0) >= this.#maxPartBytes / 2 : await this.#isDue(span);
     return isDue ? this.#partOf(end, span, 0) : undefined;
   }
@@ -145,10 +146,10 @@ export class CommitmentPlanner {
 
   async #isDue({ first, batch }: SpanData): Promise<boolean> {
     const { records, signal } = this.#term;
-    const wanted = toInteger(records.get(recordNames.batchWanted) ?? EMPTY);
+    const endHeight = toInteger(records.get(recordNames.batchWanted) ?? EMPTY);
     const isCutShort = batch.number < lastProven(records);
     const [before, newest] = [this.#headerAt(first - 1n), this.#headerAt(batch.last)];
-    if (isCutShort || (first <= wanted && wanted <= batch.last) || !before || !newest) return true;
+    if (isCutShort || (first <= endHeight && endHeight <= batch.last) || !before || !newest) return true;
     if (Number(newest.timestamp - before.timestamp) * 1000 >= policyIn(records).idleCommitMs) return true;
     for (let height = batch.last; height >= first - BigInt(IDLE_AFTER_BLOCKS); height--) {
       const header = height > 0n ? this.#headerAt(height) : undefined;

@@ -1,4 +1,4 @@
-/** What the reveals on the commitment chain amount to. The committer and all readers of Bitcoin count them alike. */
+/** Tracks which batches the reveal transactions on Bitcoin have committed, for the committer and all readers alike. */
 import { areEqual, type Hash } from "@coracle/evm";
 import type { Batch } from "../batch/batch.ts";
 import { generationOf } from "../leader/key-history.ts";
@@ -43,8 +43,8 @@ export const progressOf = ({
 });
 
 /**
- * A commitment counts once all its parts have come, in order and with no other reveal between them. Parts that another
- * reveal has interrupted count for nothing: the sequencers have lost those blocks, or have begun again.
+ * A commitment counts once all its parts have come, in order and with no other reveal between them. Interrupted parts
+ * are discarded: the sequencers have lost those blocks, or have started again.
  */
 export function withReveal(before: PartialCommitment | undefined, { batch, span }: Commitment) {
   if (!span?.part) return { isComplete: true, upload: undefined };
@@ -56,7 +56,7 @@ export function withReveal(before: PartialCommitment | undefined, { batch, span 
   return { isComplete: isNext && isLast, upload };
 }
 
-/** `hasBatch` is false for a batch that the rollup does not have. Readers then drop what its commitment replaces. */
+/** The progress after a reveal. If `hasBatch` is false, it falls back to before the batches that this replaces. */
 export function advance(
   before: CommitmentProgress,
   commitment: Commitment,

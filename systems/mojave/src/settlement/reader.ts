@@ -16,7 +16,6 @@ import { commitmentIn, type FoundCommitment, PROTOCOL_ID, spanOf } from "./commi
 import { isSame } from "./ledger.ts";
 import { type PartialCommitment, withReveal } from "./progress.ts";
 
-/** Where a transaction is. */
 export interface TransactionLocation extends BlockRef {
   readonly txid: string;
 }
@@ -41,7 +40,7 @@ export interface RollupIdentity {
 
 interface ChainedTransaction extends TransactionLocation {
   readonly commitment: FoundCommitment | undefined;
-  /** That of the last commitment so far. */
+  /** The key history of the last commitment so far. */
   readonly keyHistory: KeyHistory | undefined;
 }
 
@@ -74,7 +73,6 @@ export class CommitmentReader {
     }
   }
 
-  /** The last block that was read. */
   get lastBlock(): BlockRef | undefined {
     return this.#locator?.[0];
   }

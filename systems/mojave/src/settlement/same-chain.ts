@@ -1,6 +1,6 @@
 /**
- * Ties a rollup to one chain of Bitcoin. The bridge's key is valid on all of them, so a node of another chain would look
- * like a reorganisation, and its worthless payments like deposits.
+ * Pins a rollup to one Bitcoin network. The bridge's key is valid on all of them, so a node of another network would
+ * look like a reorganisation, and its worthless payments like deposits.
  */
 
 import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
@@ -10,7 +10,7 @@ import type { Term } from "../leader/task.ts";
 import { recordNames } from "../records/names.ts";
 import { decodeLedger } from "./ledger.ts";
 
-/** Bitcoin itself lets new coins be spent at this depth. */
+/** Bitcoin's coinbase maturity. */
 const FINAL_DEPTH = 100;
 
 /**
@@ -42,11 +42,11 @@ async function requireChain({ records, record }: Pick<Term, "records" | "record"
   const recorded = records.get(recordNames.bitcoinChain);
   const ledger = records.get(recordNames.settlement);
   // A rollup that began without this record has at least the chain's name in its ledger.
-  const wanted = recorded ? Buffer.from(recorded).toString() : ledger && decodeLedger(ledger).chain;
-  if (wanted !== undefined && wanted !== (recorded ? found : name))
+  const expectedChain = recorded ? Buffer.from(recorded).toString() : ledger && decodeLedger(ledger).chain;
+  if (expectedChain !== undefined && expectedChain !== (recorded ? found : name))
     throw new BitcoinError(
       "foreign",
-      `The Bitcoin node has the chain ${found}, but this rollup is on ${wanted}. Nothing of it was believed. Correct BITCOIN_URL.`,
+      `The Bitcoin node has the chain ${found}, but this rollup is on ${expectedChain}. Nothing of it was believed. Correct BITCOIN_URL.`,
     );
   const read = records.get(recordNames.bridgeLocator);
   const locator = read && decodeLocator(read);

@@ -1,10 +1,10 @@
 /**
- * Signs the committer's transactions. Each of them can be replaced (BIP 125), and the next one spends its first
- * output.
+ * Signs the committer's Taproot commit and reveal transactions. Each is replaceable (BIP 125), and the next one spends
+ * its first output.
  *
- * Only its script can spend the commit of a single batch. That script follows from the batch, so it is never lost. The
- * script for a span of batches is lost with the sequencers' disks, and would end the commitment chain for good. So the
- * committer's key can spend such a commit too. For that it needs the script's hash, which a second output has.
+ * The commit for a single batch has only a script path, since that script can be derived from the batch. The script for
+ * a span of batches is lost with the sequencers' disks, which would end the chain of transactions for good. So such a
+ * commit also has a key path for the committer. Spending that needs the script's leaf hash, which a second output has.
  */
 import { areEqual, type Bytes, concat } from "@coracle/evm";
 import { p2tr, Transaction } from "@scure/btc-signer";
@@ -16,7 +16,7 @@ export interface SpendableOutput extends Outpoint {
   /** For the output of a span's commit: its script, and the hash that the commit names. */
   readonly commits?: Bytes | undefined;
   readonly leaf?: Bytes | undefined;
-  /** Whose they are; see `walletAt`. */
+  /** The number of key rotations before the wallet that owns it; see `walletAt`. */
   readonly generation?: number | undefined;
 }
 
@@ -41,7 +41,6 @@ export interface Wallet {
   readonly key: Bytes;
   readonly publicKey: Bytes;
   readonly address: string;
-  /** The address's script. */
   readonly script: Bytes;
   /** The wallets of the sequencers' earlier keys, oldest first. A rollup that was rebuilt may lack some. */
   readonly former?: readonly (Wallet | undefined)[];
@@ -63,7 +62,7 @@ export type FeeForSize = (size: number) => bigint;
 type Input = NonNullable<Parameters<Transaction["addInput"]>[0]>;
 
 const SIGNATURE = new Uint8Array(64);
-/** Says that the script is alone in the output's tree. */
+/** A placeholder with the size of the control block for a tree with one script. */
 const CONTROL_BLOCK = new Uint8Array(33);
 /** Nodes do not relay a taproot output with a lower value. */
 const MIN_OUTPUT = 330n;
@@ -121,7 +120,7 @@ export function signReveal(
 
 interface SignableInput extends SpendableOutput {
   readonly script: Bytes;
-  /** How it is locked. */
+  /** The Taproot fields that say how to spend it. */
   readonly how: Input;
   readonly key: Bytes;
 }

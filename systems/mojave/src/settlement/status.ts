@@ -78,7 +78,7 @@ export function committerAddress(records: Records): string | undefined {
   return chain && key && committerWallet(key, chain).address;
 }
 
-/** The last batch that is in a block of Bitcoin, or that has a commitment of its own on the way there. */
+/** The last batch that is in a block of Bitcoin, or that has an unconfirmed single-batch commitment. */
 export const lastCommitted = (records: Records): number =>
   Math.max(
     Number(lastNumber(records, "commitment")),

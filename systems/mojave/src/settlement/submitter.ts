@@ -1,6 +1,6 @@
 /**
- * Carries out what `plan.ts` and `decide.ts` decide: follows Bitcoin, records the decisions and sends the recorded
- * transactions. Lives for one term, or until the key is rotated.
+ * The committer's driver: follows Bitcoin, records the commit and reveal transactions that `plan.ts` and `decide.ts`
+ * choose, and broadcasts them. Lives for one term, or until the key is rotated.
  */
 import type { Bytes } from "@coracle/evm";
 import { hasBatch } from "../batch/batch.ts";
@@ -31,7 +31,7 @@ export interface SubmitterOptions {
   readonly maxFeeRate: number;
   /** At the very first start, the height from which to look for the committer's coins. Default: 1000 below the tip. */
   readonly fromHeight?: number;
-  /** The most bytes of data in one reveal. Default: 96,000. */
+  /** Maximum size of the data in one reveal. Default: 96,000. */
   readonly maxPartBytes?: number | undefined;
 }
 
@@ -43,8 +43,7 @@ const FIRST_SCAN_BLOCKS = 1000;
 /** More decisions than a round ever needs: 12 pairs, each signed again a few times. */
 const MAX_DECISIONS = 64;
 /**
- * Reveals for spans of batches have the blocks' data a second time, so their records go at this depth. They can be
- * signed again.
+ * The records of span reveals duplicate the blocks' data, so they are deleted at this depth. They can be signed again.
  */
 const SPAN_REVEAL_KEPT_BLOCKS = 100;
 
@@ -69,7 +68,7 @@ export class CommitmentSubmitter {
    */
   #first = { id: "", height: 0 };
   #unavailableSince: number | undefined;
-  /** Whether all blocks since Bitcoin's genesis were replaced: a test chain has begun anew, and no old coin returns. */
+  /** Whether a test chain was reset to its genesis, so that no old coin will return. */
   #isChainNew = false;
   /** The ids of transactions that Bitcoin has accepted since its last block. */
   readonly #accepted = new Set<string>();
@@ -132,7 +131,7 @@ export class CommitmentSubmitter {
     return ledger;
   }
 
-  /** Sequencers that have lost all their disks begin a new rollup by themselves, with the key from their Secret. */
+  /** Whether Bitcoin has an earlier rollup with this key, as after the sequencers have lost all their disks. */
   #isFormerRollup({ minedTransactions }: CommitterLedger): boolean {
     const last = minedTransactions.at(-1);
     return last?.hasData === true && last.batch === 0n && !this.#term.records.get(recordNames.settlement);

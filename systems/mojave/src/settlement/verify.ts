@@ -44,7 +44,6 @@ export interface Verification {
   readonly replaced: readonly MinedCommitment[];
   /** Batches that begin below this height were checked only against each other, because the node has pruned them. */
   readonly firstHeight: bigint;
-  /** The first difference, if there is any. */
   readonly difference: Difference | undefined;
 }
 

@@ -22,7 +22,6 @@ export interface SignerOptions {
   readonly dir: string;
   readonly network: Network;
   readonly key: SignerKey;
-  /** The text of `CUSTODY`. */
   readonly custody: string;
   readonly bitcoin: Bitcoin;
   readonly confirmations: number;
@@ -48,11 +47,11 @@ const GENESIS_COINS =
 
 export class Signer {
   readonly #options: SignerOptions;
-  /** Reading and signing take turns, so that a decision sees one state. */
-  readonly #inTurn = createSerialQueue();
+  /** Serializes reading and signing, so that a decision sees one state. */
+  readonly #serially = createSerialQueue();
   #node: MojaveNode | undefined;
   #cosigner: Cosigner | undefined;
-  /** Brings the cosigner up to date with both chains. Call it only in turn. */
+  /** Brings the cosigner up to date with both chains. Call it only inside the serial queue. */
   #read: (() => Promise<unknown>) | undefined;
   /** As of the last complete reading. */
   #vault: VaultStatus | undefined;
@@ -86,7 +85,7 @@ export class Signer {
     if (this.#pending >= MAX_PENDING) return { refusal: "it has too many requests" };
     this.#pending++;
     try {
-      return await this.#inTurn(() => this.#decide(request));
+      return await this.#serially(() => this.#decide(request));
     } finally {
       this.#pending--;
     }
@@ -103,11 +102,11 @@ export class Signer {
   async close(): Promise<void> {
     // Ignore an error here: the caller of `run` gets it.
     await this.#running.catch(() => undefined);
-    await this.#inTurn(async () => this.#node?.close());
+    await this.#serially(async () => this.#node?.close());
   }
 
   async #decide(request: SignRequest): Promise<SignAnswer> {
-    // The last reading may be seconds old. After a refusal, the leader waits that long again before it asks.
+    // Read again: the last read may be seconds old, and after a refusal the leader waits as long before it retries.
     if (this.#failure === undefined) await this.#read?.();
     // Without a commitment, it may follow the wrong rollup. It must then not accept a vault either.
     const lag = this.#failure ?? this.#node?.lag;
@@ -159,7 +158,7 @@ export class Signer {
       this.#failure = undefined;
     };
     this.#read = () => this.#attempt(read, signal);
-    for (; !signal.aborted; await pause(POLL_MS, signal)) await this.#inTurn(this.#read);
+    for (; !signal.aborted; await pause(POLL_MS, signal)) await this.#serially(this.#read);
   }
 
   /** Resolves with undefined after a failure that may pass, which the status then shows. */
@@ -168,7 +167,7 @@ export class Signer {
       return await work();
     } catch (error) {
       if (signal.aborted) {
-        // The reading has stopped halfway, so a request that waits must not be decided by it.
+        // The read has stopped halfway, so a queued request must not be decided on it.
         this.#failure = READING;
         return undefined;
       }

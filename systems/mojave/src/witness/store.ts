@@ -32,7 +32,7 @@ const MIN_FREE_BYTES = 2 ** 31;
 export class WitnessStore {
   readonly #options: WitnessStoreOptions;
   /** Witnesses are created one at a time. */
-  readonly #inTurn = createSerialQueue();
+  readonly #serially = createSerialQueue();
 
   constructor(options: WitnessStoreOptions) {
     this.#options = options;
@@ -40,7 +40,7 @@ export class WitnessStore {
 
   /** Returns the stored witness, or creates it. Rejects with the error of `make`. */
   of(batch: Batch, signal: AbortSignal, mayRebuild: boolean): Promise<Bytes> {
-    return this.#inTurn(() => this.#find(batch, signal, mayRebuild));
+    return this.#serially(() => this.#find(batch, signal, mayRebuild));
   }
 
   /** Deletes the witness. The next call of `of` creates it again. */

@@ -23,7 +23,7 @@ async function minedChain(blocks: number) {
   return { bitcoin, start: await startLocator(bitcoin, 0) };
 }
 
-it("catching up on small blocks yields each confirmed one, with fewer than two calls for a block", async () => {
+it("catching up on small blocks yields each confirmed one, with fewer than two RPC calls per block", async () => {
   const { bitcoin, start } = await minedChain(101);
   const before = bitcoin.asked;
   const found: number[][] = [];
@@ -45,7 +45,7 @@ it("large blocks are fetched one at a time", async () => {
   expect(counts).toEqual([1, 2, 3]);
 });
 
-it("blocks that were undone while they waited for their turn are undone by the next update", async () => {
+it("blocks that a reorg removes after they were prefetched are rolled back by the next update", async () => {
   const { bitcoin, start } = await minedChain(4);
   const found: string[] = [];
   for await (const { undoneAbove, blocks } of blockByBlock(bitcoin, start)) {
@@ -55,7 +55,7 @@ it("blocks that were undone while they waited for their turn are undone by the n
   expect(found).toEqual([":1", ":2", ":3", ":4", "2:3", ":4", ":5"]);
 });
 
-it("a step has no blocks if the chain changes to another branch in the middle of it", async () => {
+it("an update has no blocks if a reorg happens while they are fetched", async () => {
   const { bitcoin, start } = await minedChain(4);
   const { locator } = await nextBlocks(bitcoin, start, 2);
   const hashAt = (height: number) => {

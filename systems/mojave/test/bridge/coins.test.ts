@@ -51,7 +51,7 @@ it("reading a Bitcoin block takes as many database reads with 500 bridge UTXOs a
   expect(await reads(500)).toBe(await reads(1));
 });
 
-it("a withdrawal does not pass a left-out one whose payment would look the same", () => {
+it("a withdrawal does not overtake a skipped one with the same address and a similar amount", () => {
   const paidWith = (last) => {
     const withdrawals = [claimOf(60_000n, 0), claimOf(40_100n, 1), last];
     const request = { withdrawals, coins: coinsOf(1, 100_000n), required: 1, own, feeRate: 2, maxInputs: MAX_INPUTS };
@@ -70,7 +70,7 @@ it("the bridge forgets a spent UTXO once the spend is final", () => {
   expect([old, recent, unspent].map(({ outpoint }) => coinAt(draft, outpoint)?.height)).toEqual([undefined, 1, 1]);
 });
 
-it("a payout is signed as by btc-signer, yields before each input, and encodes its withdrawal numbers", async () => {
+it("a payout encodes its withdrawal numbers, and is signed like btc-signer does, yielding per input", async () => {
   const coins = coinsOf(3, 40_000n);
   const { payout } = planFor([50_000n, 60_000n], coins);
   let pauses = 0;

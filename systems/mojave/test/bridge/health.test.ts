@@ -83,7 +83,7 @@ it("no block is pruned before its withdrawals are indexed, and the status report
   expect(fixture.status.problem).toContain("number 0 has not ended");
 });
 
-it("an outage of Bitcoin is no longer reported once the bridge works again", async ({ fixture }) => {
+it("the status stops reporting a Bitcoin outage once the bridge works again", async ({ fixture }) => {
   await fixture.stop();
   const { bitcoin } = fixture;
   bitcoin.isUnavailable = true;
@@ -97,7 +97,9 @@ it("an outage of Bitcoin is no longer reported once the bridge works again", asy
   await expect.poll(reasons, { timeout: 10_000 }).toEqual([]);
 });
 
-it("with the checks on, the advice for an undone deposit names the account that nodes count", async ({ fixture }) => {
+it("with validation against Bitcoin on, the advice for a reorged deposit names the account that covers it", async ({
+  fixture,
+}) => {
   await fixture.credited(500_000n);
   await fixture.stop();
   const { records } = fixture.term;
@@ -107,7 +109,7 @@ it("with the checks on, the advice for an undone deposit names the account that 
   records.write(draft.changes());
   const advice = () => bridgeHealth({ records, rollup: rollupOf(fixture.node.chain) }).problems.at(-1);
   expect(advice()).toMatch(/undone deposit .* the withdrawal contract makes up for it$/);
-  const notice = { chain: "regtest 00", start: 0, script: "0x51", from: 0, confirmations: 1, withdrawal: 0 };
-  for (const piece of activationPieces(notice)) records.write([withPiece(records, piece)]);
+  const activation = { chain: "regtest 00", start: 0, script: "0x51", from: 0, confirmations: 1, withdrawal: 0 };
+  for (const piece of activationPieces(activation)) records.write([withPiece(records, piece)]);
   expect(advice()).toMatch(/undone deposit .* for the account 0x0+b17c1\. If they name none/);
 });

@@ -59,7 +59,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
     ["never gives a payout up", "bridge/payer", "(isLate && !hasCoins)", "false"],
     ["takes any number of coins", "bridge/plan", "alone.inputs > request.maxInputs", "false"],
     ["begins at Bitcoin's tip", "bridge/bridge", "return startHeight ??", "return 1e9 ??", 20],
-    ["lets a small withdrawal hold up others", "bridge/payer", "(await this.#replace(payout, wanted)) ??", ""],
+    ["lets a small withdrawal hold up others", "bridge/payer", "(await this.#replace(payout, targetRate)) ??", ""],
     ["waits for a payout that it has forgotten", "bridge/payer", "coins.indexOf(spent) < required", "false"],
     [
       "believes what an earlier version calls paid",

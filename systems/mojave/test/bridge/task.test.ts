@@ -23,7 +23,7 @@ describe("deposits", () => {
     expect(fixture.credits).toHaveLength(1);
   });
 
-  it("need the confirmations that nodes check for, even if the setting is lowered", async ({ fixture }) => {
+  it("need the confirmations that nodes were told to require, even if the setting is lowered", async ({ fixture }) => {
     fixture.term.records.write([policyChange(DEFAULT_POLICY)]);
     await fixture.nextRound();
     await fixture.succeed({ confirmations: 1 });
@@ -97,7 +97,7 @@ describe("withdrawals", () => {
     expect(fixture.paid).toHaveLength(2);
   });
 
-  it("are paid in the next payout if an earlier block fills a payout's limit of 100", async ({ fixture }) => {
+  it("beyond a payout's limit of 100 are paid in the next payout", async ({ fixture }) => {
     await fixture.credited(50_000_000n);
     fixture.withdraw(20_000n, someone.address, 100);
     fixture.withdraw(30_000n);

@@ -148,7 +148,9 @@ function withOtherFee({ transaction }) {
   });
 }
 
-it("a deposit without an account is known after the upgrade, and is owed once", async ({ fixture }) => {
+it("a deposit that names no account is still reported after the upgrade, and counted as owed once", async ({
+  fixture,
+}) => {
   const id = fixture.bitcoin.pay([{ satoshis: 1_000n, script: fixture.script }]);
   await fixture.credited(500_000n);
   await upgrade(fixture);

@@ -93,7 +93,7 @@ it("after the bridge's coins move to a new script, nodes accept only deposits to
   expect(node.checker.status.depositScript).toBe(toHex(next));
 });
 
-it("the keys of an earlier vault can't make a payment that counts", async () => {
+it("a payment from the bridge's former address does not count as paying a withdrawal", async () => {
   const { network, step, confirm, deposit, reader, sequencer } = await fixture();
   const [moved, left, home] = [deposit(50_000n), deposit(40_000n), fromHex(`0x0014${"11".repeat(20)}`)];
   await step();
@@ -110,7 +110,7 @@ it("the keys of an earlier vault can't make a payment that counts", async () => 
   expect([...node.rollup.records.list(`check/payment/${toHex(home)}`)]).toEqual([]);
 });
 
-it("after a rebuild, the checks begin behind the deposits that have their credits", async () => {
+it("after a rebuild, validation against Bitcoin starts after the deposits that were already minted", async () => {
   const { network, sequencer, step, deposit, reader, crediting } = await fixture(0);
   deposit(50_000n);
   await step();
@@ -127,7 +127,7 @@ it("after a rebuild, the checks begin behind the deposits that have their credit
   expect((await node.follow([...blocks, again]))?.message).toContain("50000 satoshis for");
 });
 
-it("a node may follow while it reads many blocks without a notice, unless it requires the checks", async () => {
+it("a node syncs while it indexes a long chain without validation against Bitcoin, unless it requires that", async () => {
   const { sequencer, deposit, step, reader, crediting } = await fixture(0);
   deposit(50_000n);
   await step();
@@ -142,7 +142,7 @@ it("a node may follow while it reads many blocks without a notice, unless it req
   expect(checker.status).toMatchObject({ state: "off", uncheckedSatoshis: 50_007 });
 });
 
-it("a node that gains a Bitcoin node detects an earlier unbacked mint, and reports what it did not check", async () => {
+it("a node that is given a Bitcoin node later detects an earlier unbacked mint, and reports what it did not check", async () => {
   const { network, sequencer, step, reader, crediting } = await fixture();
   force(network, transfer(10n ** 10n));
   await step();

@@ -52,7 +52,7 @@ it.each([0, 500])("CUSTODY and BITCOIN_DATA=%i exclude each other, whichever com
   expect([custodyIn(records), policyIn(records).dataFrom]).toEqual([ours, 1]);
 });
 
-it("a first vault of signers has no address and no credit before the notice of the checks", async () => {
+it("a new multisig bridge has no deposit address and mints nothing until nodes validate against Bitcoin", async () => {
   const { bridge, set, status, records, bitcoin } = rollup({ checksFrom: 0 });
   const account = { satoshis: 0n, script: Buffer.from(`6a14${"09".repeat(20)}`, "hex") };
   bitcoin.pay([{ satoshis: 50_000n, script: vault.script }, account]);
@@ -67,7 +67,7 @@ it("a first vault of signers has no address and no credit before the notice of t
   expect([...new Set(credits)]).toEqual([origins.activation, origins.bitcoin]);
 });
 
-it("rebuilt records take only the first vault that their notice names", async () => {
+it("after a rebuild, CUSTODY must begin with the vault that the on-chain activation message names", async () => {
   const lost = rollup();
   await lost.bridge(ours);
   const { bridge, status, records } = rollup({}, { key: lost.key });
@@ -80,7 +80,7 @@ it("rebuilt records take only the first vault that their notice names", async ()
   expect(status().address).toBe(vault.address);
 });
 
-it("records without custody or checks name the sequencers' key, once the bridge has begun", async () => {
+it("without CUSTODY or an activation message, a started bridge's first address is that of the sequencers' key", async () => {
   const { bridge, records, key } = rollup({ checksFrom: 0, dataFrom: 0 });
   const keyScript = toHex(taprootOf(bitcoinKey(key, "deposits"), "regtest").script);
   expect(recordedVaults(records)).toEqual({ keyScript });

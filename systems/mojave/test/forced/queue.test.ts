@@ -71,7 +71,7 @@ it("a block's extraData round-trips the epoch with the Bitcoin height and the fo
   }
 });
 
-it("the notice that enables validation against Bitcoin applies once complete and valid, and is immutable", () => {
+it("the activation message for validation against Bitcoin applies once complete and valid, and is immutable", () => {
   const checks = { chain: "main 00", start: 5, script: "0x51", from: 9, confirmations: 6, withdrawal: 0 };
   const read = (pieces) => {
     const records = memoryRecords();

@@ -148,7 +148,7 @@ it.each(["blocks", "term"] as const)(
   },
 );
 
-it("a leader that gets the Lease back while a task of its last term still hangs gives it up again", async () => {
+it("a leader that regains the Lease while a task of its last term still hangs steps down again", async () => {
   const group = await twoSequencers();
   await group.start();
   await group.nextBlock();

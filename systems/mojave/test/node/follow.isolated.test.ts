@@ -47,7 +47,7 @@ async function heldFollower() {
   return { source, requests, answer, release };
 }
 
-it("the blocks that come with the source's height are not kept", async () => {
+it("while a block waits for Bitcoin, the blocks in responses to height polls are not kept in memory", async () => {
   const { answer } = await heldFollower();
   const first = await answer(2n);
   await answer(3n);
@@ -55,14 +55,14 @@ it("the blocks that come with the source's height are not kept", async () => {
   expect(first.deref()).toBeUndefined();
 });
 
-it("the source's height does not fall back when the block is taken", async () => {
+it("the peer's polled height is not reset when a block that waited for Bitcoin is added", async () => {
   const { source, answer, release } = await heldFollower();
   await answer(500n);
   await release();
   expect(source.height).toBe(500n);
 });
 
-it("a short wait leaves no request behind, since a source takes only a few at once", async () => {
+it("a block that waits briefly for Bitcoin leaves no height poll open, since peers limit concurrent requests", async () => {
   const { requests, release } = await heldFollower();
   await release();
   await vi.advanceTimersByTimeAsync(1_000);

@@ -164,7 +164,7 @@ describe("nodes", () => {
   });
 });
 
-it("a node follows while its checker reads old blocks, if the checker allows it", async () => {
+it("a node syncs while its Bitcoin checker indexes old blocks, if the checker allows it", async () => {
   const openChecker = async (_node, _records, signal: AbortSignal, mayFollow: () => void) => {
     mayFollow();
     await once(signal, "abort");
@@ -175,7 +175,7 @@ it("a node follows while its checker reads old blocks, if the checker allows it"
   expect(reading.checks.state).toBe("waiting");
 });
 
-it("a node is not ready once the chain has gone on while its checker reads Bitcoin", async () => {
+it("a node is not ready if it falls behind while its checker reads Bitcoin", async () => {
   const ahead = await testSource({ dir: join(dir, "ahead"), key: sequencers!.privateKey });
   ends.push(() => ahead.close());
   ahead.mine(2);

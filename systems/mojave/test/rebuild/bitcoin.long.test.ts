@@ -104,8 +104,8 @@ it("neither a node nor a rebuild accepts a committed block that mints coins with
   await using rebuilt = await openRollup(false);
   const bitcoin = funded();
   const chain = `regtest ${await bitcoin.hashAt(0)}`;
-  const notice = activationPieces({ chain, start: 1, script: "0x51", from: 1, confirmations: 1, withdrawal: 0 });
-  for (const [number, to] of notice.entries())
+  const activation = activationPieces({ chain, start: 1, script: "0x51", from: 1, confirmations: 1, withdrawal: 0 });
+  for (const [number, to] of activation.entries())
     rollup.records.write([
       [recordNames.credit(BigInt(number)), encodeCredit({ origin: origins.activation, to, gwei: 0n, source: "" })],
     ]);
@@ -119,7 +119,7 @@ it("neither a node nor a rebuild accepts a committed block that mints coins with
   );
 });
 
-it("a rebuild from the key alone does not switch the checks on", async () => {
+it("a rebuild from the key alone does not enable validation against Bitcoin", async () => {
   await using lost = await openRollup();
   await using rollup = await openRollup(false);
   const bitcoin = funded();

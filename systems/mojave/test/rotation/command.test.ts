@@ -46,7 +46,7 @@ it("the key can be rotated while the rollup's own commitment is in the mempool, 
   await expect(rotate()).rejects.toThrow(ACCEPTED);
 });
 
-it("a backup from before a rotation refuses another one, even before its leader has read Bitcoin", async () => {
+it("a rollup restored from before a key rotation refuses another rotation, even before its leader has read Bitcoin", async () => {
   await using rollup = await openRollup();
   const { bitcoin, commit, rotate } = await begin(rollup);
   const restored = memoryRecords();

@@ -16,7 +16,7 @@ import { testTerm } from "../support/term.ts";
 const [NEW_KEY, THIEF] = [21, 22].map((byte) => new Uint8Array(32).fill(byte));
 const NEW_WALLET = committerWallet(NEW_KEY, "regtest");
 
-it("the commitment chain takes its coins to the new key, and no longer counts the old one", async () => {
+it("after a key rotation, the committer moves its coins to the new key, and the old key's commitments are ignored", async () => {
   await using rollup = await openRollup();
   const { chain, records } = rollup;
   const [bitcoin, term] = [new FakeBitcoin(), testTerm(chain, { key: KEY, records })];

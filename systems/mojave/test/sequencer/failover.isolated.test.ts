@@ -47,7 +47,7 @@ it("after the leader is killed, blocks continue and no transaction is lost or du
   for (const hash of hashes) expect(other.node.chain.reader.position(hash)).toBeDefined();
 });
 
-it("a leader whose block production stalls hands over to the standby, and records that it gave up", async () => {
+it("a leader whose block production stalls hands over to the standby, and records that it stepped down", async () => {
   let leap = 0;
   group = await TestSequencers.create({ key: payer.privateKey, now: () => performance.now() + leap });
   await group.start("sequencer-0");

@@ -16,7 +16,7 @@ it("a standby sequencer is ready once it could take over", () => {
   expect(judge({ inSync: ["a"], role: "primary" })).toBeUndefined();
 });
 
-it("after the loss of all disks, a sequencer's status says why nobody leads, and names rebuild", async () => {
+it("after the loss of all disks, a sequencer's status says why nobody leads, and recommends `rebuild`", async () => {
   await using group = await TestSequencers.create();
   const { node } = await group.start("a");
   await expect.poll(() => node.chain.head.number, { timeout: 60_000 }).toBeGreaterThan(0n);

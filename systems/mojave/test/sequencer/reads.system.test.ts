@@ -41,7 +41,7 @@ async function atFirstBlock() {
   return { records, chain, files, write, ask };
 }
 
-it("moj_getTransfers is answered from the files, as they are at that moment", async () => {
+it("moj_getTransfers is answered by the RPC thread from the current database files", async () => {
   const { files, write, ask } = await atFirstBlock();
   expect(ask(DEPOSIT)).toMatchObject([{ state: "waiting" }]);
   await write(seal(2n), CREDITED);
@@ -50,24 +50,24 @@ it("moj_getTransfers is answered from the files, as they are at that moment", as
   expect(() => ask()).toThrow(expect.objectContaining({ code: -32602 }));
 });
 
-it("moj_getTransfers waits for the chain's thread if the files have a block without its records", async () => {
+it("moj_getTransfers waits for the chain's thread if a block is on disk without its bridge records", async () => {
   const { files, ask } = await atFirstBlock();
   files.height = 2n;
   expect(ask(DEPOSIT)).toBe(FROM_CHAIN);
 });
 
-it("moj_getTransfers tells of no credit whose block this thread can't read yet", async () => {
+it("moj_getTransfers does not report a deposit as minted before the RPC thread can read that block", async () => {
   const { write, ask } = await atFirstBlock();
   await write(seal(2n), CREDITED);
   expect(ask(DEPOSIT)).toBe(FROM_CHAIN);
 });
 
-it("moj_getTransfers leaves the search for a withdrawal without a record to the chain's thread", async () => {
+it("moj_getTransfers leaves the search for a withdrawal that is not indexed yet to the chain's thread", async () => {
   const { ask } = await atFirstBlock();
   expect([ask("0"), ask("1")]).toEqual([FROM_CHAIN, []]);
 });
 
-it("the operator hears of a transfer only once the files have what was told", async () => {
+it("the operator's `transfer` call answers only once the reported state is on disk", async () => {
   const { records, chain: reader } = await atFirstBlock();
   let finishWrite = () => {};
   const written = new Promise<void>((resolve) => (finishWrite = resolve));

@@ -35,7 +35,7 @@ async function hasSettled(promise) {
   return Promise.race([promise.then(settled, settled), turn(false)]);
 }
 
-it("transactions that come together share entries of bounded size, in order, and each gets its own answer", async () => {
+it("concurrent transactions share log entries of bounded size, in order, and each gets its own result", async () => {
   const { submission, entries } = await sequencer();
   const sent = payments.toSpliced(3, 0, Uint8Array.of(2, 0xc0));
   const answers = sent.map((raw) => submission.submitOne(raw, undefined));
@@ -49,7 +49,7 @@ it("transactions that come together share entries of bounded size, in order, and
   expect(await Promise.all(answers)).toEqual(payments.map(accepted).toSpliced(3, 0, refused));
 });
 
-it("a long list of transactions is split into entries of bounded size", async () => {
+it("a long list of transactions is split into log entries of bounded size", async () => {
   const { submission, entries } = await sequencer();
   void submission.take(payments);
   const [first, second] = entries.map(({ command }) => decodeCommand(command).raw);
@@ -57,7 +57,7 @@ it("a long list of transactions is split into entries of bounded size", async ()
   expect(Buffer.concat(first.slice(0, -1)).length).toBeLessThan(16 << 10);
 });
 
-it("an entry has the senders after the three parts that released sequencers read", async () => {
+it("a log entry has the senders after the three fields that released sequencers read", async () => {
   const { submission, entries } = await sequencer();
   const raw = payments.slice(0, 2);
   void submission.take(raw);
@@ -91,7 +91,7 @@ it("a standby forwards transactions that come together in one request, and keeps
   expect(node.pool.nextNonce(payer.address)).toBe(3n);
 });
 
-it("an error reaches all who have submitted in the same group", async () => {
+it("an error rejects every submission in the same group of transactions", async () => {
   const { node, submission } = await sequencer();
   node.submit = () => {
     throw new RangeError("the disk has failed");

@@ -22,7 +22,7 @@ async function sendCommitments(rollup: TestRollup): Promise<readonly string[]> {
   return ids;
 }
 
-it("large commitments fill the mempool's limit with standard transactions, and survive a lost script", async () => {
+it("large commitments fill the mempool's limit with standard transactions, and survive a lost reveal script", async () => {
   await node.mine(1, WALLET.address);
   await node.mine(100);
   await using lost = await openRollup();

@@ -18,14 +18,18 @@ it("Bitcoin has the data of every batch that counts as committed, and eventually
   expect(results.some(({ rebuilds, maxParts }) => rebuilds > 0 && maxParts > 1)).toBe(true);
 });
 
-it.skipIf(isQuickRun)("it has that too if the key is rotated meanwhile", { timeout: 3_600_000 }, async () => {
-  const results = [];
-  for (let seed = FROM; seed < FROM + seedCount(4); seed++) {
-    results.push(await run(seed, 0.25));
-    expect(results.at(-1).problem, `replay with SIM_FROM=${seed}`).toBeUndefined();
-  }
-  expect(results.some(({ rebuilds, rotations }) => rebuilds > 0 && rotations > 0)).toBe(true);
-});
+it.skipIf(isQuickRun)(
+  "Bitcoin has the data of every committed batch even if the sequencers' key is rotated meanwhile",
+  { timeout: 3_600_000 },
+  async () => {
+    const results = [];
+    for (let seed = FROM; seed < FROM + seedCount(4); seed++) {
+      results.push(await run(seed, 0.25));
+      expect(results.at(-1).problem, `replay with SIM_FROM=${seed}`).toBeUndefined();
+    }
+    expect(results.some(({ rebuilds, rotations }) => rebuilds > 0 && rotations > 0)).toBe(true);
+  },
+);
 
 describe.skipIf(isQuickRun)("the simulation finds a committer that is broken on purpose", () => {
   // The number is the seed at which to begin.

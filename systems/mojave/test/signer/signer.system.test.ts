@@ -10,22 +10,25 @@ import { tempDir } from "../support/temporary.ts";
 it.each([
   [1, 3],
   [3, 1],
-])("before it answers, a signer that needs %i confirmations reads %i of 3 new blocks", async (confirmations, read) => {
-  const dir = tempDir(onTestFinished);
-  const privateKey = new Uint8Array(32).fill(1);
-  const key = { privateKey, publicKey: publicKeyOf(privateKey) };
-  const bitcoin = new FakeBitcoin();
-  const options = { dir, key, custody: custodyText(0, 1, [key.publicKey]), bitcoin, confirmations };
-  const signer = new Signer({ ...options, network: await readNetwork("chain:4242"), logger: silentLogger } as never);
-  const stopping = new AbortController();
-  const running = signer.run(stopping.signal);
-  onTestFinished(async () => {
-    stopping.abort();
-    await running;
-    await signer.close();
-  });
-  await until(() => signer.lag === undefined);
-  bitcoin.mine(3);
-  await signer.sign({ kind: "accept", address: "any" });
-  expect(signer.status().vault?.bitcoinHeight).toBe(read);
-});
+])(
+  "a signer that needs %i confirmations reads %i of 3 new Bitcoin blocks before it answers",
+  async (confirmations, read) => {
+    const dir = tempDir(onTestFinished);
+    const privateKey = new Uint8Array(32).fill(1);
+    const key = { privateKey, publicKey: publicKeyOf(privateKey) };
+    const bitcoin = new FakeBitcoin();
+    const options = { dir, key, custody: custodyText(0, 1, [key.publicKey]), bitcoin, confirmations };
+    const signer = new Signer({ ...options, network: await readNetwork("chain:4242"), logger: silentLogger } as never);
+    const stopping = new AbortController();
+    const running = signer.run(stopping.signal);
+    onTestFinished(async () => {
+      stopping.abort();
+      await running;
+      await signer.close();
+    });
+    await until(() => signer.lag === undefined);
+    bitcoin.mine(3);
+    await signer.sign({ kind: "accept", address: "any" });
+    expect(signer.status().vault?.bitcoinHeight).toBe(read);
+  },
+);
