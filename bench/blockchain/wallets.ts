@@ -9,9 +9,9 @@ import { runInNewContext } from "node:vm";
 import type { Transaction, TxInput } from "../../systems/blockchain/dist/primitives/transaction.js";
 import { txid } from "../../systems/blockchain/dist/primitives/transaction.js";
 import type { OwnedScript } from "../../systems/blockchain/dist/wallet/keys/key-pool.js";
-import { balancesOf } from "../../systems/blockchain/dist/wallet/ledger/balance.js";
-import { entriesBetween, entriesOf } from "../../systems/blockchain/dist/wallet/ledger/history.js";
-import { Ledger } from "../../systems/blockchain/dist/wallet/ledger/ledger.js";
+import { balancesOf } from "../../systems/blockchain/dist/wallet/tx-store/balance.js";
+import { entriesBetween, entriesOf } from "../../systems/blockchain/dist/wallet/tx-store/history.js";
+import { TxStore } from "../../systems/blockchain/dist/wallet/tx-store/tx-store.js";
 import { timed } from "../harness/measure.ts";
 import { type Row, table } from "../harness/report.ts";
 
@@ -86,7 +86,7 @@ async function measured(kind: string, make: (typeof KINDS)[string]): Promise<Row
   }));
   const byScript = new Map(owned.map((owner) => [owner.script.toString("latin1"), owner]));
   const before = heldBytes();
-  const ledger = new Ledger({ now: () => 0, ownerOf: (of) => byScript.get(of.toString("latin1")) });
+  const txStore = new TxStore({ now: () => 0, ownerOf: (of) => byScript.get(of.toString("latin1")) });
   let last: Transaction | undefined;
   for (let i = 0; i < COUNT; i += PER_BLOCK) {
     const transactions = Array.from({ length: PER_BLOCK }, (_, j) => {
@@ -95,14 +95,14 @@ async function measured(kind: string, make: (typeof KINDS)[string]): Promise<Row
     });
     const header = { version: 4, previous: randomBytes(32), merkleRoot: randomBytes(32), time: i, bits: 0, nonce: 0 };
     for (let k = 0; k < DROPPED; k++) Buffer.from(header.previous);
-    ledger.connect({ header, transactions }, i / PER_BLOCK, randomBytes(32));
+    txStore.connect({ header, transactions }, i / PER_BLOCK, randomBytes(32));
   }
   last = undefined;
   const bytes = heldBytes() - before;
   const chainInfo = { height: COUNT, coinbaseMaturity: 100 };
-  const balances = await timed(() => balancesOf(ledger, chainInfo));
-  const statement = { ledger, chainInfo, addressOf: () => undefined, labelOf: () => undefined };
-  const history = await timed(() => [...ledger.wtxs()].flatMap((row) => entriesOf(statement, row)));
+  const balances = await timed(() => balancesOf(txStore, chainInfo));
+  const statement = { txStore, chainInfo, addressOf: () => undefined, labelOf: () => undefined };
+  const history = await timed(() => [...txStore.wtxs()].flatMap((row) => entriesOf(statement, row)));
   const afterChange = await timed(() => entriesBetween(statement, COUNT / 2, PAGE));
   const page = await timed(() => entriesBetween(statement, COUNT / 4, PAGE));
   return [

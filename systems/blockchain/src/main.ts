@@ -20,9 +20,9 @@ export async function main(argv: readonly string[] = process.argv.slice(2)): Pro
   });
 }
 
-async function node(argv: readonly string[], isOriginal: boolean): Promise<undefined> {
+async function node(argv: readonly string[], isPositional: boolean): Promise<undefined> {
   if (argv.includes("--help") || argv.includes("-h")) return printHelp();
-  const flags = isOriginal ? (await import("./cli/start-node.ts")).startNodeFlags(argv) : argv;
+  const flags = isPositional ? (await import("./cli/start-node.ts")).startNodeFlags(argv) : argv;
   const { runNode } = await import("./node/run.ts");
   await runNode(flags);
 }

@@ -9,12 +9,10 @@
  *     }
  */
 const SLICE_MS = 10;
-/** Looking at the clock takes as long as a cheap item does. */
+/** Cheap items are grouped into steps of this size, since reading the clock costs as much as one of them. */
 export const ITEMS_PER_STEP = 128;
 
-/**
- * Each waits for the one before it, so the event loop runs between any two slices, however many calculations there are.
- */
+/** Yields are chained, so that the event loop runs between any two slices, however many calculations there are. */
 let lastYield: Promise<unknown> = Promise.resolve();
 
 export class TimeSlicer {
@@ -25,7 +23,7 @@ export class TimeSlicer {
     this.#signal = signal;
   }
 
-  /** Whether this work has had the thread long enough. */
+  /** Whether the current slice has used up its time. */
   get isOver(): boolean {
     return performance.now() - this.#start > SLICE_MS;
   }

@@ -37,7 +37,7 @@ export type WalletErrorCode =
   | "scanning"
   /** Blocks that the wallet needs were pruned. */
   | "pruned"
-  /** The user stopped the search of the chain. */
+  /** The user aborted the rescan. */
   | "aborted"
   | "closed";
 

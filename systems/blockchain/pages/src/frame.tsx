@@ -47,7 +47,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
 
 const isAt = (path: string, href: string): boolean => path === href || (href !== "/" && path.startsWith(`${href}/`));
 
-/** Short breaks are not worth a word. */
+/** Shorter disconnections are not shown. */
 const LOST_AFTER_MS = 1500;
 
 /** Says above the content, where one looks, that the node can't be reached. */

@@ -2,8 +2,8 @@
 import { fork } from "node:child_process";
 import { BlockchainError } from "../errors.ts";
 
-/** Tells the new process that another one waits for its report. */
-const MARK = "BITCOIND_REPORTS_START";
+/** This environment variable tells the child that its parent waits to hear whether it started. */
+const REPORT_VARIABLE = "BITCOIND_REPORTS_START";
 
 interface Report {
   readonly error?: string;
@@ -15,7 +15,7 @@ export function startInBackground(argv: readonly string[], printsToConsole = fal
   const child = fork(process.argv[1] as string, [...argv, "-nodaemon", "-nodaemonwait"], {
     detached: true,
     stdio: ["ignore", output, output, "ipc"],
-    env: { ...process.env, [MARK]: "1" },
+    env: { ...process.env, [REPORT_VARIABLE]: "1" },
   });
   return new Promise((resolve, reject) => {
     const fail = (message: string): void => reject(new BlockchainError("config", message));
@@ -32,7 +32,7 @@ export function startInBackground(argv: readonly string[], printsToConsole = fal
 
 /** Does nothing unless `startInBackground` has started this process. */
 export function reportStart(report: Report): Promise<void> {
-  const isAwaited = process.env[MARK] !== undefined;
-  delete process.env[MARK];
+  const isAwaited = process.env[REPORT_VARIABLE] !== undefined;
+  delete process.env[REPORT_VARIABLE];
   return new Promise((resolve) => (isAwaited && process.send ? process.send(report, () => resolve()) : resolve()));
 }

@@ -12,7 +12,7 @@ export interface DebugLogOptions {
   /** Undefined: no file. */
   readonly path: string | undefined;
   readonly printsToConsole: boolean;
-  /** Whether to write what only helps to find mistakes. */
+  /** Whether to log at debug level. */
   readonly isDetailed: boolean;
 }
 
@@ -34,9 +34,9 @@ type Line = Readonly<Record<string, unknown>> & { readonly time: string; readonl
 
 function textOf(json: string): string {
   const { time, level, msg, ...fields } = JSON.parse(json) as Line;
-  const mark = level === "info" || level === "debug" ? "" : `[${level}] `;
+  const levelPrefix = level === "info" || level === "debug" ? "" : `[${level}] `;
   const own = [msg, ...Object.entries(fields).map(([name, value]) => `${name}=${shown(value)}`)].join(" ");
-  return `${time.slice(0, 19)}Z ${mark}${coreLogLine(msg, fields) ?? own}\n`;
+  return `${time.slice(0, 19)}Z ${levelPrefix}${coreLogLine(msg, fields) ?? own}\n`;
 }
 
 const shown = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));

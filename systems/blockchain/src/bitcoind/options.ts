@@ -71,7 +71,7 @@ export const OPTIONS = {
   rpccookiefile: "text",
   rpcservertimeout: "integer",
   rest: "flag",
-  // Waiting transactions. Amounts are coins per 1000 virtual bytes.
+  // The mempool. Amounts are coins per 1000 virtual bytes.
   acceptnonstdtxn: "flag",
   minrelaytxfee: "amount",
   blockmintxfee: "amount",

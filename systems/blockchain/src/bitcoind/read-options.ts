@@ -25,7 +25,7 @@ export type Options = { readonly [N in OptionName]: Types[(typeof OPTIONS)[N]] |
 
 export interface ReadOptions {
   readonly options: Options;
-  /** What has no effect or was passed over, for the log. */
+  /** Log messages about options that have no effect or were ignored. */
   readonly notes: readonly string[];
   /** For standard error. */
   readonly warnings: readonly string[];
@@ -44,13 +44,13 @@ const configError = (message: string): BlockchainError => new BlockchainError("c
 
 /** Throws BlockchainError `config`, which names the option. */
 export function readOptions(argv: readonly string[]): ReadOptions {
-  const line = argv.map(flag);
+  const commandLine = argv.map(flag);
   const notes = new Set<string>();
-  const first = mergeOptions(line, [], notes);
+  const first = mergeOptions(commandLine, [], notes);
   const datadir = resolve(first.datadir ?? missing("datadir"));
   const main = configLines(readFile(datadir, first.conf));
-  const { included, warnings } = includedLines(line, sections(main, notes), datadir);
-  const options = mergeOptions(line, sections([...main, ...included], notes), notes);
+  const { included, warnings } = includedLines(commandLine, sections(main, notes), datadir);
+  const options = mergeOptions(commandLine, sections([...main, ...included], notes), notes);
   if (!options.regtest && options.chain !== "regtest")
     throw configError("this node has no main network and no public test network: start it with -regtest");
   return { options: { ...options, datadir }, notes: [...notes], warnings };
@@ -89,13 +89,13 @@ function readFile(datadir: string, conf: string | undefined): string {
 
 /** The lines of the files that `bitcoin.conf` includes. These can't include others. */
 function includedLines(
-  line: readonly GivenValue[],
+  commandLine: readonly GivenValue[],
   main: readonly GivenValue[],
   datadir: string,
 ): { readonly included: readonly ConfigLine[]; readonly warnings: readonly string[] } {
   const namesIn = (all: readonly { readonly name: string; readonly value: string }[]): readonly string[] =>
     all.filter(({ name }) => name === "includeconf").map(({ value }) => value);
-  const given = line.find(({ name }) => name === "includeconf");
+  const given = commandLine.find(({ name }) => name === "includeconf");
   if (given?.isOff) return { included: [], warnings: [] };
   if (given)
     throw configError(
@@ -135,9 +135,9 @@ function sections(lines: readonly ConfigLine[], notes: Set<string>): readonly Gi
   return [...own, ...general];
 }
 
-function mergeOptions(line: readonly GivenValue[], file: readonly GivenValue[], notes: Set<string>): Options {
-  for (const { name, isOff, value } of [...line, ...file]) checkSupported(name, isOff || value === "0", notes);
-  const entries = Object.entries(OPTIONS).map(([name, kind]) => [name, read(name, kind, line, file)] as const);
+function mergeOptions(commandLine: readonly GivenValue[], file: readonly GivenValue[], notes: Set<string>): Options {
+  for (const { name, isOff, value } of [...commandLine, ...file]) checkSupported(name, isOff || value === "0", notes);
+  const entries = Object.entries(OPTIONS).map(([name, kind]) => [name, read(name, kind, commandLine, file)] as const);
   return Object.fromEntries(entries) as Options;
 }
 
@@ -148,8 +148,8 @@ function checkSupported(name: string, isOff: boolean, notes: Set<string>): void 
   else if (!isOption(name) && !isOff) throw configError(`-${name} is not supported`);
 }
 
-function read(name: string, kind: Kind, line: readonly GivenValue[], file: readonly GivenValue[]): unknown {
-  const [given, written] = [line, file].map((all) => all.filter((each) => each.name === name)) as [
+function read(name: string, kind: Kind, commandLine: readonly GivenValue[], file: readonly GivenValue[]): unknown {
+  const [given, written] = [commandLine, file].map((all) => all.filter((each) => each.name === name)) as [
     GivenValue[],
     GivenValue[],
   ];

@@ -21,7 +21,7 @@ import { type Options, readOptions } from "./read-options.ts";
 import { nodeFolder, settingsOf, tuningOf } from "./settings.ts";
 import { highFees } from "./wallet-defaults.ts";
 
-/** Resolves once the node serves. Never rejects: a mistake is told on standard error, and the exit code is 1. */
+/** Resolves once the node serves. Never rejects: an error is printed on standard error, and the exit code is 1. */
 export async function bitcoind(argv: readonly string[] = process.argv.slice(2)): Promise<void> {
   setPrivateUmask();
   if (argv.some((word) => /^--?(version|help|h|\?)$/.test(word))) {

@@ -25,7 +25,7 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export const nodeFolder = ({ datadir }: Options): string => join(datadir ?? ".", NETWORK_FOLDER);
 
-/** As this node's own program would have them. */
+/** The settings that `blockchain node` would get for the same configuration. */
 export function settingsOf(options: Options): NodeSettings {
   const [host, port] = listenAddress(options);
   const peers = [...(options.connect ?? []), ...(options.addnode ?? [])].filter((address) => address !== "0");
@@ -96,13 +96,13 @@ export function tuningOf(options: Options): NodeTuning {
     policy: policyOf(options),
     blockMinFeeRate: options.blockmintxfee,
     peers: {
-      // As in Bitcoin Core, who names the only peers to dial wants no others, unless an address to listen on is named.
+      // As in Bitcoin Core, -connect turns listening off, unless -bind or -whitebind is given.
       listens: options.listen ?? (addressesOf(options).length > 0 || options.connect === undefined),
       isActive: options.networkactive ?? true,
       userAgent: userAgent(uacomment),
       ...(options.minimumchainwork !== undefined && { minimumWork: options.minimumchainwork }),
       takesTransactions: !options.blocksonly,
-      // Core tells its address only if it is told to.
+      // Bitcoin Core advertises its address only with -externalip.
       externalHost: options.externalip?.[0],
       timing: {
         handshakeMs: (options.peertimeout ?? 60) * 1000,
@@ -134,12 +134,12 @@ function softForkHeights(entries: readonly string[]): SoftForkHeights {
   return Object.fromEntries(heights);
 }
 
-/** As in Bitcoin Core, the pool must have room for forty of the largest groups of related transactions. */
-const GROUPS = 40;
-const USUAL_DESCENDANT_KB = 101;
+/** As in Bitcoin Core, the mempool must hold at least 40 times the descendant size limit. */
+const MIN_POOL_FACTOR = 40;
+const DEFAULT_DESCENDANT_KB = 101;
 
-function poolBytes({ maxmempool, limitdescendantsize = USUAL_DESCENDANT_KB }: Options): number | undefined {
-  const min = Math.ceil((limitdescendantsize * GROUPS) / 1000);
+function poolBytes({ maxmempool, limitdescendantsize = DEFAULT_DESCENDANT_KB }: Options): number | undefined {
+  const min = Math.ceil((limitdescendantsize * MIN_POOL_FACTOR) / 1000);
   if (maxmempool === undefined || maxmempool >= min) return maxmempool && maxmempool * 1_000_000;
   throw new BlockchainError("config", `-maxmempool must be at least ${min} MB`);
 }
@@ -168,7 +168,7 @@ function policyOf(options: Options): Partial<MempoolPolicy> {
 const defined = <T extends object>(values: T): { [K in keyof T]?: Exclude<T[K], undefined> } =>
   Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as never;
 
-/** Those to listen on. Throws if there are some, but nothing is to listen. */
+/** The addresses of -bind and -whitebind. Throws if there are some despite -listen=0. */
 function addressesOf({ bind = [], whitebind = [], listen }: Options): readonly string[] {
   const trusting = whitebind.map((entry) => entry.slice(entry.indexOf("@") + 1));
   const unclear = trusting.find((address) => !isIP(hostOf(address)));

@@ -21,7 +21,7 @@ export interface BlockAcceptorDependencies {
   readonly ahead: Lookahead;
   readonly maxSideHeaders: number;
   readonly maxHeadersAhead: number;
-  /** Whether no blocks are taken until the header of a snapshot has come, however far ahead that is. */
+  /** Whether the node waits for a UTXO snapshot. Headers may then run further ahead than `maxHeadersAhead`. */
   readonly awaitsSnapshot: () => boolean;
   readonly nowSeconds: () => number;
 }
@@ -31,7 +31,7 @@ const HEADER_ROW_BYTES = 256;
 /** How far above the tip a block may be that nobody requested. */
 const MAX_AHEAD = 288;
 
-const noRoom = (): Rejection => refuse("refused", "disk-full", "this node's disk has no room");
+const diskFull = (): Rejection => refuse("refused", "disk-full", "this node's disk has no room");
 
 export class BlockAcceptor {
   readonly #deps: BlockAcceptorDependencies;
@@ -43,23 +43,23 @@ export class BlockAcceptor {
   async headers(headers: readonly BlockHeader[]): Promise<HeadersResult> {
     const { tree, disk } = this.#deps;
     if (headers.length > MAX_HEADERS) return refuse("invalid", "too-many-headers");
-    if (!(await disk.hasRoom(headers.length * HEADER_ROW_BYTES))) return noRoom();
+    if (!(await disk.hasRoom(headers.length * HEADER_ROW_BYTES))) return diskFull();
     const added = new Map<string, readonly [Entry, BlockHeader]>();
     let last: Entry | undefined;
-    let wrong: Rejection | undefined;
+    let rejection: Rejection | undefined;
     for (const header of headers) {
       const isNext = last === undefined || header.previous.equals(last.hash);
       const entry = isNext ? this.#acceptHeader(header, added) : refuse("invalid", "non-continuous-headers");
       if (!(entry instanceof Entry)) {
-        wrong = entry;
+        rejection = entry;
         break;
       }
       last = entry;
     }
-    const line = [...added.values()];
-    const flood = await this.#add(line);
-    if (flood) return flood;
-    return wrong ? { ...wrong, last } : { ok: true, last: last ?? tree.genesis, added: line.length };
+    const newHeaders = [...added.values()];
+    const limitRejection = await this.#add(newHeaders);
+    if (limitRejection) return limitRejection;
+    return rejection ? { ...rejection, last } : { ok: true, last: last ?? tree.genesis, added: newHeaders.length };
   }
 
   async block(block: Block, { requested = true, moreFollow }: AddOptions): Promise<BlockResult> {
@@ -72,15 +72,15 @@ export class BlockAcceptor {
       // Its header is worth keeping: the block may be wanted once its branch has more work.
       return (await this.#add([...added.values()])) ?? refuse("refused", "unrequested", "of no use now");
     }
-    if (!(await disk.hasRoom(4 * blockTotalSize(block)))) return noRoom();
+    if (!(await disk.hasRoom(4 * blockTotalSize(block)))) return diskFull();
     const parent = entry.parent as Entry;
     const verdict = ahead.checkBlock(block, parent);
-    const flood = await this.#add([...added.values()]);
+    const limitRejection = await this.#add([...added.values()]);
     if (verdict) {
-      if (!flood && marksHashInvalid(verdict)) await activation.fail(entry);
+      if (!limitRejection && marksHashInvalid(verdict)) await activation.fail(entry);
       return toRejection(verdict);
     }
-    if (flood) return flood;
+    if (limitRejection) return limitRejection;
     if (parent === tree.tip) {
       const invalid = await activation.extend(entry, block, moreFollow);
       if (!invalid) return { ok: true, entry, isNew: true };
@@ -120,17 +120,17 @@ export class BlockAcceptor {
    * Writes new headers to disk, then to memory, so that both stay unchanged if the disk fails. The parent of the first
    * must be in the tree.
    */
-  async #add(line: readonly (readonly [Entry, BlockHeader])[]): Promise<Rejection | undefined> {
+  async #add(newHeaders: readonly (readonly [Entry, BlockHeader])[]): Promise<Rejection | undefined> {
     const { tree, store } = this.#deps;
-    const [first, last] = [line[0]?.[0], line.at(-1)?.[0]];
+    const [first, last] = [newHeaders[0]?.[0], newHeaders.at(-1)?.[0]];
     if (!first || !last) return undefined;
-    const full = await this.#makeRoom(first.parent as Entry, last, line.length);
+    const full = await this.#makeRoom(first.parent as Entry, last, newHeaders.length);
     if (full) return full;
     await store.database.write(
-      line.map(([entry, header]) => headerRow(entry, header)),
+      newHeaders.map(([entry, header]) => headerRow(entry, header)),
       { durable: false, canWait: true },
     );
-    for (const [entry] of line) tree.add(entry);
+    for (const [entry] of newHeaders) tree.add(entry);
     return undefined;
   }
 

@@ -28,15 +28,15 @@ export interface ActivationDependencies {
   readonly refused: Listeners<readonly [entry: ChainEntry, refusal: Pick<Refusal, "reason" | "detail">]>;
 }
 
-/** The most disk space that connecting a block takes besides the block itself: undo data, coins and indexes. */
+/** The maximum disk space that connecting a block takes besides the block itself: undo data, coins and indexes. */
 export const BLOCK_DISK_BYTES = 16 * 2 ** 20;
 
 export class ChainActivator {
   readonly #deps: ActivationDependencies;
   /** The next block, read from disk in advance. */
-  #read: { readonly entry: Entry; readonly block: Block } | undefined;
+  #prefetched: { readonly entry: Entry; readonly block: Block } | undefined;
 
-  #hasExplained = false;
+  #hasWarned = false;
   #refused: { readonly entry: Entry; readonly refusal: Refusal } | undefined;
 
   constructor(deps: ActivationDependencies) {
@@ -50,7 +50,7 @@ export class ChainActivator {
    * consistent at the tip it reached.
    */
   async run(): Promise<void> {
-    await this.#withTipNotification(() => this.#goOn());
+    await this.#withTipNotification(() => this.#activateBestChain());
   }
 
   /**
@@ -61,28 +61,28 @@ export class ChainActivator {
     let verdict: Verdict;
     await this.#withTipNotification(async () => {
       verdict = await this.#deps.tipWriter.connect(entry, block, { isStored: false, moreFollow });
-      await this.#goOn();
+      await this.#activateBestChain();
     });
     return verdict;
   }
 
-  async #goOn(): Promise<void> {
+  async #activateBestChain(): Promise<void> {
     const { tree } = this.#deps;
     try {
       for (let goal = tree.goal(); goal !== tree.tip; goal = tree.goal()) {
         if (!(await this.#stepTowards(goal))) return;
       }
-      this.#explainWaiting();
+      this.#warnOfWaitingBranch();
     } finally {
-      this.#forgetRead();
+      this.#takePrefetched();
     }
   }
 
-  /** Says once why the tip stays behind the best header, if old blocks must be checked before it can move there. */
-  #explainWaiting(): void {
+  /** Logs once that a better branch forks before the UTXO snapshot, and so must wait for background validation. */
+  #warnOfWaitingBranch(): void {
     const { assumed, best } = this.#deps.tree;
-    if (this.#hasExplained || !assumed || best.ancestor(assumed.height) === assumed) return;
-    this.#hasExplained = true;
+    if (this.#hasWarned || !assumed || best.ancestor(assumed.height) === assumed) return;
+    this.#hasWarned = true;
     this.#deps.logger.warn(
       "a branch with more work leaves this chain before the snapshot's block; this node moves there once it has " +
         "checked all blocks before the snapshot",
@@ -119,7 +119,7 @@ export class ChainActivator {
     if (!(await disk.hasRoom(BLOCK_DISK_BYTES))) return false;
     const fork = tree.fork(goal);
     if (fork !== tree.tip) {
-      // Without pruned blocks, the chain could go back only part of the way.
+      // Fail before disconnecting anything if a block on the way back to the fork was pruned.
       const next = tree.at(fork.height + 1) as Entry;
       if (!next.hasBlock) throw forkPrunedError(fork.height, tree.tip.height, store.database.dir);
       await tipWriter.disconnect();
@@ -140,7 +140,7 @@ export class ChainActivator {
 
   /** The block that was read in advance, or else the block from disk. */
   async #takeBlock(entry: Entry): Promise<Block> {
-    const read = this.#forgetRead();
+    const read = this.#takePrefetched();
     const block = read?.entry === entry ? read.block : await readHashedBlock(this.#deps.store, entry);
     if (!block) throw damagedError(`the block at height ${entry.height} is missing`);
     return block;
@@ -153,13 +153,13 @@ export class ChainActivator {
     const block = entry && (await store.block(entry).catch(() => undefined));
     if (!block) return;
     await ahead.precompute(block);
-    this.#read = { entry, block };
+    this.#prefetched = { entry, block };
     ahead.expect(block);
   }
 
-  #forgetRead(): { readonly entry: Entry; readonly block: Block } | undefined {
-    const read = this.#read;
-    this.#read = undefined;
+  #takePrefetched(): { readonly entry: Entry; readonly block: Block } | undefined {
+    const read = this.#prefetched;
+    this.#prefetched = undefined;
     if (read) this.#deps.ahead.forget(read.block);
     return read;
   }

@@ -76,10 +76,10 @@ export class NodeChain implements api.Chain {
       onChange: (state) => this.#stateChanged(state),
       onRoom: () => void this.resume().catch((error) => logger.error("the chain can't go on", { error })),
     });
-    const mark = (lacksBlocks: boolean) => formatMark(network, indexes, lacksBlocks);
-    this.#pruner = new Pruner({ tree, store: this.#store, indexes, mark: mark(true) });
+    const formatRow = (lacksBlocks: boolean) => formatMark(network, indexes, lacksBlocks);
+    this.#pruner = new Pruner({ tree, store: this.#store, indexes, formatRow: formatRow(true) });
     this.snapshot = new SnapshotLoader({
-      ...{ tree, store: this.#store, rules, indexes, mark, logger, trusted: options.snapshotHash },
+      ...{ tree, store: this.#store, rules, indexes, formatRow, logger, trusted: options.snapshotHash },
       isPruned: () => this.#pruner.last > 0,
       hasRoom: (bytes) => this.#disk.hasRoom(bytes),
       change: (work) => this.#change(work),
@@ -128,7 +128,7 @@ export class NodeChain implements api.Chain {
     return this.#disk.state;
   }
 
-  /** For metrics. */
+  /** The size of the UTXO cache, for metrics. */
   get coinCache(): { readonly count: number; readonly sizeBytes: number } {
     return { count: this.#coins.cachedCount, sizeBytes: this.#coins.cachedBytes };
   }
@@ -294,9 +294,9 @@ export class NodeChain implements api.Chain {
   /** Prunes one height at a time, so that new blocks need not wait for all. */
   async prune(upTo: number, { atLeastBytes = Number.POSITIVE_INFINITY, signal }: api.PruneOptions = {}): Promise<void> {
     if (this.#options.prune.kind === "off") throw new BlockchainError("bad-request", "This node keeps all blocks.");
-    const isOver = (): boolean => signal?.aborted === true || this.#closing !== undefined;
+    const shouldStop = (): boolean => signal?.aborted === true || this.#closing !== undefined;
     const next = () => this.#change(() => this.#pruner.next(upTo));
-    if (await freeSpace(next, atLeastBytes, isOver)) await compactPruned(this.#store.database, isOver);
+    if (await freeSpace(next, atLeastBytes, shouldStop)) await compactPruned(this.#store.database, shouldStop);
   }
 
   blockBytes(): Promise<number> {

@@ -49,27 +49,31 @@ export const reopenedError = (): BlockchainError =>
 export const closedError = (): BlockchainError => new BlockchainError("closed", "The chain is closed.");
 
 /** All messages along the chain of causes. LevelDB's own message is the innermost. */
-function wordsOf(error: unknown): string {
-  const words: string[] = [];
-  for (let at: unknown = error; at !== undefined && words.length < 8; at = at instanceof Error ? at.cause : undefined) {
-    words.push(messageOf(at));
-    if (at instanceof Error && "code" in at) words.push(String(at.code));
+function messagesOf(error: unknown): string {
+  const messages: string[] = [];
+  for (
+    let at: unknown = error;
+    at !== undefined && messages.length < 8;
+    at = at instanceof Error ? at.cause : undefined
+  ) {
+    messages.push(messageOf(at));
+    if (at instanceof Error && "code" in at) messages.push(String(at.code));
   }
-  return words.join(": ");
+  return messages.join(": ");
 }
 
 /** Turns an error from LevelDB into one that tells the user what to do. */
 export function asDatabaseError(error: unknown, dir: string): BlockchainError {
   if (error instanceof BlockchainError) return error;
-  const words = wordsOf(error);
-  if (/No space left on device|ENOSPC|EDQUOT|quota exceeded/i.test(words)) return diskFullError(dir, error);
-  if (/LEVEL_LOCKED|already held by process|lock .*LOCK/i.test(words)) return locked(dir, error);
-  if (/corrupt|LEVEL_CORRUPTION|missing files|CURRENT|not a .*manifest|bad block/i.test(words))
-    return damagedError(words, error);
-  return new BlockchainError("database", `The chain database ${dir} failed: ${words}`, { cause: error });
+  const messages = messagesOf(error);
+  if (/No space left on device|ENOSPC|EDQUOT|quota exceeded/i.test(messages)) return diskFullError(dir, error);
+  if (/LEVEL_LOCKED|already held by process|lock .*LOCK/i.test(messages)) return locked(dir, error);
+  if (/corrupt|LEVEL_CORRUPTION|missing files|CURRENT|not a .*manifest|bad block/i.test(messages))
+    return damagedError(messages, error);
+  return new BlockchainError("database", `The chain database ${dir} failed: ${messages}`, { cause: error });
 }
 
-/** Without the block, the chain could neither go back nor start again. */
+/** For invalidating a block that can't be disconnected, because its undo data is not stored. */
 export const notUndoableError = (): BlockchainError =>
   new BlockchainError(
     "bad-request",

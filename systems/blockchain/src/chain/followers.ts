@@ -1,7 +1,9 @@
 /**
- * The tip, the coins, the mempool and the wallets change in one step, so that no reader sees them disagree. With a full
- * block, that step would hold the thread for half a second. So followers do in slices, before and after it, all that
- * readers can't notice.
+ * Runs the hooks of the chain's followers (the mempool and the wallets) before and after the tip moves.
+ *
+ * The tip, the coins, the mempool and the wallets change synchronously, so that no reader sees them disagree. For a
+ * full block, that would block the event loop for half a second. So followers do all work that readers can't observe in
+ * time slices: before the change (`prepare`) and after it (`cleanUp`).
  */
 import type { Logger } from "@coracle/pod";
 import { inSlices, type Steps, TimeSlicer } from "../time-slices.ts";
@@ -27,7 +29,7 @@ export class Followers {
     return inSlices(this.#each((follower) => follower.prepare(change)));
   }
 
-  /** What a small block leaves is done at once. A large one has had the thread long enough, so others go first. */
+  /** Runs the first steps at once, which is enough for a small block. Yields to the event loop before the rest. */
   async cleanUp(): Promise<void> {
     const steps = this.#each((follower) => follower.cleanUp?.());
     for (let step = 0; step < MAX_STEPS_AT_ONCE; step++) if (steps.next().done) return;

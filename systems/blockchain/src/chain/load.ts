@@ -19,8 +19,8 @@ import { HeaderTree } from "./tree/tree.ts";
 const CHECKED_BLOCKS = 6;
 const FORMAT = 2;
 /**
- * While blocks are missing that were pruned, or that are older than a snapshot. Versions that know only format 2 would
- * take the missing blocks for damage.
+ * The format of a database that lacks blocks, after pruning or a start from a snapshot. Versions that know only format
+ * 2 would take the missing blocks for damage.
  */
 const PRUNED_FORMAT = 3;
 
@@ -60,19 +60,19 @@ export async function loadTree(store: ChainStore, network: Network, indexes: Ind
 }
 
 async function prepare(store: ChainStore, network: Network, indexes: IndexOptions, genesis: Entry): Promise<void> {
-  const wanted = describe(network, indexes, FORMAT);
+  const expected = describe(network, indexes, FORMAT);
   const found = (await store.database.get(META_KEYS.format))?.toString();
-  if (found === wanted || found === describe(network, indexes, PRUNED_FORMAT)) return;
-  if (found !== undefined) throw otherFormat(store.database.dir, found, wanted);
+  if (found === expected || found === describe(network, indexes, PRUNED_FORMAT)) return;
+  if (found !== undefined) throw otherFormat(store.database.dir, found, expected);
   if (await store.tipHash()) throw damagedError("it has a tip but does not say of which network");
-  const format = { type: "put", key: META_KEYS.format, value: Buffer.from(wanted) } as const;
+  const format = { type: "put", key: META_KEYS.format, value: Buffer.from(expected) } as const;
   await store.database.write([format, ...blockRows(genesis, network.genesis), tipRow(genesis)], { durable: true });
 }
 
-const otherFormat = (dir: string, found: string, wanted: string): BlockchainError =>
+const otherFormat = (dir: string, found: string, expected: string): BlockchainError =>
   new BlockchainError(
     "bad-config",
-    `The chain database ${dir} was made with ${found}, and ${wanted} is asked for. It was left as it is. ` +
+    `The chain database ${dir} was made with ${found}, and ${expected} is asked for. It was left as it is. ` +
       "Start with the settings it was made with, or name another folder and let the node fetch the chain anew.",
   );
 
@@ -95,7 +95,7 @@ async function checkTail(store: ChainStore, tree: HeaderTree): Promise<void> {
   const lowest = Math.max(1, tree.tip.height - CHECKED_BLOCKS + 1, (tree.assumed?.height ?? 0) + 1);
   for (let height = tree.tip.height; height >= lowest; height--) {
     const entry = tree.at(height) as Entry;
-    // The tip gets here when somebody invalidates the blocks that were left.
+    // The tip can be near pruned blocks if the newer ones were invalidated.
     if (isPruned(entry)) return;
     checkBlock(await store.block(entry), height);
     if (!(await store.spent(entry))) throw damagedError(`what undoes the block at height ${height} is missing`);

@@ -34,7 +34,7 @@ interface Prevalidated {
   readonly parent: Entry;
   /** The result of the checks that need no coins. Only a block that passes them is validated further. */
   readonly verdict: Verdict;
-  readonly examined: Promise<ValidatedBlock | Rejection> | undefined;
+  readonly validation: Promise<ValidatedBlock | Rejection> | undefined;
 }
 
 const ignore = (): void => undefined;
@@ -44,7 +44,7 @@ export class Lookahead {
   /** Blocks that will be connected soon, by their parents' hashes. The chain's limit on waiting changes bounds them. */
   readonly #waiting = new Map<string, Block>();
   #current: ConnectingBlock | undefined;
-  #found: Prevalidated | undefined;
+  #prevalidated: Prevalidated | undefined;
 
   constructor(deps: LookaheadDependencies) {
     this.#deps = deps;
@@ -79,7 +79,7 @@ export class Lookahead {
    */
   begin(entry: Entry, changes: CoinChanges): void {
     this.#current = { entry, changes };
-    this.#found = undefined;
+    this.#prevalidated = undefined;
     const block = this.#waiting.get(entry.key);
     if (block) this.#prefetch(this.#current, block);
   }
@@ -87,22 +87,22 @@ export class Lookahead {
   /** Resolves when the coins for the next block have been read. Don't change the coins before. */
   async end(): Promise<void> {
     this.#current = undefined;
-    await this.#found?.examined?.catch(ignore);
+    await this.#prevalidated?.validation?.catch(ignore);
   }
 
   /** The result of `Rules.checkBlock`, reusing an earlier one. */
   checkBlock(block: Block, parent: Entry): Verdict {
-    const found = this.#foundOf(block, parent);
+    const found = this.#prevalidatedFor(block, parent);
     return found ? found.verdict : this.#deps.rules.checkBlock(block, parent);
   }
 
   /** The result of `validateBlock`, reusing an earlier one. `parent` must be the tip. */
   validateBlock(block: Block, parent: Entry): Promise<ValidatedBlock | Rejection> {
-    return this.#foundOf(block, parent)?.examined ?? validateBlock(this.#deps, block, parent);
+    return this.#prevalidatedFor(block, parent)?.validation ?? validateBlock(this.#deps, block, parent);
   }
 
-  #foundOf(block: Block, parent: Entry): Prevalidated | undefined {
-    return this.#found?.block === block && this.#found.parent === parent ? this.#found : undefined;
+  #prevalidatedFor(block: Block, parent: Entry): Prevalidated | undefined {
+    return this.#prevalidated?.block === block && this.#prevalidated.parent === parent ? this.#prevalidated : undefined;
   }
 
   #prefetch({ entry: parent, changes }: ConnectingBlock, block: Block): void {
@@ -111,7 +111,7 @@ export class Lookahead {
     if (rules.checkHeader(block.header, parent, nowSeconds())) return;
     const verdict = rules.checkBlock(block, parent);
     const validated = verdict ? undefined : this.#validateBlock(block, parent, changes);
-    this.#found = { block, parent, verdict, examined: validated };
+    this.#prevalidated = { block, parent, verdict, validation: validated };
   }
 
   /** Errors reach whoever asks for the result. They are caught here too, because perhaps nobody asks. */

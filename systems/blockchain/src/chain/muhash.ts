@@ -7,9 +7,9 @@ import { sha256 } from "../primitives/hash.ts";
 
 const BYTES = 384;
 const BITS = 3072n;
-const BELOW = 1_103_717n;
-export const MU_HASH_PRIME: bigint = (1n << BITS) - BELOW;
-const LOW = (1n << BITS) - 1n;
+const PRIME_DIFF = 1_103_717n;
+export const MU_HASH_PRIME: bigint = (1n << BITS) - PRIME_DIFF;
+const LOW_MASK = (1n << BITS) - 1n;
 
 const zeros = Buffer.alloc(BYTES);
 /** Counter and nonce are always zero, since every element has its own key. */
@@ -19,10 +19,10 @@ const start = Buffer.alloc(16);
 export const muHashElement = (bytes: Buffer): bigint =>
   numberOf(createCipheriv("chacha20", sha256(bytes), start).update(zeros));
 
-/** Folds the overflow back instead of dividing, since 2^3072 equals `BELOW` modulo the prime. */
+/** Folds the overflow back instead of dividing, since 2^3072 equals `PRIME_DIFF` modulo the prime. */
 export function muHashProduct(a: bigint, b: bigint): bigint {
   let product = a * b;
-  while (product > LOW) product = (product & LOW) + (product >> BITS) * BELOW;
+  while (product > LOW_MASK) product = (product & LOW_MASK) + (product >> BITS) * PRIME_DIFF;
   return product;
 }
 

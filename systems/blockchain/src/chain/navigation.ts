@@ -57,9 +57,9 @@ export function missingBlocks(tree: HeaderTree, limit: number, target: Entry): E
   if (target.isInvalid) return found;
   const start = firstUnlinked(tree, target);
   const end = Math.min(target.height, start + DOWNLOAD_WINDOW - 1);
-  const line: Entry[] = [];
-  for (let at = target.ancestor(end); at && at.height >= start; at = at.parent) line.push(at);
-  for (const entry of line.reverse()) {
+  const branch: Entry[] = [];
+  for (let at = target.ancestor(end); at && at.height >= start; at = at.parent) branch.push(at);
+  for (const entry of branch.reverse()) {
     if (found.length >= limit) break;
     if (!entry.hasBlock && !isPruned(entry)) found.push(entry);
   }

@@ -23,11 +23,11 @@ export interface ChainOptions {
    */
   readonly diskReserveBytes?: number;
   readonly indexes?: Partial<IndexOptions>;
-  /** The hash of the coins that a new node may start from, in internal byte order. It then takes no blocks before. */
+  /** The trusted hash of a UTXO snapshot, in internal byte order. A new node accepts no blocks until that is loaded. */
   readonly snapshotHash?: Buffer | undefined;
   /** Which blocks may be pruned. Default: none. */
   readonly prune?: PruneMode;
-  /** The most headers to keep off the active branch. Default: 200,000, which take about 50 MB. */
+  /** The maximum number of headers off the active branch. Default: 200,000, which take about 50 MB. */
   readonly maxSideHeaders?: number;
   /** How far headers may be ahead of the active branch. Default: 500,000, which take about 125 MB. */
   readonly maxHeadersAhead?: number;

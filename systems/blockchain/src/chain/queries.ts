@@ -39,7 +39,7 @@ export class ScriptQueries {
   }
 
   summary(script: Buffer): ScriptSummary {
-    this.#require();
+    this.#requireIndex();
     return decodeSummary(this.#database.getSync(summaryKey(scriptName(script))));
   }
 
@@ -63,9 +63,9 @@ export class ScriptQueries {
   }
 
   async #page(prefix: Buffer, { limit = DEFAULT_LIMIT, reverse = false, cursor }: PageOptions) {
-    this.#require();
+    this.#requireIndex();
     const count = Math.max(1, Math.min(limit, MAX_LIMIT));
-    const range = within(prefix, cursor, reverse);
+    const range = pageRange(prefix, cursor, reverse);
     const rows: (readonly [Buffer, Buffer])[] = [];
     // Read one row more than requested, to learn whether there is another page.
     for await (const batch of this.#database.scan({ ...range, reverse, limit: count + 1 })) rows.push(...batch);
@@ -74,14 +74,14 @@ export class ScriptQueries {
     return { rows: shown, cursor: isLast ? undefined : shown.at(-1)?.[0].subarray(prefix.length).toString("hex") };
   }
 
-  #require(): void {
+  #requireIndex(): void {
     if (this.#indexes.scripts) return;
     throw new BlockchainError("no-index", "This node keeps no index of scripts, so it can't list what an address has.");
   }
 }
 
 /** The part of a table from which to read a page. */
-function within(prefix: Buffer, cursor: string | undefined, reverse: boolean): Range {
+function pageRange(prefix: Buffer, cursor: string | undefined, reverse: boolean): Range {
   const whole = { gte: prefix, lt: endOf(prefix) };
   if (cursor === undefined) return whole;
   if (!CURSOR.test(cursor))

@@ -1,7 +1,7 @@
 import { type Block, hashTransactions } from "../primitives/block.ts";
 import { inSlices } from "../time-slices.ts";
 
-/** Reads a block and computes its transactions' ids in slices. Their first use would compute them all in one step. */
+/** Reads a block and computes its txids in time slices. Otherwise their first use would block the event loop. */
 export async function readHashedBlock<E>(
   source: { block(entry: E): Promise<Block | undefined> },
   entry: E,

@@ -31,7 +31,6 @@ const FAULTS: Readonly<Record<Blame, Rejection["fault"]>> = {
   premature: "refused",
 };
 
-/** Converts a refusal by the rules into the chain's answer. */
 export const toRejection = ({ reason, detail, blame }: Refusal): Rejection => ({
   ok: false,
   reason,

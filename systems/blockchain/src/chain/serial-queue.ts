@@ -21,7 +21,6 @@ export class SerialQueue {
     return result;
   }
 
-  /** Resolves once all work given so far is done. */
   async idle(): Promise<void> {
     await this.#last;
   }

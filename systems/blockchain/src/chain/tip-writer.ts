@@ -33,8 +33,8 @@ import type { HeaderTree } from "./tree/tree.ts";
 import type { AddOptions, ChainEvent, Coin } from "./types.ts";
 
 /**
- * Blocks further below the best header than this are written together: the node is catching up, and would fetch again
- * what its end or a power cut destroys.
+ * Blocks this far below the best header are buffered instead of synced: the node is catching up, and can download again
+ * what a crash or a power cut loses.
  */
 const FRESH_BLOCKS = 6;
 /** While catching up, every 200th block is durable. At most this many are lost. */
@@ -85,7 +85,7 @@ export class TipWriter {
     const validated = await ahead.validateBlock(block, parent);
     if ("reason" in validated) return validated;
     const { spent, changes, verdict: checking } = validated;
-    // Its error is taken up below, which may be some turns from now.
+    // Prevents an unhandled rejection: the promise is awaited only below, after yields to the event loop.
     checking.catch(() => undefined);
     if (slicer.isOver) await slicer.next();
     ahead.begin(entry, changes);
@@ -118,7 +118,7 @@ export class TipWriter {
     await this.#move(move, await this.#operations(move), () => tree.setTip(parent));
   }
 
-  /** Each batch contains what waits, so writing the tip once more is enough. */
+  /** Every batch includes the buffered writes, so a durable write of the tip is enough. */
   async makeDurable(): Promise<void> {
     const { tree, store } = this.#deps;
     await store.database.write([tipRow(tree.tip)], { durable: true });
@@ -156,7 +156,7 @@ export class TipWriter {
     return collectRows(...sources, rows);
   }
 
-  /** A peer's fresh block is durable, unless its child is here too: then one sync of the disk is enough for both. */
+  /** A block near the best header is synced to disk, unless its child is already here: one sync then covers both. */
   #writeOptions({ direction, entry, moreFollow }: TipMove): WriteOptions {
     const { tree, ahead } = this.#deps;
     const isFresh = entry.height > tree.best.height - FRESH_BLOCKS;

@@ -126,7 +126,6 @@ export type ChainState =
 export interface FoundTransaction {
   readonly tx: Transaction;
   readonly entry: ChainEntry;
-  /** The transaction's position in the block. */
   readonly position: number;
 }
 
@@ -205,12 +204,10 @@ export type CoinSetHash = "hash_serialized_3" | "muhash" | "none";
 export interface ChainView {
   readonly network: Network;
   readonly genesis: ChainEntry;
-  /** The last block of the active chain. */
   readonly tip: ChainEntry;
   /** The header with the most work that isn't known to be invalid. Its block may not be stored yet. */
   readonly bestHeader: ChainEntry;
   entry(hash: Buffer): ChainEntry | undefined;
-  /** The active chain's block at a height. */
   at(height: number): ChainEntry | undefined;
   isActive(entry: ChainEntry): boolean;
   ancestor(entry: ChainEntry, height: number): ChainEntry | undefined;
@@ -232,15 +229,15 @@ export interface ChainView {
 export interface AddOptions {
   readonly requested?: boolean;
   /**
-   * Whether another block comes at once, so that only that one need be safe from a crash. If none comes after all, call
-   * `makeDurable`. Leave this out for a block that peers have: the chain then decides by how far it is behind them.
+   * Whether another block follows at once, so that this one need not be synced to disk. If none follows after all, call
+   * `makeDurable`. Omit this for blocks from peers: the chain then decides by how far it is behind them.
    */
   readonly moreFollow?: boolean | undefined;
 }
 
 export interface Chain extends ChainView {
   readonly state: ChainState;
-  /** The most memory for the cache of coins, and for that of the database. */
+  /** The memory limits of the UTXO cache and of the database's cache. */
   readonly cacheLimits: { readonly coinBytes: number; readonly databaseBytes: number };
   /** Adds up to 2000 headers, each the parent of the next. Stops at the first wrong one and keeps those before it. */
   addHeaders(headers: readonly BlockHeader[]): Promise<HeadersResult>;
@@ -276,9 +273,9 @@ export interface Chain extends ChainView {
    * space back to the disk. Rejects with `bad-request` if the node keeps all blocks.
    */
   prune(upTo: number, options?: PruneOptions): Promise<void>;
-  /** Returns a function that lets the blocks go. */
+  /** Keeps the holder's blocks and transactions from being pruned. Returns a function that releases them. */
   holdBlocks(holder: BlockHolder): () => void;
-  /** About how much of the disk the blocks take, with what undoes them. */
+  /** About how much of the disk the blocks take, with their undo data. */
   blockBytes(): Promise<number>;
   /** The size of a block, even if it was pruned. Undefined if it was never stored here. */
   blockSize(entry: ChainEntry): Promise<number | undefined>;
@@ -334,7 +331,7 @@ export type PruneMode =
   | { readonly kind: "manual" }
   | { readonly kind: "automatic"; readonly targetBytes: number };
 
-/** Somebody who needs old blocks. */
+/** A component, such as the wallets, that keeps old blocks or transactions from being pruned. */
 export interface BlockHolder {
   /** Blocks from this height on must stay for now. Infinity if none is needed. */
   neededFrom(): number;
@@ -350,7 +347,7 @@ export interface ChainSnapshot {
   readonly isAwaited: boolean;
   /** Undefined if no old blocks must be checked. */
   readonly backgroundValidation: { readonly base: ChainEntry; readonly checked: ChainEntry } | undefined;
-  /** Whether the script had coins in the snapshot, and its history is not whole yet. */
+  /** Whether the script had coins in the snapshot, and its history is still incomplete. */
   isAssumed(script: Buffer): boolean;
   /**
    * Calls the listener with the tip when coins and indexes changed otherwise than by blocks: when the snapshot is

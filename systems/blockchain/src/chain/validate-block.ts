@@ -34,10 +34,10 @@ export async function validateBlock(
 ): Promise<ValidatedBlock | Rejection> {
   const height = parent.height + 1;
   const slicer = new TimeSlicer();
-  const made = coinbaseCoins(block, height);
-  const known = await coinsBehind(coins, before, [...(await inSlices(neededCoins(block))), ...made]);
+  const coinbaseKeys = coinbaseCoins(block, height);
+  const known = await coinsAfter(coins, before, [...(await inSlices(neededCoins(block))), ...coinbaseKeys]);
   // BIP 30. Only a coinbase can repeat an id: the id of any other transaction covers the unique outputs that it spends.
-  if (made.some((key) => known.has(key))) return rejection("bad-txns-BIP30");
+  if (coinbaseKeys.some((key) => known.has(key))) return rejection("bad-txns-BIP30");
   const connected = await inSlices(connectChanges(block, height, known));
   if ("missing" in connected) return rejection("bad-txns-inputs-missingorspent");
   if (slicer.isOver) await slicer.next();
@@ -45,7 +45,7 @@ export async function validateBlock(
 }
 
 /** The coins as they will be once the changes in `before` are made. */
-async function coinsBehind(
+async function coinsAfter(
   coins: CoinSet,
   before: CoinChanges,
   keys: readonly string[],

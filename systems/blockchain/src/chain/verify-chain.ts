@@ -32,7 +32,7 @@ type RewoundCoins = Map<string, Coin | undefined>;
 
 /**
  * Returns the first fault, or undefined. Ends where blocks are missing that were pruned, or that are older than a
- * snapshot. Each block has a turn of its own, so the tip may move meanwhile. Rejects with the signal's reason.
+ * snapshot. Each block is queued separately, so the tip may move meanwhile. Rejects with the signal's reason.
  */
 export async function verifyChain(
   parts: VerifyContext,
@@ -46,7 +46,7 @@ export async function verifyChain(
     return fault && `block ${entry.height}: ${fault}`;
   };
   const onMove = (event: ChainEvent): void => {
-    if (level >= 3 && undone.size <= limits.coins) noteMove(undone, event);
+    if (level >= 3 && undone.size <= limits.coins) recordTipChange(undone, event);
   };
   const [tip, stop] = await serial.run(async () => [tree.tip, events.add(onMove)] as const);
   try {
@@ -65,13 +65,13 @@ export async function verifyChain(
   }
 }
 
-/** Keeps the coins as they were before the tip moved. */
-function noteMove(undone: RewoundCoins, { kind, block, height, spent }: ChainEvent): void {
+/** Records the old state of the coins that a tip change touched, so that the check keeps its consistent view. */
+function recordTipChange(undone: RewoundCoins, { kind, block, height, spent }: ChainEvent): void {
   for (const [key, { before, after }] of runToEnd(disconnectChanges(block, height, spent)))
     if (!undone.has(key)) undone.set(key, kind === "connected" ? after : before);
 }
 
-/** Blocks that can't be read are what this looks for. */
+/** Reports a `damaged` error as a finding of the check. Rethrows all others. */
 function faultOf(error: unknown): string {
   if (error instanceof BlockchainError && error.code === "damaged") return error.message;
   throw error;
@@ -89,8 +89,8 @@ async function inspectBlock(
   if (!block) return "it is missing";
   if (level >= 1) await inSlices(hashTransactions(block));
   if (slicer.isOver) await slicer.next();
-  const alone = level >= 1 ? rules.checkBlock(block, parent) : undefined;
-  if (alone) return alone.reason;
+  const refusal = level >= 1 ? rules.checkBlock(block, parent) : undefined;
+  if (refusal) return refusal.reason;
   if (level < 2) return undefined;
   const spent = await store.spent(entry);
   if (!spent) return "the data that undoes it is missing";

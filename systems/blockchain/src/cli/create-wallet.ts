@@ -6,11 +6,11 @@ import type { StandardInput } from "./standard-input.ts";
 export interface CreateWalletOptions {
   /** Ask for a passphrase that encrypts the wallet. */
   readonly encrypt?: boolean;
-  /** Ask for the words of an older wallet and restore it. */
+  /** Ask for the mnemonic of an existing wallet and restore it. */
   readonly restore?: boolean;
 }
 
-/** A new encrypted wallet is locked at once. This is long enough to read its words. */
+/** A new encrypted wallet is locked at once. This is long enough to read its mnemonic. */
 const UNLOCK_SECONDS = 10;
 
 export async function createWallet(
@@ -26,12 +26,13 @@ export async function createWallet(
     const mnemonic = restore ? await askSecret("words", input) : undefined;
     const passphrase = encrypt ? await askSecret("new passphrase", input) : undefined;
     await callRpc(node, "createwallet", { wallet_name: name, passphrase, mnemonic });
-    if (!restore) print(`Write these words down; who has them has the wallet:\n${await wordsOf(wallet, passphrase)}`);
+    if (!restore)
+      print(`Write these words down; who has them has the wallet:\n${await mnemonicOf(wallet, passphrase)}`);
   }
   print(`Your new address: ${String(await callRpc(wallet, "getnewaddress", []))}`);
 }
 
-async function wordsOf(wallet: RpcTarget, passphrase: string | undefined): Promise<string> {
+async function mnemonicOf(wallet: RpcTarget, passphrase: string | undefined): Promise<string> {
   if (passphrase) await callRpc(wallet, "walletpassphrase", [passphrase, UNLOCK_SECONDS]);
   const { mnemonic } = (await callRpc(wallet, "getmnemonic", [])) as { readonly mnemonic: string };
   if (passphrase) await callRpc(wallet, "walletlock", []);

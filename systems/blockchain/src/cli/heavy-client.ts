@@ -12,7 +12,7 @@ import { callRpc, type RpcTarget } from "./rpc-client.ts";
 
 const PROBE_EVERY_MS = 20;
 
-/** Rejects if an answer is not what the request is due. */
+/** Rejects if a response is not the expected result or error. */
 export async function sendHeavyCall(target: RpcTarget, name: string): Promise<HeavyFigures> {
   const heavy = Object.hasOwn(HEAVY_CALLS, name) ? HEAVY_CALLS[name] : undefined;
   if (!heavy)

@@ -71,11 +71,11 @@ function program(input: StandardInput): Command {
     .description(
       "run a node with positional parameters: yes or no twice, then peers or local, then -- and the mining address",
     );
-  addAsking(command, input);
+  addClientCommands(command, input);
   return command;
 }
 
-function addAsking(command: Command, input: StandardInput): void {
+function addClientCommands(command: Command, input: StandardInput): void {
   let node: Promise<RpcTarget> | undefined;
   // Determine the target only once: the password can be read from standard input only once.
   const target = (): Promise<RpcTarget> => {

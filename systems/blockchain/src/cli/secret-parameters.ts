@@ -5,16 +5,16 @@
 import { BlockchainError } from "../errors.ts";
 import type { StandardInput } from "./standard-input.ts";
 
-const NEW = "new passphrase";
+const NEW_PASSPHRASE = "new passphrase";
 
 /** For each method, the positions of its secret parameters and what to ask for. */
 const SECRETS: Readonly<Record<string, Readonly<Record<number, string>>>> = {
-  createwallet: { 3: NEW, 8: "words", 9: "extension of the words" },
-  encryptwallet: { 0: NEW },
+  createwallet: { 3: NEW_PASSPHRASE, 8: "words", 9: "extension of the words" },
+  encryptwallet: { 0: NEW_PASSPHRASE },
   walletpassphrase: { 0: "passphrase" },
-  walletpassphrasechange: { 0: "old passphrase", 1: NEW },
+  walletpassphrasechange: { 0: "old passphrase", 1: NEW_PASSPHRASE },
 };
-const ASKED_FOR = ["encryptwallet", "walletpassphrase", "walletpassphrasechange"];
+const PASSPHRASE_METHODS = ["encryptwallet", "walletpassphrase", "walletpassphrasechange"];
 
 export interface Sources {
   /** As `bitcoin-cli -stdin`: reads more parameters from standard input, one per line. */
@@ -56,8 +56,8 @@ function parameterOf(method: string, position: number, word: string): unknown {
  * the old passphrase is asked for even if the new one is on the command line.
  */
 async function askPassphrases(method: string, given: number, input: StandardInput): Promise<readonly string[]> {
-  if (!ASKED_FOR.includes(method))
-    throw new BlockchainError("config", `--stdinwalletpassphrase is for ${ASKED_FOR.join(", ")}`);
+  if (!PASSPHRASE_METHODS.includes(method))
+    throw new BlockchainError("config", `--stdinwalletpassphrase is for ${PASSPHRASE_METHODS.join(", ")}`);
   const all = Object.values(SECRETS[method] ?? {});
   const asked: string[] = [];
   for (const what of all.slice(0, Math.max(1, all.length - given))) asked.push(await askSecret(what, input));
@@ -70,7 +70,7 @@ async function askPassphrases(method: string, given: number, input: StandardInpu
  */
 export async function askSecret(what: string, input: StandardInput): Promise<string> {
   const secret = await input.line(what);
-  if (what !== NEW || !input.isTerminal || (await input.line(`${what} again`)) === secret) return secret;
+  if (what !== NEW_PASSPHRASE || !input.isTerminal || (await input.line(`${what} again`)) === secret) return secret;
   throw new BlockchainError("config", "the two passphrases differ; nothing was changed");
 }
 

@@ -1,6 +1,6 @@
 /**
  * Reads lines from standard input. At a terminal it asks for each line and does not show what is typed, since
- * passphrases and a wallet's words are read this way.
+ * passphrases and mnemonics are read this way.
  */
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";

@@ -31,7 +31,7 @@ async function agreedNow(nodes: readonly DrillNode[], min: number): Promise<Comm
   return typeof hash === "string" && hashes.every((other) => other === hash) ? { height, hash } : undefined;
 }
 
-/** Judges the nodes after the fault. `before` is the block they agreed on before it. */
+/** Checks the nodes after the fault. `before` is the block they agreed on before it. */
 export async function checkGuarantees(
   context: ScenarioContext,
   before: CommonBlock,
@@ -44,10 +44,10 @@ export async function checkGuarantees(
   context.log(`${nodes.length} nodes agree on block ${after.height}`);
   const broken = [
     ...(await checkBlockKept(nodes, before)),
-    ...(await boundedTimes(nodes)),
-    ...(await equalCoins(context)),
-    ...(await replayedWallets(context, nodes)),
-    ...(await keptPayments(nodes, payments)),
+    ...(await checkTipTimes(nodes)),
+    ...(await checkUtxoSets(context)),
+    ...(await checkWalletRescans(context, nodes)),
+    ...(await checkPaymentsKept(nodes, payments)),
   ];
   const facts = {
     nodes: nodes.length,
@@ -70,7 +70,7 @@ async function checkBlockKept(nodes: readonly DrillNode[], { height, hash }: Com
 const MAX_AHEAD_SECONDS = 240;
 
 /** However wrong a clock was, no tip may have a time so far ahead that other nodes would refuse it. */
-async function boundedTimes(nodes: readonly DrillNode[]): Promise<string[]> {
+async function checkTipTimes(nodes: readonly DrillNode[]): Promise<string[]> {
   const infos = await Promise.all(nodes.map((node) => node.ask<{ readonly time: number }>("getblockchaininfo")));
   const now = Date.now() / 1000;
   return nodes.flatMap(({ name }, n) => {
@@ -89,7 +89,7 @@ interface CoinSet {
  * Nodes with the same tip must have the same coins. New blocks may come meanwhile, so the nodes are asked until their
  * tips are the same.
  */
-async function equalCoins(context: ScenarioContext): Promise<string[]> {
+async function checkUtxoSets(context: ScenarioContext): Promise<string[]> {
   let sets: readonly CoinSet[] = [];
   await context.waitFor("the nodes' coins at one block", async () => {
     const nodes = await nodesOf(context);
@@ -106,7 +106,7 @@ interface WalletBalances {
 }
 
 /** A wallet must show the same balances after it has read the whole chain again. */
-async function replayedWallets(context: ScenarioContext, nodes: readonly DrillNode[]): Promise<string[]> {
+async function checkWalletRescans(context: ScenarioContext, nodes: readonly DrillNode[]): Promise<string[]> {
   const broken: string[] = [];
   for (const node of nodes) {
     const wallets = await node.ask<readonly string[]>("listwallets");
@@ -128,7 +128,7 @@ async function replayedWallets(context: ScenarioContext, nodes: readonly DrillNo
 }
 
 /** Every payment must be in a block or in the mempool of some node. */
-async function keptPayments(nodes: readonly DrillNode[], { txids }: Payments): Promise<string[]> {
+async function checkPaymentsKept(nodes: readonly DrillNode[], { txids }: Payments): Promise<string[]> {
   const broken: string[] = [];
   for (const txid of txids) {
     const answers = await Promise.all(nodes.map((node) => node.ask<object>("getrawtransaction", txid, 1)));

@@ -18,11 +18,11 @@ export interface HeavyCall {
   readonly clients?: number;
   /** Whether they leave their answers unread. */
   readonly isUnread?: boolean;
-  /** The code of the error that it is due. Default: it gets a result. */
+  /** The JSON-RPC error code that is expected. Default: a result is expected. */
   readonly refusal?: number;
 }
 
-/** Both networks write keys alike. */
+/** A ranged descriptor. Its key is valid on both devnet and regtest. */
 const RANGED = withChecksum(
   "wpkh(tpubD6NzVbkrYhZ4WaWSyoBvQwbpLkojyoTZPRsgXELWz3Popb3qkjcJyJUGLnL4qHHoQvao8ESaAstxYSnhyswJ76uZPStJRJCTKvosUCJZL5B/*)",
 );

@@ -25,7 +25,7 @@ export async function nodesOf(context: ScenarioContext): Promise<readonly DrillN
   }));
 }
 
-/** The nodes for checks. Each is asked until its command could be run, because no answer is not a wrong answer. */
+/** As `nodesOf`, but `ask` retries while the pod is unreachable, so that this does not count as a failed check. */
 export const checkedNodesOf = async (context: ScenarioContext): Promise<readonly DrillNode[]> =>
   (await nodesOf(context)).map((node) => ({
     ...node,

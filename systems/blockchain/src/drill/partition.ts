@@ -13,7 +13,7 @@ interface PeerInfo {
   readonly pingwait?: number;
 }
 
-/** A partition is silent, and a node keeps a silent peer for a minute. One that owes a pong this long is not heard. */
+/** A node keeps a silent peer for a minute, so a peer counts as cut off once a ping is unanswered this long. */
 const SILENT_SECONDS = 2;
 
 /** Takes every second node, so that both sides have miners if there are several. */

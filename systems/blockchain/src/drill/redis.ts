@@ -11,7 +11,7 @@ const PORT = "web";
 const isWebserver = ({ pod }: DrillNode): boolean =>
   (pod.spec?.containers ?? []).some(({ ports = [] }) => ports.some(({ name }) => name === PORT));
 
-const QUESTION = `const at = (path) => fetch("http://" + process.env.POD_IP + ":8080" + path);
+const PROBE_SCRIPT = `const at = (path) => fetch("http://" + process.env.POD_IP + ":8080" + path);
 const [health, info] = [await at("/api/health/ready"), await at("/api/v1/blockchain")];
 const { data } = await health.json();
 console.log(JSON.stringify({ ready: health.ok, mode: data?.rate_limits?.mode, header: info.headers.get("ratelimit-mode") }));`;
@@ -25,7 +25,7 @@ interface Answer {
 }
 
 async function answerOf(context: ScenarioContext, { name }: DrillNode): Promise<Answer | undefined> {
-  const command = ["node", "--input-type=module", "-e", QUESTION];
+  const command = ["node", "--input-type=module", "-e", PROBE_SCRIPT];
   const { code, output } = await context.exec(name, CONTAINER, command);
   return code === 0 ? (JSON.parse(output) as Answer) : undefined;
 }
@@ -47,9 +47,9 @@ async function sizeOf({ kube, namespace }: ScenarioContext): Promise<number> {
 export const redisUnavailable: FaultStep = async ({ context, nodes }) => {
   const size = await sizeOf(context);
   const webservers = nodes.filter(isWebserver);
-  const all = async (isSo: (answer: Answer) => boolean): Promise<boolean> => {
+  const all = async (matches: (answer: Answer) => boolean): Promise<boolean> => {
     const answers = await Promise.all(webservers.map((node) => answerOf(context, node)));
-    return answers.every((answer) => answer?.ready === true && isSo(answer));
+    return answers.every((answer) => answer?.ready === true && matches(answer));
   };
   const begun = performance.now();
   try {

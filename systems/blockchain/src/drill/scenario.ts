@@ -16,13 +16,13 @@ export interface StepInput {
   readonly node: DrillNode;
 }
 
-/** Observations made during the act, in addition to the final judgement. */
+/** Facts and broken guarantees that a fault step found, in addition to those of the final check. */
 export interface StepFindings extends Partial<ScenarioVerdict> {
   /** Observations that are possible only once the nodes agree again. */
   readonly afterwards?: () => Promise<StepFindings>;
 }
 
-/** Does something to the nodes. When this resolves, it is over and healed. */
+/** Injects a fault. Resolves once the fault has ended and is healed. */
 export type FaultStep = (input: StepInput) => Promise<StepFindings | undefined>;
 
 export const scenario = (summary: string, step: FaultStep): Scenario => ({
@@ -55,7 +55,7 @@ function keepPaying(context: ScenarioContext, payments: Payments, nodes: readonl
       await context.pause(PAY_EVERY_MS);
     }
   };
-  // If the drill is aborted, the pause rejects. Ignore that here: the act rejects too, and reports it.
+  // If the drill is aborted, the pause rejects. Ignore that here: the fault step rejects too, and reports it.
   const running = loop().catch(() => undefined);
   return () => {
     isOver = true;

@@ -1,6 +1,6 @@
 /**
- * Golomb-coded sets (BIP 158): a set of byte strings in about 22 bits each. Asking for a member always says yes, and for
- * anything else almost always no: one answer in 784,931 is a false yes.
+ * Golomb-coded sets (BIP 158): a set of byte strings in about 22 bits each. A lookup has no false negatives, and a
+ * false positive rate of 1 in 784,931.
  *
  * Each member is hashed to a number below `count * 784,931`. The sorted numbers are stored as differences, which are
  * small on average: the quotient by 2^19 in unary, then the remainder in 19 bits.

@@ -90,14 +90,14 @@ export class FilterFollower implements FilterIndex {
     this.#run = this.#makeAll();
   }
 
-  /** Never rejects. After an error, the next block or question leads to another attempt. */
+  /** Never rejects. After an error, the next block or query leads to another attempt. */
   async #makeAll(): Promise<void> {
     try {
       if (this.#mustReopen) await this.#store.reopen();
       this.#mustReopen = false;
       for (let next = this.#next(); next && !this.#isStopping; next = this.#next())
         if (!(await this.#make(next))) {
-          // The tip has leapt ahead to a snapshot, whose older blocks are still to come.
+          // The tip has jumped ahead to a snapshot, whose older blocks are still to come.
           this.#isSynced = false;
           return;
         }

@@ -12,7 +12,6 @@ import { BlockchainError } from "../errors.ts";
 import { filterHash, filterHeader } from "./basic-filter.ts";
 
 export interface FilterRow {
-  /** The hash of the filter. */
   readonly hash: Buffer;
   readonly header: Buffer;
 }

@@ -9,7 +9,7 @@ export interface FilterIndex {
   readonly neededFrom: number;
   /**
    * Whether the index has reached the tip since the start. From then on it follows each block at once, unless the chain
-   * leaps to a snapshot.
+   * jumps to a snapshot.
    */
   readonly isSynced: boolean;
   /**

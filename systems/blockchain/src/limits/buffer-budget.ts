@@ -6,7 +6,7 @@
 
 /** The bytes of one request and its answer. */
 export interface BufferReservation {
-  /** Counts more bytes, or fewer. Returns false if all holdings together are too large even without slow clients. */
+  /** Counts more bytes, or fewer. Returns false if the total is over the limit even after dropping slow clients. */
   add(bytes: number): boolean;
   /** From now on the server waits for the client to send or read. With undefined, it no longer does. */
   waitForClient(disconnect: (() => void) | undefined): void;
@@ -17,7 +17,7 @@ export interface BufferReservation {
 export class BufferBudget {
   readonly #maxBytes: number;
   #bytes = 0;
-  /** Those that wait for their clients, the oldest first. */
+  /** The reservations that wait for their clients, oldest first, each with the function that disconnects it. */
   readonly #slow = new Map<BufferReservation, () => void>();
 
   constructor(maxBytes: number) {

@@ -14,23 +14,23 @@ const memoryBytes = Math.min(
   MAX_MEMORY_BYTES,
 );
 
-const oneFor = (bytes: number): number => Math.floor(memoryBytes / bytes);
+const memoryDividedBy = (bytes: number): number => Math.floor(memoryBytes / bytes);
 
 export const limits = {
   /** One answer, or all answers of a batch. */
-  answerBytes: oneFor(16),
+  answerBytes: memoryDividedBy(16),
   /** The headers that a new node takes before it has its snapshot. */
-  headers: oneFor(800),
-  /** What must be free of the heap for a long list to go on. Of this, 48 MiB are for young objects only. */
-  freeHeapBytes: 48 * 2 ** 20 + oneFor(16),
+  headers: memoryDividedBy(800),
+  /** The free heap that building a long list requires. 48 MiB of it are V8's young generation. */
+  freeHeapBytes: 48 * 2 ** 20 + memoryDividedBy(16),
   /** The coins that a scan finds, or that a check of the chain undoes. */
-  coins: oneFor(2048),
+  coins: memoryDividedBy(2048),
   /** The keys that one wallet watches. */
-  watchedKeys: oneFor(2048),
+  watchedKeys: memoryDividedBy(2048),
   /** The keys that a call derives to fill in a PSBT. */
-  signingKeys: oneFor(8192),
-  /** The earlier transactions that a PSBT takes in. */
-  psbtBytes: oneFor(16),
+  signingKeys: memoryDividedBy(8192),
+  /** The total size of the previous transactions that are added to a PSBT. */
+  psbtBytes: memoryDividedBy(16),
 };
 
 /** What a header takes of the heap, with its entries in the tree's tables. Measured. */

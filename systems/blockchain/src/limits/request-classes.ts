@@ -12,11 +12,11 @@ const MAX_CONCURRENT = {
   request: undefined,
   /** Reads one block at a time, and makes long lists lazily. */
   block: 4,
-  /** Notes what the mempool has at one moment, and writes that in slices. */
+  /** Takes a snapshot of the mempool's entries, and serialises it in slices. */
   mempool: 2,
   /** Walks a wallet in slices, and begins again if the wallet changes meanwhile. */
   wallet: 4,
-  /** Adds up a wallet's coins or saves its file in one quick pass. Payments choose coins in slices, one at a time. */
+  /** Sums a wallet's coins or saves its file, in one quick pass. Payments choose coins in slices, one at a time. */
   ledger: undefined,
   /** Derives a limited number of keys in slices, and keeps them for the call. */
   keys: 4,

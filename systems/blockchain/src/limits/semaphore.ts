@@ -3,8 +3,8 @@ export class Semaphore {
   #free: number;
   readonly #waiting = new Set<() => void>();
 
-  constructor(width: number) {
-    this.#free = width;
+  constructor(maxConcurrent: number) {
+    this.#free = maxConcurrent;
   }
 
   get isFull(): boolean {

@@ -39,8 +39,8 @@ const MAX_SIGOP_COST = 16_000;
 const MIN_BASE_BYTES = 65;
 
 /**
- * Bitcoin Core's exception for contracts between two parties: one party can't keep the other from raising the fee by
- * spending its own output as often as is allowed. So each transaction may have one more small child.
+ * Bitcoin Core's CPFP carve-out, an exception for contracts between two parties: one party can't keep the other from
+ * raising the fee by spending its own output as often as is allowed. So each transaction may have one more small child.
  */
 const CARVE_OUT = { descendants: 1, vbytes: 10_000, ancestors: 1 } as const;
 const NONE = { descendants: 0, vbytes: 0 } as const;
@@ -77,7 +77,7 @@ export const refused = (reason: string, detail = "", isInvalid = false): Rejecte
 
 export class Admission {
   readonly #deps: AdmissionDependencies;
-  /** While a package is judged: its transactions before the current one, by transaction id. */
+  /** While a package is validated: its transactions before the current one, by transaction id. */
   #earlierInPackage: ReadonlyMap<string, Transaction> | undefined;
 
   constructor(deps: AdmissionDependencies) {
@@ -85,7 +85,7 @@ export class Admission {
   }
 
   validate(tx: Transaction, options: AcceptOptions = {}): Admitted | AcceptFailure {
-    const result = this.#judgeButScripts(tx, options);
+    const result = this.#preChecks(tx, options);
     return result.ok ? (this.validateScripts(result.entry) ?? result) : result;
   }
 
@@ -94,13 +94,13 @@ export class Admission {
   }
 
   /**
-   * All but the scripts of a transaction that may spend from others which are not in the pool yet. Call
-   * `validateScripts` once all of them have passed.
+   * Runs all checks except scripts on a transaction that may spend from `companions`, the earlier ones of its package.
+   * Call `validateScripts` once all of them have passed.
    */
   validateWith(companions: readonly Transaction[], tx: Transaction, options: AcceptOptions): Admitted | AcceptFailure {
     this.#earlierInPackage = new Map(companions.map((each) => [hashKey(txid(each)), each]));
     try {
-      return this.#judgeButScripts(tx, options);
+      return this.#preChecks(tx, options);
     } finally {
       this.#earlierInPackage = undefined;
     }
@@ -114,13 +114,13 @@ export class Admission {
    * `validate` reports.
    */
   async prevalidateScripts(tx: Transaction, options: AcceptOptions = {}): Promise<AcceptFailure | undefined> {
-    const result = this.#judgeButScripts(tx, options);
+    const result = this.#preChecks(tx, options);
     if (!result.ok) return undefined;
     return refusalOf(result.entry, await this.#deps.scripts.verifyAhead(tx, result.entry.coins));
   }
 
-  #judgeButScripts(tx: Transaction, options: AcceptOptions): Admitted | AcceptFailure {
-    const wrong = this.#judgeAlone(tx) ?? this.#judgeKnown(tx);
+  #preChecks(tx: Transaction, options: AcceptOptions): Admitted | AcceptFailure {
+    const wrong = this.#checkWithoutCoins(tx) ?? this.#checkDuplicate(tx);
     if (wrong) return wrong;
     const { graph, policy } = this.#deps;
     const conflicts = new Set(tx.inputs.flatMap(({ prevout }) => graph.spender(prevout) ?? []));
@@ -130,7 +130,7 @@ export class Admission {
     if ("ok" in coins) return coins;
     const entry = this.entryOf(tx, coins);
     if ("ok" in entry) return entry;
-    const result = this.#judgeFees(entry, options) ?? this.#checkLimits(entry, conflicts);
+    const result = this.#checkFees(entry, options) ?? this.#checkLimits(entry, conflicts);
     const { maxFeeRate = 0 } = options;
     const isTooMuch = result.ok && maxFeeRate > 0 && entry.fee > feeAt(maxFeeRate, entry.vsize);
     return isTooMuch ? refused("max-fee-exceeded") : result;
@@ -187,7 +187,7 @@ export class Admission {
     return chain.coin(outpoint);
   }
 
-  #judgeAlone(tx: Transaction): AcceptFailure | undefined {
+  #checkWithoutCoins(tx: Transaction): AcceptFailure | undefined {
     const { policy, chain } = this.#deps;
     const wrong = checkTransaction(tx);
     if (wrong) return refused(wrong.reason, wrong.detail, true);
@@ -201,7 +201,7 @@ export class Admission {
     return isFinal(tx, tip.height + 1, chain.medianTimePast(tip)) ? undefined : refused("non-final");
   }
 
-  #judgeKnown(tx: Transaction): AcceptFailure | undefined {
+  #checkDuplicate(tx: Transaction): AcceptFailure | undefined {
     const { graph } = this.#deps;
     if (graph.getByWtxid(wtxid(tx))) return refused("txn-already-in-mempool");
     return graph.get(txid(tx)) ? refused("txn-same-nonwitness-data-in-mempool") : undefined;
@@ -223,13 +223,13 @@ export class Admission {
     return { ok: false, kind: "orphan", reason: "missing-inputs", missing: [...missing.values()] };
   }
 
-  #judgeFees(entry: PoolEntry, { ignoreRollingMinimum }: AcceptOptions): AcceptFailure | undefined {
+  #checkFees(entry: PoolEntry, { ignoreRollingMinimum }: AcceptOptions): AcceptFailure | undefined {
     const { policy, rollingMinimum } = this.#deps;
     const fee = entry.modifiedFee;
     const rolling = ignoreRollingMinimum ? 0 : feeAt(rollingMinimum(), entry.vsize);
     if (fee < rolling) return refused("mempool min fee not met", `${fee} < ${rolling}`);
     const relay = feeAt(policy.minRelayFeeRate, entry.vsize);
-    // The one child of such a transaction is cheap to replace, so it may pay the whole fee.
+    // The only child of a TRUC transaction is cheap to replace, so it may pay the whole fee.
     const isPaidFor = ignoreRollingMinimum === true && isTruc(entry.tx);
     return fee < relay && !isPaidFor ? refused("min relay fee not met", `${fee} < ${relay}`) : undefined;
   }
@@ -240,14 +240,14 @@ export class Admission {
     if (tooLong) return refused("too-long-mempool-chain", tooLong);
     const ancestors = graph.ancestorsOf(entry.tx.inputs) as Set<PoolEntry>;
     const truc = checkTruc(entry, ancestors, conflicts);
-    if (!truc) return this.#judgeReplacement(entry, ancestors, conflicts);
+    if (!truc) return this.#checkReplacement(entry, ancestors, conflicts);
     // Nothing is replaced for a package.
     if (!truc.sibling || this.#earlierInPackage) return refused(TRUC_VIOLATION, truc.detail);
-    const result = this.#judgeReplacement(entry, ancestors, new Set([...conflicts, truc.sibling]));
+    const result = this.#checkReplacement(entry, ancestors, new Set([...conflicts, truc.sibling]));
     return result.ok ? result : { ...result, reason: `${result.reason} (including sibling eviction)` };
   }
 
-  #judgeReplacement(
+  #checkReplacement(
     entry: PoolEntry,
     ancestors: ReadonlySet<PoolEntry>,
     conflicts: ReadonlySet<PoolEntry>,
@@ -259,26 +259,27 @@ export class Admission {
     return fault ? refused(fault.reason, fault.detail) : { ok: true, entry, replaced };
   }
 
-  /** Why an entry would have too many relatives in the pool. `replaced` are about to leave. */
+  /** Which ancestor or descendant limit an entry would exceed, if any. `replaced` are about to leave the pool. */
   chainFault(entry: PoolEntry, replaced: ReadonlySet<PoolEntry> = new Set()): string | undefined {
     const { graph, policy } = this.#deps;
     const ancestors = graph.ancestorsOf(entry.tx.inputs, policy.maxAncestors - 1);
     if (!ancestors) return `too many unconfirmed ancestors [limit: ${policy.maxAncestors}]`;
-    const fault = this.#faultIn(entry, ancestors, replaced);
-    return fault && !isTruc(entry.tx) ? this.#faultIn(entry, ancestors, replaced, CARVE_OUT) : fault;
+    const fault = this.#relativesFault(entry, ancestors, replaced);
+    return fault && !isTruc(entry.tx) ? this.#relativesFault(entry, ancestors, replaced, CARVE_OUT) : fault;
   }
 
-  /** Checks the limits on relatives, or those of the exception that `carveOut` describes. */
-  #faultIn(
+  /** Checks the ancestor and descendant limits, raised by `carveOut` if the entry qualifies for it. */
+  #relativesFault(
     entry: PoolEntry,
     ancestors: Set<PoolEntry>,
     replaced: ReadonlySet<PoolEntry>,
     carveOut?: typeof CARVE_OUT,
   ): string | undefined {
     const { policy } = this.#deps;
-    const more = carveOut && entry.vsize <= carveOut.vbytes && ancestors.size <= carveOut.ancestors ? carveOut : NONE;
-    const maxDescendants = policy.maxDescendants + more.descendants;
-    const maxVbytes = policy.maxDescendantVbytes + more.vbytes;
+    const allowance =
+      carveOut && entry.vsize <= carveOut.vbytes && ancestors.size <= carveOut.ancestors ? carveOut : NONE;
+    const maxDescendants = policy.maxDescendants + allowance.descendants;
+    const maxVbytes = policy.maxDescendantVbytes + allowance.vbytes;
     let vsize = entry.vsize;
     for (const ancestor of ancestors) {
       vsize += ancestor.vsize;

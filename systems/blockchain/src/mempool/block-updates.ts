@@ -1,6 +1,7 @@
 /**
  * What a block does to the mempool, in three parts (see `chain/followers.ts`). `prepare` does the costly work while
- * readers still see the old tip. `apply` changes what they see, in one step. `cleanUp` does what is left.
+ * readers still see the old tip. `connected` or `disconnected` changes what they see, synchronously. `cleanUp` does
+ * what is left.
  *
  * The pool takes and loses transactions while a block is prepared, so nothing that is prepared depends on its content.
  */
@@ -103,7 +104,7 @@ export class BlockUpdates {
     }
   }
 
-  /** Then a connected block changes nothing here, as during the first sync. */
+  /** If true, a connected block changes nothing here, as during the initial sync. */
   get #isEmpty(): boolean {
     const { graph, deltas, orphans } = this.#deps;
     return graph.size + deltas.size + orphans.size === 0;
@@ -116,7 +117,7 @@ export class BlockUpdates {
     notify({ kind: "removed", entry, reason });
   }
 
-  /** With their descendants, and these first. */
+  /** Removes the transactions that spend these outpoints, and their descendants, children before parents. */
   #withdrawSpenders(outpoints: readonly string[], reason: RemovalReason): void {
     const { graph } = this.#deps;
     const spenders = outpoints.flatMap((outpoint) => graph.spenderByKey(outpoint) ?? []);
@@ -125,7 +126,7 @@ export class BlockUpdates {
 
   /**
    * The scripts were valid in the block, so neither they nor the fees are checked again. The transactions' ancestors
-   * are all in the block, so the limits on relatives are checked in a graph of their own.
+   * are all in the block, so the ancestor and descendant limits are checked in a graph of their own.
    */
   *#stage({ block, spent, height }: TipChange): Steps<Returning> {
     this.#deps.graph.discardStaged();

@@ -30,7 +30,7 @@ const HASHED_BYTES = 2 ** 20;
 
 const PIECE_TRANSACTIONS = 50;
 
-/** In pieces, so that a full pool takes neither the thread nor its size in memory once more. */
+/** Encodes in chunks, so that a full pool neither blocks the event loop nor is copied in memory as a whole. */
 function* encodePool({ waiting, deltas, estimates }: PoolFile): Iterable<Buffer> {
   yield new ByteWriter().bytes(HEAD).compactSize(waiting.length).take();
   for (let at = 0; at < waiting.length; at += PIECE_TRANSACTIONS) {

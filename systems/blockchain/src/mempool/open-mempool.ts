@@ -116,7 +116,7 @@ export class NodeMempool extends Pool implements api.Mempool {
     return true;
   }
 
-  /** One at a time, since all write the same temporary file. */
+  /** Saves are serialised, since all write the same temporary file. */
   save(): Promise<string | undefined> {
     return this.#enqueue(() => this.#save());
   }

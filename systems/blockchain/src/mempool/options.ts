@@ -17,7 +17,6 @@ export interface MempoolOptions {
   readonly scripts: ScriptVerifier;
 }
 
-/** The parts of the chain that the pool uses. */
 export type MempoolChain = ChainView & Pick<Chain, "subscribe" | "follow" | "onSettled">;
 
 export type ResolvedMempoolOptions = Required<Omit<MempoolOptions, "dir" | "policy">> & {

@@ -49,7 +49,7 @@ export class Orphans {
     return dropped.length;
   }
 
-  /** Returns how many were dropped. */
+  /** Drops the orphans that this peer sent, and returns how many. */
   forgetOf(sender: number): number {
     return this.#removeWhere((orphan) => orphan.sender?.id === sender);
   }
@@ -67,9 +67,9 @@ export class Orphans {
   forgetSpenders(transactions: readonly { readonly spends: readonly string[] }[]): number {
     if (this.#all.size === 0) return 0;
     const keysOf = ({ tx }: Orphan): string[] => tx.inputs.map(({ prevout }) => outPointKey(prevout));
-    const wanted = new Set([...this.#all.values()].flatMap(keysOf));
+    const orphanInputs = new Set([...this.#all.values()].flatMap(keysOf));
     const spent = new Set<string>();
-    for (const { spends } of transactions) for (const key of spends) if (wanted.has(key)) spent.add(key);
+    for (const { spends } of transactions) for (const key of spends) if (orphanInputs.has(key)) spent.add(key);
     return spent.size === 0 ? 0 : this.#removeWhere((orphan) => keysOf(orphan).some((key) => spent.has(key)));
   }
 

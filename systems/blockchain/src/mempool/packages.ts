@@ -14,13 +14,13 @@ import { checkTrucInPackage, isTruc, TRUC_VIOLATION } from "./policy/truc.ts";
 import type { AcceptResult, MempoolPolicy, PackageOutcome, PackageResult } from "./types.ts";
 
 export const MAX_IN_PACKAGE = 25;
-const HEAVIEST = 404_000;
+const MAX_PACKAGE_WEIGHT = 404_000;
 
 /** Why transactions are not a package, whatever pool and chain contain. Undefined if they are one. */
 export function packageProblem(transactions: readonly Transaction[]): string | undefined {
   if (transactions.length > MAX_IN_PACKAGE) return "package-too-many-transactions";
   const weight = transactions.reduce((sum, tx) => sum + txWeight(tx), 0);
-  if (transactions.length > 1 && weight > HEAVIEST) return "package-too-large";
+  if (transactions.length > 1 && weight > MAX_PACKAGE_WEIGHT) return "package-too-large";
   const later = new Set(transactions.map((tx) => hashKey(txid(tx))));
   if (later.size < transactions.length) return "package-contains-duplicates";
   const spent = new Set<string>();
@@ -63,7 +63,7 @@ export const packageFailure = (reason: string): PackageResult => ({
 const rejected = (reason: string, detail = ""): PackageOutcome => ({ kind: "rejected", reason, detail });
 
 const MISSING_INPUTS = "bad-txns-inputs-missingorspent";
-/** A package may make good for these. */
+/** Reject reasons after which a transaction is tried again together with its package. */
 const RECONSIDERED: ReadonlySet<string> = new Set([
   MISSING_INPUTS,
   "mempool full",
@@ -78,9 +78,9 @@ export const rejection = (result: Exclude<AcceptResult, { ok: true }>): PackageO
   result.kind === "orphan" ? rejected(MISSING_INPUTS) : rejected(result.reason, result.detail);
 
 /**
- * Judges transactions that may spend from each other. Nothing changes. With `payTogether`, they meet the minimum of a
- * full pool together. Stops at the first that is refused. Scripts come last, because they cost most, so an outcome of
- * others is known only if a script is why.
+ * Validates transactions that may spend from each other, without changing the pool. With `payTogether`, the minimum fee
+ * applies to their total. Stops at the first rejection. Scripts are checked last, because they cost most, so the
+ * earlier transactions have an outcome only if the rejection is for a script.
  */
 export function validatePackage(
   { graph, policy, admission, rollingMinimum }: PackageDependencies,
@@ -133,7 +133,7 @@ function trucFault(graph: PoolGraph, entries: readonly PoolEntry[]): string | un
     .find((fault) => fault !== undefined);
 }
 
-/** What became of a package in the end: a full pool may have dropped what it had taken before. */
+/** Marks those of a package's accepted transactions as rejected that a full pool has evicted since. */
 export function withoutEvicted(result: PackageResult, graph: PoolGraph): PackageResult {
   const isGone = (outcome: PackageOutcome): boolean => outcome.kind !== "rejected" && !graph.get(outcome.entry.txid);
   if (![...result.outcomes.values()].some(isGone)) return result;
@@ -144,8 +144,8 @@ export function withoutEvicted(result: PackageResult, graph: PoolGraph): Package
 }
 
 /**
- * How a package breaks the limits on relatives, in Bitcoin Core's words. As there, all of it counts for each ancestor
- * in the pool, whichever of its transactions descend from it.
+ * Bitcoin Core's message for the ancestor or descendant limit that a package exceeds. As there, the whole package
+ * counts as descendants of each ancestor in the pool.
  */
 function excessOf(
   policy: MempoolPolicy,
@@ -154,18 +154,22 @@ function excessOf(
   vsize: number,
 ): string | undefined {
   const { maxAncestors, maxAncestorVbytes, maxDescendants, maxDescendantVbytes } = policy;
-  const above = [...ancestors];
+  const inPool = [...ancestors];
   const max = (values: readonly number[]): number => values.reduce((a, b) => Math.max(a, b), 0);
   const checks: readonly (readonly [value: number, limit: number, words: string])[] = [
     [count, maxAncestors, `package count ${count} exceeds ancestor count limit`],
     [count, maxDescendants, `package count ${count} exceeds descendant count limit`],
     [vsize, maxAncestorVbytes, `package size ${vsize} exceeds ancestor size limit`],
     [vsize, maxDescendantVbytes, `package size ${vsize} exceeds descendant size limit`],
-    [above.length + count, maxAncestors, "possibly too many unconfirmed ancestors"],
-    [above.reduce((sum, entry) => sum + entry.vsize, vsize), maxAncestorVbytes, "possibly exceeds ancestor size limit"],
-    [max(above.map(({ descendants }) => descendants.count)) + count, maxDescendants, "possibly too many descendants"],
+    [inPool.length + count, maxAncestors, "possibly too many unconfirmed ancestors"],
     [
-      max(above.map(({ descendants }) => descendants.vsize)) + vsize,
+      inPool.reduce((sum, entry) => sum + entry.vsize, vsize),
+      maxAncestorVbytes,
+      "possibly exceeds ancestor size limit",
+    ],
+    [max(inPool.map(({ descendants }) => descendants.count)) + count, maxDescendants, "possibly too many descendants"],
+    [
+      max(inPool.map(({ descendants }) => descendants.vsize)) + vsize,
       maxDescendantVbytes,
       "possibly exceeds descendant size limit",
     ],

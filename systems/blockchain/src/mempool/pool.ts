@@ -35,7 +35,7 @@ import type * as api from "./types.ts";
 /** After a new transaction or block, waiting orphans are looked up for at most this many transactions. */
 const MAX_ADOPTED = 100;
 
-/** Looking for old entries goes through the whole pool, so it is not done for every new one. */
+/** Looking for expired entries goes through the whole pool, so it is not done for every new one. */
 const EXPIRY_EVERY_SECONDS = 5;
 
 /** How much is evicted in one step after a disconnected block has overfilled the pool. */
@@ -144,7 +144,7 @@ export class Pool {
     return withoutEvicted(await this.#submitAll(transactions), this.graph);
   }
 
-  /** Tries each transaction alone first, so that none pays for another that pays enough itself. */
+  /** Tries each transaction alone first, so that only those with too low a fee are validated as a package. */
   async #submitAll(transactions: readonly Transaction[]): Promise<api.PackageResult> {
     const fault = packageProblem(transactions) ?? this.#parentsFault(transactions);
     if (fault) return packageFailure(fault);
@@ -154,14 +154,14 @@ export class Pool {
     const isHopeless = [...outcomes].some(([tx, { kind }]) => kind === "rejected" && !lowFee.includes(tx));
     if (isHopeless) return { message: "transaction failed", isPolicy: false, outcomes };
     if (lowFee.length === 0) return { message: "success", isPolicy: false, outcomes };
-    const { entries, ...judged } = validatePackage(this.#packageParts, lowFee, true);
+    const { entries, ...validated } = validatePackage(this.#packageParts, lowFee, true);
     if (entries.length === 0) {
-      const refusals = [...judged.outcomes].filter(([, { kind }]) => kind === "rejected");
-      return { ...judged, outcomes: new Map([...outcomes, ...refusals]) };
+      const refusals = [...validated.outcomes].filter(([, { kind }]) => kind === "rejected");
+      return { ...validated, outcomes: new Map([...outcomes, ...refusals]) };
     }
     for (const entry of entries) this.#insert(entry);
     this.#trim();
-    return { ...judged, outcomes: new Map([...outcomes, ...judged.outcomes]) };
+    return { ...validated, outcomes: new Map([...outcomes, ...validated.outcomes]) };
   }
 
   async #submitAlone(tx: Transaction): Promise<api.PackageOutcome> {

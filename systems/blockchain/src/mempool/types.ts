@@ -17,26 +17,26 @@ export interface MempoolPolicy {
   readonly incrementalFeeRate: number;
   /** An output must be worth spending at this fee rate. Default: 3000. */
   readonly dustFeeRate: number;
-  /** The most bytes of a data output's script. 0: no data outputs. Default: 83. */
+  /** The maximum size of an OP_RETURN script, in bytes. 0: no such outputs. Default: 83. */
   readonly maxDataBytes: number;
   /** Whether outputs may be multisig scripts themselves, not only their hashes. Default: true. */
   readonly allowsBareMultisig: boolean;
   /** How many bytes a signature operation counts for at least. Default: 20. */
   readonly bytesPerSigop: number;
-  /** The most ancestors in the pool, the transaction itself included. Default: 25. */
+  /** The maximum number of ancestors in the pool, the transaction itself included. Default: 25. */
   readonly maxAncestors: number;
   readonly maxAncestorVbytes: number;
   readonly maxDescendants: number;
   readonly maxDescendantVbytes: number;
   /** Which transactions can be replaced: only those that signal it (BIP 125), all, or none. Default: `signaled`. */
   readonly replacement: "signaled" | "all" | "none";
-  /** The most transactions that one replacement may remove. Default: 100. */
+  /** The maximum number of transactions that one replacement may remove. Default: 100. */
   readonly maxReplaced: number;
   /** After this time, a transaction is dropped. Default: 14 days. */
   readonly expirySeconds: number;
-  /** The most memory for the pool. Default: see `mempoolBytes`. */
+  /** The pool's memory limit. Default: see `mempoolBytes`. */
   readonly maxSizeBytes: number;
-  /** The most transactions to keep while their inputs are unknown. Default: 100. */
+  /** The maximum number of orphans: transactions whose inputs are unknown. Default: 100. */
   readonly maxOrphans: number;
 }
 
@@ -109,7 +109,6 @@ export type AcceptResult =
 
 export interface MempoolInfo {
   readonly count: number;
-  /** The sum of virtual sizes. */
   readonly vbytes: number;
   /** An estimate of the memory used. */
   readonly usageBytes: number;
@@ -140,7 +139,6 @@ export interface Mempool {
   /** Increases with each change. */
   readonly sequence: number;
   info(): MempoolInfo;
-  /** Finds an entry by transaction id. */
   get(txid: Buffer): MempoolEntry | undefined;
   getByWtxid(wtxid: Buffer): MempoolEntry | undefined;
   has(txid: Buffer): boolean;
@@ -148,13 +146,13 @@ export interface Mempool {
   hasOrphan(wtxid: Buffer): boolean;
   /** Keeps a transaction that `submit` found to lack its parents, until they come. */
   keepOrphan(tx: Transaction, sender?: Sender): void;
-  /** Drops all that this sender sent and that wait for their parents. */
+  /** Drops the orphans that this peer sent. */
   forgetOrphansOf(sender: number): void;
   /** All entries, in the order in which they came. */
   entries(): IterableIterator<MempoolEntry>;
   /** All entries, the best ancestor fee rate first, as they were at the first step. Does not sort all. */
   byAncestorRate(): IterableIterator<MempoolEntry>;
-  /** Ranks what a block has just changed. Otherwise `byAncestorRate` does that, in one step. */
+  /** Updates the fee rate order after a block, in time slices. Otherwise `byAncestorRate` does it synchronously. */
   rank(): Steps<void>;
   /** The transaction in the pool that spends the output. */
   spender(outpoint: OutPoint): MempoolEntry | undefined;
@@ -174,7 +172,7 @@ export interface Mempool {
   submit(tx: Transaction, options?: AcceptOptions): Promise<AcceptResult>;
   /** Does the same checks as `accept` but changes nothing. */
   test(tx: Transaction, options?: AcceptOptions): AcceptResult;
-  /** Judges transactions that may spend from each other, parents first. Changes nothing. */
+  /** Validates transactions that may spend from each other, parents first. Changes nothing. */
   testPackage(transactions: readonly Transaction[]): PackageResult;
   /** Accepts a child and its parents. The child may pay the minimum of a full pool for them. */
   submitPackage(transactions: readonly Transaction[]): Promise<PackageResult>;
@@ -192,7 +190,7 @@ export interface Mempool {
    */
   explainFee(blocks: number, share: number): RawEstimate;
   subscribe(listener: (event: MempoolEvent) => void): () => void;
-  /** All changes of fees by `prioritise`, also those of transactions that are not in the pool. */
+  /** All fee deltas from `prioritise`, also those of transactions that are not in the pool. */
   prioritised(): readonly PrioritisedTransaction[];
   /** Writes the pool to its file atomically. Returns the file's path, or undefined if the pool has none. */
   save(): Promise<string | undefined>;
@@ -202,7 +200,7 @@ export interface Mempool {
   close(): Promise<void>;
 }
 
-/** What became of a transaction in a package. Undefined if it was not judged, because of another. */
+/** What became of a transaction in a package. Undefined if it was not validated because another one failed. */
 export type PackageOutcome =
   | {
       readonly kind: "accepted";
@@ -221,7 +219,7 @@ export type PackageOutcome =
 export interface PackageResult {
   /** `success`, or why not. */
   readonly message: string;
-  /** Whether the transactions make no package that nodes take, whatever each of them is like. */
+  /** Whether the package as a whole breaks a policy rule, as opposed to one of its transactions failing. */
   readonly isPolicy: boolean;
   readonly outcomes: ReadonlyMap<Transaction, PackageOutcome>;
 }
@@ -229,14 +227,13 @@ export interface PackageResult {
 export interface PrioritisedTransaction {
   readonly txid: Buffer;
   readonly feeDelta: number;
-  /** The transaction, if it is in the pool. */
   readonly entry: MempoolEntry | undefined;
 }
 
 export interface ImportOptions {
   /** Keep the times at which the transactions first came. Otherwise they come now. */
   readonly keepTimes: boolean;
-  /** Add the changes of fees in the file to those here. */
+  /** Add the file's fee deltas to the current ones. */
   readonly keepFeeDeltas: boolean;
 }
 
@@ -254,7 +251,7 @@ export interface Sender {
   refused(tx: Transaction, result: Extract<AcceptResult, { readonly kind: "rejected" }>): void;
 }
 
-/** A range of fee rates in satoshis per 1000 virtual bytes, and how its transactions fared. The counts have faded. */
+/** A range of fee rates in satoshis per 1000 virtual bytes, and how its transactions fared. The counts have decayed. */
 export interface RateRange {
   readonly from: number;
   readonly to: number;

@@ -16,8 +16,8 @@ export interface ScriptFault {
 }
 
 /**
- * Always by the rules for relaying, as in Bitcoin Core: with fewer, later soft forks could make waiting transactions
- * invalid.
+ * Always verifies with the standard (relay) flags, as Bitcoin Core does. With fewer flags, a later soft fork could make
+ * transactions in the pool invalid.
  */
 export interface ScriptVerifier {
   verifyScripts(tx: Transaction, coins: readonly Coin[]): ScriptFault | undefined;

@@ -19,7 +19,7 @@ export interface FindOptions {
  * another thread is not worth it.
  */
 const EASY_WORK = 30_000n;
-const SLICE = 4096;
+const NONCES_PER_SLICE = 4096;
 
 /**
  * Finds nonces. Easy ones are searched for in the calling thread, one slice at a time; hard ones on threads at full
@@ -55,8 +55,8 @@ export class NonceFinder {
     const target = Buffer.from((targetOf(block.header.bits) as bigint).toString(16).padStart(64, "0"), "hex");
     this.#scanner ??= createScanner();
     this.#scanner.load(encodeHeader(block.header), target);
-    for (let start = 0; start < maxHashes && !signal.aborted; start += SLICE) {
-      const count = Math.min(SLICE, maxHashes - start);
+    for (let start = 0; start < maxHashes && !signal.aborted; start += NONCES_PER_SLICE) {
+      const count = Math.min(NONCES_PER_SLICE, maxHashes - start);
       const nonce = this.#scanner.scan(start, count);
       if (nonce !== undefined) {
         return { block: { ...block, header: { ...block.header, nonce } }, hashes: nonce + 1 };

@@ -23,7 +23,7 @@ export const openMiner = (options: MinerOptions): Miner => new NodeMiner(options
 
 /** How often to check whether to start again. */
 const TICK_MS = 1_000;
-/** The oldest that a header's time may get. */
+/** The maximum age of a template. It is then rebuilt, so that the header's time stays current. */
 const MAX_AGE_MS = 15_000;
 /** The pause after a failure. */
 const RETRY_MS = 5_000;
@@ -44,7 +44,7 @@ class NodeMiner implements Miner {
   #waitingFor: string | undefined;
   #generating: Promise<unknown> = Promise.resolve();
   /** Requests for blocks that are running or waiting for their turn. Abort them to end them. */
-  readonly #demands = new Set<AbortController>();
+  readonly #generateRequests = new Set<AbortController>();
   #blocksFound = 0;
   /** When the last block was found, or else when the miner was opened. */
   #foundAt: number;
@@ -94,7 +94,7 @@ class NodeMiner implements Miner {
     this.#round.abort();
     await this.#loop;
     this.#loop = undefined;
-    if (this.#demands.size === 0) await this.#hashPool.stop();
+    if (this.#generateRequests.size === 0) await this.#hashPool.stop();
   }
 
   setScript(script: Buffer): void {
@@ -152,7 +152,7 @@ class NodeMiner implements Miner {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#unsubscribe();
-    for (const demand of this.#demands) demand.abort();
+    for (const request of this.#generateRequests) request.abort();
     await this.stop();
     await this.#generating;
     await this.#hashPool.stop();
@@ -201,7 +201,7 @@ class NodeMiner implements Miner {
     let cancel = (): void => undefined;
     let isStopped = false;
     const paysMore = async (): Promise<boolean> => (await this.template()).fees > template.fees;
-    const again = async (): Promise<void> => {
+    const onTick = async (): Promise<void> => {
       this.#rate.record(this.#hashPool.hashes, clock.now());
       const isOld = clock.now() - begun > MAX_AGE_MS;
       const isPoolNew = mempool.sequence !== seen;
@@ -210,19 +210,18 @@ class NodeMiner implements Miner {
       const isOutdated = isOld || this.#reasonNotToMine() || (isPoolNew && (await paysMore().catch(() => true)));
       if (isStopped) return;
       if (isOutdated) this.#round.abort();
-      else cancel = clock.after(TICK_MS, again);
+      else cancel = clock.after(TICK_MS, onTick);
     };
-    cancel = clock.after(TICK_MS, again);
+    cancel = clock.after(TICK_MS, onTick);
     return () => {
       isStopped = true;
       cancel();
     };
   }
 
-  /** Why the miner can't or shouldn't mine now. */
   #reasonNotToMine(): string | undefined {
     const { chain, mempool, policy, isSyncing } = this.#options;
-    if (this.#demands.size > 0) return "blocks generated on demand";
+    if (this.#generateRequests.size > 0) return "blocks generated on demand";
     if (!this.#script) return "an address to mine to";
     if (chain.state.kind !== "running") return "the chain database";
     if (isSyncing()) return "blocks of other nodes";
@@ -255,11 +254,12 @@ class NodeMiner implements Miner {
         // A block with payments is written at once: wallets and mempool forget them when it is connected.
         const isEmpty = found.block.transactions.length === 1;
         hashes.push(await this.#submitTemplate(found.block, isEmpty && hashes.length + 1 < count));
-        // Peers ask about a block before the next is announced. If nobody answered, they would take it for a stray one.
+        // Yield, so that peers' requests about this block are answered before the next one is announced. Otherwise the
+        // next would not connect for them.
         await setImmediate();
       }
     } finally {
-      // The last block may have been added as one that others follow.
+      // After an early stop, the last block may have been added with `moreFollow`, and not be on disk yet.
       if (hashes.length > 0 && hashes.length < count) await this.#options.chain.makeDurable();
     }
     return hashes;
@@ -272,7 +272,9 @@ class NodeMiner implements Miner {
     return hash;
   }
 
-  /** Only such a block has the mempool's transactions, so only its refusal says something about them. */
+  /**
+   * Submits a block made from a template. If it is rejected and has transactions, only empty blocks follow on that tip.
+   */
   async #submitTemplate(block: Block, moreFollow = false): Promise<Buffer> {
     try {
       return await this.#submit(block, moreFollow);
@@ -286,18 +288,18 @@ class NodeMiner implements Miner {
   /** Runs one request at a time. The background miner pauses meanwhile. */
   #enqueue<T>(work: (signal: AbortSignal) => Promise<T>, outer?: AbortSignal): Promise<T> {
     if (this.#isClosed) return Promise.reject(stopped());
-    const demand = new AbortController();
-    const abort = (): void => demand.abort();
+    const request = new AbortController();
+    const abort = (): void => request.abort();
     outer?.addEventListener("abort", abort);
     if (outer?.aborted) abort();
-    this.#demands.add(demand);
+    this.#generateRequests.add(request);
     this.#round.abort();
-    const result = this.#generating.then(() => work(demand.signal));
+    const result = this.#generating.then(() => work(request.signal));
     this.#generating = result
       .catch(() => undefined)
       .then(() => {
         outer?.removeEventListener("abort", abort);
-        this.#demands.delete(demand);
+        this.#generateRequests.delete(request);
       });
     return result;
   }

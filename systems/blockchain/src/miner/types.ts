@@ -56,7 +56,6 @@ export interface Miner {
   start(): void;
   /** Resolves once no worker runs. Idempotent. The miner can be started again. */
   stop(): Promise<void>;
-  /** Sets the script that blocks pay from now on. */
   setScript(script: Buffer): void;
   template(): Promise<BlockTemplate>;
   /**

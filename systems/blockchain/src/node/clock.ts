@@ -4,7 +4,7 @@ import type { NetClock } from "../p2p/clock.ts";
 import { type SteadyClock, steadyClock } from "./steady-clock.ts";
 
 export interface NodeClock extends SteadyClock {
-  /** For the peer network, whose waiting times then pass by `setmocktime` too. */
+  /** The clock of the P2P network, whose timeouts follow `setmocktime` too. */
   readonly network: NetClock;
   /** In seconds since 1970. Undefined returns to the real time. */
   setMockTime(seconds: number | undefined): void;

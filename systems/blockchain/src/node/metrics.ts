@@ -13,16 +13,16 @@ export interface MetricSources {
   readonly network: Network;
 }
 
-interface Row {
+interface MetricDefinition {
   readonly name: string;
   readonly help: string;
   value(node: MetricSources): number;
 }
 
-const ready = ({ network }: MetricSources, isInbound: boolean): number =>
+const readyPeerCount = ({ network }: MetricSources, isInbound: boolean): number =>
   network.peers().filter((peer) => peer.isReady && peer.isInbound === isInbound).length;
 
-const GAUGES: readonly Row[] = [
+const GAUGES: readonly MetricDefinition[] = [
   { name: "height", help: "Height of the tip.", value: ({ chain }) => chain.tip.height },
   {
     name: "best_header_height",
@@ -36,8 +36,8 @@ const GAUGES: readonly Row[] = [
     help: "1 while a peer has blocks that this node lacks.",
     value: ({ network }) => Number(network.isSyncing),
   },
-  { name: "peers_inbound", help: "Peers that connected to this node.", value: (node) => ready(node, true) },
-  { name: "peers_outbound", help: "Peers that this node connected to.", value: (node) => ready(node, false) },
+  { name: "peers_inbound", help: "Peers that connected to this node.", value: (node) => readyPeerCount(node, true) },
+  { name: "peers_outbound", help: "Peers that this node connected to.", value: (node) => readyPeerCount(node, false) },
   { name: "bans", help: "Addresses that users have banned.", value: ({ network }) => network.bans().length },
   { name: "mempool_transactions", help: "Transactions waiting in the mempool.", value: ({ mempool }) => mempool.size },
   {
@@ -68,7 +68,7 @@ const GAUGES: readonly Row[] = [
   },
 ];
 
-const COUNTERS: readonly Row[] = [
+const COUNTERS: readonly MetricDefinition[] = [
   { name: "peer_sent_bytes_total", help: "Bytes sent to peers.", value: ({ network }) => network.totals().bytesSent },
   {
     name: "peer_received_bytes_total",
@@ -131,7 +131,7 @@ function observeBlocks(registry: Registry, chain: Chain): () => void {
     buckets: [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10],
     registers: [registry],
   });
-  let deep = 0;
+  let disconnectedCount = 0;
   const stops = [
     chain.subscribe(({ kind, block, verifyMs }) => {
       if (kind === "connected") {
@@ -140,12 +140,12 @@ function observeBlocks(registry: Registry, chain: Chain): () => void {
         transactions.inc(block.transactions.length);
         return;
       }
-      deep++;
+      disconnectedCount++;
       disconnected.inc();
     }),
     chain.onSettled((_tip: ChainEntry, { reorganised }) => {
-      if (reorganised) depth.observe(deep);
-      deep = 0;
+      if (reorganised) depth.observe(disconnectedCount);
+      disconnectedCount = 0;
     }),
   ];
   return () => {

@@ -155,8 +155,8 @@ async function openState(
 }
 
 /**
- * After a leap ahead, the clock waits for confirmation before it follows. A header with proof of work that is only too
- * new for the delayed time confirms the leap.
+ * After a forward jump, the node's clock lags until the jump is confirmed (see steady-clock.ts). A header with valid
+ * proof of work that is too new only for the lagging time confirms it.
  */
 const confirmingClock = (rules: ConsensusRules, clock: NodeClock, { maxFutureSeconds }: Network): ConsensusRules => ({
   ...rules,
@@ -199,7 +199,7 @@ async function openWalletFile(
 
 /** If the settings have a passphrase, the node's own wallet is encrypted on disk and unlocked while the node runs. */
 async function unlock(wallets: Wallets, passphrase: string): Promise<void> {
-  // It may wait for blocks that this node doesn't have.
+  // The default wallet stays unloaded while it needs blocks that this node doesn't have.
   if (wallets.names().includes(DEFAULT_WALLET) && !wallets.get(DEFAULT_WALLET)) return;
   const wallet = await wallets.defaultWallet();
   if (!wallet.info().encrypted) await wallet.encrypt(passphrase);
@@ -234,8 +234,8 @@ async function openMining(
   cleanup.add("the miner", () => miner.close());
   if (!settings.nodeIsMiner) return miner;
   const file = join(dirname(resolve(settings.walletFile)), MINING_ADDRESS_FILE);
-  const wanted = miningSetting(settings, identity.ordinal);
-  const { address, source } = await miningAddress(wanted, file, wallets, chain.network);
+  const configured = miningSetting(settings, identity.ordinal);
+  const { address, source } = await miningAddress(configured, file, wallets, chain.network);
   logger.info("mines to", { address, source });
   miner.setScript(scriptOfAddress(address, chain.network));
   return miner;

@@ -5,10 +5,10 @@ import { BlockchainError, type BlockchainErrorCode } from "../errors.ts";
 import { hashFromText } from "../primitives/hash.ts";
 
 /**
- * After which errors the file is loaded again by itself, and how long after. Before a full disk is noticed, the whole
- * file is read, which takes minutes if it is large.
+ * The errors after which loading is retried, and the delay in milliseconds. That for a full disk is long, because each
+ * attempt first reads the whole file, which may take minutes.
  */
-const RETRIES: Partial<Record<BlockchainErrorCode, number>> = {
+const RETRY_DELAYS_MS: Partial<Record<BlockchainErrorCode, number>> = {
   // The header of the snapshot's block has not come yet.
   "not-found": 1_000,
   busy: 1_000,
@@ -64,7 +64,7 @@ export function followSnapshot({
       logger.info("started from a snapshot", { file, height: base.height, coins: coinCount });
     } catch (error) {
       if (isOver) return;
-      const retryMs = error instanceof BlockchainError ? RETRIES[error.code] : undefined;
+      const retryMs = error instanceof BlockchainError ? RETRY_DELAYS_MS[error.code] : undefined;
       if (retryMs) timer = setTimeout(begin, retryMs, file);
       else logger.error("the snapshot can't be loaded; this node waits for loadtxoutset with the right one", { error });
     }

@@ -26,7 +26,7 @@ export interface NodeTuning {
   readonly sendsPayments?: boolean;
   /** Wallets to load at the start, besides those that were loaded before. */
   readonly loadedWallets?: readonly string[] | undefined;
-  /** With false, waiting transactions are forgotten at the end. */
+  /** With false, the mempool is not saved at shutdown. */
   readonly savesMempool?: boolean;
   /** The time at which the clock stands, until `setmocktime` changes it. */
   readonly mockTimeSeconds?: number | undefined;

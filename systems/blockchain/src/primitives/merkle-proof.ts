@@ -1,8 +1,9 @@
 /**
  * Proofs that transactions are in a block: a part of its merkle tree, as in Bitcoin's `merkleblock` messages (BIP 37).
  *
- * `flags` describes the tree from the root down, left before right. A node is set if transactions below it are proven;
- * its children follow. Of all others, and of the proven transactions, `hashes` has the hash.
+ * `flags` describes the tree from the root down, left before right. A node's flag is set if a proven transaction is
+ * below it, and its children then follow. `hashes` has the hashes of the nodes without a flag and of the proven
+ * transactions.
  */
 import type { ByteReader, ByteWriter } from "./bytes.ts";
 import { merkleParent } from "./merkle.ts";

@@ -17,13 +17,13 @@ export interface MerkleRoot {
 /** The root of a tree over hashes in internal byte order. All zeros if there are no leaves. */
 export function merkleRoot(leaves: readonly Buffer[]): MerkleRoot {
   if (leaves.length === 0) return { root: zeroHash, mutated: false };
-  const isUsual = leaves.length >= MIN_HASHES && leaves.length <= MAX_HASHES;
-  const hasher = isUsual ? pairHasher() : undefined;
+  const usesSimd = leaves.length >= MIN_HASHES && leaves.length <= MAX_HASHES;
+  const hasher = usesSimd ? pairHasher() : undefined;
   const hashes = hasher?.hashes ?? Buffer.alloc((leaves.length + 1) * HASH_BYTES);
   for (const [i, leaf] of leaves.entries()) hashes.set(leaf, i * HASH_BYTES);
   let mutated = false;
   for (let count = leaves.length; count > 1; count = Math.ceil(count / 2)) {
-    mutated ||= hasTwins(hashes, count);
+    mutated ||= hasEqualPair(hashes, count);
     // The last of an odd number is its own neighbour.
     if (count % 2 === 1) hashes.copyWithin(count * HASH_BYTES, (count - 1) * HASH_BYTES, count * HASH_BYTES);
     if (hasher) hasher.hash(Math.ceil(count / 2));
@@ -36,7 +36,7 @@ const HASH_BYTES = 32;
 /** For smaller trees, nothing is gained that would be worth compiling the code for hashing four pairs at once. */
 const MIN_HASHES = 8;
 
-/** Gives the compilation that the first large tree needs a step of its own. */
+/** Compiles the SIMD hasher in a step of its own, so that the first large tree does not block the event loop. */
 export function* prepareMerkle(leafCount: number): Steps<void> {
   yield;
   if (leafCount >= MIN_HASHES) pairHasher();
@@ -44,7 +44,7 @@ export function* prepareMerkle(leafCount: number): Steps<void> {
 }
 
 /** Whether two equal hashes are about to be combined. */
-function hasTwins(hashes: Buffer, count: number): boolean {
+function hasEqualPair(hashes: Buffer, count: number): boolean {
   const end = (count - 1) * HASH_BYTES;
   for (let left = 0; left < end; left += 2 * HASH_BYTES) {
     const right = left + HASH_BYTES;

@@ -102,7 +102,7 @@ class ReadTransaction implements Transaction {
       : this.totalSize;
   }
 
-  /** Its original bytes if these have the witnesses or not, as wanted. */
+  /** Its original bytes. Undefined if they contain witnesses and `withWitness` is false. */
   whole(withWitness: boolean): Buffer | undefined {
     return withWitness || !this.hasWitness ? this.#source.subarray(this.#from, this.#to) : undefined;
   }

@@ -25,7 +25,7 @@ export const inputField = {
   tapMerkleRoot: 0x18,
 } as const;
 
-/** The fields with what hashes were made from: name, type, and the length of the hash, which is the key. */
+/** The hash preimage fields: name, type, and the length of the hash, which is the key. */
 export const preimageFields = [
   ["ripemd160_preimages", 0x0a, 20],
   ["sha256_preimages", 0x0b, 32],

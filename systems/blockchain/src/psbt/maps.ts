@@ -41,7 +41,6 @@ export class FieldMap {
     return new FieldMap([...this.#fields.values(), { key: keyOf(type, keyData), value }]);
   }
 
-  /** Keeps only the fields for which the test returns true. */
   filter(keep: (field: Field) => boolean): FieldMap {
     return new FieldMap([...this.#fields.values()].filter(keep));
   }

@@ -1,4 +1,4 @@
-/** The parameter `maxfeerate`: what a transaction may pay at most, so that a mistake does not cost a fortune. */
+/** The parameter `maxfeerate`: the maximum fee rate of a transaction, as a guard against costly mistakes. */
 import { RpcError } from "./errors.ts";
 import { param, withDefault } from "./method.ts";
 import { satoshis } from "./values.ts";

@@ -7,15 +7,16 @@ import { randomUUID } from "node:crypto";
 /** An amount of coins. Works like any number; only `jsonText` knows the difference. */
 export class CoinAmount extends Number {}
 
-/** Unguessable, so that no text of a user can pass for an amount. */
-const MARK = `${randomUUID()}:`;
-const MARKED = new RegExp(`"${MARK}([-\\d.]+)"`, "g");
+/** Amounts pass through `JSON.stringify` as strings with this prefix. It is random, so no user's text can match. */
+const AMOUNT_PREFIX = `${randomUUID()}:`;
+const PREFIXED_AMOUNT = new RegExp(`"${AMOUNT_PREFIX}([-\\d.]+)"`, "g");
 
-const marked = (_: string, value: unknown): unknown => (value instanceof CoinAmount ? MARK + value.toFixed(8) : value);
+const prefixAmounts = (_: string, value: unknown): unknown =>
+  value instanceof CoinAmount ? AMOUNT_PREFIX + value.toFixed(8) : value;
 
 /** `indent` is the number of spaces for each level. Default: all in one line. */
 export const jsonText = (value: unknown, indent?: number): string =>
-  JSON.stringify(value, marked, indent).replace(MARKED, "$1");
+  JSON.stringify(value, prefixAmounts, indent).replace(PREFIXED_AMOUNT, "$1");
 
 /** For `JSON.parse`: keeps the amounts that JavaScript would write with an exponent. */
 export const reviveSmallAmounts = (_: string, value: unknown): unknown =>

@@ -1,10 +1,10 @@
 /**
- * Long lists and texts in results. Their items are made only while the answer is written, so they take neither the
- * thread nor the memory all at once. The chain may move on meanwhile: a view must read nothing that changes.
+ * Long lists and texts in results. Their items are made only while the answer is written, so they neither block the
+ * event loop nor are all in memory at once. The chain may move on meanwhile: a view must read nothing that changes.
  */
 
-/** Most transactions have no more inputs or outputs. Such lists are made at once. */
-const SHORT = 2;
+/** Lists up to this length, such as the inputs of most transactions, are built eagerly. */
+const MAX_EAGER_ITEMS = 2;
 
 export class LazyCollection {
   /** Whether the items are pairs of a name and a value, which make an object. */
@@ -42,7 +42,9 @@ export const lazyList = <T>(
   items: readonly T[],
   view: (item: T, index: number) => unknown,
 ): LazyCollection | unknown[] =>
-  items.length <= SHORT ? items.map(view) : new LazyCollection(() => mapped(items, view));
+  items.length <= MAX_EAGER_ITEMS ? items.map(view) : new LazyCollection(() => mapped(items, view));
 
 export const lazyObject = <T>(items: readonly T[], entry: (item: T) => readonly [string, unknown]): object =>
-  items.length <= SHORT ? Object.fromEntries(items.map(entry)) : new LazyCollection(() => mapped(items, entry), true);
+  items.length <= MAX_EAGER_ITEMS
+    ? Object.fromEntries(items.map(entry))
+    : new LazyCollection(() => mapped(items, entry), true);

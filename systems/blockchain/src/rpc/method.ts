@@ -10,7 +10,7 @@ import { isObject } from "./values.ts";
 export interface Parameter<T> {
   readonly help: string;
   readonly isOptional: boolean;
-  /** Those of an object that may be given by name instead of the object, as if they were parameters themselves. */
+  /** For an object parameter: the names of its fields that may also be passed as named parameters. */
   readonly fields?: readonly string[];
   /** Throws RpcError `type` or `invalidParameter`. */
   read(value: unknown, name: string): T;
@@ -26,7 +26,7 @@ export interface Call {
   readonly signal: AbortSignal;
   /** The wallet that the path names (`/wallet/NAME`). */
   readonly wallet: string | undefined;
-  /** Takes what must be called once the result is written. Without it, the call counts as over when it returns. */
+  /** Registers a callback for when the result has been written. Without it, the call ends when the method returns. */
   readonly whenWritten?: (done: () => void) => void;
 }
 
@@ -55,7 +55,7 @@ export function method<Context, const P extends ParameterTable>(
   };
 }
 
-const kind = <T>(help: string, read: (value: unknown, name: string) => T): Parameter<T> => ({
+const defineParameter = <T>(help: string, read: (value: unknown, name: string) => T): Parameter<T> => ({
   help,
   isOptional: false,
   read,
@@ -77,7 +77,7 @@ export const DECIMAL = /^-?\d+(?:\.(\d+))?(?:e([+-]?\d{1,3}))?$/i;
 /** The types of parameters. */
 export const param = {
   string: (help: string) =>
-    kind(help, (value, name) => (typeof value === "string" ? value : throwWrongType(name, value, "string"))),
+    defineParameter(help, (value, name) => (typeof value === "string" ? value : throwWrongType(name, value, "string"))),
   /** `otherwise` is the error's code for numbers out of range. */
   integer: (
     help: string,
@@ -85,7 +85,7 @@ export const param = {
     max = Number.MAX_SAFE_INTEGER,
     otherwise: RpcCode = "invalidParameter",
   ) =>
-    kind(help, (value, name) => {
+    defineParameter(help, (value, name) => {
       if (typeof value !== "number") return throwWrongType(name, value, "number");
       if (!Number.isSafeInteger(value) || (otherwise === "misc" && (value < min || value > max)))
         throw new RpcError("misc", `${name}: JSON integer out of range`);
@@ -93,14 +93,14 @@ export const param = {
       return value;
     }),
   number: (help: string) =>
-    kind(help, (value, name) =>
+    defineParameter(help, (value, name) =>
       typeof value === "number" && Number.isFinite(value) ? value : throwWrongType(name, value, "number"),
     ),
   boolean: (help: string) =>
-    kind(help, (value, name) => (typeof value === "boolean" ? value : throwWrongType(name, value, "bool"))),
+    defineParameter(help, (value, name) => (typeof value === "boolean" ? value : throwWrongType(name, value, "bool"))),
   /** Amounts and fee rates can be numbers or text. The errors are Bitcoin Core's. */
   amount: (help: string) =>
-    kind(help, (value) => {
+    defineParameter(help, (value) => {
       if (typeof value !== "number" && typeof value !== "string")
         throw new RpcError("type", "Amount is not a number or string");
       if (!DECIMAL.test(String(value))) throw new RpcError("type", "Invalid amount");
@@ -108,7 +108,7 @@ export const param = {
     }),
   /** Returns the hash in internal byte order. */
   hash: (help: string) =>
-    kind(help, (value, name) => {
+    defineParameter(help, (value, name) => {
       if (typeof value !== "string") return throwWrongType(name, value, "string");
       const hash = hashFromText(value);
       if (hash !== undefined) return hash;
@@ -121,26 +121,26 @@ export const param = {
     }),
   /** `otherwise` is the error's code for text that is not hexadecimal, and `what` names the content in its text. */
   hex: (help: string, otherwise: RpcCode = "deserialization", what = "TX") =>
-    kind(help, (value, name) => {
+    defineParameter(help, (value, name) => {
       if (typeof value !== "string") return throwWrongType(name, value, "string");
       if (value.length % 2 === 0 && /^[0-9a-fA-F]*$/.test(value)) return Buffer.from(value, "hex");
       const failure = otherwise === "deserialization" ? `${what} decode failed. ` : "";
       throw new RpcError(otherwise, `${failure}${name} must be hexadecimal string (not '${value.slice(0, 100)}')`);
     }),
   /** Any JSON. The method checks it itself. */
-  json: (help: string) => kind(help, (value) => value),
+  json: (help: string) => defineParameter(help, (value) => value),
   object: (help: string) =>
-    kind(help, (value, name) => (isObject(value) ? value : throwWrongType(name, value, "object"))),
+    defineParameter(help, (value, name) => (isObject(value) ? value : throwWrongType(name, value, "object"))),
   /** `elementName` is what errors call an element; default: its index. */
   list: <T>(help: string, element: Parameter<T>, elementName?: string) =>
-    kind(help, (value, name) =>
+    defineParameter(help, (value, name) =>
       Array.isArray(value)
         ? (value as unknown[]).map((each, index) => element.read(each, elementName ?? `${name}[${index}]`))
         : throwWrongType(name, value, "array"),
     ),
   /** `otherwise` is the error's code for any other text. */
   oneOf: <const T extends string>(help: string, values: readonly T[], otherwise: RpcCode = "invalidParameter") =>
-    kind(help, (value, name) => {
+    defineParameter(help, (value, name) => {
       if (typeof value !== "string") return throwWrongType(name, value, "string");
       const found = values.find((each) => each === value);
       if (found !== undefined) return found;
@@ -148,7 +148,7 @@ export const param = {
     }),
   /** A verbosity level: a number, or false and true for 0 and 1. */
   verbosity: (help: string) =>
-    kind(help, (value, name) => {
+    defineParameter(help, (value, name) => {
       if (typeof value === "boolean") return value ? 1 : 0;
       return typeof value === "number" && Number.isInteger(value) ? value : throwWrongType(name, value, "number");
     }),
@@ -179,7 +179,7 @@ export function readParameters(
 ): Readonly<Record<string, unknown>> {
   const named = byName(name, parameters, given);
   const all = Object.entries(parameters);
-  // As in Bitcoin Core, what is missing is told before what is wrong.
+  // As in Bitcoin Core, missing parameters are reported before invalid ones.
   for (const [key, { isOptional, help }] of all)
     if (isNothing(named.get(key)) && !isOptional) throw new RpcError("misc", `${name}: ${key} is missing (${help})`);
   return Object.fromEntries(all.map(([key, parameter]) => [key, parameter.read(named.get(key), key)] as const));
@@ -196,7 +196,7 @@ function byName(method: string, parameters: ParameterTable, given: unknown): Rea
     throw new RpcError("invalidRequest", "Params must be an array or object");
   const named = new Map(Object.entries(given ?? {}));
   addPositional(names, named);
-  // Bitcoin Core still takes the name from when it was only yes or no.
+  // Bitcoin Core still accepts `verbose` as the old name of `verbosity`.
   if (named.has("verbose") && !names.includes("verbose") && names.includes("verbosity")) {
     named.set("verbosity", named.get("verbose"));
     named.delete("verbose");

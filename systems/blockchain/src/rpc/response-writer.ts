@@ -7,7 +7,7 @@ import { CoinAmount } from "./json.ts";
 import { LazyCollection, LazyText } from "./lazy.ts";
 
 const CHUNK_CHARACTERS = 64 * 1024;
-/** A result up to this size is never refused: it may be all that tells the caller of a payment that was made. */
+/** A result up to this size is never refused: it may be the only confirmation of a payment that was made. */
 const SAFE_BYTES = 1024 * 1024;
 
 export interface ResponseOptions {
@@ -71,13 +71,12 @@ export class ResponseWriter {
   }
 }
 
-/** What encloses an array, an object and a lazy text. */
-const SIGNS = { array: "[]", object: "{}", text: '""' } as const;
+const DELIMITERS = { array: "[]", object: "{}", text: '""' } as const;
 
 /** A value that is being written. */
 interface OpenValue {
   readonly items: Iterator<unknown>;
-  readonly kind: keyof typeof SIGNS;
+  readonly kind: keyof typeof DELIMITERS;
   readonly isLazy: boolean;
   isEmpty: boolean;
 }
@@ -115,7 +114,7 @@ class JsonChunker {
   #advance(open: OpenValue): void {
     const { done, value: item } = open.items.next();
     if (done) {
-      this.#text += SIGNS[open.kind][1];
+      this.#text += DELIMITERS[open.kind][1];
       this.#open.pop();
       return;
     }
@@ -142,7 +141,7 @@ class JsonChunker {
   }
 
   #enter(items: Iterable<unknown>, kind: OpenValue["kind"], isLazy: boolean): void {
-    this.#text += SIGNS[kind][0];
+    this.#text += DELIMITERS[kind][0];
     this.#open.push({ items: items[Symbol.iterator](), kind, isLazy, isEmpty: true });
   }
 }

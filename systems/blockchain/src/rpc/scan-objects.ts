@@ -10,7 +10,7 @@ import { RpcError, throwInvalidParameter } from "./errors.ts";
 import { param } from "./method.ts";
 import { isObject } from "./values.ts";
 
-/** A descriptor with the indexes that are wanted of it, both included. */
+/** A descriptor with its range of indexes. Both ends are inclusive. */
 export interface ScanObject {
   readonly text: string;
   readonly descriptor: Descriptor;
@@ -90,10 +90,10 @@ export interface ScriptSource {
   readonly index: number;
 }
 
-/** Scripts are keys with one character per byte. */
+/** The scripts to scan for. The keys are the scripts' bytes as latin1 strings. */
 export type WantedScripts = ReadonlyMap<string, ScriptSource>;
 
-/** The most scripts to look for at once, over all descriptors. */
+/** The maximum number of scripts in one scan, over all descriptors. */
 const MAX_SCRIPTS = 1_000_000;
 
 export const scanObjects = param.list("what to look for", param.json("a descriptor, or an object with desc and range"));

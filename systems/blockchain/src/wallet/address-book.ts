@@ -15,7 +15,7 @@ export class AddressBook {
   readonly #network: WalletNetwork;
   readonly #keyPool: KeyPool;
   readonly #labels: Map<string, string>;
-  /** Long lists need the same addresses again and again. */
+  /** Caches the address of each script, since long listings encode the same ones many times. */
   readonly #addresses = new WeakMap<Buffer, string>();
 
   constructor(network: WalletNetwork, keyPool: KeyPool, labels: Readonly<Record<string, string>>) {
@@ -41,7 +41,6 @@ export class AddressBook {
     this.#labels.set(address, label);
   }
 
-  /** As `label`, for the address of a script, if it has one. */
   labelScript(script: Buffer, label: string): void {
     const address = this.addressOf(script);
     if (address !== undefined) this.label(address, label);
@@ -85,7 +84,7 @@ export class AddressBook {
     };
   }
 
-  /** Of all addresses that were handed out, oldest first. */
+  /** The records of all addresses that were handed out, oldest first. */
   *records(paid: ReadonlySet<OwnedScript>): Steps<AddressRecord[]> {
     const all = yield* mapSteps(this.#keyPool.handedOut(), (owned) => this.recordOf(owned, paid));
     return all.filter((record) => record !== undefined);
@@ -101,7 +100,7 @@ export class AddressBook {
     ];
   }
 
-  /** The label that `labelled` has for an address. Throws `bad-address`. */
+  /** An address's label as `labelled` lists it; undefined if it is not listed. Throws `bad-address`. */
   listedLabelOf(address: string): string | undefined {
     const [owned, label] = [this.find(address), this.#labels.get(address)];
     if (!owned) return label;
@@ -115,7 +114,7 @@ export class AddressBook {
   }
 }
 
-/** The path of the only key. Undefined if there are several, or if the key was given without one. */
+/** The derivation path of a script's key. Undefined if there are several, or if the key was given without one. */
 function pathOf(owned: OwnedScript, coinType: number): string | undefined {
   const { account } = owned.branch;
   // Lists of addresses are long, and this saves a derivation for each.

@@ -36,15 +36,15 @@ export interface Wallet {
   readonly quotes: Quotes;
   info(): WalletInfo;
   balances(): Balances;
-  /** Returns a function that tells whether transactions and height are still as now. Read steps with `readWallet`. */
+  /** Returns a function that tells whether transactions and height are still as now. See `readWallet`. */
   changeGuard(): () => boolean;
   coins(): Steps<readonly Coin[]>;
   /**
-   * All entries, in the order in which they were first seen. Our own change has entries only if it has a label, or
-   * `withChange`. Transactions in blocks up to `afterHeight` are left out.
+   * The history entries, in the order in which they were first seen. Our own change has entries only if it has a label
+   * or `withChange` is set. Transactions in blocks up to `afterHeight` are left out.
    */
   history(options?: { readonly withChange?: boolean; readonly afterHeight?: number }): Steps<readonly HistoryEntry[]>;
-  /** All entries in reverse order. Each is created only when requested. */
+  /** The history entries in reverse order. Each is created only when requested. */
   lastSeen(): Iterable<HistoryEntry>;
   /**
    * `count` entries after the `skip` newest, newest first, and the total number. Costs only as much as these entries.
@@ -68,7 +68,7 @@ export interface Wallet {
   owns(script: Buffer): boolean;
   /** Undefined if the script is not ours. */
   script(script: Buffer): ScriptInfo | undefined;
-  /** Addresses that the chain shows to have one owner. */
+  /** Addresses whose common owner is visible on the chain, as in `listaddressgroupings`. */
   addressGroups(): Steps<readonly (readonly string[])[]>;
   setLabel(address: string, label: string): Promise<void>;
   /** Watches at least this many addresses after the last one that was used. */
@@ -82,7 +82,7 @@ export interface Wallet {
     locked: boolean,
     lasting?: boolean,
   ): Promise<void>;
-  /** Runs `work` while no payment is being made. It must not make one itself. */
+  /** Runs `work` in the payment queue, so no payment runs concurrently. It must not make a payment itself. */
   betweenPayments<T>(work: () => Promise<T>): Promise<T>;
   setAvoidReuse(avoidReuse: boolean): Promise<void>;
   /** The fee rate of payments that name none, in satoshis per virtual byte, until a restart. Undefined: estimated. */
@@ -106,11 +106,11 @@ export interface Wallet {
   descriptors(): readonly WalletDescriptor[];
   /** Resolves once the descriptors are on disk and their history has been read. */
   importDescriptors(requests: readonly DescriptorRequest[]): Promise<readonly ImportOutcome[]>;
-  /** The words that restore the wallet. */
+  /** The BIP 39 mnemonic that restores the wallet. */
   mnemonic(): string;
   /**
-   * Looks for earlier payments from this height on, up to `toHeight` or the tip. Once a descriptor has one, its whole
-   * history from there on counts, since its balance would be wrong otherwise.
+   * Looks for earlier payments from this height on, up to `toHeight` or the tip. If a descriptor was paid in that
+   * range, its history is read up to the tip, since its balance would be wrong otherwise.
    */
   rescan(fromHeight: number, toHeight?: number): Promise<void>;
   /** Ends a rescan, which then rejects. Returns whether there was one. */
@@ -122,7 +122,6 @@ export interface Wallet {
 /** All wallets of a node, kept in one file. */
 export interface Wallets {
   create(name: string, options?: CreateWalletOptions): Promise<Wallet>;
-  /** Restores a wallet from a backup. */
   restore(name: string, backupPath: string, atStart?: boolean): Promise<Wallet>;
   load(name: string, atStart?: boolean): Promise<Wallet>;
   unload(name: string, atStart?: boolean): Promise<void>;
@@ -136,11 +135,11 @@ export interface Wallets {
    * does not exist.
    */
   defaultWallet(): Promise<Wallet>;
-  /** Loads all wallets again, since the chain has another history. Those that need blocks which are not here wait. */
+  /** Reloads all wallets after a UTXO snapshot changed the history. Those that need missing blocks stay unloaded. */
   reload(): Promise<void>;
-  /** Whether a script belongs to any wallet of the file, even one that does not follow the chain. */
+  /** Whether a script belongs to any wallet of the file, even one that is not loaded. */
   owns(script: Buffer): boolean;
-  /** What the payments spend that are in no block, by `outPointKey`. */
+  /** The outpoints (`outPointKey`) that the wallets' unconfirmed transactions spend. */
   inputsOfUnconfirmed(): ReadonlySet<string>;
   /** Whether a wallet is reading its history from the chain. */
   readonly isReading: boolean;

@@ -1,7 +1,7 @@
 /** The coins that the user excluded from spending, by outpoint. */
 export class CoinLocks {
   readonly #all: Set<string>;
-  /** Those that outlast a restart. */
+  /** The locks that are saved in the wallet file, and so survive a restart. */
   readonly #lasting: Set<string>;
 
   constructor(lasting: Iterable<string>) {

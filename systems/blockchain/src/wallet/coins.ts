@@ -2,28 +2,28 @@
 import { hashText } from "../primitives/hash.ts";
 import { mapSteps, type Steps } from "../time-slices.ts";
 import type { AddressBook } from "./address-book.ts";
-import { type ChainInfo, coinStatusOf, depthOf, TrustCache } from "./ledger/balance.ts";
-import type { Ledger, OwnCoin } from "./ledger/ledger.ts";
-import { isReused, reusedScripts } from "./ledger/reuse.ts";
 import { inputWeightOf } from "./spend/input-weight.ts";
+import { type ChainInfo, coinStatusOf, depthOf, TrustCache } from "./tx-store/balance.ts";
+import { isReused, reusedScripts } from "./tx-store/reuse.ts";
+import type { OwnCoin, TxStore } from "./tx-store/tx-store.ts";
 import type { Coin } from "./types.ts";
 
 export interface CoinView {
-  readonly ledger: Ledger;
+  readonly txStore: TxStore;
   readonly chainInfo: ChainInfo;
   readonly locked: ReadonlySet<string>;
   readonly book: AddressBook;
 }
 
-/** All coins that are neither spent nor lost. */
+/** All unspent coins whose transaction is in a block or the mempool. */
 export function* coinsOf(view: CoinView): Steps<Coin[]> {
-  const { ledger, chainInfo } = view;
-  const trust = new TrustCache(ledger, chainInfo);
-  const reused = reusedScripts(ledger);
-  const all = yield* mapSteps(ledger.openCoins(), (coin) => {
-    const worth = coinStatusOf(ledger, coin, chainInfo, trust);
-    if (worth === "spent" || worth === "none") return undefined;
-    return coinOf(view, coin, worth === "confirmed" || worth === "change", isReused(reused, coin));
+  const { txStore, chainInfo } = view;
+  const trust = new TrustCache(txStore, chainInfo);
+  const reused = reusedScripts(txStore);
+  const all = yield* mapSteps(txStore.openCoins(), (coin) => {
+    const status = coinStatusOf(txStore, coin, chainInfo, trust);
+    if (status === "spent" || status === "none") return undefined;
+    return coinOf(view, coin, status === "confirmed" || status === "change", isReused(reused, coin));
   });
   return all.filter((coin) => coin !== undefined);
 }

@@ -16,7 +16,7 @@ export interface WalletNetwork extends AddressPrefixes {
 export interface WalletDefaults {
   /** The type of new addresses. Default: `bech32`. */
   readonly addressType?: AddressType | undefined;
-  /** Whether new wallets have addresses of all types. Default: types beyond `bech32` and `bech32m` once asked for. */
+  /** Whether new wallets get accounts for all address types. Default: `bech32` and `bech32m`, others on demand. */
   readonly hasAllTypes?: boolean | undefined;
   /** The type of change, if the wallet has such addresses. Default: like the payments. */
   readonly changeType?: AddressType | undefined;
@@ -34,18 +34,18 @@ export interface WalletDefaults {
   readonly confirmationTarget?: number | undefined;
   /** Whether to spend our own change before it is in a block. Default: true. */
   readonly spendsUnconfirmedChange?: boolean | undefined;
-  /** Whether payments are refused that make a longer chain than the mempool takes. Default: true. */
+  /** Whether to refuse a payment that exceeds the mempool's ancestor or descendant limits. Default: true. */
   readonly rejectsLongChains?: boolean | undefined;
   /**
    * Whether a payment spends all coins of an address or none. It shows less of the wallet to others, but may cost more.
    * Default: only in wallets that avoid reuse.
    */
   readonly avoidPartialSpends?: boolean | undefined;
-  /** What a payment may cost more for that, in satoshis, though it need not do it. -1: never try. Default: 0. */
+  /** The extra fee to accept for avoiding partial spends when that is off, in satoshis. -1: never try. Default: 0. */
   readonly maxApsFee?: number | undefined;
   /**
-   * How many addresses to watch after the last used one. Restoring a wallet finds no payments to later addresses.
-   * Default: 100, and 1000 of imported descriptors.
+   * The gap limit: how many addresses to watch after the last used one. Restoring a wallet finds no payments to later
+   * addresses. Default: 100, and 1000 of imported descriptors.
    */
   readonly gapLimit?: number | undefined;
   /** Whether coins stay locked after a restart if a request does not say so. Default: true. */

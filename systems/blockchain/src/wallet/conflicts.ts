@@ -8,8 +8,8 @@
 import { outPointKey, type Transaction } from "../primitives/transaction.ts";
 import type { ConfirmedTransaction, WalletChain } from "./ports.ts";
 
-/** The most transactions to check for one script, so that a busy script does not mean reading the whole chain. */
-const MAX_LOOKED_AT = 10_000;
+/** The maximum number of transactions to check per script, so that a busy one does not mean reading the whole chain. */
+const MAX_CHECKED_TRANSACTIONS = 10_000;
 
 export async function conflictsOf(
   chain: WalletChain,
@@ -32,9 +32,9 @@ async function spenderOf(
   outpoint: string,
 ): Promise<ConfirmedTransaction | undefined> {
   let count = 0;
-  for await (const placed of chain.historyOf(script, 0)) {
-    if (placed.transaction.inputs.some(({ prevout }) => outPointKey(prevout) === outpoint)) return placed;
-    if (++count === MAX_LOOKED_AT) return undefined;
+  for await (const confirmed of chain.historyOf(script, 0)) {
+    if (confirmed.transaction.inputs.some(({ prevout }) => outPointKey(prevout) === outpoint)) return confirmed;
+    if (++count === MAX_CHECKED_TRANSACTIONS) return undefined;
   }
   return undefined;
 }

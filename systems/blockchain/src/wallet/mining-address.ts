@@ -33,18 +33,18 @@ export async function miningAddress(
   wallets: Wallets,
   prefixes: AddressPrefixes,
 ): Promise<MiningAddress> {
-  const meant = setting?.trim();
-  if (meant && (isAddress(meant, prefixes) || !isPlaceholder(meant)))
-    return { address: checked(meant, "The mining address", prefixes), source: "setting" };
-  const kept = await keptAddress(path);
-  if (kept) return { address: checked(kept, path, prefixes), source: "file" };
+  const configured = setting?.trim();
+  if (configured && (isAddress(configured, prefixes) || !isPlaceholder(configured)))
+    return { address: checked(configured, "The mining address", prefixes), source: "setting" };
+  const saved = await savedAddress(path);
+  if (saved) return { address: checked(saved, path, prefixes), source: "file" };
   const wallet = await wallets.defaultWallet();
   const address = await wallet.newAddress({ label: "mining" });
   await replaceFile(path, `${address}\n`);
   return { address, source: "created" };
 }
 
-async function keptAddress(path: string): Promise<string | undefined> {
+async function savedAddress(path: string): Promise<string | undefined> {
   const text = await readText(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return "";
     throw error;

@@ -9,18 +9,18 @@ import { purposeOf } from "./keys/account.ts";
 import { accountBranches } from "./keys/branches.ts";
 import { type Branch, GAP_LIMIT, type KeyPool } from "./keys/key-pool.ts";
 import type { Keychain } from "./keys/keychain.ts";
-import type { LedgerSync } from "./ledger-sync.ts";
 import type { WalletChain } from "./ports.ts";
+import type { TxStoreSync } from "./tx-store-sync.ts";
 import type { AddressType } from "./types.ts";
 
 export interface AddressSources {
   readonly config: WalletConfig;
   readonly keyPool: KeyPool;
   readonly keychain: Keychain;
-  readonly ledgerSync: LedgerSync;
+  readonly txStoreSync: TxStoreSync;
 }
 
-/** Rejects with `no-addresses`, or with `locked` if the wallet needs its words to add an account. */
+/** Rejects with `no-addresses`, or with `locked` if the wallet needs its mnemonic to add an account. */
 export async function branchFor(sources: AddressSources, type: AddressType, isChange: boolean): Promise<Branch> {
   const { keyPool, keychain } = sources;
   const active = keyPool.active(type, isChange);
@@ -33,7 +33,10 @@ export async function branchFor(sources: AddressSources, type: AddressType, isCh
   throw new WalletError("no-addresses", `Error: No ${type} addresses available.`);
 }
 
-async function addAccount({ config, keyPool, keychain, ledgerSync }: AddressSources, type: AddressType): Promise<void> {
+async function addAccount(
+  { config, keyPool, keychain, txStoreSync }: AddressSources,
+  type: AddressType,
+): Promise<void> {
   const [all, purpose] = [keychain.accounts(), purposeOf(type)];
   const { accounts, fingerprint } = keychain.record;
   const key = all?.[purpose];
@@ -44,7 +47,7 @@ async function addAccount({ config, keyPool, keychain, ledgerSync }: AddressSour
   // A copy of the wallet may have used the account before.
   if (!isUsed(config.chain, branches)) return;
   try {
-    await ledgerSync.rescan();
+    await txStoreSync.rescan();
   } catch (error) {
     // A wallet whose history this node lacks could not be loaded again.
     for (const branch of branches) keyPool.remove(branch);

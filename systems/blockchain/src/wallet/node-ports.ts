@@ -6,7 +6,7 @@ import { WalletError } from "../wallet-error.ts";
 import type { Wallets } from "./api.ts";
 import type { ConfirmedTransaction, WalletChain, WalletPool } from "./ports.ts";
 
-const PAGE = 1_000;
+const PAGE_SIZE = 1_000;
 /** Converts the mempool's rates, which are per 1000 virtual bytes. */
 const perByte = (feeRate: number): number => feeRate / 1_000;
 /** One coin per 1000 virtual bytes. Nobody pays more on purpose. */
@@ -30,9 +30,7 @@ export function walletChain(chain: Chain): WalletChain {
 
 const isUsed = ({ transactionCount, coinCount }: ScriptSummary): boolean => transactionCount > 0 || coinCount > 0;
 
-/**
- * The blocks that the wallets need: all while they read their history, later only those with their own transactions.
- */
+/** What pruning must keep for the wallets: all blocks during a scan, otherwise only the wallets' own transactions. */
 export const walletBlocks = (wallets: Wallets): BlockHolder => ({
   neededFrom: () => (wallets.isReading ? 0 : Number.POSITIVE_INFINITY),
   keeps: (script) => wallets.owns(script),
@@ -79,7 +77,7 @@ function heightSince(chain: Chain, seconds: number): number {
 async function* historyPages(chain: Chain, script: Buffer): AsyncGenerator<readonly HistoryItem[]> {
   let cursor: string | undefined;
   do {
-    const page = await chain.scriptHistory(script, { limit: PAGE, ...(cursor === undefined ? {} : { cursor }) });
+    const page = await chain.scriptHistory(script, { limit: PAGE_SIZE, ...(cursor === undefined ? {} : { cursor }) });
     yield page.items;
     cursor = page.cursor;
   } while (cursor !== undefined);
@@ -102,11 +100,11 @@ async function confirmedOf(chain: Chain, { txid }: HistoryItem): Promise<Confirm
   return { transaction: tx, height: entry.height, blockHash: entry.hash, blockTime: entry.time, index: position };
 }
 
-/** What keeps a payment out of the mempool only for now. The wallet keeps it, and offers it again later. */
+/** Reject reasons that are only temporary. The wallet may keep such a payment and rebroadcast it later. */
 const TOO_EARLY = "non-final";
 const TOO_LONG_CHAIN = "too-long-mempool-chain";
 
-/** `rejectsLongChains` says whether payments are refused that make a longer chain than the mempool takes. */
+/** With `rejectsLongChains`, a payment that exceeds the mempool's ancestor or descendant limits is an error. */
 export function walletPool(mempool: Mempool, rejectsLongChains = true): WalletPool {
   return {
     transactions: function* () {
@@ -143,7 +141,7 @@ function chainLimitShare(mempool: Mempool, txid: Buffer): number {
   const entry = mempool.get(txid);
   if (!entry) return 0;
   const { maxAncestors, maxDescendants } = mempool.info();
-  const line = [entry, ...mempool.ancestorsOf(entry)];
-  const descendants = Math.max(...line.map((one) => one.descendants.count));
+  const withAncestors = [entry, ...mempool.ancestorsOf(entry)];
+  const descendants = Math.max(...withAncestors.map((one) => one.descendants.count));
   return Math.max((entry.ancestors.count + 1) / maxAncestors, (descendants + 1) / maxDescendants);
 }

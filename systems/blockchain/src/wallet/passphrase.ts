@@ -6,7 +6,7 @@ import type { Keychain } from "./keys/keychain.ts";
 
 export interface PassphraseDependencies {
   readonly keychain: Keychain;
-  /** Runs work while the wallet pays nobody. */
+  /** Runs work in the wallet's payment queue, so that no payment runs concurrently. */
   readonly enqueue: (work: () => Promise<void>) => Promise<void>;
   /** Writes the wallet's record with these changes. Resolves once it is on disk. */
   readonly save: (changes: Pick<WalletRecord, "secret"> | undefined) => Promise<void>;
@@ -28,12 +28,12 @@ export class Passphrase {
         "already-encrypted",
         "Error: running with an encrypted wallet, but encryptwallet was called.",
       );
-    required(passphrase);
+    requireNonEmpty(passphrase);
     await enqueue(async () => this.#adopt(await keychain.sealedBy(passphrase)));
   }
 
   async change(old: string, fresh: string): Promise<void> {
-    required(fresh);
+    requireNonEmpty(fresh);
     await this.#deps.enqueue(async () => this.#adopt(await this.#deps.keychain.resealed(old, fresh)));
   }
 
@@ -53,6 +53,6 @@ export class Passphrase {
   }
 }
 
-function required(passphrase: string): void {
+function requireNonEmpty(passphrase: string): void {
   if (passphrase === "") throw new WalletError("bad-passphrase", "passphrase cannot be empty");
 }

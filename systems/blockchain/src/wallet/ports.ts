@@ -11,7 +11,6 @@ export interface ChainEvent {
   readonly hash: Buffer;
 }
 
-/** The position of a confirmed transaction. */
 export interface ConfirmedTransaction {
   readonly transaction: Transaction;
   readonly height: number;
@@ -25,7 +24,7 @@ export interface WalletChain {
   /** `time` is in seconds since 1970. */
   tip(): { readonly height: number; readonly hash: Buffer; readonly time: number };
   subscribe(listener: (event: ChainEvent) => void): () => void;
-  /** Has the chain take these steps before it connects or disconnects a block. They only save time later. */
+  /** Registers work to run before a block is connected or disconnected. It is only an optimisation. */
   beforeBlock?(prepare: (block: Block) => Steps<void>): () => void;
   /** All confirmed transactions from this height on that pay to the script or spend from it. */
   historyOf(script: Buffer, fromHeight: number): AsyncIterable<ConfirmedTransaction>;
@@ -57,13 +56,14 @@ export interface WalletPool {
   /** The lowest fee rate that is accepted, in satoshis per virtual byte. */
   minimumFeeRate(): number;
   /**
-   * Prepares to tell what the unconfirmed transactions that made some outputs lack to reach this fee rate, in satoshis.
-   * `spent` are outputs that the payment spends in any case. It replaces what spends them in the mempool.
+   * Returns a function that gives the extra fee, in satoshis, that lifts the unconfirmed ancestors of some outputs to
+   * `feeRate` (CPFP). `spent` are the payment's preselected inputs. Mempool transactions that spend them are ignored,
+   * since the payment replaces them.
    */
   bumpFee(feeRate: number, spent: readonly OutPoint[]): (outpoints: readonly OutPoint[]) => number;
   /**
-   * How close a payment that spends from this transaction comes to the most related transactions that the mempool
-   * takes: 0 if the transaction is confirmed, and more than 1 if the payment would be refused.
+   * The fraction of the mempool's ancestor or descendant limit that a payment from this transaction would use: 0 if the
+   * transaction is confirmed, and more than 1 if the payment would be refused.
    */
   chainLimitShare(txid: Buffer): number;
 }

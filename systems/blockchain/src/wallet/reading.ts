@@ -13,12 +13,12 @@ const MAX_SLICED_ATTEMPTS = 3;
 
 /**
  * Begins again if a payment or a block arrives between two slices. So only the last step of `read` may change anything.
- * `onTurn` is called between slices, and may throw.
+ * `onYield` is called between slices, and may throw.
  */
 export async function readConsistently<T>(
   wallet: ChangeGuarded,
   read: () => Steps<T>,
-  { signal, onTurn }: { readonly signal?: AbortSignal | undefined; readonly onTurn?: () => void } = {},
+  { signal, onYield }: { readonly signal?: AbortSignal | undefined; readonly onYield?: () => void } = {},
 ): Promise<T> {
   const slicer = new TimeSlicer(signal);
   for (let attempt = 0; attempt < MAX_SLICED_ATTEMPTS; attempt++) {
@@ -28,7 +28,7 @@ export async function readConsistently<T>(
       if (!slicer.isOver) continue;
       await slicer.next();
       if (!isUnchanged()) break;
-      onTurn?.();
+      onYield?.();
     }
   }
   return runToEnd(read());
@@ -38,4 +38,4 @@ export async function readConsistently<T>(
  * As `readConsistently`, for lists that only the wallet's size bounds. Rejects with `busy` before they fill the heap.
  */
 export const readWallet = <T>(wallet: ChangeGuarded, signal: AbortSignal, read: () => Steps<T>): Promise<T> =>
-  readConsistently(wallet, read, { signal, onTurn: requireFreeHeap });
+  readConsistently(wallet, read, { signal, onYield: requireFreeHeap });

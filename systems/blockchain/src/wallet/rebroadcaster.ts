@@ -5,26 +5,26 @@
  */
 
 import type { Transaction } from "../primitives/transaction.ts";
-import type { Ledger } from "./ledger/ledger.ts";
-import type { WalletTx } from "./ledger/wallet-tx.ts";
 import type { ChainEvent, WalletChain, WalletPool } from "./ports.ts";
+import type { TxStore } from "./tx-store/tx-store.ts";
+import type { WalletTx } from "./tx-store/wallet-tx.ts";
 
-const EVERY_MS = 10 * 60_000;
+const INTERVAL_MS = 10 * 60_000;
 
 export interface RebroadcasterOptions {
   readonly chain: Pick<WalletChain, "subscribe">;
   readonly pool: Pick<WalletPool, "submit">;
   readonly now: () => number;
-  readonly ledger: () => Ledger;
-  /** Runs the work while no payment is being made. */
+  readonly txStore: () => TxStore;
+  /** Runs work in the wallet's payment queue, so that no payment runs concurrently. */
   readonly enqueue: <T>(work: () => Promise<T>) => Promise<T>;
 }
 
 export class Rebroadcaster {
   readonly #options: RebroadcasterOptions;
-  #offeredMs = 0;
-  /** The payment that the mempool is looking at. */
-  #current: { readonly key: string; readonly isTaken: Promise<boolean> } | undefined;
+  #lastAttemptMs = 0;
+  /** The payment that is being submitted to the mempool. */
+  #current: { readonly key: string; readonly isAccepted: Promise<boolean> } | undefined;
   /** The height of the highest disconnected block that has not been replaced yet. */
   #lostHeight: number | undefined;
   #stop: (() => void) | undefined;
@@ -44,9 +44,9 @@ export class Rebroadcaster {
     this.#stop = undefined;
   }
 
-  /** Waits until the mempool has decided about a payment, if it is looking at it. */
+  /** If this payment is being submitted, waits until the mempool has accepted or rejected it. */
   async settled(key: string): Promise<void> {
-    if (this.#current?.key === key) await this.#current.isTaken;
+    if (this.#current?.key === key) await this.#current.isAccepted;
   }
 
   #onEvent({ kind, height }: ChainEvent): void {
@@ -55,51 +55,49 @@ export class Rebroadcaster {
       return;
     }
     const isReplaced = this.#lostHeight !== undefined && height >= this.#lostHeight;
-    if (!isReplaced && this.#options.now() - this.#offeredMs < EVERY_MS) return;
+    if (!isReplaced && this.#options.now() - this.#lastAttemptMs < INTERVAL_MS) return;
     this.#lostHeight = undefined;
     // Set the time now, so that further blocks before the attempt don't start others.
-    this.#offeredMs = this.#options.now();
+    this.#lastAttemptMs = this.#options.now();
     // Wait until the mempool has processed the block, which may happen after this listener.
     setImmediate(() => void (this.#stop && this.#rebroadcast()));
   }
 
   async #rebroadcast(): Promise<void> {
-    const { ledger: current, now } = this.#options;
-    const ledger = current();
-    this.#offeredMs = now();
-    let [taken, refused] = [0, 0];
-    for (const wtx of [...ledger.wtxs()]) {
-      if (!mayOffer(ledger, wtx)) continue;
+    const { txStore: current, now } = this.#options;
+    const txStore = current();
+    this.#lastAttemptMs = now();
+    let [accepted, refused] = [0, 0];
+    for (const wtx of [...txStore.wtxs()]) {
+      if (!mayRebroadcast(txStore, wtx)) continue;
       // If it is refused, its state does not change. The user may abandon it.
-      this.#current = { key: wtx.key, isTaken: this.#submit(wtx.key) };
-      if (await this.#current.isTaken) taken++;
+      this.#current = { key: wtx.key, isAccepted: this.#submit(wtx.key) };
+      if (await this.#current.isAccepted) accepted++;
       else refused++;
     }
     this.#current = undefined;
     // A chain of payments can be longer than the mempool accepts at once. Try again with the next block, which may make
     // room for the rest.
-    if (taken > 0 && refused > 0) this.#offeredMs = 0;
+    if (accepted > 0 && refused > 0) this.#lastAttemptMs = 0;
   }
 
-  /**
-   * A payment that is just being made is not saved yet. Once it is its turn, it is in the mempool or was taken back.
-   */
+  /** Goes through the payment queue, so that a payment which is still being made, and not saved yet, is not sent. */
   #submit(key: string): Promise<boolean> {
-    const { ledger, pool, enqueue } = this.#options;
+    const { txStore, pool, enqueue } = this.#options;
     const work = async (): Promise<void> => {
-      const wtx = ledger().wtx(key);
-      if (wtx && mayOffer(ledger(), wtx)) await pool.submit(wtx.transaction);
+      const wtx = txStore().wtx(key);
+      if (wtx && mayRebroadcast(txStore(), wtx)) await pool.submit(wtx.transaction);
     };
     return enqueue(work).then(isTrue, isFalse);
   }
 }
 
-/** Whoever spends a coin anew wants the later payment. With a higher fee, the earlier one would replace it. */
-const mayOffer = (ledger: Ledger, wtx: WalletTx): wtx is WalletTx & { readonly transaction: Transaction } =>
+/** Not if a later payment in the mempool spends the same coin: with a higher fee, this one would replace it. */
+const mayRebroadcast = (txStore: TxStore, wtx: WalletTx): wtx is WalletTx & { readonly transaction: Transaction } =>
   wtx.transaction !== undefined &&
-  ledger.state(wtx) === "inactive" &&
-  ledger.debitOf(wtx).value > 0 &&
-  !ledger.conflictsOf(wtx).some(({ inPool, received }) => inPool && received > wtx.received);
+  txStore.state(wtx) === "inactive" &&
+  txStore.debitOf(wtx).value > 0 &&
+  !txStore.conflictsOf(wtx).some(({ inPool, received }) => inPool && received > wtx.received);
 
 const isTrue = (): boolean => true;
 const isFalse = (): boolean => false;

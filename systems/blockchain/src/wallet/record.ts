@@ -5,15 +5,15 @@ import type { WalletRecord } from "./file/document.ts";
 import { nextIndexes, storedBranches } from "./keys/branches.ts";
 import type { KeyPool } from "./keys/key-pool.ts";
 import type { Keychain } from "./keys/keychain.ts";
-import { type LedgerSync, notesOf, unconfirmedRecordsOf } from "./ledger-sync.ts";
 import { outpointText, storedNote, toStoredTransaction } from "./stored.ts";
+import { notesOf, type TxStoreSync, unconfirmedRecordsOf } from "./tx-store-sync.ts";
 
 export interface RecordSources {
   /** As it was loaded. */
   readonly record: WalletRecord;
   readonly keychain: Keychain;
   readonly keyPool: KeyPool;
-  readonly ledgerSync: LedgerSync;
+  readonly txStoreSync: TxStoreSync;
   readonly book: AddressBook;
   readonly locks: CoinLocks;
   readonly avoidReuse: boolean;
@@ -23,12 +23,12 @@ export function recordOf({
   record,
   keychain,
   keyPool,
-  ledgerSync,
+  txStoreSync,
   book,
   locks,
   avoidReuse,
 }: RecordSources): WalletRecord {
-  const { ledger, ready } = ledgerSync;
+  const { txStore, ready } = txStoreSync;
   const descriptors = storedBranches(keyPool.branches);
   return {
     ...keychain.record,
@@ -40,8 +40,8 @@ export function recordOf({
     ...(avoidReuse && { avoidReuse: true }),
     labels: book.labels(),
     lockedCoins: [...locks.lasting].map(outpointText),
-    // The ledger is empty until the first scan is complete. Until then, keep what the file remembers.
-    unconfirmed: ready ? unconfirmedRecordsOf(ledger).map(toStoredTransaction) : record.unconfirmed,
-    notes: ready ? [...notesOf(ledger)].map(storedNote) : record.notes,
+    // The transaction store is empty until the first scan is complete. Until then, keep what the file remembers.
+    unconfirmed: ready ? unconfirmedRecordsOf(txStore).map(toStoredTransaction) : record.unconfirmed,
+    notes: ready ? [...notesOf(txStore)].map(storedNote) : record.notes,
   };
 }

@@ -3,8 +3,8 @@ import { hashFromText, hashKey, hashText } from "../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction, outPointKey } from "../primitives/transaction.ts";
 import { WalletError } from "../wallet-error.ts";
 import type { StoredNote, StoredTransaction } from "./file/document.ts";
-import type { TxNote } from "./ledger/wallet-tx.ts";
-import type { UnconfirmedRecord } from "./ledger-sync.ts";
+import type { TxNote } from "./tx-store/wallet-tx.ts";
+import type { UnconfirmedRecord } from "./tx-store-sync.ts";
 
 export const fromStoredTransaction = ({ hex, ...facts }: StoredTransaction): UnconfirmedRecord => ({
   transaction: decodeTransaction(Buffer.from(hex, "hex")),

@@ -15,9 +15,9 @@ export type AddressType = "legacy" | "p2sh-segwit" | "bech32" | "bech32m";
 export const addressTypes: readonly AddressType[] = ["legacy", "p2sh-segwit", "bech32", "bech32m"];
 
 export interface CreateWalletOptions {
-  /** The words of an existing wallet to restore (BIP 39). Without them, new ones are generated. */
+  /** The BIP 39 mnemonic of an existing wallet to restore. Without it, a new one is generated. */
   readonly mnemonic?: string | undefined;
-  /** BIP 39's optional extension of the mnemonic. This is not the passphrase that encrypts the secret. */
+  /** BIP 39's optional passphrase, which extends the mnemonic. Not the passphrase that encrypts the secret. */
   readonly mnemonicPassphrase?: string | undefined;
   /** The length of a new mnemonic: 12 words have 128 bits, 24 words have 256. */
   readonly mnemonicWords?: 12 | 15 | 18 | 21 | 24 | undefined;
@@ -25,13 +25,13 @@ export interface CreateWalletOptions {
   readonly passphrase?: string | undefined;
   /** The height from which to look for payments to this wallet. Default: 0. */
   readonly birthday?: number | undefined;
-  /** Creates a wallet without words, for imported descriptors only. */
+  /** Creates a wallet without a mnemonic, for imported descriptors only. */
   readonly blank?: boolean | undefined;
   /** Creates a blank wallet that takes only descriptors without private keys, and can't sign. */
   readonly watchOnly?: boolean | undefined;
-  /** Leaves coins of addresses alone that were spent from. */
+  /** Bitcoin Core's `avoid_reuse`: coin selection skips addresses that were already spent from. */
   readonly avoidReuse?: boolean | undefined;
-  /** Whether the wallet is loaded when the node starts. Default: as the node's wallets usually are. */
+  /** Whether the wallet is loaded when the node starts. Default: `WalletDefaults.staysLoaded`. */
   readonly atStart?: boolean | undefined;
 }
 
@@ -44,7 +44,7 @@ export interface Balances {
   readonly immature: number;
   /** The part of `trusted` that is confirmed. */
   readonly confirmed: number;
-  /** Coins of addresses that were spent from, if the wallet leaves these alone. */
+  /** Coins of addresses that were spent from, if `avoidReuse` is on. */
   readonly used?: number | undefined;
 }
 
@@ -114,7 +114,6 @@ export interface HistoryEntry {
 
 export interface WalletTransaction {
   readonly txid: string;
-  /** The id with the witnesses. */
   readonly wtxid: string;
   /** Whether only we could invalidate it. */
   readonly trusted: boolean;
@@ -185,7 +184,7 @@ export interface WalletInfo {
   /** Until when the wallet can sign, in seconds since 1970. 0 if it is locked, undefined if it has no passphrase. */
   readonly unlockedUntil: number | undefined;
   readonly transactions: number;
-  /** Undefined for a wallet without words. */
+  /** Undefined for a wallet without a mnemonic. */
   readonly fingerprint: string | undefined;
   /** The height up to which blocks have been processed. */
   readonly height: number;
@@ -234,7 +233,7 @@ export interface WalletDescriptor {
 
 /** What a wallet knows about one of its scripts. */
 export interface ScriptInfo {
-  /** Without its checksum. Undefined if nobody knows how to spend the script. */
+  /** Without its checksum. Undefined if the script is not solvable. */
   readonly descriptor: string | undefined;
   /** The descriptor that the script comes from, with its checksum. */
   readonly parent: string;
@@ -248,7 +247,7 @@ export interface LabelledAddress {
   readonly isOwn: boolean;
 }
 
-/** A search of the chain that goes on. */
+/** A rescan in progress. */
 export interface Scan {
   /** Milliseconds since 1970. */
   readonly sinceMs: number;

@@ -13,12 +13,6 @@ import type { DescriptorRequest } from "./import/plan.ts";
 import { descriptorOf } from "./keys/derived-descriptor.ts";
 import { keyInfo, listDescriptors } from "./keys/key-info.ts";
 import { solutionOf } from "./keys/key-pool.ts";
-import { balancesOf, type ChainInfo } from "./ledger/balance.ts";
-import { addressGroups } from "./ledger/groups.ts";
-import { entriesAfter, entriesBetween, entriesOf, type HistoryContext, transactionOf } from "./ledger/history.ts";
-import type { TxChange } from "./ledger/ledger.ts";
-import { paidOwners, reusedScripts } from "./ledger/reuse.ts";
-import { LedgerSync, type UnconfirmedRecord, unconfirmedRecordsOf } from "./ledger-sync.ts";
 import { branchFor } from "./new-address.ts";
 import { Passphrase } from "./passphrase.ts";
 import { Rebroadcaster } from "./rebroadcaster.ts";
@@ -29,6 +23,12 @@ import { Quotes } from "./spend/quotes.ts";
 import { WalletSigner } from "./spend/signer.ts";
 import type { SpendView } from "./spend/spender.ts";
 import { fromStoredTransaction, notesFrom, outpointOf } from "./stored.ts";
+import { balancesOf, type ChainInfo } from "./tx-store/balance.ts";
+import { addressGroups } from "./tx-store/groups.ts";
+import { entriesAfter, entriesBetween, entriesOf, type HistoryContext, transactionOf } from "./tx-store/history.ts";
+import { paidOwners, reusedScripts } from "./tx-store/reuse.ts";
+import type { TxChange } from "./tx-store/tx-store.ts";
+import { TxStoreSync, type UnconfirmedRecord, unconfirmedRecordsOf } from "./tx-store-sync.ts";
 import type {
   AddressRecord,
   AddressType,
@@ -48,7 +48,7 @@ import type {
 export class ChainWallet implements Wallet {
   readonly name: string;
   readonly #deps: WalletDependencies;
-  readonly #ledgerSync: LedgerSync;
+  readonly #txStoreSync: TxStoreSync;
   readonly #book: AddressBook;
   readonly #locks: CoinLocks;
   readonly #rebroadcaster: Rebroadcaster;
@@ -69,10 +69,10 @@ export class ChainWallet implements Wallet {
     this.#avoidReuse = record.avoidReuse ?? false;
     this.#defaultFeeRate = config.defaultFeeRate;
     this.locksLast = config.locksLast ?? true;
-    this.#ledgerSync = new LedgerSync({ ...config, keyPool, onChange: (change) => this.#changed(change) });
+    this.#txStoreSync = new TxStoreSync({ ...config, keyPool, onChange: (change) => this.#changed(change) });
     this.#rebroadcaster = new Rebroadcaster({
       ...config,
-      ledger: () => this.#ledgerSync.ledger,
+      txStore: () => this.#txStoreSync.txStore,
       enqueue: (work) => this.payer.enqueue(work),
     });
     this.signer = new WalletSigner({ view: () => this.#view, keychain, keyPool });
@@ -83,12 +83,12 @@ export class ChainWallet implements Wallet {
       keyPool,
       book: this.#book,
       signer: this.signer,
-      // A payment without change needs none, so its absence is an error only later.
+      // Ignore a failure here: it matters only if the payment turns out to need change.
       provideChange: async (type) =>
-        void (await branchFor({ ...deps, ledgerSync: this.#ledgerSync }, type, true).catch(() => undefined)),
+        void (await branchFor({ ...deps, txStoreSync: this.#txStoreSync }, type, true).catch(() => undefined)),
       lock: (outpoints, locked) => (locked ? this.#locks.lock(outpoints, true) : this.#locks.unlock(outpoints)),
       save: () => this.#save(),
-      takeBack: (wtx) => this.#ledgerSync.takeBack(wtx),
+      discardUnsent: (wtx) => this.#txStoreSync.discardUnsent(wtx),
     });
     this.#passphrase = new Passphrase({
       keychain,
@@ -98,32 +98,29 @@ export class ChainWallet implements Wallet {
     this.quotes = new Quotes({ view: () => this.#view, planner: this.payer.planner });
   }
 
-  /**
-   * Follows the chain. Resolves once the history has been read. Submits our payments again that the network has
-   * forgotten.
-   */
+  /** Follows the chain. Resolves once the history has been read. Rebroadcasts our unconfirmed payments. */
   async start(): Promise<void> {
     const { record } = this.#deps;
-    await this.#ledgerSync.start(record.unconfirmed.map(fromStoredTransaction), notesFrom(record.notes));
+    await this.#txStoreSync.start(record.unconfirmed.map(fromStoredTransaction), notesFrom(record.notes));
     await this.#rebroadcaster.start();
   }
 
   /** Stops following the chain and wipes the keys. */
   async stop(): Promise<void> {
     this.#rebroadcaster.stop();
-    this.#ledgerSync.stop();
+    this.#txStoreSync.stop();
     await this.payer.settled();
     this.#deps.keychain.close();
   }
 
   get #chainInfo(): ChainInfo {
     const { network, spendsUnconfirmedChange } = this.#deps.config;
-    return { height: this.#ledgerSync.height, coinbaseMaturity: network.coinbaseMaturity, spendsUnconfirmedChange };
+    return { height: this.#txStoreSync.height, coinbaseMaturity: network.coinbaseMaturity, spendsUnconfirmedChange };
   }
 
   get #historyContext(): HistoryContext {
     return {
-      ledger: this.#ledgerSync.ledger,
+      txStore: this.#txStoreSync.txStore,
       chainInfo: this.#chainInfo,
       addressOf: (script) => this.#book.addressOf(script),
       labelOf: (address) => this.#book.labelOf(address),
@@ -131,10 +128,10 @@ export class ChainWallet implements Wallet {
   }
 
   get #view(): SpendView & { readonly scanning: boolean } {
-    const { ledger, scanning } = this.#ledgerSync;
+    const { txStore, scanning } = this.#txStoreSync;
     return {
       config: this.#deps.config,
-      ledger,
+      txStore,
       chainInfo: this.#chainInfo,
       locked: this.#locks.all,
       avoidReuse: this.#avoidReuse,
@@ -145,7 +142,7 @@ export class ChainWallet implements Wallet {
 
   info(): WalletInfo {
     const { keychain, keyPool, record } = this.#deps;
-    const { ledger, height, scanning, scan } = this.#ledgerSync;
+    const { txStore, height, scanning, scan } = this.#txStoreSync;
     return {
       ...keyInfo(keychain, keyPool),
       name: this.name,
@@ -153,7 +150,7 @@ export class ChainWallet implements Wallet {
         (min, { birthday }) => Math.min(min, birthday),
         keyPool.size ? height : record.birthday,
       ),
-      transactions: ledger.size,
+      transactions: txStore.size,
       height,
       scanning,
       scan,
@@ -163,19 +160,20 @@ export class ChainWallet implements Wallet {
   }
 
   balances(): Balances {
-    const { ledger } = this.#ledgerSync;
-    return balancesOf(ledger, this.#chainInfo, this.#avoidReuse ? reusedScripts(ledger) : undefined);
+    const { txStore } = this.#txStoreSync;
+    return balancesOf(txStore, this.#chainInfo, this.#avoidReuse ? reusedScripts(txStore) : undefined);
   }
 
   changeGuard(): () => boolean {
-    const { ledger, height } = this.#ledgerSync;
-    const { version } = ledger;
-    return () => this.#ledgerSync.ledger === ledger && ledger.version === version && this.#ledgerSync.height === height;
+    const { txStore, height } = this.#txStoreSync;
+    const { version } = txStore;
+    return () =>
+      this.#txStoreSync.txStore === txStore && txStore.version === version && this.#txStoreSync.height === height;
   }
 
   coins(): Steps<readonly Coin[]> {
     return coinsOf({
-      ledger: this.#ledgerSync.ledger,
+      txStore: this.#txStoreSync.txStore,
       chainInfo: this.#chainInfo,
       locked: this.#locks.all,
       book: this.#book,
@@ -188,17 +186,17 @@ export class ChainWallet implements Wallet {
 
   *lastSeen(): Iterable<HistoryEntry> {
     const context = this.#historyContext;
-    for (const wtx of [...context.ledger.wtxs()].reverse()) yield* entriesOf(context, wtx).reverse();
+    for (const wtx of [...context.txStore.wtxs()].reverse()) yield* entriesOf(context, wtx).reverse();
   }
 
   historyPart(skip: number, count: number): { readonly entries: readonly HistoryEntry[]; readonly total: number } {
     const context = this.#historyContext;
-    return { entries: entriesBetween(context, skip, count), total: context.ledger.timeline.lines };
+    return { entries: entriesBetween(context, skip, count), total: context.txStore.timeline.entryCount };
   }
 
   transaction(txid: string): WalletTransaction | undefined {
     const hash = hashFromText(txid);
-    const wtx = hash && this.#ledgerSync.ledger.wtx(hashKey(hash));
+    const wtx = hash && this.#txStoreSync.txStore.wtx(hashKey(hash));
     return wtx && transactionOf(this.#historyContext, wtx);
   }
 
@@ -217,17 +215,17 @@ export class ChainWallet implements Wallet {
   }
 
   async #handOut(type: AddressType, isChange: boolean): Promise<string> {
-    const branch = await branchFor({ ...this.#deps, ledgerSync: this.#ledgerSync }, type, isChange);
+    const branch = await branchFor({ ...this.#deps, txStoreSync: this.#txStoreSync }, type, isChange);
     return this.#book.addressOf(this.#deps.keyPool.handOut(branch).script)!;
   }
 
   addresses(): Steps<readonly AddressRecord[]> {
-    return this.#book.records(paidOwners(this.#ledgerSync.ledger));
+    return this.#book.records(paidOwners(this.#txStoreSync.txStore));
   }
 
   address(address: string): AddressRecord | undefined {
     const owned = this.#book.find(address);
-    return owned && this.#book.recordOf(owned, paidOwners(this.#ledgerSync.ledger));
+    return owned && this.#book.recordOf(owned, paidOwners(this.#txStoreSync.txStore));
   }
 
   labelled(): Steps<readonly LabelledAddress[]> {
@@ -261,7 +259,7 @@ export class ChainWallet implements Wallet {
   }
 
   addressGroups(): Steps<readonly (readonly string[])[]> {
-    return addressGroups(this.#ledgerSync.ledger, (script) => this.#book.addressOf(script));
+    return addressGroups(this.#txStoreSync.txStore, (script) => this.#book.addressOf(script));
   }
 
   async setLabel(address: string, label: string): Promise<void> {
@@ -281,7 +279,7 @@ export class ChainWallet implements Wallet {
   ): Promise<void> {
     const outpoints = coins.map(({ txid, vout }) => outpointOf(`${txid}:${vout}`));
     for (const outpoint of outpoints) {
-      if (!this.#ledgerSync.ledger.coin(outpoint))
+      if (!this.#txStoreSync.txStore.coin(outpoint))
         throw new WalletError("bad-argument", "Invalid parameter, unknown transaction");
     }
     if (locked) this.#locks.lock(outpoints, lasting);
@@ -297,7 +295,7 @@ export class ChainWallet implements Wallet {
     return this.payer.bump(txid, options);
   }
 
-  /** Whoever abandons a payment may make it anew, so this must not overlap with another attempt to send the old one. */
+  /** Waits for a running rebroadcast of the payment first: the user may pay again once it is abandoned. */
   async abandon(txid: string): Promise<void> {
     const hash = hashFromText(txid);
     if (hash) await this.#rebroadcaster.settled(hashKey(hash));
@@ -338,7 +336,7 @@ export class ChainWallet implements Wallet {
   }
 
   importDescriptors(requests: readonly DescriptorRequest[]): Promise<readonly ImportOutcome[]> {
-    const deps = { ...this.#deps, book: this.#book, ledgerSync: this.#ledgerSync, save: () => this.#save() };
+    const deps = { ...this.#deps, book: this.#book, txStoreSync: this.#txStoreSync, save: () => this.#save() };
     return this.payer.enqueue(() => importDescriptors(deps, requests));
   }
 
@@ -354,12 +352,12 @@ export class ChainWallet implements Wallet {
   }
 
   /**
-   * Birthdays move only if there were earlier payments. They then move to where the search began, not to the first
+   * Birthdays move only if there were earlier payments. They then move to where the rescan began, not to the first
    * payment, which may get into an earlier block when the chain is reorganized.
    */
   async rescan(fromHeight: number, toHeight?: number): Promise<void> {
-    await this.#ledgerSync.rescan({ first: fromHeight, last: toHeight });
-    for (const { block, credits } of this.#ledgerSync.ledger.wtxs())
+    await this.#txStoreSync.rescan({ first: fromHeight, last: toHeight });
+    for (const { block, credits } of this.#txStoreSync.txStore.wtxs())
       for (const { owner } of credits)
         if (block && block.height < owner.branch.birthday)
           owner.branch.birthday = Math.min(owner.branch.birthday, fromHeight);
@@ -367,7 +365,7 @@ export class ChainWallet implements Wallet {
   }
 
   abortRescan(): boolean {
-    return this.#ledgerSync.abort();
+    return this.#txStoreSync.abort();
   }
 
   backup(path: string): Promise<void> {
@@ -375,12 +373,12 @@ export class ChainWallet implements Wallet {
   }
 
   unconfirmed(): readonly UnconfirmedRecord[] {
-    return unconfirmedRecordsOf(this.#ledgerSync.ledger);
+    return unconfirmedRecordsOf(this.#txStoreSync.txStore);
   }
 
   record(): WalletRecord {
-    const [ledgerSync, book, locks] = [this.#ledgerSync, this.#book, this.#locks];
-    return recordOf({ ...this.#deps, ledgerSync, book, locks, avoidReuse: this.#avoidReuse });
+    const [txStoreSync, book, locks] = [this.#txStoreSync, this.#book, this.#locks];
+    return recordOf({ ...this.#deps, txStoreSync, book, locks, avoidReuse: this.#avoidReuse });
   }
 
   #save(): Promise<void> {
@@ -390,7 +388,7 @@ export class ChainWallet implements Wallet {
   #changed({ wtx, kind }: TxChange): void {
     const { amount } = transactionOf(this.#historyContext, wtx);
     // After a payment of ours has lost its block, perhaps nobody else has it. So save it.
-    if (kind === "unconfirmed" && this.#ledgerSync.ledger.debitOf(wtx).value > 0)
+    if (kind === "unconfirmed" && this.#txStoreSync.txStore.debitOf(wtx).value > 0)
       this.#save().catch((error: unknown) => this.#deps.config.onError?.("a wallet could not be saved", error));
     this.#deps.onEvent({ wallet: this.name, kind, txid: hashText(wtx.txid), amount });
   }

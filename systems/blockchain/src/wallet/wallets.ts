@@ -86,26 +86,26 @@ export class ChainWallets implements Wallets {
       const { birthday = 0, avoidReuse, atStart = this.#staysLoaded } = options;
       const record = { ...blank(name, birthday), loaded: atStart, ...(avoidReuse && { avoidReuse: true }) };
       if (options.watchOnly) return this.#add(record);
-      const facts = await Keychain.create(secretOf(options), this.#keychainOptions());
-      if (options.blank) return this.#add({ ...record, ...facts });
-      return this.#add({ ...record, ...this.#withUsedAccounts(facts, options.mnemonic !== undefined) });
+      const keyRecord = await Keychain.create(secretOf(options), this.#keychainOptions());
+      if (options.blank) return this.#add({ ...record, ...keyRecord });
+      return this.#add({ ...record, ...this.#withUsedAccounts(keyRecord, options.mnemonic !== undefined) });
     });
   }
 
-  /** Drops the accounts that are added only when they are needed, unless restored words show that they were used. */
-  #withUsedAccounts(facts: KeyRecord, isRestored: boolean): KeyRecord & Pick<WalletRecord, "next"> {
+  /** Drops the accounts that are added only when they are needed, unless a restored mnemonic has used them. */
+  #withUsedAccounts(keyRecord: KeyRecord, isRestored: boolean): KeyRecord & Pick<WalletRecord, "next"> {
     const { network, chain, gapLimit = GAP_LIMIT, hasAllTypes = false } = this.#config;
     const accounts: Partial<Record<Purpose, string>> = {};
     const next: Partial<Record<Purpose, readonly [number, number]>> = {};
     for (const purpose of purposes) {
-      const key = facts.accounts![purpose]!;
-      const one = { accounts: { [purpose]: key }, fingerprint: facts.fingerprint, next: {}, birthday: 0 };
+      const key = keyRecord.accounts![purpose]!;
+      const one = { accounts: { [purpose]: key }, fingerprint: keyRecord.fingerprint, next: {}, birthday: 0 };
       const wasUsed = (): boolean => isUsed(chain, new KeyPool(accountBranches(one, network, gapLimit)).branches);
       if (!hasAllTypes && !firstPurposes.includes(purpose) && !(isRestored && wasUsed())) continue;
       accounts[purpose] = key;
       next[purpose] = [0, 0];
     }
-    return { ...facts, accounts, next };
+    return { ...keyRecord, accounts, next };
   }
 
   get #staysLoaded(): boolean {
@@ -152,7 +152,6 @@ export class ChainWallets implements Wallets {
     });
   }
 
-  /** Loads all wallets again, since the chain has another history. Those that need blocks which are not here wait. */
   async reload(): Promise<void> {
     const names = this.loaded().map(({ name }) => name);
     const waiting = this.#file.records.filter(({ loaded }) => loaded).map(({ name }) => name);
@@ -231,7 +230,7 @@ export class ChainWallets implements Wallets {
     }
   }
 
-  /** The scripts of a wallet that does not follow the chain. */
+  /** The scripts of a wallet that is not loaded. */
   #keyPoolOf(record: WalletRecord): KeyPool {
     const { network, gapLimit = GAP_LIMIT } = this.#config;
     const imported = (record.descriptors ?? []).map((one) =>
@@ -303,6 +302,6 @@ const blank = (name: string, birthday: number): WalletRecord => ({
 });
 
 function secretOf({ blank: isBlank, mnemonic, mnemonicWords, mnemonicPassphrase, passphrase }: CreateWalletOptions) {
-  const words = mnemonic === undefined ? randomBytes(entropyBytes(mnemonicWords ?? 12)) : entropyOf(mnemonic);
-  return { entropy: isBlank ? Buffer.alloc(0) : words, extension: mnemonicPassphrase ?? "", passphrase };
+  const entropy = mnemonic === undefined ? randomBytes(entropyBytes(mnemonicWords ?? 12)) : entropyOf(mnemonic);
+  return { entropy: isBlank ? Buffer.alloc(0) : entropy, extension: mnemonicPassphrase ?? "", passphrase };
 }

@@ -41,11 +41,11 @@ export async function loadOrCreateKeys(
   path: string,
   chosen: Partial<ApiKeys>,
 ): Promise<{ readonly keys: ApiKeys; readonly created: Partial<ApiKeys> }> {
-  const kept = chosen.admin && chosen.wallet ? {} : await readKeys(path);
-  const missing = roles.filter((role) => !chosen[role] && !kept[role]);
+  const saved = chosen.admin && chosen.wallet ? {} : await readKeys(path);
+  const missing = roles.filter((role) => !chosen[role] && !saved[role]);
   const created: Partial<ApiKeys> = Object.fromEntries(missing.map((role) => [role, newKey()]));
-  if (missing.length > 0) await writeKeys(path, { ...kept, ...created });
-  const { admin = "", wallet = "" } = { ...kept, ...created, ...chosen };
+  if (missing.length > 0) await writeKeys(path, { ...saved, ...created });
+  const { admin = "", wallet = "" } = { ...saved, ...created, ...chosen };
   if (admin === wallet)
     throw new BlockchainError("config", `${KEY_VARIABLES.admin} and ${KEY_VARIABLES.wallet} must differ`);
   return { keys: { admin, wallet }, created };

@@ -53,10 +53,10 @@ const accessOfUnknown = (url: string): Access =>
 
 export function installApi(server: FastifyInstance, context: ApiContext): void {
   for (const mount of ["v1", "wallet", "admin"] as const) {
-    // Each has its own, so that anonymous clients can't make those with a key wait.
+    // Each mount has its own semaphores, so that anonymous clients can't make those with a key wait.
     const semaphores = createSemaphores();
-    for (const row of routes)
-      if (row.at.includes(mount)) serve(server, mount, row, semaphores.get(row.requestClass), context);
+    for (const route of routes)
+      if (route.at.includes(mount)) serve(server, mount, route, semaphores.get(route.requestClass), context);
   }
   for (const mount of ["v1", "wallet", "admin"] as const) serveEvents(server, mount, context);
 }
@@ -64,42 +64,42 @@ export function installApi(server: FastifyInstance, context: ApiContext): void {
 function serve(
   server: FastifyInstance,
   mount: Mount,
-  row: Route,
+  route: Route,
   semaphore: Semaphore | undefined,
   context: ApiContext,
 ): void {
   const { backend, walletRouter, idempotency, now, openSpending, trustedHops } = context;
-  const access = accessAt(mount, row, openSpending);
-  const status = row.status ?? 200;
+  const access = accessAt(mount, route, openSpending);
+  const status = route.status ?? 200;
   server.route({
-    method: row.method,
-    url: `/api/${mount}${row.path}`,
-    config: { access, isUnguarded: access === "open" && row.access === "spend" },
+    method: route.method,
+    url: `/api/${mount}${route.path}`,
+    config: { access, isUnguarded: access === "open" && route.access === "spend" },
     schema: {
-      tags: [mount === "v1" ? row.tag : `${row.tag} (${mount})`],
-      summary: row.summary,
-      ...(row.params && { params: row.params }),
-      ...(row.query && { querystring: row.query }),
-      ...(row.body && { body: row.body }),
-      ...(row.isRepeatable && { headers: idempotencyKey }),
-      response: { [status]: envelope(row.answer) },
+      tags: [mount === "v1" ? route.tag : `${route.tag} (${mount})`],
+      summary: route.summary,
+      ...(route.params && { params: route.params }),
+      ...(route.query && { querystring: route.query }),
+      ...(route.body && { body: route.body }),
+      ...(route.isRepeatable && { headers: idempotencyKey }),
+      response: { [status]: envelope(route.answer) },
       ...(access !== "open" && { security: [{ key: [] }] }),
     },
     handler: async (request, reply) => {
-      const { ownerRule, isRepeatable } = row;
+      const { ownerRule, isRepeatable } = route;
       const client = addressOf(request, trustedHops);
       if (ownerRule && (await walletRouter.forward(request, reply, { ownerRule, isRepeatable, client }))) return reply;
       const { params, query, body } = request;
       const withOthers = (own: readonly WalletView[]) => walletRouter.withOthers(request, own);
       const once = <T>(task: Task<T>): Promise<T> => {
         const key = idempotencyKeyIn(request.headers["idempotency-key"]);
-        return idempotency.once(key === undefined ? undefined : { key, request: [row.path, params, body] }, task);
+        return idempotency.once(key === undefined ? undefined : { key, request: [route.path, params, body] }, task);
       };
       const { idOf } = walletRouter;
       const { find: effectOf } = idempotency;
       const signal = disconnectSignal(reply);
       const handle = (): unknown =>
-        row.handle({ backend, params, query, body, signal, once, effectOf, idOf, withOthers });
+        route.handle({ backend, params, query, body, signal, once, effectOf, idOf, withOthers });
       const data = await (semaphore ? semaphore.run(signal, handle) : handle());
       return reply.status(status).send(success(data, now()));
     },

@@ -8,13 +8,13 @@ import { readText } from "@coracle/base/text";
 import { replaceFile } from "../wallet/file/durable.ts";
 
 export interface ConfirmedMnemonics {
-  /** `fingerprint` is that of the wallet's master key, so it belongs to the words. */
+  /** `fingerprint` is that of the wallet's master key, so it identifies the mnemonic. */
   has(fingerprint: string): boolean;
   /** Resolves once it is on disk. */
   add(fingerprint: string): Promise<void>;
 }
 
-/** The most wallets to remember. The oldest are forgotten first. */
+/** The maximum number of wallets to remember. The oldest are dropped first. */
 const MAX_WALLETS = 1000;
 
 export const confirmedMnemonicsPath = (walletFile: string): string =>

@@ -15,8 +15,8 @@ import type { NodeEvent, WebBackend } from "./backend.ts";
 export interface EventsOptions {
   readonly maxClients: number;
   /**
-   * The most clients per address. High enough for many users behind one proxy, but low enough that one address can't
-   * take all slots.
+   * The maximum number of clients per IP address. High enough for many users behind one proxy, but low enough that one
+   * address can't take all slots.
    */
   readonly maxPerAddress: number;
   readonly heartbeatMs: number;
@@ -65,7 +65,7 @@ interface Client extends Listener {
 
 export function createEventHub(backend: Pick<WebBackend, "subscribe">, options: Partial<EventsOptions> = {}): EventHub {
   const { maxClients, maxPerAddress, heartbeatMs, kept, maxUnreadBytes } = { ...defaults, ...options };
-  const run = randomBytes(6).toString("hex");
+  const instanceId = randomBytes(6).toString("hex");
   const clients = new Set<Client>();
   const recent: BufferedEvent[] = [];
   let number = 0;
@@ -82,7 +82,7 @@ export function createEventHub(backend: Pick<WebBackend, "subscribe">, options: 
     number++;
     const { kind, ...data } = event;
     const isPublic = kind !== "payment";
-    const text = `id: ${run}-${number}\nevent: ${kind}\ndata: ${JSON.stringify(data)}\n\n`;
+    const text = `id: ${instanceId}-${number}\nevent: ${kind}\ndata: ${JSON.stringify(data)}\n\n`;
     recent.push({ number, isPublic, text });
     if (recent.length > kept) recent.shift();
     for (const client of clients) if (isPublic || client.audience === "wallet") send(client, text);
@@ -94,10 +94,10 @@ export function createEventHub(backend: Pick<WebBackend, "subscribe">, options: 
 
   /** Undefined if it can't be known what the client missed. */
   const missedSince = (lastId: string, audience: Audience): readonly string[] | undefined => {
-    const [ofRun, digits = ""] = lastId.split("-");
+    const [givenInstanceId, digits = ""] = lastId.split("-");
     const last = /^\d{1,15}$/.test(digits) ? Number(digits) : -1;
     const oldest = number - recent.length;
-    if (ofRun !== run || last < oldest || last > number) return undefined;
+    if (givenInstanceId !== instanceId || last < oldest || last > number) return undefined;
     const missed = recent.filter((each) => each.number > last && (each.isPublic || audience === "wallet"));
     return missed.map(({ text }) => text);
   };
@@ -127,7 +127,7 @@ export function createEventHub(backend: Pick<WebBackend, "subscribe">, options: 
         Connection: "close",
       });
       // Send the current number first. So a client that is cut off before the first event can say where it was.
-      send(client, `retry: 2000\nid: ${run}-${number}\nevent: hello\ndata: {}\n\n`);
+      send(client, `retry: 2000\nid: ${instanceId}-${number}\nevent: hello\ndata: {}\n\n`);
       if (lastId === undefined) return;
       const missed = missedSince(lastId, audience);
       if (missed === undefined) send(client, "event: reset\ndata: {}\n\n");

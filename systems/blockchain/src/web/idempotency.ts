@@ -20,11 +20,11 @@ import { WalletError } from "../wallet-error.ts";
 export interface IdempotentRequest {
   /** Chosen by the client. */
   readonly key: string;
-  /** What is asked for. */
+  /** The request's route, parameters and body. */
   readonly request: unknown;
 }
 
-/** What a request makes: a payment of this wallet or, without `txid`, the wallet itself. */
+/** What a request creates: a payment of this wallet or, without `txid`, the wallet itself. */
 export interface RequestEffect {
   readonly wallet: string;
   readonly txid?: string;
@@ -38,25 +38,25 @@ export interface IdempotencyStore {
    * Resolves with the first answer if its effect has taken place. If not, nothing happened, and the client may try
    * again. Rejects with `key-reused` or `in-progress`. Without a key, the task is always carried out.
    */
-  once<T>(asked: IdempotentRequest | undefined, task: Task<T>): Promise<T>;
+  once<T>(repeatable: IdempotentRequest | undefined, task: Task<T>): Promise<T>;
   /** What a request with this key has made, or was about to make. */
   find(key: string): RequestEffect | undefined;
 }
 
 interface StoredResponse {
   readonly key: string;
-  /** A hash of what was asked for. */
+  /** A hash of the request's route, parameters and body. */
   readonly request: string;
   /** Milliseconds since 1970. */
   readonly at: number;
-  /** The effect. The name is in files on disk. */
+  /** The request's effect. Don't rename this field: it is stored on disk. */
   readonly made: RequestEffect;
   readonly answer: unknown;
 }
 
-/** The most answers to remember, and for how long. The oldest are forgotten first. */
+/** The maximum number and age of stored responses. The oldest are dropped first. */
 const MAX_ANSWERS = 1000;
-const MAX_MS = 24 * 3_600_000;
+const MAX_AGE_MS = 24 * 3_600_000;
 
 export interface IdempotencyOptions {
   readonly wallets: Pick<Wallets, "get" | "names">;
@@ -71,22 +71,23 @@ export function createIdempotencyStore({ wallets, now, known = [], save }: Idemp
   const running = new Set<string>();
   const find = (key: string): StoredResponse | undefined => {
     const found = answers.get(key);
-    return found && now() - found.at < MAX_MS ? found : undefined;
+    return found && now() - found.at < MAX_AGE_MS ? found : undefined;
   };
   const remember = async (fresh: StoredResponse): Promise<void> => {
     answers.delete(fresh.key);
     answers.set(fresh.key, fresh);
-    for (const [key, { at }] of answers) if (answers.size > MAX_ANSWERS || now() - at >= MAX_MS) answers.delete(key);
+    for (const [key, { at }] of answers)
+      if (answers.size > MAX_ANSWERS || now() - at >= MAX_AGE_MS) answers.delete(key);
     await save?.([...answers.values()]);
   };
   return {
     find: (key) => find(key)?.made,
-    once: async (asked, task) => {
-      if (asked === undefined) return task(async () => undefined);
-      const { key } = asked;
+    once: async (repeatable, task) => {
+      if (repeatable === undefined) return task(async () => undefined);
+      const { key } = repeatable;
       if (running.has(key))
         throw new BlockchainError("in-progress", "The first request with this Idempotency-Key is still being answered");
-      const request = hashOf(asked.request);
+      const request = hashOf(repeatable.request);
       const first = find(key) as (StoredResponse & { readonly answer: never }) | undefined;
       if (first && exists(wallets, first.made)) {
         if (first.request === request) return first.answer;
@@ -103,8 +104,8 @@ export function createIdempotencyStore({ wallets, now, known = [], save }: Idemp
 }
 
 /**
- * Looks in the wallet of the first request, whichever the repeated one is about: another wallet does not know what was
- * paid. Throws `scanning` until it is known.
+ * Whether the first request's effect took place. Looks in that request's wallet, even if the repeated request names
+ * another. Throws `scanning` while that wallet is rescanning.
  */
 function exists(wallets: IdempotencyOptions["wallets"], { wallet: name, txid }: RequestEffect): boolean {
   const wallet = wallets.get(name);

@@ -30,7 +30,7 @@ export const satoshis = integer("satoshis");
 export const hash = { type: "string", pattern: "^[0-9a-fA-F]{64}$" };
 export const address = { type: "string", minLength: 14, maxLength: 90 };
 export const name = { type: "string", minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9 _.-]+$" };
-/** A wallet's name. Behind an address with several webservers, the one that keeps it may stand in front. */
+/** A wallet's name. With several webservers, it may have the prefix `POD:`, the pod that stores the wallet. */
 export const walletId = {
   type: "string",
   minLength: 1,
@@ -185,7 +185,7 @@ export const idempotencyKey: JsonSchema = {
   },
 };
 
-/** Other parameters were always ignored here. */
+/** Allows unknown parameters, which clients of earlier versions may send. */
 export const eventsQuery: JsonSchema = { type: "object", properties: { wallet: walletId } };
 
 export const walletInfo = object({

@@ -60,7 +60,7 @@ export interface WebServerOptions {
   readonly events?: Partial<EventsOptions>;
   /** The webservers that share this one's public address, if there are several. */
   readonly webservers?: Webservers | undefined;
-  /** Default: they are kept in memory only. */
+  /** Stores the responses to requests with an `Idempotency-Key`. Default: in memory only. */
   readonly idempotency?: IdempotencyStore;
   /** How long a command may take before Redis counts as unavailable. Default: 250. */
   readonly redisTimeoutMs?: number;

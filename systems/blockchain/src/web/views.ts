@@ -9,7 +9,6 @@ export interface ChainView {
   readonly height: number;
   readonly difficulty: number;
   readonly total_blocks: number;
-  /** Undefined if counting them would mean reading the whole chain. */
   readonly total_transactions: number;
   readonly mempool_size: number;
   /** In virtual bytes. */
@@ -89,7 +88,6 @@ export interface WalletAddressView {
   readonly used: boolean;
 }
 
-/** One of the node's wallets. */
 export interface WalletView {
   /**
    * What the routes of this wallet accept: its name or, if several webservers share an address, `webserver-0:name`.
@@ -106,7 +104,7 @@ export interface WalletView {
   readonly balance: number;
   readonly pending: number;
   readonly immature: number;
-  /** Whether its owner has confirmed to have the recovery words. */
+  /** Whether its owner has confirmed a backup of the mnemonic. */
   readonly words_confirmed: boolean;
 }
 
@@ -133,7 +131,6 @@ export interface BumpPreview {
   readonly old_fee_rate: number;
 }
 
-/** An entry in a wallet's history. */
 export interface HistoryView {
   readonly txid: string;
   readonly category: "send" | "receive" | "generate" | "immature" | "orphan";

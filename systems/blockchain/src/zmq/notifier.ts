@@ -2,7 +2,7 @@
  * Tells other programs about blocks and transactions over ZeroMQ, with Bitcoin Core's topics.
  *
  * A message has three parts: topic, body, and the number of this notification's earlier messages. A subscriber that
- * finds a gap in these numbers has missed something. The numbers also count what nobody wanted to hear.
+ * finds a gap in these numbers has missed something. The numbers also count messages without subscribers.
  */
 import type { Logger } from "@coracle/pod";
 import type { Chain, ChainEvent } from "../chain/types.ts";
@@ -15,7 +15,7 @@ export interface NotifierOptions {
   readonly notifications: readonly Notification[];
   readonly chain: Pick<Chain, "subscribe" | "onSettled">;
   readonly mempool: Pick<Mempool, "subscribe" | "sequence">;
-  /** New tips are not told while the node catches up. */
+  /** New tips are not published while the node is syncing. */
   readonly isSyncing: () => boolean;
   readonly logger: Logger;
 }
@@ -29,10 +29,10 @@ export class Notifier {
   #unsubscribe: readonly (() => void)[] = [];
   #last: ChainEvent | undefined;
   /**
-   * What happened in the mempool since the last pause. The mempool takes back the transactions of a disconnected block
-   * before the block is announced here, but subscribers must hear of the block first.
+   * Mempool events that are not published yet. The mempool takes back the transactions of a disconnected block before
+   * the block is announced here, but subscribers must hear of the block first.
    */
-  #ofPool: NodeEvent[] = [];
+  #mempoolEvents: NodeEvent[] = [];
 
   private constructor(options: NotifierOptions) {
     this.#options = options;
@@ -81,9 +81,9 @@ export class Notifier {
     ];
   }
 
-  #notify(notice: NodeEvent): void {
+  #notify(nodeEvent: NodeEvent): void {
     for (const active of this.#active) {
-      const body = bodyOf(active.topic, notice);
+      const body = bodyOf(active.topic, nodeEvent);
       if (!body) continue;
       const count = Buffer.alloc(4);
       count.writeUInt32LE(active.count);
@@ -113,12 +113,12 @@ export class Notifier {
     if (event.kind === "removed" && event.reason === "block") return;
     const { tx: transaction, txid: hash } = event.entry;
     const { sequence } = this.#options.mempool;
-    if (this.#ofPool.length === 0) queueMicrotask(() => this.#notifyMempool());
-    if (event.kind === "added") this.#ofPool.push({ kind: "transaction", transaction });
-    this.#ofPool.push({ kind: "sequence", label: event.kind === "added" ? "A" : "R", hash, sequence });
+    if (this.#mempoolEvents.length === 0) queueMicrotask(() => this.#notifyMempool());
+    if (event.kind === "added") this.#mempoolEvents.push({ kind: "transaction", transaction });
+    this.#mempoolEvents.push({ kind: "sequence", label: event.kind === "added" ? "A" : "R", hash, sequence });
   }
 
   #notifyMempool(): void {
-    for (const notice of this.#ofPool.splice(0)) this.#notify(notice);
+    for (const nodeEvent of this.#mempoolEvents.splice(0)) this.#notify(nodeEvent);
   }
 }

@@ -5,7 +5,7 @@ import { Decoder, encodeCommand, greeting, type Received, ready } from "./zmtp.t
 
 const HANDSHAKE_MS = 30_000;
 const MAX_TOPICS = 100;
-/** The most that waits for one subscriber: the transactions and the whole of two of the largest blocks. */
+/** The limit of one subscriber's send queue: two of the largest blocks, whole and as single transactions. */
 const MAX_WAITING_BYTES = 16 * 2 ** 20;
 const PING_TTL_BYTES = 2;
 
@@ -14,7 +14,7 @@ const malformed = (message: string): BlockchainError => new BlockchainError("mal
 export class Subscriber {
   readonly #socket: Socket;
   readonly #decoder = new Decoder();
-  /** How many times it has subscribed to the beginning of a topic. */
+  /** The number of subscriptions to each topic prefix. */
   readonly #topics = new Map<string, number>();
   #isReady = false;
   #waiting = 0;
@@ -44,7 +44,7 @@ export class Subscriber {
   }
 
   wants(topic: string): boolean {
-    return this.#isReady && [...this.#topics.keys()].some((beginning) => topic.startsWith(beginning));
+    return this.#isReady && [...this.#topics.keys()].some((prefix) => topic.startsWith(prefix));
   }
 
   /**
@@ -86,7 +86,7 @@ export class Subscriber {
       if (first === 1 || first === 0) this.#subscribe(received.body.subarray(1), first === 1);
     } else if (received.name === "SUBSCRIBE") this.#subscribe(received.data, true);
     else if (received.name === "CANCEL") this.#subscribe(received.data, false);
-    // Who does not read the answers gets no more of them.
+    // A subscriber that does not read gets no more pongs.
     else if (received.name === "PING" && this.#socket.writableLength <= MAX_WAITING_BYTES)
       this.#socket.write(encodeCommand("PONG", received.data.subarray(PING_TTL_BYTES)));
   }
@@ -97,8 +97,8 @@ export class Subscriber {
     this.#isReady = true;
   }
 
-  #subscribe(beginning: Buffer, isOn: boolean): void {
-    const topic = beginning.toString("latin1");
+  #subscribe(prefix: Buffer, isOn: boolean): void {
+    const topic = prefix.toString("latin1");
     const count = (this.#topics.get(topic) ?? 0) + (isOn ? 1 : -1);
     if (count > 0) this.#topics.set(topic, count);
     else this.#topics.delete(topic);

@@ -41,7 +41,7 @@ export const TOPICS = {
 
 export type TopicName = keyof typeof TOPICS;
 
-/** The topic's message about the notice. Undefined if the topic is about something else. */
+/** The topic's message about the event. Undefined if the topic is about something else. */
 export function bodyOf(name: TopicName, event: NodeEvent): (() => Buffer) | undefined {
   const { kind, body } = TOPICS[name] as Topic<NodeEvent["kind"]>;
   return event.kind === kind ? () => body(event as never) : undefined;

@@ -22,7 +22,7 @@ const valid = vectorPath("key_io_valid.json");
 const invalid = vectorPath("key_io_invalid.json");
 
 describe.skipIf(encodings === undefined)("base58_encode_decode.json", () => {
-  test("bytes to text and back", () => {
+  test("each vector is encoded and decoded as expected", () => {
     for (const [hex, text] of rowsOf(encodings as string) as [string, string][]) {
       expect(base58.encode(Buffer.from(hex, "hex"))).toBe(text);
       expect(Buffer.from(base58.decode(text)).toString("hex")).toBe(hex.toLowerCase());
@@ -43,7 +43,7 @@ const flipped = (text: string): string =>
 describe.skipIf(valid === undefined)("key_io_valid.json", () => {
   const rows = () => rowsOf(valid as string) as [text: string, hex: string, meaning: Meaning][];
 
-  test("each address is its script's, and the other way round", () => {
+  test("each address converts to its script and back", () => {
     for (const [text, hex, { chain, tryCaseFlip }] of rows().filter(([, , { isPrivkey }]) => !isPrivkey)) {
       const prefixes = networks[chain] as AddressPrefixes;
       expect([text, scriptOfAddress(text, prefixes).toString("hex")]).toEqual([text, hex]);
@@ -53,7 +53,7 @@ describe.skipIf(valid === undefined)("key_io_valid.json", () => {
     }
   });
 
-  test("each private key is read, written, and no address", () => {
+  test("each private key survives a round trip, and is refused as an address", () => {
     for (const [text, hex, { chain, isCompressed = false }] of rows().filter(([, , { isPrivkey }]) => isPrivkey)) {
       const prefixes = networks[chain] as AddressPrefixes;
       const key = { privateKey: Buffer.from(hex, "hex"), compressed: isCompressed };
@@ -65,7 +65,7 @@ describe.skipIf(valid === undefined)("key_io_valid.json", () => {
 });
 
 describe.skipIf(invalid === undefined)("key_io_invalid.json", () => {
-  test("no text is an address or a key of any network", () => {
+  test("each string is refused as an address and as a key on every network", () => {
     const rows: [string][] = JSON.parse(readFileSync(invalid as string, "utf8"));
     expect(rows.length).toBeGreaterThan(50);
     for (const [text] of rows)

@@ -46,7 +46,7 @@ beforeEach(async () => {
 afterEach(() => chain.close());
 
 describe("the chain's tip", () => {
-  it("survives a crash, except while catching up with a far better chain", async () => {
+  it("survives a crash, except while it is far behind the best header", async () => {
     // The files as the end of the process would leave them.
     const heightAfterCrash = async (): Promise<number> => {
       const copy = `${dir}-copy`;

@@ -95,7 +95,7 @@ describe("a deferred write in the write-behind buffer", () => {
     expect((await onDisk("0", "3", "4")).map((value) => value?.length)).toEqual([2 ** 20, 2 ** 20, undefined]);
   });
 
-  it("survives a full disk, unlike one that was refused", async () => {
+  it("is kept when the disk is full, while a write that failed is not", async () => {
     await database.write([put("a", "1"), put("b", "1")], later);
     disk.failWrites = new Error("ENOSPC");
     await expect(database.write([put("b", "2")], now)).rejects.toThrow("ENOSPC");

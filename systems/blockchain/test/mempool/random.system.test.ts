@@ -99,7 +99,7 @@ describe("a random sequence of mempool operations", () => {
     },
   );
 
-  it("included accepted, replaced and reorganised transactions", () => {
+  it("has covered accepted, replaced and reorganised transactions over all seeds", () => {
     expect(seen.accepted).toBeGreaterThan(60);
     expect(seen.replaced).toBeGreaterThan(0);
     expect(seen.returned).toBeGreaterThan(0);

@@ -70,8 +70,8 @@ async function between(node: TestNode, work: () => Promise<unknown>, onTurn: () 
   if (errors.length > 0) throw errors[0];
 }
 
-describe("a block that is followed in slices", { timeout: 60_000 }, () => {
-  it("shows readers the coins and the mempool of their tip, while it is connected and disconnected", async () => {
+describe("the mempool, while it processes a block in time slices,", { timeout: 60_000 }, () => {
+  it("is always consistent with the tip and its coins, on connect and on disconnect", async () => {
     const { node, children, hash, accept, connect, look } = await openWithBlock();
     const staying = childOf(children[0]!);
     for (const tx of [staying, childOf(staying)]) accept(tx);
@@ -82,7 +82,7 @@ describe("a block that is followed in slices", { timeout: 60_000 }, () => {
     }
   });
 
-  it("checks and ranks only a part of its transactions in each slice", async () => {
+  it("checks and ranks only a part of the block's transactions in each slice", async () => {
     const { node, mined, hash, connect } = await openWithBlock({}, 200);
     const { prototype: heap } = IndexedHeap;
     const spies = [vi.spyOn(heap, "add"), vi.spyOn(heap, "remove"), vi.spyOn(Admission.prototype, "entryOf")];
@@ -100,7 +100,7 @@ describe("a block that is followed in slices", { timeout: 60_000 }, () => {
     }
   });
 
-  it("links children and applies fee deltas that came after its return was prepared", async () => {
+  it("links children and applies fee deltas that arrive while the block's disconnection is prepared", async () => {
     const { node, parents, children, hash, accept, connect, look } = await openWithBlock();
     await connect();
     const late = childOf(children[0]!);
@@ -116,7 +116,7 @@ describe("a block that is followed in slices", { timeout: 60_000 }, () => {
     expect(node.mempool.get(txid(late))?.ancestors).toMatchObject({ count: 3, fees: 3_777 });
   });
 
-  it("removes a conflict that came after it was prepared, and corrects the totals of the conflict's parent", async () => {
+  it("removes a conflict that arrives meanwhile, and corrects the totals of the conflict's parent", async () => {
     const { node, funding, accept, connect, look } = await openWithBlock();
     const parent = childOf(funding, FAMILIES);
     const conflict = spend([outputOf(funding, 0, OWNER), outputOf(parent, 0, OWNER)], [{ value: 1e7, owner: OWNER }]);
@@ -131,7 +131,7 @@ describe("a block that is followed in slices", { timeout: 60_000 }, () => {
     expect([...node.mempool.entries()].map(({ tx }) => tx)).toEqual([parent]);
   });
 
-  it.each(["connected", "disconnected"])("changes nothing if it can't be written when it is %s", async (kind) => {
+  it.each(["connected", "disconnected"])("stays unchanged if the write of a %s block fails", async (kind) => {
     const dir = await newTempDir();
     const database = new FaultyDatabase(await openDatabase({ dir }));
     const { node, hash, connect, look } = await openWithBlock({ chain: { open: async () => database } });
@@ -146,7 +146,7 @@ describe("a block that is followed in slices", { timeout: 60_000 }, () => {
     expect(look()).toBe(kind === "disconnected");
   });
 
-  it("evicts what no longer fits once its transactions are back", async () => {
+  it("evicts down to its size limit after a disconnected block's transactions have returned", async () => {
     const maxSizeBytes = 50_000;
     const { node, funding, hash, accept, connect } = await openWithBlock({ policy: { maxSizeBytes } });
     await connect();
@@ -159,7 +159,7 @@ describe("a block that is followed in slices", { timeout: 60_000 }, () => {
     assertConsistent(node);
   });
 
-  it("keeps the answers of the web API's index equal to the mempool", async () => {
+  it("stays consistent with the web API's address index", async () => {
     const { node, hash, connect } = await openWithBlock();
     const index = indexPool(node.mempool);
     const compare = () =>

@@ -189,7 +189,7 @@ describe("a received compact block", () => {
     expect(raw.isClosed).toBe(false);
   });
 
-  it("was requested for a header on the tip, whereas a longer run of headers gets full blocks", async () => {
+  it("is requested for a single header on the tip, while several headers get full blocks", async () => {
     const { node, block, raw } = await ready(1);
     raw.send({ command: "headers", headers: [block.header] });
     const { items } = await raw.expect("getdata");

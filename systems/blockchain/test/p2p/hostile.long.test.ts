@@ -293,19 +293,19 @@ describe("many connections", () => {
     const late = await RawPeer.dial(nodes.net, "10.9.9.9", node.host);
     await until(() => late.isClosed, "kept out");
   });
+});
 
-  it("spare a peer from service discovery: it is disconnected but never discouraged", async () => {
-    const node = await nodes.add();
-    const named = await nodes.add();
-    node.network.setNamed([{ host: named.host, port: PORT }]);
-    await until(() => node.network.peers().some(({ isReady }) => isReady), "connected");
-    const [block] = makeLine(node.chain.genesis, 1);
-    // Both nodes accept the block at first. Then only the node under test marks it as invalid.
-    await named.chain.addBlock(block!);
-    await until(() => agree([node, named]), "in step");
-    await node.chain.invalidate(node.chain.tip.hash);
-    await extend(named.chain, 1);
-    await until(() => node.network.peers().length === 0, "disconnected");
-    expect(node.network.isDiscouraged(named.host)).toBe(false);
-  });
+it("a peer from service discovery that builds on an invalid block is disconnected, but not discouraged", async () => {
+  const node = await nodes.add();
+  const named = await nodes.add();
+  node.network.setNamed([{ host: named.host, port: PORT }]);
+  await until(() => node.network.peers().some(({ isReady }) => isReady), "connected");
+  const [block] = makeLine(node.chain.genesis, 1);
+  // Both nodes accept the block at first. Then only the node under test marks it as invalid.
+  await named.chain.addBlock(block!);
+  await until(() => agree([node, named]), "in step");
+  await node.chain.invalidate(node.chain.tip.hash);
+  await extend(named.chain, 1);
+  await until(() => node.network.peers().length === 0, "disconnected");
+  expect(node.network.isDiscouraged(named.host)).toBe(false);
 });

@@ -42,7 +42,7 @@ describe("a node reports that it is syncing", () => {
     expect([5, 6].map((minute) => at.isSyncing(seen, minute * MINUTE_MS))).toEqual([true, false]);
   });
 
-  it("for headers alone only briefly after losing all peers, once it has been in sync", () => {
+  it("for five minutes if it loses all peers while blocks are missing, and was in sync before", () => {
     const at = progress([0, view(9, 9, 9)], [0, view(9, 40, 40)], [1, view(9, 40)]);
     expect([2, 6 * MINUTE_MS].map((ms) => at.isSyncing(view(9, 40), ms))).toEqual([true, false]);
     expect(at.isSyncing(view(9, 40, 9), 2)).toBe(false);

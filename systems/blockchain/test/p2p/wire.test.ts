@@ -172,7 +172,7 @@ describe("v1 message frames", () => {
     ["a wrong checksum", (frame: Buffer) => frame.writeUInt32LE(1, 20)],
     ["a command with something after its zeros", (frame: Buffer) => frame.write("x", 15, "latin1")],
     ["a command of no letters", (frame: Buffer) => frame.fill(0, 4, 16)],
-  ])("with %s are faulty, and the next one is read", (_, spoil) => {
+  ])("with %s are reported as invalid, and the next frame is still read", (_, spoil) => {
     const [wrong, right] = [1n, 2n].map((nonce) => encodeMessage(magic, { command: "ping", nonce })) as [
       Buffer,
       Buffer,

@@ -58,7 +58,7 @@ describe.skipIf(valid === undefined)("tx_valid.json", () => {
     console.info(`tx_valid.json: ${rows().length} transactions`);
   });
 
-  test("no excluded flag is needless", () => {
+  test("each excluded flag makes its transaction fail", () => {
     const wrong = wrongRows(rows(), (row) => {
       const testCase = readTransactionCase(row);
       const excluded = parseFlags(testCase.flags);
@@ -87,7 +87,7 @@ describe.skipIf(invalid === undefined)("tx_invalid.json", () => {
 });
 
 describe.skipIf(hashes === undefined)("sighash.json", () => {
-  test("each transaction signs the hash expected", () => {
+  test("each transaction has the expected signature hash", () => {
     const rows = rowsOf(hashes as string) as [string, string, number, number, string][];
     const wrong = wrongRows(rows, (row) => {
       const [tx, script, index, hashType, expected] = row as (typeof rows)[number];

@@ -23,7 +23,7 @@ const assetFile = vectorPath("script_assets_test.json");
 const assetFolder = vectorPath("taproot-ref");
 
 describe.skipIf(signatures === undefined)("bip340_test_vectors.csv", () => {
-  test("each signature over 32 bytes is valid or not, as said", () => {
+  test("each signature over 32 bytes has the expected validity", () => {
     const rows = readFileSync(signatures as string, "utf8")
       .trim()
       .split("\n")
@@ -74,7 +74,7 @@ interface WalletVectors {
 describe.skipIf(wallet === undefined)("bip341_wallet_vectors.json", () => {
   const vectors = (): WalletVectors => JSON.parse(readFileSync(wallet as string, "utf8"));
 
-  test("roots and tweaks", () => {
+  test("merkle roots and tweaks match the vectors", () => {
     for (const { given, intermediary } of vectors().scriptPubKey) {
       const root = given.scriptTree === null ? undefined : rootOf(given.scriptTree);
       expect(root?.toString("hex") ?? null).toBe(intermediary.merkleRoot);
@@ -82,7 +82,7 @@ describe.skipIf(wallet === undefined)("bip341_wallet_vectors.json", () => {
     }
   });
 
-  test("signature hashes, and signatures by the output's key", () => {
+  test("signature hashes and key path signatures match the vectors", () => {
     for (const { given, intermediary, inputSpending } of vectors().keyPathSpending) {
       const spent = given.utxosSpent.map((out) => ({ value: out.amountSats, script: hex(out.scriptPubKey) }));
       const spending = new SpendContext(decodeTransaction(hex(given.rawUnsignedTx)), spent);
@@ -149,7 +149,7 @@ function passes(asset: Asset, spend: Spend, flags: number): boolean {
 }
 
 describe.skipIf(assetFile === undefined && assetFolder === undefined)("inputs of Bitcoin Core's taproot test", () => {
-  test("each passes or fails by every set of rules that it should", { timeout: 300_000 }, () => {
+  test("each passes or fails as expected under every combination of flags", { timeout: 300_000 }, () => {
     const assets = readAssets();
     expect(assets.length).toBeGreaterThan(1000);
     const wrong: string[] = [];

@@ -233,7 +233,7 @@ describe("several wallets", { timeout: 60_000 }, () => {
     await expect(wallets.load("c")).rejects.toMatchObject({ code: "not-found" });
   });
 
-  it("are loaded at the start only if marked for it, when that is not the default", async () => {
+  it("with staysLoaded off are loaded at the start only if marked for it", async () => {
     const node = await openNode({ staysLoaded: false });
     const { wallets } = node;
     for (const [name, atStart] of [["usual"], ["always", true], ["later", false]] as const)

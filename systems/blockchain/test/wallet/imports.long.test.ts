@@ -60,7 +60,7 @@ describe("importing descriptors", { timeout: 60_000 }, () => {
     expect(asked).toHaveBeenCalledTimes(1);
   });
 
-  it("again with fewer private keys loses none", async () => {
+  it("a second time with fewer private keys keeps the earlier keys", async () => {
     const node = await blank();
     const both = `wsh(multi(2,${xprv(1)}/0/*,${xprv(2)}/0/*))`;
     await load(node, both, { active: true });

@@ -168,7 +168,7 @@ describe("accounts", () => {
   });
 });
 
-describe("a wallet's key pool (KeyRing)", () => {
+describe("a wallet's key pool", () => {
   const account = HDKey.fromMasterSeed(Buffer.alloc(32, 9), versions).publicExtendedKey;
   const ringOf = (next = { 84: [0, 0], 86: [0, 0] } as const) => {
     const record = { accounts: { 84: account, 86: account }, fingerprint: "00000000", next, birthday: 0 };

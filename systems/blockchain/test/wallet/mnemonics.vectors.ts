@@ -10,7 +10,7 @@ type Row = readonly [entropy: string, words: string, seed: string, master: strin
 const path = vectorPath("vectors.json");
 
 describe.skipIf(path === undefined)("vectors.json", () => {
-  test("entropy, words, seed and master key follow from each other", async () => {
+  test("each vector's entropy gives its mnemonic, seed and master key", async () => {
     const { english }: { readonly english: readonly Row[] } = JSON.parse(readFileSync(path as string, "utf8"));
     expect(english.length).toBeGreaterThanOrEqual(24);
     for (const [entropy, words, seed, master] of english) {

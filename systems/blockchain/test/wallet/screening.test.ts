@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { type Transaction, txid } from "../../src/primitives/transaction.ts";
 import { runToEnd } from "../../src/time-slices.ts";
 import type { OwnedScript } from "../../src/wallet/keys/key-pool.ts";
-import { Ledger } from "../../src/wallet/ledger/ledger.ts";
+import { TxStore } from "../../src/wallet/tx-store/tx-store.ts";
 import { coinbase, genesis, makeBlock, payment, scriptOf } from "../chain/support/blocks.ts";
 
 const [OURS, NEXT, THEIRS] = [1, 2, 3];
@@ -10,7 +10,7 @@ const [OURS, NEXT, THEIRS] = [1, 2, 3];
 const pay = (from: Transaction, owner: number): Transaction =>
   payment([{ hash: txid(from), index: 0 }], [{ value: 1, script: scriptOf(owner) }]);
 
-/** The ledger has screened a block of these transactions. Once `OURS` is paid, `NEXT` is its own too. */
+/** The transaction store has screened a block of these transactions. Once `OURS` is paid, `NEXT` is its own too. */
 function screened(transactions: readonly Transaction[], before: readonly Transaction[] = []) {
   const owners = new Set([OURS]);
   const lookups = { count: 0 };
@@ -19,22 +19,22 @@ function screened(transactions: readonly Transaction[], before: readonly Transac
     const isOurs = [...owners].some((owner) => scriptOf(owner).equals(script));
     return isOurs ? ({ branch: { isChange: false }, script } as unknown as OwnedScript) : undefined;
   };
-  const ledger = new Ledger({ now: () => 0, ownerOf, onPaid: () => void owners.add(NEXT) });
-  for (const tx of before) ledger.poolAdded(tx);
+  const txStore = new TxStore({ now: () => 0, ownerOf, onPaid: () => void owners.add(NEXT) });
+  for (const tx of before) txStore.poolAdded(tx);
   const block = makeBlock(genesis, { transactions });
-  runToEnd(ledger.screen(block, () => owners.size));
+  runToEnd(txStore.screen(block, () => owners.size));
   lookups.count = 0;
-  const connect = () => ledger.connect(block, 1, Buffer.alloc(32, 1)).map(({ wtx }) => wtx.txid);
-  return { ledger, lookups, connect };
+  const connect = () => txStore.connect(block, 1, Buffer.alloc(32, 1)).map(({ wtx }) => wtx.txid);
+  return { txStore, lookups, connect };
 }
 
-describe("a ledger that has screened a block", () => {
+describe("a wallet's TxStore, after pre-filtering a block for relevant transactions,", () => {
   const known = pay(coinbase(THEIRS), OURS);
 
   it("does not look at the transactions of others again", () => {
     const other = pay(coinbase(THEIRS), THEIRS);
-    const { ledger, lookups, connect } = screened([other]);
-    ledger.poolAdded(other);
+    const { txStore, lookups, connect } = screened([other]);
+    txStore.poolAdded(other);
     expect(connect()).toEqual([]);
     expect(lookups.count).toBe(0);
   });
@@ -50,12 +50,12 @@ describe("a ledger that has screened a block", () => {
     expect(screened(both).connect()).toEqual(both.map(txid));
   });
 
-  it.each(["before", "after"])("finds the conflict with a payment that came %s the screening", (when) => {
+  it.each(["before", "after"])("finds the conflict with a payment that came %s the pre-filtering", (when) => {
     const source = coinbase(THEIRS);
     const lost = pay(source, OURS);
-    const { ledger, connect } = screened([pay(source, THEIRS)], when === "before" ? [known, lost] : [known]);
-    if (when === "after") ledger.poolAdded(lost);
+    const { txStore, connect } = screened([pay(source, THEIRS)], when === "before" ? [known, lost] : [known]);
+    if (when === "after") txStore.poolAdded(lost);
     connect();
-    expect([...ledger.wtxs()].map((wtx) => ledger.state(wtx))).toEqual(["mempool", "conflicted"]);
+    expect([...txStore.wtxs()].map((wtx) => txStore.state(wtx))).toEqual(["mempool", "conflicted"]);
   });
 });

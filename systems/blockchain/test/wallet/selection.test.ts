@@ -39,7 +39,7 @@ describe("coin selection", () => {
     expect(chosen([100_000, 60_000, 40_000])).toEqual({ coins: [100_000], hasChange: false });
   });
 
-  it("takes the set that wastes least", () => {
+  it("takes the changeless set with the least excess", () => {
     expect(chosen([100_900, 60_000, 40_001, 30])).toEqual({ coins: [60_000, 40_001], hasChange: false });
   });
 

@@ -174,7 +174,7 @@ describe("sending from a wallet", { timeout: 60_000 }, () => {
     await wallet.send([{ address: strangersAddress, amount: COIN }]);
   });
 
-  it("concurrently never spends a coin twice", async () => {
+  it("never spends a coin twice in concurrent payments", async () => {
     const { wallet, pool } = await richNode(3);
     const amounts = [11, 12, 13, 14, 15, 16];
     await Promise.all(amounts.map((amount) => wallet.send([{ address: strangersAddress, amount: amount * COIN }])));

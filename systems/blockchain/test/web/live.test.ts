@@ -20,7 +20,7 @@ test("a page reloads its data when its event stream reconnects", () => {
   expect(reduce(first, "hello", "{}")).toMatchObject({ generation: 4, payments: 2 });
 });
 
-test("the event of a block that the loaded chain already includes changes nothing in it", () => {
+test("a block event does not change the page's chain state if that already includes the block", () => {
   const chain = fakeBackend(30).chain();
   expect(reduce({ ...before, chain }, "block", JSON.stringify({ block: blockView(29) })).chain).toEqual(chain);
 });

@@ -77,7 +77,7 @@ describe.skipIf(!executablePath)("the web pages", { timeout: 300_000 }, () => {
     await expect.poll(() => button.isDisabled()).toBe(false);
   });
 
-  it("keep events that overtake the answer about the chain", async () => {
+  it("keep events that arrive before the response with the chain's state", async () => {
     const backend = fakeBackend(30);
     const page = await openFake("/wallet", backend);
     await page.getByText("block 30").waitFor();

@@ -21,7 +21,7 @@ const REPEATABLE = `${BROKEN} Try again: it is not done twice.`;
 export const isOutcomeUnknown = (error: unknown): boolean =>
   error instanceof ApiError && (error.status === 0 || error.status === 500 || /may have done it/.test(error.message));
 
-/** Whether an earlier request with the same `once` was carried out, and was another one. */
+/** Whether the request's Idempotency-Key was already used by a different request that was carried out. */
 export const isKeyReused = (error: unknown): boolean =>
   error instanceof ApiError && /Idempotency-Key belongs to another/.test(error.message);
 
@@ -36,7 +36,7 @@ export interface RequestOptions {
   readonly body?: unknown;
   readonly key?: string | undefined;
   readonly signal?: AbortSignal;
-  /** Requests with the same one are carried out only once, so this one may be repeated. See `newIdempotencyKey`. */
+  /** The Idempotency-Key, which makes the request safe to repeat. See `newIdempotencyKey`. */
   readonly once?: string;
 }
 

@@ -45,7 +45,7 @@ function eventReader(): Reader {
 
 export interface ListenOptions {
   readonly key: string | undefined;
-  /** The wallet whose payments to hear of. */
+  /** The wallet whose payment events to receive. */
   readonly wallet: string | undefined;
   readonly signal: AbortSignal;
   readonly onEvent: (event: ServerEvent) => void;
@@ -53,10 +53,9 @@ export interface ListenOptions {
 }
 
 /**
- * Listens until aborted. If the wallet's events can't be had, because its webserver is away or the key is wrong, it
- * listens to the chain's alone.
+ * Listens until aborted. Falls back to the chain's events alone if the wallet's webserver is down or the key is wrong.
  *
- * While nobody sees the page, it lets go of the connection: browsers allow a site only six, for all its tabs.
+ * While the tab is hidden, it closes the connection: browsers allow a site only six, for all its tabs.
  */
 export async function listen(options: ListenOptions): Promise<void> {
   const { key, wallet, signal, onConnected } = options;
@@ -81,7 +80,7 @@ export async function listen(options: ListenOptions): Promise<void> {
  */
 interface End {
   readonly kind: "refused" | "lost" | "hidden";
-  /** How long the server wants to be left alone. */
+  /** The server's Retry-After. */
   readonly waitMs?: number;
 }
 
@@ -97,8 +96,8 @@ async function connection(
   const drop = (): void => silence.abort();
   addEventListener("offline", drop);
   let timer: ReturnType<typeof setTimeout> | undefined;
-  /** The server says something every 15 s. After a longer silence the network is gone, even if no error says so. */
-  const heard = (): void => {
+  /** The server sends a heartbeat every 15 s. After a longer silence the network is gone, even if no error says so. */
+  const resetIdleTimer = (): void => {
     clearTimeout(timer);
     timer = setTimeout(() => silence.abort(), MAX_SILENCE_MS);
   };
@@ -116,9 +115,9 @@ async function connection(
       return { kind: "refused", waitMs: 1000 * Number(response.headers.get("retry-after") ?? 0) };
     hasBegun = true;
     onConnected(true);
-    heard();
+    resetIdleTimer();
     for await (const chunk of chunksOf(response.body.pipeThrough(new TextDecoderStream() as never) as never)) {
-      heard();
+      resetIdleTimer();
       for (const event of reader.take(chunk)) onEvent(event);
     }
   } catch {

@@ -25,7 +25,7 @@ export interface Live {
    * that a busy chain does not exhaust the rate limit.
    */
   readonly revision: string;
-  /** Says whose payments to listen to. */
+  /** Selects the wallet whose payment events to receive. */
   watch(wallet: string | undefined): void;
 }
 
@@ -73,7 +73,7 @@ export function LiveProvider({ children }: { readonly children: ReactNode }) {
   return <Context value={value}>{children}</Context>;
 }
 
-/** So that a reload connects only once. */
+/** The wallet in the URL. Knowing it from the start saves a second connection after a reload. */
 const walletInAddress = (): string | undefined =>
   location.pathname.startsWith("/wallet")
     ? (new URLSearchParams(location.search).get("wallet") ?? undefined)
@@ -82,7 +82,7 @@ const walletInAddress = (): string | undefined =>
 const PAUSE_MS = 2000;
 const RETRY_MS = 5000;
 
-/** The first value counts at once. */
+/** Follows `value` at most once per `PAUSE_MS`. The first value is not delayed. */
 function useThrottled(value: string | undefined): string {
   const [throttled, setThrottled] = useState(value);
   if (throttled === undefined && value !== undefined) setThrottled(value);
@@ -112,7 +112,7 @@ export function reduce(live: Live, name: string, data: string): Live {
     }
     case "payment":
       return { ...live, payments: live.payments + 1 };
-    // Pages load their data after the first greeting. Before a later one, they may have missed something.
+    // Pages load their data after the first `hello`. A later one means a reconnect, so events may have been missed.
     case "hello":
       return live.isReconnect
         ? { ...live, mempool: {}, generation: live.generation + 1, payments: live.payments + 1 }

@@ -7,7 +7,7 @@ import { count, duration } from "../parts/format.ts";
 import { Link } from "../router.tsx";
 
 const DRAWN = 6;
-/** The most virtual bytes in a block. */
+/** The maximum virtual size of a block. */
 const BLOCK_VBYTES = 1_000_000;
 
 export function Strip({ blocks, chain }: { readonly blocks: readonly BlockView[]; readonly chain: ChainView }) {

@@ -10,8 +10,8 @@ export interface BufferedRows<T> {
 }
 
 /**
- * Holds back items that came on top of a list since it was first shown. `list` names the list: another one is shown
- * whole.
+ * Holds back the items that were added at the top of a list since it was first shown. `list` identifies the list: when
+ * it changes, all items are shown.
  */
 export function useBufferedRows<T>(
   list: string,
@@ -34,7 +34,7 @@ export function useBufferedRows<T>(
   };
 }
 
-/** Says how many items wait. Its place is always taken, so that the list below does not move. */
+/** A button that shows the held-back rows. Its space is always reserved, so that the list below does not move. */
 export const NewRows = ({
   rows,
   what,

@@ -22,7 +22,7 @@ const kinds = [
 /** Creates a wallet and then shows its mnemonic, or restores one from a mnemonic. */
 export function Create({ apiKey, wallets, reload }: CreateProps) {
   const [kind, setKind] = useState<"new" | "restore">("new");
-  /** The same for each attempt to make a wallet of this name. */
+  /** Keeps one Idempotency-Key for all attempts to create a wallet of this name. */
   const attempt = useRef<PendingWallet>(undefined);
   const newWallet = useNewWallet(wallets, apiKey, reload);
   const { run, isBusy, error } = useAction(async (form: FormData) => {

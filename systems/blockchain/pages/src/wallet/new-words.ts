@@ -4,10 +4,10 @@
  */
 export const newWords = new Map<string, string>();
 
-/** The wallet that is being made. After a reload in the meantime, its words are still shown. */
+/** The wallet that is being made. After a reload in the meantime, its mnemonic is still shown. */
 export interface PendingWallet {
   readonly name: string;
-  /** Names the request, since somebody else may make a wallet of the same name. */
+  /** The request's Idempotency-Key. The name alone is not enough: somebody else may create a wallet of that name. */
   readonly once: string;
 }
 

@@ -3,7 +3,7 @@ import type { Draft } from "./draft.ts";
 
 const MAX_COMMENT_LENGTH = 100;
 
-/** What a text in the field of the address fills in. A request that can't be followed stays as it is, and is a mistake. */
+/** The form fields that a text in the address field sets. An unsupported URI stays as typed, and fails validation. */
 export function filledBy(text: string): Partial<Draft> {
   const [, to, query] = /^\s*bitcoin:([^?\s]+)(?:\?(.*))?\s*$/i.exec(text) ?? [];
   const parameters = new URLSearchParams(query?.trim());

@@ -5,7 +5,7 @@ import { type Draft, emptyDraft } from "./draft.ts";
 export interface SavedDraft {
   readonly wallet: string;
   readonly draft: Draft;
-  /** Names the payment until it is sent. So it is sent once, even if the page is reloaded before the answer comes. */
+  /** The payment's Idempotency-Key. So it is sent once, even if the page is reloaded before the answer comes. */
   readonly once: string;
 }
 

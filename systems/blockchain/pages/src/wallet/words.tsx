@@ -22,7 +22,7 @@ export function Words({ wallet, apiKey, changed }: WalletContext) {
     );
     setWords(mnemonic.split(" "));
   });
-  // Until they are confirmed, they are shown without being asked for.
+  // Until its backup is confirmed, the mnemonic is loaded without a click.
   const isDue = !wallet.words_confirmed && !wallet.encrypted && words === undefined;
   const { run } = load;
   // biome-ignore lint/correctness/useExhaustiveDependencies: `run` is new each time, and asks once

@@ -31,7 +31,7 @@ interface Delta {
 /** For each script, how connecting the block changes it. */
 export type ScriptDeltas = ReadonlyMap<string, Delta>;
 
-/** The index names of a block's scripts. Each script is hashed only once. */
+/** Caches `scriptName`, the hash by which the indexes key a script, for the scripts of one block. */
 export class ScriptNames {
   readonly #names = new Map<string, Buffer>();
 

@@ -14,7 +14,7 @@ export interface CoinChange {
 
 export type CoinChanges = Map<string, CoinChange>;
 
-/** Work on a block takes a step for many small transactions, or for one large. */
+/** Whether to yield after this transaction: after every `ITEMS_PER_STEP` transactions, and after each large one. */
 export const shouldYieldAfter = (position: number, { inputs, outputs }: Transaction): boolean =>
   (position + 1) % ITEMS_PER_STEP === 0 || inputs.length + outputs.length > SMALL_TRANSACTION;
 const SMALL_TRANSACTION = 16;
@@ -78,7 +78,9 @@ export function* connectChanges(
   return { changes, spent };
 }
 
-/** Does not use `coinsOf`, since a generator takes twice as long. The coins are new: `examine` has checked BIP 30. */
+/**
+ * Does not use `coinsOf`, since a generator takes twice as long. The coins are new: `validateBlock` has checked BIP 30.
+ */
 function create(changes: CoinChanges, tx: Transaction, height: number, isCoinbase: boolean): void {
   const hash = txid(tx);
   for (let index = 0; index < tx.outputs.length; index++) {

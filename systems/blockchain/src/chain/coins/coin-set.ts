@@ -2,9 +2,9 @@
  * The unspent outputs at the tip: a LevelDB table with a cache of recently created or read coins. Every change is
  * written through to LevelDB, so a block is one batch, and the end of the process loses nothing.
  *
- * Readers must never see one tip with the coins of another. LevelDB has a batch slightly before this process learns
- * that it was written. Until then, `#held` answers readers with the coins as they were before the batch. So the
- * cache can take the changes beforehand, in slices.
+ * Readers must never see one tip with the coins of another. A batch is visible in LevelDB slightly before this process
+ * learns that it was written. Until then, `#pendingChanges` answers readers with the coins as they were before the
+ * batch. So the cache can take the changes beforehand, in slices.
  */
 import { type OutPoint, outPointKey } from "../../primitives/transaction.ts";
 import { eachSteps, inSlices } from "../../time-slices.ts";
@@ -27,7 +27,7 @@ export class CoinSet {
   /** Keep one iterator: each new one would have to skip all deleted entries again. */
   #oldest = this.#recent.keys();
   #sizeBytes = 0;
-  #held: ReadonlyMap<string, CoinChange> | undefined;
+  #pendingChanges: ReadonlyMap<string, CoinChange> | undefined;
 
   constructor(database: Database, maxBytes: number, table = TABLES.coins) {
     this.#table = table;
@@ -45,7 +45,7 @@ export class CoinSet {
 
   get(outpoint: OutPoint): Coin | undefined {
     const key = outPointKey(outpoint);
-    const held = this.#held?.get(key);
+    const held = this.#pendingChanges?.get(key);
     if (held) return held.before;
     const recent = this.#recent.get(key);
     if (recent) return recent;
@@ -76,7 +76,7 @@ export class CoinSet {
    * tip at the same moment.
    */
   async commit(changes: ReadonlyMap<string, CoinChange>, write: () => Promise<void>, done: () => void): Promise<void> {
-    this.#held = changes;
+    this.#pendingChanges = changes;
     try {
       await inSlices(eachSteps(changes, ([key, { after }]) => this.#replace(key, after)));
       await write();
@@ -84,7 +84,7 @@ export class CoinSet {
       for (const key of changes.keys()) this.#drop(key);
       throw error;
     } finally {
-      this.#held = undefined;
+      this.#pendingChanges = undefined;
     }
     done();
   }

@@ -15,9 +15,7 @@ export interface RowScan {
   readonly rows: ReturnType<Database["scan"]>;
 }
 
-/**
- * A scan reads a snapshot of its first moment. Only its start must wait its turn, so as not to fall between two tips.
- */
+/** A scan reads a LevelDB snapshot. Only its start goes through the chain's queue, so that it matches one tip. */
 export const startScan = (
   serial: SerialQueue,
   database: Database,

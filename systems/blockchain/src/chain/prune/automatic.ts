@@ -3,39 +3,39 @@ import type { Logger } from "@coracle/pod";
 import type { Chain } from "../types.ts";
 import { BLOCKS_TO_KEEP } from "./mode.ts";
 
-/** How many new blocks come between two looks at the size. */
+/** The size is checked once per this many new blocks. */
 const CHECK_EVERY_BLOCKS = 16;
 /**
  * The share of the target that is freed at once, and by which the size must grow before the next attempt. Returning
  * space to the disk copies the kept blocks, so it should not happen after each new block.
  */
-const SHARE = 1 / 10;
+const SLACK_FRACTION = 1 / 10;
 
 /**
- * Call this only after all who need old blocks hold them. Returns a function that stops the pruning, and resolves when
- * none is under way.
+ * Call this only after every user of old blocks has called `holdBlocks`. Returns a function that stops the pruning, and
+ * resolves when none is under way.
  */
 export function startPruning(chain: Chain, logger: Logger): () => Promise<void> {
   const { mode } = chain.pruning;
   if (mode.kind !== "automatic") return async () => undefined;
   const { targetBytes } = mode;
-  /** Above the target while the blocks that must stay take more than that. */
+  /** The size that triggers pruning. It is above the target while the blocks that must stay exceed the target. */
   let limit = targetBytes;
   let nextHeight = 0;
-  const over = new AbortController();
+  const stopping = new AbortController();
   let work = Promise.resolve();
   let isBusy = false;
 
   const check = async (): Promise<void> => {
     for (;;) {
       const before = await chain.blockBytes();
-      if (before <= limit || over.signal.aborted) return;
+      if (before <= limit || stopping.signal.aborted) return;
       const { last } = chain.pruning;
-      const atLeastBytes = before - (1 - SHARE) * targetBytes;
-      await chain.prune(chain.tip.height - BLOCKS_TO_KEEP, { atLeastBytes, signal: over.signal });
-      const isAll = chain.pruning.last === last;
-      limit = isAll ? before + SHARE * targetBytes : targetBytes;
-      if (!isAll) logger.info("pruned blocks", { upTo: chain.pruning.last });
+      const atLeastBytes = before - (1 - SLACK_FRACTION) * targetBytes;
+      await chain.prune(chain.tip.height - BLOCKS_TO_KEEP, { atLeastBytes, signal: stopping.signal });
+      const prunedNothing = chain.pruning.last === last;
+      limit = prunedNothing ? before + SLACK_FRACTION * targetBytes : targetBytes;
+      if (!prunedNothing) logger.info("pruned blocks", { upTo: chain.pruning.last });
     }
   };
   const checkSoon = (): void => {
@@ -52,7 +52,7 @@ export function startPruning(chain: Chain, logger: Logger): () => Promise<void> 
   checkSoon();
   return () => {
     stop();
-    over.abort();
+    stopping.abort();
     return work;
   };
 }

@@ -9,7 +9,7 @@ import type { ChainEntry, PruneMode } from "../types.ts";
 export const BLOCKS_TO_KEEP = 288;
 
 const MIB = 2 ** 20;
-/** As in Bitcoin Core: room for 288 full blocks, what undoes them, and some that are off the active branch. */
+/** As in Bitcoin Core: room for 288 full blocks, their undo data, and some that are off the active branch. */
 const MIN_TARGET_MIB = 550;
 
 /** `prune` is 0 for off, 1 for manual, or the target in MiB. Throws `bad-config`. */

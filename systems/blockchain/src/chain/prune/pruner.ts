@@ -19,13 +19,13 @@ export interface PrunerDependencies {
   readonly tree: HeaderTree;
   readonly store: ChainStore;
   readonly indexes: IndexOptions;
-  /** Rows that mark the database as pruned, so that versions which don't know pruning refuse it. */
-  readonly mark: Operation;
+  /** The write that marks the database as pruned, so that versions which don't know pruning refuse it. */
+  readonly formatRow: Operation;
 }
 
-/** Tables with rows of pruned blocks. */
-const SHRINKING = [TABLES.blocks, TABLES.undo, TABLES.transactions, TABLES.history];
-/** A table is compacted in this many parts, so that writes and the end of the node need not wait for all of it. */
+/** The tables from which pruning deletes. */
+const PRUNED_TABLES = [TABLES.blocks, TABLES.undo, TABLES.transactions, TABLES.history];
+/** A table is compacted in this many parts, so that writes and shutdown need not wait for all of it. */
 const COMPACTED_PARTS = 16;
 
 export class Pruner {
@@ -53,12 +53,12 @@ export class Pruner {
    * block up to this height may be pruned now.
    */
   async next(upTo: number): Promise<number | undefined> {
-    const { tree, store, mark } = this.#deps;
+    const { tree, store, formatRow } = this.#deps;
     const height = this.#last + 1;
     const holders = [...this.#holders];
     const end = Math.min(upTo, tree.tip.height - BLOCKS_TO_KEEP, ...holders.map((each) => each.neededFrom() - 1));
     if (height > end) return undefined;
-    const rows: Operation[] = [mark];
+    const rows: Operation[] = [formatRow];
     let freed = 0;
     const pruned = (await store.hashesAt(height)).flatMap((hash) => tree.get(hashKey(hash)) ?? []).filter(isStored);
     for (const entry of pruned) {
@@ -70,7 +70,7 @@ export class Pruner {
       const spent = (await store.spent(entry)) ?? [];
       rows.push(...unindexRows({ block, height, spent }, this.#deps.indexes, retentionFilterOf(holders)));
     }
-    // Change memory first: who reads the block meanwhile then sees why it is missing.
+    // Change memory first: a concurrent reader of the block then sees why it is missing.
     for (const entry of pruned) entry.hasBlock = false;
     try {
       await store.database.write(rows, { durable: false });
@@ -85,7 +85,7 @@ export class Pruner {
 
 const isStored = ({ hasBlock }: Entry): boolean => hasBlock;
 
-/** Tells which transactions stay readable. */
+/** Returns a predicate for the transactions that a holder, such as a wallet, keeps from pruning. */
 function retentionFilterOf(holders: readonly BlockHolder[]): (tx: Transaction, coins: readonly Coin[]) => boolean {
   const watched = new Set(holders.flatMap((holder) => [...(holder.watched?.() ?? [])]));
   const isWatched = (tx: Transaction): boolean => {
@@ -99,9 +99,9 @@ function retentionFilterOf(holders: readonly BlockHolder[]): (tx: Transaction, c
 }
 
 /** Gives the space of pruned rows back to the disk. Without this, LevelDB might keep it for long. */
-export async function compactPruned(database: Database, isOver: () => boolean): Promise<void> {
-  for (const table of SHRINKING) {
-    for (let part = 0; part < COMPACTED_PARTS && !isOver(); part++) await database.compact(partOf(table, part));
+export async function compactPruned(database: Database, shouldStop: () => boolean): Promise<void> {
+  for (const table of PRUNED_TABLES) {
+    for (let part = 0; part < COMPACTED_PARTS && !shouldStop(); part++) await database.compact(partOf(table, part));
   }
 }
 
@@ -110,7 +110,7 @@ function partOf(table: Buffer, part: number): { readonly gte: Buffer; readonly l
   return { gte: startOf(part), lt: part === COMPACTED_PARTS - 1 ? endOf(table) : startOf(part + 1) };
 }
 
-/** How much of the disk blocks take, together with what undoes them. Leaves out what LevelDB still has in memory. */
+/** The disk space of the blocks and their undo data. Leaves out what LevelDB still has in memory. */
 export async function blockBytes(database: Database): Promise<number> {
   const sizes = [TABLES.blocks, TABLES.undo].map((table) => database.sizeOf({ gte: table, lt: endOf(table) }));
   return (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
@@ -120,10 +120,10 @@ export async function blockBytes(database: Database): Promise<number> {
 export async function freeSpace(
   next: () => Promise<number | undefined>,
   atLeastBytes: number,
-  isOver: () => boolean,
+  shouldStop: () => boolean,
 ): Promise<boolean> {
   let freed = 0;
-  while (freed < atLeastBytes && !isOver()) {
+  while (freed < atLeastBytes && !shouldStop()) {
     const bytes = await next();
     if (bytes === undefined) break;
     freed += bytes;

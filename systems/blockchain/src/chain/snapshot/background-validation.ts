@@ -52,12 +52,11 @@ export class BackgroundValidation {
     this.#coins = new CoinSet(deps.store.database, CACHE_BYTES, TABLES.checkedCoins);
   }
 
-  /** The last checked block. */
   get checked(): Entry {
     return this.#checked;
   }
 
-  /** Whether the coins were compared and only the cleaning is left: some of them may be gone. */
+  /** Whether the UTXO sets were compared, and only deleting the second one is left. It may be partly deleted. */
   get isCompared(): boolean {
     return this.#isCompared;
   }
@@ -127,15 +126,15 @@ export class BackgroundValidation {
   }
 
   /** Call this after `clear`. */
-  async finish(unmark: Operation): Promise<void> {
+  async finish(formatRow: Operation): Promise<void> {
     const { store, tree } = this.#deps;
     const { database } = store;
-    const facts = [META_KEYS.snapshot, META_KEYS.checked].map((key): Operation => ({ type: "del", key }));
-    await database.write([...facts, unmark], { durable: true });
+    const deletions = [META_KEYS.snapshot, META_KEYS.checked].map((key): Operation => ({ type: "del", key }));
+    await database.write([...deletions, formatRow], { durable: true });
     tree.allStored();
   }
 
-  /** The snapshot already gave scripts their balances and coins, so only what they received and when is added. */
+  /** The snapshot already gave scripts their balances and coins, so only their history and received total are added. */
   async #indexRows(block: Block, height: number, spent: readonly (readonly Coin[])[]): Promise<Operation[]> {
     const { indexes, store } = this.#deps;
     const ofTransactions = indexes.transactions ? transactionRows(block, height, "connect") : [];

@@ -14,7 +14,7 @@ import { CompactReader, encodeCompactCoin } from "./compact-coin.ts";
 
 const HEAD_BYTES = 40;
 const READ_BYTES = 2 ** 20;
-/** No coin takes more with its outpoint. */
+/** The maximum encoded size of a coin with its outpoint. */
 const MAX_ITEM_BYTES = 10_100;
 
 export interface SnapshotHead {
@@ -40,7 +40,7 @@ export interface WrittenSnapshot {
   /** The last block before the snapshot. */
   readonly entry: ChainEntry;
   readonly coinCount: number;
-  /** `hash_serialized_3` of the coins, in internal byte order. Who trusts it can start from the file. */
+  /** `hash_serialized_3` of the coins, in internal byte order. A node needs it to load the file. */
   readonly hash: Buffer;
 }
 
@@ -61,7 +61,7 @@ export async function writeSnapshot(
     const hasher = createHash("sha256");
     // Unlike `write`, this never ends early without an error when the disk is nearly full.
     await file.appendFile(Buffer.alloc(HEAD_BYTES));
-    // Begin the scan only when it is sure to be read: until its end, the disk keeps all that is deleted.
+    // Start the scan only when it is sure to be consumed: until it ends, LevelDB can't free deleted entries.
     const { entry, batches } = await chain.scanCoins();
     for await (const batch of batches) {
       signal?.throwIfAborted();

@@ -44,11 +44,11 @@ export async function clearTables(database: Database, tables: readonly Buffer[],
   }
 }
 
-/** What a snapshot fills. Before that, these tables are empty. */
-const LOADED = [TABLES.coins, TABLES.scriptCoins, TABLES.summaries, TABLES.assumedScripts];
+/** The tables that loading a snapshot fills. They are empty before. */
+const SNAPSHOT_TABLES = [TABLES.coins, TABLES.scriptCoins, TABLES.summaries, TABLES.assumedScripts];
 
 /** Undoes the beginning of a load, so that the node is new again. */
 export async function undoLoad(database: Database): Promise<void> {
-  await clearTables(database, LOADED);
+  await clearTables(database, SNAPSHOT_TABLES);
   await database.write([{ type: "del", key: META_KEYS.snapshot }], { durable: true });
 }

@@ -31,16 +31,16 @@ export interface SnapshotDependencies {
   /** The hash of the coins that a new node may start from, in internal byte order. */
   readonly trusted: Buffer | undefined;
   /** The row that marks the database as one that lacks blocks, or as one that has all. */
-  readonly mark: (lacksBlocks: boolean) => Operation;
+  readonly formatRow: (lacksBlocks: boolean) => Operation;
   readonly isPruned: () => boolean;
-  /** Whether this many bytes may be written now. If not, `look` is called once there is room. */
+  /** Whether this many bytes may be written now. If not, `resumeValidation` is called once there is room. */
   readonly hasRoom: (bytes: number) => Promise<boolean>;
   readonly logger: Logger;
-  /** Runs a change of the chain when its turn comes. */
+  /** Runs work in the chain's serial queue of changes. */
   readonly change: <T>(work: () => Promise<T>) => Promise<T>;
   /** Tells others that the tip is the snapshot's block now. */
   readonly moved: (tip: ChainEntry) => void;
-  /** Moves the tip to the best block, in a turn that this already has. */
+  /** Moves the tip to the best block. Must be called inside `change`. */
   readonly activate: () => Promise<void>;
   /** Stops the chain because of an error. */
   readonly fail: (error: unknown) => void;
@@ -49,11 +49,11 @@ export interface SnapshotDependencies {
 export class SnapshotLoader implements ChainSnapshot {
   readonly #deps: SnapshotDependencies;
   readonly #listeners: Listeners<readonly [ChainEntry]>;
-  readonly #over = new AbortController();
+  readonly #stopping = new AbortController();
   #backgroundValidation: BackgroundValidation | undefined;
-  #checking: Promise<void> | undefined;
-  /** Something changed while the check was ending. */
-  #mustCheckAgain = false;
+  #validating: Promise<void> | undefined;
+  /** Set if `resumeValidation` was called while validation was running, so that it runs once more. */
+  #mustRunAgain = false;
 
   constructor(deps: SnapshotDependencies) {
     this.#deps = deps;
@@ -86,31 +86,32 @@ export class SnapshotLoader implements ChainSnapshot {
     const { tree, store } = this.#deps;
     const record = await readSnapshotRecord(store);
     const checked = await store.database.get(META_KEYS.checked);
-    if (record && tree.assumed) this.#follow(record, tree.assumed, tree.get(hashKey(checked ?? tree.genesis.hash)));
+    if (record && tree.assumed)
+      this.#createValidation(record, tree.assumed, tree.get(hashKey(checked ?? tree.genesis.hash)));
     this.resumeValidation();
   }
 
   /** Checks the old blocks that are stored, in the background. */
   resumeValidation(): void {
-    this.#mustCheckAgain = this.#checking !== undefined;
-    if (!this.#backgroundValidation || this.#checking || this.#over.signal.aborted) return;
-    this.#checking = this.#check(this.#backgroundValidation)
+    this.#mustRunAgain = this.#validating !== undefined;
+    if (!this.#backgroundValidation || this.#validating || this.#stopping.signal.aborted) return;
+    this.#validating = this.#validate(this.#backgroundValidation)
       .catch((error: unknown) => {
-        // While too much else waits for its turn, the check waits for the next block. While the database is opened
-        // again after a full disk, it waits for room.
+        // `busy` is temporary: the chain's queue is full, or the database is being reopened after a full disk. The next
+        // block, or free disk space, resumes validation.
         const isBusy = error instanceof BlockchainError && error.code === "busy";
-        if (!this.#over.signal.aborted && !isBusy) this.#deps.fail(error);
+        if (!this.#stopping.signal.aborted && !isBusy) this.#deps.fail(error);
       })
       .finally(() => {
-        this.#checking = undefined;
-        if (this.#mustCheckAgain) this.resumeValidation();
+        this.#validating = undefined;
+        if (this.#mustRunAgain) this.resumeValidation();
       });
   }
 
-  /** Ends the check. It goes on after the next start. */
+  /** Stops background validation. It continues after the next start. */
   async close(): Promise<void> {
-    this.#over.abort();
-    await this.#checking;
+    this.#stopping.abort();
+    await this.#validating;
   }
 
   async load(path: string): Promise<LoadedSnapshot> {
@@ -160,12 +161,12 @@ export class SnapshotLoader implements ChainSnapshot {
   }
 
   async #write(file: SnapshotFile, base: Entry, trusted: Buffer): Promise<void> {
-    const { tree, store, indexes, mark } = this.#deps;
+    const { tree, store, indexes, formatRow } = this.#deps;
     const { database } = store;
     // A full disk may have ended an earlier attempt. Its balances would be added to those of this one.
     if (await readSnapshotRecord(store)) await undoLoad(database);
     const record = { block: base.hash.toString("hex"), coins: trusted.toString("hex") };
-    await database.write([mark(true), snapshotRow({ ...record, step: "loading" })], { durable: true });
+    await database.write([formatRow(true), snapshotRow({ ...record, step: "loading" })], { durable: true });
     try {
       await loadCoins(database, file, indexes);
     } catch (error) {
@@ -177,29 +178,29 @@ export class SnapshotLoader implements ChainSnapshot {
     await database.write([tipRow(base), snapshotRow(checking)], { durable: true });
     tree.assume(base);
     tree.setActive(base);
-    this.#follow(checking, base, tree.genesis);
+    this.#createValidation(checking, base, tree.genesis);
   }
 
-  #follow(record: SnapshotRecord, base: Entry, checked: Entry = this.#deps.tree.genesis): void {
+  #createValidation(record: SnapshotRecord, base: Entry, checked: Entry = this.#deps.tree.genesis): void {
     this.#backgroundValidation = new BackgroundValidation({ ...this.#deps, record, base, checked });
   }
 
-  /** Gives each block a turn of its own, so that new blocks need not wait. */
-  async #check(old: BackgroundValidation): Promise<void> {
-    const { change, mark, isPruned, hasRoom, logger, tree } = this.#deps;
-    const { signal } = this.#over;
-    while (!signal.aborted && (await change(async () => (await hasRoom(BLOCK_DISK_BYTES)) && old.next())));
-    if (signal.aborted || old.checked !== old.base || !(await hasRoom(BLOCK_DISK_BYTES))) return;
-    if (!old.isCompared) await old.compare(signal);
-    await old.clear(signal);
+  /** Queues each old block separately, so that new blocks need not wait for all of them. */
+  async #validate(validation: BackgroundValidation): Promise<void> {
+    const { change, formatRow, isPruned, hasRoom, logger, tree } = this.#deps;
+    const { signal } = this.#stopping;
+    while (!signal.aborted && (await change(async () => (await hasRoom(BLOCK_DISK_BYTES)) && validation.next())));
+    if (signal.aborted || validation.checked !== validation.base || !(await hasRoom(BLOCK_DISK_BYTES))) return;
+    if (!validation.isCompared) await validation.compare(signal);
+    await validation.clear(signal);
     if (signal.aborted) return;
     await change(async () => {
-      await old.finish(mark(isPruned()));
+      await validation.finish(formatRow(isPruned()));
       this.#backgroundValidation = undefined;
       // A better branch may have waited for this.
       await this.#deps.activate();
     });
-    logger.info("all blocks before the snapshot are checked", { height: old.base.height });
+    logger.info("all blocks before the snapshot are checked", { height: validation.base.height });
     this.#listeners.notify(tree.tip);
   }
 }

@@ -23,7 +23,7 @@ export interface Range {
 export interface WriteOptions {
   /** Whether the write must also survive a power cut, and not only the end of the process. */
   readonly durable: boolean;
-  /** Whether the end of the process may undo the write, together with all later ones. See `write-behind.ts`. */
+  /** Whether the write may be buffered in memory. A crash may lose it and all later ones. See `write-behind.ts`. */
   readonly canWait?: boolean;
 }
 
@@ -33,7 +33,6 @@ export interface Database {
   /** Reads one coin synchronously: a few microseconds when the table is in memory or in the system's cache. */
   getSync(key: Buffer): Buffer | undefined;
   getMany(keys: readonly Buffer[]): Promise<readonly (Buffer | undefined)[]>;
-  /** Writes completely or not at all. */
   write(operations: readonly Operation[], options: WriteOptions): Promise<void>;
   /**
    * Reads the entries as they are at the moment of the call, whatever is written meanwhile. Yields them in large

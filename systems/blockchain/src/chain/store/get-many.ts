@@ -4,7 +4,7 @@ import type { Database } from "./database.ts";
 /** Handing this many keys to the database's thread, or taking their values from it, takes a few milliseconds. */
 const KEYS_PER_READ = 2_048;
 
-/** As `getMany`, for all that a full block needs. Nothing may be written meanwhile. */
+/** As `getMany`, but in chunks, yielding to the event loop in between. Nothing may be written meanwhile. */
 export async function getManyInSlices<T>(
   database: Pick<Database, "getMany">,
   items: readonly T[],

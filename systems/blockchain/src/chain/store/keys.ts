@@ -37,7 +37,7 @@ export const TABLES = {
    * The coins of old blocks that are checked after a start from a snapshot: see `snapshot/background-validation.ts`.
    */
   checkedCoins: table("C"),
-  /** Scripts that had coins in that snapshot, without a value. Their history is not whole until then. */
+  /** Scripts with coins in the snapshot (keys only). Their history is still incomplete. */
   assumedScripts: table("S"),
   /** Facts about the whole database. */
   facts: table("!"),
@@ -80,12 +80,10 @@ export const transactionKey = (txid: Buffer): Buffer => keyOf(TABLES.transaction
 export const assumedScriptKey = (name: Buffer): Buffer => keyOf(TABLES.assumedScripts, name);
 export const keptTransactionKey = (txid: Buffer): Buffer => keyOf(TABLES.kept, txid);
 
-/** The keys of all headers at a height. */
 export function headersAt(height: number): { readonly gte: Buffer; readonly lt: Buffer } {
   const gte = headerKey(height, Buffer.alloc(0));
   return { gte, lt: endOf(gte) };
 }
-/** The block's hash at the end of a header's key. */
 export const hashOfHeaderKey = (key: Buffer): Buffer => key.subarray(1 + NUMBER_BYTES);
 
 /**

@@ -1,14 +1,14 @@
 /**
- * Collects writes that can wait, and gives them to the database in large batches.
+ * A write-behind buffer: collects the writes marked `canWait`, and flushes them to the database in large batches.
  *
  * A node that fetches the chain connects thousands of small blocks a second. Giving each to LevelDB's thread and
- * waiting for it took a third of the main thread's time. Reads find what waits here, so nobody else notices.
+ * waiting for it took a third of the main thread's time. Reads see the buffered writes too.
  *
- * If the process ends, what waits is lost. The database is then as it was after an earlier block, because each batch
- * contains everything that was written before it. Nothing waits for long, even if no further write comes.
+ * A crash loses the buffer. The database is then as it was after an earlier block, because each batch contains
+ * everything that was written before it. A timer flushes the buffer if no further write comes.
  *
- * After a failed write, all others are refused until the database is opened again. LevelDB itself would take them and
- * lose them then, because the torn record of the failed write hides them in its log.
+ * After a failed write, all others are refused until the database is opened again. LevelDB itself would accept them but
+ * lose them on reopening, because the torn record of the failed write hides them in its log.
  */
 import { createSerialQueue } from "@coracle/base/async";
 import { type PodClock, systemClock } from "@coracle/pod";
@@ -34,8 +34,8 @@ export class WriteBehind implements Database {
   readonly #inner: Database;
   readonly #clock: Pick<PodClock, "after">;
   /** The last operation on each key. */
-  #waiting = new Map<string, Operation>();
-  #waitingBytes = 0;
+  #buffer = new Map<string, Operation>();
+  #bufferedBytes = 0;
   /** The batch that is being written. */
   #flushing = NOTHING;
   readonly #enqueue = createSerialQueue();
@@ -73,10 +73,10 @@ export class WriteBehind implements Database {
   async write(operations: readonly Operation[], { durable, canWait = false }: WriteOptions): Promise<void> {
     if (durable || !canWait || operations.length > MAX_WAITING_OPERATIONS) return this.#startWrite(operations, durable);
     // Before adding to it: if this fails, the caller's operations must not be written later.
-    if (this.#waitingBytes >= MAX_BYTES) await this.flush();
+    if (this.#bufferedBytes >= MAX_BYTES) await this.flush();
     for (const operation of operations) {
-      this.#waiting.set(hashKey(operation.key), operation);
-      this.#waitingBytes += sizeOf(operation);
+      this.#buffer.set(hashKey(operation.key), operation);
+      this.#bufferedBytes += sizeOf(operation);
     }
     this.#cancelTimer ??= this.#clock.after(MAX_WAIT_MS, () => {
       this.#cancelTimer = undefined;
@@ -93,7 +93,7 @@ export class WriteBehind implements Database {
     const isInRange = ({ key }: Operation): boolean =>
       Buffer.compare(key, range.gte) >= 0 && Buffer.compare(key, range.lt) < 0;
     const changes = new Map<string, Operation>();
-    for (const batch of [this.#flushing, this.#waiting])
+    for (const batch of [this.#flushing, this.#buffer])
       for (const [name, operation] of batch) if (isInRange(operation)) changes.set(name, operation);
     return changes.size === 0 ? this.#inner.scan(range) : mergedScan(this.#inner, range, [...changes.values()]);
   }
@@ -110,14 +110,14 @@ export class WriteBehind implements Database {
     return this.#inner.freeBytes();
   }
 
-  /** Then writes what waits, since a full disk may have prevented that. */
+  /** Also flushes the buffer, since a full disk may have prevented that. */
   async reopen(): Promise<void> {
     await this.#inner.reopen();
     this.#failure = undefined;
     await this.flush();
   }
 
-  /** If the disk has no room for what waits, it is lost as in a crash. */
+  /** If the disk has no room for the buffer, it is lost as in a crash. */
   async close(): Promise<void> {
     this.#cancelTimer?.();
     await this.flush().catch(ignore);
@@ -125,9 +125,9 @@ export class WriteBehind implements Database {
   }
 
   #find(key: Buffer): Operation | undefined {
-    if (this.#waiting.size + this.#flushing.size === 0) return undefined;
+    if (this.#buffer.size + this.#flushing.size === 0) return undefined;
     const name = hashKey(key);
-    return this.#waiting.get(name) ?? this.#flushing.get(name);
+    return this.#buffer.get(name) ?? this.#flushing.get(name);
   }
 
   #startWrite(operations: readonly Operation[] | undefined, durable: boolean): Promise<void> {
@@ -136,21 +136,21 @@ export class WriteBehind implements Database {
 
   /** Writes the buffer and `operations` as one batch. If that fails, the buffer is kept. */
   async #writeBatch(operations: readonly Operation[] | undefined, durable: boolean): Promise<void> {
-    const batch = this.#waiting;
+    const batch = this.#buffer;
     if (batch.size === 0 && operations === undefined) return;
     if (this.#failure) throw this.#failure;
     this.#flushing = batch;
-    this.#waiting = new Map();
-    this.#waitingBytes = 0;
+    this.#buffer = new Map();
+    this.#bufferedBytes = 0;
     try {
       await this.#inner.write([...batch.values(), ...(operations ?? [])], { durable });
     } catch (error) {
       const isReopening = error instanceof BlockchainError && error.code === "busy";
       if (!isReopening) this.#failure = error;
-      const former = isReopening ? [] : await this.#stored(operations ?? []);
-      this.#waiting = new Map([...former, ...batch, ...this.#waiting]);
-      // Try again before anything else may wait.
-      this.#waitingBytes = MAX_BYTES;
+      const former = isReopening ? [] : await this.#undoOperations(operations ?? []);
+      this.#buffer = new Map([...former, ...batch, ...this.#buffer]);
+      // Make the next write flush first, so that the buffer can't grow while writes fail.
+      this.#bufferedBytes = MAX_BYTES;
       throw error;
     } finally {
       this.#flushing = NOTHING;
@@ -158,10 +158,10 @@ export class WriteBehind implements Database {
   }
 
   /**
-   * What the database has now for the keys of a write that failed. It may have that write after all once it is opened
-   * again, if only the sync failed. So the former content is written again then.
+   * The operations that restore the current values of a failed write's keys. If only the sync failed, the write may
+   * appear once the database is reopened. These operations then undo it.
    */
-  async #stored(operations: readonly Operation[]): Promise<readonly (readonly [string, Operation])[]> {
+  async #undoOperations(operations: readonly Operation[]): Promise<readonly (readonly [string, Operation])[]> {
     const keys = operations.map(({ key }) => key);
     const values = await this.#inner.getMany(keys).catch(() => undefined);
     if (!values) return [];

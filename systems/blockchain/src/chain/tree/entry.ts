@@ -4,7 +4,6 @@ import { type BlockHeader, blockHash } from "../../primitives/block.ts";
 import { hashFromKey, hashKey } from "../../primitives/hash.ts";
 import type { ChainEntry } from "../types.ts";
 
-/** Clears the lowest bit that is set. */
 const withoutLowestBit = (n: number): number => n & (n - 1);
 
 /**
@@ -37,7 +36,6 @@ export class Entry implements ChainEntry {
   #flags = 0;
   transactionCount = 0;
   chainTransactionCount = 0;
-  /** The number of headers whose parent this is. */
   childCount = 0;
   /** The order in which blocks became connectable here. Among blocks with equal work, the lowest number wins. */
   arrival = NOT_ARRIVED;

@@ -234,13 +234,13 @@ export class HeaderTree {
     const seen = new Set<Entry>();
     for (const leaf of this.#leaves) {
       if (leaf.height < root.height || leaf.ancestor(root.height) !== root) continue;
-      const line: Entry[] = [];
+      const branch: Entry[] = [];
       for (let at = leaf; !seen.has(at); at = at.parent as Entry) {
         seen.add(at);
-        line.push(at);
+        branch.push(at);
         if (at === root) break;
       }
-      for (const entry of line.reverse()) entry.isInvalid = isInvalid(entry);
+      for (const entry of branch.reverse()) entry.isInvalid = isInvalid(entry);
     }
     this.rebuild();
   }

@@ -1,9 +1,9 @@
 /**
  * Calculates the extra fee that lifts a coin's unconfirmed ancestors to a given fee rate (child pays for parent).
  *
- * Miners take a transaction only together with its unconfirmed ancestors. So whoever spends from a cheap one has to
- * make up for it, or confirms later than its own fee rate suggests. Nothing is lacking if another transaction pays for
- * the ancestors already, so this first selects transactions as a miner does (Bitcoin Core's `MiniMiner`).
+ * Miners take a transaction only together with its unconfirmed ancestors. So a child of a low-fee transaction must pay
+ * the shortfall, or it confirms later than its own fee rate suggests. There is no shortfall if another transaction pays
+ * for the ancestors already, so this first selects transactions as a miner does (Bitcoin Core's `MiniMiner`).
  */
 import type { OutPoint } from "../../primitives/transaction.ts";
 import type { Mempool, MempoolEntry } from "../types.ts";
@@ -13,12 +13,12 @@ export type BumpFeeOf = (outpoints: readonly OutPoint[]) => number;
 
 type Entries = ReadonlySet<MempoolEntry>;
 
-/** As in Bitcoin Core, nobody makes up for transactions that are related to more others than this. */
+/** As in Bitcoin Core, no extra fee is calculated for a cluster of more transactions than this. */
 const MAX_RELATED = 500;
 
 /**
- * `feeRate` is in satoshis per virtual byte. `spent` are outputs that the new transaction spends in any case. If the
- * pool has another transaction that spends them, that one is replaced, and pays for nothing.
+ * `feeRate` is in satoshis per virtual byte. `spent` are the new transaction's preselected inputs. If the pool has
+ * another transaction that spends them, that one is replaced, and pays for nothing.
  */
 export function bumpFee(
   mempool: Pick<Mempool, "get" | "spender" | "descendantsOf">,
@@ -45,7 +45,7 @@ export function bumpFee(
   };
 }
 
-/** All that is connected with a transaction. Stops once there is too much. */
+/** A transaction's cluster: all entries connected to it by parents and children. Stops above `MAX_RELATED`. */
 function relativesOf(root: MempoolEntry, except: Entries): Entries {
   const found = new Set([root]);
   for (const entry of found) {
@@ -62,7 +62,7 @@ function withAncestors(entry: MempoolEntry, among: Entries): Set<MempoolEntry> {
   return found;
 }
 
-/** Takes away what a miner takes at this fee rate: always the best transaction next, with its ancestors. */
+/** The entries left after a miner has selected every package that pays at least this fee rate, best first. */
 function withoutMined(related: Entries, feeRate: number): Entries {
   const left = new Map([...related].map((entry) => [entry, withAncestors(entry, related)]));
   for (;;) {

@@ -5,9 +5,9 @@ import type { RateRange, RawEstimate } from "../types.ts";
  * Bitcoin Core's estimator, with one horizon instead of three.
  *
  * Fee rates are sorted into buckets 5 % apart. For each bucket and each number of blocks, this counts how many
- * transactions were confirmed within that many blocks and how many were not. Old counts fade. The answer is the lowest
- * range of buckets in which enough transactions were confirmed in time, provided the same is true of all ranges above
- * it.
+ * transactions were confirmed within that many blocks and how many were not. Old counts decay exponentially. The answer
+ * is the lowest range of buckets in which enough transactions were confirmed in time, provided the same is true of all
+ * ranges above it.
  *
  * There is no answer until enough transactions were seen, and never one derived from the relay minimum. Only
  * transactions count that waited in this node's pool, and that had no parent there, since a child's own rate says
@@ -22,7 +22,7 @@ export const DECAY = 0.9952;
 /** The number of transactions per block, on average, that a range of buckets must have seen to be trusted. */
 const SUFFICIENT_PER_BLOCK = 0.1;
 const SUFFICIENT = SUFFICIENT_PER_BLOCK / (1 - DECAY);
-/** The most transactions to watch. Others are not counted. */
+/** The maximum number of transactions to track. Others are not counted. */
 const MAX_WATCHED = 200_000;
 
 const BUCKETS: readonly number[] = (() => {
@@ -65,9 +65,7 @@ export interface EstimatorState {
 
 export class FeeEstimator {
   readonly #buckets: Bucket[] = BUCKETS.map(emptyBucket);
-  /**
-   * The buckets that have counts. Only these need to fade, which matters while thousands of blocks are caught up with.
-   */
+  /** The buckets that have counts. Only these need to decay, which saves time while syncing thousands of blocks. */
   readonly #used = new Set<number>();
   readonly #watched = new Map<string, TrackedTransaction>();
   #height = 0;

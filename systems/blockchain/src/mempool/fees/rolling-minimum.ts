@@ -31,10 +31,11 @@ export class RollingMinimum {
     this.#blockSinceBump = true;
   }
 
-  /** In satoshis per 1000 virtual bytes; 0 while there is room. `fill` says how full the pool is, from 0 to 1. */
-  rate(fill: number, now: number): number {
+  /** In satoshis per 1000 virtual bytes; 0 while there is room. `fullness` says how full the pool is, from 0 to 1. */
+  rate(fullness: number, now: number): number {
     if (this.#blockSinceBump && this.#rate > 0 && now >= this.#updated + STEP_SECONDS) {
-      const halfLife = fill < 1 / 4 ? HALF_LIFE_SECONDS / 4 : fill < 1 / 2 ? HALF_LIFE_SECONDS / 2 : HALF_LIFE_SECONDS;
+      const halfLife =
+        fullness < 1 / 4 ? HALF_LIFE_SECONDS / 4 : fullness < 1 / 2 ? HALF_LIFE_SECONDS / 2 : HALF_LIFE_SECONDS;
       this.#rate /= 2 ** ((now - this.#updated) / halfLife);
       this.#updated = now;
       if (this.#rate < this.#incrementalRate / 2) this.#rate = 0;

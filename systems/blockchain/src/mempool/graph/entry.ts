@@ -22,7 +22,7 @@ export interface EntryFields {
   readonly coins: readonly Coin[];
   readonly fee: number;
   readonly sigopCost: number;
-  /** How many bytes one of them counts for at least. */
+  /** The minimum number of bytes that each signature operation counts for. */
   readonly bytesPerSigop: number;
   readonly time: number;
   readonly height: number;
@@ -50,7 +50,7 @@ export class PoolEntry implements MempoolEntry {
   readonly usageBytes: number;
   /** Whether the entry may become invalid on another tip, because it spends a coinbase or has a lock time. */
   readonly isReorgSensitive: boolean;
-  /** Whether it says itself that it may be replaced (BIP 125). */
+  /** Whether one of its own inputs signals replaceability (BIP 125). */
   readonly signals: boolean;
   feeDelta = 0;
   /** Whether it is in the pool. The graph also has entries that readers must not see yet, or no longer. */

@@ -2,9 +2,9 @@
  * The dependency graph of the mempool's transactions. It maintains totals over each entry's ancestors and descendants,
  * since limits, eviction and mining need them all the time.
  *
- * A block adds or removes ten thousand entries in one step, which has no time for maps, heaps and totals. It only
- * changes which entries are visible. Those that come are put into the maps before (`stage`); those that go are taken
- * out later (`cleanUp`). Ranks and totals are brought up to date later too, or as soon as somebody needs them.
+ * A block may add or remove ten thousand entries synchronously, and updating maps, heaps and totals for them would
+ * block the event loop. So it only flips their `isVisible` flags. Added entries are put into the maps beforehand
+ * (`stage`), and removed ones are deleted afterwards (`cleanUp`). Ranks and totals are updated lazily.
  *
  * Invariants of the visible entries, which `assertConsistent` checks in tests:
  * 1. `parents` and `children` mirror each other and the spent outputs.
@@ -73,7 +73,7 @@ export class PoolGraph {
     return [...this.#byTxid.values()].filter((entry) => entry.isVisible && isWanted(entry));
   }
 
-  /** The entry that is worth least together with its descendants. */
+  /** The entry with the lowest descendant score: the next to be evicted. */
   get worst(): PoolEntry | undefined {
     runToEnd(this.rank());
     return this.#eviction.first;
@@ -178,7 +178,7 @@ export class PoolGraph {
     for (; this.#unranked.length > 0; yield) this.#rerank(this.#unranked.pop() as PoolEntry);
   }
 
-  /** Does all that blocks have left for later. */
+  /** Does the deferred work: updates the heaps, and deletes withdrawn entries from the maps. */
   *cleanUp(): Steps<void> {
     yield* this.rank();
     for (; this.#gone.length > 0; yield) {
@@ -228,7 +228,7 @@ export class PoolGraph {
     for (const { prevout } of entry.tx.inputs) forget(this.#spenders, outPointKey(prevout));
   }
 
-  /** `parents` have gained or lost children, and `children` parents. */
+  /** Marks totals as stale after links changed: of `parents` and their ancestors, `children` and their descendants. */
   #markStale(parents: readonly PoolEntry[], children: readonly PoolEntry[]): void {
     for (const entry of [...withAncestors(parents), ...withDescendants(children)]) {
       entry.isStale = true;

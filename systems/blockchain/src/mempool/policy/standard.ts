@@ -46,7 +46,7 @@ function checkOutputs(outputs: readonly TxOutput[], limits: Limits): NonStandard
 
 type Kind = "pubkey" | "pubkeyhash" | "scripthash" | "multisig" | "data" | "witness" | "anchor" | "nonstandard";
 
-const isKeyPush = (script: Buffer, at: number): number => {
+const keyPushLength = (script: Buffer, at: number): number => {
   const size = script[at];
   return size === 33 || size === 65 ? size + 1 : 0;
 };
@@ -59,7 +59,7 @@ function kindOf(script: Buffer): Kind {
   if (script[0] === op.OP_RETURN) {
     return isPushOnly(script.subarray(1)) ? "data" : "nonstandard";
   }
-  const key = isKeyPush(script, 0);
+  const key = keyPushLength(script, 0);
   if (key > 0 && script.length === key + 1 && script[key] === op.OP_CHECKSIG) return "pubkey";
   return isSmallMultisig(script) ? "multisig" : "nonstandard";
 }
@@ -77,7 +77,7 @@ function isSmallMultisig(script: Buffer): boolean {
   if (script.at(-1) !== op.OP_CHECKMULTISIG) return false;
   let at = 1;
   let keys = 0;
-  for (let size = isKeyPush(script, at); size > 0; size = isKeyPush(script, at)) {
+  for (let size = keyPushLength(script, at); size > 0; size = keyPushLength(script, at)) {
     at += size;
     keys++;
   }

@@ -1,7 +1,7 @@
 /**
  * Transactions of version 3, which are "topologically restricted until confirmation" (TRUC, BIP 431). Unconfirmed, they
  * form at most pairs of a parent and a small child, so that nobody can make them expensive to replace. The rules and
- * their words are those of Bitcoin Core 28. Like there, they don't apply to what a reorganisation returns to the pool.
+ * messages are those of Bitcoin Core 28. Like there, they don't apply to what a reorganisation returns to the pool.
  */
 import { hashText } from "../../primitives/hash.ts";
 import type { Transaction } from "../../primitives/transaction.ts";
@@ -32,7 +32,7 @@ const spends = ({ tx }: PoolEntry, { txid }: PoolEntry): boolean =>
   tx.inputs.some(({ prevout }) => prevout.hash.equals(txid));
 
 /** The rules that concern only the candidate and its unconfirmed ancestors. */
-function checkLine(candidate: PoolEntry, ancestors: readonly PoolEntry[]): string | undefined {
+function checkAncestry(candidate: PoolEntry, ancestors: readonly PoolEntry[]): string | undefined {
   const { tx, vsize } = candidate;
   const unlike = ancestors.find((ancestor) => isTruc(ancestor.tx) !== isTruc(tx));
   if (unlike) return `${describeWithVersion(candidate)} cannot spend from ${describeWithVersion(unlike)}`;
@@ -50,7 +50,7 @@ export function checkTruc(
   ancestors: ReadonlySet<PoolEntry>,
   conflicts: ReadonlySet<PoolEntry>,
 ): TrucFault | undefined {
-  const detail = checkLine(candidate, [...ancestors]);
+  const detail = checkAncestry(candidate, [...ancestors]);
   if (detail !== undefined) return { detail };
   const [parent] = ancestors;
   if (!parent || !isTruc(candidate.tx)) return undefined;
@@ -61,7 +61,7 @@ export function checkTruc(
   return { detail: tooManyChildren(parent), ...(isAlone && { sibling }) };
 }
 
-/** For a transaction that passed `checkTruc`, and is judged together with `all` of its package. */
+/** For a transaction that passed `checkTruc`, and is validated together with `all` of its package. */
 export function checkTrucInPackage(
   candidate: PoolEntry,
   inPool: ReadonlySet<PoolEntry>,
@@ -70,7 +70,7 @@ export function checkTrucInPackage(
   const others = all.filter((other) => other !== candidate);
   const ancestors = [...inPool, ...others.filter((other) => spends(candidate, other))];
   const [parent] = ancestors;
-  const detail = checkLine(candidate, ancestors);
+  const detail = checkAncestry(candidate, ancestors);
   if (detail !== undefined || !parent || !isTruc(candidate.tx)) return detail;
   if (others.some((other) => spends(other, parent))) return tooManyChildren(parent);
   const child = others.find((other) => spends(other, candidate));

@@ -46,7 +46,7 @@ const set = op.setLocal;
 function firstHash(code: number[]): void {
   for (let i = 0; i < 8; i++) push(code, op.splatFrom(LAYOUT.advanced + 4 * i), set(VARIABLES + i));
   for (let i = 0; i < 3; i++) push(code, op.splatFrom(LAYOUT.words + 4 * i), set(MESSAGE + i));
-  push(code, get(PARAMETERS.start), get(STEP), op.i32Add, op.splat, op.semaphores(0, 1, 2, 3), op.add);
+  push(code, get(PARAMETERS.start), get(STEP), op.i32Add, op.splat, op.lanes(0, 1, 2, 3), op.add);
   push(code, op.byteOrder, op.swapBytes, set(MESSAGE + 3));
   const given = [0, 1, 2, 3].map((i) => ({ local: MESSAGE + i }));
   const after = rounds(code, [...given, ...padding(12, 640)], 3, 64);

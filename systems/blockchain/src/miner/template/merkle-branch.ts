@@ -2,7 +2,8 @@ import { merkleParent } from "../../primitives/merkle.ts";
 import { ITEMS_PER_STEP, type Steps } from "../../time-slices.ts";
 
 /**
- * The hashes that must be combined with the first leaf, from the leaves up. `others` are all leaves except the first.
+ * The coinbase's merkle branch: the hashes to combine with the first leaf to get the root, from the bottom up. `others`
+ * are all leaves except the first.
  */
 export function* merkleBranch(others: readonly Buffer[]): Steps<readonly Buffer[]> {
   const branch: Buffer[] = [];

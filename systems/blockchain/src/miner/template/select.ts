@@ -27,7 +27,7 @@ export interface Selection {
 }
 
 /** When this many packages in a row did not fit into an almost full block, the block counts as full. */
-const MAX_MISFITS = 1000;
+const MAX_CONSECUTIVE_FAILURES = 1000;
 const ALMOST_FULL_WEIGHT = 4000;
 
 /** An entry and those of its ancestors that are not in the block yet. */
@@ -45,24 +45,24 @@ export function* selectTransactions(
   room: BlockLimits,
 ): Steps<Selection> {
   const taken = new Set<MempoolEntry>();
-  const unfit = new Set<MempoolEntry>();
-  const changed = new Map<MempoolEntry, Package>();
+  const failed = new Set<MempoolEntry>();
+  const modified = new Map<MempoolEntry, Package>();
   const best = new IndexedHeap<Package>(({ fees, vsize }) => fees / vsize);
-  const fresh = pool.byAncestorRate();
+  const unmodified = pool.byAncestorRate();
   const total = { fees: 0, weight: 0, sigopCost: 0 };
-  const isOpen = (entry: MempoolEntry): boolean => !taken.has(entry) && !unfit.has(entry);
-  let next = nextFresh();
+  const isCandidate = (entry: MempoolEntry): boolean => !taken.has(entry) && !failed.has(entry);
+  let next = nextUnmodified();
   let consecutiveFailures = 0;
   for (; next || best.first; yield) {
     const chosen = best.first && (!next || isHigher(best.first, next)) ? best.first : (next as Package);
     if (chosen.fees < feeAt(room.minFeeRate, chosen.vsize)) break;
     best.remove(chosen);
-    changed.delete(chosen.entry);
-    if (chosen === next) next = nextFresh();
-    const parts = lacking(chosen.entry);
+    modified.delete(chosen.entry);
+    if (chosen === next) next = nextUnmodified();
+    const parts = packageOf(chosen.entry);
     if (!fits(parts)) {
-      unfit.add(chosen.entry);
-      if (++consecutiveFailures > MAX_MISFITS && total.weight > room.weight - ALMOST_FULL_WEIGHT) break;
+      failed.add(chosen.entry);
+      if (++consecutiveFailures > MAX_CONSECUTIVE_FAILURES && total.weight > room.weight - ALMOST_FULL_WEIGHT) break;
       continue;
     }
     consecutiveFailures = 0;
@@ -71,18 +71,18 @@ export function* selectTransactions(
   }
   return { entries: [...taken], ...total };
 
-  function nextFresh(): Package | undefined {
-    for (let step = fresh.next(); !step.done; step = fresh.next()) {
+  function nextUnmodified(): Package | undefined {
+    for (let step = unmodified.next(); !step.done; step = unmodified.next()) {
       const entry = step.value;
-      // An entry whose package changed is ranked among the changed ones, not in the pool's order.
-      if (isOpen(entry) && !changed.has(entry))
+      // An entry whose package changed is ranked among the modified ones, not in the pool's order.
+      if (isCandidate(entry) && !modified.has(entry))
         return { entry, fees: entry.ancestors.fees, vsize: entry.ancestors.vsize };
     }
     return undefined;
   }
 
   /** The entry and its ancestors that are not in the block yet, parents first. */
-  function lacking(entry: MempoolEntry): MempoolEntry[] {
+  function packageOf(entry: MempoolEntry): MempoolEntry[] {
     const all = [...pool.ancestorsOf(entry), entry].filter((part) => !taken.has(part));
     return all.sort((a, b) => a.ancestors.count - b.ancestors.count);
   }
@@ -98,9 +98,9 @@ export function* selectTransactions(
 
   function take(entry: MempoolEntry): void {
     taken.add(entry);
-    const known = changed.get(entry);
+    const known = modified.get(entry);
     if (known) best.remove(known);
-    changed.delete(entry);
+    modified.delete(entry);
     total.fees += entry.fee;
     total.weight += entry.weight;
     total.sigopCost += entry.sigopCost;
@@ -109,14 +109,14 @@ export function* selectTransactions(
   /** Removes an entry, which is now in the block, from the packages of its descendants. */
   function updateDescendantPackages(entry: MempoolEntry): void {
     for (const child of pool.descendantsOf(entry)) {
-      if (!isOpen(child)) continue;
-      const known = changed.get(child) ?? { entry: child, fees: child.ancestors.fees, vsize: child.ancestors.vsize };
+      if (!isCandidate(child)) continue;
+      const known = modified.get(child) ?? { entry: child, fees: child.ancestors.fees, vsize: child.ancestors.vsize };
       known.fees -= entry.modifiedFee;
       known.vsize -= entry.vsize;
-      if (next?.entry === child) next = nextFresh();
-      if (changed.has(child)) best.update(known);
+      if (next?.entry === child) next = nextUnmodified();
+      if (modified.has(child)) best.update(known);
       else {
-        changed.set(child, known);
+        modified.set(child, known);
         best.add(known);
       }
     }

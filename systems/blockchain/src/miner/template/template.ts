@@ -15,13 +15,13 @@ import type { BlockTemplate } from "../types.ts";
 import { merkleBranch, rootOver } from "./merkle-branch.ts";
 import { selectTransactions } from "./select.ts";
 
-/** What the header and the coinbase count for. */
+/** The weight assumed for the header and the coinbase. */
 const OWN_WEIGHT = 4_000;
 /** As in Bitcoin Core, twice as much stays free: mining pools pay many outputs in their coinbase. */
 const RESERVED_WEIGHT = 2 * OWN_WEIGHT;
 const RESERVED_SIGOPS = 400;
 /** The default of Bitcoin Core's `-blockmintxfee`. */
-const USUAL_MIN_FEE_RATE = 1_000;
+const DEFAULT_MIN_FEE_RATE = 1_000;
 const VERSION = 0x2000_0000;
 const EXTRA_NONCE_BYTES = 8;
 
@@ -34,7 +34,7 @@ export interface TemplateDependencies {
   readonly minFeeRate: number | undefined;
 }
 
-/** If the pool loses selected transactions faster than it can be read, the last attempt makes no pause. */
+/** If the pool loses selected transactions faster than it can be read, the last attempt does not yield. */
 const MAX_SLICED_ATTEMPTS = 3;
 
 /** Yields to the event loop, and begins again if the tip moves or a selected transaction leaves the pool meanwhile. */
@@ -55,7 +55,7 @@ function* templateSteps({ chain, pool, nowSeconds, minFeeRate }: TemplateDepende
     weight: MAX_BLOCK_WEIGHT - RESERVED_WEIGHT,
     sigopCost: MAX_BLOCK_SIG_OP_COST - RESERVED_SIGOPS,
     allowsWitness,
-    minFeeRate: minFeeRate ?? Math.min(USUAL_MIN_FEE_RATE, pool?.info().minRelayFeeRate ?? 0),
+    minFeeRate: minFeeRate ?? Math.min(DEFAULT_MIN_FEE_RATE, pool?.info().minRelayFeeRate ?? 0),
   };
   const none = { entries: [], fees: 0, weight: 0, sigopCost: 0 };
   if (pool) yield* pool.rank();
@@ -98,7 +98,7 @@ export interface BodyOptions {
   readonly allowsWitness?: boolean;
 }
 
-/** The transactions of a block and the coinbases for it. */
+/** Prepares a block's body. `of` adds a coinbase for a script and an extra nonce, and computes the merkle root. */
 export function* createBody({ height, coinbaseValue, transactions, allowsWitness = true }: BodyOptions) {
   yield* prepareMerkle(transactions.length + 1);
   // The witness commitment counts the coinbase as zero, so any coinbase will do to compute it.

@@ -54,10 +54,10 @@ export const op = {
   /** The same at an address on the stack plus `offset`. */
   splatAt: (offset: number) => simd(9, ...memoryArgument(offset, 2)),
   /** Replaces one lane of a vector by the 32-bit word at an address plus `offset`, or stores a lane there. */
-  loadLane: (offset: number, semaphore: number) => simd(86, ...memoryArgument(offset, 2), semaphore),
-  storeLane: (offset: number, semaphore: number) => simd(90, ...memoryArgument(offset, 2), semaphore),
+  loadLane: (offset: number, lane: number) => simd(86, ...memoryArgument(offset, 2), lane),
+  storeLane: (offset: number, lane: number) => simd(90, ...memoryArgument(offset, 2), lane),
   /** Loads four constants, one for each lane. */
-  semaphores: (...values: [number, number, number, number]) => {
+  lanes: (...values: [number, number, number, number]) => {
     const bytes = Buffer.alloc(16);
     for (const [i, value] of values.entries()) bytes.writeInt32LE(value | 0, 4 * i);
     return simd(12, ...bytes);

@@ -26,8 +26,8 @@ const pairAddress = [...get(STEP), ...get(STEP), ...op.i32Add];
 function loadPairs(code: number[]): void {
   for (const [i, word] of numbered(MESSAGE, 16).entries()) {
     push(code, pairAddress, op.splatAt(4 * i), set(word));
-    for (const semaphore of LANES.slice(1))
-      push(code, pairAddress, get(word), op.loadLane(2 * HASH_BYTES * semaphore + 4 * i, semaphore), set(word));
+    for (const lane of LANES.slice(1))
+      push(code, pairAddress, get(word), op.loadLane(2 * HASH_BYTES * lane + 4 * i, lane), set(word));
     push(code, get(word), op.byteOrder, op.swapBytes, set(word));
   }
 }
@@ -35,8 +35,7 @@ function loadPairs(code: number[]): void {
 function storeHashes(code: number[], state: readonly number[]): void {
   for (const [i, word] of state.entries()) {
     push(code, get(word), splat(INITIAL_STATE[i]!), op.add, op.byteOrder, op.swapBytes, set(word));
-    for (const semaphore of LANES)
-      push(code, get(STEP), get(word), op.storeLane(HASH_BYTES * semaphore + 4 * i, semaphore));
+    for (const lane of LANES) push(code, get(STEP), get(word), op.storeLane(HASH_BYTES * lane + 4 * i, lane));
   }
 }
 

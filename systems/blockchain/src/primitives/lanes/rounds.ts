@@ -8,7 +8,7 @@ import { ROUND_CONSTANTS, smallSigma0, smallSigma1 } from "./sha256.ts";
 /** A message word: either known when the code is written, or in a local of the function. */
 export type Word = { readonly constant: number } | { readonly local: number };
 
-/** A function has two parameters and one more number. Its vectors follow. */
+/** The index of the first vector local. Locals 0 to 2 are the function's two parameters and a loop counter. */
 const FIRST_VECTOR = 3;
 /** The locals: a to h, then the sixteen message words, then scratch. */
 export const VARIABLES = FIRST_VECTOR;
@@ -19,12 +19,12 @@ const CURRENT_XOR = T1 + 2;
 /** The first local that the rounds do not use. */
 export const UNUSED = CURRENT_XOR + 1;
 
-/** How many vectors a function needs that uses the locals before this one. */
+/** The number of vector locals to declare if `local` is the first unused one. */
 export const vectorsBefore = (local: number): number => local - FIRST_VECTOR;
 
 const get = op.getLocal;
 const set = op.setLocal;
-export const splat = (value: number): number[] => op.semaphores(value, value, value, value);
+export const splat = (value: number): number[] => op.lanes(value, value, value, value);
 
 const rotated = (local: number, by: number): number[] => [
   ...[...get(local), ...op.i32(by), ...op.shiftRight],

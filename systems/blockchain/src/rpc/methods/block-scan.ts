@@ -11,7 +11,7 @@ import { neededObjects, scanObjects, type WantedScripts, wantedScripts } from ".
 import { type Scan, Scans, scanAction } from "../scans.ts";
 import { filtersOf, filterType, stillIndexing } from "./indexes.ts";
 
-/** How many filters are read at once, and how many scripts are looked for in a filter before others get their turn. */
+/** The number of filters read at once, and the number of scripts matched against a filter between two yields. */
 const BATCH_SIZE = 200;
 const SCRIPTS_AT_ONCE = 1000;
 
@@ -19,7 +19,7 @@ interface Request {
   readonly index: FilterIndex;
   readonly first: ChainEntry;
   readonly last: ChainEntry;
-  /** Whether to check the blocks themselves: a filter is wrong about one script in 784,931. */
+  /** Whether to check the blocks themselves: filters have a false positive rate of 1 in 784,931. */
   readonly isExact: boolean;
 }
 

@@ -59,7 +59,7 @@ async function tipStatus(chain: Chain, entry: ChainEntry, tip: ChainEntry): Prom
   if (entry.isInvalid) return "invalid";
   // This block, or one before it, is missing.
   if (entry.chainTransactionCount === 0) return "headers-only";
-  // What a block spent is known only once it was connected, and so checked whole.
+  // A block has undo data only if it was connected at some time, and so fully validated.
   return (await chain.spent(entry)) ? "valid-fork" : "valid-headers";
 }
 
@@ -117,7 +117,7 @@ function txOut(context: RpcContext, txid: Buffer, n: number, includeMempool: boo
   };
 }
 
-async function mark(
+async function markBlock(
   context: RpcContext,
   blockhash: Buffer,
   how: "invalidate" | "reconsider" | "prefer",
@@ -211,13 +211,13 @@ export const blockchainMethods: readonly RpcMethod[] = [
     },
   ),
   rpc("invalidateblock", CATEGORY, "treats a block as invalid", { blockhash }, (context, values) =>
-    mark(context, values.blockhash, "invalidate"),
+    markBlock(context, values.blockhash, "invalidate"),
   ),
   rpc("reconsiderblock", CATEGORY, "takes back invalidateblock", { blockhash }, (context, values) =>
-    mark(context, values.blockhash, "reconsider"),
+    markBlock(context, values.blockhash, "reconsider"),
   ),
   rpc("preciousblock", CATEGORY, "prefers a block to others with as much work", { blockhash }, (context, values) =>
-    mark(context, values.blockhash, "prefer"),
+    markBlock(context, values.blockhash, "prefer"),
   ),
   ...pruningMethods,
   ...waitMethods,

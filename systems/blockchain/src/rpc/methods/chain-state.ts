@@ -7,9 +7,9 @@ import { entryOf } from "../entries.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { chainStates } from "./snapshots.ts";
 
-/** The first block that each change of Bitcoin's rules applies to, unless the network begins it later. */
+/** The default activation height of each soft fork. */
 const DEPLOYMENTS = { bip34: 1, bip66: 1, bip65: 1, csv: 1, segwit: 0, taproot: 0 } as const;
-/** The changes that this node names otherwise. */
+/** From the names in `getdeploymentinfo` to those of `-testactivationheight`. */
 const NAMES: Readonly<Record<string, SoftFork>> = {
   bip34: "bip34",
   bip66: "dersig",
@@ -18,7 +18,7 @@ const NAMES: Readonly<Record<string, SoftFork>> = {
   segwit: "segwit",
 };
 
-/** As in Bitcoin Core, a change is active once the next block must follow it. */
+/** As in Bitcoin Core, a soft fork is active once the next block must follow it. */
 function deployments({ softForks }: Network, height: number): object {
   return Object.fromEntries(
     Object.entries(DEPLOYMENTS).map(([name, fallback]) => {

@@ -32,7 +32,7 @@ async function blockFilter(context: RpcContext, hash: Buffer, type: string): Pro
 export const stillIndexing = (): RpcError =>
   new RpcError("misc", "Filter not found. Block filters are still in the process of being indexed.");
 
-function indexes({ chain, filters, namesTransactionIndex }: RpcContext, only: string | undefined): object {
+function indexes({ chain, filters, namesTransactionIndex }: RpcContext, indexName: string | undefined): object {
   const view = (isSynced: boolean, best: ChainEntry | undefined): object => ({
     synced: isSynced,
     best_block_height: best?.height ?? 0,
@@ -42,7 +42,7 @@ function indexes({ chain, filters, namesTransactionIndex }: RpcContext, only: st
     ...(namesTransactionIndex && chain.pruning.mode.kind === "off" && { txindex: view(true, chain.tip) }),
     ...(filters && { "basic block filter index": view(filters.isSynced, filters.best) }),
   };
-  return Object.fromEntries(Object.entries(all).filter(([name]) => !only || name === only));
+  return Object.fromEntries(Object.entries(all).filter(([name]) => !indexName || name === indexName));
 }
 
 export const indexMethods: readonly RpcMethod[] = [
@@ -58,6 +58,6 @@ export const indexMethods: readonly RpcMethod[] = [
     "Util",
     "how far the indexes are",
     { index_name: optional(param.string("only this one")) },
-    (context, { index_name: only }) => indexes(context, only),
+    (context, { index_name: indexName }) => indexes(context, indexName),
   ),
 ];

@@ -51,11 +51,11 @@ function checkCounts(required: number, count: number): void {
 function createMultisig(required: number, texts: readonly string[], typeName: string, prefixes: AddressPrefixes) {
   // Of too many keys only a few are read, since each takes a while.
   const keys = texts.slice(0, MAX_KEYS + 1).map(readPublicKey);
-  const wanted = typeNamed(typeName);
+  const requestedType = typeNamed(typeName);
   checkCounts(required, texts.length);
   const script = multisigScript(required, keys);
   // Segwit takes no uncompressed keys.
-  const type = keys.some(({ length }) => length !== 33) ? "legacy" : wanted;
+  const type = keys.some(({ length }) => length !== 33) ? "legacy" : requestedType;
   if (type === "legacy" && script.length > MAX_REDEEM_SCRIPT_BYTES)
     throw new RpcError(
       "invalidParameter",
@@ -71,7 +71,7 @@ function createMultisig(required: number, texts: readonly string[], typeName: st
     address: formatAddress(destination, prefixes),
     redeemScript: script.toString("hex"),
     descriptor: inferDescriptor(scriptOf(destination), prefixes, known),
-    ...(type !== wanted && {
+    ...(type !== requestedType && {
       warnings: ["Unable to make chosen address type, please ensure no uncompressed public keys are present."],
     }),
   };

@@ -12,7 +12,7 @@ import { outpointOf } from "./create-transaction.ts";
 
 const NONE: readonly MempoolEntry[] = [];
 
-/** What changes of an entry as others come and go. A long answer shows all entries as they were at one moment. */
+/** Copies the fields of an entry that can change, so that a long response shows the mempool at one moment. */
 function snapshotOf(entry: MempoolEntry) {
   const { ancestors, descendants, parents, children, modifiedFee, isReplaceable } = entry;
   return {

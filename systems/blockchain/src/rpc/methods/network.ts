@@ -30,7 +30,7 @@ const servicesText = (services: bigint): string => services.toString(16).padStar
 const serviceNames = (services: bigint): string[] =>
   SERVICE_NAMES.filter(([bit]) => (services & bit) !== 0n).map(([, name]) => name);
 
-/** Bitcoin Core's names of what connections are for. */
+/** Bitcoin Core's connection types, and this node's names for them. */
 export const CONNECTION_KINDS = {
   "outbound-full-relay": "full",
   "block-relay-only": "blocks",

@@ -21,23 +21,23 @@ async function blockWith({ chain }: RpcContext, ids: readonly Buffer[]): Promise
 
 async function prove(context: RpcContext, ids: readonly Buffer[], blockhash: Buffer | undefined): Promise<string> {
   if (ids.length === 0) throw new RpcError("invalidParameter", "Parameter 'txids' cannot be empty");
-  const wanted = new Set<string>();
+  const provenIds = new Set<string>();
   for (const id of ids) {
-    if (wanted.has(hashKey(id)))
+    if (provenIds.has(hashKey(id)))
       throw new RpcError("invalidParameter", `Invalid parameter, duplicated txid: ${hashText(id)}`);
-    wanted.add(hashKey(id));
+    provenIds.add(hashKey(id));
   }
   const entry = blockhash ? entryOf(context, blockhash) : await blockWith(context, ids);
   const block = await context.chain.block(entry);
   if (!block) throw missingBlock(entry);
   const all = block.transactions.map(txid);
-  if (all.filter((id) => wanted.has(hashKey(id))).length !== wanted.size)
+  if (all.filter((id) => provenIds.has(hashKey(id))).length !== provenIds.size)
     throw new RpcError("invalidAddressOrKey", "Not all transactions found in specified or retrieved block");
   const writer = new ByteWriter();
   writeHeader(writer, block.header);
   writeProof(
     writer,
-    proveTransactions(all, (id) => wanted.has(hashKey(id))),
+    proveTransactions(all, (id) => provenIds.has(hashKey(id))),
   );
   return writer.take().toString("hex");
 }

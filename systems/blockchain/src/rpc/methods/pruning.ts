@@ -25,11 +25,11 @@ export async function pruningInfo(chain: Chain): Promise<object> {
   };
 }
 
-async function prune(chain: Chain, wanted: number): Promise<number> {
+async function prune(chain: Chain, heightOrTime: number): Promise<number> {
   if (chain.pruning.mode.kind === "off")
     throw new RpcError("misc", "Cannot prune blocks because node is not in prune mode.");
-  if (wanted < 0) throw new RpcError("invalidParameter", "Negative block height.");
-  const height = wanted > MAX_HEIGHT ? heightSince(chain, wanted - TIME_WINDOW_SECONDS) : wanted;
+  if (heightOrTime < 0) throw new RpcError("invalidParameter", "Negative block height.");
+  const height = heightOrTime > MAX_HEIGHT ? heightSince(chain, heightOrTime - TIME_WINDOW_SECONDS) : heightOrTime;
   if (chain.tip.height <= BLOCKS_TO_KEEP) throw new RpcError("misc", "Blockchain is too short for pruning.");
   if (height > chain.tip.height)
     throw new RpcError("invalidParameter", "Blockchain is shorter than the attempted prune height.");

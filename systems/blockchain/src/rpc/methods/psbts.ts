@@ -40,10 +40,10 @@ async function storeOf(
       );
     store.addExpansion(expansion);
     if (!withPrivateKeys) return;
-    const hasLong = expansion.keys.some(({ publicKey }) => publicKey.length === 65);
+    const hasUncompressed = expansion.keys.some(({ publicKey }) => publicKey.length === 65);
     for (const key of descriptor.privateKeys(index)) {
       store.addPrivateKey(key);
-      if (hasLong) store.addPrivateKey(key, false);
+      if (hasUncompressed) store.addPrivateKey(key, false);
     }
   });
   await inSlices(steps, signal);
@@ -141,23 +141,23 @@ function analysisView(analysis: Analysis): object {
   };
 }
 
-/** Errors about PSBTs are converted as the wallet's are. */
-const row: typeof walletRow = (...definition) => ({ ...walletRow(...definition), category: "Rawtransactions" });
+/** Defines a PSBT method. PSBT errors are `WalletError`s, so they are mapped to codes as the wallet's are. */
+const psbtMethod: typeof walletRow = (...definition) => ({ ...walletRow(...definition), category: "Rawtransactions" });
 
 const psbt = param.string("a PSBT in base64");
 const descriptors = param.list("what it belongs to", param.json("a descriptor, or an object with desc and range"));
 
 export const psbtMethods: readonly RpcMethod[] = [
-  row("analyzepsbt", "who has to do what next", { psbt }, async (_, values, { signal }) =>
+  psbtMethod("analyzepsbt", "who has to do what next", { psbt }, async (_, values, { signal }) =>
     analysisView(await inSlices(analyzePsbt(parsePsbt(values.psbt)), signal)),
   ),
-  row(
+  psbtMethod(
     "joinpsbts",
     "one PSBT with all inputs and outputs of several",
     { txs: param.list("PSBTs", psbt) },
     (_, { txs }) => formatPsbt(join(txs.map(parsePsbt))),
   ),
-  row(
+  psbtMethod(
     "converttopsbt",
     "a transaction as PSBT",
     {
@@ -172,7 +172,7 @@ export const psbtMethods: readonly RpcMethod[] = [
       return formatPsbt(createPsbt(tx));
     },
   ),
-  row(
+  psbtMethod(
     "utxoupdatepsbt",
     "adds what the node and descriptors tell about inputs and outputs",
     { psbt, descriptors: withDefault(descriptors, []) },
@@ -182,7 +182,7 @@ export const psbtMethods: readonly RpcMethod[] = [
       return formatPsbt(await processPsbt(parsePsbt(values.psbt), store, options));
     },
   ),
-  row(
+  psbtMethod(
     "descriptorprocesspsbt",
     "adds what the node and descriptors tell, and signs with the descriptors' private keys",
     {
@@ -198,7 +198,7 @@ export const psbtMethods: readonly RpcMethod[] = [
       return process(context, values.psbt, store, sighashTypeNamed(values.sighashtype), values.finalize);
     },
   ),
-  row(
+  psbtMethod(
     "finalizepsbt",
     "finalizes what can be, and extracts the transaction",
     { psbt, extract: withDefault(param.boolean("extract it"), true) },
@@ -210,7 +210,7 @@ export const psbtMethods: readonly RpcMethod[] = [
         : { psbt: formatPsbt(finalized), complete };
     },
   ),
-  row(
+  psbtMethod(
     "combinepsbt",
     "one PSBT of many of one transaction",
     { txs: param.list("PSBTs in base64", psbt) },
@@ -219,5 +219,7 @@ export const psbtMethods: readonly RpcMethod[] = [
       return formatPsbt(combinePsbts(txs.map(parsePsbt)));
     },
   ),
-  row("decodepsbt", "a PSBT's parts", { psbt }, ({ chain }, values) => psbtView(parsePsbt(values.psbt), chain.network)),
+  psbtMethod("decodepsbt", "a PSBT's parts", { psbt }, ({ chain }, values) =>
+    psbtView(parsePsbt(values.psbt), chain.network),
+  ),
 ];

@@ -23,7 +23,7 @@ import { decode } from "./transactions.ts";
 
 const CATEGORY = "Rawtransactions";
 
-/** The output in mempool or chain, even if a waiting transaction spends it. */
+/** The output in mempool or chain, even if a mempool transaction spends it. */
 export const outputAt = ({ chain, mempool }: Pick<RpcContext, "chain" | "mempool">, outpoint: OutPoint) =>
   mempool.get(outpoint.hash)?.tx.outputs[outpoint.index] ?? chain.coin(outpoint);
 
@@ -76,8 +76,12 @@ export function* signedWith(
 }
 
 function signedView({ transaction, errors }: SignResult, lacksAmount: (outpoint: OutPoint) => boolean): object {
-  const blind = transaction.inputs.find(({ witness, prevout }) => witness.length > 0 && lacksAmount(prevout));
-  if (blind) throw new RpcError("type", `Missing amount for ${hashText(blind.prevout.hash)}:${blind.prevout.index}`);
+  const withoutAmount = transaction.inputs.find(({ witness, prevout }) => witness.length > 0 && lacksAmount(prevout));
+  if (withoutAmount)
+    throw new RpcError(
+      "type",
+      `Missing amount for ${hashText(withoutAmount.prevout.hash)}:${withoutAmount.prevout.index}`,
+    );
   return {
     hex: encodeTransaction(transaction).toString("hex"),
     complete: errors.length === 0,

@@ -27,7 +27,7 @@ async function withRpcCodes<T>(work: Promise<T>): Promise<T> {
   }
 }
 
-/** The sets of coins that the node has, the active one last. */
+/** The chainstates (UTXO sets) that the node has, the active one last. */
 export function chainStates({ tip, bestHeader, cacheLimits, snapshot }: Chain): object[] {
   const view = ({ hash, height, bits }: Chain["tip"], more: object): object => ({
     blocks: height,

@@ -72,7 +72,7 @@ async function send(
   );
   if (confirmed.length > 0) throw new RpcError("alreadyInUtxoSet", "Transaction already in block chain");
   if (mempool.has(id)) {
-    // Whoever sends it again may doubt that others have it.
+    // As in Bitcoin Core, sending a known transaction announces it to the peers again.
     network.announce(id);
     return hashText(id);
   }

@@ -112,9 +112,9 @@ function hashAt(chain: Chain, text: string): Content {
 
 /** The number is in the query, or before the hash, as in older versions of Bitcoin Core. */
 function countAndHash(path: string, query: URLSearchParams): readonly [count: number, hash: string] {
-  const deps = path.split("/");
-  const [first = "", second] = deps;
-  if (deps.length > 2) throw new RestRefusal(400, "Invalid URI format. Expected <hash>.<ext>?count=<count>");
+  const segments = path.split("/");
+  const [first = "", second] = segments;
+  if (segments.length > 2) throw new RestRefusal(400, "Invalid URI format. Expected <hash>.<ext>?count=<count>");
   return second === undefined
     ? [headerCount(query.get("count") ?? DEFAULT_HEADERS), first]
     : [headerCount(first), second];

@@ -7,14 +7,14 @@ import type { Socket } from "node:net";
 export class Connections {
   readonly #max: number;
   readonly #open = new Set<Socket>();
-  /** Those without a password, the longest silent first. */
+  /** The unauthenticated connections, least recently active first. */
   readonly #unauthenticated = new Set<Socket>();
 
   constructor(max: number) {
     this.#max = max;
   }
 
-  /** Closes the new connection if only those with a password are connected. */
+  /** At the limit, closes the new connection itself if all others are authenticated. */
   add(socket: Socket): void {
     const [silent = socket] = this.#unauthenticated;
     if (this.#open.size >= this.#max) this.#end(silent);
@@ -24,12 +24,12 @@ export class Connections {
     socket.once("close", () => this.#forget(socket));
   }
 
-  /** An unauthenticated client sends a request. */
+  /** Records activity, which moves an unauthenticated connection to the end of the eviction order. */
   heard(socket: Socket): void {
     if (this.#unauthenticated.delete(socket)) this.#unauthenticated.add(socket);
   }
 
-  /** Somebody has shown a password. */
+  /** Marks a connection as authenticated, so that it is never evicted. */
   trust(socket: Socket): void {
     this.#unauthenticated.delete(socket);
   }

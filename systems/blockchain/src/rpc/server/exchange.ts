@@ -39,7 +39,7 @@ export async function exchange(
     reservation.release();
     hungUp.abort();
   };
-  // A response that waits behind another one on its connection is not told when that ends.
+  // A pipelined response gets no `close` event of its own if the connection ends before its turn.
   socket.setMaxListeners(0).once("close", close);
   response.once("close", close);
   reservation.waitForClient(disconnect);
@@ -82,7 +82,7 @@ async function readBody(
   return Buffer.concat(chunks);
 }
 
-/** Always tells the length, since small clients of Bitcoin Core can't read chunks. Returns it. */
+/** Always sends Content-Length, since simple clients can't read chunked encoding. Returns the length. */
 export function end(response: ServerResponse, status: number, body: RestReply["body"], type = JSON_TYPE): number {
   const chunks = typeof body === "string" ? [Buffer.from(body)] : body;
   const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0);

@@ -90,7 +90,7 @@ async function runCall(value: unknown, { invoke, call, writer }: Caller): Promis
   }
 }
 
-/** An error quotes no more than its request has, so it needs no room. */
+/** Error responses don't count towards the size limit: they are no larger than their request. */
 function failed(request: Request | undefined, thrown: unknown): RpcAnswer {
   const error = errorBody(thrown);
   const known = request ?? { id: null, isV2: false, isNotification: false };

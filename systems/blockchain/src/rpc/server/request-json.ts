@@ -18,15 +18,15 @@ export function parseRequest(text: string): unknown {
   }
 }
 
-/** Counts names as values. */
+/** Checks the number of values and their depth before parsing. Object keys count as values. */
 function checkShape(text: string): void {
   let [values, depth] = [0, 0];
   for (let at = 0; at < text.length; at++) {
-    const sign = text[at];
-    if (sign === '"') at = endOfString(text, at);
-    else if (sign === "]" || sign === "}") depth--;
-    else if (sign === "," || sign === ":") values++;
-    else if (sign === "[" || sign === "{") {
+    const character = text[at];
+    if (character === '"') at = endOfString(text, at);
+    else if (character === "]" || character === "}") depth--;
+    else if (character === "," || character === ":") values++;
+    else if (character === "[" || character === "{") {
       values++;
       if (++depth > MAX_DEPTH) throw new RpcError("parse", `Parse error: a request has at most ${MAX_DEPTH} levels`);
     }

@@ -16,7 +16,7 @@ import { answer } from "./protocol.ts";
 
 /** Enough for a block of four million bytes in hexadecimal, and the rest of the request. */
 const MAX_BODY_BYTES = 10 * 1024 * 1024;
-/** Anybody may send these, and the longest question that has an answer has 1084 bytes. */
+/** The maximum size of a REST body. Anybody may send one, and the largest valid one has 1084 bytes. */
 const MAX_REST_BYTES = 64 * 1024;
 const MAX_CONNECTIONS = 128;
 /** How many calls may run at once. Further ones are refused. */
@@ -62,7 +62,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   const stopping = new AbortController();
   const connections = new Connections(MAX_CONNECTIONS);
   const { guard = requestGuard(), idleMs = 30_000, maxAnswerBytes = limits.answerBytes } = options;
-  const room = (maxBodyBytes: number, calls: number, bytes: number): ClientLimits => ({
+  const clientLimits = (maxBodyBytes: number, calls: number, bytes: number): ClientLimits => ({
     maxBodyBytes,
     calls: new Semaphore(calls),
     large: new Semaphore(LARGE_AT_ONCE),
@@ -71,8 +71,8 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     stopping: stopping.signal,
   });
   const capacity: Capacity = {
-    calls: room(MAX_BODY_BYTES, MAX_CALLS, 2 * maxAnswerBytes),
-    rest: room(MAX_REST_BYTES, MAX_REST_CALLS, maxAnswerBytes),
+    calls: clientLimits(MAX_BODY_BYTES, MAX_CALLS, 2 * maxAnswerBytes),
+    rest: clientLimits(MAX_REST_BYTES, MAX_REST_CALLS, maxAnswerBytes),
     connections,
   };
   const isClient = clientCheck(options.clients);
@@ -122,8 +122,8 @@ async function serve(
 ): Promise<void> {
   const { url = "/", socket } = request;
   capacity.connections.heard(socket);
-  const stranger = fromBrowser(request) ? guard(request) : undefined;
-  if (stranger) return void end(response, stranger.status, `${stranger.message}\n`);
+  const refusal = fromBrowser(request) ? guard(request) : undefined;
+  if (refusal) return void end(response, refusal.status, `${refusal.message}\n`);
   if (rest && url.startsWith(REST_PATH))
     return exchange(request, response, capacity.rest, (body, signal, reservation) =>
       rest(url, body, signal, { maxBytes, reservation }),
@@ -137,14 +137,14 @@ async function serve(
     return void end(response, 401, "");
   }
   capacity.connections.trust(socket);
-  const noted: Invoke = (name, params, call) => {
-    // Anything may be a name here.
+  const invokeLogged: Invoke = (name, params, call) => {
+    // The method's name is not validated yet, so log it only if it is harmless.
     logger.debug("call", { method: /^\w{1,64}$/.test(name) ? name : "unknown" });
     return invoke(name, params, call);
   };
   return exchange(request, response, capacity.calls, async (body, signal, reservation) => {
     const call = { signal, wallet: wallet || undefined };
-    return { ...(await answer(body.toString("utf8"), noted, call, { maxBytes, reservation })), type: JSON_TYPE };
+    return { ...(await answer(body.toString("utf8"), invokeLogged, call, { maxBytes, reservation })), type: JSON_TYPE };
   });
 }
 

@@ -6,7 +6,7 @@ import type { Block } from "../../primitives/block.ts";
 import { hasWitness, isCoinbase, type TxOutput, totalSize, txWeight } from "../../primitives/transaction.ts";
 import { isUnspendable } from "../../script/programs.ts";
 
-/** What a coin takes besides its output, in Bitcoin Core's count: outpoint, height and coinbase mark. */
+/** What a coin takes besides its output, in Bitcoin Core's count: outpoint, height and coinbase flag. */
 const COIN_OVERHEAD_BYTES = 41;
 const PERCENTILES = [10, 25, 50, 75, 90];
 

@@ -30,7 +30,7 @@ import { transactionView } from "./transaction.ts";
 const scriptOnly = (script: Buffer) => ({ asm: scriptText(script), hex: hexOf(script), type: scriptType(script) });
 
 /** Leaves out empty lists and objects, and what is undefined. */
-const onlyFull = (view: Readonly<Record<string, unknown>>): object =>
+const withoutEmpty = (view: Readonly<Record<string, unknown>>): object =>
   Object.fromEntries(
     Object.entries(view).filter(([, value]) =>
       typeof value === "object" && value !== null ? Object.keys(value).length > 0 : value !== undefined,
@@ -90,7 +90,7 @@ function inputView(psbt: Psbt, index: number, network: Network): object {
   const { script, witness } = finalScripts(map);
   const type = map.get(inputField.sighashType)?.readUInt32LE();
   const { signatures, leaves, keySignature, merkleRoot } = found.taproot;
-  return onlyFull({
+  return withoutEmpty({
     witness_utxo: witnessed && { amount: coins(witnessed.value), scriptPubKey: scriptView(witnessed.script, network) },
     non_witness_utxo: previous && withoutHex(transactionView(previous, network)),
     partial_signatures: byKey(map.all(inputField.partialSignature)),
@@ -118,7 +118,7 @@ function inputView(psbt: Psbt, index: number, network: Network): object {
 const withoutHex = ({ hex: _, ...view }: Readonly<Record<string, unknown>>): object => view;
 
 function outputView(map: FieldMap): object {
-  return onlyFull({
+  return withoutEmpty({
     ...sharedView(readOutput(map)),
     taproot_tree: treeView(map.get(outputField.tapTree)),
     ...otherFields(map, outputRows),

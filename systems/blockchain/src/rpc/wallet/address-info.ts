@@ -64,20 +64,20 @@ function originView({ solution, timestamp }: ScriptInfo, firstTime: number): obj
 function infoOf(wallet: Wallet, address: string, { chain }: RpcContext): object {
   const script = scriptOfText(address, chain.network);
   const to = destinationOf(script)!;
-  const [own, facts] = [wallet.address(address), wallet.script(script)];
+  const [own, scriptInfo] = [wallet.address(address), wallet.script(script)];
   const label = wallet.labelOf(address);
   return {
     address,
     scriptPubKey: script.toString("hex"),
     ismine: own !== undefined,
-    solvable: facts?.descriptor !== undefined,
-    ...(facts?.descriptor !== undefined && { desc: withChecksum(facts.descriptor) }),
-    ...(facts && { parent_desc: facts.parent }),
+    solvable: scriptInfo?.descriptor !== undefined,
+    ...(scriptInfo?.descriptor !== undefined && { desc: withChecksum(scriptInfo.descriptor) }),
+    ...(scriptInfo && { parent_desc: scriptInfo.parent }),
     iswatchonly: false,
     ...addressView(script, to),
-    ...(facts?.solution && scriptDetails(to, facts.solution, chain.network)),
+    ...(scriptInfo?.solution && scriptDetails(to, scriptInfo.solution, chain.network)),
     ischange: own !== undefined && label === undefined,
-    ...(facts && originView(facts, chain.at(wallet.info().birthday)?.time ?? 0)),
+    ...(scriptInfo && originView(scriptInfo, chain.at(wallet.info().birthday)?.time ?? 0)),
     labels: label === undefined ? [] : [label],
   };
 }

@@ -22,7 +22,7 @@ export function labelOf(text: string): string {
   return text;
 }
 
-/** Each costs a derivation at every start. */
+/** The maximum size for `keypoolrefill`. Each address costs a key derivation at every start. */
 const MAX_WATCHED = 100_000;
 const PURPOSES: readonly string[] = ["", "send", "receive"];
 

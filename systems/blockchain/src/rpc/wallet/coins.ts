@@ -25,7 +25,7 @@ const queryOptions = {
 };
 const queryNames = Object.keys(queryOptions);
 
-/** The views are made later, since each derives its keys. What they show of the mempool is noted now. */
+/** The views are built lazily, since each derives its keys. Their mempool data is copied now, before it changes. */
 function* coinViews(wallet: Wallet, found: readonly Coin[], { mempool }: RpcContext): Steps<unknown> {
   const { avoidReuse } = wallet.info();
   const waiting = yield* mapSteps(found, ({ depth, txid }) => {

@@ -20,7 +20,7 @@ import { chosenInputs, depthsOf, type GivenPlan, planOf, planOptions, withFeePay
 
 type Network = RpcContext["chain"]["network"];
 
-/** What keeps a payment from being built counts as an error of the wallet. */
+/** Bitcoin Core reports these failures to build a payment with the general wallet error code. */
 const FUNDING_ERRORS = { insufficient: "walletError", "bad-fee": "walletError", "bad-amount": "walletError" } as const;
 
 const outputs = param.json("coins by address, and data in hexadecimal under `data`; one object, or a list of such");
@@ -40,7 +40,7 @@ const scriptOf =
 const paymentsOf = (given: readonly TxOutput[], payers: unknown, { chain }: RpcContext) =>
   withFeePayers(given, payers, scriptOf(chain.network));
 
-/** Options that `send` and `sendall` know under another name. */
+/** Old names of options, which `send` and `sendall` refuse, and their current names. */
 const OUTDATED: Readonly<Record<string, string>> = {
   feeRate: "fee_rate (sat/vB)",
   changeAddress: "change_address",
@@ -99,7 +99,7 @@ async function sendAll(wallet: Wallet, recipients: readonly unknown[], given: Gi
     lockTime: given.locktime,
     lockCoins: given.lock_unspents,
     worthwhileOnly,
-    // As in Bitcoin Core: who empties a wallet wants these too.
+    // As in Bitcoin Core, a sweep also spends the coins of reused addresses.
     includeReused: true,
     inputs: inputs && chosenInputs(inputs, given, context),
   };

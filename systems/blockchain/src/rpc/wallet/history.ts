@@ -41,53 +41,56 @@ function replaceabilityOf({ txid, status }: WalletTransaction, signals: boolean,
 /** What all entries of a transaction have in common. */
 function transactionPart(transaction: WalletTransaction, context: RpcContext) {
   const { txid, wtxid, status, trusted, conflicts, time } = transaction;
-  const line = transaction.entries[0];
+  const historyEntry = transaction.entries[0];
   return {
-    confirmations: confirmationsOf(status, line?.category === "orphan"),
-    ...(line && isReward(line) && { generated: true }),
+    confirmations: confirmationsOf(status, historyEntry?.category === "orphan"),
+    ...(historyEntry && isReward(historyEntry) && { generated: true }),
     ...confirmationView(status, trusted),
     txid,
     wtxid,
     walletconflicts: conflicts,
     time,
-    timereceived: line?.received ?? time,
-    "bip125-replaceable": replaceabilityOf(transaction, line?.replaceable ?? false, context),
-    ...(line?.replacedBy !== undefined && { replaced_by_txid: line.replacedBy }),
-    ...(line?.replaces !== undefined && { replaces_txid: line.replaces }),
-    ...(line?.comment !== undefined && { comment: line.comment }),
+    timereceived: historyEntry?.received ?? time,
+    "bip125-replaceable": replaceabilityOf(transaction, historyEntry?.replaceable ?? false, context),
+    ...(historyEntry?.replacedBy !== undefined && { replaced_by_txid: historyEntry.replacedBy }),
+    ...(historyEntry?.replaces !== undefined && { replaces_txid: historyEntry.replaces }),
+    ...(historyEntry?.comment !== undefined && { comment: historyEntry.comment }),
   };
 }
 
-function linePart(wallet: Wallet, line: HistoryEntry) {
-  const parent = line.category === "send" ? undefined : wallet.script(line.script)?.parent;
+function entryPart(wallet: Wallet, historyEntry: HistoryEntry) {
+  const parent = historyEntry.category === "send" ? undefined : wallet.script(historyEntry.script)?.parent;
   return {
-    ...(line.address !== undefined && { address: line.address }),
+    ...(historyEntry.address !== undefined && { address: historyEntry.address }),
     ...(parent !== undefined && { parent_descs: [parent] }),
-    category: line.category,
-    amount: coins(line.amount),
-    ...(line.label === undefined && parent === undefined ? {} : { label: line.label ?? "" }),
-    vout: line.vout,
-    ...(line.fee !== undefined && { fee: coins(line.fee) }),
-    abandoned: line.status.kind === "abandoned" || line.category === "orphan",
+    category: historyEntry.category,
+    amount: coins(historyEntry.amount),
+    ...(historyEntry.label === undefined && parent === undefined ? {} : { label: historyEntry.label ?? "" }),
+    vout: historyEntry.vout,
+    ...(historyEntry.fee !== undefined && { fee: coins(historyEntry.fee) }),
+    abandoned: historyEntry.status.kind === "abandoned" || historyEntry.category === "orphan",
   };
 }
 
 /** Several entries of one transaction share most of what is shown of them. */
-export function* historyView(wallet: Wallet, lines: readonly HistoryEntry[], context: RpcContext): Steps<unknown> {
+export function* historyView(wallet: Wallet, entries: readonly HistoryEntry[], context: RpcContext): Steps<unknown> {
   const known = new Map<string, object>();
-  for (const { txid } of lines) {
+  for (const { txid } of entries) {
     if (!known.has(txid)) known.set(txid, transactionPart(wallet.transaction(txid)!, context));
     yield;
   }
-  return lazyList(lines, (line) => Object.assign(linePart(wallet, line), known.get(line.txid)));
+  return lazyList(entries, (historyEntry) =>
+    Object.assign(entryPart(wallet, historyEntry), known.get(historyEntry.txid)),
+  );
 }
 
 /** The newest entries, in ascending order. A label selects only payments to us. */
 function* newest(wallet: Wallet, label: string | undefined, skip: number, count: number): Steps<HistoryEntry[]> {
   const found: HistoryEntry[] = [];
-  for (const line of wallet.lastSeen()) {
+  for (const historyEntry of wallet.lastSeen()) {
     if (found.length >= skip + count) break;
-    if (label === undefined || (line.category !== "send" && (line.label ?? "") === label)) found.push(line);
+    if (label === undefined || (historyEntry.category !== "send" && (historyEntry.label ?? "") === label))
+      found.push(historyEntry);
     yield;
   }
   return found.slice(skip).reverse();
@@ -98,7 +101,7 @@ async function getTransaction(wallet: Wallet, id: Buffer, verbose: boolean, cont
   if (!known) throw new RpcError("invalidAddressOrKey", "Invalid or non-wallet transaction id");
   const stored = known.hex === undefined ? (await context.chain.transaction(id))?.tx : undefined;
   const hex = known.hex ?? (stored && encodeTransaction(stored).toString("hex"));
-  // A payment that waits is not in the chain, but the wallet has it.
+  // An unconfirmed payment is not in the chain, but the wallet has it.
   const found = stored ?? (verbose && hex !== undefined ? decodeTransaction(Buffer.from(hex, "hex")) : undefined);
   const { hex: _, ...decoded } = found && verbose ? transactionView(found, context.chain.network) : {};
   const isImmature = known.entries.some(({ category }) => category === "immature");
@@ -106,7 +109,7 @@ async function getTransaction(wallet: Wallet, id: Buffer, verbose: boolean, cont
     amount: coins(isImmature ? 0 : known.amount),
     ...(known.fee !== undefined && { fee: coins(known.fee) }),
     ...transactionPart(known, context),
-    details: lazyList(known.entries, (line) => linePart(wallet, line)),
+    details: lazyList(known.entries, (historyEntry) => entryPart(wallet, historyEntry)),
     ...(hex !== undefined && { hex }),
     ...(found && verbose && { decoded }),
     ...lastBlock(wallet, context),

@@ -25,23 +25,23 @@ interface Filter {
 /** The payments in, by address. */
 function* received(wallet: Wallet, filter: Filter): Steps<ReadonlyMap<string, readonly HistoryEntry[]>> {
   const byAddress = new Map<string, HistoryEntry[]>();
-  for (const line of yield* wallet.history()) {
+  for (const entry of yield* wallet.history()) {
     yield;
-    const { category, address, status } = line;
-    const isOpen = category === "orphan" || (category === "immature" && !filter.include_immature_coinbase);
-    if (address === undefined || category === "send" || isOpen) continue;
-    if (confirmationsOf(status) < filter.minconf || (isReward(line) && confirmationsOf(status) < 1)) continue;
-    const lines = byAddress.get(address) ?? [];
-    lines.push(line);
-    byAddress.set(address, lines);
+    const { category, address, status } = entry;
+    const isExcluded = category === "orphan" || (category === "immature" && !filter.include_immature_coinbase);
+    if (address === undefined || category === "send" || isExcluded) continue;
+    if (confirmationsOf(status) < filter.minconf || (isReward(entry) && confirmationsOf(status) < 1)) continue;
+    const entries = byAddress.get(address) ?? [];
+    entries.push(entry);
+    byAddress.set(address, entries);
   }
   return byAddress;
 }
 
-const sumOf = (lines: readonly HistoryEntry[]): number => lines.reduce((sum, { amount }) => sum + amount, 0);
+const sumOf = (entries: readonly HistoryEntry[]): number => entries.reduce((sum, { amount }) => sum + amount, 0);
 
-const minDepth = (lines: readonly HistoryEntry[]): number =>
-  lines.length === 0 ? 0 : lines.reduce((min, { status }) => Math.min(min, confirmationsOf(status)), Infinity);
+const minDepth = (entries: readonly HistoryEntry[]): number =>
+  entries.length === 0 ? 0 : entries.reduce((min, { status }) => Math.min(min, confirmationsOf(status)), Infinity);
 
 function* byAddress(wallet: Wallet, filter: Filter, withEmpty: boolean, only: string | undefined): Steps<unknown> {
   const found = yield* received(wallet, filter);
@@ -49,13 +49,13 @@ function* byAddress(wallet: Wallet, filter: Filter, withEmpty: boolean, only: st
     .filter(({ address }) => only === undefined || address === only)
     .filter(({ address }) => withEmpty || found.has(address));
   return lazyList(listed, ({ address, label }) => {
-    const lines = found.get(address) ?? [];
+    const entries = found.get(address) ?? [];
     return {
       address,
-      amount: coins(sumOf(lines)),
-      confirmations: minDepth(lines),
+      amount: coins(sumOf(entries)),
+      confirmations: minDepth(entries),
       label,
-      txids: lines.map(({ txid }) => txid),
+      txids: entries.map(({ txid }) => txid),
     };
   });
 }
@@ -64,14 +64,14 @@ function* byLabel(wallet: Wallet, filter: Filter, withEmpty: boolean): Steps<unk
   const found = yield* received(wallet, filter);
   const labels = new Map<string, HistoryEntry[]>();
   for (const { address, label } of yield* wallet.labelled()) {
-    const [lines, all = []] = [found.get(address), labels.get(label)];
-    for (const line of lines ?? []) all.push(line);
-    if (lines || withEmpty) labels.set(label, all);
+    const [entries, all = []] = [found.get(address), labels.get(label)];
+    for (const entry of entries ?? []) all.push(entry);
+    if (entries || withEmpty) labels.set(label, all);
     yield;
   }
   return [...labels]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([label, lines]) => ({ amount: coins(sumOf(lines)), confirmations: minDepth(lines), label }));
+    .map(([label, entries]) => ({ amount: coins(sumOf(entries)), confirmations: minDepth(entries), label }));
 }
 
 function* sumFor(wallet: Wallet, addresses: readonly string[], filter: Filter): Steps<CoinAmount> {

@@ -1,4 +1,4 @@
-/** JSON-RPC methods for PSBTs and raw transactions. */
+/** JSON-RPC methods that sign PSBTs, raw transactions and messages with a wallet's keys. */
 
 import { destinationOf } from "../../address/scripts.ts";
 import { KeyStore } from "../../descriptors/key-store.ts";

@@ -29,7 +29,7 @@ async function removedSince(wallet: Wallet, { chain }: RpcContext, blockhash: Bu
   return ids;
 }
 
-/** Payments that were confirmed, or made impossible, in a block up to that height are not new. */
+/** Payments that were confirmed or conflicted in a block up to that height are not new. */
 const isSince = ({ status }: HistoryEntry, height: number, tipHeight: number): boolean =>
   height < 0 || Math.abs(confirmationsOf(status)) < tipHeight + 1 - height;
 
@@ -56,8 +56,8 @@ export const sinceMethods: readonly RpcMethod[] = [
       const { chain } = context;
       const { blockhash, include_removed, include_change: withChange, label } = values;
       if (values.target_confirmations < 1) throw new RpcError("invalidParameter", "Invalid parameter");
-      const only = label === undefined ? undefined : labelOf(label);
-      // If the branches part elsewhere by the time that all is read, other blocks were removed.
+      const onlyLabel = label === undefined ? undefined : labelOf(label);
+      // Start again if a reorganisation moves the fork point meanwhile, since other blocks were removed then.
       for (;;) {
         const height = commonHeight(context, blockhash);
         const ids = blockhash && include_removed ? await removedSince(wallet, context, blockhash, height) : [];
@@ -66,8 +66,10 @@ export const sinceMethods: readonly RpcMethod[] = [
           const { tip } = chain;
           const last = chain.at(Math.max(0, tip.height + 1 - values.target_confirmations)) ?? chain.genesis;
           const found = (yield* wallet.history({ withChange, afterHeight: height }))
-            .filter((line) => isSince(line, height, tip.height))
-            .filter((line) => only === undefined || (line.category !== "send" && (line.label ?? "") === only));
+            .filter((entry) => isSince(entry, height, tip.height))
+            .filter(
+              (entry) => onlyLabel === undefined || (entry.category !== "send" && (entry.label ?? "") === onlyLabel),
+            );
           const removed = yield* mapSteps(ids, (id) => wallet.transaction(id)?.entries ?? []);
           return {
             transactions: yield* historyView(wallet, found, context),

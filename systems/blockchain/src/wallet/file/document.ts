@@ -9,13 +9,10 @@ export interface PlainSecret {
   readonly secret: string;
 }
 
-/**
- * A transaction of ours that is in no block, or one in no block that it spends from. The file must keep it, because the
- * network may have forgotten it.
- */
+/** An unconfirmed transaction of ours, or an unconfirmed parent of one. Saved, since every mempool may drop it. */
 export interface StoredTransaction {
   readonly hex: string;
-  /** Seconds since 1970. */
+  /** When it was first seen, in seconds since 1970. */
   readonly received: number;
   readonly abandoned: boolean;
 }
@@ -41,31 +38,28 @@ export interface StoredDescriptor {
   readonly timestamp: number;
   /** The height from which the chain is searched for its scripts. */
   readonly birthday: number;
-  /**
-   * The descriptors of single indexes, from the first on. Only if it takes private keys to derive them, so that a
-   * locked wallet knows its scripts.
-   */
+  /** Only for hardened derivation: the public descriptor of each index from `start` on, for use while locked. */
   readonly derived?: readonly string[] | undefined;
 }
 
-/** A value for each branch of each account. */
+/** For each account, the next unused index of its receive branch and of its change branch. */
 export type NextIndexes = Partial<Readonly<Record<Purpose, readonly [receive: number, change: number]>>>;
 
 export interface WalletRecord {
   readonly name: string;
-  /** Whether the wallet follows the chain when the node starts. */
+  /** Whether the wallet is loaded when the node starts. */
   readonly loaded: boolean;
   readonly birthday: number;
-  /** Undefined for a wallet that may have no private keys. */
+  /** Undefined for a watch-only wallet. */
   readonly secret?: SealedSecret | PlainSecret | undefined;
-  /** The master key's fingerprint, in hexadecimal. Undefined, like the accounts, for a wallet without words. */
+  /** The master key's fingerprint, in hexadecimal. Undefined, like `accounts`, without a mnemonic. */
   readonly fingerprint?: string | undefined;
   /** The extended public keys of the accounts. */
   readonly accounts?: Partial<Readonly<Record<Purpose, string>>> | undefined;
   /** How many addresses of each account were handed out. */
   readonly next: NextIndexes;
   readonly descriptors?: readonly StoredDescriptor[] | undefined;
-  /** Whether coins of addresses that were spent from are left alone. */
+  /** Bitcoin Core's `avoid_reuse`: coin selection skips addresses that were already spent from. */
   readonly avoidReuse?: boolean | undefined;
   readonly labels: Readonly<Record<string, string>>;
   /** Coins that must not be spent, as `txid:vout`. */
@@ -90,9 +84,9 @@ export const associatedDataOf = (
 ) => JSON.stringify([network, fingerprint, accounts?.["84"], accounts?.["86"]]);
 
 export interface Secret {
-  /** The mnemonic's entropy. Empty for a wallet without words. */
+  /** The mnemonic's entropy. Empty for a wallet without a mnemonic. */
   readonly entropy: Buffer;
-  /** BIP 39's optional extension of the mnemonic. */
+  /** BIP 39's optional passphrase, which extends the mnemonic. */
   readonly extension: string;
   /** The imported descriptors with their private keys, by their public form. */
   readonly imported: Readonly<Record<string, string>>;
@@ -102,8 +96,8 @@ export interface Secret {
 const WITH_IMPORTED = 0xff;
 
 /**
- * Encodes the secret: the length of the entropy, the entropy, then the extension. If there are imported keys, all is in
- * JSON after a mark.
+ * Encodes the secret: the length of the entropy, the entropy, then the extension. If there are imported keys, it is the
+ * byte `WITH_IMPORTED` followed by JSON instead.
  */
 export function encodeSecret(entropy: Uint8Array, extension: string, imported: Secret["imported"] = {}): Buffer {
   if (Object.keys(imported).length === 0)

@@ -21,8 +21,8 @@ export async function replaceFile(path: string, content: string): Promise<void> 
 }
 
 /**
- * Removes what crashes left while they replaced this file. It may contain a secret that has been encrypted since. Nobody
- * else may be replacing the file.
+ * Removes the temporary files that a crash in `replaceFile` left behind. They may contain a secret that has been
+ * encrypted since. Nobody else may be replacing the file.
  */
 export async function removePartial(path: string): Promise<void> {
   const isPartial = (name: string): boolean =>

@@ -30,7 +30,7 @@ const MAX_BODY_BYTES = MAX_FILE_BYTES - 1_024;
 const sha256 = (text: string): string => createHash("sha256").update(text).digest("hex");
 
 /** From version 2 on, the checksum covers the version too. */
-const sumOf = (version: Version, body: string): string => sha256(version === "1" ? body : `${version}\n${body}`);
+const hashOf = (version: Version, body: string): string => sha256(version === "1" ? body : `${version}\n${body}`);
 
 /** Throws `bad-argument` if the file would be too large to be read again. */
 export function encodeWallets(document: WalletDocument): string {
@@ -41,7 +41,7 @@ export function encodeWallets(document: WalletDocument): string {
       "The wallet file would be too large to be read again, so it stays as it was. Import shorter ranges of descriptors, or fewer of them.",
     );
   const version = document.wallets.every(isOfVersion1) ? "1" : "2";
-  return `${NAME} ${version} ${Buffer.byteLength(body)} ${sumOf(version, body)}\n${body}`;
+  return `${NAME} ${version} ${Buffer.byteLength(body)} ${hashOf(version, body)}\n${body}`;
 }
 
 /** Throws `bad-file`. */
@@ -54,8 +54,8 @@ export function decodeWallets(text: string): WalletDocument {
   const sizeBytes = Buffer.byteLength(body);
   if (String(sizeBytes) !== length)
     throw refused(`it has ${sizeBytes} bytes where ${length} were written: it was cut short or altered`);
-  if (sumOf(version, body) !== sum) throw refused("its checksum does not fit: it was altered or the disk is failing");
-  return checked(parse(body), version === "1" ? firstRecord : record);
+  if (hashOf(version, body) !== sum) throw refused("its checksum does not fit: it was altered or the disk is failing");
+  return checked(parse(body), version === "1" ? recordV1 : recordV2);
 }
 
 const isVersion = (version: string | undefined): version is Version => VERSIONS.some((known) => known === version);
@@ -82,7 +82,7 @@ const flag: Check = (value) => typeof value === "boolean";
 const count: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
 /** The number of addresses handed out. It is limited because each one costs a key derivation at every start. */
 const index: Check = (value) => count(value) && (value as number) < 10_000_000;
-/** The index of a descriptor may be any that BIP 32 allows. It costs nothing to start late. */
+/** The index of a descriptor may be any that BIP 32 allows. A high first index costs no derivations. */
 const childIndex: Check = (value) => count(value) && (value as number) <= 2 ** 31;
 const hex: Check = (value) => typeof value === "string" && value.length % 2 === 0 && /^[0-9a-f]*$/.test(value);
 const maybe =
@@ -139,7 +139,7 @@ const secret = either(sealed, shape<PlainSecret>({ kind: oneOf("plain"), secret:
 const fingerprint: Check = (value) => hex(value) && (value as string).length === 8;
 const absent: Check = (value) => value === undefined;
 
-const firstRecord = shape<WalletRecord>({
+const recordV1 = shape<WalletRecord>({
   ...common,
   secret,
   fingerprint,
@@ -155,7 +155,7 @@ const isOfVersion1 = (value: WalletRecord): boolean =>
   value.accounts !== undefined &&
   Object.keys(value.accounts).length === 2;
 
-const record = shape<WalletRecord>({
+const recordV2 = shape<WalletRecord>({
   ...common,
   secret: maybe(secret),
   fingerprint: maybe(fingerprint),

@@ -2,7 +2,7 @@
  * Prevents two processes from using the same wallet file. Each would overwrite what the other saved, including keys.
  *
  * A plain lock file remains when its process dies, and the process id in it means nothing in another container. So this
- * uses LevelDB's lock, which belongs to the operating system and ends with its process in any case. Node.js itself
+ * uses LevelDB's lock, which belongs to the operating system and is released however its process ends. Node.js itself
  * offers no such lock.
  */
 import { mkdir } from "node:fs/promises";

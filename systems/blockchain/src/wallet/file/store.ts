@@ -70,7 +70,7 @@ export class WalletFile {
   }
 }
 
-/** The path without links in its folders. A link at its end is replaced, not followed. */
+/** Resolves symbolic links in the path's folders. Not one at its end: writing replaces that link. */
 async function realPathOf(path: string): Promise<string> {
   const folder = await realpath(dirname(path)).catch(() => dirname(path));
   return join(folder, basename(path));

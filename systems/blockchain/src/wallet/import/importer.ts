@@ -1,4 +1,4 @@
-/** Imports descriptors into a wallet: first into its file, then with their history. */
+/** Imports descriptors into a wallet: saves them in its file, then rescans the chain for their history. */
 
 import { inSlices, mapSteps, TimeSlicer } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
@@ -7,7 +7,7 @@ import type { WalletConfig } from "../config.ts";
 import { KEYPOOL_SIZE } from "../keys/branches.ts";
 import type { Branch, KeyPool } from "../keys/key-pool.ts";
 import type { Keychain } from "../keys/keychain.ts";
-import type { LedgerSync } from "../ledger-sync.ts";
+import type { TxStoreSync } from "../tx-store-sync.ts";
 import { type DescriptorRequest, type ImportPlan, planImport, requestsByPath } from "./plan.ts";
 
 export interface ImporterDependencies {
@@ -15,7 +15,7 @@ export interface ImporterDependencies {
   readonly keyPool: KeyPool;
   readonly keychain: Keychain;
   readonly book: AddressBook;
-  readonly ledgerSync: LedgerSync;
+  readonly txStoreSync: TxStoreSync;
   readonly save: () => Promise<void>;
 }
 
@@ -30,8 +30,8 @@ export async function importDescriptors(
   deps: ImporterDependencies,
   requests: readonly DescriptorRequest[],
 ): Promise<readonly ImportOutcome[]> {
-  const { config, keyPool, keychain, ledgerSync, save } = deps;
-  ledgerSync.requireIdle();
+  const { config, keyPool, keychain, txStoreSync, save } = deps;
+  txStoreSync.requireIdle();
   if (keychain.hasSecret) keychain.requireOpen();
   // Most requests name the same time, and it takes a look at every block to find its height.
   const heights = new Map<number, number>();
@@ -67,11 +67,11 @@ export async function importDescriptors(
   try {
     await save();
     isSaved = true;
-    await ledgerSync.rescan();
+    await txStoreSync.rescan();
   } catch (error) {
     // A wallet whose history this node lacks could not be loaded again.
-    const isLacking = error instanceof WalletError && (error.code === "pruned" || error.code === "scanning");
-    if (!isSaved || isLacking) await takeBack(deps, before);
+    const lacksBlocks = error instanceof WalletError && (error.code === "pruned" || error.code === "scanning");
+    if (!isSaved || lacksBlocks) await rollBack(deps, before);
     throw error;
   }
   await save();
@@ -80,7 +80,7 @@ export async function importDescriptors(
 
 type PreviousBranchState = Pick<Branch, "isActive" | "birthday"> & { readonly branch: Branch };
 
-async function takeBack(
+async function rollBack(
   { keyPool, keychain, save }: ImporterDependencies,
   before: readonly PreviousBranchState[],
 ): Promise<void> {
@@ -88,7 +88,7 @@ async function takeBack(
   for (const branch of added) keyPool.remove(branch);
   for (const { branch, isActive, birthday } of before) {
     const now = keyPool.find(branch.text)!;
-    // Addresses that were handed out meanwhile stay so.
+    // Keep the higher next index, so that an address handed out meanwhile is not reused.
     const restored =
       now === branch ? now : await keyPool.addSlowly({ ...branch, next: Math.max(branch.next, now.next) });
     Object.assign(restored, { isActive, birthday });
@@ -104,7 +104,7 @@ async function add(
   { branch, privateText, label }: ImportPlan,
 ): Promise<void> {
   const known = keyPool.find(branch.text);
-  if (known?.account) return widen(keyPool, known, branch);
+  if (known?.account) return advanceAccount(keyPool, known, branch);
   keyPool.requireRoom([branch]);
   // The label comes first, since it may be refused.
   if (label !== undefined)
@@ -116,8 +116,12 @@ async function add(
   if (added.isActive) keyPool.activate(added);
 }
 
-/** One of the wallet's own accounts stays what it is, but may have been used further than the wallet knows. */
-async function widen(keyPool: KeyPool, known: Branch, { next, birthday }: ImportPlan["branch"]): Promise<void> {
+/** Importing the descriptor of one of the wallet's own accounts only raises its next index and lowers its birthday. */
+async function advanceAccount(
+  keyPool: KeyPool,
+  known: Branch,
+  { next, birthday }: ImportPlan["branch"],
+): Promise<void> {
   keyPool.requireRoom([{ ...known, next }]);
   if (next > known.next) await inSlices(keyPool.skipTo(known, next));
   known.birthday = Math.min(known.birthday, birthday);

@@ -17,7 +17,6 @@ export interface DescriptorRequest {
   /** Whether its addresses are for change. */
   readonly internal?: boolean | undefined;
   readonly label?: string | undefined;
-  /** The first and last index. */
   readonly range?: readonly [first: number, last: number] | undefined;
   readonly nextIndex?: number | undefined;
   /** Seconds since 1970. Earlier payments are not looked for. */
@@ -39,9 +38,8 @@ export interface ImportContext {
 
 export interface ImportPlan {
   readonly branch: BranchOptions;
-  /** The descriptor with its private keys. */
   readonly privateText: string | undefined;
-  /** For the address of a descriptor that has only one. */
+  /** Only for a descriptor without a range. */
   readonly label: string | undefined;
   readonly warnings: readonly string[];
 }
@@ -73,14 +71,14 @@ export function requestsByPath(request: DescriptorRequest): readonly DescriptorR
 }
 
 /** For a descriptor of one path. Throws `bad-argument`, `not-importable` or `DescriptorError`. */
-export function planImport(request: DescriptorRequest, facts: ImportContext): ImportPlan {
+export function planImport(request: DescriptorRequest, context: ImportContext): ImportPlan {
   const { active = false, internal = false, label, timestamp } = request;
-  const parsed = parseDescriptor(request.descriptor, facts.network, { requireChecksum: true });
+  const parsed = parseDescriptor(request.descriptor, context.network, { requireChecksum: true });
   const warnings: string[] = [];
-  const range = rangeOf(request, parsed, facts.lookAhead, warnings);
+  const range = rangeOf(request, parsed, context.lookAhead, warnings);
   checkUse(request, parsed);
-  const { descriptor, text } = formsOf(parsed, facts, warnings);
-  const known = facts.known(text);
+  const { descriptor, text } = checkedPublicForm(parsed, context, warnings);
+  const known = context.known(text);
   if (known && parsed.isRange && (range.start > known.start || range.end < known.end) && !known.account)
     return refuse(`new range must include current range = [${known.start},${known.end - 1}]`);
   if (active && !parsed.outputType) warnings.push("Unknown output type, cannot set descriptor to active.");
@@ -90,12 +88,14 @@ export function planImport(request: DescriptorRequest, facts: ImportContext): Im
       text,
       isActive: active && parsed.outputType !== undefined,
       isChange: internal,
-      birthday: facts.heightSince(timestamp - CLOCK_TOLERANCE_SECONDS),
+      birthday: context.heightSince(timestamp - CLOCK_TOLERANCE_SECONDS),
       timestamp,
       ...range,
-      lookAhead: facts.lookAhead,
+      lookAhead: context.lookAhead,
     },
-    privateText: facts.hasSecret ? joinedText(facts.imported(text), request.descriptor, facts.network) : undefined,
+    privateText: context.hasSecret
+      ? joinedText(context.imported(text), request.descriptor, context.network)
+      : undefined,
     label: parsed.isRange || internal ? undefined : (label ?? ""),
     warnings,
   };
@@ -134,7 +134,7 @@ function checkUse({ active, internal, label, range }: DescriptorRequest, parsed:
 }
 
 /** The descriptor without its private keys. */
-function formsOf(
+function checkedPublicForm(
   parsed: Descriptor,
   { network, hasSecret, imported }: ImportContext,
   warnings: string[],

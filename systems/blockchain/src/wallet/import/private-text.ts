@@ -11,19 +11,19 @@ export function joinedText(known: string | undefined, given: string, prefixes: D
   if (known === undefined) return given;
   const { expression } = parseDescriptor(given, prefixes);
   const earlier = keysOf(parseDescriptor(known, prefixes).expression);
-  const better = new Map<KeyExpression, KeyExpression>();
+  const knownPrivateKeys = new Map<KeyExpression, KeyExpression>();
   for (const [at, key] of keysOf(expression).entries())
-    if (!key.hasPrivateKey && earlier[at]?.hasPrivateKey) better.set(key, earlier[at]);
-  if (better.size === 0) return given;
+    if (!key.hasPrivateKey && earlier[at]?.hasPrivateKey) knownPrivateKeys.set(key, earlier[at]);
+  if (knownPrivateKeys.size === 0) return given;
   return withChecksum(
     expressionText(
-      withKeys(expression, (key) => preferPrivate(better.get(key) ?? key)),
+      withKeys(expression, (key) => preferPrivate(knownPrivateKeys.get(key) ?? key)),
       "private",
     )!,
   );
 }
 
-/** A key whose private text is its public one if there is no other. */
+/** Wraps a key so that its private form falls back to the public one if there is no private key. */
 const preferPrivate = (key: KeyExpression): KeyExpression => ({
   isRange: key.isRange,
   hasPrivateKey: key.hasPrivateKey,

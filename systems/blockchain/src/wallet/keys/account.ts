@@ -6,14 +6,17 @@ import { HARDENED_OFFSET, HDKey } from "@scure/bip32";
 import type { AddressType, Purpose } from "../types.ts";
 
 export const purposes: readonly Purpose[] = [44, 49, 84, 86];
-/** Every wallet with words has these accounts. The others are added once somebody asks for an address of their type. */
+/**
+ * Every wallet with a mnemonic has these accounts. The others are added once somebody asks for an address of their
+ * type.
+ */
 export const firstPurposes: readonly Purpose[] = [84, 86];
 
 const TYPES = { 44: "legacy", 49: "p2sh-segwit", 84: "bech32", 86: "bech32m" } as const;
 
 export const purposeOf = (type: AddressType): Purpose => purposes.find((purpose) => TYPES[purpose] === type)!;
 
-/** Branch 0 is for addresses that payers get, branch 1 for change. */
+/** Branch 0 is for receiving addresses, branch 1 for change. */
 export type BranchNumber = 0 | 1;
 export const branchNumbers: readonly BranchNumber[] = [0, 1];
 
@@ -22,9 +25,12 @@ export interface AccountBranch {
   readonly branch: BranchNumber;
 }
 
-/** `mark` stands after hardened steps. */
-export const pathText = (path: readonly number[], mark = "'"): string =>
-  ["m", ...path.map((step) => (step >= HARDENED_OFFSET ? `${step - HARDENED_OFFSET}${mark}` : String(step)))].join("/");
+/** Formats a derivation path, such as `m/84'/1'/0'`. */
+export const pathText = (path: readonly number[], hardenedSuffix = "'"): string =>
+  [
+    "m",
+    ...path.map((step) => (step >= HARDENED_OFFSET ? `${step - HARDENED_OFFSET}${hardenedSuffix}` : String(step))),
+  ].join("/");
 
 const WRAPPERS: Readonly<Record<Purpose, (key: string) => string>> = {
   44: (key) => `pkh(${key})`,

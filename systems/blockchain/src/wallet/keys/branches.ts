@@ -10,7 +10,7 @@ import type { Branch, BranchOptions } from "./key-pool.ts";
 /** How many addresses of an imported descriptor are usually watched after the last used one, as in Bitcoin Core. */
 export const KEYPOOL_SIZE = 1_000;
 
-/** The text by which a wallet knows a descriptor. Undefined if it takes a private key to derive its scripts. */
+/** A descriptor's normalized public form, which identifies it. Undefined if deriving its scripts needs private keys. */
 export function publicForm(
   descriptor: Descriptor,
   network: WalletNetwork,

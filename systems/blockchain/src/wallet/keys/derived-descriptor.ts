@@ -13,20 +13,20 @@ export function descriptorTextAt(
   index: number,
   prefixes: AddressPrefixes,
 ): string | undefined {
-  let isWhole = true;
+  let hasAllKeys = true;
   // Keys of taproot are written without their first byte.
   const isXOnly = expression.name === "tr" || expression.name === "rawtr";
   const pinned = withKeys(expression, (key: KeyExpression) => {
     const derived = key.derive(index);
-    isWhole &&= derived !== undefined;
+    hasAllKeys &&= derived !== undefined;
     return derived ? new KeyWithOrigin(derived, new PlainKey(derived.publicKey, isXOnly, prefixes), "h") : key;
   });
-  return isWhole ? expressionText(pinned, "public") : undefined;
+  return hasAllKeys ? expressionText(pinned, "public") : undefined;
 }
 
 /**
  * The descriptor that follows from a script and what the wallet knows about its keys, without its checksum. Undefined
- * if nobody knows how to spend the script.
+ * if the script is not solvable.
  */
 export function descriptorOf({ branch, index, script }: OwnedScript, prefixes: AddressPrefixes): string | undefined {
   const { descriptor } = branch;

@@ -1,7 +1,7 @@
 /**
  * Descriptors whose last step is hardened, such as those of wallets that Bitcoin Core migrated from its legacy format.
- * Their public keys follow only from the private ones, so they are kept for as far as the wallet looks ahead. A locked
- * wallet can't add any.
+ * Their public keys follow only from the private ones, so they are stored up to the gap limit. A locked wallet can't
+ * add any.
  */
 import type { Descriptor } from "../../descriptors/descriptor.ts";
 import { parseDescriptor } from "../../descriptors/descriptor.ts";
@@ -9,9 +9,9 @@ import type { DescriptorPrefixes } from "../../descriptors/parse-key.ts";
 import { descriptorTextAt } from "./derived-descriptor.ts";
 
 export interface HardenedDescriptor extends Descriptor {
-  /** The descriptors of single indexes that are known. */
+  /** The public descriptor of each index that has been derived. */
   readonly derived: Map<number, string>;
-  /** False if the private keys give others than those that are known. True while the wallet is locked. */
+  /** Whether the stored descriptor of an index matches the private keys. Always true while the wallet is locked. */
   isGenuine(index: number): boolean;
 }
 

@@ -37,7 +37,7 @@ export interface BranchOptions {
   /** The first index, and the first index after all that were handed out or paid. */
   readonly start?: number | undefined;
   readonly next: number;
-  /** The first index that need not be watched, unless later payments demand it. */
+  /** The end of the range to derive (exclusive). Payments near it extend the range. */
   readonly end?: number | undefined;
   /** How many addresses to watch after the last used one. */
   readonly lookAhead: number;
@@ -59,20 +59,20 @@ export interface OwnedScript {
   readonly branch: Branch;
   readonly index: number;
   readonly script: Buffer;
-  /** The only key. Undefined if there are none or several. */
+  /** The script's public key. Undefined unless it has exactly one. */
   readonly publicKey: Buffer | undefined;
 }
 
 const sameType = (a: Branch, b: Branch): boolean => a.descriptor.outputType === b.descriptor.outputType;
 
-const unused = (options: BranchOptions): Branch => {
+const emptyBranch = (options: BranchOptions): Branch => {
   const start = options.start ?? 0;
   return { ...options, start, end: start, scripts: [] };
 };
 
 const endOf = ({ end = 0, next, lookAhead }: BranchOptions): number => Math.max(end, next + lookAhead);
 /** BIP 32 has no further indexes without the private key. */
-const LAST_END = 2 ** 31;
+const MAX_END_INDEX = 2 ** 31;
 
 const keyCount = ({ descriptor, start = 0 }: BranchOptions, end: number): number =>
   (descriptor.isRange ? end - start : 1) * Math.max(1, keysOf(descriptor.expression).length);
@@ -83,7 +83,7 @@ export class KeyPool {
   readonly #branches: Branch[] = [];
   readonly #byScript = new Map<string, OwnedScript>();
   readonly #byKey = new Map<string, OwnedScript[]>();
-  /** The lengths of all our scripts. Most scripts of a block can be told by that alone. */
+  /** The lengths of all our scripts. Most scripts of a block can be ruled out by length alone. */
   readonly #lengths = new Set<number>();
   #size = 0;
   #version = 0;
@@ -96,7 +96,6 @@ export class KeyPool {
     return this.#branches;
   }
 
-  /** The number of scripts. */
   get size(): number {
     return this.#size;
   }
@@ -108,27 +107,26 @@ export class KeyPool {
 
   /** Replaces the branch with the same descriptor, if there is one. */
   add(options: BranchOptions): Branch {
-    const branch = unused(options);
+    const branch = emptyBranch(options);
     this.#derive(branch, endOf(options));
     this.#put(branch);
     return branch;
   }
 
-  /** As `add`, but lets other work go on while it derives a long range. */
+  /** As `add`, but yields to the event loop while it derives a long range. */
   async addSlowly(options: BranchOptions): Promise<Branch> {
-    const branch = unused(options);
+    const branch = emptyBranch(options);
     await inSlices(this.#deriving(branch, endOf(options)));
     this.#put(branch);
     return branch;
   }
 
-  /** Forgets a branch. */
   remove(branch: Branch): void {
     this.#branches.splice(this.#branches.indexOf(branch), 1);
-    this.#forget(branch);
+    this.#unindex(branch);
   }
 
-  #forget(branch: Branch): void {
+  #unindex(branch: Branch): void {
     this.#size -= branch.scripts.length;
     const lost = branch.scripts.filter(({ script }) => this.#byScript.get(scriptKey(script))?.branch === branch);
     for (const { script } of lost) this.#byScript.delete(scriptKey(script));
@@ -149,7 +147,7 @@ export class KeyPool {
     if (at < 0) return void this.#branches.push(branch);
     const replaced = this.#branches[at]!;
     this.#branches[at] = branch;
-    this.#forget(replaced);
+    this.#unindex(replaced);
   }
 
   find(text: string): Branch | undefined {
@@ -171,12 +169,11 @@ export class KeyPool {
     branch.isActive = true;
   }
 
-  /** The owner of a scriptPubKey, if it is ours. */
   ownerOf(script: Buffer): OwnedScript | undefined {
     return this.#lengths.has(script.length) ? this.#byScript.get(scriptKey(script)) : undefined;
   }
 
-  /** What uses a public key of ours. Accepts compressed keys, and the 32-byte keys of taproot. */
+  /** Our scripts that contain a public key. Accepts compressed keys, and the 32-byte keys of taproot. */
   ownersOfKey(publicKey: Buffer): readonly OwnedScript[] {
     return this.#byKey.get(xOnly(publicKey).toString("latin1")) ?? [];
   }
@@ -230,11 +227,11 @@ export class KeyPool {
    * Throws `bad-argument` if the wallet would have too many keys with these branches, which are new or wider. All keys
    * stay in memory and are derived again at each start, so a wallet with too many could never be loaded again.
    */
-  requireRoom(wanted: readonly BranchOptions[]): void {
+  requireRoom(branches: readonly BranchOptions[]): void {
     const keys = new Map(this.#branches.map((branch) => [branch.text, keyCount(branch, branch.end)]));
     const sum = (): number => [...keys.values()].reduce((all, count) => all + count, 0);
     const before = sum();
-    for (const branch of wanted)
+    for (const branch of branches)
       keys.set(branch.text, Math.max(keys.get(branch.text) ?? 0, keyCount(branch, endOf(branch))));
     if (sum() <= Math.max(before, limits.watchedKeys)) return;
     throw new WalletError(
@@ -266,7 +263,7 @@ export class KeyPool {
   }
 
   *#deriving(branch: Branch, end: number): Steps<void> {
-    const last = branch.descriptor.isRange ? Math.min(end, LAST_END) : 1;
+    const last = branch.descriptor.isRange ? Math.min(end, MAX_END_INDEX) : 1;
     while (branch.end < last) {
       const expansion = branch.descriptor.expand(branch.end);
       if (!expansion) return;

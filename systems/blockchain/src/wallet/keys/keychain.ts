@@ -29,7 +29,7 @@ interface UnlockedSecrets {
   readonly secret: Buffer;
   /** The key that encrypts the secret on disk. Undefined without a passphrase. */
   readonly sealKey: Buffer | undefined;
-  /** Undefined for a wallet without words. */
+  /** Undefined for a wallet without a mnemonic. */
   readonly accounts: Readonly<Record<Purpose, HDKey>> | undefined;
 }
 
@@ -43,32 +43,38 @@ export class Keychain {
   #until = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  private constructor(facts: KeyRecord, options: KeychainOptions) {
+  private constructor(keyRecord: KeyRecord, options: KeychainOptions) {
     this.#options = options;
-    this.#keyRecord = { fingerprint: facts.fingerprint, accounts: facts.accounts };
-    this.#secret = facts.secret;
+    this.#keyRecord = { fingerprint: keyRecord.fingerprint, accounts: keyRecord.accounts };
+    this.#secret = keyRecord.secret;
   }
 
   /** Creates a keychain from the record in the wallet file. It is unlocked at once if there is no passphrase. */
-  static async load(facts: KeyRecord, options: KeychainOptions): Promise<Keychain> {
-    const keychain = new Keychain(facts, options);
-    if (facts.secret?.kind === "plain") await keychain.#openWith(Buffer.from(facts.secret.secret, "hex"), undefined);
+  static async load(keyRecord: KeyRecord, options: KeychainOptions): Promise<Keychain> {
+    const keychain = new Keychain(keyRecord, options);
+    if (keyRecord.secret?.kind === "plain")
+      await keychain.#openWith(Buffer.from(keyRecord.secret.secret, "hex"), undefined);
     return keychain;
   }
 
   /**
    * Creates the record of a new or restored wallet. Overwrites `entropy` with zeros. Without entropy, the wallet has no
-   * words and no accounts.
+   * mnemonic and no accounts.
    */
   static async create(
     secret: { readonly entropy: Buffer; readonly extension: string; readonly passphrase: string | undefined },
     options: KeychainOptions,
   ): Promise<KeyRecord> {
     const bytes = encodeSecret(secret.entropy, secret.extension);
-    const facts = secret.entropy.length > 0 ? await factsOf(secret, options) : {};
-    const kept = await toStoredSecret(bytes, secret.passphrase, associatedDataOf(options.network, facts), options.cost);
+    const keyRecord = secret.entropy.length > 0 ? await keyRecordOf(secret, options) : {};
+    const stored = await toStoredSecret(
+      bytes,
+      secret.passphrase,
+      associatedDataOf(options.network, keyRecord),
+      options.cost,
+    );
     for (const buffer of [bytes, secret.entropy]) buffer.fill(0);
-    return { ...facts, secret: kept };
+    return { ...keyRecord, secret: stored };
   }
 
   get record(): KeyRecord {
@@ -138,15 +144,15 @@ export class Keychain {
   }
 
   /**
-   * The public keys of all accounts that the words give. The wallet's record may lack some: they are added when they
-   * are needed. Throws `locked`.
+   * The public keys of all accounts that the mnemonic derives. The wallet's record may lack some: they are added when
+   * they are needed. Throws `locked`.
    */
   accounts(): Readonly<Record<Purpose, string>> | undefined {
     const { accounts } = this.#requireUnlocked();
     return accounts && publicKeysOf(accounts);
   }
 
-  /** Accounts whose public keys are now on disk. */
+  /** Replaces the account keys in the record, after an account was added or removed again. */
   adoptAccounts(accounts: NonNullable<WalletRecord["accounts"]>): void {
     this.#keyRecord = { ...this.#keyRecord, accounts };
   }
@@ -217,7 +223,6 @@ export class Keychain {
     this.#requireUnlocked();
   }
 
-  /** Stops the timer and wipes the keys. */
   close(): void {
     clearTimeout(this.#timer);
     this.#wipe();
@@ -293,7 +298,7 @@ async function derive(entropy: Buffer, extension: string, { coinType, versions }
   return derived;
 }
 
-async function factsOf(secret: { readonly entropy: Buffer; readonly extension: string }, options: KeychainOptions) {
+async function keyRecordOf(secret: { readonly entropy: Buffer; readonly extension: string }, options: KeychainOptions) {
   const { fingerprint, accounts } = await derive(secret.entropy, secret.extension, options);
   const known = publicKeysOf(accounts);
   for (const purpose of purposes) accounts[purpose].wipePrivateData();

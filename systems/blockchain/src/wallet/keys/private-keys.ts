@@ -20,7 +20,7 @@ export type KeySource = <T>(publicKey: Buffer, use: (privateKey: Buffer) => T) =
  */
 export function privateKeys(keyPool: KeyPool, keychain: Keychain, prefixes: DescriptorPrefixes): KeySource {
   const known = new Map<string, Descriptor>();
-  const read = (text: string): Descriptor => {
+  const parseCached = (text: string): Descriptor => {
     const descriptor = known.get(text) ?? parseDescriptor(text, prefixes);
     known.set(text, descriptor);
     return descriptor;
@@ -28,13 +28,13 @@ export function privateKeys(keyPool: KeyPool, keychain: Keychain, prefixes: Desc
   return (publicKey, use) => {
     const tried = new Set<Branch>();
     for (const owned of keyPool.ownersOfKey(publicKey)) {
-      // A key at several indexes of a descriptor is at all of them, perhaps thousands, and private at none or all.
+      // Try each descriptor once: a fixed key occurs at all its indexes, perhaps thousands, and is the same at each.
       if (tried.has(owned.branch)) continue;
       tried.add(owned.branch);
       const { account } = owned.branch;
       if (account) return keychain.withKey(account, owned.index, use);
       const text = keychain.imported(owned.branch.text);
-      const found = text === undefined ? undefined : withImported(read(text), owned.index, publicKey, use);
+      const found = text === undefined ? undefined : withImported(parseCached(text), owned.index, publicKey, use);
       if (found) return found.result;
     }
     return undefined;

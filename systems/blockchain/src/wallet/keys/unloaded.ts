@@ -17,19 +17,19 @@ export class UnloadedKeyPools {
   }
 
   owns(record: WalletRecord, script: Buffer): boolean {
-    const keyPool = this.#keyPools.get(record.name) ?? this.#read(record);
+    const keyPool = this.#keyPools.get(record.name) ?? this.#load(record);
     const owned = keyPool.ownerOf(script);
     if (owned) keyPool.markUsed(owned);
     return owned !== undefined;
   }
 
-  /** The wallet is loaded, or was changed. */
+  /** Drops a wallet's cached key pool. Call this when the wallet is loaded or changed. */
   forget(name: string): void {
     this.#keyPools.delete(name);
   }
 
   /** The wallet may have been paid since it was unloaded, which adds scripts. */
-  #read(record: WalletRecord): KeyPool {
+  #load(record: WalletRecord): KeyPool {
     const keyPool = this.#create(record);
     for (const { scripts } of keyPool.branches)
       for (const owned of scripts) if (this.#chain.isUsed(owned.script)) keyPool.markUsed(owned);

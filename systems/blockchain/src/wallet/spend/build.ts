@@ -42,9 +42,7 @@ export interface BuildOptions {
   readonly avoidPartialSpends?: boolean | undefined;
   /** In satoshis per virtual byte. */
   readonly feeRate: number;
-  /**
-   * What these coins' unconfirmed ancestors lack to reach the fee rate. The payment makes up for it. Default: nothing.
-   */
+  /** The extra fee that lifts these coins' unconfirmed ancestors to the fee rate (CPFP). Default: 0. */
   readonly ancestorFee?: ((coins: readonly SpendableCoin[]) => number) | undefined;
   /** The lowest fee, whatever the rate. BIP 125 requires one for a replacement. */
   readonly minFee?: (vsize: number) => number;
@@ -124,14 +122,14 @@ function* choose(
   function* select(groups: readonly Group[]): Steps<Selection<Group> | undefined> {
     return yield* selectCoins(yield* mapSteps(groups, (group) => candidateOf(group, ancestorFee(group))), goal);
   }
-  const { whole, all } = options.avoidPartialSpends
+  const { preferred, all } = options.avoidPartialSpends
     ? yield* byAddress(maySpend)
-    : { whole: [], all: yield* mapSteps(maySpend, (coin) => [coin]) };
-  const selection = (whole.length > 0 && (yield* select(whole))) || (yield* select(all));
+    : { preferred: [], all: yield* mapSteps(maySpend, (coin) => [coin]) };
+  const selection = (preferred.length > 0 && (yield* select(preferred))) || (yield* select(all));
   if (!selection) return insufficient(options);
   const groups = selection.coins.map(({ coin }) => coin);
   const coins = [...mustSpend, ...groups.flat()];
-  // The selection counted ancestors once for each group. What several share is paid for only once, and left over.
+  // The selection counted ancestors once for each group. Shared ancestors are paid only once, which leaves a surplus.
   const saved = [mustSpend, ...groups].reduce((sum, group) => sum + ancestorFee(group), -ancestorFee(coins));
   return { coins, hasChange: selection.hasChange || saved > goal.costOfChange };
 }
@@ -147,9 +145,9 @@ const candidateOf = (group: Group, ancestorFee: number): Candidate<Group> => ({
 /** An address with more coins has several groups, as in Bitcoin Core. Otherwise it could be too large to be spent. */
 const MAX_IN_GROUP = 100;
 
-/** `whole` leaves out the rest of addresses that have full groups. It is spent last. */
+/** Groups coins by address. `preferred` omits the partial last group of an address that has full ones. */
 function* byAddress(coins: readonly SpendableCoin[]): Steps<{
-  readonly whole: readonly Group[];
+  readonly preferred: readonly Group[];
   readonly all: readonly Group[];
 }> {
   const groups: SpendableCoin[][] = [];
@@ -168,9 +166,9 @@ function* byAddress(coins: readonly SpendableCoin[]): Steps<{
   const full = new Set(
     groups.filter(({ length }) => length === MAX_IN_GROUP).map(([coin]) => coin!.script.toString("latin1")),
   );
-  const isRest = (group: Group): boolean =>
+  const isPartialGroup = (group: Group): boolean =>
     group.length < MAX_IN_GROUP && full.has(group[0]!.script.toString("latin1"));
-  return { whole: full.size > 0 ? groups.filter((group) => !isRest(group)) : [], all: groups };
+  return { preferred: full.size > 0 ? groups.filter((group) => !isPartialGroup(group)) : [], all: groups };
 }
 
 /** The weight of everything except the selected coins. Assumes the longest form of the counts. */

@@ -4,9 +4,9 @@ import { type Transaction, type TxOutput, txVsize } from "../../primitives/trans
 import { mapSteps, type Steps } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
 import type { WalletDefaults } from "../config.ts";
-import type { Ledger } from "../ledger/ledger.ts";
-import type { WalletTx } from "../ledger/wallet-tx.ts";
-import { outpointAt } from "../ledger/wallet-tx.ts";
+import type { TxStore } from "../tx-store/tx-store.ts";
+import type { WalletTx } from "../tx-store/wallet-tx.ts";
+import { outpointAt } from "../tx-store/wallet-tx.ts";
 import type { SentPayment } from "../types.ts";
 import { type BuiltTransaction, buildTransaction } from "./build.ts";
 import { feeRateFor } from "./fee-rate.ts";
@@ -18,7 +18,7 @@ import { ancestorFee, checkedFee, MAX_FEE, type SpendView, spendableCoins, spend
  * too.
  */
 const BUMP_STEP = 5;
-/** Each halves the error. */
+/** The number of bisection steps in `rateOf`. */
 const RATE_STEPS = 14;
 
 export interface BumpOptions {
@@ -32,7 +32,7 @@ export interface BumpOptions {
   readonly changeIndex?: number | undefined;
   /** Whether the fee can be raised once more. Default: true. */
   readonly replaceable?: boolean | undefined;
-  /** Refuses a fee rate that exceeds the old one by less, instead of paying a little more than asked. */
+  /** The minimum increase of the fee rate. If set, a smaller one is refused instead of being raised to fit. */
   readonly leastStep?: number | undefined;
   /** As for a payment. */
   readonly onSigned?: ((sent: SentPayment & { readonly oldFee: number }) => Promise<void>) | undefined;
@@ -52,23 +52,23 @@ export interface ChangeTarget {
  * original inputs stay, so that never both transactions can be confirmed.
  */
 export function* planBump(view: SpendView, wtx: WalletTx, options: BumpOptions, change: ChangeTarget): Steps<Bump> {
-  const { ledger, config } = view;
-  const original = bumpable(ledger, wtx);
-  const oldFee = ledger.debitOf(wtx).value - wtx.outputValue;
+  const { txStore, config } = view;
+  const original = bumpable(txStore, wtx);
+  const oldFee = txStore.debitOf(wtx).value - wtx.outputValue;
   const vsize = txVsize(original);
   const kept = options.outputs ?? original.outputs;
   const changeAt = changeIndexOf(wtx, options, original);
   const payments = kept.filter((_, index) => index !== changeAt);
-  const mustSpend = wtx.inputs.map((outpoint) => spendableOf(ledger.coin(outpoint)!));
+  const mustSpend = wtx.inputs.map((outpoint) => spendableOf(txStore.coin(outpoint)!));
   const rate =
     options.feeRate ??
     Math.max(
       rateOf(oldFee, vsize, (rate) => ancestorFee(config, rate, mustSpend)(mustSpend)) + BUMP_STEP,
       feeRateFor(config, options, view.defaultFeeRate).rate,
     );
-  const missing = ancestorFee(config, rate, mustSpend);
+  const ancestorFeeOf = ancestorFee(config, rate, mustSpend);
   if (options.feeRate !== undefined)
-    checkCost({ fee: Math.ceil(rate * vsize) + missing(mustSpend), oldFee, vsize }, options, config);
+    checkCost({ fee: Math.ceil(rate * vsize) + ancestorFeeOf(mustSpend), oldFee, vsize }, options, config);
   const taken = new Set(wtx.inputs);
   const others = (yield* spendableCoins(view, { minDepth: 1 })).filter(({ outpoint }) => !taken.has(outpoint));
   const built = yield* buildTransaction({
@@ -78,7 +78,7 @@ export function* planBump(view: SpendView, wtx: WalletTx, options: BumpOptions, 
     mustSpend,
     maySpend: yield* mapSteps(others, spendableOf),
     feeRate: rate,
-    ancestorFee: missing,
+    ancestorFee: ancestorFeeOf,
     // BIP 125: the replacement must pay the old fee, plus the relay fee for its own size.
     minFee: (vsize) => oldFee + Math.ceil(vsize * Math.max(1, config.pool.minimumFeeRate())),
     replaceable: options.replaceable ?? true,
@@ -90,8 +90,8 @@ export function* planBump(view: SpendView, wtx: WalletTx, options: BumpOptions, 
 }
 
 /**
- * The fee rate that a payment had in mind. A part of its fee made up for cheap ancestors. As a rate of its own, that
- * part would be paid for the ancestors too, and double the fee with each bump.
+ * A payment's own fee rate, without the part of its fee that paid for low-fee ancestors (CPFP). If that part were
+ * counted, the replacement would pay for the ancestors twice, and each bump would double the fee.
  */
 function rateOf(fee: number, vsize: number, ancestorFeeAt: (rate: number) => number): number {
   let [low, high] = [0, fee / vsize];
@@ -154,13 +154,13 @@ function checkCost(
 /** Satoshis as coins, with at least two decimals. */
 const coinsText = (satoshis: number): string => (satoshis / 1e8).toFixed(8).replace(/0{1,6}$/, "");
 
-function bumpable(ledger: Ledger, wtx: WalletTx): Transaction {
+function bumpable(txStore: TxStore, wtx: WalletTx): Transaction {
   const refuse = (why: string): never => {
     throw new WalletError("not-bumpable", why);
   };
-  if (wtx.credits.some(({ vout }) => ledger.spendersOf(outpointAt(wtx, vout)).length > 0))
+  if (wtx.credits.some(({ vout }) => txStore.spendersOf(outpointAt(wtx, vout)).length > 0))
     throw new WalletError("bad-argument", "Transaction has descendants in the wallet");
-  const state = ledger.state(wtx);
+  const state = txStore.state(wtx);
   if (wtx.block || state === "conflicted")
     return refuse("Transaction has been mined, or is conflicted with a mined transaction");
   if (!wtx.replaceable) return refuse("Transaction is not BIP 125 replaceable");
@@ -168,7 +168,7 @@ function bumpable(ledger: Ledger, wtx: WalletTx): Transaction {
     return refuse(
       `Cannot bump transaction ${hashText(wtx.txid)} which was already bumped by transaction ${wtx.note.replacedBy}`,
     );
-  if (!ledger.debitOf(wtx).all) return refuse("Transaction contains inputs that don't belong to this wallet");
+  if (!txStore.debitOf(wtx).all) return refuse("Transaction contains inputs that don't belong to this wallet");
   if (state === "abandoned" || !wtx.transaction)
     return refuse(`The transaction is ${state}; its coins are free to be spent anew`);
   return wtx.transaction;

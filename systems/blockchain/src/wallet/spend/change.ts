@@ -36,7 +36,7 @@ export function changeFor(
   const fallback = preferred ?? (addressType === "legacy" ? addressType : typeLike(outputs));
   const types = changeType ? [changeType] : [fallback, ...addressTypes.toReversed()];
   const fitting = types.flatMap((type) => keyPool.active(type, true) ?? []);
-  // A wallet may watch descriptors that it can't spend from. Change goes there only if there are no others.
+  // A wallet may watch descriptors that are not solvable. Change goes there only if there are no others.
   const branch = fitting.find(({ scripts: [one] }) => one && inputWeightOf(one) !== undefined) ?? fitting[0];
   if (branch) {
     const owned = keyPool.peek(branch);

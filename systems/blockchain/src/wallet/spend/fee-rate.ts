@@ -25,13 +25,14 @@ export interface FeeRate {
  * The requested rate, or else `fallback`, which the user set for all payments, or else the estimate. Except with
  * `allowLowFee`, never less than the mempool accepts. Throws `bad-fee`.
  */
-export function feeRateFor(config: WalletConfig, asked: FeeRequest, fallback?: number): FeeRate {
+export function feeRateFor(config: WalletConfig, request: FeeRequest, fallback?: number): FeeRate {
   const { pool, fallbackFeeRate = FALLBACK_FEE_RATE, lowestFeeRate = 0 } = config;
   const minimum = Math.max(pool.minimumFeeRate(), lowestFeeRate);
-  if (asked.feeRate !== undefined) return { rate: checked(asked.feeRate, minimum, asked), reason: "PayTxFee set" };
-  if (fallback && asked.confirmationTarget === undefined)
+  if (request.feeRate !== undefined)
+    return { rate: checked(request.feeRate, minimum, request), reason: "PayTxFee set" };
+  if (fallback && request.confirmationTarget === undefined)
     return { rate: Math.max(fallback, minimum), reason: "PayTxFee set" };
-  const estimate = pool.feeRate(asked.confirmationTarget ?? config.confirmationTarget ?? DEFAULT_TARGET_BLOCKS);
+  const estimate = pool.feeRate(request.confirmationTarget ?? config.confirmationTarget ?? DEFAULT_TARGET_BLOCKS);
   const rate = estimate ?? fallbackFeeRate;
   if (rate === 0)
     throw new WalletError(

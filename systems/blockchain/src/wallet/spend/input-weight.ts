@@ -1,4 +1,4 @@
-/** What an input weighs that spends a wallet's output, which depends on the output's descriptor. */
+/** Estimates the weight of the input that spends a wallet's output, from the output's descriptor. */
 import { isPoint } from "tiny-secp256k1";
 import { destinationOf } from "../../address/scripts.ts";
 import { decodeMiniscript, literalKey } from "../../descriptors/miniscript/decode.ts";
@@ -14,8 +14,8 @@ import { INPUT_BASE, keyInputWeight, MAX_STANDARD_WEIGHT } from "./weights.ts";
 const known = new WeakMap<OwnedScript["branch"], Map<number, number | undefined>>();
 
 /**
- * The weight of an input that spends this output. Undefined if nobody knows how to spend it. All scripts of a branch
- * with the same length weigh the same, so this is calculated once for each.
+ * The weight of an input that spends this output. Undefined if it is not solvable. All scripts of a branch with the
+ * same length weigh the same, so this is calculated once for each.
  */
 export function inputWeightOf({ branch, index, script }: OwnedScript): number | undefined {
   const weights = known.get(branch) ?? new Map<number, number | undefined>();
@@ -31,7 +31,7 @@ export function isLegacy(owned: OwnedScript): boolean {
   return !witnessProgram(solutionOf(owned)?.redeemScript ?? owned.script);
 }
 
-/** What it takes to weigh an input, whoever owns the coin. */
+/** The solving data (scripts and public keys) from which an input's weight follows. */
 export type Solution = Pick<Expansion, "redeemScript" | "witnessScript"> & {
   readonly keys: readonly { readonly publicKey: Buffer }[];
 };
@@ -51,7 +51,7 @@ export function weigh(expansion: Solution, script: Buffer): number | undefined {
     case "scripthash":
       return wrappedWeight(expansion);
     default:
-      return add(INPUT_BASE, stackBytes(script), 4);
+      return addBytes(INPUT_BASE, stackBytes(script), 4);
   }
 }
 
@@ -62,7 +62,7 @@ function wrappedWeight(expansion: Solution): number | undefined {
   const { redeemScript, witnessScript } = expansion;
   if (!redeemScript) return undefined;
   const push = (redeemScript.length > 75 ? (redeemScript.length > 255 ? 3 : 2) : 1) + redeemScript.length;
-  if (witnessScript) return add(witnessWeight(expansion), push, 4);
+  if (witnessScript) return addBytes(witnessWeight(expansion), push, 4);
   if (destinationOf(redeemScript)?.kind === "witness_v0_keyhash") return keyInputWeight["p2sh-segwit"];
   const stack = stackBytes(redeemScript);
   if (stack === undefined) return undefined;
@@ -73,7 +73,7 @@ function wrappedWeight(expansion: Solution): number | undefined {
 function witnessWeight({ witnessScript: script, keys }: Solution): number | undefined {
   if (!script) return undefined;
   const stack = stackBytes(script) ?? miniscriptBytes(script, keys);
-  return add(INPUT_BASE + 1 + compactSizeLength(script.length) + script.length, stack, 1);
+  return addBytes(INPUT_BASE + 1 + compactSizeLength(script.length) + script.length, stack, 1);
 }
 
 function miniscriptBytes(script: Buffer, keys: Solution["keys"]): number | undefined {
@@ -88,14 +88,14 @@ function miniscriptBytes(script: Buffer, keys: Solution["keys"]): number | undef
   return node && witnessBytes(node).satisfy;
 }
 
-/** The length of what unlocks a script with its keys. */
+/** The size in bytes of the signatures and keys that satisfy a script. */
 function stackBytes(script: Buffer): number | undefined {
-  const wanted = requiredKeysOf(script);
-  return wanted && bytesOf(wanted);
+  const required = requiredKeysOf(script);
+  return required && bytesOf(required);
 }
 
 const bytesOf = ({ needed, isMultisig, hash }: RequiredKeys): number =>
   needed * SIGNATURE + (isMultisig ? 1 : 0) + (hash ? 1 + 33 : 0);
 
-const add = (weight: number | undefined, bytes: number | undefined, factor: number): number | undefined =>
+const addBytes = (weight: number | undefined, bytes: number | undefined, factor: number): number | undefined =>
   weight === undefined || bytes === undefined ? undefined : Math.min(weight + bytes * factor, MAX_STANDARD_WEIGHT + 1);

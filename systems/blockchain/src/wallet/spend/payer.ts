@@ -8,7 +8,7 @@ import { BlockchainError, messageOf } from "../../errors.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { encodeTransaction, outPointKey, type Transaction, txid, txVsize } from "../../primitives/transaction.ts";
 import { WalletError } from "../../wallet-error.ts";
-import type { TxNote, WalletTx } from "../ledger/wallet-tx.ts";
+import type { TxNote, WalletTx } from "../tx-store/wallet-tx.ts";
 import type { AddressType, Payment, SendOptions, SentPayment } from "../types.ts";
 import type { BuiltTransaction, PaymentOutput } from "./build.ts";
 import type { Bump, BumpOptions } from "./bump.ts";
@@ -24,10 +24,10 @@ export interface PayerDependencies extends PlannerDependencies {
   readonly lock: (outpoints: readonly string[], locked: boolean) => void;
   readonly save: () => Promise<void>;
   /** Removes a payment that was never sent. */
-  readonly takeBack: (wtx: WalletTx) => void;
+  readonly discardUnsent: (wtx: WalletTx) => void;
 }
 
-/** What becomes of a transaction that was built. */
+/** Whether a built transaction is broadcast or only returned. */
 export interface FinishOptions {
   /** Returns a PSBT, and sends nothing. */
   readonly asPsbt?: boolean | undefined;
@@ -36,7 +36,6 @@ export interface FinishOptions {
 }
 
 export interface FinishedPayment {
-  /** Whether it has all signatures. */
   readonly complete: boolean;
   readonly txid: string | undefined;
   readonly psbt: string | undefined;
@@ -53,7 +52,7 @@ export class Payer {
     this.planner = new Planner(deps);
   }
 
-  /** Waits for the current payment. */
+  /** Waits for all queued payments. */
   async settled(): Promise<void> {
     await this.enqueue(async () => undefined);
   }
@@ -106,25 +105,24 @@ export class Payer {
       const { oldFee } = built;
       const onSigned = (sent: SentPayment) => options.onSigned?.({ ...sent, oldFee });
       const sent = await this.#submit(await signer.sign(built), built, { ...wtx.note, replaces: id }, onSigned);
-      // Read again: a search of the chain may have replaced the ledger meanwhile.
-      view().ledger.note(this.planner.wtx(id), { replacedBy: sent.txid });
+      // Read again: a rescan may have replaced the transaction store meanwhile.
+      view().txStore.note(this.planner.wtx(id), { replacedBy: sent.txid });
       await save();
       return { ...sent, oldFee };
     });
   }
 
-  /** The replacement, unsigned. */
   fundBump(id: string, options: BumpOptions): Promise<Bump> {
     return this.enqueue(() => this.planner.bump(id, options));
   }
 
   async abandon(id: string): Promise<void> {
     const wtx = this.planner.wtx(id);
-    const { ledger } = this.#deps.view();
+    const { txStore } = this.#deps.view();
     const isLive = (one: WalletTx): boolean =>
-      one.block !== undefined || one.inPool || ledger.childrenOf(one).some((child) => isLive(child));
+      one.block !== undefined || one.inPool || txStore.childrenOf(one).some((child) => isLive(child));
     if (isLive(wtx)) throw new WalletError("not-abandonable", "Transaction not eligible for abandonment");
-    ledger.abandon(wtx);
+    txStore.abandon(wtx);
     await this.#deps.save();
   }
 
@@ -165,18 +163,18 @@ export class Payer {
   ): Promise<SentPayment> {
     const { save, lock } = this.#deps;
     const sent = { txid: hashText(txid(transaction)), fee: built.fee, vsize: txVsize(transaction) };
-    // Before the wallet knows the payment: whatever else saves the wallet would save it too, and it would be sent after
-    // a crash.
+    // Call this before the wallet stores the payment. Otherwise any other save of the wallet could write it to disk,
+    // and it would be broadcast after a crash.
     await onSigned?.(sent);
-    // A search of the chain that began since the payment was planned would forget it.
-    const { ledger, config } = this.planner.view();
-    const wtx = ledger.restore(transaction, { received: Math.floor(config.now() / 1000), abandoned: false });
-    ledger.note(wtx, definedOf(note));
+    // `view` throws if a rescan began since the payment was planned: the rescan would lose the payment.
+    const { txStore, config } = this.planner.view();
+    const wtx = txStore.restore(transaction, { received: Math.floor(config.now() / 1000), abandoned: false });
+    txStore.note(wtx, definedOf(note));
     try {
       await save();
     } catch (error) {
       // Ignore another error: if the disk itself failed, the file never contained the transaction.
-      if (this.#takeBack(wtx)) await save().catch(() => undefined);
+      if (this.#discardIfUnsent(wtx)) await save().catch(() => undefined);
       throw rejected(error);
     }
     try {
@@ -184,7 +182,7 @@ export class Payer {
     } catch (error) {
       // If this fails, the file still has the payment, and the next start may send it. So its error must not say that the
       // payment was refused.
-      if (this.#takeBack(wtx)) await save();
+      if (this.#discardIfUnsent(wtx)) await save();
       throw rejected(error);
     }
     lock(wtx.inputs, false);
@@ -192,11 +190,11 @@ export class Payer {
   }
 
   /** Returns false if the payment went out after all. */
-  #takeBack({ key }: WalletTx): boolean {
-    const { view, takeBack } = this.#deps;
-    const wtx = view().ledger.wtx(key);
+  #discardIfUnsent({ key }: WalletTx): boolean {
+    const { view, discardUnsent } = this.#deps;
+    const wtx = view().txStore.wtx(key);
     if (!wtx || wtx.block || wtx.inPool) return false;
-    takeBack(wtx);
+    discardUnsent(wtx);
     return true;
   }
 }
@@ -206,6 +204,5 @@ function rejected(error: unknown): unknown {
   return new WalletError("rejected", messageOf(error), { cause: error });
 }
 
-/** Removes keys whose value is undefined. */
 const definedOf = (note: TxNote): TxNote =>
   Object.fromEntries(Object.entries(note).filter(([, value]) => value !== undefined));

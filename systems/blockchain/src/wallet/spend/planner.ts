@@ -9,8 +9,8 @@ import { WalletError } from "../../wallet-error.ts";
 import type { AddressBook } from "../address-book.ts";
 import type { KeyPool } from "../keys/key-pool.ts";
 import type { Keychain } from "../keys/keychain.ts";
-import type { WalletTx } from "../ledger/wallet-tx.ts";
 import { type ChangeGuarded, readConsistently } from "../reading.ts";
+import type { WalletTx } from "../tx-store/wallet-tx.ts";
 import type { AddressType, Payment, SendOptions } from "../types.ts";
 import type { BuiltTransaction, PaymentOutput, SpendableCoin } from "./build.ts";
 import { type Bump, type BumpOptions, planBump } from "./bump.ts";
@@ -29,7 +29,6 @@ import { buildSweep, type SweepRecipient } from "./sweep.ts";
 const MAX_PAYMENTS = 2_000;
 
 export interface PlannerDependencies extends ChangeGuarded {
-  /** Returns the current state. */
   readonly view: () => SpendView & { readonly scanning: boolean };
   readonly keychain: Keychain;
   readonly keyPool: KeyPool;
@@ -115,7 +114,7 @@ export class Planner {
     });
     if (built.changeIndex !== undefined && change.problem !== undefined)
       throw new WalletError("unfundable", change.problem);
-    requireAtMost(options.maxFee, built.fee);
+    requireFeeAtMost(options.maxFee, built.fee);
     return { built, fee, change };
   }
 
@@ -128,7 +127,7 @@ export class Planner {
     };
   }
 
-  /** A plan also begins again if somebody is given the change address that it counts on. */
+  /** Runs `plan` in time slices. Restarts it if the wallet changes, or if its next change address is handed out. */
   #inSlices<T>(plan: () => Steps<T>): Promise<T> {
     const nextChange = (): string =>
       this.#deps.keyPool.branches.flatMap(({ isChange, next }) => (isChange ? [next] : [])).join();
@@ -149,7 +148,7 @@ export class Planner {
   *#bump(id: string, options: BumpOptions): Steps<Bump> {
     const change = changeFor([], {}, this.#deps);
     const built = yield* planBump(this.view(), this.wtx(id), options, change);
-    requireAtMost(options.maxFee, built.fee);
+    requireFeeAtMost(options.maxFee, built.fee);
     if (!built.transaction.outputs.some(({ script }) => script.equals(change.script))) return built;
     if (change.problem !== undefined) throw new WalletError("unfundable", change.problem);
     if (change.owned) this.#deps.keyPool.markUsed(change.owned);
@@ -162,7 +161,7 @@ export class Planner {
       throw new WalletError("bad-argument", `Input not found. UTXO (${name}) is not part of wallet.`);
     };
     for (const { outpoint } of options.inputs ?? [])
-      if (view.ledger.spendersOf(outPointKey(outpoint)).length > 0)
+      if (view.txStore.spendersOf(outPointKey(outpoint)).length > 0)
         throw new WalletError("bad-argument", `Input not available. UTXO (${nameOf(outpoint)}) was already spent.`);
     const coins =
       options.inputs?.map((input) => this.#chosen({ ...input, output: undefined }, missing)) ??
@@ -188,15 +187,15 @@ export class Planner {
 
   wtx(id: string): WalletTx {
     const hash = hashFromText(id);
-    const wtx = hash && this.#deps.view().ledger.wtx(hashKey(hash));
+    const wtx = hash && this.#deps.view().txStore.wtx(hashKey(hash));
     if (!wtx) throw new WalletError("not-found", "Invalid or non-wallet transaction id");
     return wtx;
   }
 
   /** A coin that the caller chose, which may be locked. If another payment spends it, this one replaces that. */
   #chosen({ outpoint, sequence, weight, output }: ChosenInput, missing: (name: string) => never): SpendableCoin {
-    const { ledger } = this.#deps.view();
-    const coin = ledger.coin(outPointKey(outpoint));
+    const { txStore } = this.#deps.view();
+    const coin = txStore.coin(outPointKey(outpoint));
     if (coin && weight === undefined) return { ...spendableOf(coin), sequence };
     const { value, script } = coin ? { value: coin.credit.value, script: coin.credit.owner.script } : (output ?? {});
     if (value === undefined || script === undefined) return missing(nameOf(outpoint));
@@ -222,10 +221,10 @@ const noSuchCoin = (): never => {
 };
 
 /**
- * Nobody pays more than was shown. This looks at the transaction that is about to be signed: an earlier payment may
- * have taken the coins that a preview counted on.
+ * Enforces `maxFee` on the transaction that is about to be signed. Its fee may differ from a preview's, since an
+ * earlier payment may have taken the coins that the preview selected.
  */
-function requireAtMost(max: number | undefined, fee: number): void {
+function requireFeeAtMost(max: number | undefined, fee: number): void {
   if (max !== undefined && fee > max)
     throw new WalletError("fee-changed", `The fee is ${fee} satoshis by now, more than the ${max} agreed to`);
 }

@@ -34,7 +34,6 @@ export class Quotes {
     this.#deps = deps;
   }
 
-  /** The sum of all coins that may be spent now. */
   *spendable(): Steps<number> {
     return (yield* spendableCoins(this.#deps.view())).reduce((sum, { credit }) => sum + credit.value, 0);
   }

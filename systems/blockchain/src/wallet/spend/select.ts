@@ -78,7 +78,7 @@ function branchAndBound<T>(sorted: readonly EffectiveCoin<T>[], goal: SelectionG
   let sum = 0;
   let weight = 0;
   let index = 0;
-  const back = (): boolean => {
+  const backtrack = (): boolean => {
     const last = chosen.pop();
     if (last === undefined) return false;
     sum -= sorted[last]!.effective;
@@ -92,7 +92,7 @@ function branchAndBound<T>(sorted: readonly EffectiveCoin<T>[], goal: SelectionG
     if (hit && (!best || excess < best.excess)) best = { indexes: [...chosen], excess };
     const isOver = excess >= 0 || weight > goal.maxWeight;
     if (isOver || index >= sorted.length || sum + rest[index]! < goal.target) {
-      if (!back()) break;
+      if (!backtrack()) break;
       continue;
     }
     chosen.push(index);

@@ -39,7 +39,7 @@ export interface SignerDependencies {
   readonly keyPool: KeyPool;
 }
 
-/** The key is derived anew for each step, so that it is never kept while others have the thread. */
+/** The key is derived anew for each step, so that it is never held across a yield to the event loop. */
 const INPUTS_PER_STEP = 25;
 
 export class WalletSigner {
@@ -69,8 +69,8 @@ export class WalletSigner {
     const indexes = new Map<OwnedScript, number[]>();
     for (const [index, { script }] of coins.entries()) {
       const owned = keyPool.ownerOf(script);
-      // Most coins belong to accounts, whose keys unlock them without a search for what their scripts ask.
-      if (!owned?.branch.account) return yield* this.#signFully({ transaction, coins });
+      // The fast path is only for single-key account scripts. Imported descriptors need the general solver.
+      if (!owned?.branch.account) return yield* this.#signWithSolver({ transaction, coins });
       const ours = indexes.get(owned);
       if (ours) ours.push(index);
       else indexes.set(owned, [index]);
@@ -88,7 +88,7 @@ export class WalletSigner {
     return { ...transaction, inputs };
   }
 
-  *#signFully({ transaction, coins }: Pick<BuiltTransaction, "transaction" | "coins">): Steps<Transaction> {
+  *#signWithSolver({ transaction, coins }: Pick<BuiltTransaction, "transaction" | "coins">): Steps<Transaction> {
     const spent = new Map(coins.map((coin) => [outPointKey(coin.outpoint), coin]));
     const signed = yield* this.signTransaction(transaction, (outpoint) => spent.get(outPointKey(outpoint)));
     if (signed.errors.length === 0) return signed.transaction;
@@ -115,7 +115,7 @@ export class WalletSigner {
   async #process(given: Psbt, options: ProcessOptions): Promise<ProcessedPsbt> {
     const { sign = true, sighashType = sigHash.default, finalize = true, withPaths = true } = options;
     const { keychain } = this.#deps;
-    // A wallet that may have no private keys leaves signing to others.
+    // A watch-only wallet leaves signing to others.
     const hashType = sign && keychain.hasSecret ? sighashType : undefined;
     if (hashType !== undefined) {
       keychain.requireOpen();
@@ -158,9 +158,9 @@ export class WalletSigner {
     const copies: Buffer[] = [];
     const source = this.#keys;
     // Many inputs may have one key, and it takes long to derive.
-    const different = new Map(publicKeys.map((key) => [hashKey(key), key])).values();
+    const distinctKeys = new Map(publicKeys.map((key) => [hashKey(key), key])).values();
     try {
-      for (const publicKey of different) {
+      for (const publicKey of distinctKeys) {
         source(publicKey, (key) => {
           const copy = Buffer.from(key);
           copies.push(copy);
@@ -198,13 +198,13 @@ export class WalletSigner {
   }
 
   #lookups(): Lookups {
-    const { ledger, config } = this.#deps.view();
+    const { txStore, config } = this.#deps.view();
     return {
       outputOf: (outpoint) => {
-        const credit = ledger.coin(outPointKey(outpoint))?.credit;
+        const credit = txStore.coin(outPointKey(outpoint))?.credit;
         return credit && { value: credit.value, script: credit.owner.script };
       },
-      transactionOf: async (txid) => ledger.wtx(hashKey(txid))?.transaction ?? config.chain.transaction(txid),
+      transactionOf: async (txid) => txStore.wtx(hashKey(txid))?.transaction ?? config.chain.transaction(txid),
     };
   }
 }

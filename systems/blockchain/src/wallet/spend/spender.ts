@@ -4,10 +4,10 @@ import { type OutPoint, outPointKey, totalValue } from "../../primitives/transac
 import { eachSteps, filterSteps, mapSteps, type Steps } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
 import type { WalletConfig, WalletDefaults } from "../config.ts";
-import { type ChainInfo, coinStatusOf, depthOf, TrustCache } from "../ledger/balance.ts";
-import type { Ledger, OwnCoin } from "../ledger/ledger.ts";
-import { isReused, reusedScripts } from "../ledger/reuse.ts";
-import type { WalletTx } from "../ledger/wallet-tx.ts";
+import { type ChainInfo, coinStatusOf, depthOf, TrustCache } from "../tx-store/balance.ts";
+import { isReused, reusedScripts } from "../tx-store/reuse.ts";
+import type { OwnCoin, TxStore } from "../tx-store/tx-store.ts";
+import type { WalletTx } from "../tx-store/wallet-tx.ts";
 import {
   type BuiltTransaction,
   buildTransaction,
@@ -23,11 +23,11 @@ export const MAX_FEE = 10_000_000;
 
 export interface SpendView {
   readonly config: WalletConfig;
-  readonly ledger: Ledger;
+  readonly txStore: TxStore;
   readonly chainInfo: ChainInfo;
   /** Outpoints that the user excluded from spending. */
   readonly locked: ReadonlySet<string>;
-  /** Whether coins of addresses that were spent from are left alone. */
+  /** Whether coin selection skips addresses that were already spent from (`avoid_reuse`). */
   readonly avoidReuse: boolean;
   /** The fee rate that the user set for all payments. */
   readonly defaultFeeRate: number | undefined;
@@ -39,9 +39,9 @@ export interface CoinFilter {
   readonly includeUnsafe?: boolean | undefined;
   readonly minDepth?: number | undefined;
   readonly maxDepth?: number | undefined;
-  /** Coins of addresses that were spent from, though the wallet usually leaves them alone. */
+  /** Also coins of addresses that were already spent from, despite `avoidReuse`. */
   readonly includeReused?: boolean | undefined;
-  /** Of the new transaction. Version 3 and other versions can't spend from each other while unconfirmed. Default: 2. */
+  /** The new transaction's version. Unconfirmed coins of version 3 (TRUC) and others don't mix. Default: 2. */
   readonly version?: number | undefined;
 }
 
@@ -54,9 +54,7 @@ export interface Plan extends CoinFilter {
   readonly changeInputWeight: number;
   /** Where the change goes among the outputs. Default: anywhere. */
   readonly changePosition?: number | undefined;
-  /** Coins that must be spent. */
   readonly mustSpend: readonly SpendableCoin[];
-  /** Whether other coins may be added. */
   readonly mayAdd: boolean;
   /** Whether a coin may be used. Default: all may. */
   readonly from?: ((coin: OwnCoin) => boolean) | undefined;
@@ -66,21 +64,21 @@ export interface Plan extends CoinFilter {
 
 /**
  * Coins that may be selected: confirmed and mature ones, and our own change, except those that the user excluded or
- * that nobody knows how to spend.
+ * that are not solvable.
  */
 export function spendableCoins(view: Omit<SpendView, "config">, filter: CoinFilter = {}): Steps<OwnCoin[]> {
-  const { ledger, chainInfo, locked } = view;
+  const { txStore, chainInfo, locked } = view;
   const { minDepth = 0, maxDepth = Number.POSITIVE_INFINITY, version = DEFAULT_VERSION } = filter;
-  const trust = new TrustCache(ledger, chainInfo);
-  const reused = view.avoidReuse && !filter.includeReused ? reusedScripts(ledger) : undefined;
-  return filterSteps(ledger.openCoins(), (coin) => {
+  const trust = new TrustCache(txStore, chainInfo);
+  const reused = view.avoidReuse && !filter.includeReused ? reusedScripts(txStore) : undefined;
+  return filterSteps(txStore.openCoins(), (coin) => {
     if (locked.has(coin.outpoint) || (reused && isReused(reused, coin))) return false;
     const depth = depthOf(coin.wtx, chainInfo);
     if (depth < minDepth || depth > maxDepth || inputWeightOf(coin.credit.owner) === undefined) return false;
     const { block, transaction } = coin.wtx;
     if (!block && transaction && isTruc(transaction) !== isTruc({ version })) return false;
-    const worth = coinStatusOf(ledger, coin, chainInfo, trust);
-    return worth === "confirmed" || worth === "change" || (worth === "pending" && filter.includeUnsafe === true);
+    const status = coinStatusOf(txStore, coin, chainInfo, trust);
+    return status === "confirmed" || status === "change" || (status === "pending" && filter.includeUnsafe === true);
   });
 }
 
@@ -98,12 +96,12 @@ export function unsolvable({ hash, index }: OutPoint): never {
 }
 
 /**
- * How crowded the mempool may be around a coin's transaction. Confirmed coins are tried first, then those with few
- * unconfirmed relatives, so that payments seldom depend on others and later ones find room.
+ * Coin selection runs in stages, each allowing a larger fraction of the mempool's ancestor and descendant limits. So
+ * confirmed coins are tried first, payments seldom depend on others, and later ones stay within the limits.
  */
-const CROWDING = [0, 1 / 8, 1 / 4, 1 / 2, 1];
+const STAGE_LIMITS = [0, 1 / 8, 1 / 4, 1 / 2, 1];
 
-/** Coins that a payment may use, in groups: each has all of the one before, and more. */
+/** The coins that each stage may use. Each stage includes the coins of the one before. */
 type Stages = readonly (readonly OwnCoin[])[];
 
 function* stagesOf({ config }: SpendView, coins: readonly OwnCoin[]): Steps<Stages> {
@@ -113,10 +111,10 @@ function* stagesOf({ config }: SpendView, coins: readonly OwnCoin[]): Steps<Stag
     if (!known.has(wtx)) known.set(wtx, config.pool.chainLimitShare(wtx.txid));
     return known.get(wtx)!;
   };
-  const max = config.rejectsLongChains === false ? [...CROWDING, Number.POSITIVE_INFINITY] : CROWDING;
-  const stages = max.map((): OwnCoin[] => []);
+  const stageLimits = config.rejectsLongChains === false ? [...STAGE_LIMITS, Number.POSITIVE_INFINITY] : STAGE_LIMITS;
+  const stages = stageLimits.map((): OwnCoin[] => []);
   yield* eachSteps(coins, (coin) => {
-    for (const [at, limit] of max.entries()) if (chainLimitShare(coin.wtx) <= limit) stages[at]!.push(coin);
+    for (const [at, limit] of stageLimits.entries()) if (chainLimitShare(coin.wtx) <= limit) stages[at]!.push(coin);
   });
   return stages.filter((stage, at) => at === 0 || stage.length > stages[at - 1]!.length);
 }
@@ -150,10 +148,10 @@ const isInsufficient = (error: unknown): boolean => error instanceof WalletError
 /** Spends all coins of an address together if the wallet wants that, or if it costs little more. */
 function* planFrom(view: SpendView, plan: Plan, stages: Stages): Steps<BuiltTransaction> {
   const { avoidPartialSpends, maxApsFee = 0 } = view.config;
-  if (view.avoidReuse || avoidPartialSpends) return yield* firstOf(view, plan, stages, true);
-  const built = yield* firstOf(view, plan, stages, false);
+  if (view.avoidReuse || avoidPartialSpends) return yield* buildInStages(view, plan, stages, true);
+  const built = yield* buildInStages(view, plan, stages, false);
   if (maxApsFee < 0 || !(yield* splitsAddress(built, stages.at(-1) ?? []))) return built;
-  const together = yield* attempt(firstOf(view, plan, stages, true), (error) => error instanceof WalletError);
+  const together = yield* attempt(buildInStages(view, plan, stages, true), (error) => error instanceof WalletError);
   return together && together.fee <= built.fee + maxApsFee ? together : built;
 }
 
@@ -169,7 +167,12 @@ function* splitsAddress({ coins }: BuiltTransaction, all: readonly OwnCoin[]): S
 }
 
 /** Builds the payment from the first stage that is sufficient. */
-function* firstOf(view: SpendView, plan: Plan, stages: Stages, avoidPartialSpends: boolean): Steps<BuiltTransaction> {
+function* buildInStages(
+  view: SpendView,
+  plan: Plan,
+  stages: Stages,
+  avoidPartialSpends: boolean,
+): Steps<BuiltTransaction> {
   for (const coins of stages.slice(0, -1)) {
     const built = yield* attempt(build(view, plan, coins, avoidPartialSpends), isInsufficient);
     if (built) return built;
@@ -207,15 +210,15 @@ function* build(
   return checkedFee(built, view.config);
 }
 
-/** Tells what coins' unconfirmed ancestors lack to reach the fee rate. */
+/** Returns a function that gives the extra fee to lift the coins' unconfirmed ancestors to the fee rate (CPFP). */
 export function ancestorFee(
   { pool }: Pick<WalletConfig, "pool">,
   feeRate: number,
   mustSpend: readonly SpendableCoin[],
 ): (coins: readonly SpendableCoin[]) => number {
   const outpoints = (coins: readonly SpendableCoin[]): OutPoint[] => coins.map(({ outpoint }) => outpoint);
-  const missing = pool.bumpFee(feeRate, outpoints(mustSpend));
-  return (coins) => missing(outpoints(coins));
+  const bumpFeeOf = pool.bumpFee(feeRate, outpoints(mustSpend));
+  return (coins) => bumpFeeOf(outpoints(coins));
 }
 
 export function checkedFee<T extends Pick<BuiltTransaction, "fee">>(

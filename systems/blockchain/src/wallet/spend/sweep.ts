@@ -8,7 +8,7 @@ import { dustLimit, feeOf, MAX_STANDARD_WEIGHT, transactionWeight, virtualSize }
 
 export interface SweepRecipient {
   readonly script: Buffer;
-  /** In satoshis. Those without share equally what is left. */
+  /** In satoshis. Recipients without a value share the remainder equally. */
   readonly value: number | undefined;
   /** For errors. */
   readonly address: string;
@@ -69,10 +69,10 @@ function divide(recipients: readonly SweepRecipient[], total: number, fee: numbe
   if (claimed > total) return throwInsufficient("Assigned more value to outputs than available funds.");
   const rest = total - fee - claimed;
   if (rest < 0) return throwInsufficient("Insufficient funds for fees after creating specified outputs.");
-  const open = recipients.filter(({ value }) => value === undefined).length;
+  const sharers = recipients.filter(({ value }) => value === undefined).length;
   const first = recipients.findIndex(({ value }) => value === undefined);
   return recipients.map(({ script, value, address }, at) => {
-    const given = value ?? Math.floor(rest / open) + (at === first ? rest % open : 0);
+    const given = value ?? Math.floor(rest / sharers) + (at === first ? rest % sharers : 0);
     if (given >= dustLimit({ script })) return { script, value: given };
     if (value === undefined) return throwInsufficient("Dynamically assigned remainder results in dust output.");
     throw new WalletError("bad-argument", `Specified output amount to ${address} is below dust threshold.`);

@@ -27,7 +27,6 @@ export const outputWeight = (script: Buffer): number => (8 + compactSizeLength(s
 export const baseWeight = (inputs: number, outputs: number): number =>
   (8 + compactSizeLength(inputs) + compactSizeLength(outputs)) * 4 + 2;
 
-/** The weight of a signed transaction. */
 export function transactionWeight(
   coins: readonly { readonly weight: number; readonly isLegacy?: boolean | undefined }[],
   scripts: readonly Buffer[],

@@ -40,13 +40,13 @@ export function createBuckets({ local, redis, logger }: BucketsOptions): Buckets
   let degraded: string | undefined = redis && "not connected yet";
   let probe: NodeJS.Timeout | undefined;
 
-  const lose = (reason: string): void => {
+  const fallBackToLocal = (reason: string): void => {
     if (degraded === undefined) logger.warn("Redis is away: each webserver counts requests for itself", { reason });
     degraded = reason;
     // Check regularly. If a connection stays open but stops answering, no event tells when it works again.
-    probe ??= setInterval(() => void regain(), RETRY_MS).unref();
+    probe ??= setInterval(() => void tryRedisAgain(), RETRY_MS).unref();
   };
-  const regain = async (): Promise<void> => {
+  const tryRedisAgain = async (): Promise<void> => {
     try {
       if (!redis?.connected) return;
       await redis.ping();
@@ -59,7 +59,7 @@ export function createBuckets({ local, redis, logger }: BucketsOptions): Buckets
     if (degraded !== undefined) logger.info("rate limits are shared through Redis");
     degraded = undefined;
   };
-  redis?.onChange((error) => (error === undefined ? void regain() : lose(error)));
+  redis?.onChange((error) => (error === undefined ? void tryRedisAgain() : fallBackToLocal(error)));
 
   const drawLocal = (charges: readonly BucketCharge[]): TakenTokens => ({
     draws: local.drawNow(charges),
@@ -68,10 +68,10 @@ export function createBuckets({ local, redis, logger }: BucketsOptions): Buckets
   const drawShared = async (from: RedisStore, charges: readonly BucketCharge[]): Promise<TakenTokens> => {
     try {
       const draws = await from.draw(charges);
-      local.note(charges, draws);
+      local.copyState(charges, draws);
       return { draws, mode: "shared" };
     } catch (error) {
-      lose(messageOf(error));
+      fallBackToLocal(messageOf(error));
       return drawLocal(charges);
     }
   };

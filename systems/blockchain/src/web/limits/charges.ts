@@ -28,7 +28,7 @@ interface MatchedBucket {
 }
 
 /** For each strategy, the values found in a request and their buckets. */
-const rows: Readonly<Record<Strategy, (limiter: Limiter, request: LimitedRequest) => readonly MatchedBucket[]>> = {
+const matchers: Readonly<Record<Strategy, (limiter: Limiter, request: LimitedRequest) => readonly MatchedBucket[]>> = {
   ip: ({ perValue, global }, { ip }) => [{ value: networkOf(ip), bucket: perValue.get(ip) ?? global }],
   // All unknown paths share one bucket. Otherwise each invented path would have a new one.
   url: ({ perValue, global }, { path, route }) => {
@@ -50,7 +50,7 @@ const rows: Readonly<Record<Strategy, (limiter: Limiter, request: LimitedRequest
 /** The buckets of all limiters, in their order. Those for `body` are included only once the body has been read. */
 export function chargesOf(limiters: readonly Limiter[], request: LimitedRequest): BucketCharge[] {
   return limiters.flatMap((limiter, index) =>
-    rows[limiter.strategy](limiter, request).flatMap(({ value, bucket }) =>
+    matchers[limiter.strategy](limiter, request).flatMap(({ value, bucket }) =>
       bucket ? [{ name: limiter.strategy, key: keyOf(limiter, index, value), bucket }] : [],
     ),
   );

@@ -17,7 +17,6 @@ export function clientAddress(socketAddress: string, forwardedFor: string | unde
   return isIP(entry) === 0 ? own : entry;
 }
 
-/** The address of the client that sent this request. */
 export function addressOf({ socket, headers }: FastifyRequest, trustedHops: number): string {
   const forwarded = headers["x-forwarded-for"];
   const text = Array.isArray(forwarded) ? forwarded.join(",") : forwarded;

@@ -35,12 +35,12 @@ export function installGuard(
   server: FastifyInstance,
   { settings, buckets, trustedHops, isCounted, refused }: GuardOptions,
 ): void {
-  const ofBody = settings.limiters.filter(({ strategy }) => strategy === "body");
-  const ofHead = settings.limiters.filter(({ strategy }) => strategy !== "body");
+  const bodyLimiters = settings.limiters.filter(({ strategy }) => strategy === "body");
+  const headLimiters = settings.limiters.filter(({ strategy }) => strategy !== "body");
   server.decorateRequest("limitOutcomes");
   if (settings.limiters.length === 0) return;
 
-  const isListed = whitelistOf(settings);
+  const isWhitelisted = whitelistOf(settings);
   const settle = (
     request: FastifyRequest,
     reply: FastifyReply,
@@ -60,7 +60,7 @@ export function installGuard(
     const { config, url: route } = request.routeOptions;
     if (config.unlimited || !isApi(request.url) || isCounted(request)) return undefined;
     const limited = limitedRequestOf(request, request.is404 ? undefined : route, trustedHops);
-    if (isListed(limited.ip)) return undefined;
+    if (isWhitelisted(limited.ip)) return undefined;
     const charges = chargesOf(limiters, limited);
     if (charges.length === 0) return undefined;
     const drawn = buckets.draw(charges);
@@ -81,8 +81,8 @@ export function installGuard(
       if (waiting) waiting.then(() => done(), done);
       else done();
     };
-  server.addHook("onRequest", hook(ofHead));
-  if (ofBody.length > 0) server.addHook("preHandler", hook(ofBody));
+  server.addHook("onRequest", hook(headLimiters));
+  if (bodyLimiters.length > 0) server.addHook("preHandler", hook(bodyLimiters));
 }
 
 /** Adds the headers about limits. Throws BlockchainError("too-many") if a limit is exceeded. */

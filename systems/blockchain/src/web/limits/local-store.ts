@@ -7,7 +7,7 @@ const MAX_KEYS = 50_000;
 export interface LocalStore extends BucketStore {
   drawNow(charges: readonly BucketCharge[]): TokenResult[];
   /** Copies the state from another store, so that a switch between stores doesn't refill every bucket. */
-  note(charges: readonly BucketCharge[], draws: readonly TokenResult[]): void;
+  copyState(charges: readonly BucketCharge[], draws: readonly TokenResult[]): void;
   readonly size: number;
 }
 
@@ -28,7 +28,7 @@ export function createLocalStore(now: () => number, limit: number = MAX_KEYS): L
     const [oldest] = fullAt.keys();
     if (oldest !== undefined) fullAt.delete(oldest);
   };
-  const note: LocalStore["note"] = (charges, draws) => {
+  const copyState: LocalStore["copyState"] = (charges, draws) => {
     const nowMs = now();
     for (const [index, { key }] of charges.entries()) keep(key, nowMs + (draws[index]?.fullInMs ?? 0), nowMs);
   };
@@ -38,12 +38,12 @@ export function createLocalStore(now: () => number, limit: number = MAX_KEYS): L
       charges.map(({ bucket }) => bucket),
       charges.map(({ key }) => (fullAt.get(key) ?? nowMs) - nowMs),
     );
-    note(charges, draws);
+    copyState(charges, draws);
     return draws;
   };
   return {
     drawNow,
-    note,
+    copyState,
     draw: async (charges) => drawNow(charges),
     get size() {
       return fullAt.size;

@@ -32,7 +32,6 @@ const MAX_FILE_BYTES = 256 * 1024;
 
 type Table = Readonly<Record<string, unknown>>;
 
-/** No limits at all. */
 export const unlimited: LimitSettings = { whitelist: new BlockList(), limiters: [] };
 
 /** Rejects with BlockchainError("config"), which says what is wrong. */
@@ -57,16 +56,16 @@ export function parseLimitSettings(text: string, path = "Settings.toml"): LimitS
   } catch (cause) {
     return refuse(`not TOML: ${cause instanceof Error ? cause.message.split("\n", 1)[0] : cause}`, cause);
   }
-  const at = new Reader(refuse);
-  const section = at.table(file.rate_limiter ?? refuse("has no [rate_limiter]"), "rate_limiter", [
+  const reader = new Reader(refuse);
+  const section = reader.table(file.rate_limiter ?? refuse("has no [rate_limiter]"), "rate_limiter", [
     "redis_addr",
     "ip_whitelist",
     "limiter",
   ]);
-  const limiters = at.list(section.limiter, "rate_limiter.limiter", MAX_LIMITERS).map((each, index) => {
-    return at.limiter(each, `limiter ${index + 1}`);
+  const limiters = reader.list(section.limiter, "rate_limiter.limiter", MAX_LIMITERS).map((each, index) => {
+    return reader.limiter(each, `limiter ${index + 1}`);
   });
-  return { ...at.redis(section.redis_addr), whitelist: at.whitelist(section.ip_whitelist), limiters };
+  return { ...reader.redis(section.redis_addr), whitelist: reader.whitelist(section.ip_whitelist), limiters };
 }
 
 /** Each method checks a value from the file and refuses an invalid one, naming it. */

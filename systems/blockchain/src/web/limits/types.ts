@@ -37,7 +37,6 @@ export interface BucketCharge {
  */
 export type LimitMode = "shared" | "local";
 
-/** Stores buckets. */
 export interface BucketStore {
   /** Takes a token from all buckets, or from none if one is empty. Resolves with one result for each charge. */
   draw(charges: readonly BucketCharge[]): Promise<TokenResult[]>;

@@ -1,8 +1,8 @@
-/** Disconnects the slowest readers when large answers that are not read take too much memory. */
+/** Disconnects the slowest readers when large responses that clients have not read take too much memory. */
 import type { FastifyInstance } from "fastify";
 import { BufferBudget } from "../../limits/buffer-budget.ts";
 
-/** The system takes this much at once. */
+/** Responses up to this size fit into the socket's send buffer, and are not counted. */
 const SMALL_BYTES = 16 * 1024;
 
 export function limitUnread(server: FastifyInstance, maxBytes: number): void {

@@ -19,7 +19,6 @@ import { indexPool } from "./pool-index.ts";
 import { ExplorerSearch } from "./search.ts";
 import { TransactionViews } from "./transactions.ts";
 
-/** The parts of the node that the web server uses. */
 export interface NodeDependencies {
   readonly chain: Chain;
   readonly mempool: Mempool;

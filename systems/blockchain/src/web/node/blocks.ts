@@ -64,7 +64,7 @@ export async function transactionPage(chain: Chain, { page, limit }: PageRequest
   const [items, views] = [[] as TransactionView[], new TransactionViews(chain)];
   let next = all - 1 - (page - 1) * limit;
   while (next >= pruned && items.length < limit) {
-    const entry = holderOf(chain, next);
+    const entry = blockContaining(chain, next);
     const block = entry && (await chain.block(entry));
     if (!entry || !block) break;
     const first = entry.chainTransactionCount - entry.transactionCount;
@@ -76,7 +76,7 @@ export async function transactionPage(chain: Chain, { page, limit }: PageRequest
 }
 
 /** The block that contains the transaction with this number. Numbers start with 0 in genesis. */
-function holderOf(chain: Chain, number: number): ChainEntry | undefined {
+function blockContaining(chain: Chain, number: number): ChainEntry | undefined {
   let low = 0;
   let high = chain.tip.height;
   while (low < high) {

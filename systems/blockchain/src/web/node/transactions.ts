@@ -10,7 +10,7 @@ import { isCoinbase, type Transaction, totalSize, totalValue, txid, txVsize } fr
 import { inSlices, mapNestedSteps, mapSteps, type Steps } from "../../time-slices.ts";
 import type { InputView, TransactionView } from "../views.ts";
 
-/** More than a block can hold, so a page with one transaction is never refused. */
+/** The maximum number of inputs and outputs on a page. More than a block holds, so one transaction always fits. */
 const MAX_PAGE_PARTS = 120_000;
 /** The same for the bytes of their outputs' scripts. */
 const MAX_PAGE_SCRIPT_BYTES = 8_000_000;

@@ -1,4 +1,4 @@
-/** Routes for a wallet's recovery words (its BIP 39 mnemonic). */
+/** Routes for a wallet's BIP 39 mnemonic, which the API calls its "words". */
 import type { Wallet } from "../../wallet/api.ts";
 import * as schemas from "../schemas.ts";
 import { type Route, route } from "./route.ts";

@@ -22,7 +22,7 @@ export interface Call<P = unknown, Q = unknown, B = unknown> {
   once<T>(task: Task<T>): Promise<T>;
   /** The wallet or payment that an earlier request with this key has created. */
   effectOf(idempotencyKey: string): RequestEffect | undefined;
-  /** By which a wallet of this node is known to clients. */
+  /** The id by which clients address a wallet of this node. */
   idOf(name: string): string;
   /** Adds the wallets that other webservers keep. */
   withOthers(own: readonly WalletView[]): Promise<readonly WalletView[]>;
@@ -66,7 +66,6 @@ export function accessAt(mount: Mount, { access }: Route, openSpending: boolean)
   return access === "spend" && !openSpending ? "wallet" : "open";
 }
 
-/** A page of a list that is in memory. */
 export function pageOf<T>(
   all: readonly T[],
   { page, limit }: { readonly page: number; readonly limit: number },

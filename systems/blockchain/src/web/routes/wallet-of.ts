@@ -42,12 +42,12 @@ export function infoOf(wallet: Wallet, { backend, idOf }: Pick<Call, "backend" |
     balance: trusted,
     pending,
     immature,
-    // A wallet of imported descriptors has no words.
+    // A wallet of imported descriptors has no mnemonic.
     words_confirmed: fingerprint === undefined || backend.confirmedMnemonics.has(fingerprint),
   };
 }
 
-/** Those that it has handed out, oldest first, without those for change. */
+/** The receiving addresses that a wallet has handed out, oldest first. */
 export async function addressesOf(wallet: Wallet, signal: AbortSignal): Promise<WalletAddressView[]> {
   const all = await readWallet(wallet, signal, () => wallet.addresses());
   return all

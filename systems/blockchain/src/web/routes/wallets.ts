@@ -60,7 +60,7 @@ export const walletRoutes: readonly Route[] = [
       });
       const wallet = walletOf(backend, { name });
       const words = mnemonic === undefined ? await mnemonicOfWallet(wallet, passphrase) : null;
-      // Whoever restores a wallet has its words.
+      // Whoever restores a wallet already has its mnemonic.
       if (mnemonic !== undefined) await backend.confirmedMnemonics.add(wallet.info().fingerprint!);
       return { ...infoOf(wallet, call), mnemonic: words };
     },

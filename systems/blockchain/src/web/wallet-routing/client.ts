@@ -1,8 +1,8 @@
 /**
  * Requests from one webserver to another.
  *
- * They carry the client's own key, which the other checks again, and a proof made from the admin's key that a webserver
- * sent them. Such a request is answered where it arrives, and was already counted by the rate limits.
+ * They carry the client's own key, which the receiver checks again, and an HMAC made with the admin key, which proves
+ * that a webserver sent them. Such a request is answered where it arrives, and was already counted by the rate limits.
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { FastifyRequest } from "fastify";
@@ -18,7 +18,7 @@ export interface ForwardOptions {
   readonly body?: unknown;
   /** The address of the client that asks. */
   readonly client?: string;
-  /** Whether the answer never ends. Any other is read whole. */
+  /** Whether the response is an event stream. Any other response is read completely. */
   readonly isStream?: boolean;
   /** Whether the same `Idempotency-Key` keeps a repeated request from being done twice. */
   readonly isRepeatable?: boolean | undefined;

@@ -19,18 +19,17 @@ type RemoteWallet = Omit<WalletView, "id" | "words_confirmed"> & Partial<WalletV
 
 export interface RoutingOptions extends Pick<ForwardOptions, "isRepeatable"> {
   readonly ownerRule: OwnerRule;
-  /** The client's address. */
   readonly client: string;
 }
 
 export interface WalletRouter extends Pick<WebserverClient, "sentByWebserver" | "clientOf"> {
   /** Relays the request to the wallet's pod. Resolves with false if this webserver must answer itself. */
   forward(request: FastifyRequest, reply: FastifyReply, options: RoutingOptions): Promise<boolean>;
-  /** By which every webserver knows a wallet of this one. */
+  /** The id, `POD:NAME`, by which every webserver addresses a wallet of this one. */
   idOf(name: string): string;
   /** Adds the wallets of the other webservers to those of this one. */
   withOthers(request: FastifyRequest, own: readonly WalletView[]): Promise<readonly WalletView[]>;
-  /** Event streams never end by themselves. */
+  /** Closes the forwarded event streams, which never end by themselves. */
   endStreams(): void;
   /** Call this once no request is being answered: it gives up those that were forwarded. */
   stop(): Promise<void>;
@@ -56,7 +55,7 @@ export function createWalletRouter(
   const { self, defaultOwner } = webservers;
   const [closing, ending] = [new AbortController(), new AbortController()];
 
-  /** Asks all others. Only the owner must answer: the rest may be starting, or were just removed. */
+  /** Asks all other webservers. Only the default owner must answer: the rest may be starting, or just removed. */
   const askAllWebservers = async <T>(
     request: FastifyRequest,
     path: string,
@@ -127,7 +126,7 @@ export function createWalletRouter(
       if (sentByWebserver(request)) return own;
       const others = await askAllWebservers<readonly RemoteWallet[]>(request, "/api/wallet/wallets");
       const known = others.flatMap(([pod, list]) =>
-        // An older version can't show the words, so don't have the page ask for them.
+        // An older version can't show the mnemonic, so don't have the page ask to confirm it.
         list.map((wallet): WalletView => ({ words_confirmed: true, ...wallet, id: qualified(pod, wallet.name) })),
       );
       const isOnDefaultOwner = ({ id }: WalletView): boolean => partsOf(id).pod === defaultOwner;

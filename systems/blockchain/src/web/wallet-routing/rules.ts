@@ -4,7 +4,7 @@ import type { Wallets } from "../../wallet/api.ts";
 import { DEFAULT_WALLET } from "../../wallet/wallets.ts";
 import type { Webservers } from "./webservers.ts";
 
-/** What a request is about; see `rules`. */
+/** How to find the pod that answers a route. Each name is a key of `rules`. */
 export type OwnerRule = "named" | "new" | "default" | "payer" | "address" | "all" | "events";
 
 export interface WalletRequest {
@@ -15,7 +15,7 @@ export interface WalletRequest {
 
 type Rule = (
   asked: WalletRequest,
-  /** Whether this webserver itself has such a wallet. It then answers, as a webserver alone would. */
+  /** This webserver's own wallets. If the request is about one of them, it answers itself. */
   wallets: Pick<Wallets, "get" | "loaded" | "names">,
   ownerOf: (address: string) => Promise<string | undefined>,
 ) => "here" | "default-owner" | { readonly pod: string } | Promise<"here" | "default-owner" | { readonly pod: string }>;

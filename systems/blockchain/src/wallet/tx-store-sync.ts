@@ -1,13 +1,13 @@
 /**
- * Keeps a wallet's ledger (its transactions and coins) in sync with the chain and the mempool.
+ * Keeps a wallet's transactions and coins (its `TxStore`) in sync with the chain and the mempool.
  *
  * The history is not stored. It is read from the chain's script index whenever a wallet is loaded. So a restarted
  * wallet, a rescanned one and one that was always running show the same.
  *
- * Blocks may come and go during a scan. Their events are held back and applied afterwards. This gives the right result
+ * Blocks may come and go during a scan. Their events are queued and applied afterwards. This gives the right result
  * whenever each script's history was read: connecting a known block changes nothing, nor does disconnecting an unknown
- * one, and there is an event for every block that changed after the scan began. The old ledger gets the events at once,
- * since it stays in use if a rescan fails.
+ * one, and there is an event for every block that changed after the scan began. The old transaction store gets the
+ * events at once, since it stays in use if a rescan fails.
  */
 import { hashKey } from "../primitives/hash.ts";
 import { type Transaction, txid } from "../primitives/transaction.ts";
@@ -15,9 +15,9 @@ import { inSlices, type Steps, sortSteps, TimeSlicer } from "../time-slices.ts";
 import { WalletError } from "../wallet-error.ts";
 import { conflictsOf } from "./conflicts.ts";
 import type { Branch, KeyPool } from "./keys/key-pool.ts";
-import { Ledger, type TxChange } from "./ledger/ledger.ts";
-import { noNote, type TxNote, type WalletTx } from "./ledger/wallet-tx.ts";
 import type { ChainEvent, ConfirmedTransaction, PoolEvent, WalletChain, WalletPool } from "./ports.ts";
+import { type TxChange, TxStore } from "./tx-store/tx-store.ts";
+import { noNote, type TxNote, type WalletTx } from "./tx-store/wallet-tx.ts";
 import type { Scan } from "./types.ts";
 
 /** What the wallet file remembers about a transaction that is in no block. */
@@ -27,7 +27,7 @@ export interface UnconfirmedRecord {
   readonly abandoned: boolean;
 }
 
-export interface LedgerSyncOptions {
+export interface TxStoreSyncOptions {
   readonly chain: WalletChain;
   readonly pool: WalletPool;
   readonly keyPool: KeyPool;
@@ -45,33 +45,31 @@ type QueuedEvent =
   | { readonly of: "chain"; readonly event: ChainEvent }
   | { readonly of: "pool"; readonly event: PoolEvent };
 
-/**
- * The most events to hold back during a scan. If there are more, the scan starts again, so that memory stays limited.
- */
+/** The maximum number of events to queue during a scan. Beyond it, the scan restarts, so that memory stays bounded. */
 const MAX_QUEUED = 2_000;
 const MAX_SCANS = 10;
 
-export class LedgerSync {
-  readonly #options: LedgerSyncOptions;
-  #ledger: Ledger;
+export class TxStoreSync {
+  readonly #options: TxStoreSyncOptions;
+  #txStore: TxStore;
   #height: number;
   #queued: QueuedEvent[] | undefined;
   readonly #stops: (() => void)[] = [];
   #stopped = false;
   #ready = false;
   #scan: Scan | undefined;
-  /** Payments that were taken back during the scan, which still remembers them. */
-  readonly #takenBack = new Set<string>();
+  /** Payments that `discardUnsent` removed during the scan. The scan must not restore them. */
+  readonly #discardedKeys = new Set<string>();
   #aborted = false;
 
-  constructor(options: LedgerSyncOptions) {
+  constructor(options: TxStoreSyncOptions) {
     this.#options = options;
-    this.#ledger = this.#newLedger();
+    this.#txStore = this.#newTxStore();
     this.#height = options.chain.tip().height;
   }
 
-  get ledger(): Ledger {
-    return this.#ledger;
+  get txStore(): TxStore {
+    return this.#txStore;
   }
 
   /** The height of the last block that was processed. */
@@ -100,28 +98,28 @@ export class LedgerSync {
       this.#options.pool.subscribe((event) => this.#onEvent({ of: "pool", event })),
     );
     const { chain, keyPool } = this.#options;
-    const stop = chain.beforeBlock?.((block) => this.#ledger.screen(block, () => keyPool.version));
+    const stop = chain.beforeBlock?.((block) => this.#txStore.screen(block, () => keyPool.version));
     if (stop) this.#stops.push(stop);
     await this.#scanAll({ first: Number.POSITIVE_INFINITY }, remembered, notes);
   }
 
   /**
-   * Reads the history again, for each descriptor from its birthday on or from `first`, if that is lower. Reads it from
-   * `first` only for descriptors that were paid there, up to `last`. Rejects with `aborted` after `abort`, and then
-   * changes nothing.
+   * Reads each descriptor's history again, from its birthday or from `first`, whichever is lower. With `last`, `first`
+   * applies only to descriptors that were paid up to that height. After `abort`, it rejects with `aborted` and changes
+   * nothing.
    */
   async rescan({ first, last }: HeightRange = { first: Number.POSITIVE_INFINITY }): Promise<void> {
     this.requireIdle();
     this.#queued = [];
-    await this.#scanAll({ first, last }, unconfirmedRecordsOf(this.#ledger), notesOf(this.#ledger));
+    await this.#scanAll({ first, last }, unconfirmedRecordsOf(this.#txStore), notesOf(this.#txStore));
   }
 
   /**
    * Removes a payment that was never sent. Without this, a scan would bring it back, and it would be sent after all.
    */
-  takeBack(wtx: WalletTx): void {
-    this.#ledger.discard(wtx);
-    if (this.scanning) this.#takenBack.add(wtx.key);
+  discardUnsent(wtx: WalletTx): void {
+    this.#txStore.discard(wtx);
+    if (this.scanning) this.#discardedKeys.add(wtx.key);
   }
 
   /** Throws `scanning` while the history is read. */
@@ -148,7 +146,7 @@ export class LedgerSync {
     notes: ReadonlyMap<string, TxNote>,
   ): Promise<void> {
     this.#aborted = false;
-    this.#takenBack.clear();
+    this.#discardedKeys.clear();
     try {
       for (let attempt = 1; !(await this.#scanOnce(from, remembered, notes)); attempt++)
         if (attempt === MAX_SCANS)
@@ -167,24 +165,24 @@ export class LedgerSync {
   ): Promise<boolean> {
     this.#queued = [];
     const { height } = this.#options.chain.tip();
-    const [found, ledger] = [await this.#collect(from), this.#newLedger()];
-    await inSlices(replayAll(ledger, found));
+    const [found, txStore] = [await this.#collect(from), this.#newTxStore()];
+    await inSlices(replayAll(txStore, found));
     const { chain, keyPool } = this.#options;
-    const waiting = remembered.map(({ transaction }) => transaction);
-    const conflicts = await conflictsOf(chain, (script) => keyPool.ownerOf(script) !== undefined, waiting);
+    const unconfirmed = remembered.map(({ transaction }) => transaction);
+    const conflicts = await conflictsOf(chain, (script) => keyPool.ownerOf(script) !== undefined, unconfirmed);
     if (this.#stopped) return true;
     if (this.#queued.length > MAX_QUEUED) return false;
 
     for (const { transaction, ...facts } of remembered)
-      if (!this.#takenBack.has(hashKey(txid(transaction)))) ledger.restore(transaction, facts);
-    for (const confirmed of conflicts) ledger.replay(confirmed);
-    addPool(ledger, this.#options.pool);
+      if (!this.#discardedKeys.has(hashKey(txid(transaction)))) txStore.restore(transaction, facts);
+    for (const confirmed of conflicts) txStore.replay(confirmed);
+    addPool(txStore, this.#options.pool);
     for (const [key, note] of notes) {
-      const wtx = ledger.wtx(key);
-      if (wtx) ledger.note(wtx, note);
+      const wtx = txStore.wtx(key);
+      if (wtx) txStore.note(wtx, note);
     }
     const wasReported = this.#ready;
-    this.#ledger = ledger;
+    this.#txStore = txStore;
     this.#ready = true;
     this.#height = height;
     const queued = this.#queued;
@@ -214,7 +212,7 @@ export class LedgerSync {
           keyPool.markUsed(owned);
           found.set(`${confirmed.height}/${confirmed.index}/${confirmed.blockHash.toString("hex")}`, confirmed);
         }
-        this.#requireWanted();
+        this.#throwIfAborted();
       }
     }
     return inSlices(sortSteps([...found.values()], (a, b) => a.height - b.height || a.index - b.index));
@@ -228,18 +226,18 @@ export class LedgerSync {
       if (!chain.isUsed(script)) continue;
       await chain.requireHistory(script, first);
       for await (const { height } of chain.historyOf(script, first)) if (height <= last) return first;
-      this.#requireWanted();
+      this.#throwIfAborted();
     }
     return birthday;
   }
 
-  #requireWanted(): void {
+  #throwIfAborted(): void {
     if (this.#aborted) throw new WalletError("aborted", "Rescan aborted by user.");
   }
 
-  #newLedger(): Ledger {
+  #newTxStore(): TxStore {
     const { keyPool, now } = this.#options;
-    return new Ledger({
+    return new TxStore({
       now,
       ownerOf: (script) => keyPool.ownerOf(script),
       onPaid: (owned) => {
@@ -253,7 +251,7 @@ export class LedgerSync {
     if (!this.#queued || this.#ready) this.#apply(queued);
   }
 
-  /** `wasReported`: its changes were reported before. */
+  /** With `wasReported`, listeners are not notified, since they heard of the event when it was queued. */
   #apply(queued: QueuedEvent, wasReported = false): void {
     const changes = queued.of === "chain" ? this.#applyChain(queued.event) : this.#applyPool(queued.event);
     if (!wasReported) for (const change of changes) this.#options.onChange(change);
@@ -261,14 +259,14 @@ export class LedgerSync {
 
   #applyChain({ kind, block, height, hash }: ChainEvent): TxChange[] {
     this.#height = kind === "connected" ? height : height - 1;
-    return kind === "connected" ? this.#ledger.connect(block, height, hash) : this.#ledger.disconnect(block, hash);
+    return kind === "connected" ? this.#txStore.connect(block, height, hash) : this.#txStore.disconnect(block, hash);
   }
 
   #applyPool(event: PoolEvent): TxChange[] {
     // Ignore this: the event of the block itself says the same and more.
     if (event.kind === "removed" && event.reason === "block") return [];
     const { kind, transaction } = event;
-    const change = kind === "added" ? this.#ledger.poolAdded(transaction) : this.#ledger.poolRemoved(transaction);
+    const change = kind === "added" ? this.#txStore.poolAdded(transaction) : this.#txStore.poolRemoved(transaction);
     return change ? [change] : [];
   }
 }
@@ -276,39 +274,38 @@ export class LedgerSync {
 /**
  * Empties the list as it goes: a transaction takes more memory than its `WalletTx`, and both together might not fit.
  */
-function* replayAll(ledger: Ledger, history: ConfirmedTransaction[]): Steps<void> {
-  for (history.reverse(); history.length > 0; yield) ledger.replay(history.pop() as ConfirmedTransaction);
+function* replayAll(txStore: TxStore, history: ConfirmedTransaction[]): Steps<void> {
+  for (history.reverse(); history.length > 0; yield) txStore.replay(history.pop() as ConfirmedTransaction);
 }
 
 /**
  * After a reorganisation, the mempool lists children before their parents. A payment without change is known as ours
  * only once its parent is, so it takes a second pass.
  */
-function addPool(ledger: Ledger, pool: WalletPool): void {
-  const before = ledger.size;
-  for (const transaction of pool.transactions()) ledger.poolAdded(transaction);
-  if (ledger.size > before) for (const transaction of pool.transactions()) ledger.poolAdded(transaction);
+function addPool(txStore: TxStore, pool: WalletPool): void {
+  const before = txStore.size;
+  for (const transaction of pool.transactions()) txStore.poolAdded(transaction);
+  if (txStore.size > before) for (const transaction of pool.transactions()) txStore.poolAdded(transaction);
 }
 
 /** Keeps only the needed fields of an event, so that the others need not stay in memory. */
 const essentialFields = ({ kind, block, height, hash }: ChainEvent): ChainEvent => ({ kind, block, height, hash });
 
 /**
- * The transactions that we paid for and that are in no block, and those in no block that they spend from. Without the
- * latter, a wallet could not tell that a payment is void because its parent is, and would keep its other coins
- * reserved.
+ * Our unconfirmed payments and their unconfirmed parents. Without the parents, a wallet could not tell that a payment
+ * is conflicted because its parent is, and would keep its other coins reserved.
  */
-export function unconfirmedRecordsOf(ledger: Ledger): UnconfirmedRecord[] {
+export function unconfirmedRecordsOf(txStore: TxStore): UnconfirmedRecord[] {
   const unconfirmed: WalletTx[] = [];
-  for (const wtx of ledger.wtxs()) if (wtx.transaction) unconfirmed.push(wtx);
-  const isNeeded = (wtx: WalletTx): boolean => ledger.debitOf(wtx).value > 0 || ledger.childrenOf(wtx).length > 0;
+  for (const wtx of txStore.wtxs()) if (wtx.transaction) unconfirmed.push(wtx);
+  const isNeeded = (wtx: WalletTx): boolean => txStore.debitOf(wtx).value > 0 || txStore.childrenOf(wtx).length > 0;
   return unconfirmed
     .filter(isNeeded)
     .map(({ transaction, received, abandoned }) => ({ transaction: transaction!, received, abandoned }));
 }
 
-export function notesOf(ledger: Ledger): Map<string, TxNote> {
+export function notesOf(txStore: TxStore): Map<string, TxNote> {
   const notes = new Map<string, TxNote>();
-  for (const { key, note } of ledger.wtxs()) if (note !== noNote && Object.keys(note).length > 0) notes.set(key, note);
+  for (const { key, note } of txStore.wtxs()) if (note !== noNote && Object.keys(note).length > 0) notes.set(key, note);
   return notes;
 }

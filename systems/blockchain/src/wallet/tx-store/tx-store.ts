@@ -1,22 +1,23 @@
 /**
- * A wallet's ledger: its transactions (`wtx`, as in Bitcoin Core), and their outputs that pay the wallet ("credits").
+ * A wallet's in-memory store of its transactions (`wtx`, as in Bitcoin Core), and their outputs that pay the wallet
+ * ("credits").
  *
- * The ledger is a pure function of the events from chain and mempool. So a wallet that went through a reorganisation
- * shows the same as one that reads only the final chain. Balances are never updated; they are always calculated from
- * the transactions (see balance.ts).
+ * The transaction store is a pure function of the events from chain and mempool. So a wallet that went through a
+ * reorganisation shows the same as one that reads only the final chain. Balances are never updated; they are always
+ * calculated from the transactions (see balance.ts).
  *
  * Invariants:
  * 1. A transaction is in at most one block, which is on the active chain. A transaction in a block has no conflicts.
  * 2. For a transaction in no block, `conflicts` names every known block of the active chain in which another
  *    transaction spends one of its inputs.
- * 3. `#open` contains exactly the credits that no transaction in a block spends.
+ * 3. `#unspent` contains exactly the credits that no transaction in a block spends.
  */
 import type { Block } from "../../primitives/block.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { isCoinbase, outPointKey, type Transaction, txid, wtxid } from "../../primitives/transaction.ts";
 import type { Steps } from "../../time-slices.ts";
 import type { ConfirmedTransaction } from "../ports.ts";
-import { type LedgerOptions, MAX_DROPPED } from "./options.ts";
+import { MAX_DROPPED, type TxStoreOptions } from "./options.ts";
 import { Screening } from "./screening.ts";
 import { Timeline } from "./timeline.ts";
 import {
@@ -43,12 +44,12 @@ export interface TxChange {
   readonly kind: "payment" | "confirmed" | "unconfirmed" | "dropped";
 }
 
-export class Ledger {
-  readonly #options: LedgerOptions;
+export class TxStore {
+  readonly #options: TxStoreOptions;
   readonly #wtxs = new Map<string, WalletTx>();
   /** All credits there have ever been, by outpoint. */
   readonly #coins = new Map<string, OwnCoin>();
-  readonly #open = new Map<string, OwnCoin>();
+  readonly #unspent = new Map<string, OwnCoin>();
   /** The transactions that spend an outpoint, whether it is ours or not. */
   readonly #spenders = new Map<string, Set<WalletTx>>();
   /** For each block, the transactions in it and the transactions that it conflicts with. */
@@ -60,11 +61,11 @@ export class Ledger {
   /** Caches which transactions can no longer be confirmed. Cleared by every change. */
   #dead = new Map<string, boolean>();
   #version = 0;
-  /** Of the block that is about to be connected or disconnected. */
+  /** The pre-filtered transactions of the block that is about to be connected or disconnected. */
   #screening: Screening | undefined;
   readonly timeline: Timeline = new Timeline(this);
 
-  constructor(options: LedgerOptions) {
+  constructor(options: TxStoreOptions) {
     this.#options = options;
   }
 
@@ -92,7 +93,7 @@ export class Ledger {
 
   /** All coins that no transaction in a block has spent. */
   openCoins(): Iterable<OwnCoin> {
-    return this.#open.values();
+    return this.#unspent.values();
   }
 
   /** The transactions that spend an outpoint and may still be confirmed. Excludes conflicted and abandoned ones. */
@@ -124,12 +125,12 @@ export class Ledger {
     return { value, all: wtx.inputs.length > 0 && foreign === 0 };
   }
 
-  /** Makes the block's events quick, and changes nothing else. See `Screening`. */
+  /** Pre-filters a block's transactions so that applying the block is fast. See `Screening`. */
   screen({ transactions }: Block, scriptsVersion: () => number): Steps<void> {
     const conflicts = ({ inputs }: Transaction): boolean =>
       this.#spenders.size > 0 && inputs.some(({ prevout }) => this.#spenders.has(outPointKey(prevout)));
     this.#screening = new Screening(scriptsVersion);
-    return this.#screening.screen(transactions, (tx) => this.#concerns(tx) || conflicts(tx));
+    return this.#screening.screen(transactions, (tx) => this.#isRelevant(tx) || conflicts(tx));
   }
 
   connect(block: Block, height: number, hash: Buffer): TxChange[] {
@@ -164,16 +165,15 @@ export class Ledger {
       if (!wtx.block?.hash.equals(hash)) continue;
       wtx.block = undefined;
       wtx.transaction = transactions.get(wtx.key);
-      this.#reopen(wtx);
-      if (!wtx.inPool) this.#noteDropped(wtx);
+      this.#restoreSpentCoins(wtx);
+      if (!wtx.inPool) this.#trackDropped(wtx);
       changes.push({ wtx, kind: "unconfirmed" });
     }
     return changes;
   }
 
-  /** A transaction entered the mempool. */
   poolAdded(transaction: Transaction): TxChange | undefined {
-    if (this.#screening?.isUnrelated(transaction) || !this.#concerns(transaction)) return undefined;
+    if (this.#screening?.isUnrelated(transaction) || !this.#isRelevant(transaction)) return undefined;
     const known = this.#wtxs.get(hashKey(txid(transaction)));
     const wtx = known ?? this.#add(transaction);
     const isNew = this.#unsent.delete(wtx) || !known;
@@ -193,7 +193,7 @@ export class Ledger {
     this.#changed();
     wtx.inPool = false;
     if (wtx.block) return undefined;
-    this.#noteDropped(wtx);
+    this.#trackDropped(wtx);
     return { wtx, kind: "dropped" };
   }
 
@@ -252,19 +252,19 @@ export class Ledger {
     this.#dead.clear();
   }
 
-  #concerns(transaction: Transaction): boolean {
+  #isRelevant(transaction: Transaction): boolean {
     if (transaction.outputs.some(({ script }) => this.#options.ownerOf(script))) return true;
     return transaction.inputs.some(({ prevout }) => this.#coins.has(outPointKey(prevout)));
   }
 
   #confirm(transaction: Transaction, position: BlockPosition): TxChange | undefined {
     this.#conflict(transaction, position);
-    if (!this.#concerns(transaction)) return undefined;
+    if (!this.#isRelevant(transaction)) return undefined;
     const known = this.#wtxs.get(hashKey(txid(transaction)));
     if (known?.block) return undefined;
     const wtx = known ?? this.#add(transaction, position.time);
     this.#changed();
-    this.#touch(hashKey(position.hash), wtx);
+    this.#addToBlock(hashKey(position.hash), wtx);
     wtx.block = position;
     wtx.inPool = false;
     wtx.abandoned = false;
@@ -273,7 +273,7 @@ export class Ledger {
     wtx.conflicts = undefined;
     this.#dropped.delete(wtx);
     this.#unsent.delete(wtx);
-    for (const outpoint of wtx.inputs) this.#open.delete(outpoint);
+    for (const outpoint of wtx.inputs) this.#unspent.delete(outpoint);
     return { wtx, kind: "confirmed" };
   }
 
@@ -290,7 +290,7 @@ export class Ledger {
     this.#changed();
     conflict.conflicts ??= new Map();
     conflict.conflicts.set(hashKey(hash), height);
-    this.#touch(hashKey(hash), conflict);
+    this.#addToBlock(hashKey(hash), conflict);
   }
 
   #add(transaction: Transaction, received = Math.floor(this.#options.now() / 1000)): WalletTx {
@@ -308,7 +308,7 @@ export class Ledger {
     const coin = { outpoint, wtx, credit };
     this.#coins.set(outpoint, coin);
     const spenders = [...(this.#spenders.get(outpoint) ?? [])];
-    if (!spenders.some(({ block }) => block)) this.#open.set(outpoint, coin);
+    if (!spenders.some(({ block }) => block)) this.#unspent.set(outpoint, coin);
   }
 
   #addSpender(wtx: WalletTx, outpoint: string): void {
@@ -319,14 +319,14 @@ export class Ledger {
   }
 
   /** Makes the coins available again that a transaction spent. Called when the transaction is no longer in a block. */
-  #reopen(wtx: WalletTx): void {
+  #restoreSpentCoins(wtx: WalletTx): void {
     for (const outpoint of wtx.inputs) {
       const coin = this.#coins.get(outpoint);
-      if (coin) this.#open.set(outpoint, coin);
+      if (coin) this.#unspent.set(outpoint, coin);
     }
   }
 
-  #touch(blockKey: string, wtx: WalletTx): void {
+  #addToBlock(blockKey: string, wtx: WalletTx): void {
     const wtxs = this.#blocks.get(blockKey);
     if (wtxs) wtxs.push(wtx);
     else this.#blocks.set(blockKey, [wtx]);
@@ -352,7 +352,7 @@ export class Ledger {
     return dead;
   }
 
-  #noteDropped(wtx: WalletTx): void {
+  #trackDropped(wtx: WalletTx): void {
     if (this.debitOf(wtx).value > 0) return;
     this.#dropped.add(wtx);
     const max = this.#options.maxDropped ?? MAX_DROPPED;
@@ -375,7 +375,7 @@ export class Ledger {
     this.#unsent.delete(wtx);
     for (const { vout } of wtx.credits) {
       this.#coins.delete(outpointAt(wtx, vout));
-      this.#open.delete(outpointAt(wtx, vout));
+      this.#unspent.delete(outpointAt(wtx, vout));
     }
     for (const outpoint of wtx.inputs) this.#unspend(wtx, outpoint);
     for (const blockKey of wtx.conflicts?.keys() ?? []) {

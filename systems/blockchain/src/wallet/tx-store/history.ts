@@ -4,19 +4,18 @@ import { encodeTransaction, totalValue } from "../../primitives/transaction.ts";
 import type { Steps } from "../../time-slices.ts";
 import type { HistoryEntry, TransactionStatus, WalletTransaction } from "../types.ts";
 import { type ChainInfo, depthOf, isMature, TrustCache } from "./balance.ts";
-import type { Ledger } from "./ledger.ts";
+import type { TxStore } from "./tx-store.ts";
 import { type Credit, isChange, type WalletTx } from "./wallet-tx.ts";
 
-/** What the entries need besides the ledger. */
 export interface HistoryContext {
-  readonly ledger: Ledger;
+  readonly txStore: TxStore;
   readonly chainInfo: ChainInfo;
   readonly addressOf: (script: Buffer) => string | undefined;
   readonly labelOf: (address: string) => string | undefined;
 }
 
-function statusOf({ ledger, chainInfo }: HistoryContext, wtx: WalletTx): TransactionStatus {
-  const kind = ledger.state(wtx);
+function statusOf({ txStore, chainInfo }: HistoryContext, wtx: WalletTx): TransactionStatus {
+  const kind = txStore.state(wtx);
   if (wtx.block)
     return {
       kind: "confirmed",
@@ -27,19 +26,19 @@ function statusOf({ ledger, chainInfo }: HistoryContext, wtx: WalletTx): Transac
       blockIndex: wtx.block.index,
     };
   if (kind !== "conflicted") return { kind: kind === "confirmed" ? "inactive" : kind };
-  const height = ledger.conflictHeight(wtx);
+  const height = txStore.conflictHeight(wtx);
   return { kind, depth: height === undefined ? -1 : height - chainInfo.height - 1 };
 }
 
 export function transactionOf(context: HistoryContext, wtx: WalletTx): WalletTransaction {
-  const { value: debit, all } = context.ledger.debitOf(wtx);
+  const { value: debit, all } = context.txStore.debitOf(wtx);
   const credit = totalValue(wtx.credits);
   const fee = all ? wtx.outputValue - debit : undefined;
   return {
     txid: hashText(wtx.txid),
     wtxid: hashText(Buffer.from(wtx.witnessKey, "latin1")),
-    trusted: new TrustCache(context.ledger, context.chainInfo).of(wtx),
-    conflicts: context.ledger.conflictsOf(wtx).map((conflict) => hashText(conflict.txid)),
+    trusted: new TrustCache(context.txStore, context.chainInfo).of(wtx),
+    conflicts: context.txStore.conflictsOf(wtx).map((conflict) => hashText(conflict.txid)),
     amount: credit - debit - (fee ?? 0),
     fee,
     status: statusOf(context, wtx),
@@ -50,16 +49,14 @@ export function transactionOf(context: HistoryContext, wtx: WalletTx): WalletTra
   };
 }
 
-/**
- * The entries of all transactions that are in no block up to this height, in the order in which they were first seen.
- */
+/** The entries of all transactions that are unconfirmed or above this height, in the order they were first seen. */
 export function* entriesAfter(
   context: HistoryContext,
   height: number,
   change: "all" | "labelled",
 ): Steps<HistoryEntry[]> {
   const entries: HistoryEntry[] = [];
-  for (const wtx of context.ledger.wtxs()) {
+  for (const wtx of context.txStore.wtxs()) {
     if (wtx.block && wtx.block.height <= height) continue;
     for (const entry of entriesOf(context, wtx, change)) entries.push(entry);
     yield;
@@ -69,12 +66,12 @@ export function* entriesAfter(
 
 /** `count` entries after the `skip` newest, newest first. */
 export function entriesBetween(context: HistoryContext, skip: number, count: number): HistoryEntry[] {
-  const { wtxs, before } = context.ledger.timeline.stretch(skip, count);
+  const { wtxs, before } = context.txStore.timeline.page(skip, count);
   return wtxs.flatMap((wtx) => entriesOf(context, wtx, "none")).slice(before, before + count);
 }
 
 /**
- * The entries of a transaction: first payments out, then payments in. `change` says which of our own change has some.
+ * The entries of a transaction: first payments out, then payments in. `change` says which change outputs get entries.
  * In Bitcoin Core, a label makes change a payment like any other.
  */
 export function entriesOf(
@@ -82,9 +79,9 @@ export function entriesOf(
   wtx: WalletTx,
   change: "all" | "labelled" | "none" = "labelled",
 ): HistoryEntry[] {
-  const { value: debit, all } = context.ledger.debitOf(wtx);
+  const { value: debit, all } = context.txStore.debitOf(wtx);
   const common = commonOf(context, wtx);
-  const line = (category: HistoryEntry["category"], script: Buffer, vout: number, amount: number): HistoryEntry => {
+  const entryOf = (category: HistoryEntry["category"], script: Buffer, vout: number, amount: number): HistoryEntry => {
     const address = context.addressOf(script);
     const fee = category === "send" && all ? wtx.outputValue - debit : undefined;
     const label = address === undefined ? undefined : context.labelOf(address);
@@ -98,9 +95,9 @@ export function entriesOf(
     (credit) => change === "all" || !isChange(credit, debit) || (change === "labelled" && isLabelled(credit)),
   );
   return [
-    ...(debit > 0 ? wtx.payouts.map(({ vout, value, script }) => line("send", script, vout, -value)) : []),
-    ...(debit > 0 ? own.map(({ vout, value, owner }) => line("send", owner.script, vout, -value)) : []),
-    ...own.map(({ vout, value, owner }) => line(categoryOf(context, wtx), owner.script, vout, value)),
+    ...(debit > 0 ? wtx.payouts.map(({ vout, value, script }) => entryOf("send", script, vout, -value)) : []),
+    ...(debit > 0 ? own.map(({ vout, value, owner }) => entryOf("send", owner.script, vout, -value)) : []),
+    ...own.map(({ vout, value, owner }) => entryOf(categoryOf(context, wtx), owner.script, vout, value)),
   ];
 }
 

@@ -1,14 +1,15 @@
+/** The options of `TxStore`, a wallet's in-memory store of transactions and coins. */
 import type { OwnedScript } from "../keys/key-pool.ts";
 
-export interface LedgerOptions {
+export interface TxStoreOptions {
   readonly ownerOf: (script: Buffer) => OwnedScript | undefined;
   /** Called for every key that receives a payment. May add scripts. */
   readonly onPaid?: (owner: OwnedScript) => void;
   /** In milliseconds. */
   readonly now: () => number;
   /**
-   * The most payments from others to keep after they left the mempool unconfirmed. Only the newest are kept: anyone can
-   * create them at no cost, by replacing one with another.
+   * The maximum number of incoming payments to keep after they left the mempool unconfirmed. Only the newest are kept:
+   * anyone can create them at no cost, by replacing one with another.
    */
   readonly maxDropped?: number;
 }

@@ -1,6 +1,6 @@
 /**
- * Finds in advance, and in slices, the transactions of a block that have nothing to do with a wallet. The ledger
- * follows a block in one step, and can then skip them.
+ * Pre-filters a block: finds the transactions that are irrelevant to a wallet, yielding to the event loop in between.
+ * The wallet must apply a block without yielding, and can then skip them.
  */
 import { hashKey } from "../../primitives/hash.ts";
 import { type Transaction, txid } from "../../primitives/transaction.ts";
@@ -10,7 +10,7 @@ export class Screening {
   readonly #scriptsVersion: () => number;
   readonly #version: number;
   readonly #unrelated = new Set<Transaction>();
-  /** Keys of the other transactions' ids. */
+  /** The ids (`hashKey`) of the transactions that may be relevant. */
   readonly #related = new Set<string>();
 
   /** `scriptsVersion` must change whenever the wallet gets a script. */
@@ -19,7 +19,7 @@ export class Screening {
     this.#version = scriptsVersion();
   }
 
-  /** What spends from a related transaction is related too: the ledger will have that one's coins by then. */
+  /** Children of a related transaction are related too: the wallet will have their parent's coins by then. */
   *screen(transactions: readonly Transaction[], isRelated: (tx: Transaction) => boolean): Steps<void> {
     const related = this.#related;
     const isChild = ({ inputs }: Transaction): boolean =>
@@ -30,7 +30,7 @@ export class Screening {
     });
   }
 
-  /** Whether the result still holds once the ledger has this transaction. */
+  /** Whether this transaction was found to be related. If the wallet adds any other, the screening is out of date. */
   foresees(key: string): boolean {
     return this.#related.has(key);
   }

@@ -1,7 +1,7 @@
 /** Calculates balances from a wallet's coins, and decides which coins may be spent. */
 import type { Balances } from "../types.ts";
-import type { Ledger, OwnCoin } from "./ledger.ts";
 import { isReused } from "./reuse.ts";
+import type { OwnCoin, TxStore } from "./tx-store.ts";
 import type { WalletTx } from "./wallet-tx.ts";
 
 export interface ChainInfo {
@@ -29,28 +29,28 @@ export const isMature = (wtx: WalletTx, chainInfo: ChainInfo): boolean =>
 export type CoinStatus = "confirmed" | "change" | "pending" | "immature" | "spent" | "none";
 
 export function coinStatusOf(
-  ledger: Ledger,
+  txStore: TxStore,
   { wtx, outpoint }: OwnCoin,
   chainInfo: ChainInfo,
   trust: TrustCache,
 ): CoinStatus {
-  const state = ledger.state(wtx);
+  const state = txStore.state(wtx);
   if (state !== "confirmed" && state !== "mempool") return "none";
-  if (ledger.spendersOf(outpoint).length > 0) return "spent";
+  if (txStore.spendersOf(outpoint).length > 0) return "spent";
   if (state === "mempool") return trust.of(wtx) ? "change" : "pending";
   return isMature(wtx, chainInfo) ? "confirmed" : "immature";
 }
 
 /** Coins with one of the `reused` scripts count as `used` instead of `trusted` or `pending`. */
-export function balancesOf(ledger: Ledger, chainInfo: ChainInfo, reused?: ReadonlySet<string>): Balances {
-  const trust = new TrustCache(ledger, chainInfo);
+export function balancesOf(txStore: TxStore, chainInfo: ChainInfo, reused?: ReadonlySet<string>): Balances {
+  const trust = new TrustCache(txStore, chainInfo);
   const sums: Record<CoinStatus, number> = { confirmed: 0, change: 0, pending: 0, immature: 0, spent: 0, none: 0 };
   let used = 0;
-  for (const coin of ledger.openCoins()) {
-    const worth = coinStatusOf(ledger, coin, chainInfo, trust);
-    const isUsed = reused !== undefined && worth !== "immature" && isReused(reused, coin);
-    if (!isUsed) sums[worth] += coin.credit.value;
-    else if (worth !== "spent" && worth !== "none") used += coin.credit.value;
+  for (const coin of txStore.openCoins()) {
+    const status = coinStatusOf(txStore, coin, chainInfo, trust);
+    const isUsed = reused !== undefined && status !== "immature" && isReused(reused, coin);
+    if (!isUsed) sums[status] += coin.credit.value;
+    else if (status !== "spent" && status !== "none") used += coin.credit.value;
   }
   return {
     ...(reused && { used }),
@@ -66,12 +66,12 @@ export function balancesOf(ledger: Ledger, chainInfo: ChainInfo, reused?: Readon
  * same is true of its unconfirmed ancestors. Only such change may be spent before it is confirmed.
  */
 export class TrustCache {
-  readonly #ledger: Ledger;
+  readonly #txStore: TxStore;
   readonly #spendsUnconfirmedChange: boolean;
   readonly #known = new Map<string, boolean>();
 
-  constructor(ledger: Ledger, { spendsUnconfirmedChange = true }: Pick<ChainInfo, "spendsUnconfirmedChange">) {
-    this.#ledger = ledger;
+  constructor(txStore: TxStore, { spendsUnconfirmedChange = true }: Pick<ChainInfo, "spendsUnconfirmedChange">) {
+    this.#txStore = txStore;
     this.#spendsUnconfirmedChange = spendsUnconfirmedChange;
   }
 
@@ -81,13 +81,13 @@ export class TrustCache {
     const known = this.#known.get(wtx.key);
     if (known !== undefined) return known;
     this.#known.set(wtx.key, false);
-    const trusted = wtx.inPool && this.#ledger.debitOf(wtx).all && wtx.parents.every((key) => this.#ofParent(key));
+    const trusted = wtx.inPool && this.#txStore.debitOf(wtx).all && wtx.parents.every((key) => this.#ofParent(key));
     this.#known.set(wtx.key, trusted);
     return trusted;
   }
 
   #ofParent(key: string): boolean {
-    const parent = this.#ledger.wtx(key);
+    const parent = this.#txStore.wtx(key);
     return parent !== undefined && this.of(parent);
   }
 }

@@ -24,7 +24,6 @@ export interface BlockPosition {
   readonly hash: Buffer;
   readonly height: number;
   readonly time: number;
-  /** The transaction's position in its block. */
   readonly index: number;
 }
 
