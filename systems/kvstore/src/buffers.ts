@@ -1,4 +1,4 @@
-/** Bytes as strings of one character per byte, which sort as the bytes do and can be the keys of a Map. */
+/** Helpers for Buffers: fast copies of a few bytes, and conversion to Latin-1 strings, which sort as the bytes do. */
 
 // The global `Buffer` is a getter. Files that make buffers for every command import it instead.
 import { Buffer } from "node:buffer";

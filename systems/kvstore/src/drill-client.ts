@@ -11,8 +11,8 @@ import { slotOf } from "./shards/slot.ts";
  * README.
  */
 const NOTHING_DONE = /^(MOVED|CLUSTERDOWN|MASTERDOWN|LOADING|NOREPLICAS|TRYAGAIN|MISCONF|NOAUTH|WRONGPASS|ERR) /;
-/** One redirection teaches the client the shard of this many neighbouring slots. */
-const SLOTS_PER_GUESS = 256;
+/** The slot map is approximate: one MOVED updates the shard of a whole range of this many slots. */
+const SLOTS_PER_RANGE = 256;
 const MAX_REDIRECTIONS = 3;
 
 export class RoutingClient {
@@ -20,8 +20,8 @@ export class RoutingClient {
   readonly #timeoutMs: number | undefined;
   readonly #clients = new Map<number, Client>();
   /** The member of each shard to which the last reply pointed. Without one, the members are tried in turn. */
-  readonly #wanted = new Map<number, string>();
-  readonly #guesses = new Map<number, number>();
+  readonly #redirectedTo = new Map<number, string>();
+  readonly #shardOfRange = new Map<number, number>();
   #turn = 0;
 
   constructor(access: Access, timeoutMs?: number) {
@@ -31,16 +31,16 @@ export class RoutingClient {
 
   /** `words` are a command whose first argument is a key. Never rejects. */
   async send(words: readonly string[]): Promise<Outcome<Reply>> {
-    const range = Math.floor(slotOf(Buffer.from(words[1] ?? "")) / SLOTS_PER_GUESS);
+    const range = Math.floor(slotOf(Buffer.from(words[1] ?? "")) / SLOTS_PER_RANGE);
     for (let left = MAX_REDIRECTIONS; ; left--) {
-      const shard = this.#guesses.get(range) ?? 0;
+      const shard = this.#shardOfRange.get(range) ?? 0;
       const outcome = await this.#sendTo(shard, words);
       if (outcome.kind === "done") return outcome;
       const member = movedTo(this.#access, outcome.reason);
       const next = member?.shard ?? (member ? 0 : shard);
-      if (member) this.#wanted.set(next, member.name);
+      if (member) this.#redirectedTo.set(next, member.name);
       if (next === shard) this.#disconnect(shard);
-      this.#guesses.set(range, this.#membersOf(next).length > 0 ? next : 0);
+      this.#shardOfRange.set(range, this.#membersOf(next).length > 0 ? next : 0);
       if (next === shard || left === 0) return outcome;
     }
   }
@@ -57,16 +57,16 @@ export class RoutingClient {
       return { kind: "done", output: await client.call(...words), shard };
     } catch (error) {
       const reason = messageOf(error);
-      const isUndone = !isSent || (error instanceof KvStoreError && NOTHING_DONE.test(reason));
-      return { kind: isUndone ? "refused" : "unknown", reason };
+      const hadNoEffect = !isSent || (error instanceof KvStoreError && NOTHING_DONE.test(reason));
+      return { kind: hadNoEffect ? "refused" : "unknown", reason };
     }
   }
 
   async #open(shard: number): Promise<Client> {
     const members = this.#membersOf(shard);
     const member =
-      members.find(({ name }) => name === this.#wanted.get(shard)) ?? members[this.#turn++ % members.length];
-    this.#wanted.delete(shard);
+      members.find(({ name }) => name === this.#redirectedTo.get(shard)) ?? members[this.#turn++ % members.length];
+    this.#redirectedTo.delete(shard);
     if (!member) throw new KvStoreError("connection", "No member has an address.");
     const client = await openPrimary(this.#access, member, this.#timeoutMs);
     this.#clients.set(shard, client);

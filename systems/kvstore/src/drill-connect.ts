@@ -24,8 +24,8 @@ export async function statusOf(access: Access, member: Member): Promise<LogStatu
 }
 
 /**
- * Only primaries are asked, since replicas may be configured to answer with old data. When it is no longer the primary,
- * it ends the connection.
+ * Connects to the member if it is the primary, since a replica may serve stale reads. A primary closes its connections
+ * when it is deposed.
  */
 export async function openPrimary(access: Access, member: Member, timeoutMs = TIMEOUT_MS): Promise<Client> {
   const client = await Client.open({ ...(await targetOf(access, member)), timeoutMs });

@@ -1,4 +1,7 @@
-/** The workload that checks keys and counters while slots migrate, for `coracle drill kvstore --fault reshard`. */
+/**
+ * The workload of `coracle drill kvstore --fault reshard`. It writes keys before the slots migrate and verifies them
+ * afterwards. Meanwhile it increments counters, whose history the drill checks.
+ */
 import { setTimeout as delay } from "node:timers/promises";
 import { type Access, DrillError, type Increment, type Member, type ShardsPlugin } from "@coracle/drill";
 import { formatReply } from "./client/client.ts";
@@ -9,7 +12,7 @@ import { DEFAULT_MEMBERS_PER_SHARD } from "./node/sharding/shard-settings.ts";
 import type { Reply } from "./reply.ts";
 import { SLOTS, slotOf } from "./shards/slot.ts";
 
-/** Long, since a counter that gave up waiting would add its own delay to the pause that it measures. */
+/** Generous, since a timed-out increment would lengthen the write pause that the counters measure. */
 const TIMEOUT_MS = 10_000;
 
 /** The keys of a batch share a slot, so that one command writes them. */
@@ -19,8 +22,8 @@ const MAX_TRIES = 200;
 const RETRY_MS = 50;
 
 const COUNTERS = 16;
-const COUNT_EVERY_MS = 10;
-/** How often a member that is no primary is asked whether it has become one. */
+const INCREMENT_EVERY_MS = 10;
+/** How often replicas are polled, to find those that have become primaries. */
 const POLL_MS = 200;
 
 export const shards: ShardsPlugin = {
@@ -32,18 +35,19 @@ export const shards: ShardsPlugin = {
     maxMembersPerShard: MAX_MEMBERS_PER_SHARD,
     defaultMembersPerShard: DEFAULT_MEMBERS_PER_SHARD,
   },
-  fill,
-  count,
+  fill: writeKeys,
+  count: startCounters,
 };
 
-/** `count` hash tags, one in each equal part of the slots. */
+/** Returns `count` hash tags whose slots are spread evenly over all slots. */
 export function spreadTags(count: number): string[] {
   const tags = new Map<number, string>();
   for (let n = 0; tags.size < count; n++) tags.set(Math.floor((slotOf(Buffer.from(`${n}`)) * count) / SLOTS), `{${n}}`);
   return [...tags.values()];
 }
 
-async function fill(access: Access, prefix: string): Promise<() => Promise<string | undefined>> {
+/** Writes keys whose values are their names. The returned function verifies and deletes them, or says what is wrong. */
+async function writeKeys(access: Access, prefix: string): Promise<() => Promise<string | undefined>> {
   const batches = spreadTags(BATCHES).map((tag) =>
     Array.from({ length: KEYS_PER_BATCH }, (_, n) => `${prefix}${tag}:${n}`),
   );
@@ -58,10 +62,10 @@ async function fill(access: Access, prefix: string): Promise<() => Promise<strin
   };
 }
 
-/** The commands must be safe to repeat. */
+/** Sends one command per batch, with retries. So the commands must be idempotent. */
 async function sendAll(access: Access, batches: readonly string[][], commandOf: (keys: string[]) => string[]) {
   const client = new RoutingClient(access, TIMEOUT_MS);
-  const insist = async (words: readonly string[]): Promise<Reply> => {
+  const sendWithRetry = async (words: readonly string[]): Promise<Reply> => {
     for (let left = MAX_TRIES; ; left--) {
       const outcome = await client.send(words);
       if (outcome.kind === "done") return outcome.output;
@@ -72,34 +76,34 @@ async function sendAll(access: Access, batches: readonly string[][], commandOf: 
   };
   try {
     const replies: Reply[] = [];
-    for (const keys of batches) replies.push(await insist(commandOf(keys)));
+    for (const keys of batches) replies.push(await sendWithRetry(commandOf(keys)));
     return replies;
   } finally {
     client.close();
   }
 }
 
-/** Each member is asked for as long as it answers as a primary, so one that was deposed is asked too. */
-function count(access: Access, prefix: string, note: (increment: Increment) => void): () => Promise<void> {
+/** Increments the counters on every member that answers as a primary, even a deposed one. Returns a stop function. */
+function startCounters(access: Access, prefix: string, record: (increment: Increment) => void): () => Promise<void> {
   const keys = spreadTags(COUNTERS).map((tag) => `${prefix}${tag}:counter`);
   const running = new Map<string, Promise<unknown>>();
   let isStopping = false;
-  const countAt = async (member: Member, shard: number): Promise<void> => {
+  const incrementOn = async (member: Member, shard: number): Promise<void> => {
     await using client = await openPrimary(access, member, TIMEOUT_MS);
     while (!isStopping) {
       const calledAt = performance.now();
       const replies = await client.callEach(keys.map((key) => ["INCR", key]));
       const returnedAt = performance.now();
       for (const [n, value] of replies.entries())
-        if (typeof value === "number") note({ key: keys[n] as string, shard, value, calledAt, returnedAt });
-      await delay(COUNT_EVERY_MS);
+        if (typeof value === "number") record({ key: keys[n] as string, shard, value, calledAt, returnedAt });
+      await delay(INCREMENT_EVERY_MS);
     }
   };
   const poll = (): void => {
     for (const member of access.members()) {
       if (member.shard === undefined || running.has(member.name)) continue;
       const end = () => running.delete(member.name);
-      running.set(member.name, countAt(member, member.shard).then(end, end));
+      running.set(member.name, incrementOn(member, member.shard).then(end, end));
     }
   };
   const timer = setInterval(poll, POLL_MS);

@@ -23,7 +23,7 @@ import type { ReshardProgress } from "./shards/types.ts";
 const PORT = 5555;
 const HEAVY_MS = 120_000;
 /** A hash tag of slot 0. Shards give away their highest slots, so this one stays with shard 0. */
-const FIRST_SLOT = "{06S}";
+const SLOT_0_TAG = "{06S}";
 
 export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = {
   port: PORT,
@@ -34,7 +34,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   connect,
   processId: async (access, member) => (await statusOf(access, member)).pid,
   heavy: (access, leader, prefix) =>
-    heavyWork(leader.shard === undefined ? prefix : prefix + FIRST_SLOT, async (work) =>
+    heavyWork(leader.shard === undefined ? prefix : prefix + SLOT_0_TAG, async (work) =>
       followRedirects({ ...(await targetOf(access, leader)), timeoutMs: HEAVY_MS }, work),
     ),
   async unsettled(access, members) {
@@ -48,7 +48,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   },
 };
 
-/** A shard that was scaled away has no members that could be missed. */
+/** Checks that all slots are served. Checking the members would miss a shard whose pods are all gone. */
 async function unservedSlots(access: Access): Promise<string | undefined> {
   const member = access.members().find(({ shard }) => shard === 0);
   if (!member) return undefined;

@@ -1,4 +1,7 @@
-/** Long work on the serving thread that touches no data, and so can stop now and then to let other clients be served. */
+/**
+ * Cooperative time slicing for long work on the main thread that touches no data. The work yields to the event loop
+ * after each time slice ("turn"), so that other clients are served.
+ */
 import { setImmediate as immediate } from "node:timers/promises";
 
 /** Nearly always a value. Awaiting each would take longer than the work does. */
@@ -11,22 +14,22 @@ export const andThen = <T, U>(value: MaybePromise<T>, next: (value: T) => U): Ma
 export const nextTurn = (): Promise<void> => immediate().then(() => immediate());
 
 const TURN_MS = 20;
-/** Reading the processor time takes a system call, which short work is spared. */
+/** Reading the processor time takes a system call, so it is skipped for shorter work. */
 const UNMEASURED_MS = 2;
 
-/** A span of processor time. By the clock, a busy machine would break up short work too. */
+/** A time slice, measured in CPU time. With wall-clock time, a busy machine would split short work too. */
 export class Turn {
   readonly #lengthMs: number;
   #checkAt: number;
   #usage: NodeJS.CpuUsage | undefined;
 
-  /** The turn has `lengthMs` of processor time after the first `unmeasuredMs` by the clock. */
+  /** The turn has `lengthMs` of processor time after the first `unmeasuredMs` of wall-clock time. */
   constructor(lengthMs = TURN_MS, unmeasuredMs = UNMEASURED_MS) {
     this.#lengthMs = lengthMs;
     this.#checkAt = performance.now() + unmeasuredMs;
   }
 
-  /** For work that loses nothing by an early break. Such a turn is also over if its very first step was long. */
+  /** A wall-clock turn, for work that loses nothing by yielding early. It counts from its very first step. */
   static byClock(lengthMs = TURN_MS): Turn {
     return new Turn(0, lengthMs);
   }
@@ -92,7 +95,7 @@ export function* mapInSteps<T, R>(items: readonly T[], each: (item: T) => R): St
   return results;
 }
 
-/** Runs tasks in order, each at once unless an earlier one is not done, or the earlier ones have used up the turn. */
+/** Runs tasks in order: synchronously, unless an earlier one is pending or the time slice is used up. */
 export class TurnQueue {
   #backlog: Promise<void> | undefined;
   /** Begins with the first task in a round of the event loop. */

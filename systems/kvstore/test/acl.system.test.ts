@@ -140,7 +140,7 @@ it("an ACL user stored by an earlier version keeps its flags, and a new one gets
   expect(old).not.toContain("sanitize-payload");
 });
 
-it.each(["flushall", "flushdb"])("a %s that waits behind the first ACL SETUSER keeps the user", async (flush) => {
+it.each(["flushall", "flushdb"])("a %s that is queued behind the first ACL SETUSER keeps that user", async (flush) => {
   await using fresh = await startSolo();
   const { log, server } = fresh;
   const { propose } = log;
@@ -159,7 +159,7 @@ it.each(["flushall", "flushdb"])("a %s that waits behind the first ACL SETUSER k
   expect(await send(server.port, ["acl", "users"], ["dbsize"])).toEqual(["*2 [$7 default, $5 first]", ":0"]);
 });
 
-it("FLUSHALL is logged in the oldest form while a member knows no users", async () => {
+it("FLUSHALL is logged as the plain `clear` operation while a member's version has no ACL users", async () => {
   await using fresh = await startSolo();
   fresh.log.commandsVersion = () => METADATA_VERSION - 1;
   const propose = vi.spyOn(fresh.log, "propose");

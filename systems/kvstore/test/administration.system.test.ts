@@ -86,7 +86,7 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     client trackinginfo
     client tracking on foo
     client tracking off`,
-  "what there is none of": `cluster info
+  "queries for things that do not exist": `cluster info
     cluster nodes x
     cluster nosuch
     cluster

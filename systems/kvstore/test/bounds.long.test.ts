@@ -125,7 +125,7 @@ it("every command that reads or writes data has a worst-case call in this test",
   expect(rows.filter((row) => uncalled.has(row))).toEqual([]);
 });
 
-it.each(calls.FEW_ARGUMENTS)("%s takes only few and short arguments", async (line) => {
+it.each(calls.FEW_ARGUMENTS)("%s refuses more than 1024 arguments, and oversized ones", async (line) => {
   const [name = "", word = "", ...args] = wordsOf(line);
   const repeated = (count: number) => [name, word, ...Array(count).fill(args).flat()];
   const replies = await send(solo.server.port, repeated(2), repeated(1025), [name, word, "x".repeat(65_537)]);
@@ -133,7 +133,7 @@ it.each(calls.FEW_ARGUMENTS)("%s takes only few and short arguments", async (lin
   expect(replies).toEqual([expect.not.stringMatching(/^-/), refusal, refusal]);
 });
 
-it("a client's prefixes are limited in length, and in number over all its calls", async () => {
+it("CLIENT TRACKING prefixes are limited in length, and in total number per client", async () => {
   const track = (...prefixes: string[]) => [
     "client",
     "tracking",
@@ -149,7 +149,7 @@ it("a client's prefixes are limited in length, and in number over all its calls"
   ]);
 });
 
-it("subscriptions are refused beyond their memory, and free it when they end", async () => {
+it("subscriptions are refused above their memory limit, and free their memory when they end", async () => {
   await using own = await startSolo({ workLimits: LIMITS });
   const [a, b] = ["a".repeat(1900), "b".repeat(1900)];
   const [, pattern, channel, , again] = await send(

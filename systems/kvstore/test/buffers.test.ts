@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { copyInto, wordOf } from "../src/buffers.ts";
 
 describe("wordOf", () => {
-  it("returns the text of the bytes, whichever words came before", () => {
+  it("returns the bytes as text, whatever its cache holds from earlier calls", () => {
     // Far more words than the cache has slots, of every length, and many are prefixes of others.
     const bytes = Buffer.from(Array.from({ length: 300 }, (_, i) => (i * i) % 256));
     const spans = Array.from({ length: 270 * 30 }, (_, i) => [Math.floor(i / 30), Math.floor(i / 30) + (i % 30)]);
@@ -14,7 +14,7 @@ describe("wordOf", () => {
 });
 
 describe("copyInto", () => {
-  it.each([0, 1, 16, 17])("copies %i bytes and leaves those around them", (length) => {
+  it.each([0, 1, 16, 17])("copies %i bytes and leaves the neighbouring bytes unchanged", (length) => {
     const target = Buffer.alloc(length + 4, "-");
     const text = "abcdefghijklmnopq".slice(0, length);
     copyInto(target, Buffer.from(text), 2);

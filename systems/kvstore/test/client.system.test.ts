@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { Client } from "../src/client/client.ts";
 import { startSolo } from "./support/solo-server.ts";
 
-it("calls that are under way at once on one client each get their own replies", async () => {
+it("concurrent calls on one client each get their own reply", async () => {
   await using solo = await startSolo();
   await using client = await Client.open(solo.target);
   const incr = ["INCR", "n"];

@@ -54,7 +54,7 @@ it("ioredis retries commands and keeps subscriptions while the Service still rou
   }
 });
 
-it("a switchover is reported as done, though the Service cuts the connection that asked for it", async () => {
+it("a switchover is reported as done even if the Service closes the connection that requested it", async () => {
   const first = await group.settled();
   const leading = () => group.members.find(({ replica }) => replica.log.status().role === "primary") ?? first;
   await using service = await startService(() => portOf(leading()));

@@ -19,11 +19,11 @@ it.each([
   ["RESTORE", [`eval "redis.call('set', 'a', 'v') redis.call('restore', 'k', 100000, redis.call('dump', 'a'))" 0`]],
   ["a transaction", ["multi", "setex k 100 v", "exec"]],
   ["a script", [`eval "return redis.call('set', 'k', 'v', 'px', 100000)" 0`]],
-])("a time to live from %s counts from the log's time if the primary's clock is behind it", async (_, lines) => {
+])("a TTL set by %s counts from the last log entry's time if the primary's clock is behind that", async (_, lines) => {
   expect((await answersBehindLog(...lines, "ttl k")).at(-1)).toBe(":100");
 });
 
-it("a lock keeps a second client out while the primary's clock is behind the log's time", async () => {
+it("a lock's TTL does not end early while the primary's clock is behind the last log entry's time", async () => {
   const [first, second] = await answersBehindLog("set lock a nx ex 100", "set lock b nx ex 100");
   expect([first, second]).toEqual(["+OK", "$-1"]);
 });

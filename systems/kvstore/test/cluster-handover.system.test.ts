@@ -54,7 +54,7 @@ it.each([
   ["serve", ":1"],
   ["moved", MOVED],
 ] as const)(
-  "a write to a frozen slot waits until its route is %s, while reads and other slots continue",
+  "a write to a slot frozen for migration waits until its route is %s, while reads and other slots continue",
   async (end, answer) => {
     become("frozen");
     const written = run("incr b", "incr a", "incr b");

@@ -46,7 +46,7 @@ it.each([
   expect(layoutFor(address, isEncrypted).shards[0]?.members[0]?.client.host).toBe(host);
 });
 
-it("a shard without a primary keeps a node for its slots, and counts as failed", () => {
+it("a shard without a primary is still listed with a node for its slots, and is reported as failed", () => {
   const layout = layoutFor("10.1.1.1:4000", false);
   const [, standIn] = layout.shards.flatMap(nodesOf).map((node) => nodeLine(node, layout.id).slice(41));
   expect(standIn).toBe("10.0.0.2:5555@5557,kvstore-2.example master,fail - 0 0 3 connected 100-16383");

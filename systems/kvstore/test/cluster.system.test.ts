@@ -64,7 +64,7 @@ describe("a command", () => {
     ]);
   });
 
-  it("sorts by other keys only if their pattern has the same hash tag", async () => {
+  it("may SORT by other keys only if their pattern has the same hash tag", async () => {
     await runCommands("rpush b 1 2", "mset {b}1 9 {b}2 8");
     const [sorted, unsorted, ...refused] = await runCommands(
       ...["sort b by {b}* get # get {b}*", "sort b by nosort"],
@@ -153,11 +153,11 @@ describe("CLUSTER", () => {
   });
 });
 
-it("every topic of the bus between shards has a bound", () => {
+it("every message topic of the cluster bus is listed with its limit", () => {
   expect([...busTopics].sort()).toEqual(Object.keys(BUS_BOUNDS).sort());
 });
 
-it("a transaction can't walk over the keys of a slot", async () => {
+it("CLUSTER COUNTKEYSINSLOT is refused inside MULTI", async () => {
   const replies = await runCommands("multi", "cluster countkeysinslot 3300", "exec");
   expect(replies.at(-1)).toContain("can't be counted or listed inside MULTI");
 });

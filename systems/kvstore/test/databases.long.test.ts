@@ -25,7 +25,7 @@ afterEach(() => run(solo.server.port, "flushall"));
 
 /** Each line goes to the client `a`, unless it begins with another's name. With `&`, the client then waits for a key. */
 const CONVERSATIONS: Readonly<Record<string, string>> = {
-  "keys and their numbers": `
+  "SELECT, key counts and FLUSHDB": `
     set k 0 | select 1 | get k | set k 1 ex 1000 | set l 1 | select 15 | rpush k a | keys * | scan 0 | randomkey | dbsize
     info keyspace | select 1 | persist k | info keyspace | flushdb | dbsize | select 0 | get k | flushdb | info keyspace
     select 15 | lrange k 0 -1 | client info | b: client list | config get databases | reset | dbsize | flushall | info keyspace`,

@@ -13,7 +13,7 @@ it("the client's methods work by their deprecated names", async () => {
   expect(await client.askEach([increment])).toEqual([5]);
 });
 
-it("the server's isHolding is true while writes are paused", async () => {
+it("the server's deprecated isHolding is true while writes are paused", async () => {
   await using solo = await startSolo();
   expect(solo.server.isHolding).toBe(false);
   await callOnce(solo.target, "CLIENT", "PAUSE", "600000", "WRITE");

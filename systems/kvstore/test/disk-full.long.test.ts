@@ -90,7 +90,7 @@ it("a disk that is nearly filled by a data file with free pages keeps accepting 
   for (let i = 0; i < 40; i++) await accepted(`new:${i}`);
 });
 
-it("a disk without a single free block accepts writes again once the log has been cut", async (context) => {
+it("a disk without a single free block accepts writes again once the log has been truncated", async (context) => {
   if (!isMounted) return context.skip();
   // A member writes its data file when it stops. So all that follows fits into the free pages of that.
   for (const value of ["x".repeat(1_000_000), "small", "smaller", "last"]) {

@@ -250,7 +250,7 @@ describe.skipIf(!program("redis-server"))("an RDB dump", () => {
     expect(await ours("keys *")).toEqual(["*1 [$4 fine]"]);
   });
 
-  it("may be gzipped, and other kinds of file are refused with what they are", async () => {
+  it("may be gzipped, and files of other formats are refused with the name of their format", async () => {
     await using redis = await startRedis("--dir", dir, "--appendonly", "yes");
     await fill(redis, ["set a 1", "save"].map(wordsOf));
     const packed = gzipSync(await readFile(join(dir, "dump.rdb")));

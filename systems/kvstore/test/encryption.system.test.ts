@@ -5,8 +5,8 @@ import { expect, it, onTestFinished } from "vitest";
 import { Group } from "./support/group.ts";
 
 it.each([
-  ["speak TLS", [], false],
-  ["speak plainly with --members-tls=false", ["--members-tls=false"], true],
+  ["replicate over TLS by default", [], false],
+  ["replicate in plaintext with --members-tls=false", ["--members-tls=false"], true],
 ])("members %s", async (_, flags, isReadable) => {
   const group = await Group.create(...flags);
   onTestFinished(() => group[Symbol.asyncDispose]());

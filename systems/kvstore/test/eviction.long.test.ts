@@ -56,7 +56,7 @@ describe("the byte count for maxmemory", () => {
         ][kind] as Words,
     );
 
-  it("is exact after random writes, including long ones and those during the initial scan", async () => {
+  it("is exact after random writes, including those on a worker thread and those during the initial scan", async () => {
     await using solo = await startSolo({ workLimits: { ...workLimitsOf(), longSteps: 5000 } });
     const { keys, space } = solo.store.ownership;
     for (const commands of fc.sample(fc.array(changes, { minLength: 20, maxLength: 20 }), 6)) {
@@ -74,7 +74,7 @@ describe("the byte count for maxmemory", () => {
 });
 
 describe("the table of key accesses for LRU and LFU", () => {
-  it("stays within its memory limit, and forgets the least recently used keys", () => {
+  it("stays within its memory limit by dropping the least recently used keys", () => {
     const accesses = new AccessTracker(256 * KIB, () => 1000);
     const idOf = (i: number): number => Math.imul(i, 0x9e3779b1);
     for (let i = 0; i < 100_000; i++) accesses.set(idOf(i));
@@ -83,7 +83,7 @@ describe("the table of key accesses for LRU and LFU", () => {
     expect([known(0), known(99_000)]).toEqual([0, 1000]);
   });
 
-  it("lets a frequency fall by one in each idle minute", () => {
+  it("decays a key's LFU counter by one per idle minute", () => {
     let now = 60_000;
     const accesses = new AccessTracker(KIB, () => now);
     accesses.set(1, { frequency: 20 });

@@ -16,7 +16,7 @@ function candidatesOf(index: GlobIndex<Entry>, text: string): Entry[] {
   return found;
 }
 
-it("after random additions and removals, the index finds the patterns that begin like a text, and knows the worst text", () => {
+it("after random additions and removals, the glob index finds a text's patterns by prefix, and knows its worst case", () => {
   const random = new Random(1);
   const index = new GlobIndex<Entry>();
   const entries: Entry[] = [];
@@ -35,7 +35,7 @@ it("after random additions and removals, the index finds the patterns that begin
   }
 });
 
-it("a text costs a few steps among 5,000 patterns with different prefixes", () => {
+it("a lookup takes only a few steps among 5,000 patterns with different prefixes", () => {
   const index = new GlobIndex<Entry>();
   for (let i = 0; i < 5000; i++) index.add({ glob: compileGlob(`user:${i}:*:events*`) });
   const meter = new WorkMeter(NO_LIMITS);
@@ -44,7 +44,7 @@ it("a text costs a few steps among 5,000 patterns with different prefixes", () =
   expect(meter.steps).toBeLessThan(3);
 });
 
-it("patterns of up to 100 steps that are used in turn match what a regular expression matches", () => {
+it("random glob patterns of up to 100 elements, used alternately, match the same texts as a regular expression", () => {
   const random = new Random(2);
   const PARTS = { a: ["a", "?", "[ab]", "[^b]"], b: ["b", "?", "\\b", "[b-c]"] } as const;
   const texts = Array.from({ length: 300 }, () => wordOf(random, "ab", 100));
@@ -60,7 +60,7 @@ it("patterns of up to 100 steps that are used in turn match what a regular expre
         expect(glob.matches(one), `${expected} ${one}`).toBe(expected.test(one));
 });
 
-it("a lazy index of very many patterns finds the same candidates, and indexes only a part for one text", () => {
+it("a lazy glob index finds the same candidates as a full one, and indexes only some patterns per lookup", () => {
   const patterns = Array.from({ length: 5000 }, (_, i) => `app:${i % 2 ? "a" : "b"}:${i}*`);
   const entries = [...patterns, "*", "app:*", "app:a", "other"].map((pattern) => ({ glob: compileGlob(pattern) }));
   const index = new LazyGlobIndex([...entries]);

@@ -6,7 +6,7 @@ import { NO_LIMITS } from "../src/store/meter.ts";
 import { operation } from "../src/store/operations.ts";
 
 describe("a group commit", () => {
-  it("waits for the clients that were just answered, for up to half of the last commit's duration", () => {
+  it("waits for the clients of the last commit to write again, for up to half of that commit's duration", () => {
     const delay = new GroupCommitDelay();
     delay.ended(50, 1000, 1004);
     expect(delay.leftMs(1, 1004)).toBe(2);
@@ -31,7 +31,7 @@ describe("a group commit", () => {
     expect(delay.leftMs(1, 1001)).toBe(0);
   });
 
-  it("backs off from waiting while clients do not return in time, and waits again once they do", () => {
+  it("stops waiting while clients do not write again in time, and resumes once they do", () => {
     const delay = new GroupCommitDelay();
     const waitsAfter = (batches: number) =>
       Array.from({ length: batches }, () => {

@@ -19,7 +19,7 @@ async function send(port: number, ...commands: string[][]): Promise<string[]> {
   return framesIn(text).slice(0, -1).map(flat);
 }
 
-it("a script or library with too many nodes is refused, and a long string is not", async () => {
+it("a script or library with too many syntax nodes is refused, but one with a long string literal is not", async () => {
   await using solo = await startSolo();
   const tooMany = expect.stringContaining("more than 500000 expressions and statements");
   const answers = await send(
@@ -33,14 +33,14 @@ it("a script or library with too many nodes is refused, and a long string is not
   expect(answers).toEqual([tooMany, tooMany, tooMany, tooMany, `:${4 << 20}`]);
 });
 
-it("a script that compiles code in a loop is ended at its limit of memory", async () => {
+it("a script that compiles code in a loop is aborted at its memory limit", async () => {
   await using solo = await startSolo();
   const source = "local s, t = string.rep('a=1 ', 160000), {} for i = 1, 100 do t[i] = loadstring(s) end";
   const answers = await send(solo.server.port, ["eval", source, "0"], ["ping"]);
   expect(answers).toEqual([expect.stringContaining("MiB of memory"), "+PONG"]);
 });
 
-it("libraries that have too many nodes together are refused, and those before them stay", async () => {
+it("a library is refused if all libraries together would have too many syntax nodes, and earlier ones stay", async () => {
   await using solo = await startSolo();
   const [a, b] = [library("a", 300_000), library("b", 300_000)];
   const payload = payloadOfLibraries([a, b].map((code) => Buffer.from(code))).toString("latin1");
@@ -55,7 +55,7 @@ it("libraries that have too many nodes together are refused, and those before th
   expect(answers).toEqual(["$1 a", tooMany, tooMany, ":7"]);
 });
 
-it("the cache forgets its oldest scripts when they have too many nodes together", () => {
+it("the script cache evicts its oldest scripts when they have too many syntax nodes in total", () => {
   const [cache, parts] = [new ScriptCache(), new MemoryParts()];
   const scripts = [1, 2, 3].map((number) => cache.add(Buffer.from(`${dense(210_000)} return ${number}`)));
   expect(scripts.map(({ sha }) => cache.has(sha, parts))).toEqual([false, true, true]);
@@ -63,7 +63,7 @@ it("the cache forgets its oldest scripts when they have too many nodes together"
   expect(cache.count).toBeLessThan(5000);
 });
 
-it("a stored library above the limit still loads", () => {
+it("an already stored library still loads if it exceeds the limit on syntax nodes", () => {
   const parts = new MemoryParts();
   METADATA_EDITS.note(
     { parts, ownership: { endFreeze: () => {} } },

@@ -14,7 +14,7 @@ const QUIT = resp("QUIT");
 describe("before authentication", () => {
   it.each([
     ["more than 10 words", "*11\r\n", "-ERR Protocol error: unauthenticated multibulk length\r\n"],
-    ["a million empty words", "*1048576\r\n$0\r\n\r\n", "-ERR Protocol error: unauthenticated multibulk length\r\n"],
+    ["a million arguments", "*1048576\r\n$0\r\n\r\n", "-ERR Protocol error: unauthenticated multibulk length\r\n"],
     [
       "a word of more than 16,384 bytes",
       "*2\r\n$4\r\nAUTH\r\n$16385\r\n",
@@ -31,7 +31,7 @@ describe("before authentication", () => {
     expect(await talk(solo.server.port, sent)).toBe(answer);
   });
 
-  it("the longest login is accepted, and what follows it in the same packet has the limits of logged-in clients", async () => {
+  it("a login with a 16,000-byte password is accepted, and a large command in the same packet is too", async () => {
     const long = "p".repeat(16_000);
     await using solo = await startSolo({ passwords: () => [long] });
     const hello = resp("HELLO", "2", "AUTH", "default", long, "SETNAME", "me");
@@ -95,7 +95,7 @@ describe("after authentication", () => {
 describe("the memory limit for all clients' input", () => {
   const holder = (heldBytes: number) => ({ heldBytes, destroy: vi.fn() });
 
-  it("never disconnects the only client, and forgets clients that have left", () => {
+  it("never disconnects the only client, and stops counting clients that have left", () => {
     const inputBudget = new InputBudget(100);
     const [alone, second] = [holder(1000), holder(1)];
     expect(inputBudget.update(alone)).toBeUndefined();

@@ -22,7 +22,7 @@ function change(kind: MetadataKind, texts: Record<string, string>): Operation {
   return operationOn("edit", [Buffer.from("note"), ...metadataArguments(kind, Buffer.from(changes.join()), changes)]);
 }
 
-it("a logged user or library whose name is too long is left out with a warning, and all else is kept", async () => {
+it("a log entry's user or library with too long a name is skipped with a warning, and the rest is applied", async () => {
   const warn = vi.fn();
   await using solo = await startSolo({ logger: { ...silentLogger, warn } });
   const log = (...operations: Operation[]) => solo.log.propose(encodeEntry(1, operations));
@@ -56,7 +56,7 @@ it("a user and a library with the longest names are restored from a backup", asy
   expect(await send(port, ["auth", LONGEST, "x"], ["fcall", "f", "0"])).toEqual(["+OK", ":7"]);
 });
 
-it("a read in a logged transaction may name a group or a bound that is longer than any key", async () => {
+it("a read in a write transaction accepts a group name or range bound longer than the maximum key length", async () => {
   await using solo = await startSolo();
   const { port } = solo.server;
   await send(port, ...["set a 1", "set n 2", "set z 3", "xgroup create A g 0 mkstream"].map(wordsOf));

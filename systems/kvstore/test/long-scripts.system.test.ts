@@ -146,7 +146,7 @@ describe("a slow script", () => {
   });
 });
 
-it("new writes are refused as soon as the waiting ones are, even if the timer fired before its time", async () => {
+it("new writes get BUSY as soon as the waiting writes do, even if the busy timer fired early", async () => {
   const config = { busyMs: 1 };
   let script!: LongScript;
   await new Promise((refuseWaiting) => {

@@ -35,7 +35,7 @@ function holdNext(): Promise<() => void> {
   });
 }
 
-it("reads are answered during a long write, from the state before it", async () => {
+it("reads are answered during a slow write, from the state before that write", async () => {
   await run(["mset", "k0", "old", "k49", "old"]);
   const held = holdNext();
   const written = run(["mset", ...pairs("new")]);
@@ -47,7 +47,7 @@ it("reads are answered during a long write, from the state before it", async () 
   expect(await run(["mget", "k0", "k49"], ["dbsize"])).toEqual(["*2 [$3 new, $3 new]", ":50"]);
 });
 
-it("a key does not expire for readers while a long write that extends its TTL is running", async () => {
+it("a key does not expire for readers while a slow write that extends its TTL is running", async () => {
   await run(["sadd", "set", ...keys(600)]);
   const held = holdNext();
   const renewal = [["multi"], ["pexpire", "lock", "600000"], ["sunionstore", "union", "set"], ["exec"]];
@@ -63,7 +63,7 @@ it("a key does not expire for readers while a long write that extends its TTL is
   await until(async () => (await run(["exists", "brief"]))[0] === ":0", "time to go on");
 });
 
-it("a small write runs between the long writes of another client's pipeline", async () => {
+it("a small write runs between the slow writes of another client's pipeline", async () => {
   const propose = vi.spyOn(solo.log, "propose");
   const held = holdNext();
   const long = run(["mset", ...pairs("1")], ["del", ...keys(50)], ["mset", ...pairs("7")]);
@@ -76,7 +76,7 @@ it("a small write runs between the long writes of another client's pipeline", as
   expect(propose.mock.calls.map(([command]) => isLongEntry(command))).toEqual([true, false, true, true]);
 });
 
-it("small writes overtake a long write that waits for a flush to disk", async () => {
+it("small writes overtake a slow write that waits for a flush to disk", async () => {
   vi.spyOn(solo.store, "use", "get").mockReturnValue({ ...solo.store.use, pendingBytes: 20 << 20 });
   const flushing = new Promise<() => void>((isHeld) => {
     vi.spyOn(solo.store, "flush").mockImplementationOnce(() => new Promise<void>(isHeld));
@@ -103,7 +103,7 @@ it("a short command that turns out slow moves to the worker thread, and keeps it
 it.each<Words>([
   ["incr", "n"],
   ["eval", "return redis.call('incr', 'n')", "0"],
-])("very many watched keys make a transaction with %s long, and still guard it", async (...write) => {
+])("a transaction with %s and many watched keys runs on a worker thread, and honours WATCH", async (...write) => {
   const offloads = [vi.spyOn(LongWrites.prototype, "attempt"), vi.spyOn(LongScript.prototype, "expect")];
   const execAfter = async (...between: Words[]) =>
     (await run(["watch", ...keys(50)], ...between, ["multi"], write, ["exec"])).at(-1);
@@ -112,7 +112,7 @@ it.each<Words>([
   expect(await execAfter(["set", "k49", "changed"])).toBe("*-1");
 });
 
-it.each(["2", "3"])("the large reply of a long write is encoded by its thread, in RESP%s", async (version) => {
+it.each(["2", "3"])("the large reply of a slow write is encoded on its worker thread, in RESP%s", async (version) => {
   await run(["zadd", "z", ...keys(500).flatMap((key, i) => [`${i}.5`, key])], ["copy", "z", "y"]);
   const prepared = vi.spyOn(solo.store, "setPrepared");
   const pop = (key: string) => ["zpopmin", key, "500"];
@@ -129,7 +129,7 @@ it.each(["2", "3"])("the large reply of a long write is encoded by its thread, i
   expect(prepared.mock.calls.map(([entry]) => entry.replies[1])).toEqual([encoded, [encoded]]);
 });
 
-it("a long write over the work limit is refused, and the pipeline continues", async () => {
+it("a slow write over the work limit is refused, and the pipeline continues", async () => {
   await run(["sadd", "set", ...keys(6000)]);
   expect(await run(["sunionstore", "union", "set"], ["incr", "n"], ["exists", "union"])).toEqual([
     expect.stringMatching(/^-ERR the command needs more than 10000 steps/),
@@ -138,7 +138,7 @@ it("a long write over the work limit is refused, and the pipeline continues", as
   ]);
 });
 
-it("a long transaction's writes to a watched key abort other transactions, but not itself", async () => {
+it("a slow transaction's writes to a watched key abort other transactions, but not itself", async () => {
   await run(["sadd", "set", ...keys(600)]);
   using other = await TestConnection.open(solo.server.port);
   const held = holdNext();
@@ -181,7 +181,7 @@ it.each<[string, Words]>([
   expect([await waiting, await later]).toEqual([["*2 [$4 list, $2 k0]"], ["$2 k1"]]);
 });
 
-it("a script's long commands run on the worker thread, in order with its short ones", async () => {
+it("a script's slow commands run on the worker thread, in order with its fast ones", async () => {
   await run(["sadd", "set", ...keys(600)]);
   const runIn = vi.spyOn(LongWrites.prototype, "runIn");
   const held = holdNext();
@@ -197,7 +197,7 @@ it("a script's long commands run on the worker thread, in order with its short o
   expect(runIn).toHaveBeenCalledTimes(2);
 });
 
-it("a script whose long commands together exceed the work limit writes nothing", async () => {
+it("a script whose slow commands together exceed the work limit writes nothing", async () => {
   await run(["sadd", "set", ...keys(600)]);
   const script = "for i = 1, 50 do redis.call('sunionstore', 'union' .. i, 'set') end";
   expect(await run(["eval", script, "0"], ["dbsize"])).toEqual([
@@ -210,7 +210,7 @@ it.each<[string, Words, () => unknown]>([
   ["only reads", ["ping"], () => vi.spyOn(LongReads.prototype, "run")],
   ["writes", ["incr", "n"], () => vi.spyOn(LongWrites.prototype, "attempt")],
   ["has a script", ["eval", "return 1", "0"], () => vi.spyOn(LongWrites.prototype, "runIn")],
-])("a long read runs on a worker thread inside a transaction that %s", async (_, other, spy) => {
+])("a slow read runs on a worker thread inside a transaction that %s", async (_, other, spy) => {
   await run(["rpush", "list", ...keys(1500)]);
   const reads = [
     ["lrange", "list", "0", "-1"],
@@ -224,7 +224,7 @@ it.each<[string, Words, () => unknown]>([
   expect(moved).toHaveBeenCalledOnce();
 });
 
-it("every member precomputes a long write, and a primary whose worker thread hangs hands over", {
+it("every member precomputes a slow write, and a primary whose worker thread hangs hands over", {
   timeout: 120_000,
 }, async () => {
   await using group = await Group.create();
@@ -243,7 +243,7 @@ it("every member precomputes a long write, and a primary whose worker thread han
 });
 
 it.each(["2", "3"])(
-  "a long XREADGROUP runs on the thread, and delivers each entry once, in RESP%s",
+  "a slow XREADGROUP runs on the worker thread, and delivers each entry once, in RESP%s",
   async (version) => {
     const ids = keys(400).map((_, n) => `${n + 1}-1`);
     await run(...ids.map((id) => ["xadd", "long", id, "f", "v".repeat(50)]), ["xadd", "short", "1-1", "f", "v"]);
@@ -260,7 +260,7 @@ it.each(["2", "3"])(
   },
 );
 
-it("a long XREADGROUP that is ended delivers nothing", async () => {
+it("a slow XREADGROUP that is aborted by SCRIPT KILL delivers nothing", async () => {
   await run(...keys(400).map((key) => ["xadd", "long", "*", key, "v"]), ["xgroup", "create", "long", "g", "0"]);
   const { runIn } = LongWrites.prototype;
   vi.spyOn(LongWrites.prototype, "runIn").mockImplementationOnce(async function (this: LongWrites, ...args) {

@@ -27,7 +27,7 @@ it.each([
   ["return n((function() return two() end)())", 2],
   ["return (function(...) return n((...)) end)(1, 2)", 1],
   ["return (function(...) return n(...) end)(1, 2)", 2],
-])("parentheses cut several values down to one: %j gives %i", (source, count) => {
+])("Lua parentheses truncate multiple values to one: %j gives %i", (source, count) => {
   const machine = new Machine("test");
   const main = compile(PRELUDE + source, "test", machine, globalsFor(machine, {}));
   machine.start(60_000);

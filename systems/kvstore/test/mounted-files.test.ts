@@ -22,7 +22,7 @@ function publish(version: string, data: Record<string, string>) {
   renameSync(join(dir, "..data_tmp"), join(dir, "..data"));
 }
 
-it("SHARDS is never read without the MEMBERS_PER_SHARD that was set with it", () => {
+it("SHARDS and MEMBERS_PER_SHARD are read from the same version of the ConfigMap", () => {
   publish("..1", {});
   expect(readShardSettings(files())).toEqual({});
   publish("..2", { SHARDS: "2", MEMBERS_PER_SHARD: "1" });
@@ -50,7 +50,7 @@ it("MEMBERS_PER_SHARD has its default if the file is missing, but not if it is u
   expect(readShardSettings(files())).toEqual({ problem: expect.stringContaining("EISDIR") });
 });
 
-it("a server does not start without passwords because their file is unreadable", () => {
+it("a server refuses to start if its password file is unreadable", () => {
   expect(passwordsFrom(join(dir, "missing"), [])()).toEqual([]);
   expect(passwordsFrom(dir, ["from the variable"])()).toEqual(["from the variable"]);
   expect(() => passwordsFrom(dir, [])).toThrow(/can't be read.*EISDIR/);

@@ -15,7 +15,7 @@ function change(overlay: Overlay, from: number, count: number): Overlay {
 const firstKey = (overlay: Overlay) =>
   unlessLong(LIMITS, () => metered(new WorkMeter(LIMITS), () => String(overlay.within().next().value.key)));
 
-it("a walk that would first have to sort very many changes counts as long, and one that need not does not", () => {
+it("a memtable scan is too slow for the main thread only if it must first sort very many changes", () => {
   const overlay = change(new Overlay(), 0, 100);
   expect(firstKey(overlay)).toBe("k0");
   expect(firstKey(change(overlay, 100, VERY_MANY))).toBe(LONG);
@@ -26,6 +26,6 @@ it("a walk that would first have to sort very many changes counts as long, and o
 it.each([
   ["the store's", false, LONG],
   ["a dry run's own", true, "k0"],
-])("the first walk over very many changes counts as long only in the store: %s", (_, isScratch, outcome) => {
+])("sorting a large memtable counts as slow work, except in a dry run: %s", (_, isScratch, outcome) => {
   expect(firstKey(change(new Overlay({ isScratch }), 0, VERY_MANY))).toBe(outcome);
 });

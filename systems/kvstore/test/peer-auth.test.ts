@@ -33,7 +33,7 @@ describe("authentication between members", () => {
     expect(isProofRequired(secret, record)).toBe(isRequired);
   });
 
-  it("counts as missing for every pod up to the highest ordinal that has not authenticated", () => {
+  it("is reported as missing for each unauthenticated pod up to the highest ordinal", () => {
     const missing = (shown: string[], ...proven: string[]) =>
       unprovenMembers("kv", shown, (name) => proven.includes(name));
     expect(missing(["kv-0", "kv-1", "kv-2"], "kv-1", "kv-2")).toEqual(["kv-0"]);
@@ -42,7 +42,7 @@ describe("authentication between members", () => {
     expect(missing(["kv-0", "kv-999999999"], "kv-0")).toHaveLength(10);
   });
 
-  it("selects the notice for the operator from the secret, the Lease and the unauthenticated members", () => {
+  it("selects the log message for the operator from the secret, the Lease and the unauthenticated members", () => {
     expect(statusMessageOf("absent", lease(), [])).toBe("unprotected");
     expect(statusMessageOf("absent", lease("required"), [])).toBe("shutOut");
     expect(statusMessageOf("known", lease(), ["kv-0"])).toBe("open");

@@ -15,11 +15,11 @@ const state = { wanted: 1, honoured: "0", id: "kvstore-0", set: "kvstore", inSyn
 
 describe("the preferred primary (MASTER_ORDINAL)", () => {
   it.each([
-    ["is carried out when the wanted pod is in sync", {}, { kind: "switchover", to: "kvstore-1", value: "1" }],
-    ["waits for a pod that is not", { inSync: ["kvstore-0"] }, { kind: "wait" }],
-    ["is noted by the wanted pod itself", { id: "kvstore-1" }, { kind: "note", value: "1" }],
-    ["is not carried out twice, so that a failover stands", { honoured: "1" }, { kind: "nothing" }],
-    ["need not exist", { wanted: undefined }, { kind: "nothing" }],
+    ["gets a switchover when it is in sync", {}, { kind: "switchover", to: "kvstore-1", value: "1" }],
+    ["is waited for while it is not in sync", { inSync: ["kvstore-0"] }, { kind: "wait" }],
+    ["only records the setting in the Lease if it already leads", { id: "kvstore-1" }, { kind: "note", value: "1" }],
+    ["gets no second switchover after a later failover", { honoured: "1" }, { kind: "nothing" }],
+    ["causes no switchover if the setting is missing", { wanted: undefined }, { kind: "nothing" }],
   ])("%s", (_, change, step) => {
     expect(nextPreferredStep({ ...state, ...change })).toMatchObject(step);
   });
@@ -28,14 +28,14 @@ describe("the preferred primary (MASTER_ORDINAL)", () => {
   const used = { isHeld: false, hasData: true };
 
   it.each([
-    ["others wait on a first start", {}, empty, 0, true],
-    ["also for a pod that starts five seconds later", {}, empty, 5000, true],
-    ["but not for ever", {}, empty, FIRST_HEAD_START_MS, false],
-    ["a member with data waits after a restart with a new value or a lost Lease", {}, used, 0, true],
-    ["but only briefly", {}, used, HEAD_START_MS, false],
-    ["not while somebody holds the Lease", {}, { ...empty, isHeld: true }, 0, false],
-    ["not after a failover", { honoured: "1" }, used, 0, false],
-    ["the wanted pod never waits", { id: "kvstore-1" }, empty, 0, false],
+    ["has a head start over other pods on the first start", {}, empty, 0, true],
+    ["still has its head start five seconds into the first start", {}, empty, 5000, true],
+    ["loses its head start after FIRST_HEAD_START_MS", {}, empty, FIRST_HEAD_START_MS, false],
+    ["has a head start over members with data, after a new setting or a lost Lease", {}, used, 0, true],
+    ["loses its head start over members with data after HEAD_START_MS", {}, used, HEAD_START_MS, false],
+    ["has no head start while the Lease is held", {}, { ...empty, isHeld: true }, 0, false],
+    ["has no head start after a failover", { honoured: "1" }, used, 0, false],
+    ["never delays its own candidacy", { id: "kvstore-1" }, empty, 0, false],
   ])("%s", (_, change, facts, uptimeMs, waits) => {
     expect(headStart({ ...state, ...change }, facts, uptimeMs) !== undefined).toBe(waits);
   });

@@ -34,7 +34,7 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     PEXPIREAT a -9223372036854770000 | EXISTS a | SET a 1 | SET k 1 | EXPIRE k 10 GT | EXPIRE k 10 LT | TTL k
     SET l 1 PX 900719925474099 | SET l 2 PX 9223372036854775807 | PSETEX l 900719925474099 3 | GETEX l PX 900719925474099 | SETEX l 9223372036854775 4
     EVAL return(redis.call('set',KEYS[1],1,'PX',ARGV[1],'XX')) 1 l 900719925474099 | GET l`,
-  "answers from before a change": `RPUSH l ${MANY.join(" ")} | ZADD z ${MANY.map((i) => `${i} m${i}`).join(" ")}
+  "reads between writes in a transaction": `RPUSH l ${MANY.join(" ")} | ZADD z ${MANY.map((i) => `${i} m${i}`).join(" ")}
     MULTI | LINDEX l 3 | LRANGE l 0 3 | LPOS l 3 | LPOP l | LSET l 2 changed | LINDEX l 2 | LINSERT l BEFORE changed new | LRANGE l 0 3 | RPOPLPUSH l l | LINDEX l 0
     ZRANGE z 0 2 WITHSCORES | ZINCRBY z 500 m0 | ZPOPMIN z | ZRANGE z 0 1 | ZREM z m3 | ZREVRANGE z 0 1 | ZADD z 0 first | ZRANGEBYSCORE z 0 2 | EXEC`,
   keys: `MSET user:1 a user:2 b user:10 c other d | KEYS other | KEYS none* | KEYS user:1? | KEYS user:[^2-9] | RENAME other thing | GET thing | RENAME other x

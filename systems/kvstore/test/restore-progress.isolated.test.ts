@@ -3,7 +3,7 @@ import { withProgress } from "../src/cli/restore-progress.ts";
 
 afterEach(() => void vi.useRealTimers());
 
-it("a restore says every three seconds how far it has got, and stops when it ends", async () => {
+it("a restore reports its progress every three seconds until it ends", async () => {
   vi.useFakeTimers();
   const lines: string[] = [];
   const wait = () => vi.advanceTimersByTimeAsync(3000);

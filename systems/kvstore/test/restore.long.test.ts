@@ -107,16 +107,16 @@ async function alter(file: string, at: number): Promise<void> {
 describe("a damaged backup is refused, and nothing is changed", () => {
   it.each<[string, (file: string) => Promise<void>, RegExp]>([
     ["cut short", async (file) => truncate(file, (await readFile(file)).length - 40), /cut short|impossible/],
-    ["cut at a boundary of its parts", async (file) => truncate(file, (await readFile(file)).length - 15), /cut short/],
+    ["truncated at a frame boundary", async (file) => truncate(file, (await readFile(file)).length - 15), /cut short/],
     ["empty", (file) => truncate(file, 0), /cut short/],
     ["altered in a value", (file) => alter(file, 2000), /checksum does not match/],
     ["altered in its header", (file) => alter(file, 12), /checksum does not match/],
     [
-      "of something else",
+      "not a backup at all",
       (file) => writeFile(file, "PK\u0003\u0004 an archive of something".repeat(10)),
       /impossible|checksum/,
     ],
-    ["of something else, and short", (file) => writeFile(file, "hello"), /of another kind/],
+    ["not a backup at all, and short", (file) => writeFile(file, "hello"), /of another kind/],
     ["longer than it was", (file) => writeFile(file, "more", { flag: "a" }), /cut short|not in order/],
   ])("%s", async (_, damage, reason) => {
     const file = await backedUp();

@@ -12,7 +12,7 @@ it("a row of any length is stored with zlib's CRC-32 of its key and value, as in
   }
 });
 
-it("a long member's checksum is its CRC-32, even beside an empty buffer that has no address", () => {
+it("a long set or hash member's checksum is its CRC-32, even if the empty value buffer has a null pointer", () => {
   const name = Buffer.alloc(1000, "x");
   expect(checksum(name, Buffer.from(new ArrayBuffer(0)))).toBe(crc32(name));
 });

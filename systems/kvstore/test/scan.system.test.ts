@@ -36,8 +36,8 @@ const many = (length: number, make: (i: number) => string) => Array.from({ lengt
 describe.each([
   ["numbered keys", many(300, (i) => `user:${i * 37}`)],
   ["keys that differ in their last bytes of 1,900", many(100, (i) => String(i).padStart(1900, "\xff"))],
-  ["keys that begin with each other", many(100, (i) => "\0".repeat(i))],
-  ["keys with long ends", many(300, (i) => `${i % 20}:some:long:middle:${i}:and:an:end`)],
+  ["keys that are prefixes of each other", many(100, (i) => "\0".repeat(i))],
+  ["keys with long suffixes", many(300, (i) => `${i % 20}:some:long:middle:${i}:and:an:end`)],
 ])("a SCAN over %s", (_, all) => {
   it.each([1, 7])(
     "returns each key once, if each page of %i comes from another server and the cursor is a double",

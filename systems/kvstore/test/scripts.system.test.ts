@@ -136,7 +136,7 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
     "cjson.encode_sparse_array(true) local t = cjson.encode({[1] = 1, [100] = 2}) cjson.encode_sparse_array(false) return {t, pcall(cjson.encode, {[1] = 1, [100] = 2})}",
     "math.randomseed(10) local a = math.random() math.randomseed('10') return a == math.random()",
   ],
-  "what scripts ask of Redis": [
+  "the helper functions of the redis table": [
     "return redis.sha1hex()",
     "return redis.sha1hex('a', 'b')",
     "return redis.error_reply({})",
@@ -159,7 +159,7 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
     "#!lua flags=no-writes\nreturn redis.call('restore', 'a', 0, 'x')",
     "#!lua flags=no-writes\nreturn redis.call('xread', 'streams', 's', '0')",
   ],
-  "the first line": [
+  "the shebang line and its flags": [
     "#!lua\nreturn 1",
     "#!lua flags=no-writes,allow-stale\nreturn redis.call('get', 'text')",
     "#!lua flags=no-writes\nreturn redis.call('set', 'text', 'x')",

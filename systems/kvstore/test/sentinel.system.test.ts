@@ -256,7 +256,7 @@ it("ioredis with failoverDetector leaves a primary that keeps its connections op
 });
 
 // This is a fault of ioredis, of which the guide warns.
-it("ioredis with failoverDetector ends if +switch-master comes while it asks Sentinel, until it is connected again", async () => {
+it("ioredis with failoverDetector closes if +switch-master arrives while it connects, and connect() recovers it", async () => {
   const { b, c, redis, event, switchPrimary } = await startWithDetector();
   const errors: Error[] = [];
   redis.on("error", (error) => errors.push(error)).once("connecting", switchPrimary);

@@ -124,7 +124,7 @@ describe("broken input", () => {
     expect(await talk(solo.server.port, resp("PING"), bytes)).toBe(`+PONG\r\n-ERR Protocol error: ${reason}\r\n`);
   });
 
-  it("a client that reads only after it has sent a value above the limit gets the reason", async () => {
+  it("a client that sends an oversized value before it reads still receives the error", async () => {
     const socket = connect({ port: solo.server.port, host: "127.0.0.1", allowHalfOpen: true }).pause();
     const request = resp("SET", "a", "v".repeat(16_000_000));
     await new Promise((resolve, reject) => socket.once("error", reject).end(request, resolve));
@@ -136,7 +136,7 @@ describe("broken input", () => {
     "PUT /cfg/x HTTP/1.1\r\n",
     "GET / HTTP/1.1\r\nHost: kvstore\r\n",
     "MULTI\r\npost\r\n",
-  ])("%j is taken for HTTP, and no command after it is run", async (request) => {
+  ])("%j is treated as HTTP, and no command after it is run", async (request) => {
     await talk(solo.server.port, `${request}Content-Length: 9\r\n\r\nSET a 1\r\n`);
     expect(solo.store.reader().get(Buffer.from("a"))).toBeUndefined();
   });
@@ -347,7 +347,7 @@ describe("replies over the size limit", () => {
     expect(replies[7]).toBe(2);
   });
 
-  it("in total are still sent for a pipeline, one by one and in order", async () => {
+  it("are still sent one by one and in order if only a pipeline's total is over the limit", async () => {
     const commands = Array.from({ length: 6 }, (_, i) => (i % 2 === 0 ? ["GET", "large"] : ["ECHO", `${i}`]));
     const replies = await client.callAll([...commands, ["GET", "large"], ["GET", "large"], ["GET", "none"]]);
     expect(replies.map(lengthOf)).toEqual([LARGE, 1, LARGE, 1, LARGE, 1, LARGE, LARGE, "null"]);

@@ -17,8 +17,8 @@ const setUser = (name: string, ...rules: string[]): Words => ["acl", "setuser", 
 const MAX_RULES_BYTES = 256 * 1024;
 const TOO_MANY_RULES = "-ERR the rules of a user may have 256 KiB";
 
-describe("users", () => {
-  it("may have 256 KiB of rules as ACL LIST shows them, and can then still be switched off", async () => {
+describe("ACL users", () => {
+  it("may have 256 KiB of rules as ACL LIST shows them, and can still be disabled at that size", async () => {
     const rules = [
       "on",
       "nopass",
@@ -49,7 +49,7 @@ describe("users", () => {
     expect(apply).not.toHaveBeenCalled();
   });
 
-  it("may have 16 MiB together, and are listed also in a transaction that changes one", async () => {
+  it("may take 16 MiB in total, and can be listed in a transaction that changes a user", async () => {
     const large = (name: string) => setUser(name, "~".padEnd(MAX_RULES_BYTES - 200, "x"));
     const refusal = "-ERR all users together may have 16 MiB; delete some first";
     expect(await call(...times(65, (i) => large(`u${i}`)))).toEqual([...Array(64).fill("+OK"), refusal]);
@@ -60,7 +60,7 @@ describe("users", () => {
       expect(reply?.match(/user \w+/g)).toEqual(["user default", "user u62", "user u63", "user v"]);
   });
 
-  it("are listed in a transaction without running the commands before that twice", async () => {
+  it("are listed in a transaction without running its earlier commands twice", async () => {
     await call(setUser("u", "~".padEnd(40_000, "x")));
     const queued = ["client getname", "client setname late", "acl list"].map(wordsOf);
     const replies = await call(wordsOf("client setname early"), ["multi"], ...queued, ["exec"]);
@@ -75,7 +75,7 @@ describe("users", () => {
     expect(apply.mock.calls).toEqual([["sanitize-payload"]]);
   });
 
-  it("and libraries can't have a name that the data file has no room for", async () => {
+  it("and function libraries are refused if their name is too long for the data file", async () => {
     const library = (name: string) => ["function", "load", `#!lua name=${name}\nredis.register_function('f', type)`];
     const [longest, longer] = ["n".repeat(1970), "n".repeat(1971)];
     expect(await call(setUser(longest), setUser(longer), library(longer))).toEqual([
@@ -90,7 +90,7 @@ describe("users", () => {
     ]);
   });
 
-  it("have a key compared only with the patterns that begin like it", async () => {
+  it("have a key checked only against the key patterns whose prefix matches it", async () => {
     await call(setUser("u", "on", "nopass", "+@all", ...times(10_000, (i) => `~app:${i}:*`)));
     const matches = vi.spyOn(Glob.prototype, "matches");
     const replies = await call(["auth", "u", "x"], ["get", "app:9999:a"], ["get", "other"]);
@@ -98,7 +98,7 @@ describe("users", () => {
     expect(matches).toHaveBeenCalledTimes(1);
   });
 
-  it("are refused a command whose check takes too many steps", async () => {
+  it("are denied a command whose permission check exceeds the work limit", async () => {
     await call(setUser("u", "on", "nopass", "+@all", ...times(1000, (i) => `~*:${i}:*`)));
     const exists = (count: number) => ["exists", ...times(count, () => "a:999:b")];
     const [, few, many] = await call(["auth", "u", "x"], exists(10), exists(1000));
@@ -129,7 +129,7 @@ describe("subscribed patterns", () => {
   const whileSubscribed = async (patterns: string[], ...commands: Words[]) =>
     (await call(["hello", "3"], ["psubscribe", ...patterns], ...commands)).slice(patterns.length);
 
-  it("are compared only with channels that begin like them, however many there are", async () => {
+  it("are matched only against channels that start with their prefix, however many patterns there are", async () => {
     const matches = vi.spyOn(Glob.prototype, "matches");
     const patterns = times(6000, (i) => `user:${i}:*:mail*`);
     const [last, count] = await whileSubscribed(patterns, ["publish", "user:7:a:mail", "m"]);
@@ -137,7 +137,7 @@ describe("subscribed patterns", () => {
     expect(matches).toHaveBeenCalledTimes(1);
   });
 
-  it("are refused if one channel would be searched for more than 4,096, and so is a very long channel then", async () => {
+  it("are limited to 4,096 candidates per channel, and at that limit PUBLISH refuses a very long channel name", async () => {
     const [, ...replies] = await whileSubscribed(
       times(4096, (i) => `*:${i}:*`),
       ["psubscribe", "user:?"],
@@ -172,7 +172,7 @@ it("XINFO STREAM FULL reads only the pending entries that it shows", async () =>
   expect(read).toBe(2);
 });
 
-it("the commands of a transaction all run, but only until 64 MiB do those of the session get their replies", async () => {
+it("all commands of a transaction run, but connection commands such as ECHO get errors after 64 MiB of replies", async () => {
   const replies = await call(
     ["multi"],
     ...times(5, () => ["echo", "x".repeat(14_000_000)]),

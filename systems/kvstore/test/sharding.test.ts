@@ -58,7 +58,7 @@ describe("a pod starts", () => {
     expect(placed({ ...inputs, lease: undefined })).toEqual(waits("can't be read"));
   });
 
-  it("a new shard 0 only once its settings are valid, but a store that has data whatever they are", () => {
+  it("a new shard 0 only once its shard settings are valid, but an existing store even if they are invalid", () => {
     const inputs = { ordinal: 0, settings: parseShardSettings("2", "three") };
     for (const lease of [{ layout: undefined, data: undefined }, undefined]) {
       expect(placed({ ...inputs, lease })).toEqual(waits("MEMBERS_PER_SHARD must be a number"));
@@ -76,7 +76,7 @@ describe("a pod starts", () => {
     expect(withCopy(3)).toEqual({ kind: "start", shard: 0, layout });
   });
 
-  it("only once shard 0 has a primary, if it would delete what may be the last copy of that shard", () => {
+  it("only once shard 0 has a primary, if starting would delete what may be the last copy of shard 0", () => {
     expect(placed({ dataId: "ours", isRenewed: false })).toEqual(waits("has a primary"));
     expect(placed({ isRenewed: false })).toMatchObject({ kind: "start-empty" });
   });
@@ -172,7 +172,7 @@ it("the shard report lists missing pods and ignored settings", () => {
   expect(problemsOf("two", "")).toEqual([expect.stringContaining('not "two"'), missing]);
 });
 
-it("a problem is logged once after it has lasted, and one that passes is not logged", () => {
+it("a shard problem is logged once if it persists, and not at all if it is transient", () => {
   const problems = new LastingProblems();
   const seen = [["passing", "lasting"], ["lasting"], ["passing", "lasting"], [], ["lasting"], ["lasting"]];
   expect(seen.map((now, i) => problems.update(now, i * LASTING_MS).join())).toEqual([

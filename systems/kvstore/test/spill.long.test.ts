@@ -66,7 +66,7 @@ async function spilled() {
   return { store, crashes, replies };
 }
 
-it("an entry written to disk in parts has the same result as a whole one, after a crash at any part", async () => {
+it("a log entry spilled to disk in parts gives the same result as an unspilled one, after a crash at any part", async () => {
   const whole = await openStore({ dir: join(dir, "whole") });
   const wanted = { replies: whole.apply([FIRST, LARGE])[1], content: await contentOf(whole) };
   const { store, crashes, replies } = await spilled();

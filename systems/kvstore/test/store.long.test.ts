@@ -193,8 +193,8 @@ describe("a reopened store", () => {
 
   it.each([
     ["another file", (path: string) => writeFile(path, Buffer.alloc(100_000, 7)), "not one of a data file"],
-    ["a cut file", (path: string) => truncate(path, 20_000), "bytes where"],
-    ["a stump", (path: string) => truncate(path, 100), "not one of a data file"],
+    ["a truncated file", (path: string) => truncate(path, 20_000), "bytes where"],
+    ["a file of 100 bytes", (path: string) => truncate(path, 100), "not one of a data file"],
   ])("refuses %s and says what to do", async (_, damage, reason) => {
     apply(...Array.from({ length: 2000 }, (_, i) => set(`key${i}`, "value".repeat(10))));
     await store.close();
@@ -237,7 +237,7 @@ describe("snapshots", () => {
 
   it.each([
     ["cut short", (bytes: Buffer) => bytes.subarray(0, bytes.length - 20)],
-    ["cut at a frame's edge", (bytes: Buffer) => bytes.subarray(0, bytes.length - 15)],
+    ["truncated at a frame boundary", (bytes: Buffer) => bytes.subarray(0, bytes.length - 15)],
     ["altered", (bytes: Buffer) => Buffer.concat([bytes.subarray(0, 5000), Buffer.from("!"), bytes.subarray(5001)])],
     ["foreign", () => Buffer.from("not a snapshot at all")],
     ["empty", () => Buffer.alloc(0)],

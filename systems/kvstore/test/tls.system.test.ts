@@ -192,7 +192,7 @@ describe.runIf(program("openssl"))("a server with TLS certificates", () => {
     await expect(as("app")).rejects.toThrow("not accepted");
   });
 
-  it("verifies optional client certificates, and resumes no session that would outlive one", async () => {
+  it("with optional client certificates, rejects an untrusted one and does not resume TLS sessions", async () => {
     await using running = await serve(secret("first").path, { TLS_AUTH_CLIENTS: "optional" });
     expect(await running.ping(trusting)).toBe("PONG");
     await expect(running.ping({ ...trusting, ...pair("stranger") })).rejects.toThrow("not accepted");
@@ -209,7 +209,7 @@ describe.runIf(program("openssl"))("a server with TLS certificates", () => {
     }
   });
 
-  it("is verified by kvstore's client: by its host name, or as the holder of the members' certificate", async () => {
+  it("is verified by kvstore's client, by host name or against the members' own certificate", async () => {
     const files = secret("first");
     await using running = await serve(files.path, { TLS_AUTH_CLIENTS: "yes" });
     const app = { ...trusting, ...pair("app") };

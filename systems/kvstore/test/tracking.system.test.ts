@@ -20,10 +20,10 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
   "one's own changes": `a hello 3 | a client tracking on | a get x | a set x 1 | a | a client tracking on noloop | a get x | a set x 2 | a
     | a get y | b set y 1 | a`,
   "everything removed": `a hello 3 | a client tracking on | a get x | b flushall | a | b hello 3 | b client tracking on | b flushall async | a`,
-  "only what is marked": `a hello 3 | a client tracking on optin | a get x | b set x 1 | a | a client caching yes | a get x | a get y | b set x 2 | b set y 2
+  "OPTIN tracking": `a hello 3 | a client tracking on optin | a get x | b set x 1 | a | a client caching yes | a get x | a get y | b set x 2 | b set y 2
     | a | a client caching yes | a ping | a get x | b set x 3 | a`,
-  "all but what is marked": `a hello 3 | a client tracking on optout | a get x | b set x 1 | a | a client caching no | a get x | a get y | b set x 2 | b set y 2 | a`,
-  beginnings: `a hello 3 | a client tracking on bcast prefix user: prefix item: | b set user:1 x | a | b set other x | a
+  "OPTOUT tracking": `a hello 3 | a client tracking on optout | a get x | b set x 1 | a | a client caching no | a get x | a get y | b set x 2 | b set y 2 | a`,
+  "BCAST with prefixes": `a hello 3 | a client tracking on bcast prefix user: prefix item: | b set user:1 x | a | b set other x | a
     | b mset user:2 x item:3 y other z | a | a client tracking off | b set user:1 x | a`,
   "a message to oneself": `a hello 3 | a subscribe c | a publish c 1 | a multi | a publish c 2 | a ping | a exec`,
   "a transaction": `a hello 3 | a client tracking on optin | a client caching yes | a multi | a get x | a get y | a exec | b set x 1 | b set y 1 | a`,
@@ -98,7 +98,7 @@ describe.skipIf(!redis74())("CLIENT commands, compared with a real Redis", () =>
   });
 });
 
-it("a client that said QUIT is gone, even if it keeps its side of the connection open", async () => {
+it("a client that sent QUIT is removed, even if it keeps its side of the connection open", async () => {
   using reader = await TestConnection.open(solo.server.port);
   const listener = connect({ port: solo.server.port, host: "127.0.0.1", allowHalfOpen: true });
   listener.write("client id\r\n");

@@ -30,7 +30,7 @@ function watchMessages(): string[] {
   return seen;
 }
 
-it("short work is done in one piece, and long work until it has used the processor for a turn", async () => {
+it("mapInTurns finishes synchronously unless it uses up its slice of CPU time", async () => {
   const usage = vi.spyOn(process, "cpuUsage").mockReturnValue({ user: 0, system: 0 });
   let now = 0;
   vi.spyOn(performance, "now").mockImplementation(() => (now += 1000));
@@ -40,7 +40,7 @@ it("short work is done in one piece, and long work until it has used the process
 });
 
 it.each(["get a", "set a 1", 'eval "return 1" 0'])(
-  "a long transaction with %s lets others be served between its messages",
+  "a long transaction with %s yields to other clients between its PUBLISH commands",
   async (line) => {
     endEveryTurn();
     const seen = watchMessages();
@@ -50,7 +50,7 @@ it.each(["get a", "set a 1", 'eval "return 1" 0'])(
   },
 );
 
-it("the messages of a script stay behind those of an earlier one that takes turns", async () => {
+it("two scripts publish their messages in order, even if the first yields to other clients", async () => {
   endEveryTurn();
   const seen = watchMessages();
   const script = (name: string) => `eval "for i=1,3 do redis.call('publish','c','${name}'..i) end" 0`;
@@ -59,7 +59,7 @@ it("the messages of a script stay behind those of an earlier one that takes turn
   expect(seen[1]).toBe("others");
 });
 
-it("a pipeline of commands of the session lets others be served", async () => {
+it("a slow pipeline of PUBLISH commands yields to other clients", async () => {
   let now = performance.now();
   vi.spyOn(performance, "now").mockImplementation(() => (now += 100));
   const seen = watchMessages();
@@ -67,7 +67,7 @@ it("a pipeline of commands of the session lets others be served", async () => {
   expect(seen.slice(0, 3)).toEqual(["1", "others", "2"]);
 });
 
-it("the reads of a long transaction see one moment, and are tracked from CLIENT TRACKING on", async () => {
+it("a transaction that yields reads one consistent state, and tracks the keys read after CLIENT TRACKING", async () => {
   using client = await TestConnection.open(solo.server.port);
   await client.sendLine("hello 3");
   await sendLines("set tracked old");
@@ -86,7 +86,7 @@ it("the reads of a long transaction see one moment, and are tracked from CLIENT 
   expect(heard.join()).toContain("invalidate");
 });
 
-it("the scripts of a long transaction get threads only if one of them is long, and write once", async () => {
+it("a transaction's scripts run on worker threads only if one of them is slow, and their writes apply once", async () => {
   endEveryTurn();
   const threads = vi.spyOn(LongScript.prototype, "run");
   const timeSlice = vi.spyOn(LongScript.prototype, "timeSliceMs", "get").mockReturnValue(60_000);
@@ -130,7 +130,7 @@ it("a client that is disconnected during its long transaction keeps no subscript
   expect(await sendLines("pubsub channels kept")).toEqual([expect.not.stringContaining("kept")]);
 });
 
-it("RESET ends very many subscriptions in turns, and all of them before it answers", async () => {
+it("RESET ends very many subscriptions in time slices, and all of them before it replies", async () => {
   const channels = Array.from({ length: 1001 }, (_, i) => `r${i}`);
   endEveryTurn();
   const left: number[] = [];
@@ -147,7 +147,7 @@ it("RESET ends very many subscriptions in turns, and all of them before it answe
 it.each([
   [10_001, "incr paused", "$5 10001"],
   [10_001, "publish paused 1", "$-1"],
-])("a CLIENT PAUSE that comes while EXEC prepares %i of %s holds the transaction", async (count, line, after) => {
+])("CLIENT PAUSE delays a transaction while EXEC is preparing its %i commands `%s`", async (count, line, after) => {
   await sendLines("del paused");
   endEveryTurn();
   const seen = watchMessages();
@@ -172,7 +172,7 @@ it.each([
 it.each([
   ["alone", (line: string) => [line]],
   ["in a transaction", (line: string) => ["multi", line, "exec"]],
-])("a large user is changed and shown in turns, %s", async (_, around) => {
+])("ACL commands on a user with 2,000 patterns yield to other clients, %s", async (_, around) => {
   const patterns = Array.from({ length: 2000 }, (_, i) => `~a:long:prefix:of:keys:${i}`).join(" ");
   await sendLines("acl deluser large");
   endEveryTurn();
@@ -192,7 +192,7 @@ it.each([
   expect(most).toBeLessThan(500);
 });
 
-it.each(["set a 1", 'eval "return 1" 0'])("a WATCH that takes turns guards %s with all of its keys", async (line) => {
+it.each(["set a 1", 'eval "return 1" 0'])("a time-sliced WATCH aborts %s if its last key changes", async (line) => {
   endEveryTurn();
   const transaction = ["multi", line, "exec"];
   expect((await sendLines("watch w1 w2 w3", ...transaction)).at(-1)).toMatch(/^\*1 /);
@@ -202,7 +202,7 @@ it.each(["set a 1", 'eval "return 1" 0'])("a WATCH that takes turns guards %s wi
 it.each([
   ["sunionstore union members", () => vi.spyOn(LongWrites.prototype, "attempt")],
   ["sintercard 3 members members members", () => vi.spyOn(LongReads.prototype, "run")],
-])("%s moves to another thread once it has used its processor time, though it has steps left", async (line, spy) => {
+])("%s moves to a worker thread once it exceeds its CPU time, even below the step limit", async (line, spy) => {
   await sendLines(`sadd members ${Array.from({ length: 2500 }, (_, i) => `m${i}`).join(" ")}`);
   const attempt = spy();
   const usage = vi.spyOn(process, "cpuUsage").mockReturnValue({ user: 0, system: 0 });
@@ -213,7 +213,7 @@ it.each([
   expect(attempt).toHaveBeenCalledOnce();
 });
 
-it("requests of very many words lose none when they are read and encoded in turns", async () => {
+it("requests with very many arguments lose none when they are parsed and encoded in time slices", async () => {
   const keys = Array.from({ length: 60_000 }, (_, i) => `wide${i}`);
   await sendLines("mset wide0 a wide1024 b wide59999 c");
   const isOver = endEveryTurn();
@@ -226,7 +226,7 @@ it("requests of very many words lose none when they are read and encoded in turn
   expect(replies).toEqual([":3", ":3", ":0"]);
 });
 
-it("a read of very many words moves to another thread, though it touches no row", async () => {
+it("a read with very many arguments moves to a worker thread, even if it reads no data", async () => {
   const long = vi.spyOn(LongReads.prototype, "run");
   const wide = ["smismember", "absent", ...Array<string>(50_000).fill("m")];
   const replies = await send(solo.server.port, ["exists", "absent"], wide, ["get", "absent"]);
@@ -252,14 +252,14 @@ function afterPlanningFirst(between: (session: Session) => void): void {
 it.each([
   ["ping", "$1 1"],
   ['eval "return 1" 0', "$-1"],
-])("a disk that fills up during a turn of a transaction with %s does not split it", async (line, value) => {
+])("a transaction with %s stays atomic if the disk fills up while it yields", async (line, value) => {
   await sendLines("del first last");
   afterPlanningFirst(({ server }) => vi.spyOn(server.backend.disk, "refusal").mockReturnValue("the disk is full"));
   await sendLines("multi", line, "incr first", "incr last", "exec");
   expect(await sendLines("get first", "get last")).toEqual([value, value]);
 });
 
-it("the times to live of a transaction that takes turns count from one moment", async () => {
+it("all TTLs of a transaction count from the same time, even if it yields between commands", async () => {
   const later = Date.now() + 3000;
   afterPlanningFirst(({ server }) => vi.spyOn(server.backend.store, "timeMs", "get").mockReturnValueOnce(later));
   await sendLines("multi", "set first 1 px 500000", "set last 1 px 500000", "exec");
@@ -267,7 +267,7 @@ it("the times to live of a transaction that takes turns count from one moment", 
   expect(last).toBe(first);
 });
 
-it("a transaction with FLUSHALL is proposed in the turn in which it was planned", async () => {
+it("a transaction with FLUSHALL does not yield between being prepared and being proposed to the log", async () => {
   const between = vi.fn();
   const { commit } = Session.prototype;
   afterPlanningFirst(() => between("turn"));

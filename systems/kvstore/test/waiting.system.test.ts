@@ -139,7 +139,7 @@ describe("a blocked client", () => {
     ["its stream is gone", ["del", "s"], NO_GROUP],
     ["all keys are gone", ["flushall"], NO_GROUP],
     [
-      "its stream is something else",
+      "its stream is replaced by another type",
       ["set", "s", "text"],
       "WRONGTYPE Operation against a key holding the wrong kind of value",
     ],

@@ -158,7 +158,7 @@ describe("changes in the write-behind buffer", () => {
     }
   });
 
-  it("are written again after a full disk, even if the timer for that fires early by the clock", async () => {
+  it("are written again after a full disk, even if the retry timer fires early", async () => {
     const store = await open("full");
     using _clock = vi.spyOn(performance, "now").mockReturnValue(performance.now());
     using write = vi.spyOn(LmdbWriter.prototype, "write");
@@ -214,7 +214,7 @@ async function valuesInCopy(name: string, copy: string) {
   return { at: found.applied().index, values, rounds: rows.find(([key]) => key === "rounds")?.[1] };
 }
 
-it("process.exit waits for the write under way, in the middle of which the process could never end", async () => {
+it("process.exit waits for the LMDB write in progress, since exiting during it would deadlock", async () => {
   const from = (file: string): string => JSON.stringify(new URL(`../dist/store/${file}.js`, import.meta.url));
   const script = `
     import { encodeEntry } from ${from("entry")};

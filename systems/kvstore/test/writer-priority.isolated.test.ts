@@ -20,7 +20,7 @@ function isLow(thread: string): boolean {
 const hasLowThread = (): boolean => readdirSync("/proc/self/task").some(isLow);
 
 it.skipIf(process.platform !== "linux" || getPriority() >= 10)(
-  "the low-priority disk writer thread has normal priority for a while after a long write",
+  "the low-priority disk writer thread gets normal priority for a while after a bulk write",
   async () => {
     await using solo = await startSolo();
     const write = async (...words: string[]): Promise<void> => {

@@ -15,8 +15,8 @@ const SUFFIX = ".kvbackup";
 export const PARTIAL = ".partial";
 
 /**
- * The beginning of a name. `replaced`: what `restore --replace` has replaced. `incomplete`: some slots are missing. Each
- * kind is pruned by itself, and only a `kvstore` is ever taken as the latest.
+ * The prefix of a backup's file name. `replaced`: what `restore --replace` has replaced. `incomplete`: some slots are
+ * missing. Each kind is pruned by itself, and only the kind `kvstore` is ever taken as the latest.
  */
 export type BackupKind = "kvstore" | "replaced" | "incomplete";
 

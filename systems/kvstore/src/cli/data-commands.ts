@@ -20,7 +20,7 @@ export interface DataCommand {
   readonly example: string;
   /** The words to send to the server. */
   words(args: readonly string[]): readonly string[];
-  /** Replaces the one command on a kvstore with shards, if its keys may be in several. */
+  /** Runs the command on a sharded store, if its keys may be in several shards. */
   acrossShards?(target: Target, words: readonly string[]): Promise<Reply>;
   outcome(reply: Reply): CommandOutput;
 }
@@ -28,7 +28,7 @@ export interface DataCommand {
 const ok = (output: string): CommandOutput => ({ output, exitCode: 0 });
 const NOT_FOUND: CommandOutput = { output: "NOT_FOUND", exitCode: 1 };
 
-function pairs(reply: Reply): CommandOutput {
+function formatPairs(reply: Reply): CommandOutput {
   const items = Array.isArray(reply) ? (reply as readonly Reply[]) : [];
   const lines = items.flatMap((key, index) =>
     index % 2 === 0 ? [`${formatReply(key)}: ${formatReply(items[index + 1] ?? "")}`] : [],
@@ -36,7 +36,7 @@ function pairs(reply: Reply): CommandOutput {
   return ok(lines.join("\n"));
 }
 
-function batch([keyList = "", valueList = ""]: readonly string[]): readonly string[] {
+function msetCommand([keyList = "", valueList = ""]: readonly string[]): readonly string[] {
   const [keys, values] = [keyList.split(","), valueList.split(",")];
   if (keys.length !== values.length)
     throw new KvStoreError(
@@ -72,7 +72,7 @@ export const DATA_COMMANDS: readonly DataCommand[] = [
     example: "kvstore readrange a z",
     words: ([start = "", end = ""]) => ["READRANGE", start, end],
     acrossShards: readRange,
-    outcome: pairs,
+    outcome: formatPairs,
   },
   {
     name: "batchput",
@@ -80,7 +80,7 @@ export const DATA_COMMANDS: readonly DataCommand[] = [
     description:
       "set several keys at once (with shards: slot by slot); write keys and values as two lists, separated by commas",
     example: "kvstore batchput k1,k2 v1,v2",
-    words: batch,
+    words: msetCommand,
     acrossShards: putBatch,
     outcome: (reply) => ok(formatReply(reply)),
   },

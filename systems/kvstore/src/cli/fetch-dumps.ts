@@ -11,7 +11,7 @@ import { KvStoreError, messageOf } from "../errors.ts";
 import { itemsOf, type Reply, ReplyError } from "../reply.ts";
 import { ReplyParser } from "../resp/replies.ts";
 
-const SILENCE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 
 interface RedisNode {
   readonly host: string;
@@ -35,13 +35,13 @@ export async function fetchDumps(
   now = new Date(),
 ): Promise<readonly string[]> {
   const redis = parseUrl(url, tls);
-  const primaries = await talkTo(redis, (socket) => primariesOf(redis, socket));
+  const primaries = await withConnection(redis, (socket) => primariesOf(redis, socket));
   await mkdir(dir, { recursive: true });
   const name = `redis-${now.toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
   const files: string[] = [];
   for (const [index, node] of primaries.entries()) {
     const file = join(dir, `${name}${primaries.length > 1 ? `-${index}` : ""}.rdb`);
-    await talkTo(atNode(redis, node), (socket) => {
+    await withConnection(atNode(redis, node), (socket) => {
       socket.write(encodeRequest(["SYNC"]));
       return save(dumpIn(socket, redis.login.length), file);
     });
@@ -75,15 +75,15 @@ function atNode(redis: RedisConnectionOptions, node: RedisNode): RedisConnection
 const TLS_HINT = " --from-cacert names the CA of its certificate, and --from-sni the name in it.";
 
 /** Connects and sends the log-in, whose reply is the first that `work` reads. */
-async function talkTo<T>(
+async function withConnection<T>(
   { host, port, tls, login }: RedisConnectionOptions,
   work: (socket: Socket) => Promise<T>,
 ): Promise<T> {
   const socket = tls ? connectTls(host, port, tls) : connect({ host, port });
   // Whoever reads the socket gets its error, even if that came earlier.
   socket.on("error", () => {});
-  socket.setTimeout(SILENCE_MS, () =>
-    socket.destroy(new KvStoreError("connection", `no data came for ${SILENCE_MS / 1000} s`)),
+  socket.setTimeout(IDLE_TIMEOUT_MS, () =>
+    socket.destroy(new KvStoreError("connection", `no data came for ${IDLE_TIMEOUT_MS / 1000} s`)),
   );
   try {
     for (const words of login) socket.write(encodeRequest(words));
@@ -106,7 +106,7 @@ async function talkTo<T>(
 
 const refused = (why: string): KvStoreError => new KvStoreError("refused", `it refused: ${why}`);
 
-/** The server itself, unless it is a node of a cluster. HELLO tells that even to a user who may not ask for the slots. */
+/** The cluster's primaries, or the server itself if it is standalone. HELLO tells which, even if CLUSTER is denied. */
 async function primariesOf(redis: RedisConnectionOptions, socket: Socket): Promise<readonly RedisNode[]> {
   socket.write(
     Buffer.concat(
@@ -146,23 +146,23 @@ async function repliesFrom(socket: Socket, count: number): Promise<readonly Repl
 const save = (chunks: AsyncIterable<Buffer>, file: string): Promise<void> =>
   replaceFile(file, chunks, { draft: `${file}.partial` });
 
-const MARK_BYTES = 40;
+const EOF_MARK_BYTES = 40;
 
 /**
  * The dump as Redis sends it to replicas, after the replies to `skipped` other commands. It begins either with
  * `$length`, or with `$EOF:mark`, and then ends with that mark.
  */
 async function* dumpIn(socket: Socket, skipped: number): AsyncGenerator<Buffer> {
-  let held: Buffer = Buffer.alloc(0);
+  let buffered: Buffer = Buffer.alloc(0);
   let [left, lines]: [number | undefined, number] = [undefined, skipped];
   let mark: Buffer | undefined;
   for await (const chunk of socket) {
-    held = Buffer.concat([held, chunk as Buffer]);
+    buffered = Buffer.concat([buffered, chunk as Buffer]);
     while (left === undefined && !mark) {
-      const end = held.indexOf("\n");
+      const end = buffered.indexOf("\n");
       if (end < 0) break;
-      const line = held.toString("latin1", 0, end).trim();
-      held = held.subarray(end + 1);
+      const line = buffered.toString("latin1", 0, end).trim();
+      buffered = buffered.subarray(end + 1);
       // Redis sends blank lines while it is still writing the dump.
       if (line === "") continue;
       if (line.startsWith("-")) throw refused(line.slice(1));
@@ -171,15 +171,15 @@ async function* dumpIn(socket: Socket, skipped: number): AsyncGenerator<Buffer> 
       else left = Number(line.slice(1));
     }
     if (mark) {
-      const isLast = held.length >= MARK_BYTES && held.subarray(-MARK_BYTES).equals(mark);
-      const ready = held.subarray(0, Math.max(0, held.length - MARK_BYTES));
+      const isLast = buffered.length >= EOF_MARK_BYTES && buffered.subarray(-EOF_MARK_BYTES).equals(mark);
+      const ready = buffered.subarray(0, Math.max(0, buffered.length - EOF_MARK_BYTES));
       if (ready.length > 0) yield ready;
-      held = held.subarray(ready.length);
+      buffered = buffered.subarray(ready.length);
       if (isLast) return;
     } else if (left !== undefined) {
-      const ready = held.subarray(0, left);
+      const ready = buffered.subarray(0, left);
       left -= ready.length;
-      held = held.subarray(ready.length);
+      buffered = buffered.subarray(ready.length);
       if (ready.length > 0) yield ready;
       if (left === 0) return;
     }

@@ -38,18 +38,18 @@ export async function findDumps({
   fromTls,
 }: DumpSource): Promise<readonly string[] | undefined> {
   const isUrl = /^rediss?:/.test(from);
-  if (isUrl && more.length > 0) throw wrong("With the address of a Redis, name only the folder for its dumps");
+  if (isUrl && more.length > 0) throw badConfig("With the address of a Redis, name only the folder for its dumps");
   if (isUrl) return fetchDumps(from, path, fromTls);
   const first = (await dumpInFolder(path, from)) ?? (await findBackup(path, from));
   // What is wrong with a backup of ours is told by its own check.
   const unlessBackup = (error: unknown) => (first.endsWith(".kvbackup") ? false : Promise.reject(error));
   if (more.length === 0) return (await isDump(first).catch(unlessBackup)) ? [first] : undefined;
   for (const file of [first, ...more])
-    if (!(await isDump(file))) throw wrong(`${file} is no dump of Redis, and only those can be restored together`);
+    if (!(await isDump(file))) throw badConfig(`${file} is no dump of Redis, and only those can be restored together`);
   return [first, ...more];
 }
 
-const wrong = (why: string): KvStoreError => new KvStoreError("bad-config", `${why}. Nothing was changed.`);
+const badConfig = (why: string): KvStoreError => new KvStoreError("bad-config", `${why}. Nothing was changed.`);
 
 /** For a folder of Redis, such as its `/data`. */
 async function dumpInFolder(path: string, from: string): Promise<string | undefined> {
@@ -61,17 +61,17 @@ async function dumpInFolder(path: string, from: string): Promise<string | undefi
   const manifest = names.find((name) => name.endsWith(".manifest"));
   if (manifest) return join(path, manifest);
   if (dumps.length === 0) return undefined;
-  throw wrong(`${path} has no backup, but dumps of Redis. Name the files that you mean: ${dumps.join(", ")}`);
+  throw badConfig(`${path} has no backup, but dumps of Redis. Name the files that you mean: ${dumps.join(", ")}`);
 }
 
-/** The longest word that the server takes. Older versions don't tell. */
+/** The server's maximum argument size. Older versions don't report it. */
 export async function fetchMaxWordBytes(client: Client): Promise<number> {
   const [, bytes] = (await client.call("CONFIG", "GET", "proto-max-bulk-len")) as readonly Buffer[];
   return bytes ? Number(String(bytes)) : DEFAULT_REQUEST_LIMITS.maxBulkBytes;
 }
 
 export interface CheckOptions extends Partial<DumpLimits> {
-  /** Go on without what can't be kept. */
+  /** Skip unsupported data instead of failing. */
   readonly skipsUnsupported?: boolean | undefined;
   readonly now?: number;
 }
@@ -85,10 +85,10 @@ export interface CheckedDumps {
   readonly limits: DumpLimits;
 }
 
-/** The most keys that are named. */
-const MAX_NAMED = 100;
+/** The maximum number of unsupported items that are listed. */
+const MAX_LISTED = 100;
 
-/** Reads the whole dumps. Rejects with `bad-snapshot` if one is damaged, or has something that can't be kept. */
+/** Reads the whole dumps. Rejects with `bad-snapshot` if one is damaged, or has unsupported data. */
 export async function checkDumps(files: readonly string[], options: CheckOptions = {}): Promise<CheckedDumps> {
   const { maxWordBytes = DEFAULT_REQUEST_LIMITS.maxBulkBytes, databases = DATABASES, now = Date.now() } = options;
   const limits = { maxWordBytes, databases };
@@ -96,19 +96,19 @@ export async function checkDumps(files: readonly string[], options: CheckOptions
   const libraries = new Map<string, Buffer>();
   let [keys, problems] = [0, 0];
   for (const file of files) {
-    /** Undefined once nothing more is to be said about the key. */
+    /** The current key; undefined if it has expired, or was already reported as skipped. */
     let name: KeyName | undefined;
-    const note = (element: RdbElement): void => {
+    const checkElement = (element: RdbElement): void => {
       if (element.kind === "key") [name, keys] = [isLive(element, now) ? element : undefined, keys + 1];
       const { scope, reason } = problemOf(element, limits) ?? conflictOf(element, libraries) ?? {};
       const subject = scope === "dump" ? file : scope && name && `the key ${describe(name)}`;
       if (!subject) return;
-      if (++problems <= MAX_NAMED) skipped.push(`${subject} ${reason}${scope === "extra" ? KEY_IS_RESTORABLE : ""}`);
+      if (++problems <= MAX_LISTED) skipped.push(`${subject} ${reason}${scope === "extra" ? KEY_IS_RESTORABLE : ""}`);
       if (scope === "key") name = undefined;
     };
-    for await (const elements of elementsInFile(file)) elements.forEach(note);
+    for await (const elements of elementsInFile(file)) elements.forEach(checkElement);
   }
-  if (problems > MAX_NAMED) skipped.push(`and ${problems - MAX_NAMED} more`);
+  if (problems > MAX_LISTED) skipped.push(`and ${problems - MAX_LISTED} more`);
   if (problems > 0 && !options.skipsUnsupported) throw unsupportedError(skipped);
   return { files, keys, skipped, limits };
 }
@@ -139,7 +139,7 @@ const unsupportedError = (lines: readonly string[]): KvStoreError =>
 /** Whether a key is to be sent. */
 type KeyFilter = (database: number, key: Buffer) => boolean;
 
-/** Sends checked dumps, without expired keys and what can't be kept. */
+/** Sends checked dumps, without expired keys and unsupported data. */
 export const sendDumps =
   ({ files, limits }: CheckedDumps, now: () => number, keeps: KeyFilter = () => true): ReplaceOptions["send"] =>
   async (sendPart) => {
@@ -179,7 +179,7 @@ class DumpConverter {
   readonly #batches: CommandBatcher;
   readonly #options: Conversion;
   /** Undefined while a key is left out. */
-  #open: { readonly name: KeyName; readonly commands: KeyCommands } | undefined;
+  #currentKey: { readonly name: KeyName; readonly commands: KeyCommands } | undefined;
 
   constructor(batches: CommandBatcher, options: Conversion) {
     this.#batches = batches;
@@ -187,33 +187,33 @@ class DumpConverter {
   }
 
   add(element: RdbElement): void {
-    const isLost = problemOf(element, this.#options.limits)?.scope === "key";
+    const isUnsupported = problemOf(element, this.#options.limits)?.scope === "key";
     if (element.kind === "library") this.#batches.addLibrary(element.code);
     else if (element.kind === "key") {
       this.endKey();
-      if (!isLost) this.#begin(element);
-    } else if (this.#open && isLost) {
+      if (!isUnsupported) this.#begin(element);
+    } else if (this.#currentKey && isUnsupported) {
       // Its first elements may have been sent by now.
-      this.#send([["DEL", this.#open.name.key]]);
-      this.#open = undefined;
-    } else if (this.#open) this.#send(this.#open.commands.add(element));
+      this.#send([["DEL", this.#currentKey.name.key]]);
+      this.#currentKey = undefined;
+    } else if (this.#currentKey) this.#send(this.#currentKey.commands.add(element));
   }
 
   endKey(): void {
-    if (this.#open) this.#send(this.#open.commands.end());
-    this.#open = undefined;
+    if (this.#currentKey) this.#send(this.#currentKey.commands.end());
+    this.#currentKey = undefined;
   }
 
   #begin(name: KeyName): void {
     const { limits, keeps, isFirst } = this.#options;
     const now = this.#options.now();
     if (!isLive(name, now) || !keeps(name.database, name.key)) return;
-    this.#open = { name, commands: new KeyCommands(name, now, limits.maxWordBytes) };
+    this.#currentKey = { name, commands: new KeyCommands(name, now, limits.maxWordBytes) };
     if (!isFirst) this.#send([["RESTORE-NEW", name.key]]);
   }
 
   #send(commands: readonly Words[]): void {
-    for (const words of commands) this.#batches.add(words, this.#open?.name.database);
+    for (const words of commands) this.#batches.add(words, this.#currentKey?.name.database);
   }
 }
 
@@ -223,7 +223,7 @@ const WORD_BYTES = 16;
 
 interface CommandBatch {
   readonly words: Words;
-  /** What it is about, if it has only one command. */
+  /** The key or library to name in an error, if it has only one command. */
   readonly subject: string | undefined;
 }
 

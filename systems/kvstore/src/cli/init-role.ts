@@ -15,11 +15,11 @@ export async function initRole(
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<{ role: InitialRole; reason: string }> {
   const { ordinal, name } = podIdentity(env);
-  const wanted = await readOrdinal(env, (path) => readFile(path, "utf8"));
-  const role: InitialRole = ordinal !== undefined && ordinal === wanted ? "MASTER" : "REPLICA";
+  const masterOrdinal = await readOrdinal(env, (path) => readFile(path, "utf8"));
+  const role: InitialRole = ordinal !== undefined && ordinal === masterOrdinal ? "MASTER" : "REPLICA";
   await mkdir(dir, { recursive: true });
   await writeFile(join(dir, "role"), `${role}\n`);
   // Other containers with other users must be able to read it.
   await chmod(join(dir, "role"), 0o644);
-  return { role, reason: `pod ${name}, MASTER_ORDINAL ${wanted ?? "not set"}` };
+  return { role, reason: `pod ${name}, MASTER_ORDINAL ${masterOrdinal ?? "not set"}` };
 }

@@ -39,8 +39,8 @@ function program(): Command {
     .description("A replicated key-value store that fails over by itself")
     .version(VERSION.kvstore)
     .option("--host <host>", "server to connect to", process.env.KVSTORE_HOST ?? "127.0.0.1")
-    .option("--port <port>", "the server's port", positive, Number(process.env.KVSTORE_PORT ?? 5555))
-    .option("--timeout <ms>", "how long to wait for an answer", positive, 10_000)
+    .option("--port <port>", "the server's port", parsePositive, Number(process.env.KVSTORE_PORT ?? 5555))
+    .option("--timeout <ms>", "how long to wait for an answer", parsePositive, 10_000)
     .option(
       "--tls",
       "connect with TLS (default: with one of the next options, or if KVSTORE_TLS_DIR has a certificate)",
@@ -63,7 +63,7 @@ function program(): Command {
   return command;
 }
 
-function positive(text: string): number {
+function parsePositive(text: string): number {
   const value = Number(text);
   if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError("expected a whole number above 0");
   return value;
@@ -80,22 +80,22 @@ function database(text: string): number {
 }
 
 function addDataCommands(command: Command): void {
-  for (const row of DATA_COMMANDS)
+  for (const spec of DATA_COMMANDS)
     command
-      .command(`${row.name} ${row.usage}`)
-      .aliases(row.alias ? [row.alias] : [])
-      .description(row.description)
+      .command(`${spec.name} ${spec.usage}`)
+      .aliases(spec.alias ? [spec.alias] : [])
+      .description(spec.description)
       .addOption(new Option("--db <n>", "the database, from 0 to 15").argParser(database).default(0))
-      .addHelpText("after", `\nExample:\n  ${row.example}`)
+      .addHelpText("after", `\nExample:\n  ${spec.example}`)
       .action(async (...parameters: unknown[]) => {
         // Commander passes the options and the command after the arguments.
         const target = { ...targetOf(command), database: (parameters.at(-2) as { db: number }).db };
-        const words = row.words(parameters.slice(0, -2) as string[]);
+        const words = spec.words(parameters.slice(0, -2) as string[]);
         const reply =
-          row.acrossShards && (await readLayout(target))
-            ? await row.acrossShards(target, words)
+          spec.acrossShards && (await readLayout(target))
+            ? await spec.acrossShards(target, words)
             : await callOnce(target, ...words);
-        const { output, exitCode } = row.outcome(reply);
+        const { output, exitCode } = spec.outcome(reply);
         if (output !== "") print(output);
         process.exitCode = exitCode;
       });
@@ -120,7 +120,7 @@ function addBackup(command: Command): void {
   command
     .command("backup <folder>")
     .description("write a consistent, verified copy of all data to a folder")
-    .option("--keep <n>", "how many backups to keep in the folder", positive, 7)
+    .option("--keep <n>", "how many backups to keep in the folder", parsePositive, 7)
     .option("--from-replica", "copy from an in-sync replica behind --host, and from the primary only if there is none")
     .option("--allow-missing-slots", "if a shard is lost, copy the others, and name the slots that are missing")
     .addOption(

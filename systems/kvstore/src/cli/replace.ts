@@ -12,7 +12,6 @@ import { expiryIn, isCollection, isExpired, valueIn } from "../store/value.ts";
 import { backup } from "./backup.ts";
 import { type BackupRows, backupContent } from "./backup-file.ts";
 
-/** Sends one part of the data to restore. */
 export type SendPart = (word: string, ...words: readonly (string | Uint8Array)[]) => Promise<unknown>;
 
 export interface ReplaceOptions {
@@ -27,13 +26,13 @@ export interface ReplaceOptions {
 
 /** How many copies of replaced data are kept. */
 const KEEP_REPLACED = 2;
-const PAUSE_MS = 200;
+const RETRY_MS = 200;
 /** Errors that do not tell whether the log accepted the command. */
 const UNCERTAIN_ERRORS = /^(UNCERTAIN|CLUSTERDOWN this server|ERR internal|MISCONF the log)/;
 
 /**
  * Resolves with the copy of the replaced data; undefined if there was none. If this rejects, nothing was changed,
- * unless the code is `uncertainError`.
+ * unless the code is `uncertain`.
  */
 export async function replaceAll(options: ReplaceOptions): Promise<string | undefined> {
   let safetyCopy: string | undefined;
@@ -77,7 +76,7 @@ export async function removeSafetyCopy(safetyCopy: string | undefined): Promise<
 export const sendBackup =
   (file: string, now: () => number, hasDatabases = false, hasShardsFormat = false): ReplaceOptions["send"] =>
   async (sendPart, maxBytes) => {
-    // An older primary refuses this. It would take the rows of the other databases, and never show them.
+    // A probe that an older primary refuses. It would otherwise store the other databases' rows, and never show them.
     if (hasDatabases) await sendPart("DO", "2", "SELECT", "0");
     // This changes nothing, and is refused while any member would misread hashes in which fields expire.
     if (hasShardsFormat) await sendPart("DO", "5", "HPERSIST", "", "FIELDS", "1", "");
@@ -119,8 +118,8 @@ function* restOf(value: Buffer, maxBytes: number): Generator<Buffer> {
 }
 
 /**
- * Sends the last step, and repeats it by `retry` until a member tells the outcome. Rejects with `uncertainError` if
- * none does in time.
+ * Sends the last step, and repeats it by `retry` until a member tells the outcome. Rejects with `uncertain` if none
+ * does in time.
  */
 export async function commitRestore(
   client: Client,
@@ -141,7 +140,7 @@ export async function commitRestore(
       isUncertain = true;
       if (performance.now() > deadline) throw new KvStoreError("uncertain", messageOf(error), { cause: error });
     }
-    await delay(PAUSE_MS);
+    await delay(RETRY_MS);
   }
 }
 
@@ -155,9 +154,9 @@ const OLD_VERSION_ERRORS = {
 };
 
 export function unchangedError(cause: unknown): KvStoreError {
-  const lack = Object.entries(OLD_VERSION_ERRORS).find(([error]) => messageOf(cause).startsWith(error))?.[1];
-  const why = lack
-    ? `This kvstore is of an older version, which ${lack}: upgrade it first.`
+  const missingFeature = Object.entries(OLD_VERSION_ERRORS).find(([error]) => messageOf(cause).startsWith(error))?.[1];
+  const why = missingFeature
+    ? `This kvstore is of an older version, which ${missingFeature}: upgrade it first.`
     : `The restore did not take place: ${asSentence(cause)}`;
   return new KvStoreError("refused", `${why} Nothing was changed.`, { cause });
 }

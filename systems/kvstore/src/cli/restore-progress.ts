@@ -1,16 +1,15 @@
-/** Says how far a restore has got, for people who wait for a large one. */
+/** Reports the progress of a restore. */
 import type { ReplaceOptions } from "./replace.ts";
 
 const REPORT_EVERY_MS = 3000;
 const MIB = 1024 * 1024;
 
 export class RestoreProgress {
-  /** What the restore is doing now. */
   step = "reading and checking the backup";
   #sentBytes = 0;
   #sending = 0;
 
-  /** Wraps `send`, to count what it sends. Those of several shards may run at once. */
+  /** Wraps `send`, to count what it sends. Several shards may be sending at once. */
   counted(send: ReplaceOptions["send"]): ReplaceOptions["send"] {
     return async (sendPart, maxBytes) => {
       this.#sending++;
@@ -24,7 +23,7 @@ export class RestoreProgress {
   }
 }
 
-/** Runs the restore, and meanwhile writes a line every few seconds. `coracle restore` knows them by their first word. */
+/** Runs the restore, and writes a line every few seconds. `coracle restore` recognizes the prefix `progress:`. */
 export async function withProgress<T>(
   write: (line: string) => void,
   run: (progress: RestoreProgress) => Promise<T>,

@@ -23,7 +23,7 @@ import {
   unchangedError,
 } from "./replace.ts";
 import { allSettledOrThrow, coverAllSlots, jsonIn, primaryTarget, readLayout, withAllSlots } from "./shards/layout.ts";
-import { ownRows } from "./shards/merge.ts";
+import { systemRows } from "./shards/merge.ts";
 import { keysIn } from "./snapshot-keys.ts";
 
 export type OwnsKey = (key: Uint8Array) => boolean;
@@ -42,7 +42,7 @@ export async function withMovesPaused<T>(
 ): Promise<T> {
   const clients: Client[] = [];
   const release = () => Promise.all(clients.splice(0).map((client) => client[Symbol.asyncDispose]()));
-  const hold = async (layout: ShardLayout) => {
+  const pauseShard = async (layout: ShardLayout) => {
     const client = await Client.open(primaryTarget(target, layout));
     clients.push(client);
     return { shard: layout.shard, client, slots: jsonIn<SlotRanges>(await client.call("REPLACEMENT", "HOLD")) };
@@ -50,7 +50,7 @@ export async function withMovesPaused<T>(
   try {
     const held = await withAllSlots(target, async (owners) => {
       await release();
-      const shards = await allSettledOrThrow(owners.map(hold)).catch((error: unknown) =>
+      const shards = await allSettledOrThrow(owners.map(pauseShard)).catch((error: unknown) =>
         Promise.reject(unchangedError(error)),
       );
       return coverAllSlots(shards.map(({ slots }) => slots)) ? shards : undefined;
@@ -89,7 +89,7 @@ export async function replaceInShards(
     shards.map(({ shard, client }, i) => {
       const commitCommand = commitCommands[i] as CommitCommand;
       return commitRestore(client, commitCommand, async () =>
-        callOnce(await primaryNow(target, shard), ...commitCommand),
+        callOnce(await currentPrimary(target, shard), ...commitCommand),
       );
     }),
   );
@@ -101,7 +101,7 @@ export async function replaceInShards(
   throw unchangedError(failure.reason);
 }
 
-async function primaryNow(target: Target, shard: number): Promise<Target> {
+async function currentPrimary(target: Target, shard: number): Promise<Target> {
   const found = (await readLayout(target))?.shards.find((layout) => layout.shard === shard);
   if (!found) throw new KvStoreError("connection", `Shard ${shard} is not known any more.`);
   return primaryTarget(target, found);
@@ -137,7 +137,7 @@ export async function* keysOfShard(file: string, owns: OwnsKey): AsyncGenerator<
     }
 }
 
-/** The same as rows to restore. All keys of the backup must be in database 0. */
+/** Like `keysOfShard`, as rows to restore. All keys of the backup must be in database 0. */
 export async function* contentOfShard(
   { file, hasShardsFormat }: CheckedBackup,
   owns: OwnsKey,
@@ -147,5 +147,5 @@ export async function* contentOfShard(
     if ("rows" in part) for (const { stored } of part.rows) lastId = Math.max(lastId, collectionIdIn(stored) ?? 0);
     if (!("header" in part)) yield part;
   }
-  yield { parts: ownRows(lastId, hasShardsFormat) };
+  yield { parts: systemRows(lastId, hasShardsFormat) };
 }

@@ -32,7 +32,7 @@ import { keysIn } from "./snapshot-keys.ts";
 
 export interface RestoreOptions extends DumpSource {
   readonly target: Target;
-  /** Go on without what a dump of Redis has, but kvstore can't keep. */
+  /** Skip the data in a Redis dump that kvstore does not support. */
   readonly skipsUnsupported?: boolean | undefined;
   /** Replace all present keys. Otherwise the kvstore must be empty. */
   readonly replace: boolean;
@@ -56,7 +56,7 @@ export interface RestoreResult {
 }
 
 /** Keys that expire within this time are not compared, since they may disappear while they are read. */
-const SOON_MS = 60_000;
+const EXPIRY_MARGIN_MS = 60_000;
 
 /**
  * Rejects with `bad-snapshot` before anything is changed, and with `refused` if the kvstore is not empty or if the data
@@ -78,12 +78,12 @@ export async function restore(options: RestoreOptions): Promise<RestoreResult> {
           send: progress.counted(sendBackup(checked.file, now, checked.hasDatabases, checked.hasShardsFormat)),
           dir,
         })
-      : await fill(target, checked, now, progress);
+      : await writeIntoEmpty(target, checked, now, progress);
   progress.step = READING_BACK;
   const verified = await onPrimary(target, (client) =>
     compare(client, keysIn(createReadStream(checked.file)), now),
   ).catch((error: unknown) => {
-    throw notEqual(error, replace, replaced);
+    throw verificationError(error, replace, replaced);
   });
   return { ...checked, verified, replaced };
 }
@@ -147,13 +147,13 @@ const intoShards = (
     const replaced = await replaceInShards(shards, (owns) => progress.counted(sendOf(owns)), { target, dir });
     progress.step = READING_BACK;
     const counts = await allSettledOrThrow(shards.map(verify)).catch((error: unknown) => {
-      throw notEqual(error, false, replaced);
+      throw verificationError(error, false, replaced);
     });
     return { verified: counts.reduce((sum, count) => sum + count, 0), replaced };
   });
 
 /** Writes the keys into an empty kvstore with ordinary commands. */
-function fill(
+function writeIntoEmpty(
   target: Target,
   { file, keys }: CheckedBackup,
   now: () => number,
@@ -201,16 +201,16 @@ const onPrimary = <T>(target: Target, work: (client: Client) => Promise<T>): Pro
 const PROBE_KEY = "kvstore:restore:probe";
 
 async function compare(client: Client, content: AsyncIterable<SnapshotRows>, now: () => number): Promise<number> {
-  const cutoff = now() + SOON_MS;
+  const cutoff = now() + EXPIRY_MARGIN_MS;
   const changing = new Set<string>();
-  const [wanted, found] = [
+  const [expected, found] = [
     await digest(content, cutoff, changing),
     await digest(liveContent(client), cutoff, changing),
   ];
-  if (wanted.sum !== found.sum)
+  if (expected.sum !== found.sum)
     throw new KvStoreError(
       "refused",
-      `Restored ${wanted.count} keys, but ${found.count} were read back, or some differ. Is another client writing?`,
+      `Restored ${expected.count} keys, but ${found.count} were read back, or some differ. Is another client writing?`,
     );
   return found.count;
 }
@@ -248,7 +248,7 @@ async function digest(
     return isDue || (changing.size > 0 && changing.has(id()));
   };
   const hash = createHash("sha256");
-  const soonGone = new Set<number>();
+  const expiringIds = new Set<number>();
   let count = 0;
   for await (const part of content) {
     if ("header" in part) continue;
@@ -257,8 +257,8 @@ async function digest(
       // Leave out users and function libraries, which may be those from before the restore.
       const isLeftOut = isKeys
         ? changesSoon(part.database, { key, stored })
-        : soonGone.has(collectionIdOf(key)) || isMetadataKey(key);
-      if (isLeftOut) soonGone.add(collectionIdIn(stored) ?? -1);
+        : expiringIds.has(collectionIdOf(key)) || isMetadataKey(key);
+      if (isLeftOut) expiringIds.add(collectionIdIn(stored) ?? -1);
       else
         hash
           .update(`${isKeys ? part.database : ""}:${key.length}:${stored.length}:`)
@@ -270,9 +270,9 @@ async function digest(
   return { sum: hash.digest("hex"), count };
 }
 
-function notEqual(cause: unknown, replace: boolean, kept: string | undefined): KvStoreError {
+function verificationError(cause: unknown, replace: boolean, safetyCopy: string | undefined): KvStoreError {
   const done = replace ? "The backup took the place of all keys in one step" : "All keys of the backup were written";
-  const where = kept === undefined ? "" : ` What was there before is in ${kept}.`;
+  const where = safetyCopy === undefined ? "" : ` What was there before is in ${safetyCopy}.`;
   const text = `${done}, but reading it back did not end well: ${messageOf(cause)}${where}`;
   return new KvStoreError("refused", text, { cause });
 }

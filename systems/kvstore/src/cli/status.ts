@@ -17,7 +17,6 @@ export async function readStatus(target: Target): Promise<MemberStatus> {
   return JSON.parse(formatReply(await callOnce(target, "STATUS"))) as MemberStatus;
 }
 
-/** Formats the status for people. */
 export function statusText(status: MemberStatus): string {
   const fields: readonly (readonly [string, string | number])[] = [
     ["id", status.id],

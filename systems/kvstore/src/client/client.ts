@@ -208,7 +208,6 @@ export function encodeRequest(words: readonly Word[]): Buffer {
   return Buffer.concat([Buffer.from(`*${words.length}\r\n`), ...parts]);
 }
 
-/** Formats a reply for people. */
 export function formatReply(reply: Reply): string {
   if (reply instanceof SimpleString) return reply.text;
   if (reply instanceof Uint8Array) return Buffer.from(reply).toString("utf8");

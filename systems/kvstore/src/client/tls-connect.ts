@@ -17,7 +17,7 @@ export function connectTls(host: string, port: number, { members, name, ...given
       port,
       ...(isIP(expected) === 0 && { servername: expected }),
       checkServerIdentity: (_, peer) => checkServerIdentity(expected, peer),
-      ...(members && asMember(members, expected)),
+      ...(members && memberTlsOptions(members, expected)),
       ...(given.ca !== undefined && { ca: given.ca }),
       ...(given.cert !== undefined && { cert: given.cert, key: given.key }),
     }).setNoDelay(true);
@@ -28,13 +28,13 @@ export function connectTls(host: string, port: number, { members, name, ...given
   }
 }
 
-function asMember({ cert, key, ca }: Pem, expected: string): ConnectionOptions {
+function memberTlsOptions({ cert, key, ca }: Pem, expected: string): ConnectionOptions {
   if (cert === undefined) return ca ? { ca } : {};
   const { subjectAltName, keyUsage } = new X509Certificate(cert);
   const [first] = namesIn(subjectAltName);
   const mayBeClient = keyUsage === undefined || keyUsage.includes(CLIENT_AUTH);
   return {
-    // The very same certificate is trusted even if its CA is not at hand.
+    // The members' own certificate is trusted even if its CA is not available.
     allowPartialTrustChain: true,
     ca: [cert, ...(ca ? [ca] : rootCertificates)],
     checkServerIdentity: (_, peer) =>

@@ -17,7 +17,8 @@ export interface TlsTarget extends Pem {
   readonly name?: string | undefined;
   /**
    * The members' own files, for tools that may read them. Such tools reach pods at addresses that no certificate names.
-   * So they expect the first name of this certificate instead, and show it as their own. It fills in what is not given.
+   * So they expect the first name of this certificate instead, and present it as their client certificate. Other fields
+   * win.
    */
   readonly members?: Pem | undefined;
 }
@@ -48,7 +49,7 @@ export interface SourceTlsFlags {
   readonly fromSni?: string;
 }
 
-/** For the Redis that a restore copies. The members' files are neither trusted there nor shown. Throws `bad-config`. */
+/** TLS for the Redis that a restore copies. The members' certificates are not used there. Throws `bad-config`. */
 export function sourceTlsOf({ from, fromCacert, fromCert, fromKey, fromSni }: SourceTlsFlags): TlsTarget | undefined {
   if ((fromCacert ?? fromCert ?? fromKey ?? fromSni) === undefined) return undefined;
   if (!from.startsWith("rediss:"))
@@ -61,7 +62,7 @@ export function sourceTlsOf({ from, fromCacert, fromCert, fromKey, fromSni }: So
   return { ca: read(fromCacert), cert: read(fromCert), key: read(fromKey), name: fromSni };
 }
 
-/** Pods have the Secret as a folder, which is empty without one. A shell that `coracle env` prepared has its values. */
+/** A pod mounts the TLS Secret as a folder, empty if there is none. `coracle env` sets variables instead. */
 function membersFiles({ KVSTORE_TLS_DIR: dir, ...env }: NodeJS.ProcessEnv): Pem | undefined {
   if (env.KVSTORE_TLS_CERT) return { cert: env.KVSTORE_TLS_CERT, key: env.KVSTORE_TLS_KEY, ca: env.KVSTORE_TLS_CA };
   if (!dir) return undefined;

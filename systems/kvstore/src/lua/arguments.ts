@@ -31,7 +31,6 @@ export class Arguments {
     return toNumber(value) ?? this.#wrong(position, "number");
   }
 
-  /** The number without its fraction. */
   integer(position: number, otherwise?: number): number {
     return Math.trunc(this.number(position, otherwise)) || 0;
   }

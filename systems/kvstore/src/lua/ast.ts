@@ -113,8 +113,8 @@ const OPTIONS = {
 } as const;
 
 /**
- * The most nodes of syntax trees in one script, in all cached scripts, and in all libraries. Compiled code takes memory
- * by its nodes, not by its bytes: these are about 2 MiB of dense code, and take up to 150 MiB once they are compiled.
+ * The maximum number of syntax nodes in one script, in all cached scripts, and in all libraries. Compiled code takes
+ * memory by its nodes, not by its bytes: these are about 2 MiB of dense code, and take up to 150 MiB once compiled.
  */
 export const MAX_NODES = 500_000;
 

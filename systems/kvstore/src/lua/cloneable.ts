@@ -1,4 +1,4 @@
-/** Lua values in a form that can be sent to another thread. Functions and tokens become nil. */
+/** Lua values in a form that can be sent to another thread. Functions and userdata become nil. */
 import { LuaTable } from "./table.ts";
 import type { Value } from "./values.ts";
 
@@ -25,7 +25,6 @@ export function toCloneable(value: Value, known = new Map<LuaTable, CloneableTab
   return plain;
 }
 
-/** The inverse of `toCloneable`. */
 export function fromCloneable(plain: Cloneable, known = new Map<CloneableTable, LuaTable>()): Value {
   if (typeof plain !== "object") return plain;
   const before = known.get(plain);

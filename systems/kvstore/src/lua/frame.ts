@@ -9,7 +9,6 @@ export interface Box {
   value: Value;
 }
 
-/** One function call. */
 export interface Frame {
   /** The local variables. A variable that an inner function also uses is in a box. */
   readonly slots: (Value | Box)[];

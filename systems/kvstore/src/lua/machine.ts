@@ -6,11 +6,11 @@ import { LuaError, type Value } from "./values.ts";
 /** How deep calls may be nested. Lua allows more, but no script needs it, and JavaScript's stack would overflow. */
 const MAX_DEPTH = 190;
 /** How many steps run between two checks of the time. */
-const STEPS = 10_000;
+const STEPS_PER_CHECK = 10_000;
 /** Shorter runs are not measured: asking for the processor time takes as long as a short script. */
 const UNMEASURED_MS = 1;
 /** The longest string that a script may build. */
-const MAX_TEXT = 64 * 1024 * 1024;
+const MAX_STRING_BYTES = 64 * 1024 * 1024;
 
 /** How much a run may allocate on the thread that serves clients, where a full heap would end the process. */
 const MAIN_THREAD_BYTES = 64 * 1024 * 1024;
@@ -20,7 +20,7 @@ const UNCHECKED_BYTES = 32 * 1024 * 1024;
 /** What a run may allocate on this thread. */
 let maxRunBytes = MAIN_THREAD_BYTES;
 
-/** For a thread that does nothing but run a program. */
+/** Sets the memory limit on a worker thread that only runs a script. */
 export function allowMemory(bytes: number): void {
   maxRunBytes = bytes;
 }
@@ -31,7 +31,6 @@ export class ScriptLimitError extends Error {
 }
 
 export class Machine {
-  /** The line that is being executed. */
   line = 0;
   readonly name: string;
   /** The library `string`, in which methods of strings are looked up. */
@@ -43,15 +42,13 @@ export class Machine {
    * program made the call.
    */
   isDirect = false;
-  /** The program's settings for `cjson`. */
   json: JsonSettings = JSON_DEFAULTS;
   #deadline = Number.POSITIVE_INFINITY;
   #timeMs = Number.POSITIVE_INFINITY;
   /** The processor time when the measurement began. */
   #usage: NodeJS.CpuUsage | undefined;
-  #steps = STEPS;
-  /** The steps between two checks. */
-  #interval = STEPS;
+  #steps = STEPS_PER_CHECK;
+  #interval = STEPS_PER_CHECK;
   /** The memory in use at the first check. */
   #firstBytes: number | undefined;
   #depth = 0;
@@ -65,8 +62,8 @@ export class Machine {
     this.#timeMs = timeMs;
     this.#usage = undefined;
     this.#deadline = performance.now() + UNMEASURED_MS;
-    this.#steps = STEPS;
-    this.#interval = STEPS;
+    this.#steps = STEPS_PER_CHECK;
+    this.#interval = STEPS_PER_CHECK;
     this.#firstBytes = undefined;
     this.#depth = 0;
     this.random = Math.floor(Math.random() * 2 ** 32);
@@ -92,7 +89,7 @@ export class Machine {
 
   /** Call this for a string that the program works on. The longer its strings, the more often it is checked. */
   trackAllocation(length: number): void {
-    if (length * STEPS < UNCHECKED_BYTES) return;
+    if (length * STEPS_PER_CHECK < UNCHECKED_BYTES) return;
     this.#interval = Math.min(this.#interval, Math.ceil(UNCHECKED_BYTES / length));
     this.#steps = Math.min(this.#steps, this.#interval);
     this.step();
@@ -146,7 +143,7 @@ export class Machine {
 
   /** Throws if a string would become too long. */
   checkStringLength(length: number): void {
-    if (length > MAX_TEXT) throw this.error("not enough memory");
+    if (length > MAX_STRING_BYTES) throw this.error("not enough memory");
     this.trackAllocation(length);
   }
 }

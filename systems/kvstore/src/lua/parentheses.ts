@@ -1,6 +1,6 @@
 /**
- * In Lua, parentheses cut a call or `...` down to one value: `(string.gsub(...))`. luaparse leaves no trace of them in
- * its tree, so they are found in the source.
+ * In Lua, parentheses cut a call or `...` down to one value: `(string.gsub(...))`. luaparse drops them from its tree,
+ * so they are found in the source.
  */
 
 /** A node as luaparse has just finished it. Children are finished before their parent. */

@@ -211,17 +211,17 @@ class Matcher {
   /** Whether the set that begins at `p` contains the character. `end` is the position after the closing bracket. */
   #isInSet(code: number, p: number, end: number): boolean {
     let at = p + 1;
-    const isWanted = this.#pattern[at] !== "^";
-    if (!isWanted) at++;
+    const isPositive = this.#pattern[at] !== "^";
+    if (!isPositive) at++;
     for (; at < end - 1; at++) {
       const letter = this.#pattern[at] as string;
       if (letter === "%") {
-        if (isInClass(code, this.#pattern[++at] as string)) return isWanted;
+        if (isInClass(code, this.#pattern[++at] as string)) return isPositive;
       } else if (this.#pattern[at + 1] === "-" && at + 2 < end - 1) {
-        if (isBetween(code, letter.charCodeAt(0), this.#pattern.charCodeAt(at + 2))) return isWanted;
+        if (isBetween(code, letter.charCodeAt(0), this.#pattern.charCodeAt(at + 2))) return isPositive;
         at += 2;
-      } else if (letter.charCodeAt(0) === code) return isWanted;
+      } else if (letter.charCodeAt(0) === code) return isPositive;
     }
-    return !isWanted;
+    return !isPositive;
   }
 }

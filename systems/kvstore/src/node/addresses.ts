@@ -7,9 +7,9 @@ import { announcedIn } from "./sharding/pod-topology.ts";
 type Pod = Pick<Peer, "id" | "host" | "annotations">;
 
 /**
- * Members are announced by their stable names, which a certificate can have. The exception is a program that runs
- * beside the embedded cluster, in no pod: it comes from 127.0.0.1, and can't resolve those names. If that is the only
- * loopback address, it is told of no other Sentinels, since only a pod's port for clients is announced (decision 18).
+ * Members are announced by their stable DNS names, which a certificate can cover. A client on the host of the embedded
+ * cluster connects from 127.0.0.1 and can't resolve those names, so it gets the pods' loopback addresses. If a pod
+ * announces an address instead, that covers only its client port, so its Sentinel is left out (decision 18).
  */
 export function locateInCluster(
   clientAddress: (id: string) => string,

@@ -32,16 +32,16 @@ import { Sharding } from "./sharding/sharding.ts";
 /** Retry soon: the reasons that hold back a starting candidate disappear within a second or two. */
 const START_RETRY_MS = 100;
 
-export async function runInKubernetes(given: ServerSettings, logger: Logger): Promise<void> {
+export async function runInKubernetes(loaded: ServerSettings, logger: Logger): Promise<void> {
   const identity = podIdentity();
-  const host = listenHost(given.host);
-  const health = await serveHealth({ port: given.healthPort });
+  const host = listenHost(loaded.host);
+  const health = await serveHealth({ port: loaded.healthPort });
   health.hold("starting");
   const kube = await connectKube();
-  const pods = given.replicationEnabled ? discover({ kube, logger, port: given.replicationPort }) : undefined;
-  const secret = sharedSecret(given, kube, identity.namespace, logger);
-  const sharding = await Sharding.join({ kube, identity, settings: given, pods, health, logger });
-  const settings = { ...given, leaseName: sharding.leaseName };
+  const pods = loaded.replicationEnabled ? discover({ kube, logger, port: loaded.replicationPort }) : undefined;
+  const secret = sharedSecret(loaded, kube, identity.namespace, logger);
+  const sharding = await Sharding.join({ kube, identity, settings: loaded, pods, health, logger });
+  const settings = { ...loaded, leaseName: sharding.leaseName };
   const peers = pods && sharding.topology.peers;
   const peerAuth = new PeerAuthRollout({
     id: identity.name,

@@ -25,14 +25,14 @@ export interface LocalElection extends LeaderElection {
 export function createLocalElection(id: string): LocalElection {
   const listeners = new Set<(state: State) => void>();
   let observed: ObservedLease | undefined;
-  let lead: { readonly term: LeaderTerm; readonly end: AbortController } | undefined;
+  let leadership: { readonly term: LeaderTerm; readonly end: AbortController } | undefined;
 
   const publish = (): void => {
-    for (const listener of listeners) listener({ observed, term: lead?.term });
+    for (const listener of listeners) listener({ observed, term: leadership?.term });
   };
   const end = (reason: string): void => {
-    lead?.end.abort(new LeaseLogError("closed", reason));
-    lead = undefined;
+    leadership?.end.abort(new LeaseLogError("closed", reason));
+    leadership = undefined;
     publish();
   };
 
@@ -41,20 +41,20 @@ export function createLocalElection(id: string): LocalElection {
       return observed;
     },
     get term() {
-      return lead?.term;
+      return leadership?.term;
     },
     start: async (candidacy) => {
       const answer = candidacy(undefined);
-      if ("abstain" in answer) throw notAlone(answer.abstain);
+      if ("abstain" in answer) throw belongsToGroup(answer.abstain);
       const epoch = (answer.epochAbove ?? 0) + 1;
       observed = { holder: id, epoch, annotations: withoutNulls(answer.annotations ?? {}) };
-      lead = termOf(epoch);
+      leadership = termOf(epoch);
       publish();
     },
     stop: async () => end("the server stops"),
     stepDown: async (reason) => end(reason),
     annotate: async (change) => {
-      if (!observed || !lead) throw new LeaseLogError("not-primary", "this process no longer leads");
+      if (!observed || !leadership) throw new LeaseLogError("not-primary", "this process no longer leads");
       observed = {
         ...observed,
         annotations: withoutNulls({ ...observed.annotations, ...change(observed.annotations) }),
@@ -64,7 +64,7 @@ export function createLocalElection(id: string): LocalElection {
     },
     subscribe: (listener) => {
       listeners.add(listener);
-      listener({ observed, term: lead?.term });
+      listener({ observed, term: leadership?.term });
       return () => listeners.delete(listener);
     },
   };
@@ -80,7 +80,7 @@ function termOf(epoch: number): { readonly term: LeaderTerm; readonly end: Abort
 const withoutNulls = (annotations: Readonly<Record<string, string | null>>): Record<string, string> =>
   Object.fromEntries(Object.entries(annotations).filter((entry): entry is [string, string] => entry[1] !== null));
 
-const notAlone = (why: string): KvStoreError =>
+const belongsToGroup = (why: string): KvStoreError =>
   new KvStoreError(
     "bad-config",
     `This folder's data can't be served alone: ${why}. It belongs to a replicated kvstore; start it there, or restore a backup into an empty folder.`,

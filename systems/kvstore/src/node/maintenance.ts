@@ -8,18 +8,18 @@ import { operation } from "../store/operations.ts";
 import type { Store } from "../store/store.ts";
 
 const REAP_MS = 250;
-/** The same while no key has a time to live, or another member is the primary. */
+/** The interval between expiry runs while no key has a TTL, or another member is the primary. */
 const IDLE_REAP_MS = 1000;
-/** The most keys that one log entry removes. */
+/** The maximum number of expired keys that one log entry removes. */
 const REAP_LIMIT = 1000;
 /**
- * The same once a key is `LATE_MS` overdue. This is more than an entry of clients' writes holds, and the two take turns,
- * so the removals keep up with any writer.
+ * The maximum once a key is `LATE_MS` overdue. This is more than an entry of clients' writes holds, and both kinds of
+ * entry alternate, so the removals keep up with any writer.
  */
 const LATE_REAP_LIMIT = 5000;
 const LATE_MS = 1000;
 /** How often to look whether the store has room for more changes again. Clients' writes look as often. */
-const FULL_MS = 10;
+const BACKPRESSURE_POLL_MS = 10;
 
 /**
  * Checks the disk regularly, and once before this resolves. Logs when writes begin to be refused, and when they are
@@ -38,15 +38,15 @@ export async function keepDiskChecked(disk: DiskGuard, logger: Logger): Promise<
   await check();
   let isStopped = false;
   let timer: NodeJS.Timeout | undefined;
-  const later = (): void => {
-    if (!isStopped) timer = setTimeout(again, disk.nextCheckMs).unref();
+  const scheduleNext = (): void => {
+    if (!isStopped) timer = setTimeout(checkAndReschedule, disk.nextCheckMs).unref();
   };
-  const again = (): void => {
+  const checkAndReschedule = (): void => {
     check()
       .catch((error: unknown) => logger.warn("the disk's free space can't be read", { reason: messageOf(error) }))
-      .then(later);
+      .then(scheduleNext);
   };
-  later();
+  scheduleNext();
   return () => {
     isStopped = true;
     clearTimeout(timer);
@@ -54,9 +54,9 @@ export async function keepDiskChecked(disk: DiskGuard, logger: Logger): Promise<
 }
 
 /**
- * Frees the room of expired keys, which are invisible as soon as they expire. The removals go through the log, so that
- * all replicas agree. One entry follows the other at once until none is left. While `isDataFrozen` returns
- * true, nothing is removed.
+ * Deletes expired keys, which are invisible as soon as they expire. The removals go through the log, so that all
+ * replicas agree. One entry follows the other at once until none is left. While `isDataFrozen` returns true, nothing is
+ * removed.
  */
 export function reapExpired(
   store: Pick<Store, "nextReap" | "fill" | "maxOperations">,
@@ -67,7 +67,7 @@ export function reapExpired(
   let isStopped = false;
   let timer: NodeJS.Timeout | undefined;
   let startedAt = 0;
-  const later = (hasReaped: boolean): void => {
+  const scheduleNext = (hasReaped: boolean): void => {
     // The store may be closed by now.
     if (isStopped) return;
     const due = log.status().role === "primary" ? store.nextReap() : undefined;
@@ -78,8 +78,8 @@ export function reapExpired(
    * Removals are changes too. If they accumulated faster than LMDB takes them, the serving thread would have to wait.
    */
   const reapOrWait = (): void => {
-    if (store.fill >= 1) timer = setTimeout(reapOrWait, FULL_MS).unref();
-    else void reap().then(later);
+    if (store.fill >= 1) timer = setTimeout(reapOrWait, BACKPRESSURE_POLL_MS).unref();
+    else void reap().then(scheduleNext);
   };
   /** Resolves with whether an entry was applied. */
   const reap = async (): Promise<boolean> => {
@@ -96,14 +96,14 @@ export function reapExpired(
       return false;
     }
   };
-  later(false);
+  scheduleNext(false);
   return () => {
     isStopped = true;
     clearTimeout(timer);
   };
 }
 
-/** What has stopped one write, such as a disk that hangs, will stop the next. So another member leads if one can. */
+/** Whatever hung one write, such as a stuck disk, will hang the next. So hand over to an in-sync replica, if any. */
 export async function handOverAfterHang(
   log: Pick<ReplicatedLog, "status" | "switchover">,
   logger: Logger,

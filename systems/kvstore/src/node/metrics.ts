@@ -10,7 +10,6 @@ import type { Replica } from "./running-replica.ts";
 type Registry = HealthServer["metrics"];
 
 export interface Metrics {
-  /** Hooks to pass to the log. */
   readonly log: LogMetrics;
   /** Starts to report on this member. */
   observe(replica: Replica): void;

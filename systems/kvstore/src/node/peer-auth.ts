@@ -76,13 +76,16 @@ export class PeerAuthRollout {
     const election = this.#options.election();
     const isProven = (name: string): boolean => name === id || this.#proven.get(name) === true;
     const waitsFor = unprovenMembers(set, [id, ...peers().map((peer) => peer.id)], isProven, firstOrdinal);
-    const word = statusMessageOf(secret.state(), election.observed, waitsFor);
+    const messageKey = statusMessageOf(secret.state(), election.observed, waitsFor);
     // Each member has its own view of the others. Only the primary's view counts.
-    if (word === undefined || ((word === "open" || word === "allProven") && !election.term)) return;
-    if (word === "allProven" && !(await this.#demandProof())) return;
-    if (STATUS_MESSAGES[word] === this.#lastMessage) return;
-    this.#lastMessage = STATUS_MESSAGES[word];
-    logger[word === "allProven" ? "info" : "warn"](STATUS_MESSAGES[word], word === "open" ? { waitsFor } : {});
+    if (messageKey === undefined || ((messageKey === "open" || messageKey === "allProven") && !election.term)) return;
+    if (messageKey === "allProven" && !(await this.#demandProof())) return;
+    if (STATUS_MESSAGES[messageKey] === this.#lastMessage) return;
+    this.#lastMessage = STATUS_MESSAGES[messageKey];
+    logger[messageKey === "allProven" ? "info" : "warn"](
+      STATUS_MESSAGES[messageKey],
+      messageKey === "open" ? { waitsFor } : {},
+    );
   }
 
   /**
@@ -141,7 +144,7 @@ export function statusMessageOf(
   return waitsFor.length > 0 ? "open" : "allProven";
 }
 
-/** The most names in a log line, however high the numbers of the pods are. */
+/** The maximum number of pod names in a log line. */
 const MAX_NAMED = 10;
 
 /**

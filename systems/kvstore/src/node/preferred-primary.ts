@@ -28,7 +28,7 @@ export class PreferredPrimary {
   readonly #options: PreferredPrimaryOptions;
   readonly #now: () => number;
   readonly #startedAt: number;
-  #wanted: number | undefined;
+  #masterOrdinal: number | undefined;
   #notBefore = 0;
   #lastReason = "";
   #timer: NodeJS.Timeout | undefined;
@@ -42,7 +42,7 @@ export class PreferredPrimary {
 
   /** Reads the ordinal once, then checks it regularly. */
   async start(): Promise<void> {
-    await this.#read();
+    await this.#readOrdinal();
     const poll = (): void => {
       if (this.#isStopped) return;
       this.#timer = setTimeout(() => void this.check().finally(poll), POLL_MS);
@@ -58,7 +58,7 @@ export class PreferredPrimary {
 
   /** Whether MASTER_ORDINAL names this pod. */
   get isWanted(): boolean {
-    return this.#wanted !== undefined && `${this.#options.set}-${this.#wanted}` === this.#options.id;
+    return this.#masterOrdinal !== undefined && `${this.#options.set}-${this.#masterOrdinal}` === this.#options.id;
   }
 
   /** Why this pod should not take the Lease yet (see `headStart`). */
@@ -71,7 +71,7 @@ export class PreferredPrimary {
   /** Checks once. Never rejects. */
   async check(): Promise<void> {
     try {
-      await this.#read();
+      await this.#readOrdinal();
       if (this.#now() >= this.#notBefore) await this.#reconcile();
     } catch (error) {
       this.#notBefore = this.#now() + RETRY_MS;
@@ -100,12 +100,12 @@ export class PreferredPrimary {
 
   #state(): Parameters<typeof headStart>[0] {
     const { id, set, election } = this.#options;
-    return { wanted: this.#wanted, honoured: election.observed?.annotations[HONOURED_ANNOTATION], id, set };
+    return { wanted: this.#masterOrdinal, honoured: election.observed?.annotations[HONOURED_ANNOTATION], id, set };
   }
 
-  async #read(): Promise<void> {
+  async #readOrdinal(): Promise<void> {
     // The file is small and in memory. Reading it in a thread would wake the process five times instead of once.
     const ordinal = await readOrdinal(this.#options.env, async (path) => readFileSync(path, "utf8"));
-    this.#wanted = ordinal === undefined ? undefined : (this.#options.inShard?.(ordinal) ?? ordinal);
+    this.#masterOrdinal = ordinal === undefined ? undefined : (this.#options.inShard?.(ordinal) ?? ordinal);
   }
 }

@@ -1,10 +1,10 @@
 /**
  * Decides when to switch over to the preferred primary, the pod that MASTER_ORDINAL names. When its value changes, a
  * single switchover without data loss makes that pod the primary. An annotation of the Lease records the value that was
- * last followed. A later failover is not undone, since going back would be a second interruption that nobody asked for.
+ * last acted on. A later failover is not undone, since going back would be a second interruption that nobody asked for.
  */
 
-/** The Lease annotation with the value that was last followed. */
+/** The Lease annotation with the last MASTER_ORDINAL that was acted on. */
 export const HONOURED_ANNOTATION = "coracle.dev/master-ordinal";
 
 export interface PreferredState {

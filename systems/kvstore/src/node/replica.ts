@@ -77,7 +77,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
   const longWrites = new LongWrites(store, workLimits);
   const closers: (() => Promise<void> | void)[] = [() => store.close(), () => longWrites.stop()];
   let log: OpenReplicatedLog;
-  /** Whether clients take this member for the primary. When it stops being the primary, it ends their connections. */
+  /** Whether connected clients regard this member as the primary. On losing that role, it closes their connections. */
   let isServingAsPrimary = false;
   let changedAt = performance.now();
   try {

@@ -54,7 +54,6 @@ export class KeyCommands {
     }
   }
 
-  /** The last commands. */
   end(): readonly Words[] {
     const needsExpiry = this.#expiresAt !== undefined && !this.#hasExpiry;
     return [...this.#flush(), ...(needsExpiry ? [["PEXPIREAT", this.#key, String(this.#expiresAt)]] : [])];

@@ -34,47 +34,47 @@ export async function* itemsIn(
   content: AsyncIterable<SnapshotRows>,
   spoolPath: string,
 ): AsyncGenerator<RdbKey | RdbLibrary> {
-  const large = new Map<number, Head>();
+  const largeHeads = new Map<number, Head>();
   const emptySpool = new Spool(spoolPath);
-  let [owner, spool] = [0, emptySpool];
+  let [collectionId, spool] = [0, emptySpool];
   const finish = function* (): Generator<RdbKey> {
-    const head = large.get(owner);
-    large.delete(owner);
+    const head = largeHeads.get(collectionId);
+    largeHeads.delete(collectionId);
     if (head) yield keyOf(head, spool);
     spool[Symbol.dispose]();
   };
   try {
     for await (const some of content) {
-      if ("rows" in some) yield* smallKeys(some, large, emptySpool);
+      if ("rows" in some) yield* smallKeys(some, largeHeads, emptySpool);
       for (const part of "parts" in some ? some.parts : []) {
         const library = libraryIn(part);
         if (library) yield { library };
-        if (collectionIdOf(part.key) !== owner) {
+        if (collectionIdOf(part.key) !== collectionId) {
           yield* finish();
-          [owner, spool] = [collectionIdOf(part.key), new Spool(spoolPath)];
+          [collectionId, spool] = [collectionIdOf(part.key), new Spool(spoolPath)];
         }
-        if (large.has(owner)) spool.add(part);
+        if (largeHeads.has(collectionId)) spool.add(part);
       }
     }
     yield* finish();
     // An empty stream has no parts.
-    for (const head of large.values()) yield keyOf(head, emptySpool);
+    for (const head of largeHeads.values()) yield keyOf(head, emptySpool);
   } finally {
     spool[Symbol.dispose]();
   }
 }
 
-/** Adds the other keys to `large`, by the id of their parts. */
+/** Yields the keys that fit in one row. Adds the others to `largeHeads`, by their collection id. */
 function* smallKeys(
   { database, rows }: Extract<SnapshotRows, { database: number }>,
-  large: Map<number, Head>,
+  largeHeads: Map<number, Head>,
   parts: ReadablePartsTable,
 ): Generator<RdbKey> {
   for (const row of rows) {
     const id = collectionIdIn(row.stored);
     if (id === undefined) yield keyOf([database, row], parts);
     // A view would keep the whole chunk of the snapshot in memory.
-    else large.set(id, [database, { key: Buffer.from(row.key), stored: Buffer.from(row.stored) }]);
+    else largeHeads.set(id, [database, { key: Buffer.from(row.key), stored: Buffer.from(row.stored) }]);
   }
 }
 

@@ -8,35 +8,36 @@ import { elementsOf } from "./reader.ts";
 import type { RdbElement } from "./types.ts";
 
 const GZIP = "\x1f\x8b";
-/** Enough for the mark of a tar archive. */
+/** Enough for the magic bytes of a tar archive. */
 const START_BYTES = 512;
 
-const packedBy =
-  (program: string, mark: string) =>
+const compressedBy =
+  (program: string, magic: string) =>
   (start: string): string | undefined =>
-    start.startsWith(mark) ? `is packed by ${program}. Unpack it first; only gzip is read as it is` : undefined;
+    start.startsWith(magic) ? `is packed by ${program}. Unpack it first; only gzip is read as it is` : undefined;
 
-/** Each tells by the start of a file why it is no dump. */
+/** Each detector looks at the start of a file, and returns why it is not a dump, if it knows the format. */
 const OTHER_FORMATS: readonly ((start: string) => string | undefined)[] = [
   (start) => (start === "" ? "is empty" : undefined),
   (start) => (/^(\*\d+\r\n|#TS:)/.test(start) ? `is an append-only file, not a dump. ${AOF_ADVICE}` : undefined),
   (start) => (/^file .* seq \d+/.test(start) ? `is the manifest of an append-only file. ${AOF_ADVICE}` : undefined),
   (start) => (start.startsWith("ustar", 257) ? "is a tar archive. Unpack it first" : undefined),
-  packedBy("zstd", "\x28\xb5\x2f\xfd"),
-  packedBy("xz", "\xfd7zXZ"),
-  packedBy("bzip2", "BZh"),
-  packedBy("lz4", "\x04\x22\x4d\x18"),
-  packedBy("zip", "PK\x03\x04"),
+  compressedBy("zstd", "\x28\xb5\x2f\xfd"),
+  compressedBy("xz", "\xfd7zXZ"),
+  compressedBy("bzip2", "BZh"),
+  compressedBy("lz4", "\x04\x22\x4d\x18"),
+  compressedBy("zip", "PK\x03\x04"),
 ];
 
 /** Whether the file is a dump. Rejects with `bad-snapshot` if it is something else that can be named. */
 export async function isDump(file: string): Promise<boolean> {
   try {
-    const isPacked = await isGzip(file);
-    const start = await startOf(chunksOf(file, isPacked));
+    const isGzipped = await isGzip(file);
+    const start = await startOf(chunksOf(file, isGzipped));
     if (/^(REDIS|VALKEY)/.test(start)) return true;
     const mistake = OTHER_FORMATS.map((detect) => detect(start)).find(Boolean);
-    if (mistake ?? isPacked) throw badDump(mistake ?? "is packed by gzip, but holds no dump of Redis. Unpack it first");
+    if (mistake ?? isGzipped)
+      throw badDump(mistake ?? "is packed by gzip, but holds no dump of Redis. Unpack it first");
     return false;
   } catch (error) {
     throw refusal(file, error);
@@ -55,8 +56,8 @@ export async function* elementsInFile(file: string): AsyncGenerator<readonly Rdb
 const isGzip = async (file: string): Promise<boolean> => (await startOf(createReadStream(file))).startsWith(GZIP);
 
 /** An error of either stream reaches the reader of the last one. */
-const chunksOf = (file: string, isPacked: boolean): AsyncIterable<Buffer> =>
-  isPacked ? pipeline(createReadStream(file), createGunzip(), () => {}) : createReadStream(file);
+const chunksOf = (file: string, isGzipped: boolean): AsyncIterable<Buffer> =>
+  isGzipped ? pipeline(createReadStream(file), createGunzip(), () => {}) : createReadStream(file);
 
 async function startOf(chunks: AsyncIterable<Buffer>): Promise<string> {
   for await (const chunk of chunks) return chunk.toString("latin1", 0, START_BYTES);

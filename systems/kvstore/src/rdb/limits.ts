@@ -6,7 +6,7 @@ import { unsupported } from "./primitives.ts";
 import type { RdbElement, Unsupported } from "./types.ts";
 
 export interface DumpLimits {
-  /** The longest word that the server takes in a command. */
+  /** The server's maximum argument size. */
   readonly maxWordBytes: number;
   readonly databases: number;
 }
@@ -16,7 +16,7 @@ const REQUEST_BYTES = 8192;
 const WORD_BYTES = 8;
 const MAX_ENTRY_FIELDS = 32_768;
 
-/** Undefined if the element can be kept. */
+/** Undefined if kvstore supports the element. */
 export function problemOf(element: RdbElement, limits: DumpLimits): Unsupported | undefined {
   if (element.kind === "unsupported") return element;
   const reason = reasonOf(element, limits);
@@ -49,7 +49,7 @@ function reasonOf(element: RdbElement, { maxWordBytes, databases }: DumpLimits):
 const tooLong = (what: string, sizeBytes: number, maxBytes: number, setting = ""): string | undefined =>
   sizeBytes > maxBytes ? `has ${what} of ${sizeBytes} bytes, and at most ${maxBytes} are allowed${setting}` : undefined;
 
-/** An element must fit into one request, which may have twice the longest word. */
+/** An element must fit into one request, which may have twice the maximum argument size. */
 function tooLarge(words: readonly Buffer[], maxWordBytes: number): string | undefined {
   if (words.length > 2 * MAX_ENTRY_FIELDS)
     return `has an entry of ${words.length / 2} fields, and at most ${MAX_ENTRY_FIELDS} are allowed`;

@@ -14,7 +14,7 @@ const FOOTER_BYTES = 10;
 /** Of Redis 7.0, the first that keeps the counters of a stream. */
 const PAYLOAD_VERSION = 10;
 
-/** The checksum is slow: this many bytes take a step of the meter. */
+/** The checksum is slow: this many bytes cost one step of the work limit (store/meter.ts). */
 const STEP_BYTES = 128;
 
 /** It has the lowest version that knows its encoding, so that older servers take it too. */

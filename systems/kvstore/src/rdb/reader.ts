@@ -153,16 +153,16 @@ class DumpReader {
   read(): readonly RdbElement[] {
     const elements: RdbElement[] = [];
     while (!this.#next.done && elements.length < MAX_ELEMENTS) {
-      const wanted = this.#next.value;
-      if (typeof wanted === "number") {
-        const bytes = this.#input.take(wanted);
+      const request = this.#next.value;
+      if (typeof request === "number") {
+        const bytes = this.#input.take(request);
         if (!bytes) break;
         this.#crc.add(bytes);
-        this.#readBytes += wanted;
+        this.#readBytes += request;
         this.#resume(bytes);
       } else {
-        elements.push(wanted);
-        if (wanted.kind === "key") this.#lastKey = wanted.key;
+        elements.push(request);
+        if (request.kind === "key") this.#lastKey = request.key;
         this.#resume(EMPTY);
       }
     }

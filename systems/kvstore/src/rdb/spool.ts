@@ -10,7 +10,7 @@ import type { RangeQuery, ReadablePartsTable, Row } from "../store/keyspace.ts";
 import { valueIn } from "../store/value.ts";
 
 const BLOCK_BYTES = 16 * 1024;
-/** The most bytes of blocks in memory. As objects, short rows take many times their bytes. */
+/** The maximum size of the blocks in memory. As objects, short rows take many times their bytes. */
 const MEMORY_BYTES = 1024 * 1024;
 
 interface Block {

@@ -79,7 +79,6 @@ export interface RdbKey extends KeyName {
   readonly value: RdbValue;
 }
 
-/** The code of a function library. */
 export interface RdbLibrary {
   readonly library: Buffer;
 }

@@ -92,8 +92,8 @@ function writePairs(out: OutputBuffer, pairs: ReplyMap["pairs"], version: RespVe
   }
 }
 
-function writeList(out: OutputBuffer, list: readonly Reply[], version: RespVersion, mark = "*"): void {
-  out.line(mark, `${list.length}`);
+function writeList(out: OutputBuffer, list: readonly Reply[], version: RespVersion, prefix = "*"): void {
+  out.line(prefix, `${list.length}`);
   for (const reply of list) writeReply(out, reply, version);
 }
 

@@ -2,13 +2,13 @@
 export interface RequestLimits {
   /** The longest argument. */
   readonly maxBulkBytes: number;
-  /** The most arguments. */
+  /** The maximum number of arguments. */
   readonly maxArguments: number;
   /** The longest inline line or header. */
   readonly maxInlineBytes: number;
-  /** The most bytes of all arguments together. */
+  /** The maximum size of all arguments together. */
   readonly maxRequestBytes: number;
-  /** How the error calls a length beyond the limit. Default: `invalid`. */
+  /** The adjective in the error for an excessive length. Default: `invalid`. */
   readonly refusedAs?: string;
 }
 

@@ -32,12 +32,12 @@ export class OutputBuffer {
     this.#sizeBytes += text.length;
   }
 
-  /** Writes the character `mark`, a short text and CRLF. Joining them first would cost more than writing them. */
-  line(mark: string, text: string): void {
+  /** Writes the character `prefix`, a short text and CRLF. Joining them first would cost more than writing them. */
+  line(prefix: string, text: string): void {
     this.#reserve(text.length + 3);
     const page = this.#page;
     let at = this.#at;
-    page[at++] = mark.charCodeAt(0);
+    page[at++] = prefix.charCodeAt(0);
     for (let i = 0; i < text.length; i++) page[at++] = text.charCodeAt(i);
     page[at++] = CR;
     page[at++] = LF;
@@ -54,7 +54,7 @@ export class OutputBuffer {
 
   /** Returns everything that was written since the last call. */
   take(): readonly Uint8Array[] {
-    this.#cut();
+    this.#endPiece();
     const pieces = this.#pieces;
     this.#pieces = [];
     this.#sizeBytes = 0;
@@ -62,7 +62,7 @@ export class OutputBuffer {
   }
 
   #large(bytes: Uint8Array): void {
-    this.#cut();
+    this.#endPiece();
     this.#pieces.push(bytes);
   }
 
@@ -74,13 +74,13 @@ export class OutputBuffer {
 
   #reserve(length: number): void {
     if (this.#at + length <= this.#page.length) return;
-    this.#cut();
+    this.#endPiece();
     this.#page = Buffer.allocUnsafeSlow(Math.max(PAGE_BYTES, length));
     this.#start = 0;
     this.#at = 0;
   }
 
-  #cut(): void {
+  #endPiece(): void {
     if (this.#at > this.#start) this.#pieces.push(this.#page.subarray(this.#start, this.#at));
     this.#start = this.#at;
   }

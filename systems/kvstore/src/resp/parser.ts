@@ -20,7 +20,7 @@ const LF = 10;
 const ARRAY = 42;
 const BULK = 36;
 /** Longer than any header that ordinary clients send. */
-const NEAR_BYTES = 16;
+const SHORT_HEADER_BYTES = 16;
 
 export class RequestParser {
   /** The limits for the next request. */
@@ -100,50 +100,50 @@ export class RequestParser {
   #bulkHeader(): boolean {
     const first = this.#input[this.#at];
     if (first === undefined) return false;
-    if (first !== BULK) throw broken(`expected '$', got '${printable(first)}'`);
+    if (first !== BULK) throw protocolError(`expected '$', got '${printable(first)}'`);
     const length = this.#header("bulk", "bulk count string");
     if (length === undefined) return false;
     if (length < 0 || length > this.limits.maxBulkBytes) throw this.#refused("bulk");
     this.#requestBytes += length;
-    if (this.#requestBytes > this.limits.maxRequestBytes) throw broken("too big request");
+    if (this.#requestBytes > this.limits.maxRequestBytes) throw protocolError("too big request");
     this.#bulkLength = length;
     return true;
   }
 
   #refused(what: string): KvStoreError {
-    return broken(`${this.limits.refusedAs ?? "invalid"} ${what} length`);
+    return protocolError(`${this.limits.refusedAs ?? "invalid"} ${what} length`);
   }
 
   #nameBulk(): string | undefined {
-    if (!this.#isWholeHere()) return this.#bulk()?.toString("latin1");
-    const start = this.#skipWhole();
+    if (!this.#isBulkBuffered()) return this.#bulk()?.toString("latin1");
+    const start = this.#skipBulk();
     return wordOf(this.#input, start, start + this.#bulkLength);
   }
 
   #bulk(): Buffer | undefined {
     const length = this.#bulkLength;
-    const wanted = length + 2;
-    if (this.#isWholeHere()) {
-      const start = this.#skipWhole();
+    const bytesWithCrlf = length + 2;
+    if (this.#isBulkBuffered()) {
+      const start = this.#skipBulk();
       return this.#input.subarray(start, start + length);
     }
-    this.#partial ??= Buffer.allocUnsafe(wanted);
+    this.#partial ??= Buffer.allocUnsafe(bytesWithCrlf);
     const copied = this.#input.copy(this.#partial, this.#partialBytes, this.#at);
     this.#partialBytes += copied;
     this.#at += copied;
-    return this.#partialBytes < wanted ? undefined : this.#ended(this.#endPartial());
+    return this.#partialBytes < bytesWithCrlf ? undefined : this.#stripCrlf(this.#endPartial());
   }
 
   /** Whether the whole bulk string is in the present chunk, as in most cases, and needs no copy. */
-  #isWholeHere(): boolean {
+  #isBulkBuffered(): boolean {
     return !this.#partial && this.#input.length - this.#at >= this.#bulkLength + 2;
   }
 
   /** Skips the bulk string. Returns where it begins. */
-  #skipWhole(): number {
+  #skipBulk(): number {
     const start = this.#at;
     const end = start + this.#bulkLength;
-    if (this.#input[end] !== CR || this.#input[end + 1] !== LF) throw noEnd();
+    if (this.#input[end] !== CR || this.#input[end + 1] !== LF) throw missingCrlf();
     this.#at = end + 2;
     return start;
   }
@@ -161,9 +161,9 @@ export class RequestParser {
     return this.#input.subarray(start, this.#at);
   }
 
-  #ended(bytes: Buffer): Buffer {
+  #stripCrlf(bytes: Buffer): Buffer {
     const length = bytes.length - 2;
-    if (bytes[length] !== CR || bytes[length + 1] !== LF) throw noEnd();
+    if (bytes[length] !== CR || bytes[length + 1] !== LF) throw missingCrlf();
     return bytes.subarray(0, length);
   }
 
@@ -171,18 +171,18 @@ export class RequestParser {
   #header(what: string, line: string): number | undefined {
     const end = this.#lineEnd();
     if (end < 0 || end + 1 >= this.#input.length) {
-      if (this.#input.length - this.#at > this.limits.maxInlineBytes) throw broken(`too big ${line}`);
+      if (this.#input.length - this.#at > this.limits.maxInlineBytes) throw protocolError(`too big ${line}`);
       return undefined;
     }
     const value = integerIn(this.#input, this.#at + 1, end);
-    if (value === undefined || this.#input[end + 1] !== LF) throw broken(`invalid ${what} length`);
+    if (value === undefined || this.#input[end + 1] !== LF) throw protocolError(`invalid ${what} length`);
     this.#at = end + 2;
     return value;
   }
 
   /** The position of the next CR. Headers are so short that a loop is faster than a call into native code. */
   #lineEnd(): number {
-    const near = Math.min(this.#input.length, this.#at + NEAR_BYTES);
+    const near = Math.min(this.#input.length, this.#at + SHORT_HEADER_BYTES);
     for (let at = this.#at; at < near; at++) if (this.#input[at] === CR) return at;
     return this.#input.indexOf(CR, near);
   }
@@ -190,7 +190,7 @@ export class RequestParser {
   #inline(): Request | undefined {
     const end = this.#input.indexOf(LF, this.#at);
     const length = (end < 0 ? this.#input.length : end) - this.#at;
-    if (length > this.limits.maxInlineBytes) throw broken("too big inline request");
+    if (length > this.limits.maxInlineBytes) throw protocolError("too big inline request");
     if (end < 0) return undefined;
     const line = this.#take(length + 1);
     return { line: line.subarray(0, line[length - 1] === CR ? length - 1 : length) };
@@ -215,6 +215,6 @@ function integerIn(bytes: Buffer, start: number, end: number): number | undefine
 const printable = (byte: number): string =>
   byte === CR || byte === LF ? " " : byte >= 32 && byte < 127 ? String.fromCharCode(byte) : "?";
 
-const noEnd = (): KvStoreError => broken("expected CRLF behind a bulk string");
+const missingCrlf = (): KvStoreError => protocolError("expected CRLF behind a bulk string");
 
-const broken = (why: string): KvStoreError => new KvStoreError("protocol", `Protocol error: ${why}`);
+const protocolError = (why: string): KvStoreError => new KvStoreError("protocol", `Protocol error: ${why}`);

@@ -16,7 +16,7 @@ export class ReplyParser {
   #chunks: Buffer[] = [];
   #input: Buffer = Buffer.alloc(0);
   #at = 0;
-  /** Of the input and the chunks. */
+  /** The unparsed bytes of `#input` and `#chunks` together. */
   #unparsedBytes = 0;
   /** What has been parsed of the present reply. */
   #parsedBytes = 0;
@@ -58,7 +58,7 @@ export class ReplyParser {
   #item(): Reply | undefined {
     const list = this.#lists.at(-1);
     if (list && list.items.length === list.length) return this.#lists.pop()?.items;
-    if (this.#lists.length === MAX_DEPTH) throw foreign("its lists are nested too deep");
+    if (this.#lists.length === MAX_DEPTH) throw notResp("its lists are nested too deep");
     const lineEnd = this.#input.indexOf("\r\n", this.#at);
     if (lineEnd < 0) return undefined;
     const line = this.#input.toString("utf8", this.#at, lineEnd);
@@ -97,13 +97,13 @@ function valueOfLine(line: string): Reply {
   if (line[0] === "-") return new ReplyError(line.slice(1));
   if (line[0] === ":") return Number(line.slice(1));
   if (line === "$-1" || line === "*-1") return null;
-  throw foreign(`it begins with ${JSON.stringify(line.slice(0, 20))}`);
+  throw notResp(`it begins with ${JSON.stringify(line.slice(0, 20))}`);
 }
 
 function lengthOf(text: string): number {
   if (/^\d{1,9}$/.test(text)) return Number(text);
-  throw foreign(`a length is ${JSON.stringify(text)}`);
+  throw notResp(`a length is ${JSON.stringify(text)}`);
 }
 
-const foreign = (why: string): KvStoreError =>
+const notResp = (why: string): KvStoreError =>
   new KvStoreError("protocol", `The server does not answer as a kvstore does: ${why}. Is the port right?`);

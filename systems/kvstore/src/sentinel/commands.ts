@@ -95,9 +95,9 @@ async function info(session: SentinelSession, args: Args): Promise<Reply> {
       ? ["sentinel_masters:1", `master0:name=${clientView.masterName},${state},${counts}`]
       : ["sentinel_masters:0"],
   };
-  const wanted = args.map(keyword);
-  const isAll = wanted.length === 0 || wanted.some((name) => ["DEFAULT", "ALL", "EVERYTHING"].includes(name));
-  const shown = Object.entries(sections).filter(([title]) => isAll || wanted.includes(title.toUpperCase()));
+  const requested = args.map(keyword);
+  const isAll = requested.length === 0 || requested.some((name) => ["DEFAULT", "ALL", "EVERYTHING"].includes(name));
+  const shown = Object.entries(sections).filter(([title]) => isAll || requested.includes(title.toUpperCase()));
   return new VerbatimString(shown.map(([title, lines]) => `# ${title}\r\n${lines.join("\r\n")}\r\n`).join("\r\n"));
 }
 
@@ -160,10 +160,10 @@ export const COMMANDS: ReadonlyMap<string, SentinelCommand> = new Map(
 
 export function answer(session: SentinelSession, word: string, args: Args): Reply | Promise<Reply> {
   const name = word.toLowerCase();
-  const row = COMMANDS.get(name);
+  const definition = COMMANDS.get(name);
   // A web page can make a browser send a request whose body has commands.
   if (name === "post" || name === "host:") session.isEnding = true;
-  if (!row) return new ReplyError(`ERR unknown command '${word.slice(0, MAX_NAME_BYTES)}' on Sentinel's port`);
-  if (!hasArity(row, args.length + 1)) return wrongArity(name);
-  return row.isBeforeLogin || session.isAuthorized ? row.run(session, args) : NO_AUTH;
+  if (!definition) return new ReplyError(`ERR unknown command '${word.slice(0, MAX_NAME_BYTES)}' on Sentinel's port`);
+  if (!hasArity(definition, args.length + 1)) return wrongArity(name);
+  return definition.isBeforeLogin || session.isAuthorized ? definition.run(session, args) : NO_AUTH;
 }

@@ -14,7 +14,7 @@ export interface Caller {
   readonly reachedHost: string;
 }
 
-/** Where the caller reaches a member's port for clients, or that for Sentinel's questions. */
+/** The address at which the caller reaches a member's client port or Sentinel port. */
 export type Locate = (id: string, port: "client" | "sentinel", caller: Caller) => Address | undefined;
 
 export interface Group {

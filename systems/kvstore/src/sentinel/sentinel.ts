@@ -2,9 +2,9 @@
  * A port on which a member answers like a Redis Sentinel, so that clients which are set up for Sentinel find the primary
  * and follow it.
  *
- * It is not the port of the data, because to clients a Sentinel is another server: most send it no password or another
- * one, they subscribe to it also when it is a replica, Lettuce to all of its channels, and they must stay connected
- * through a failover to hear of it.
+ * It is separate from the data port, because clients treat a Sentinel as another server. Most send it no password or a
+ * different one. They subscribe to it even on a replica (Lettuce to all channels), and must stay connected through a
+ * failover to be notified.
  */
 import { createServer, type Socket } from "node:net";
 import type { Logger } from "@coracle/pod";
@@ -72,8 +72,8 @@ export class Sentinel {
   async start(host: string, port: number): Promise<void> {
     this.port = await listen(this.#server, host, port);
     const { log, peers } = this.group;
-    this.#unsubscribe.push(log.subscribe(this.#review), peers.subscribe(this.#review));
-    this.#review();
+    this.#unsubscribe.push(log.subscribe(this.#publishChanges), peers.subscribe(this.#publishChanges));
+    this.#publishChanges();
   }
 
   /** Idempotent. */
@@ -97,7 +97,7 @@ export class Sentinel {
     return primary && { ...primary, isDown: isUnsure || isDown(primary, staleMs, this.#now()) };
   }
 
-  /** All who ask meanwhile share one barrier. */
+  /** Confirms leadership with a read barrier, which concurrent callers share. */
   #confirm(): Promise<boolean> {
     this.#confirming ??= new Promise<boolean>((resolve) => {
       const deadline = setTimeout(resolve, CONFIRM_MS, false).unref();
@@ -119,7 +119,7 @@ export class Sentinel {
     return nextView(before, this.group.log.status(), this.group.peers.peers(), this.#now());
   }
 
-  readonly #review = (): void => {
+  readonly #publishChanges = (): void => {
     const before = this.view;
     this.view = this.#viewAfter(before);
     if (this.group.refusal() !== undefined) return;
@@ -134,7 +134,7 @@ export class Sentinel {
 
   readonly #accept = (socket: Socket): void => {
     socket.on("error", () => socket.destroy());
-    if (this.#sessions.size >= this.#options.maxClients && !this.#makeRoom()) {
+    if (this.#sessions.size >= this.#options.maxClients && !this.#evictClient()) {
       rejectConnection(socket, "ERR max number of clients reached");
       return;
     }
@@ -148,10 +148,10 @@ export class Sentinel {
   };
 
   /**
-   * A client that has given no password gives way, so that strangers can't keep others from finding the primary: the
-   * oldest that has not subscribed, else the newest. Applications stay subscribed for long, to hear of a failover.
+   * Evicts an unauthenticated client, so that such clients can't lock out the others: the oldest that has not
+   * subscribed, else the newest. Applications stay subscribed for long, to hear of a failover.
    */
-  #makeRoom(): boolean {
+  #evictClient(): boolean {
     let chosen: SentinelSession | undefined;
     for (const session of this.#sessions) {
       if (session.isLoggedIn) continue;

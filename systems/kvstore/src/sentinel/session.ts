@@ -72,7 +72,7 @@ export class SentinelSession {
     return this.channels.size + this.patterns.size;
   }
 
-  /** A store with a password takes no orders from strangers, even if they may ask where it is. */
+  /** If any password is set, SENTINEL FAILOVER needs a login, even where queries don't. */
   get mayAdminister(): boolean {
     return this.isLoggedIn || this.#passwords.length === 0;
   }

@@ -30,7 +30,7 @@ async function master(session: SentinelSession): Promise<Reply> {
   return found && !found.isDown ? masterReport(session.clientView, found) : UNKNOWN;
 }
 
-/** With redis-py, which asks this, it is the other way round. */
+/** Unlike `master`, this reports a primary that is down instead of an error, which is what redis-py needs. */
 async function masters(session: SentinelSession): Promise<Reply> {
   const found = await session.master();
   return found ? [masterReport(session.clientView, found)] : [];
@@ -66,7 +66,7 @@ async function failover(session: SentinelSession): Promise<Reply> {
   }
 }
 
-const ROWS: Subcommands<Answer> = {
+const SUBCOMMANDS: Subcommands<Answer> = {
   "GET-MASTER-ADDR-BY-NAME": forMaster(masterAddress, NO_LIST),
   MASTER: forMaster(master),
   MASTERS: { arity: 2, run: masters },
@@ -78,21 +78,21 @@ const ROWS: Subcommands<Answer> = {
   FAILOVER: forMaster(failover),
 };
 
-/** What configures Sentinels, and what they ask each other. */
-const ABSENT = new Set([
+/** The subcommands that configure Sentinels, or that Sentinels send each other. */
+const UNSUPPORTED = new Set([
   ...["CONFIG", "DEBUG", "FLUSHCONFIG", "INFO-CACHE", "IS-MASTER-DOWN-BY-ADDR", "MONITOR", "PENDING-SCRIPTS"],
   ...["REMOVE", "RESET", "SET", "SIMULATE-FAILURE"],
 ]);
 
-export const { subcommands } = container("sentinel", ROWS);
+export const { subcommands } = container("sentinel", SUBCOMMANDS);
 
 export function sentinelCommand(session: SentinelSession, args: Args): Reply | Promise<Reply> {
   const word = keyword(args[0]);
-  const row = subcommands[word];
-  if (ABSENT.has(word))
+  const spec = subcommands[word];
+  if (UNSUPPORTED.has(word))
     return new ReplyError(`ERR kvstore has no SENTINEL ${word}: members find each other and fail over by themselves`);
-  if (!row) return new ReplyError(`ERR unknown subcommand '${String(args[0]).slice(0, 128)}'. Try SENTINEL HELP.`);
-  if (!hasArity(row, args.length + 1)) return wrongArity(`sentinel|${word.toLowerCase()}`);
+  if (!spec) return new ReplyError(`ERR unknown subcommand '${String(args[0]).slice(0, 128)}'. Try SENTINEL HELP.`);
+  if (!hasArity(spec, args.length + 1)) return wrongArity(`sentinel|${word.toLowerCase()}`);
   const refusal = session.sentinel.group.refusal();
-  return refusal === undefined ? row.run(session, args) : new ReplyError(`ERR ${refusal}`);
+  return refusal === undefined ? spec.run(session, args) : new ReplyError(`ERR ${refusal}`);
 }

@@ -7,7 +7,7 @@
  */
 import type { LogStatus, PeerDirectory } from "@coracle/lease-log";
 
-/** A member that has had no word from a primary for this long names none, since it may be the one that is cut off. */
+/** A member that has not heard from a primary for this long reports none, since it may itself be partitioned. */
 export const DOWN_AFTER_MS = 5000;
 
 export interface Primary {
@@ -15,7 +15,7 @@ export interface Primary {
   readonly epoch: number;
   /** When this member last learned of a change of the primary, or of its end. */
   readonly changedAtMs: number;
-  /** False once it has given up, until there is another. */
+  /** False from the time it steps down until another primary is known. */
   readonly isLeading: boolean;
 }
 
@@ -76,10 +76,10 @@ export function eventsBetween(before: GroupView, after: GroupView): readonly Sen
   for (const id of new Set([...members.keys(), ...before.members.keys()])) {
     const [was, is] = [before.members.get(id), members.get(id) ?? false];
     const change = was === undefined || was === is ? undefined : is ? "-sdown" : "+sdown";
-    const ofReplica = isSwitch || was === undefined ? "+slave" : change;
-    const ofSentinel = was === undefined ? "+sentinel" : change;
-    if (ofReplica && id !== primary.id) events.push({ channel: ofReplica, kind: "slave", id });
-    if (ofSentinel && id !== self) events.push({ channel: ofSentinel, kind: "sentinel", id });
+    const replicaChannel = isSwitch || was === undefined ? "+slave" : change;
+    const sentinelChannel = was === undefined ? "+sentinel" : change;
+    if (replicaChannel && id !== primary.id) events.push({ channel: replicaChannel, kind: "slave", id });
+    if (sentinelChannel && id !== self) events.push({ channel: sentinelChannel, kind: "sentinel", id });
   }
   return events;
 }

@@ -13,7 +13,7 @@ export interface BusOptions extends Pick<WireOptions, "id" | "host" | "port" | "
   readonly logger: Pick<Logger, "warn">;
 }
 
-/** Each other member opens one. */
+/** Every other member opens one connection. */
 const MAX_CONNECTIONS = 4096;
 
 type Listener = Parameters<ClusterBus["onMessage"]>[1];

@@ -33,8 +33,8 @@ export function targetStep(
 }
 
 /**
- * Whether shard 0, which has no record, is really the first: all of `others` have said in this `term` that they have none
- * either. Otherwise it has lost its data, and others own slots.
+ * Whether shard 0, which has no record yet, may claim all slots as a new store: no shard reports a record, and all of
+ * `others` have reported during this primary's `term`. Otherwise it has lost its data, and others own slots.
  */
 export const isFirst = (statuses: StatusTable, others: readonly number[], term: string): boolean =>
   statuses.all().every(({ record }) => record === undefined) &&

@@ -1,7 +1,7 @@
 /**
- * Runs slot migrations ("moves") on a shard's primary. It has no clock, socket or disk of its own, so the simulator
- * runs it as it is. Its durable state is the shard's record (record.ts); what is here is lost in a failover, and the
- * next primary aborts a copy that it has not begun.
+ * Runs slot migrations ("moves") on a shard's primary. Its clock, network and disk are injected (`MoverPorts`), so the
+ * simulator runs the same code. Its durable state is the shard's replicated "record" (record.ts, which also describes a
+ * move's stages); what is here is lost in a failover, and the next primary aborts a copy that it has not begun.
  */
 import { isFirst, sourceStep, targetStep } from "./decide.ts";
 import { planMoves } from "./plan.ts";
@@ -31,7 +31,7 @@ export type LeftoverScan = () => { readonly keys: Uint8Array; readonly isLast: b
 export interface MoverPorts {
   readonly shard: number;
   readonly member: string;
-  /** Never used before, by any member. */
+  /** A unique id of this member's time as the primary. */
   readonly term: string;
   readonly statuses: StatusTable;
   /** Monotonic, in milliseconds. */
@@ -45,8 +45,9 @@ export interface MoverPorts {
   send(shard: number, message: Message, rows?: Uint8Array): void;
   /** To all other members. */
   broadcast(message: Message): void;
+  /** The number of shards that should own slots. */
   wanted(): number | undefined;
-  /** The shards that must be heard before shard 0 takes all slots; undefined while it may not take them at all. */
+  /** The shards that must report before shard 0 takes all slots; undefined while it may not take them at all. */
   witnesses(): readonly number[] | undefined;
   blockers(): MoveBlockers;
   /** Whether so many changes wait for the data file that more would slow down all writers. */
@@ -54,7 +55,6 @@ export interface MoverPorts {
   countKeys(): number;
   startCopy(slots: SlotRanges, withMetadata: boolean): RowSource;
   startSweep(): LeftoverScan;
-  /** For the member's log. */
   report(event: "begun" | "moved" | "aborted", move: Move, reason?: string): void;
 }
 
@@ -76,7 +76,7 @@ export class SlotMover {
   #isCommitting = false;
   #isStopped = false;
   #announced = { summary: "", at: Number.NEGATIVE_INFINITY };
-  #moves = 0;
+  #moveCount = 0;
   #order: MoveOrder | undefined;
   #sender: MoveSender | undefined;
   #frozenAt: number | undefined;
@@ -86,12 +86,12 @@ export class SlotMover {
   #pausesMs: readonly number[] = [];
   /** Received batches that are not logged yet. */
   #batches: { readonly change: RecordChange & { type: "stage" }; readonly rows: Uint8Array | undefined }[] = [];
-  #batchAt: number;
+  #lastBatchAt: number;
   #sweep: { readonly next: LeftoverScan; version: number } | undefined;
 
   constructor(ports: MoverPorts) {
     this.#ports = ports;
-    this.#batchAt = ports.now();
+    this.#lastBatchAt = ports.now();
   }
 
   /** The slots whose writers must wait for the copy. */
@@ -99,7 +99,7 @@ export class SlotMover {
     return this.#sender?.copy.isBehind ? this.#sender.move.slots : undefined;
   }
 
-  /** A status must be in `statuses` by now. `rows` is kept. */
+  /** Handles a message. The caller must first put a status into `statuses`, and must not reuse `rows`. */
   receive(message: Message, rows?: Uint8Array): void {
     if (message.type === "order") this.#order = message;
     if (message.type === "stage")
@@ -125,14 +125,14 @@ export class SlotMover {
     const record = this.#ports.record();
     if (this.#sender && this.#sender.move.id !== record?.outgoing?.move.id)
       this.#abort(this.#sender.move, CONFLICTING_CHANGE);
-    this.#announce(record);
+    this.#broadcastStatus(record);
     const step = this.#isCommitting ? undefined : this.#nextStep(record);
     if (!step) return;
     this.#isCommitting = true;
     this.#ports.commit(step.change, step.rows, (wasApplied) => {
       this.#isCommitting = false;
       if (!wasApplied) this.#sweep = undefined;
-      if (step.change.type === "stage") this.#answer(step.change.move);
+      if (step.change.type === "stage") this.#sendStatusTo(step.change.move);
       // A log that refuses everything must not be asked in a loop, so the next tick tries again.
       if (wasApplied) this.step();
     });
@@ -148,25 +148,25 @@ export class SlotMover {
     this.#order = undefined;
     if (!record) return stepOf(this.#join());
     const { obstacle, noRoom } = this.#ports.blockers();
-    const mayTake = (obstacle ?? noRoom) === undefined;
-    const batch = this.#nextBatch(record, mayTake);
+    const canReceive = (obstacle ?? noRoom) === undefined;
+    const batch = this.#nextBatch(record, canReceive);
     if (batch) return batch;
     if (record.outgoing) return stepOf(this.#stepAsSource(record.outgoing, obstacle));
-    if (record.incoming) return stepOf(this.#stepAsTarget(record.incoming, mayTake));
+    if (record.incoming) return stepOf(this.#stepAsTarget(record.incoming, canReceive));
     if (record.hasLeftovers) return this.#continueSweep(record.version);
     return order && obstacle === undefined ? stepOf(this.#begin(record, order)) : undefined;
   }
 
   /** Clients' writes come before a copy, but not before the last batches, for which writers on the source wait. */
-  #nextBatch(record: ShardRecord, mayTake: boolean): Step {
+  #nextBatch(record: ShardRecord, canReceive: boolean): Step {
     const source = record.incoming && this.#ports.statuses.of(record.incoming.move.from)?.record;
     if (source?.outgoing?.stage === "copying" && this.#ports.isBacklogged()) return undefined;
     for (let batch = this.#batches.shift(); batch; batch = this.#batches.shift()) {
-      if (mayTake && applyChange(record, batch.change)) {
-        this.#batchAt = this.#ports.now();
+      if (canReceive && applyChange(record, batch.change)) {
+        this.#lastBatchAt = this.#ports.now();
         return batch;
       }
-      this.#answer(batch.change.move);
+      this.#sendStatusTo(batch.change.move);
     }
     return undefined;
   }
@@ -186,14 +186,14 @@ export class SlotMover {
     const target = this.#ports.statuses.of(order.to)?.record;
     if (order.version !== version || target?.storeId !== storeId || this.#ports.now() < this.#retry.at)
       return undefined;
-    this.#moves++;
+    this.#moveCount++;
     const count = Math.min(order.count, this.#maxSlots);
     return { type: "begin", version, count, id: this.#moveId, to: order.to, target: target.incarnation };
   }
 
   /** The id of the last move that this primary has begun. */
   get #moveId(): string {
-    return `${this.#ports.term}-${this.#moves}`;
+    return `${this.#ports.term}-${this.#moveCount}`;
   }
 
   #stepAsSource(outgoing: OutgoingMove, obstacle: string | undefined): RecordChange | undefined {
@@ -207,10 +207,10 @@ export class SlotMover {
     if (decided) return decided;
     this.#sender ??= this.#startCopy(move, target);
     if (this.#sender.copy.isTooLarge && countSlots(move.slots) > 1)
-      return this.#halve(move, "its slots have too many large collections for one move");
+      return this.#retryWithHalf(move, "its slots have too many large collections for one move");
     const verdict = this.#sender.step(stage, target, this.#ports.now());
     if (verdict.kind === "abort") return this.#abort(move, verdict.reason, verdict.isLasting);
-    if (verdict.kind === "overrun") return this.#halve(move, "its slots changed too much for a short freeze");
+    if (verdict.kind === "overrun") return this.#retryWithHalf(move, "its slots changed too much for a short freeze");
     if (verdict.kind === "wait") return undefined;
     this.#frozenAt = this.#ports.now();
     return { type: "freeze", id: move.id };
@@ -231,7 +231,7 @@ export class SlotMover {
 
   #abort(move: Move, reason: string, isLasting = false): RecordChange {
     // Its id is never used for a copy again, even if the log refuses this step.
-    if (move.id === this.#moveId) this.#moves++;
+    if (move.id === this.#moveId) this.#moveCount++;
     this.#endCopy();
     const delayMs = isLasting ? Math.min(4 * this.#retry.delayMs, MAX_RETRY_MS) : RETRY_MS;
     this.#retry = { at: this.#ports.now() + delayMs, delayMs };
@@ -240,7 +240,7 @@ export class SlotMover {
     return { type: "abort", id: move.id };
   }
 
-  #halve(move: Move, why: string): RecordChange {
+  #retryWithHalf(move: Move, why: string): RecordChange {
     this.#maxSlots = Math.ceil(countSlots(move.slots) / 2);
     return this.#abort(move, `${why}, so it moves ${this.#maxSlots} at a time`, this.#maxSlots === 1);
   }
@@ -254,11 +254,11 @@ export class SlotMover {
     this.#ports.report("moved", move);
   }
 
-  #stepAsTarget(incoming: IncomingMove, mayTake: boolean): RecordChange | undefined {
+  #stepAsTarget(incoming: IncomingMove, canReceive: boolean): RecordChange | undefined {
     const decided = targetStep(incoming, this.#ports.statuses.of(incoming.move.from)?.record);
     if (decided || incoming.isSealed) return decided;
-    const isSilent = this.#ports.now() - this.#batchAt > IMPORT_TIMEOUT_MS;
-    return isSilent || !mayTake ? { type: "withdraw", id: incoming.move.id } : undefined;
+    const isSilent = this.#ports.now() - this.#lastBatchAt > IMPORT_TIMEOUT_MS;
+    return isSilent || !canReceive ? { type: "withdraw", id: incoming.move.id } : undefined;
   }
 
   /** Starts again after any other change of the record, and after a slice that was not logged. */
@@ -269,12 +269,12 @@ export class SlotMover {
     return { change: { type: "sweep", version, isLast }, rows: keys };
   }
 
-  #answer({ from }: Move): void {
+  #sendStatusTo({ from }: Move): void {
     if (!this.#isStopped && this.#ports.isCurrent()) this.#ports.send(from, this.#statusMessage());
   }
 
   /** Tells all members at once of each step, but not of each batch. */
-  #announce(record: ShardRecord | undefined): void {
+  #broadcastStatus(record: ShardRecord | undefined): void {
     const { outgoing, incoming, hasLeftovers } = record ?? {};
     const heard = record ? "" : this.#ports.statuses.of(0)?.term;
     const summary = `${outgoing?.move.id} ${outgoing?.stage} ${incoming?.move.id} ${hasLeftovers} ${heard}`;

@@ -29,17 +29,17 @@ export function slotsAfterMoves(records: readonly ShardRecord[]): ReadonlyMap<nu
 }
 
 /**
- * The moves to begin now. Slots only go from shards above their quota to shards below it, so none moves twice. There are
- * no orders while the records don't add up, because some are old or missing.
+ * The moves to begin now. Slots only go from shards above their quota to shards below it, so none moves twice. Nothing
+ * moves while the shards' reported slots don't add up to all slots, since some reports are then stale or missing.
  */
 export function planMoves(storeId: string, statuses: StatusTable, wanted: number): readonly MoveOrder[] {
   const joined = joinedTo(storeId, statuses);
   const counts = slotsAfterMoves(joined.map(({ record }) => record));
   if ([...counts.values()].reduce((sum, count) => sum + count, 0) !== SLOTS) return [];
-  const awaited = new Set(joined.map(({ record }) => record.outgoing?.move.to));
+  const moveTargets = new Set(joined.map(({ record }) => record.outgoing?.move.to));
   const idle = joined
     .filter(({ shard, record, obstacle }) => statuses.isReachable(shard) && !isBusy(record) && obstacle === undefined)
-    .filter(({ shard }) => !awaited.has(shard))
+    .filter(({ shard }) => !moveTargets.has(shard))
     .map((status) => ({ ...status, surplus: (counts.get(status.shard) ?? 0) - quotaOf(status.shard, wanted) }));
   const sources = idle.filter(({ surplus }) => surplus > 0).sort((a, b) => b.surplus - a.surplus);
   const targets = idle

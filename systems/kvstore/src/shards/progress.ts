@@ -36,11 +36,11 @@ export function progressOf(
   const isDone = ({ shard, slots, isReachable, isBusy }: ShardProgress): boolean =>
     wanted !== undefined && slots === quotaOf(shard, wanted) && !isBusy && (isReachable || shard >= wanted);
   const isBalanced = served === SLOTS && shards.every(isDone);
-  const unheard = SLOTS - sum([...counts.values()]);
+  const unclaimedSlots = SLOTS - sum([...counts.values()]);
   const waitsFor = [
     ...shards.flatMap(({ shard }) => problemsOf(shard, storeId, statuses)),
-    ...(joined.length > 0 && unheard > 0 && moves.length === 0
-      ? [`no shard has said that it owns ${unheard} slots`]
+    ...(joined.length > 0 && unclaimedSlots > 0 && moves.length === 0
+      ? [`no shard has said that it owns ${unclaimedSlots} slots`]
       : []),
   ];
   return {

@@ -6,14 +6,15 @@
  *
  * Invariants, which `applyChange` keeps:
  * 1. A shard's claims are only of moves that it took part in, and a slot's epoch never falls.
- * 2. A shard is in at most one move, and begins none while it has leftovers. So all its hidden keys are of one kind.
+ * 2. A shard is in at most one move, and begins none while it has leftovers (undeleted keys of others' slots). So the
+ *    keys that it hides from clients are either all incoming or all left over.
  * 3. A released move is never given up, and a sealed one only after its source has aborted it.
  */
 import { countSlots, highestSlots, intersection, SLOTS, type SlotRanges, without } from "./slot.ts";
 import type { SlotClaim } from "./types.ts";
 
 export interface Move {
-  /** Never used again. */
+  /** Unique across all moves. */
   readonly id: string;
   readonly from: number;
   readonly to: number;
@@ -42,7 +43,7 @@ export interface IncomingMove {
 export interface ShardRecord {
   readonly storeId: string;
   readonly shard: number;
-  /** Tells this record from that of a shard with the same number on other disks. */
+  /** Distinguishes this shard from one that was recreated with the same number on new disks. */
   readonly incarnation: string;
   /** Grows with each change. */
   readonly version: number;
@@ -87,7 +88,7 @@ export const isBusy = ({ outgoing, incoming, hasLeftovers }: ShardRecord): boole
 export const hasAccepted = ({ claims, incarnation }: ShardRecord, move: Move): boolean =>
   incarnation === move.target && latestEpoch(claims, move.slots) >= move.epoch;
 
-/** For a move that its target has sealed. While the target is busy with it, no other move can have given it these slots. */
+/** Whether the source has released a sealed move. While the target is in it, no other move can give it these slots. */
 export const hasReleased = ({ claims }: ShardRecord, { to, slots, epoch }: Move): boolean =>
   latestEpoch(
     claims.filter(({ shard }) => shard === to),

@@ -30,8 +30,8 @@ export class SlotRouter {
   }
 
   /** `throttled` are slots whose writers wait for a copy. Returns whether anything may have changed. */
-  update(own: ShardRecord | undefined, heard: readonly ShardRecord[], throttled?: SlotRanges): boolean {
-    const records = own ? [own, ...heard] : heard;
+  update(own: ShardRecord | undefined, otherRecords: readonly ShardRecord[], throttled?: SlotRanges): boolean {
+    const records = own ? [own, ...otherRecords] : otherRecords;
     const { outgoing, incoming } = own ?? {};
     const claims = records.map(fingerprintOf).join();
     const moves = `${outgoing?.move.id} ${outgoing?.stage} ${incoming?.move.id} ${incoming?.isSealed} ${!throttled}`;
@@ -54,20 +54,20 @@ function routesOf(
   throttled?: SlotRanges,
 ): Routes {
   const reads = new Array<Route>(SLOTS).fill(UNKNOWN);
-  const fill = (routes: Route[], slots: SlotRanges | undefined, route: Route): void => {
+  const setRoutes = (routes: Route[], slots: SlotRanges | undefined, route: Route): void => {
     for (const [first, last] of slots ?? []) routes.fill(route, first, last + 1);
   };
-  fill(reads, record && ownSlots(record), SERVE);
-  // A replica may hear of the release before it has the seal.
-  fill(reads, record?.incoming?.move.slots, WAIT);
+  setRoutes(reads, record && ownSlots(record), SERVE);
+  // A replica may learn that the source released the slots before it has applied the last batch.
+  setRoutes(reads, record?.incoming?.move.slots, WAIT);
   // This also overrules the record of a shard that was started from an old copy of its disks.
   for (const { first, last, shard: owner } of claims)
-    if (owner !== shard) fill(reads, [[first, last]], { kind: "moved", shard: owner });
+    if (owner !== shard) setRoutes(reads, [[first, last]], { kind: "moved", shard: owner });
   // The source may have released them already, and would send the client back.
-  if (record?.incoming?.isSealed) fill(reads, record.incoming.move.slots, WAIT);
+  if (record?.incoming?.isSealed) setRoutes(reads, record.incoming.move.slots, WAIT);
   const outgoing = record?.outgoing;
   const blocked = outgoing?.stage === "frozen" ? outgoing.move.slots : outgoing?.stage === "copying" && throttled;
   const writes = blocked ? reads.slice() : reads;
-  if (blocked) fill(writes, blocked, WAIT);
+  if (blocked) setRoutes(writes, blocked, WAIT);
   return { reads, writes };
 }

@@ -9,13 +9,13 @@ import type { Message, ShardStatus } from "./status.ts";
 export interface RowSource {
   /** The next batch. The target must store them all, in order. */
   next(isFrozen: boolean): Uint8Array;
-  /** Whether all keys were walked, and few changes are left, or they don't get fewer. */
+  /** Whether all keys were walked, and few changes are left, or the backlog does not shrink. */
   readonly isCaughtUp: boolean;
   /** Whether the batches so far make up the present rows. */
   readonly isDrained: boolean;
   /** Whether so many changes wait that writers must wait too. */
   readonly isBehind: boolean;
-  /** Whether it takes too much memory to follow so many slots at once. */
+  /** Whether it takes too much memory to track the changes of so many slots at once. */
   readonly isTooLarge: boolean;
   readonly keys: number;
   stop(): void;
@@ -39,7 +39,7 @@ const WAIT: SendDecision = { kind: "wait" };
 const RESEND_MS = 1000;
 /** How long the target may take for a batch. */
 const BATCH_TIMEOUT_MS = 15_000;
-/** How long it may take for all batches after the freeze, since writers wait meanwhile. */
+/** How long the target may take for all batches after the freeze, since writers wait meanwhile. */
 export const MAX_FROZEN_MS = 2500;
 
 export class MoveSender {

@@ -65,7 +65,6 @@ export function without(ranges: SlotRanges, removed: SlotRanges): SlotRanges {
 
 export const intersection = (a: SlotRanges, b: SlotRanges): SlotRanges => without(a, without(a, b));
 
-/** The `count` highest of the slots. */
 export function highestSlots(ranges: SlotRanges, count: number): SlotRanges {
   const taken: SlotRange[] = [];
   let left = count;

@@ -1,7 +1,7 @@
 /** The status messages that the shards' primaries exchange, and a member's table of the latest ones. */
 import type { RecordChange, ShardRecord } from "./record.ts";
 
-/** Why a shard takes no part in moves now, as ends of sentences for the operator. */
+/** Why a shard takes no part in moves now, as phrases for the operator. */
 export interface MoveBlockers {
   /** Keeps it from giving and from taking slots. */
   readonly obstacle?: string | undefined;
@@ -26,7 +26,7 @@ export interface ShardStatus extends MoveBlockers {
   readonly pausesMs: readonly number[];
 }
 
-/** From the coordinator. It only holds for that version of the source's record. */
+/** Shard 0's instruction to move slots. It is only valid for that version of the source's record. */
 export interface MoveOrder {
   readonly from: number;
   readonly to: number;
@@ -41,7 +41,7 @@ export type Message =
   | (RecordChange & { readonly type: "stage" });
 
 export const STATUS_EVERY_MS = 1000;
-const SILENCE_MS = 5 * STATUS_EVERY_MS;
+const UNREACHABLE_AFTER_MS = 5 * STATUS_EVERY_MS;
 
 export class StatusTable {
   readonly #now: () => number;
@@ -51,7 +51,7 @@ export class StatusTable {
     this.#now = now;
   }
 
-  /** Keeps the status unless a newer one is known. The versions of two incarnations tell nothing, so silence decides. */
+  /** Keeps the newer status. A shard recreated on new disks restarts its versions, so its old status must time out. */
   hear(status: ShardStatus): void {
     const [known, heard] = [this.of(status.shard)?.record, status.record];
     const isNewer =
@@ -70,6 +70,6 @@ export class StatusTable {
 
   isReachable(shard: number): boolean {
     const known = this.#known.get(shard);
-    return known !== undefined && this.#now() - known.heardAt < SILENCE_MS;
+    return known !== undefined && this.#now() - known.heardAt < UNREACHABLE_AFTER_MS;
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Applies the operations of a log entry in bounded memory. The primary keeps its entries small (dry-run.ts), but the
- * log may have larger ones, from an earlier version or from a primary with more memory. Such an entry must not end the
- * member, which would meet it again at every start.
+ * log may have larger ones, from an earlier version or from a primary with more memory. Such an entry must not crash
+ * the member, which would replay it and crash again at every start.
  *
  * So once the changes in memory grow too large, they are spilled to LMDB in the middle of the entry, together with how
  * far it has got. After a crash, the entry is resumed from there. It stays atomic for clients: nothing else runs while
@@ -19,7 +19,7 @@ import { withoutGuards } from "./watch-guards.ts";
 export interface EntryProgress extends Position {
   /** The operations of the entry before this index are done. */
   readonly place: number;
-  /** So are this many operations inside the transaction at that index. */
+  /** This many operations are done inside the transaction at that index. */
   readonly done: number;
 }
 
@@ -36,7 +36,7 @@ export class EntryApplier implements OperationRunner {
   #entry: Position = { epoch: 0, index: 0 };
   #done = 0;
   /** How many operations at this index were done before a crash. */
-  #skipped = 0;
+  #doneBeforeCrash = 0;
 
   constructor(hooks: SpillHooks) {
     this.#hooks = hooks;
@@ -54,16 +54,16 @@ export class EntryApplier implements OperationRunner {
       if (resumed && index < resumed.place) return null;
       this.operationIndex = index;
       this.#done = 0;
-      this.#skipped = index === resumed?.place ? resumed.done : 0;
-      // The guards held, but the transaction itself may have changed their keys since.
-      const isBegun = this.#skipped > 0 && operation.code === OPERATIONS.transaction.code;
-      return run(isBegun ? withoutGuards(operation) : operation);
+      this.#doneBeforeCrash = index === resumed?.place ? resumed.done : 0;
+      // The WATCH check passed before the crash, but the transaction itself may have changed the watched keys since.
+      const isResumed = this.#doneBeforeCrash > 0 && operation.code === OPERATIONS.transaction.code;
+      return run(isResumed ? withoutGuards(operation) : operation);
     });
   }
 
   run(operation: DecodedOperation, perform: (operation: DecodedOperation) => Reply): Reply {
     let reply: Reply = null;
-    if (this.#done >= this.#skipped) {
+    if (this.#done >= this.#doneBeforeCrash) {
       this.checkpoint();
       reply = perform(operation);
     }

@@ -1,4 +1,4 @@
-/** BITOP and BITFIELD: strings as bits. */
+/** Implements BITOP and BITFIELD, which treat strings as arrays of bits. */
 
 import { EMPTY } from "../buffers.ts";
 import { type Reply, SYNTAX_ERROR } from "../reply.ts";
@@ -11,8 +11,8 @@ import { expiryIn, storedValue, valueIn } from "./value.ts";
 
 /** The size limit of a string, in bits. */
 const MAX_BITS = 64n * 1024n * 1024n * 8n;
-/** The work for the meter: bytes that BITOP joins in one step, and steps for one field of BITFIELD. */
-const JOINED_PER_STEP = 256;
+/** Costs for the work limit (meter.ts): bytes of BITOP per step, and steps per field of BITFIELD. */
+const BITOP_BYTES_PER_STEP = 256;
 const FIELD_STEPS = 4;
 
 const stringAt = (space: ReadableKeyspace, key: Buffer): Buffer => {
@@ -27,14 +27,14 @@ const BIT_OPERATORS: Readonly<Record<string, (a: number, b: number) => number>> 
 };
 
 /** BITOP operation destkey key [key ...] */
-const combine: Edit = (space, [word, target, ...keys]) => {
+const bitOp: Edit = (space, [word, target, ...keys]) => {
   const name = keyword(word);
   const operator = BIT_OPERATORS[name];
   if (!operator && name !== "NOT") throw refusal(SYNTAX_ERROR);
   if (!operator && keys.length !== 1) throw refusal("BITOP NOT must be called with a single source key.");
   const [first = EMPTY, ...others] = keys.map((key) => stringAt(space, key));
   const result = Buffer.alloc(others.reduce((maxLength, { length }) => Math.max(maxLength, length), first.length));
-  chargeSteps((result.length * keys.length) / JOINED_PER_STEP);
+  chargeSteps((result.length * keys.length) / BITOP_BYTES_PER_STEP);
   result.set(first);
   if (!operator) for (let i = 0; i < result.length; i++) result[i] = ~(result[i] as number);
   else
@@ -54,9 +54,9 @@ interface Field {
   readonly overflow: string;
 }
 
-const VALUES: Readonly<Record<string, number>> = { GET: 0, SET: 1, INCRBY: 1 };
+const VALUE_ARGUMENTS: Readonly<Record<string, number>> = { GET: 0, SET: 1, INCRBY: 1 };
 
-/** Operations and their arguments in pairs, as BITFIELD takes them. */
+/** Parses the subcommands of BITFIELD: GET, SET, INCRBY and OVERFLOW. */
 function fieldsOf(words: Args): Field[] {
   const fields: Field[] = [];
   let overflow = "WRAP";
@@ -68,7 +68,7 @@ function fieldsOf(words: Args): Field[] {
       i += 2;
       continue;
     }
-    const values = VALUES[name];
+    const values = VALUE_ARGUMENTS[name];
     if (values === undefined || i + 2 + values >= words.length) throw refusal(SYNTAX_ERROR);
     const { isSigned, bits } = typeOf(at(words, i + 1));
     const offset = offsetOf(at(words, i + 2), bits);
@@ -90,14 +90,14 @@ function typeOf(word: Buffer): Pick<Field, "isSigned" | "bits"> {
 
 /** Reads an offset; `#3` means the third field of this width. */
 function offsetOf(word: Buffer, bits: number): number {
-  const isCounted = word[0] === 0x23;
-  const number = parseInteger(isCounted ? word.subarray(1) : word);
-  const offset = number === undefined ? -1n : number * (isCounted ? BigInt(bits) : 1n);
+  const isFieldIndex = word[0] === 0x23;
+  const number = parseInteger(isFieldIndex ? word.subarray(1) : word);
+  const offset = number === undefined ? -1n : number * (isFieldIndex ? BigInt(bits) : 1n);
   if (offset < 0n || offset >= MAX_BITS) throw refusal("bit offset is not an integer or out of range");
   return Number(offset);
 }
 
-function read(value: Buffer, { offset, bits, isSigned }: Field): bigint {
+function readBits(value: Buffer, { offset, bits, isSigned }: Field): bigint {
   let found = 0n;
   const end = offset + bits;
   for (let byte = offset >> 3; byte < (end + 7) >> 3; byte++) found = (found << 8n) | BigInt(value[byte] ?? 0);
@@ -105,7 +105,7 @@ function read(value: Buffer, { offset, bits, isSigned }: Field): bigint {
   return isSigned ? BigInt.asIntN(bits, found) : found;
 }
 
-function write(value: Buffer, { offset, bits }: Field, number: bigint): void {
+function writeBits(value: Buffer, { offset, bits }: Field, number: bigint): void {
   for (let i = 0; i < bits; i++) {
     const [byte, shift] = [(offset + i) >> 3, 7 - ((offset + i) & 7)];
     const bit = Number((number >> BigInt(bits - 1 - i)) & 1n);
@@ -127,7 +127,7 @@ export function readFields(space: ReadableKeyspace, [key, ...words]: Args): Repl
   const fields = fieldsOf(words);
   if (fields.some(({ name }) => name !== "GET")) throw refusal("BITFIELD_RO only supports the GET subcommand");
   const value = stringAt(space, key as Buffer);
-  return fields.map((field) => read(value, field));
+  return fields.map((field) => readBits(value, field));
 }
 
 function changeFields(space: Keyspace, [key, ...words]: Args): Reply {
@@ -139,17 +139,17 @@ function changeFields(space: Keyspace, [key, ...words]: Args): Reply {
   chargeSteps(FIELD_STEPS * fields.length);
   value.set(before);
   const replies = fields.map((field): Reply => {
-    const current = read(value, field);
+    const current = readBits(value, field);
     if (field.name === "GET") return current;
     // SET on an unsigned field reads its value as an unsigned 64-bit number.
-    const given = field.isSigned || field.name === "INCRBY" ? field.value : BigInt.asUintN(64, field.value);
-    const next = applyOverflow(field.name === "SET" ? given : current + given, field);
+    const operand = field.isSigned || field.name === "INCRBY" ? field.value : BigInt.asUintN(64, field.value);
+    const next = applyOverflow(field.name === "SET" ? operand : current + operand, field);
     if (next === undefined) return null;
-    write(value, field, next);
+    writeBits(value, field, next);
     return field.name === "SET" ? current : next;
   });
   if (!value.equals(before)) space.put(key as Buffer, storedValue(value, old && expiryIn(old)));
   return replies;
 }
 
-export const BIT_EDITS = { bitop: combine, bitfield: changeFields } as const satisfies Record<string, Edit>;
+export const BIT_EDITS = { bitop: bitOp, bitfield: changeFields } as const satisfies Record<string, Edit>;

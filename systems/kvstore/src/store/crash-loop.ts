@@ -1,7 +1,7 @@
 /**
  * LMDB follows its pages without checking them. Damage inside the file can therefore end the process by a signal,
- * without any message, at every start. So this counts starts that end early. After the second one in a row, a separate
- * process reads the whole file before this process opens it.
+ * without any message, at every start. So this counts crashes soon after a start. After the second one in a row, a
+ * separate process reads the whole file before this process opens it.
  */
 
 import { spawn } from "node:child_process";
@@ -11,28 +11,28 @@ import { compiledPath } from "@coracle/base/threads";
 import { corrupt } from "./datafile.ts";
 
 const FILE = "early-ends";
-/** A process that has run for this long did not end early. */
+/** A crash after this much uptime does not count. */
 const STEADY_MS = 30_000;
-/** After this many early ends in a row, the file is suspected to be damaged. */
+/** After this many early crashes in a row, the file is suspected to be damaged. */
 const MAX_EARLY_CRASHES = 2;
 const READER = compiledPath("./read-all.js", import.meta.url);
 
 /**
- * Call this before opening the file. Rejects with `damaged` when reading the file ends a process. Call the returned
+ * Call this before opening the file. Rejects with `damaged` when reading the file crashes a process. Call the returned
  * function after a clean close.
  */
 export async function detectCrashLoop(dir: string): Promise<() => Promise<void>> {
   const path = join(dir, FILE);
-  const before = Number(await readFile(path, "utf8").catch(() => 0)) || 0;
-  if (before >= MAX_EARLY_CRASHES) await readThrough(dir);
+  const crashes = Number(await readFile(path, "utf8").catch(() => 0)) || 0;
+  if (crashes >= MAX_EARLY_CRASHES) await readThrough(dir);
   // On a full disk this start is not counted.
-  await writeFile(path, String(before + 1)).catch(() => {});
-  const forget = (): Promise<void> => rm(path, { force: true });
-  const timer = setTimeout(() => void forget().catch(() => {}), STEADY_MS);
+  await writeFile(path, String(crashes + 1)).catch(() => {});
+  const resetCount = (): Promise<void> => rm(path, { force: true });
+  const timer = setTimeout(() => void resetCount().catch(() => {}), STEADY_MS);
   timer.unref();
   return async () => {
     clearTimeout(timer);
-    await forget();
+    await resetCount();
   };
 }
 

@@ -5,7 +5,7 @@ import { decode } from "./collections/head.ts";
 import type { ReadableKeyspace } from "./keyspace.ts";
 import { fieldTimesIn, MAX_TIME_MS } from "./value.ts";
 
-/** How many bytes of a value are read and digested in one step of the meter. */
+/** How many bytes of a value are read and digested per step of the work limit (meter.ts). */
 export const DIGESTED_PER_STEP = 256;
 
 const ABSENT = Buffer.alloc(0);

@@ -3,12 +3,12 @@
  *
  * Three things take room:
  * - The data file never shrinks. Removals free pages in it, which later writes reuse.
- * - The log grows with every change, removals included. It can be cut once the data file has the changes.
+ * - The log grows with every change, removals included. It can be truncated once the data file has the changes.
  * - A transaction of the data file writes new pages before the old ones are free.
  *
- * So the room consists of the disk's free space, the free pages of the data file, and what cutting the log would free.
- * While room is short, the log is kept short and transactions are kept small; then removals always find the little room
- * that they need.
+ * So the room consists of the disk's free space, the free pages of the data file, and what truncating the log would
+ * free. While room is short, the log is kept short and transactions are kept small; then removals always find the
+ * little room that they need.
  */
 import { type DiskSpace, diskSpace } from "@coracle/base/disk";
 
@@ -29,7 +29,7 @@ export interface DiskGuard {
   readonly maxChanges: number;
   /** How many bytes of changes one transaction of the data file may hold. */
   readonly maxChangeBytes: number;
-  /** Whether writes should wait a moment, until the log has been cut. */
+  /** Whether writes should wait a moment, until the log has been truncated. */
   readonly isWaiting: boolean;
   /**
    * Why ordinary writes are refused now; undefined when they are not. Writes that free room later (`frees`), such as
@@ -38,7 +38,6 @@ export interface DiskGuard {
   refusal(frees: boolean): string | undefined;
   /** Whether data of this size fits without touching the reserve, when it replaces data that takes `heldBytes` now. */
   fits(sizeBytes: number, heldBytes: number): boolean;
-  /** Checks the disk again. */
   check(): Promise<void>;
   /** Milliseconds until the next check is due: short enough that a fast writer cannot fill the disk in between. */
   readonly nextCheckMs: number;
@@ -48,7 +47,7 @@ export interface DiskGuard {
  * Refused writes are accepted again only when the room exceeds the reserve by this factor. Otherwise a primary near the
  * limit would switch back and forth.
  */
-const RESUME_AT = 9 / 8;
+const RESUME_FACTOR = 9 / 8;
 /** The reserve is at most this share of the disk. */
 const RESERVE_SHARE = 1 / 8;
 /**
@@ -59,7 +58,7 @@ const CHANGE_BYTES = 64 * 1024;
 const MIN_CHANGES = 64;
 /**
  * Changes stay in the log until the data file has them. A transaction as large as the free space would fail, and then
- * the log could not be cut either.
+ * the log could not be truncated either.
  */
 const CHANGES_SHARE = 1 / 16;
 const MIN_CHANGE_BYTES = 256 * 1024;
@@ -67,7 +66,7 @@ const MIN_CHANGE_BYTES = 256 * 1024;
 const SHORT_LOG_BYTES = 2 * 1024 * 1024;
 const MAX_WAIT_MS = 2000;
 const CHECK_MS = { min: 20, max: 1000 } as const;
-/** The most that the fastest writer can write. */
+/** An upper bound on the write rate. */
 const BYTES_PER_MS = 500 * 1024;
 
 interface DiskSample {
@@ -88,15 +87,16 @@ export function createDiskGuard(
 ): DiskGuard {
   let sample: DiskSample = UNKNOWN;
   let lowSince: number | undefined;
-  let wantedShare = 1;
-  /** What `refusal` answers, since every write asks for it. */
-  let refusals: { readonly all: string | undefined; readonly frees: string | undefined } = NONE;
+  let reserveFactor = 1;
+  /** The cached results of `refusal`, which every write calls. */
+  let refusals: { readonly all: string | undefined; readonly frees: string | undefined } = NO_REFUSALS;
   const reserve = (): number => Math.min(reserveBytes, sample.space.totalBytes * RESERVE_SHARE);
   const isShort = (): boolean => sample.space.freeBytes < 2 * reserve();
-  const isRefused = (wanted: number): boolean => roomIn(sample) < wanted || left(sample) < wanted / 8;
-  const refusalFor = (wanted: number): string | undefined =>
-    isRefused(wanted) ? refusalText(Math.min(roomIn(sample), sample.space.freeBytes), reserve()) : undefined;
-  const isLow = (): boolean => left(sample) < reserve() / 2 && sample.use.logBytes > SHORT_LOG_BYTES;
+  const isRefused = (neededBytes: number): boolean =>
+    roomIn(sample) < neededBytes || freeAfterFlush(sample) < neededBytes / 8;
+  const refusalFor = (neededBytes: number): string | undefined =>
+    isRefused(neededBytes) ? refusalText(Math.min(roomIn(sample), sample.space.freeBytes), reserve()) : undefined;
+  const isLow = (): boolean => freeAfterFlush(sample) < reserve() / 2 && sample.use.logBytes > SHORT_LOG_BYTES;
   return {
     get freeBytes() {
       return sample.space.freeBytes;
@@ -118,9 +118,9 @@ export function createDiskGuard(
     check: async () => {
       const space = await spaceOf(dir);
       sample = { space, use: useOf() };
-      wantedShare = isRefused(reserve() * wantedShare) ? RESUME_AT : 1;
+      reserveFactor = isRefused(reserve() * reserveFactor) ? RESUME_FACTOR : 1;
       lowSince = isLow() ? (lowSince ?? now()) : undefined;
-      if (reserveBytes > 0) refusals = { all: refusalFor(reserve() * wantedShare), frees: refusalFor(reserve() / 2) };
+      if (reserveBytes > 0) refusals = { all: refusalFor(reserve() * reserveFactor), frees: refusalFor(reserve() / 2) };
     },
     get nextCheckMs() {
       const spareMs = (sample.space.freeBytes - 2 * reserve()) / BYTES_PER_MS;
@@ -129,7 +129,7 @@ export function createDiskGuard(
   };
 }
 
-const NONE = { all: undefined, frees: undefined };
+const NO_REFUSALS = { all: undefined, frees: undefined };
 
 const UNKNOWN: DiskSample = {
   space: { freeBytes: Number.POSITIVE_INFINITY, totalBytes: Number.POSITIVE_INFINITY },
@@ -137,7 +137,7 @@ const UNKNOWN: DiskSample = {
 };
 
 /** The disk's free space after the pending changes have been written to the data file. */
-const left = ({ space, use }: DiskSample): number =>
+const freeAfterFlush = ({ space, use }: DiskSample): number =>
   space.freeBytes - Math.max(0, use.pendingBytes - use.reusableBytes);
 
 /** How much can still be written before the disk is full. */

@@ -26,14 +26,14 @@ import { type PreparedEntry, replayNotifications } from "./prepared.ts";
 import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
 import type { ScratchKeyspace, Store } from "./store.ts";
 
-/** An entry takes no further command once it has this share of one command's memory, or this many steps. */
+/** A log entry is closed once its commands have used this fraction of the memory limit, or this many steps. */
 export const ENTRY_SHARE = 1 / 16;
 const ENTRY_STEPS = 50_000;
 
 export class DryRun implements OperationRunner {
   /** The data after the operations so far. It can't be used any more once one of them has thrown. */
   readonly space: ScratchKeyspace;
-  /** The most memory that a command has taken. */
+  /** The peak memory of any command. */
   peakBytes = 0;
   readonly #store: Pick<Store, "stagedScratch">;
   readonly #limits: WorkLimits;
@@ -42,7 +42,7 @@ export class DryRun implements OperationRunner {
   #replyBytes = 0;
   #steps = 0;
   /** What the commands before the present one have cost. */
-  #before = { bytes: 0, steps: 0 };
+  #earlierCost = { bytes: 0, steps: 0 };
 
   /** `now` is the time of the entry. */
   constructor(store: Pick<Store, "scratch" | "stagedScratch">, query: Query, limits: WorkLimits, now: number) {
@@ -53,19 +53,18 @@ export class DryRun implements OperationRunner {
     this.#limits = limits;
   }
 
-  /** Whether the entry should end here. */
+  /** Whether the log entry should take no more commands. */
   get isFull(): boolean {
     return this.#bytes > this.#limits.maxBytes * ENTRY_SHARE || this.#steps > ENTRY_STEPS;
   }
 
-  /** The steps of all commands so far. */
   get steps(): number {
     return this.#steps;
   }
 
   /** Call this before each command. */
   begin(): void {
-    this.#before = { bytes: this.#bytes, steps: this.#steps };
+    this.#earlierCost = { bytes: this.#bytes, steps: this.#steps };
   }
 
   /**
@@ -85,11 +84,11 @@ export class DryRun implements OperationRunner {
   }
 
   /**
-   * Like `attempt` for a whole command, but gives up and returns "long" if it should be prepared on another thread.
-   * `space` can't be used any more then.
+   * Like `attempt` for a whole command, but returns "long" if it is too slow for the main thread, and so should be
+   * precomputed on a worker thread (prepared.ts). `space` can't be used any more then.
    */
   attemptUnlessLong(operation: Operation): boolean | "long" {
-    // Most of a long string's steps are copies, and the other thread would add more of them.
+    // The cost of a large string is mostly copying, and a worker thread would add more copies.
     const staysOnThisThread = isRestoreOperation(operation) || boundOf(operation as DecodedOperation) === "value";
     if (staysOnThisThread) return this.attempt(operation);
     const outcome = hasManyArguments(operation, this.#limits)
@@ -108,12 +107,12 @@ export class DryRun implements OperationRunner {
     return probe.attemptUnlessLong(operation) === "long";
   }
 
-  /** Whether the operations that have run here should be prepared on another thread. They are decoded again too. */
+  /** Whether the operations so far, plus the cost of decoding them again, are too slow for the main thread. */
   areLong({ length }: readonly Operation[]): boolean {
     return this.#steps + length * ARGUMENT_STEPS > (this.#limits.longSteps ?? Number.POSITIVE_INFINITY);
   }
 
-  /** Takes over what another thread has made of `space`. Throws `too-large` if the command now exceeds a limit. */
+  /** Merges a worker thread's changes into `space`. Throws `too-large` if the command now exceeds a limit. */
   absorb({ changes, notifications }: Pick<PreparedEntry, "changes" | "notifications">, steps: number): void {
     this.space.absorb(changes);
     if (this.space.onChange) replayNotifications(notifications, this.space.onChange);
@@ -139,8 +138,8 @@ export class DryRun implements OperationRunner {
 
   #meterSoFar(): WorkMeter {
     const meter = new WorkMeter(this.#limits);
-    meter.bytes = Math.max(0, this.#bytes - this.#before.bytes);
-    meter.steps = this.#steps - this.#before.steps;
+    meter.bytes = Math.max(0, this.#bytes - this.#earlierCost.bytes);
+    meter.steps = this.#steps - this.#earlierCost.steps;
     return meter;
   }
 

@@ -1,7 +1,7 @@
 /**
  * The implementations ("edits") of the commands that change collections, by name. The log holds their names and
  * arguments, so their behaviour must never change: answer and effect depend on the arguments and the keyspace alone.
- * Whatever depends on chance or the clock is decided earlier and passed as an argument.
+ * Whatever depends on randomness or the clock is decided by the primary and passed as an argument.
  */
 import { BIT_EDITS } from "./bit-edits.ts";
 import { FIELD_EXPIRY_EDITS } from "./collections/fields/edits.ts";
@@ -18,7 +18,6 @@ import type { Edit } from "./edit.ts";
 import { HYPERLOGLOG_EDITS } from "./hyperloglog.ts";
 import { METADATA_EDITS } from "./metadata.ts";
 
-/** By the command's name in lower case. */
 export const EDITS: ReadonlyMap<string, Edit> = new Map(
   [
     HASH_EDITS,

@@ -38,7 +38,6 @@ export interface DecodedEntry {
 export const inDatabase = <O extends Operation>(operation: O, database: number): O =>
   database === 0 ? operation : ({ code: operation.code, args: operation.args, database } as O);
 
-/** Bytes that the operation takes in an entry. */
 export function operationSize({ args, database }: Operation): number {
   let size = (database === undefined ? 1 : 1 + DATABASE_BYTES) + varintSize(args.length);
   for (const arg of args) size += sizedLength(arg);
@@ -52,7 +51,7 @@ export function encodeEntry(timeMs: number, operations: readonly Operation[]): B
   return entry;
 }
 
-/** Like `encodeEntry`, for very many words. Yields wherever it can be interrupted. */
+/** Like `encodeEntry`, for very many arguments. Yields wherever it can be interrupted. */
 export function* encodeEntryInSteps(timeMs: number, operations: readonly Operation[]): Generator<void, Buffer, void> {
   const entry = newEntry(timeMs, operations);
   let at = HEADER_BYTES;

@@ -25,7 +25,7 @@ import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
  */
 export type CostBound = "request" | "members" | "value" | "items" | "trimming" | "dry-run";
 
-const OF_OPERATIONS: Readonly<Record<Exclude<OperationName, "edit" | "query" | "transaction">, CostBound>> = {
+const OPERATION_BOUNDS: Readonly<Record<Exclude<OperationName, "edit" | "query" | "transaction">, CostBound>> = {
   ...{ put: "request", remove: "request", clear: "request", reap: "request", slots: "request" },
   ...{ putIf: "value", increment: "value", incrementFloat: "value", append: "value", overwrite: "value" },
   ...{ expireAt: "value", persist: "value", take: "value", setBit: "value" },
@@ -39,7 +39,7 @@ const OF_OPERATIONS: Readonly<Record<Exclude<OperationName, "edit" | "query" | "
   },
 };
 
-const OF_EDITS: ReadonlyMap<string, CostBound> = new Map([
+const EDIT_BOUNDS: ReadonlyMap<string, CostBound> = new Map([
   ...`hset hmset hsetnx hdel hincrby hincrbyfloat hexpire hpexpire hexpireat hpexpireat hpersist
     sadd srem smove zadd zincrby zrem geoadd`
     .split(/\s+/)
@@ -53,12 +53,12 @@ const OF_EDITS: ReadonlyMap<string, CostBound> = new Map([
 ]);
 
 const BY_CODE: (CostBound | undefined)[] = [];
-for (const [name, bound] of Object.entries(OF_OPERATIONS)) BY_CODE[OPERATIONS[name as OperationName].code] = bound;
+for (const [name, bound] of Object.entries(OPERATION_BOUNDS)) BY_CODE[OPERATIONS[name as OperationName].code] = bound;
 for (const { code } of Object.values(RESTORE_OPERATIONS)) BY_CODE[code] = "request";
 
-/** A change of a collection with more arguments takes long by their number alone. */
+/** A collection command with more arguments is slow by their number alone. */
 const MAX_EDIT_ARGUMENTS = 65_536;
-/** What an operation is taken to cost at least. It makes a transaction of very many operations costly. */
+/** The minimum cost of an operation, so that a transaction of very many operations is costly. */
 const OPERATION_BYTES = 2048;
 /** The arguments of an edit of one member: its name, the key, the member and a value. */
 const ONE_MEMBER_ARGUMENTS = 4;
@@ -71,7 +71,7 @@ const text = (arg: Buffer | undefined): string => (arg ? wordOf(arg) : "");
 export function boundOf({ code, args }: DecodedOperation): CostBound {
   if (code === OPERATIONS.query.code) return text(args[0]) === "get" ? "value" : "dry-run";
   if (code !== OPERATIONS.edit.code) return BY_CODE[code] ?? "dry-run";
-  return args.length > MAX_EDIT_ARGUMENTS ? "dry-run" : (OF_EDITS.get(text(args[0])) ?? "dry-run");
+  return args.length > MAX_EDIT_ARGUMENTS ? "dry-run" : (EDIT_BOUNDS.get(text(args[0])) ?? "dry-run");
 }
 
 /** Whether the operation's cost has a bound whatever the data is. */
@@ -80,10 +80,10 @@ export function isBoundedByRequest(operation: DecodedOperation): boolean {
   return bound === "request" || bound === "members";
 }
 
-/** What an argument takes, from the request to the row. */
+/** The work per argument, from parsing to storing, in steps of about a microsecond (meter.ts). */
 export const ARGUMENT_STEPS = 3;
 
-/** Whether the operation is long by the number of its arguments alone. A restore sizes its own steps. */
+/** Whether the argument count alone makes the operation too slow for the main thread. Restores are exempt. */
 export const hasManyArguments = (operation: Operation, { longSteps = Number.POSITIVE_INFINITY }: WorkLimits): boolean =>
   operation.args.length * ARGUMENT_STEPS > longSteps && !isRestoreOperation(operation);
 
@@ -91,11 +91,11 @@ export const hasManyArguments = (operation: Operation, { longSteps = Number.POSI
 export class CostEstimate {
   readonly #space: ReadableDatabase;
   #leftBytes: number;
-  /** No string that the operations so far have made is longer, unless it was so before. */
+  /** An upper bound on the length of the strings that the operations so far have written. */
   #longestStringBytes = 0;
-  /** The most that edits of one member have added to any collection. */
+  /** Bytes added by single-member edits. They are not tracked by key, so they count for every collection. */
   #addedToAny = 0;
-  /** The most that the other edits have added, by the collection. */
+  /** Bytes added by the other edits, by database and key. */
   #added: Map<string, number> | undefined;
   /** The items that are left to take, by database and end of the list, then by key. */
   readonly #items: Map<string, Iterator<Buffer>>[] = [];
@@ -119,9 +119,9 @@ export class CostEstimate {
     return this.#leftBytes >= 0;
   }
 
-  #add(operation: DecodedOperation, around: ReadableDatabase): void {
+  #add(operation: DecodedOperation, outerSpace: ReadableDatabase): void {
     const { code, args, database } = operation;
-    const space = database === undefined ? around : around.database(database);
+    const space = database === undefined ? outerSpace : outerSpace.database(database);
     if (this.#leftBytes < 0) return;
     if (code === OPERATIONS.transaction.code)
       for (const inner of args.slice(1)) this.#add(decodeOperation(inner), space);
@@ -137,27 +137,27 @@ export class CostEstimate {
     const { code, args } = operation;
     switch (boundOf(operation)) {
       case "request":
-        if (code === OPERATIONS.put.code) for (const arg of args) this.#noteString(arg.length);
+        if (code === OPERATIONS.put.code) for (const arg of args) this.#trackStringLength(arg.length);
         return 0;
       case "members":
-        return this.#ofMembers(space, args);
+        return this.#membersCost(space, args);
       case "value":
-        return this.#ofValue(space, operation);
+        return this.#valueCost(space, operation);
       case "items":
-        return this.#ofItems(space, text(args[0]) === "rpop", args[1] as Buffer, args[2] ? Number(text(args[2])) : 1);
+        return this.#popCost(space, text(args[0]) === "rpop", args[1] as Buffer, args[2] ? Number(text(args[2])) : 1);
       case "trimming":
-        return this.#ofTrimming(space, args[1] as Buffer, args.slice(2));
+        return this.#trimCost(space, args[1] as Buffer, args.slice(2));
       case "dry-run":
         return Number.POSITIVE_INFINITY;
     }
   }
 
-  #noteString(length: number): void {
+  #trackStringLength(length: number): void {
     this.#longestStringBytes = Math.max(this.#longestStringBytes, length);
   }
 
   /** An edit of one member is the most common, and costs no lookup here. */
-  #ofMembers(space: ReadableDatabase, args: readonly Buffer[]): number {
+  #membersCost(space: ReadableDatabase, args: readonly Buffer[]): number {
     let bytes = 0;
     for (let i = 2; i < args.length; i++) bytes += 2 + (args[i] as Buffer).length;
     if (args.length <= ONE_MEMBER_ARGUMENTS) {
@@ -172,16 +172,16 @@ export class CostEstimate {
     return (args.length - 2) * Math.min(MAX_PACKED_BYTES, (space.get(key)?.length ?? 0) + added + this.#addedToAny);
   }
 
-  #ofValue(space: ReadableDatabase, { code, args }: DecodedOperation): number {
+  #valueCost(space: ReadableDatabase, { code, args }: DecodedOperation): number {
     const isNamed = code === OPERATIONS.edit.code || code === OPERATIONS.query.code;
-    if (code === OPERATIONS.putIf.code) this.#noteString(args[1]?.length ?? 0);
+    if (code === OPERATIONS.putIf.code) this.#trackStringLength(args[1]?.length ?? 0);
     if (code === OPERATIONS.append.code) this.#longestStringBytes += args[1]?.length ?? 0;
-    if (code === OPERATIONS.setBit.code) this.#noteString(Number(text(args[1])) / 8);
-    if (code === OPERATIONS.overwrite.code) this.#noteString(Number(text(args[1])) + (args[2]?.length ?? 0));
+    if (code === OPERATIONS.setBit.code) this.#trackStringLength(Number(text(args[1])) / 8);
+    if (code === OPERATIONS.overwrite.code) this.#trackStringLength(Number(text(args[1])) + (args[2]?.length ?? 0));
     return this.#longestStringBytes + (space.get(args[isNamed ? 1 : 0] as Buffer)?.length ?? 0);
   }
 
-  #ofItems(space: ReadableDatabase, isReverse: boolean, key: Buffer, count: number): number {
+  #popCost(space: ReadableDatabase, isReverse: boolean, key: Buffer, count: number): number {
     const byKey = mapAt(this.#items, 2 * space.index + (isReverse ? 1 : 0));
     let items = byKey.get(text(key));
     if (!items) {
@@ -198,7 +198,7 @@ export class CostEstimate {
     return bytes;
   }
 
-  #ofTrimming(space: ReadableDatabase, key: Buffer, words: readonly Buffer[]): number {
+  #trimCost(space: ReadableDatabase, key: Buffer, words: readonly Buffer[]): number {
     const { trimming } = trimmingIn(words, true);
     if (!trimming) return 0;
     const byKey = mapAt(this.#untrimmed, space.index);

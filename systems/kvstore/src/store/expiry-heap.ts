@@ -49,14 +49,14 @@ export class ExpiryHeap {
     const heap = this.#heap;
     // In a heap no entry comes before its parent, so the next one is always among these. They are sorted so that the
     // next one is last.
-    const open = heap.length > 0 ? [0] : [];
+    const frontier = heap.length > 0 ? [0] : [];
     let last: HeapEntry | undefined;
-    for (let at = open.pop(); at !== undefined; at = open.pop()) {
+    for (let at = frontier.pop(); at !== undefined; at = frontier.pop()) {
       const entry = heap[at] as HeapEntry;
       if (entry.expiresAt >= time) return;
       if (!(last && compare(last, entry) === 0) && this.#isCurrent(entry.id, entry.expiresAt)) yield entry;
       last = entry;
-      for (const child of [2 * at + 1, 2 * at + 2]) if (child < heap.length) insert(open, child, heap);
+      for (const child of [2 * at + 1, 2 * at + 2]) if (child < heap.length) insert(frontier, child, heap);
     }
   }
 
@@ -71,15 +71,15 @@ function compare(a: HeapEntry, b: HeapEntry): number {
   return a.id < b.id ? -1 : a.id > b.id ? 1 : 0;
 }
 
-/** Inserts so that `open` stays sorted, with the entry that comes first in last position. */
-function insert(open: number[], child: number, heap: readonly HeapEntry[]): void {
+/** Inserts so that `frontier` stays sorted, with the entry that comes first in last position. */
+function insert(frontier: number[], child: number, heap: readonly HeapEntry[]): void {
   const entry = heap[child] as HeapEntry;
   let low = 0;
-  let high = open.length;
+  let high = frontier.length;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (compare(heap[open[middle] as number] as HeapEntry, entry) >= 0) low = middle + 1;
+    if (compare(heap[frontier[middle] as number] as HeapEntry, entry) >= 0) low = middle + 1;
     else high = middle;
   }
-  open.splice(low, 0, child);
+  frontier.splice(low, 0, child);
 }

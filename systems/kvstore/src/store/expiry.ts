@@ -10,8 +10,8 @@ import { expiryIn, hasFieldTimes, isExpired, MAX_TIME_MS } from "./value.ts";
 const BYTES_PER_FIELD = 1024;
 
 /**
- * Removes the keys that have expired, and about `maxFields` expired fields of the others. It stops at the first hash that
- * it can't take any more, since looking at a packed one reads all of it. What is left stays due for the next entry.
+ * Removes the keys that have expired, and about `maxFields` expired fields of the others. Once that budget is spent it
+ * stops at the next hash, since even looking at a small hash reads all of it. The rest stays due.
  */
 export function expireAll(
   space: LayeredKeyspace,
@@ -24,7 +24,7 @@ export function expireAll(
     if (isExpired(stored, space.now)) {
       const operation = operationFor(space, stored);
       space.remove(key, database);
-      // `remove` tells nobody, because an expired key is already invisible.
+      // `remove` calls no listener, because an expired key is already invisible.
       space.onChange?.(key, undefined, operation, false, database);
     } else if (left <= 0) return;
     else left -= reapFields(space.database(database), key, left) + Math.floor(stored.length / BYTES_PER_FIELD);

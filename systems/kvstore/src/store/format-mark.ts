@@ -1,7 +1,7 @@
 /**
- * A row that flags data which may use the features of version `SHARDS_VERSION` (versions.ts). While it exists, the data
- * has format 10 or 11 (meta-table.ts) and its snapshots have version 3, so older programs refuse both. It is stored
- * with the rows of large collections, so the log, snapshots and restores carry it. FLUSHALL removes it.
+ * A marker row that says that the data may use shards or hash field TTLs (`SHARDS_VERSION`, versions.ts). While it
+ * exists, the data has format 10 or 11 (meta-table.ts) and its snapshots have version 3, so older programs refuse both.
+ * It is stored with the rows of large collections, so the log, snapshots and restores carry it. FLUSHALL removes it.
  */
 
 import type { PartsTable } from "./keyspace.ts";

@@ -1,7 +1,7 @@
 /**
  * Steers V8's garbage collector where it misjudges buffers. It collects them only when enough new ones were made, and
  * never on an idle thread. So a few commands on values of 64 MiB would leave more garbage than a container has memory.
- * And it plans by what scripts allocate, so a stream of buffers makes it walk the whole heap for every few MiB.
+ * And its thresholds follow the heap's size, so a stream of buffers triggers a full collection every few MiB.
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -30,7 +30,7 @@ const MAX_GROWTH_PERCENT = 300;
 
 let isStreaming = false;
 
-/** Call this for each piece of a long stream of short-lived buffers. It holds for all threads, for two seconds. */
+/** Call this for each piece of a stream of short-lived buffers. It makes GC rarer in all threads for two seconds. */
 export function expectGarbage(): void {
   if (isStreaming) return;
   const percent = Math.ceil((100 * STREAM_GARBAGE_BYTES) / getHeapStatistics().used_heap_size);

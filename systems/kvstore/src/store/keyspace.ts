@@ -4,7 +4,7 @@ import type { Reply } from "../reply.ts";
 import type { Span } from "./bytes.ts";
 import type { DecodedOperation } from "./entry.ts";
 
-/** The longest key of any row. LMDB's pages of 4 KiB allow 1978 bytes, and lmdb-file.ts puts one in front. */
+/** The longest key of any row. LMDB's pages of 4 KiB allow 1978 bytes, and lmdb-file.ts adds a prefix byte. */
 export const MAX_ROW_KEY_BYTES = 1977;
 /** The longest key of a client, which leaves room for the prefixes of databases and indexes. */
 export const MAX_KEY_BYTES = 1900;
@@ -23,7 +23,7 @@ export interface RangeQuery {
   readonly keysOnly?: boolean;
   /** The bytes of a row are then only valid until the next one is taken, which makes a long walk several times faster. */
   readonly reusesBuffers?: boolean;
-  /** For `rows` only: also yields the keys that were removed a moment ago, with `REMOVED` (layer.ts) as their value. */
+  /** For `rows` only: also yields the tombstones that are still in memory, with `REMOVED` (layer.ts) as their value. */
   readonly withRemoved?: boolean;
 }
 
@@ -34,9 +34,9 @@ export interface Row {
 }
 
 /**
- * Rows beside those of the keys, for collections that are too large for one row (collections/parts.ts). They hold
- * strings in the format of value.ts, which never expire. Finish a walk before you change any of them, or any key: most
- * databases have their keys among them (databases/directory.ts).
+ * The extra rows ("parts") of collections that are too large for one row (collections/parts.ts). They hold strings in
+ * the format of value.ts, which never expire. Finish an iteration before you change any part or key: databases other
+ * than 0 keep their keys in this table too (databases/directory.ts).
  */
 export interface ReadablePartsTable {
   /** The string without its tag. */
@@ -121,15 +121,15 @@ export interface Keyspace extends ReadableDatabase {
   /** Removes the keys of all databases, and all parts. */
   clear(): void;
   /**
-   * Frees the room of expired keys, expired fields and removed keys of all databases, about `limit` of each kind. Returns
-   * how many keys were due.
+   * Garbage-collects expired keys, expired fields and the rows of deleted data in all databases, about `limit` of each
+   * kind. Returns how many keys were due to expire.
    */
   reap(limit: number): number;
 }
 
 /**
- * Whether an operation that clears keys is only about its own database, which any argument asks for. Earlier versions
- * ignore the argument and remove everything. That is the same as long as there is only database 0.
+ * Whether a `clear` operation is FLUSHDB (it has an argument) and not FLUSHALL. Earlier versions ignore the argument
+ * and remove everything. That is the same as long as there is only database 0.
  */
 export const clearsOneDatabase = (space: ReadableDatabase, args: readonly Buffer[]): boolean =>
   args.length > 0 && (space.index !== 0 || space.hasDatabases);

@@ -10,7 +10,6 @@ import type { Overlay } from "./overlay.ts";
 import type { ChangedRow } from "./row-format.ts";
 import { firstExpiryIn } from "./value.ts";
 
-/** A key and its expiry. */
 export interface ExpiringKey {
   readonly key: Buffer;
   readonly expiresAt: number;
@@ -24,13 +23,12 @@ export const REMOVED = Buffer.alloc(0);
 
 export interface LowerLayer {
   readonly size: number;
-  /** The number of keys with an expiry. */
   readonly expiring: number;
   /** `hash` is the key's hash from key-hash.ts. `skipped` bytes at the start of the stored value are left out. */
   get(key: Uint8Array, hash?: number, skipped?: number): Buffer | undefined;
   /** Where the value that `get` would return is. */
   find(key: Uint8Array, hash: number, skipped: number): Span | undefined;
-  /** Like `get`, but a long string may be cut behind its expiry. It costs the same for any value. */
+  /** Like `get`, but a long string may be truncated after its expiry. It costs the same for any value. */
   getHeader(key: Uint8Array, hash: number): Buffer | undefined;
   /** The length of what `get` would return. It costs the same for any value. */
   lengthOf(key: Uint8Array, hash: number): number | undefined;
@@ -115,8 +113,8 @@ export class Layer implements LowerLayer {
   }
 
   /**
-   * The keys that were just reaped come first beneath, until they are removed from LMDB. So the overlay remembers
-   * how far it hides them: passing them again for each entry would take longer than reaping.
+   * Expired keys that were just deleted stay first in the lower layer's index until the next flush. So the overlay
+   * remembers where their tombstones end (`hiddenUntil`): skipping them again for each log entry would be slow.
    */
   *expiringBefore(time: number, after?: ExpiringKey): Generator<ExpiringKey> {
     const { overlay } = this;

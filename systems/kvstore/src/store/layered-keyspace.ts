@@ -51,7 +51,7 @@ export type ChangeListener = (
   database?: number,
 ) => void;
 
-/** What has changed in a throwaway overlay (see `scratch`). */
+/** What has changed in a throwaway overlay (see `scratch`). `parts` are the rows of large collections. */
 export interface KeyspaceChanges {
   readonly rows: OverlayImage;
   readonly parts: OverlayImage;
@@ -75,10 +75,10 @@ export class LayeredKeyspace implements Keyspace {
   readonly parts: LayeredRows;
   readonly ownership: SlotOwnership;
   readonly #rows: LayeredRows;
-  /** Whether there may be parts of removed collections. Looking for them sorts all recent changes. */
+  /** Whether deleted collections may still have rows. Cached, since looking for them sorts all recent changes. */
   #mayHaveDisposed = true;
   #hasEverDisposed = false;
-  /** Where `reapDisposed` goes on. Forget it whenever its id may come to mean another collection. */
+  /** The cursor of `reapDisposed`. Reset it whenever its collection id may be reused. */
   #lastReaped: Buffer | undefined;
   /** Null until it is read. Database 0 needs it for every key, and must not pay a lookup for it. */
   #knownDirectory: DatabaseDirectory | undefined | null = null;
@@ -242,24 +242,22 @@ export class LayeredKeyspace implements Keyspace {
     this.hasCollections = false;
     this.#rows.clear();
     this.parts.clear();
-    this.#forgetParts();
+    this.#resetCaches();
     this.onChange?.(undefined, undefined, this.operation, false);
   }
 
-  /** Exchanges all rows with the other keyspace. */
   exchange(other: LayeredKeyspace): void {
     [this.hasCollections, other.hasCollections] = [other.hasCollections, this.hasCollections];
     this.#rows.exchange(other.#rows);
     this.parts.exchange(other.parts);
     this.#mayHaveDisposed = true;
     other.#mayHaveDisposed = true;
-    this.#forgetParts();
-    other.#forgetParts();
+    this.#resetCaches();
+    other.#resetCaches();
     this.onChange?.(undefined, undefined, this.operation, false);
   }
 
-  /** Forgets all that was read from the parts. */
-  #forgetParts(): void {
+  #resetCaches(): void {
     this.#lastReaped = undefined;
     this.#knownDirectory = null;
     this.#mayHaveDependents = undefined;
@@ -275,17 +273,17 @@ export class LayeredKeyspace implements Keyspace {
     return scratch;
   }
 
-  /** Of scratch data: what `absorb` takes. It is no copy. */
+  /** The changes of a scratch keyspace, for `absorb`. They are not copied. */
   get changes(): KeyspaceChanges {
     const [rows, parts] = [this.#rows.layer.overlay.image, this.parts.layer.overlay.image];
     return { rows, parts, hasCollections: this.hasCollections, hasDisposed: this.#hasEverDisposed };
   }
 
-  /** Makes the changes of scratch data for good, without telling `onChange`. */
+  /** Commits the changes of a scratch keyspace, without calling `onChange`. */
   absorb({ rows, parts, hasCollections, hasDisposed }: KeyspaceChanges): void {
     this.#rows.absorb(rows);
     this.parts.absorb(parts);
-    this.#forgetParts();
+    this.#resetCaches();
     this.hasCollections = hasCollections || (this.hasCollections && !parts.hidesLower);
     this.#mayHaveDisposed ||= hasDisposed;
   }
@@ -296,7 +294,7 @@ export class LayeredKeyspace implements Keyspace {
     this.#mayHaveDisposed = true;
     this.#rows.renew();
     this.parts.renew();
-    this.#forgetParts();
+    this.#resetCaches();
   }
 
   /** Stores a row of the parts as a backup has it. */
@@ -319,8 +317,8 @@ export class LayeredKeyspace implements Keyspace {
   reap(limit: number): number {
     const directory = this.#directory;
     const physicalDbs = (directory ?? FIRST_DIRECTORY).areas;
-    const due = this.#due(this.#rows, limit);
-    const dueElsewhere = directory ? this.#due(this.parts, limit) : [];
+    const due = this.#dueKeys(this.#rows, limit);
+    const dueElsewhere = directory ? this.#dueKeys(this.parts, limit) : [];
     const keys = due.map((key) => [physicalDbs.indexOf(MAIN_DB), key] as const);
     for (const rowKey of dueElsewhere) {
       const database = physicalDbs.indexOf(physicalDbOf(rowKey) as number);
@@ -330,13 +328,13 @@ export class LayeredKeyspace implements Keyspace {
     expireAll(this, keys, limit);
     if (directory && hasLeftovers(directory)) {
       this.#directory = reclaim(this.parts, directory, limit);
-      this.#noteDisposed();
+      this.#markDisposed();
     }
     if (this.#hasDisposed()) this.#lastReaped = reapDisposed(this.parts, limit, this.#lastReaped);
     return due.length + dueElsewhere.length;
   }
 
-  #due(rows: LayeredRows, limit: number): readonly Buffer[] {
+  #dueKeys(rows: LayeredRows, limit: number): readonly Buffer[] {
     const due: Buffer[] = [];
     for (const { key } of this.ownership.reapable(rows.byExpiry(this.now + 1))) {
       if (due.length >= limit) break;
@@ -351,7 +349,7 @@ export class LayeredKeyspace implements Keyspace {
     return (directory && hasLeftovers(directory)) || this.#hasDisposed() ? 0 : this.nextExpiry();
   }
 
-  #noteDisposed(): void {
+  #markDisposed(): void {
     this.#mayHaveDisposed = true;
     this.#hasEverDisposed = true;
   }
@@ -370,7 +368,7 @@ export class LayeredKeyspace implements Keyspace {
 
   /**
    * Stores or removes the value, and disposes of the parts of a collection that it replaces. While no key has parts or
-   * fields that expire, the table of keys need not read the old value. The other databases count their keys by it.
+   * fields that expire, the table of keys need not read the old value. The other databases need it to count their keys.
    */
   #replace(database: number, key: Uint8Array, stored: Buffer | undefined, before?: Buffer, isHidden = false): void {
     const rows = this.rowsOf(database);
@@ -384,7 +382,7 @@ export class LayeredKeyspace implements Keyspace {
     const id = stored && collectionIdIn(stored);
     if (oldId !== undefined && oldId !== id && !this.parts.isUnused) {
       (this.hasDatabases ? disposeMarked : dispose)(this.parts, oldId);
-      this.#noteDisposed();
+      this.#markDisposed();
     }
     if (id !== undefined || (stored && hasFieldTimes(stored))) this.#mayHaveDependents = true;
     const isRemoval = !stored && this.#isVisible(old);

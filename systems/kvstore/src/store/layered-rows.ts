@@ -14,10 +14,10 @@ import { MAX_TIME_MS } from "./value.ts";
 
 type LowerLayers = Pick<LmdbTable, "forgetAll" | "size">;
 
-/** The tag that precedes the string in a part's row. */
+/** The type tag (value.ts) before the value in a large collection's row (a "part"). */
 const TAG_BYTES = 1;
 
-/** What a walk spends on each row. */
+/** The cost of scanning one row, for the work limit (meter.ts). */
 export const ROW_STEPS = 3;
 
 export const rowMemory = ({ key, stored }: Row): number => OBJECT_BYTES + key.length + stored.length;
@@ -34,7 +34,7 @@ export interface KeyRows extends KeyCounts {
   getHeader(key: Uint8Array): Buffer | undefined;
   /** What the key's row counts towards `maxmemory`; 0 if there is none. */
   bytesOf(key: Uint8Array): number;
-  /** This charges the meter nothing, and takes no `limit`. */
+  /** Does not count towards the work limit, and ignores `limit`. */
   rows(query: RangeQuery): Iterable<Row>;
   /** The times at which the next keys expire, the earliest first. */
   expiries(limit: number): readonly number[];
@@ -44,7 +44,7 @@ export interface KeyRows extends KeyCounts {
 }
 
 export class LayeredRows implements PartsTable, KeyRows {
-  /** Told the key of each row that changes, unless all do at once. The key is only valid during the call. */
+  /** Called with each changed key, except by `clear` and `exchange`. The key is only valid during the call. */
   onWrite: ((key: Uint8Array) => void) | undefined;
   /** Set while the bytes of the rows are counted. */
   sizeCounter: SizeCounter | undefined;
@@ -152,9 +152,9 @@ export class LayeredRows implements PartsTable, KeyRows {
     if (position >= 0) return overlay.spanAt(position, TAG_BYTES);
     const lower = this.#layer.get(key, hash, TAG_BYTES);
     if (!lower) return undefined;
-    const own = overlay.allocate(key, lower.length, hash);
-    own.set(lower);
-    return spanOf(own);
+    const writable = overlay.allocate(key, lower.length, hash);
+    writable.set(lower);
+    return spanOf(writable);
   }
 
   splice(key: Uint8Array, from: number, to: number, length: number): Span {
@@ -167,10 +167,10 @@ export class LayeredRows implements PartsTable, KeyRows {
     const changed = position < 0 ? undefined : overlay.splice(position, from, to, length);
     if (changed) return changed;
     const before = this.#layer.get(key, hash, TAG_BYTES) ?? EMPTY;
-    const own = overlay.resizable(key, before.length - (to - from) + length, hash);
-    before.copy(own, 0, 0, from);
-    before.copy(own, from + length, to);
-    return spanOf(own);
+    const writable = overlay.resizable(key, before.length - (to - from) + length, hash);
+    before.copy(writable, 0, 0, from);
+    before.copy(writable, from + length, to);
+    return spanOf(writable);
   }
 
   remove(key: Uint8Array): void {
@@ -208,7 +208,6 @@ export class LayeredRows implements PartsTable, KeyRows {
     this.sizeCounter?.restart(false);
   }
 
-  /** Exchanges all rows with the other table. */
   exchange(other: LayeredRows): void {
     [this.#layer, other.#layer] = [other.#layer, this.#layer];
     [this.#lmdb, other.#lmdb] = [other.#lmdb, this.#lmdb];

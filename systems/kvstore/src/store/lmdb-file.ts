@@ -71,7 +71,7 @@ export interface RowTable {
   put(key: Uint8Array, stored: Uint8Array): void;
 }
 
-/** A table of rows: the keys of a table set, or the parts of their collections. */
+/** One item per table, in the order: keys of table set 0, keys of set 1, parts of set 0, parts of set 1. */
 export type PerTable<T> = readonly [T, T, T, T];
 export type TableIndex = 0 | 1 | 2 | 3;
 export const partsOf = (tableSet: TableSet): TableIndex => (tableSet === 0 ? 2 : 3);
@@ -79,7 +79,6 @@ export const partsOf = (tableSet: TableSet): TableIndex => (tableSet === 0 ? 2 :
 export interface LmdbFile {
   /** Runs the change in one transaction. If it throws, nothing is changed. */
   transact<T>(change: () => T): T;
-  /** The tables of rows, by `TableIndex`. */
   readonly tables: PerTable<RowTable>;
   readonly meta: Table;
   /** The view from which `get` and `rows` read outside of transactions, once `renew` was called. */
@@ -109,7 +108,7 @@ export interface LmdbFile {
   close(): Promise<void>;
 }
 
-/** lmdb throws for a key that is too long for any row. A read in a log entry would so end every member. */
+/** lmdb throws for a key that is too long for any row. Inside a log entry, that would crash every member. */
 const read = (table: Table, key: Uint8Array, view?: View): Buffer | undefined =>
   key.length > MAX_ROW_KEY_BYTES ? undefined : (table.getBinary as unknown as Read).call(table, key, view);
 
@@ -128,7 +127,7 @@ export function openLmdb(dir: string): LmdbFile {
   };
   const verified = (key: Uint8Array, row: Buffer): Buffer => verifyChecksum(key, row) ?? damaged(key);
   let view: View | undefined;
-  const content = (data: Table, expiries: Table): RowTable => ({
+  const rowTable = (data: Table, expiries: Table): RowTable => ({
     data,
     expiries,
     get: (key) => {
@@ -157,10 +156,10 @@ export function openLmdb(dir: string): LmdbFile {
     put: (key, stored) => void data.putSync(key as Buffer, withChecksum(key, stored)),
   });
   const tables = [
-    content(table("data"), table("expiries")),
-    content(table("data-2"), table("expiries-2")),
-    content(table("parts"), table("parts-expiries")),
-    content(table("parts-2"), table("parts-expiries-2")),
+    rowTable(table("data"), table("expiries")),
+    rowTable(table("data-2"), table("expiries-2")),
+    rowTable(table("parts"), table("parts-expiries")),
+    rowTable(table("parts-2"), table("parts-expiries-2")),
   ] as const;
   const allTables = [meta, ...tables.flatMap(({ data, expiries }) => [data, expiries])];
   const renew = (): void => {
@@ -213,7 +212,7 @@ export function openLmdb(dir: string): LmdbFile {
   };
 }
 
-/** The same table for one walk, which gets each key and each checked stored value in the same buffer. */
+/** A view of the table for one scan, which reuses one buffer for all keys and one for all verified values. */
 function reusingBuffers(table: Table, damaged: (key: Uint8Array) => never): Table {
   const [keys, values] = [new ReusedBuffer(), new ReusedBuffer()];
   let key: Buffer = EMPTY;
@@ -244,7 +243,7 @@ const optionsOf = (query: RangeQuery, transaction?: ReadTransaction): RangeOptio
   ...(transaction && { transaction }),
 });
 
-/** lmdb throws for a bound that is too long for a row, too. No row lies between such a bound and its beginning. */
+/** lmdb throws for a bound that is too long for a row, too. Truncating the bound selects the same rows. */
 function withShortBounds(query: RangeQuery): RangeQuery {
   const { start = EMPTY, end = EMPTY } = query;
   if (start.length <= MAX_ROW_KEY_BYTES && end.length <= MAX_ROW_KEY_BYTES) return query;

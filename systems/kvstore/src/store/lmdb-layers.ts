@@ -1,4 +1,4 @@
-/** Stacks the in-memory layers of changes on LMDB's tables. */
+/** Stacks two memtables on each LMDB table: `top` takes new writes, and `middle` is being flushed. */
 import { Layer } from "./layer.ts";
 import { LayeredRows } from "./layered-rows.ts";
 import type { PerTable } from "./lmdb-file.ts";

@@ -10,7 +10,7 @@ import { encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
 import { otherTableSet } from "./staged-restore.ts";
 import { valueIn } from "./value.ts";
 
-/** A copy for a member includes a staged restore that is under way. Read the chunks to their end, or stop their iterator. */
+/** A replica's snapshot (`isForMember`) includes an unfinished restore. Read all chunks, or stop the iterator. */
 export function snapshotOf(
   lmdb: LmdbFile,
   dir: string,
@@ -43,8 +43,8 @@ export function snapshotOf(
     parts: frozen.rows(partsOf(tableSet)),
   });
   const sendsRestoreState = isForMember && (restoreState.staged !== undefined || restoreState.replaced.length > 0);
-  const text = isForMember ? undefined : partIn(live, RECORD_KEY);
-  const record = text && recordIn(text);
+  const ownershipJson = isForMember ? undefined : partIn(live, RECORD_KEY);
+  const record = ownershipJson && recordIn(ownershipJson);
   const frames = sendsRestoreState
     ? encodeSnapshot(
         { ...header, replacement: restoreState },

@@ -40,7 +40,7 @@ const ORIGIN: Position = { epoch: 0, index: 0 };
 /** How long an applied change may stay in memory before it is written to LMDB. */
 const WRITE_DELAY_MS = 500;
 
-/** More than write-behind.ts lets accumulate between entries, so that only a large entry is written in parts. */
+/** Above what write-behind.ts lets accumulate between entries, so only a large entry is spilled (applier.ts). */
 const SPILL_BYTES = 96 * 1024 * 1024;
 
 /** With more changes than this in memory, writers will soon wait for LMDB, and counting the keys is slow. */
@@ -64,7 +64,7 @@ export class LmdbStore implements Store {
   readonly #tables: LmdbTables;
   readonly #layers: PerTable<Layers>;
   readonly #space: LayeredKeyspace;
-  /** The content that a restore by a client stages. */
+  /** The data that a restore is uploading, which clients can't see yet (staged-restore.ts). */
   readonly #stagedSpace: LayeredKeyspace;
   readonly #stagedRestore: StagedRestore;
   readonly #writer: LmdbWriter;
@@ -120,8 +120,8 @@ export class LmdbStore implements Store {
     this.hasHadShardsFormat = hasShardsFormat(this.#space.parts);
     this.#stagedRestore = new StagedRestore(this.#space, this.#stagedSpace, state);
     this.#writer = new LmdbWriter(dir);
-    const pace = { delayMs: writeDelayMs, disk };
-    this.#writeBehind = new WriteBehind(layers, this.#writer, state, pace);
+    const flushOptions = { delayMs: writeDelayMs, disk };
+    this.#writeBehind = new WriteBehind(layers, this.#writer, state, flushOptions);
     this.#applied = readPosition(lmdb.meta, dir);
     this.#timeMs = readTime(lmdb.meta);
     this.#resumed = readProgress(lmdb.meta);
@@ -267,7 +267,8 @@ export class LmdbStore implements Store {
   }
 
   readonly #applyEntry = (entry: Entry): readonly Reply[] => {
-    if (this.#resumed && (this.#resumed.epoch !== entry.epoch || this.#resumed.index !== entry.index)) this.#giveUp();
+    if (this.#resumed && (this.#resumed.epoch !== entry.epoch || this.#resumed.index !== entry.index))
+      this.#failLostEntry();
     const before = this.#resumed ? undefined : this.ownership.record;
     const replies = this.#run(entry);
     this.#resumed = undefined;
@@ -301,7 +302,7 @@ export class LmdbStore implements Store {
     this.#timeMs = timeMs;
     this.#space.absorb(changes);
     if (changes.rows.count + changes.parts.count > MANY_CHANGES) this.#writer.raisePriority();
-    // A long entry has one author.
+    // A precomputed entry holds the command of a single client.
     this.#applier.operationIndex = 0;
     if (this.onChange && this.isListening()) replayNotifications(notifications, this.onChange);
     return replies;
@@ -317,8 +318,8 @@ export class LmdbStore implements Store {
     return { position: this.#applied, timeMs: this.#timeMs, restoreState: this.#stagedRestore.state, features };
   }
 
-  /** In async mode, a primary may die in an entry that no other member has. The part of it can't be undone. */
-  #giveUp(): never {
+  /** In async mode, a primary may die in an entry that no other member has. What was spilled of it can't be undone. */
+  #failLostEntry(): never {
     this.#lmdb.transact(() => markRestoring(this.#lmdb.meta));
     throw new KvStoreError(
       "failed",
@@ -327,14 +328,14 @@ export class LmdbStore implements Store {
   }
 
   snapshot(): ReturnType<StateMachine["snapshot"]> {
-    return this.#copy(true);
+    return this.#takeSnapshot(true);
   }
 
   backup(): ReturnType<StateMachine["snapshot"]> {
-    return this.#copy(false);
+    return this.#takeSnapshot(false);
   }
 
-  async #copy(isForMember: boolean): ReturnType<StateMachine["snapshot"]> {
+  async #takeSnapshot(isForMember: boolean): ReturnType<StateMachine["snapshot"]> {
     if (this.#resumed)
       throw new KvStoreError("failed", "The data is not complete until the log is replayed; try again.");
     // A large entry may have been applied meanwhile.

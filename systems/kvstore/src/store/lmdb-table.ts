@@ -13,7 +13,7 @@ import { RowCache } from "./row-cache.ts";
 import { firstExpiryIn } from "./value.ts";
 
 const TIME_BYTES = 6;
-/** What a row costs more if it is not cached. */
+/** The extra cost of a cache miss, for the work limit (meter.ts). */
 const READ_STEPS = 2;
 /** Enough for some 600,000 short rows. */
 const CACHE_BYTES = 32 * 1024 * 1024;
@@ -66,11 +66,11 @@ export class LmdbTable implements LowerLayer {
   }
 
   getHeader(key: Uint8Array, hash: number): Buffer | undefined {
-    return this.#cache.get(key, NOT_READ, hash) ?? this.#content.getHeader(key);
+    return this.#cache.get(key, CACHE_ONLY, hash) ?? this.#content.getHeader(key);
   }
 
   lengthOf(key: Uint8Array, hash: number): number | undefined {
-    return this.#cache.get(key, NOT_READ, hash)?.length ?? this.#content.lengthOf(key);
+    return this.#cache.get(key, CACHE_ONLY, hash)?.length ?? this.#content.lengthOf(key);
   }
 
   peek(key: Uint8Array): Presence {
@@ -168,13 +168,13 @@ export const tablesOf = (lmdb: LmdbFile): LmdbTables => [
   new LmdbTable(lmdb, 3),
 ];
 
-/** Renews all of them; they share one view of LMDB. */
+/** Renews all tables; they share one read transaction. */
 export function renew([first, ...others]: LmdbTables): void {
   first.renew();
   for (const other of others) other.recount();
 }
 
-const NOT_READ = (): undefined => undefined;
+const CACHE_ONLY = (): undefined => undefined;
 
 const countOf = (table: RowTable["expiries"]): number => (table.getStats() as { entryCount: number }).entryCount;
 

@@ -13,9 +13,7 @@ import { writePosition, writeRestoreState, writeTime } from "./meta-table.ts";
 import { newestRows } from "./row-format.ts";
 
 const NICE = 10;
-/**
- * How many rows one sweep removes. It takes some hundredths of a second, for which the next commit may have to wait.
- */
+/** How many rows of replaced data one task deletes after a restore. The next commit may wait tens of ms for it. */
 const SWEEP_ROWS = 8192;
 const { dir, port, answered, isUrgent } = workerData as ThreadData;
 // On Linux this only affects this thread. The thread that serves clients has priority.
@@ -44,7 +42,7 @@ function attempt(change: () => void): WriterAnswer {
   try {
     lmdb.transact(() => {
       // The main thread may have restored a snapshot.
-      for (const space of tables) space.recount();
+      for (const table of tables) table.recount();
       change();
     });
     return {};
@@ -59,17 +57,17 @@ function sweep({ sweeps }: SweepTask): void {
 }
 
 function commit({ changes, position, timeMs, restoreState, features, progress }: CommitTask): void {
-  for (const [tableIndex, space] of tables.entries()) change(space, changes[tableIndex] as TableChanges);
+  for (const [tableIndex, table] of tables.entries()) applyChanges(table, changes[tableIndex] as TableChanges);
   writePosition(lmdb.meta, position, restoreState.live, features, progress);
   writeTime(lmdb.meta, timeMs);
   writeRestoreState(lmdb.meta, restoreState);
 }
 
-function change(space: LmdbTable, { clears, rows }: TableChanges): void {
-  if (clears) space.clear();
+function applyChanges(table: LmdbTable, { clears, rows }: TableChanges): void {
+  if (clears) table.clear();
   // Writing in key order is cheaper, since neighbouring keys share pages of LMDB.
   for (const { key, stored } of newestRows(rows)) {
-    if (stored) space.put(key, stored);
-    else space.remove(key);
+    if (stored) table.put(key, stored);
+    else table.remove(key);
   }
 }

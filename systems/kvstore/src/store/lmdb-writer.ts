@@ -3,10 +3,10 @@
  * spent waiting for the disk. On the main thread, no client would be answered meanwhile. The thread is started when it
  * is first needed.
  *
- * It has a low priority, so that it takes no time from the thread that serves clients. But long writes make changes
- * faster than it writes them, and then all writers wait for it: on a busy machine ten times as long as its work takes.
- * A thread may not raise its own priority again, so `raisePriority` has it replaced by one of normal priority for a
- * while.
+ * It has a low priority, so that it takes no time from the thread that serves clients. But bulk writes produce changes
+ * faster than it flushes them. Then all writers wait for it, and on a busy machine the low priority makes that wait ten
+ * times as long. A thread may not raise its own priority again, so `raisePriority` has it replaced by one of normal
+ * priority for a while.
  */
 
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
@@ -23,7 +23,7 @@ import { waitForMessage } from "./wait-for-message.ts";
 const THREAD = compiledPath("./lmdb-writer-thread.js", import.meta.url);
 /** After this long without an answer, the disk counts as broken. */
 const TIMEOUT_MS = 120_000;
-const URGENT_MS = 30_000;
+const PRIORITY_BOOST_MS = 30_000;
 
 export interface TableChanges {
   readonly rows: RowCopy;
@@ -32,7 +32,6 @@ export interface TableChanges {
 }
 
 export interface CommitTask {
-  /** The changes of each table. */
   readonly changes: readonly TableChanges[];
   readonly position: Position;
   readonly timeMs: number;
@@ -99,7 +98,7 @@ export class LmdbWriter {
 
   /** Gives the writes that begin in the near future normal priority. */
   raisePriority(): void {
-    this.#urgentUntil = performance.now() + URGENT_MS;
+    this.#urgentUntil = performance.now() + PRIORITY_BOOST_MS;
   }
 
   /**
@@ -128,8 +127,8 @@ export class LmdbWriter {
     const thread = this.#thread;
     if (!thread || !this.#done) return;
     const answer = waitForMessage<WriterAnswer>(thread.port, thread.answered, TIMEOUT_MS);
-    if (answer) this.#take(answer);
-    else this.#end(writerFailure("it has not answered for two minutes"));
+    if (answer) this.#onAnswer(answer);
+    else this.#completeWrite(writerFailure("it has not answered for two minutes"));
   }
 
   /** Like `finish`, for a process that is ending: `done` is not called, since it would begin the next write. */
@@ -157,11 +156,11 @@ export class LmdbWriter {
     const answered = new Int32Array(new SharedArrayBuffer(4));
     const workerData: ThreadData = { dir: this.#dir, port: port2, answered, isUrgent };
     const worker = new Worker(THREAD, { workerData, transferList: [port2], execArgv: [] });
-    port.on("message", (answer: WriterAnswer) => this.#take(answer));
+    port.on("message", (answer: WriterAnswer) => this.#onAnswer(answer));
     const lost = (why: string): void => {
       if (this.#thread?.worker !== worker) return;
       this.#thread = undefined;
-      this.#end(writerFailure(why));
+      this.#completeWrite(writerFailure(why));
     };
     worker.on("error", (error) => lost(error.message));
     const ended = new Promise<void>((resolve) => {
@@ -173,11 +172,11 @@ export class LmdbWriter {
     return { worker, port, answered, ended, isUrgent };
   }
 
-  #take({ failure }: WriterAnswer): void {
-    this.#end(failure && new KvStoreError(failure.code, failure.message));
+  #onAnswer({ failure }: WriterAnswer): void {
+    this.#completeWrite(failure && new KvStoreError(failure.code, failure.message));
   }
 
-  #end(failure: KvStoreError | undefined): void {
+  #completeWrite(failure: KvStoreError | undefined): void {
     const done = this.#done;
     if (!done) return;
     this.#done = undefined;

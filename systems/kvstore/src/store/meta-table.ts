@@ -18,17 +18,15 @@ const REPLACEMENT = Buffer.from("replacement");
 
 /**
  * The format of the rows, with one number for each table set that may be live. It is stored with the position, so all
- * data has it. Programs that only know the first table set refuse data whose second table set is live. Programs that
- * only know strings refuse data with collections. Programs that only know whole entries refuse data with a part of one,
- * and those that only know database 0 refuse data with others. The last pair is for data with the mark of
- * format-mark.ts.
+ * data has it. Each feature has its own pair, so that older versions refuse data that they would misread: collections,
+ * a half-applied log entry (applier.ts), databases other than 0, and shards or field TTLs (format-mark.ts).
  */
 const FORMATS = [2, 3] as const;
 const COLLECTION_FORMATS = [4, 5] as const;
 const PARTIAL_FORMATS = [6, 7] as const;
 const DATABASE_FORMATS = [8, 9] as const;
 const SHARDS_FORMATS = [10, 11] as const;
-const KNOWN: readonly number[] = [
+const READABLE: readonly number[] = [
   FORMATS,
   COLLECTION_FORMATS,
   PARTIAL_FORMATS,
@@ -41,8 +39,8 @@ const POSITION_BYTES = 13;
 export function readPosition(meta: ReadableTable, dir: string): Position {
   const bytes = meta.getBinary(APPLIED);
   if (!bytes) return { epoch: 0, index: 0 };
-  if (bytes.length !== POSITION_BYTES || !KNOWN.includes(bytes[12] as number))
-    throw corrupt(dir, `it was written by another version of kvstore (this one reads formats ${KNOWN.join(", ")})`);
+  if (bytes.length !== POSITION_BYTES || !READABLE.includes(bytes[12] as number))
+    throw corrupt(dir, `it was written by another version of kvstore (this one reads formats ${READABLE.join(", ")})`);
   return { epoch: bytes.readUIntBE(0, 6), index: bytes.readUIntBE(6, 6) };
 }
 

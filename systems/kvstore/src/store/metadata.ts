@@ -4,7 +4,7 @@
  * the log, snapshots and backups include them like any other data. FLUSHALL leaves them.
  *
  *     0 (48 bit) | kind (8 bit) | name        text
- *     0 (48 bit) | kind (8 bit)               a mark that differs after each change
+ *     0 (48 bit) | kind (8 bit)               a version token ("mark"), new after each change
  */
 import { OK, type Reply } from "../reply.ts";
 import { CollectionParts, isSystemRow, PartsReader } from "./collections/parts.ts";
@@ -18,21 +18,21 @@ const KINDS = { libraries: 2, users: 3, scripts: 4 } as const;
 export type MetadataKind = keyof typeof KINDS;
 export const METADATA_KINDS = Object.keys(KINDS) as readonly MetadataKind[];
 
-/** What one change takes beside its rows, so that an entry of very many counts as long. */
-const NOTE_STEPS = 15;
+/** The fixed cost of one change (meter.ts), so that an entry of very many is run on a worker thread. */
+const CHANGE_STEPS = 15;
 const SYSTEM_ID = 0;
-const MARK = Buffer.alloc(0);
+const EMPTY_BYTES = Buffer.alloc(0);
 /** The bytes before the name in a row's key. */
 const PREFIX_BYTES = 7;
 /** A name is a part of its row's key. Earlier versions stored names up to this length, so it must never shrink. */
 export const MAX_METADATA_NAME_BYTES = MAX_ROW_KEY_BYTES - PREFIX_BYTES;
 
 /**
- * The mark of the present texts; undefined while there has never been one. As long as it stays the same, texts that
- * were read before are still valid.
+ * The version token of this kind of metadata; undefined while there has never been one. As long as it stays the same,
+ * texts that were read before are still valid.
  */
 export const versionOf = (parts: ReadablePartsTable, kind: MetadataKind): Buffer | undefined =>
-  new PartsReader(parts, SYSTEM_ID).get(KINDS[kind], MARK);
+  new PartsReader(parts, SYSTEM_ID).get(KINDS[kind], EMPTY_BYTES);
 
 export const hasMetadata = (parts: ReadablePartsTable): boolean =>
   METADATA_KINDS.some((kind) => versionOf(parts, kind) !== undefined);
@@ -75,7 +75,7 @@ export const isMetadataKey = (key: Buffer): boolean => METADATA_KINDS.some((kind
 /** A name and its new text; undefined removes it. Names have at least one byte. */
 export type MetadataChange = readonly [name: string, text: Uint8Array | undefined];
 
-/** The arguments of the edit `note`. `mark` must be new. */
+/** The arguments of `note`, the logged command that changes metadata. `mark` must be a new version token. */
 export const metadataArguments = (
   kind: MetadataKind,
   mark: Uint8Array,
@@ -83,7 +83,7 @@ export const metadataArguments = (
 ): readonly Uint8Array[] => [
   Buffer.of(KINDS[kind]),
   mark,
-  ...changes.flatMap(([name, text]) => [Buffer.from(name, "latin1"), text ?? MARK]),
+  ...changes.flatMap(([name, text]) => [Buffer.from(name, "latin1"), text ?? EMPTY_BYTES]),
 ];
 
 /**
@@ -95,8 +95,8 @@ export const metadataArguments = (
 const note: Edit = (space, [kind, mark, ...changes]) => {
   const metadata = new CollectionParts(space.parts, SYSTEM_ID);
   const table = kind?.[0] ?? 0;
-  chargeSteps(NOTE_STEPS);
-  // A new shard has its copy by now, and no client knows it yet. Only a missing script is sent again.
+  chargeSteps(CHANGE_STEPS);
+  // A frozen slot migration has already copied the metadata, so abort it. Clients resend a missing script anyway.
   if (table !== KINDS.scripts) space.ownership.endFreeze();
   for (let i = 0; i + 1 < changes.length; i += 2) {
     const [name, text] = [changes[i] as Buffer, changes[i + 1] as Buffer];
@@ -104,7 +104,7 @@ const note: Edit = (space, [kind, mark, ...changes]) => {
     else if (text.length > 0) metadata.put(table, name, text);
     else metadata.remove(table, name);
   }
-  metadata.put(table, MARK, mark);
+  metadata.put(table, EMPTY_BYTES, mark);
   return OK;
 };
 

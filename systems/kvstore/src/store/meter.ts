@@ -1,6 +1,6 @@
 /**
- * Measures the memory and the work of a command, and stops it at a limit. Every row that is read or written is charged
- * where it passes, so a new command is bounded without doing anything.
+ * Measures the memory and the work of a command, and stops it at a limit. The storage layer charges every row that is
+ * read or written, so a new command is bounded without any code of its own.
  *
  * The figures are estimates, and differ between members: a row costs more if it is not cached. So they must never
  * decide what an entry of the log does. They stop reads, and the primary's dry run of a write (dry-run.ts).
@@ -16,7 +16,7 @@ export interface WorkLimits {
   readonly maxBytes: number;
   /** A step takes about a microsecond: a lookup in memory, or a copy of 1 KiB. */
   readonly maxSteps: number;
-  /** Work that takes more steps moves to another thread (prepared.ts). Default: none does. */
+  /** Work that takes more steps counts as "long", and moves to another thread (prepared.ts). Default: none does. */
   readonly longSteps?: number;
 }
 
@@ -106,13 +106,13 @@ function interrupt(): never {
 
 /** The processor time after which a command moves to another thread, however few steps it has taken. */
 export const MAX_ATTEMPT_MS = 40;
-/** Shorter work is spared the system call that reads the processor time. */
+/** The processor time is read only every this many steps, since that takes a system call. */
 const UNTIMED_STEPS = 5000;
 
 /**
- * Gives up after half of `longSteps`, since an attempt that succeeds may be repeated for real, or after `maxCpuMs`, since
- * a step takes longer on a slow machine. It stops wherever `run` is then, so that must change nothing but a throwaway
- * overlay.
+ * Returns the result of `run`, or `LONG` if it is too slow for this thread: after half of `longSteps` (a successful
+ * attempt may be repeated for real), or after `maxCpuMs` (steps take longer on a slow machine). `run` is interrupted at
+ * any point, so it must change nothing but a throwaway overlay.
  */
 export function unlessLong<T>(
   { longSteps = Number.POSITIVE_INFINITY }: WorkLimits,
@@ -172,7 +172,7 @@ export function* withoutRetaining<T>(items: Iterable<T>): Generator<T> {
   }
 }
 
-/** The same for one result that keeps nothing of what `run` has read. */
+/** Refunds the memory that `run` was charged. Its result must keep nothing of what it has read. */
 export function withTemporaryMemory<T>(run: () => T): T {
   const before = current.bytes;
   const result = run();

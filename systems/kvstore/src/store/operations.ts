@@ -60,11 +60,11 @@ function putIf(space: Keyspace, args: Args): Reply {
   const flags = wordOf(arg(args, 2));
   const old = space.get(key);
   const before = old && flags.includes("G") ? valueIn(old) : null;
-  const isWanted = !(flags.includes("N") && old) && !(flags.includes("X") && !old);
-  if (isWanted && flags.includes("K")) replaceValue(space, key, old, valueIn(arg(args, 1)));
-  else if (isWanted) space.put(key, arg(args, 1));
+  const shouldSet = !(flags.includes("N") && old) && !(flags.includes("X") && !old);
+  if (shouldSet && flags.includes("K")) replaceValue(space, key, old, valueIn(arg(args, 1)));
+  else if (shouldSet) space.put(key, arg(args, 1));
   if (flags.includes("G")) return before;
-  return isWanted ? OK : null;
+  return shouldSet ? OK : null;
 }
 
 /** Stores all of the keys or none: answers 1 if none of them existed before. */
@@ -129,7 +129,7 @@ function overwrite(space: Keyspace, args: Args): Reply {
 function expireAt(space: Keyspace, args: Args): Reply {
   const key = arg(args, 0);
   const old = space.get(key);
-  if (!old || isSpared(old, text(args, 2))) return 0;
+  if (!old || isExcludedByType(old, text(args, 2))) return 0;
   const at = Number(text(args, 1));
   if (!mayExpireAt(expiryIn(old), at, text(args, 2))) return 0;
   if (at <= space.now) space.remove(key);
@@ -137,21 +137,21 @@ function expireAt(space: Keyspace, args: Args): Reply {
   return 1;
 }
 
-function mayExpireAt(current: number | undefined, wanted: number, condition: string): boolean {
+function mayExpireAt(current: number | undefined, requested: number, condition: string): boolean {
   if (condition === "NX") return current === undefined;
   if (condition === "XX") return current !== undefined;
-  if (condition === "GT") return current !== undefined && wanted > current;
-  if (condition === "LT") return current === undefined || wanted < current;
-  if (condition === "XXLT") return current !== undefined && wanted < current;
+  if (condition === "GT") return current !== undefined && requested > current;
+  if (condition === "LT") return current === undefined || requested < current;
+  if (condition === "XXLT") return current !== undefined && requested < current;
   return true;
 }
 
-const isSpared = (stored: Buffer, condition: string): boolean => condition === "STRING" && isCollection(stored);
+const isExcludedByType = (stored: Buffer, condition: string): boolean => condition === "STRING" && isCollection(stored);
 
 /** Arguments: key, condition (empty, or STRING). */
 function persist(space: Keyspace, args: Args): Reply {
   const old = space.get(arg(args, 0));
-  if (!old || isSpared(old, text(args, 1)) || expiryIn(old) === undefined) return 0;
+  if (!old || isExcludedByType(old, text(args, 1)) || expiryIn(old) === undefined) return 0;
   space.put(arg(args, 0), withExpiry(old));
   return 1;
 }
@@ -225,8 +225,8 @@ function edit(space: Keyspace, args: Args): Reply {
 }
 
 /**
- * A transaction. Arguments: the guards, then the operations, all encoded. Answers null and does nothing when a guarded
- * value has changed.
+ * A transaction. Arguments: the WATCHed keys with their digests ("guards", watch-guards.ts), then the operations, all
+ * encoded. Answers null and does nothing when a guarded value has changed.
  */
 function transaction(space: Keyspace, args: Args, query: Query): Reply {
   const inner = args.map(decodeOperation);

@@ -1,6 +1,4 @@
-/**
- * The memtable: changes that are applied but not yet written to LMDB. A later change of a key replaces the earlier one.
- */
+/** The memtable: the latest change of each key that is not yet in LMDB. "Beneath" it are older memtables and LMDB. */
 import type { Span } from "./bytes.ts";
 import { ExpiryHeap, type HeapEntry } from "./expiry-heap.ts";
 import { hashOf } from "./key-hash.ts";
@@ -16,9 +14,9 @@ import { firstExpiryIn } from "./value.ts";
 const CHANGE_BYTES = 120;
 /** New keys are inserted one by one while they are fewer than one in this many. */
 const RESORT_RATIO = 8;
-/** What it takes to find out whether a changed key is new. */
+/** The cost (meter.ts) of finding out whether a changed key is new. */
 const PEEK_STEPS = 3;
-/** What it takes to sort a changed key among the others. Up to this many, that is not charged. */
+/** The cost of sorting one changed key. It is only charged above `MAX_FREE_SORT_ROWS`. */
 const SORT_STEPS = 0.5;
 const MAX_FREE_SORT_ROWS = 100_000;
 
@@ -37,12 +35,12 @@ export const buffersOf = (...images: readonly OverlayImage[]): ArrayBuffer[] =>
     .flatMap(({ buffer }) => (buffer.byteLength > 0 ? [buffer] : []));
 
 export class Overlay {
-  /** In the order of expiry, every key beneath up to this one has a change here. */
+  /** In expiry order, all keys beneath up to this one are shadowed by changes here, so scans can start after it. */
   hiddenUntil: ExpiringKey | undefined;
   #rows = new RowLog();
   /** What was beneath changed keys, as far as it was looked up, by the key as text. */
   #before = new Map<string, Presence>();
-  #due: ExpiryHeap = this.#dueOfChanges();
+  #expiryHeap: ExpiryHeap = this.#newExpiryHeap();
   /** The changed keys as text in order, once they were needed. */
   #sorted: SortedIds | undefined;
   /** Changed keys that are not in `#sorted` yet. */
@@ -110,7 +108,7 @@ export class Overlay {
     return this.#rows.copy();
   }
 
-  /** No copy: see `RowLog.image`. */
+  /** Shares this overlay's buffers: see `RowLog.image`. */
   get image(): OverlayImage {
     return { ...this.#rows.image, hidesLower: this.#hidesLower, expiring: this.#expiring };
   }
@@ -123,15 +121,15 @@ export class Overlay {
     const sorted = image.count * RESORT_RATIO > rows.count ? undefined : this.#sorted;
     [this.#sorted, this.#unsorted] = [sorted, sorted ? this.#unsorted : []];
     const due: HeapEntry[] = [];
-    const note = (position: number, replaced: number): void => {
+    const onRow = (position: number, replaced: number): void => {
       if (replaced < 0 && sorted) this.#unsorted.push(rows.idAt(position));
       if (replaced >= 0 && this.#expiring > 0 && expiryOf(rows.storedAt(replaced)) !== undefined) this.#expiring--;
       const expiresAt = image.expiring > 0 ? expiryOf(rows.storedAt(position)) : undefined;
       if (expiresAt !== undefined) due.push({ id: rows.idAt(position), expiresAt });
     };
-    rows.absorb(image, sorted || this.#expiring + image.expiring > 0 ? note : undefined);
+    rows.absorb(image, sorted || this.#expiring + image.expiring > 0 ? onRow : undefined);
     this.#expiring += image.expiring;
-    for (const position of due) this.#due.add(position, this.#expiring);
+    for (const position of due) this.#expiryHeap.add(position, this.#expiring);
   }
 
   /** Where the key's change is, for `storedAt`; -1 if it has none. `hash` is the key's hash. */
@@ -144,23 +142,22 @@ export class Overlay {
     return this.#rows.storedAt(position, skipped);
   }
 
-  /** Where that value is. */
   spanAt(position: number, skipped = 0): Span | undefined {
     return this.#rows.spanAt(position, skipped);
   }
 
   set(key: Uint8Array, stored: Uint8Array | undefined, hash = hashOf(key)): void {
     chargeChange(key.length + (stored?.length ?? 0));
-    const expiredAt = this.#expiring > 0 ? expiryOf(this.#storedOf(key, hash)) : undefined;
-    if (expiredAt !== undefined) this.#expiring--;
+    const oldExpiresAt = this.#expiring > 0 ? expiryOf(this.#storedOf(key, hash)) : undefined;
+    if (oldExpiresAt !== undefined) this.#expiring--;
     const { count } = this.#rows;
     this.#rows.set(key, stored, hash);
-    this.#noteNew(key, count);
+    this.#trackNewKey(key, count);
     const expiresAt = expiryOf(stored);
     if (expiresAt === undefined) return;
     this.#expiring++;
     // INCR and others keep the expiry, which is there already.
-    if (expiresAt !== expiredAt) this.#due.add({ id: idOf(key), expiresAt }, this.#expiring);
+    if (expiresAt !== oldExpiresAt) this.#expiryHeap.add({ id: idOf(key), expiresAt }, this.#expiring);
   }
 
   /**
@@ -171,7 +168,7 @@ export class Overlay {
     chargeChange(key.length + length);
     const { count } = this.#rows;
     const room = this.#rows.allocate(key, length, hash);
-    this.#noteNew(key, count);
+    this.#trackNewKey(key, count);
     return room;
   }
 
@@ -180,7 +177,7 @@ export class Overlay {
     chargeChange(key.length + length);
     const { count } = this.#rows;
     const room = this.#rows.resizable(key, length, hash);
-    this.#noteNew(key, count);
+    this.#trackNewKey(key, count);
     return room;
   }
 
@@ -193,7 +190,7 @@ export class Overlay {
   clear(): void {
     this.#rows = new RowLog();
     this.#before = new Map();
-    this.#due = this.#dueOfChanges();
+    this.#expiryHeap = this.#newExpiryHeap();
     this.#sorted = undefined;
     this.#unsorted = [];
     this.#expiring = 0;
@@ -213,10 +210,10 @@ export class Overlay {
 
   /** Keys that expire before `time`, the earliest first, and those with equal expiry in key order. */
   *expiringBefore(time: number): Generator<ExpiringKey> {
-    for (const { id, expiresAt } of this.#due.before(time)) yield { key: keyOf(id), expiresAt };
+    for (const { id, expiresAt } of this.#expiryHeap.before(time)) yield { key: keyOf(id), expiresAt };
   }
 
-  #noteNew(key: Uint8Array, countBefore: number): void {
+  #trackNewKey(key: Uint8Array, countBefore: number): void {
     if (this.#sorted && this.#rows.count > countBefore) this.#unsorted.push(idOf(key));
   }
 
@@ -236,7 +233,7 @@ export class Overlay {
     return before;
   }
 
-  #dueOfChanges(): ExpiryHeap {
+  #newExpiryHeap(): ExpiryHeap {
     return new ExpiryHeap((id, expiresAt) => expiryOf(this.#storedOf(keyOf(id))) === expiresAt);
   }
 
@@ -247,7 +244,7 @@ export class Overlay {
   #inOrder(): SortedIds {
     const rows = this.#rows;
     const areManyNew = this.#unsorted.length * RESORT_RATIO > rows.count;
-    // Charged first, so that a command moves to another thread before it sorts the rows of a long write.
+    // Charged first, so that a command moves to another thread before it sorts the rows of a bulk write.
     const isLongSort = (!this.#sorted || areManyNew) && rows.count > MAX_FREE_SORT_ROWS;
     if (isLongSort && !this.#isScratch) chargeSteps(SORT_STEPS * rows.count);
     if (!this.#sorted) this.#sorted = new SortedIds(Array.from(rows.positions(), (position) => rows.idAt(position)));

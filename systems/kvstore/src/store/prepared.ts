@@ -3,8 +3,8 @@
  * throwaway overlay of the data, and applying it then only adopts the changed rows. Until then the store is untouched,
  * so reads go on and see the state before the entry.
  *
- * Nothing depends on it. The same code makes the same rows from the same data, so a member that applies the entry
- * unprepared, or is of an earlier version, has the same result.
+ * This is only an optimization. The same code makes the same rows from the same data, so a member that applies the
+ * entry unprepared, or is of an earlier version, has the same result.
  */
 
 import { EMPTY } from "../buffers.ts";
@@ -17,7 +17,7 @@ import type { TableSet } from "./lmdb-file.ts";
 import { OPERATIONS, operation } from "./operations.ts";
 import { FIELD_TIMES_BYTES, MAX_HEADER_BYTES } from "./value.ts";
 
-/** The first operation of a long entry. It removes no keys, in all versions, and no client can send it. */
+/** Marks a slow ("long") entry as its first operation: a DEL of no keys, which does nothing and no client can send. */
 export const LONG_MARK: Operation = operation("remove");
 
 const MARK_BYTES = encodeOperation(LONG_MARK);

@@ -4,7 +4,7 @@ import { type Reply, replyBytes } from "../reply.ts";
 
 /** How much of the answers to earlier entries one call of `apply` keeps. */
 const KEPT_REPLY_BYTES = 32 * 1024 * 1024;
-/** The answers to an entry that removes expired keys are smaller, and displace none. */
+/** Replies up to this size, such as those of expiry entries, never cause earlier ones to be dropped. */
 const SMALL_REPLY_BYTES = 1024;
 
 /**

@@ -1,7 +1,7 @@
 /** The state of a restore that is being uploaded, and the outcome of a finished one (staged-restore.ts). */
 import type { TableSet } from "./lmdb-file.ts";
 
-/** A staged restore whose content is still being staged. */
+/** A restore whose data is still being uploaded. */
 export interface PendingRestore {
   readonly id: string;
   /** The epoch of the primary to which the client is connected. */
@@ -16,11 +16,11 @@ export interface FinishedRestore {
   readonly keys: number;
 }
 
-/** Everything beside the rows on which all members agree. */
+/** The replicated state of restores. */
 export interface StagedRestoreState {
   /** The set of LMDB tables (lmdb-file.ts) that clients read. */
   readonly live: TableSet;
   readonly staged?: PendingRestore | undefined;
-  /** The most recent ones, the newest last. */
+  /** The most recently finished restores, the newest last. */
   readonly replaced: readonly FinishedRestore[];
 }

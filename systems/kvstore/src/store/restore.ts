@@ -33,13 +33,13 @@ export async function installSnapshot(
   dir: string,
 ): Promise<number> {
   let timeMs = 0;
-  let restoreState = NONE;
+  let restoreState = NO_RESTORES;
   let features: FormatFeatures = "none";
-  empty(lmdb, tables, markRestoring);
+  wipe(lmdb, tables, markRestoring);
   try {
     for await (const part of decodeSnapshot(chunks)) {
       if ("header" in part) {
-        ({ timeMs, replacement: restoreState = NONE } = part.header);
+        ({ timeMs, replacement: restoreState = NO_RESTORES } = part.header);
         if (part.header.hasShardsFormat) features = "shards";
         else if (part.header.areas) features = "databases";
       } else if (lmdb.isFull) throw diskFull(dir);
@@ -49,7 +49,7 @@ export async function installSnapshot(
       }
     }
   } catch (error) {
-    empty(lmdb, tables, unmarkRestoring);
+    wipe(lmdb, tables, unmarkRestoring);
     throw error;
   } finally {
     renew(tables);
@@ -67,19 +67,19 @@ export async function installSnapshot(
 /** Empties the store if a restore was interrupted. Returns whether one was. Call this once the store is open. */
 export function clearInterruptedRestore(lmdb: LmdbFile, tables: LmdbTables): boolean {
   if (!isRestoring(lmdb.meta)) return false;
-  empty(lmdb, tables, unmarkRestoring);
+  wipe(lmdb, tables, unmarkRestoring);
   return true;
 }
 
-const NONE: StagedRestoreState = { live: 0, replaced: [] };
+const NO_RESTORES: StagedRestoreState = { live: 0, replaced: [] };
 
-function empty(lmdb: LmdbFile, tables: LmdbTables, setMark: (meta: LmdbFile["meta"]) => void): void {
+function wipe(lmdb: LmdbFile, tables: LmdbTables, updateRestoringFlag: (meta: LmdbFile["meta"]) => void): void {
   lmdb.transact(() => {
     for (const space of tables) space.clear();
-    writePosition(lmdb.meta, { epoch: 0, index: 0 }, NONE.live, "none");
-    writeRestoreState(lmdb.meta, NONE);
+    writePosition(lmdb.meta, { epoch: 0, index: 0 }, NO_RESTORES.live, "none");
+    writeRestoreState(lmdb.meta, NO_RESTORES);
     writeTime(lmdb.meta, 0);
-    setMark(lmdb.meta);
+    updateRestoringFlag(lmdb.meta);
   });
 }
 

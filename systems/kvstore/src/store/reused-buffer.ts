@@ -2,8 +2,8 @@
 const SHORT_BYTES = 256;
 
 /**
- * For a walk over millions of short rows, which would spend most of its time on making and collecting Buffers. What a
- * method returns is valid until the next call.
+ * A scratch buffer for scans over millions of short rows, which would otherwise spend most of their time on allocation.
+ * What a method returns is valid until the next call.
  */
 export class ReusedBuffer {
   readonly #bytes = Buffer.allocUnsafeSlow(SHORT_BYTES);

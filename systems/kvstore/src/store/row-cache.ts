@@ -3,9 +3,9 @@
  * call into native code, a copy and a checksum.
  *
  * The cache is a list of append-only logs (row-log.ts), the newest first. A full log, or one that the LMDB writer
- * hands over, moves the others back, and the last ones are forgotten when there is no more room. A row that is used in
- * the older half of the logs is copied into the newest one. This keeps the rows in use about as well as an LRU list
- * would, but a hit in the newer half changes nothing.
+ * hands over, moves the others back, and the oldest are evicted when there is no more room. A row that is used in the
+ * older half of the logs is copied into the newest one. This keeps the rows in use about as well as an LRU list would,
+ * but a hit in the newer half changes nothing.
  */
 import { type Span, spanOf } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
@@ -59,10 +59,10 @@ export class RowCache {
   }
 
   /** Call this before the row changes. */
-  drop(key: Uint8Array, known?: number): void {
+  drop(key: Uint8Array, knownHash?: number): void {
     if (this.#logs.every(({ count }) => count === 0)) return;
-    const hash = known ?? hashOf(key);
-    // The row's bytes stay counted until its log is forgotten. At worst, that happens early.
+    const hash = knownHash ?? hashOf(key);
+    // The row's bytes stay counted until its log is evicted. At worst, that happens early.
     for (const log of this.#logs) log.forget(key, hash);
   }
 
@@ -70,7 +70,7 @@ export class RowCache {
   adopt(written: RowLog): void {
     if (written.sizeBytes > this.#maxBytes) this.clear();
     else if (written.count < MIN_ADOPTED_ROWS) written.each((key, stored, hash) => this.#add(key, stored, hash));
-    else this.#begin(written);
+    else this.#pushLog(written);
   }
 
   clear(): void {
@@ -84,12 +84,12 @@ export class RowCache {
       return;
     }
     const newest = this.#logs[0] as RowLog;
-    if (memoryOf(newest) + sizeBytes > this.#maxBytes / MAX_LOGS) this.#begin(new RowLog());
+    if (memoryOf(newest) + sizeBytes > this.#maxBytes / MAX_LOGS) this.#pushLog(new RowLog());
     (this.#logs[0] as RowLog).set(key, row, hash);
   }
 
   /** Puts the log in front, and keeps as many of the others as there is room for beside a full newest log. */
-  #begin(newest: RowLog): void {
+  #pushLog(newest: RowLog): void {
     let leftBytes = this.#maxBytes - Math.max(memoryOf(newest), this.#maxBytes / MAX_LOGS);
     const older = this.#logs.slice(0, MAX_LOGS - 1);
     const firstWithoutRoom = older.findIndex((log) => {

@@ -1,14 +1,14 @@
 /**
- * The binary format of the in-memory rows of a RowLog (row-log.ts), also for transfer to other threads. A log is stored
- * in buffers ("parts") of `PART_BYTES`.
+ * Encodes and decodes the rows of a RowLog (row-log.ts), the append-only in-memory log of recent writes. Other threads
+ * read the same bytes. The rows lie back to back in buffers ("parts") of up to `PART_BYTES`:
  *
- *     (length of the key (varint) | 0 for removed, or 1 + length of the stored value (varint) | key | stored value)*
+ *     key length (varint) | value size (varint) | key | stored value
  *
- * A row's position is the number of its part times `PART_BYTES`, plus its offset in the part. A row that is longer than a
- * part gets a part of its own.
+ * The value size is the value's length plus 1, or 0 for a tombstone (a deleted key). A row's position is its part's
+ * index times `PART_BYTES`, plus its offset (`at`) in the part. A row longer than a part gets a part of its own.
  *
- * A resizable row has room for a string of `RESIZABLE_BYTES`, whose length changes in place. Its second length always
- * takes three bytes, which no other row's length below 2^14 does.
+ * A resizable row reserves `RESIZABLE_BYTES`, so that its value can grow in place. It is recognized by its value size,
+ * which is padded to three bytes that end in 0. No ordinary varint ends that way.
  */
 import { type Span, varintAt, varintEnd } from "./bytes.ts";
 import { Views } from "./views.ts";
@@ -23,9 +23,10 @@ export interface Part<Bytes extends Uint8Array = Buffer<ArrayBuffer>> {
   staleBytes: number;
 }
 
-/** A whole log in which no row was forgotten. */
+/** A RowLog's buffers, for another thread. The log must have no keys dropped by `RowLog.forget`. */
 export interface RowImage {
   readonly parts: readonly Part<Uint8Array<ArrayBuffer>>[];
+  /** The hash table, two numbers per slot: the key's hash, then its newest row's position plus 1 (0: a free slot). */
   readonly table: Int32Array<ArrayBuffer>;
   readonly count: number;
 }
@@ -36,14 +37,14 @@ export const copyOfImage = ({ parts, table, count }: RowImage): RowImage => ({
   count,
 });
 
-export function writeResizableMark(bytes: Buffer, mark: number, at: number): void {
-  bytes[at] = 0x80 | (mark & 0x7f);
-  bytes[at + 1] = 0x80 | (mark >>> 7);
+export function writePaddedSize(bytes: Buffer, valueSize: number, at: number): void {
+  bytes[at] = 0x80 | (valueSize & 0x7f);
+  bytes[at + 1] = 0x80 | (valueSize >>> 7);
   bytes[at + 2] = 0;
 }
 
-export const isResizableAt = (bytes: Buffer, markAt: number): boolean =>
-  (bytes[markAt] as number) >= 0x80 && (bytes[markAt + 1] as number) >= 0x80 && bytes[markAt + 2] === 0;
+export const isResizableAt = (bytes: Buffer, valueSizeAt: number): boolean =>
+  (bytes[valueSizeAt] as number) >= 0x80 && (bytes[valueSizeAt + 1] as number) >= 0x80 && bytes[valueSizeAt + 2] === 0;
 
 /** The copy for the thread that writes to LMDB. */
 export interface RowCopy {
@@ -53,7 +54,7 @@ export interface RowCopy {
 
 export interface ChangedRow {
   readonly key: Buffer;
-  /** Undefined for a removal. */
+  /** Undefined for a tombstone. */
   readonly stored: Buffer | undefined;
 }
 
@@ -63,26 +64,27 @@ export function* newestRows({ parts, positions }: RowCopy): Generator<ChangedRow
   for (const position of inKeyOrder(views, positions)) {
     const part = views[position >>> PART_BITS] as Views;
     const at = position & (PART_BYTES - 1);
-    const markAt = varintEnd(part.bytes, at);
-    const keyAt = varintEnd(part.bytes, markAt);
+    const valueSizeAt = varintEnd(part.bytes, at);
+    const keyAt = varintEnd(part.bytes, valueSizeAt);
     const keyLength = varintAt(part.bytes, at);
-    const mark = varintAt(part.bytes, markAt);
-    yield { key: part.of(keyAt, keyLength), stored: mark === 0 ? undefined : part.of(keyAt + keyLength, mark - 1) };
+    const valueSize = varintAt(part.bytes, valueSizeAt);
+    const stored = valueSize === 0 ? undefined : part.of(keyAt + keyLength, valueSize - 1);
+    yield { key: part.of(keyAt, keyLength), stored };
   }
 }
 
 function inKeyOrder(parts: readonly Views[], positions: Int32Array): Int32Array {
   const partOf = (position: number): Buffer => (parts[position >>> PART_BITS] as Views).bytes;
-  const asSet = positions.toSorted();
-  const followsLast = (position: number, i: number): boolean => {
-    const last = asSet[i - 1] as number;
-    return isBefore(partOf(last), last & (PART_BYTES - 1), partOf(position), position & (PART_BYTES - 1));
+  const writeOrder = positions.toSorted();
+  const followsPrevious = (position: number, i: number): boolean => {
+    const previous = writeOrder[i - 1] as number;
+    return isBefore(partOf(previous), previous & (PART_BYTES - 1), partOf(position), position & (PART_BYTES - 1));
   };
-  // A move of slots and a restore set their rows in key order.
-  if (asSet.every((position, i) => i === 0 || followsLast(position, i))) return asSet;
-  const ids = Array.from(asSet, (position) => idIn(partOf(position), position & (PART_BYTES - 1)));
-  const indexes = ids.map((_, index) => index).sort((a, b) => ((ids[a] as string) < (ids[b] as string) ? -1 : 1));
-  return asSet.map((_, i) => asSet[indexes[i] as number] as number);
+  // Slot migrations and restores already write their rows in key order.
+  if (writeOrder.every((position, i) => i === 0 || followsPrevious(position, i))) return writeOrder;
+  const keys = Array.from(writeOrder, (position) => keyTextIn(partOf(position), position & (PART_BYTES - 1)));
+  const indexes = keys.map((_, index) => index).sort((a, b) => ((keys[a] as string) < (keys[b] as string) ? -1 : 1));
+  return writeOrder.map((_, i) => writeOrder[indexes[i] as number] as number);
 }
 
 /** Whether the key of the first row sorts before that of the second. */
@@ -112,20 +114,20 @@ export function keyIn(bytes: Buffer, at: number): Buffer {
   return bytes.subarray(start, start + varintAt(bytes, at));
 }
 
-export function idIn(bytes: Buffer, at: number): string {
+export function keyTextIn(bytes: Buffer, at: number): string {
   const start = varintEnd(bytes, varintEnd(bytes, at));
   return bytes.toString("latin1", start, start + varintAt(bytes, at));
 }
 
-export function storedIn(bytes: Buffer, at: number, skipped = 0): Buffer | undefined {
-  const span = spanIn(bytes, at, skipped);
+export function storedValueIn(bytes: Buffer, at: number, skipped = 0): Buffer | undefined {
+  const span = valueSpanIn(bytes, at, skipped);
   return span && bytes.subarray(span.start, span.end);
 }
 
-export function spanIn(bytes: Buffer, at: number, skipped: number): Span | undefined {
-  const markAt = varintEnd(bytes, at);
-  const mark = varintAt(bytes, markAt);
-  if (mark === 0) return undefined;
-  const start = varintEnd(bytes, markAt) + varintAt(bytes, at);
-  return { bytes, start: start + skipped, end: start + mark - 1 };
+export function valueSpanIn(bytes: Buffer, at: number, skipped: number): Span | undefined {
+  const valueSizeAt = varintEnd(bytes, at);
+  const valueSize = varintAt(bytes, valueSizeAt);
+  if (valueSize === 0) return undefined;
+  const start = varintEnd(bytes, valueSizeAt) + varintAt(bytes, at);
+  return { bytes, start: start + skipped, end: start + valueSize - 1 };
 }

@@ -1,22 +1,22 @@
 /**
  * An append-only log of key-value rows in memory, with a hash table that finds the newest row of each key. Neither a
  * row nor its key is an object: for a hundred thousand rows, the garbage collector sees only a few buffers, and a
- * lookup creates no string. row-format.ts describes the bytes.
+ * lookup creates no string. The rows are in a list of buffers ("parts"); row-format.ts describes their bytes.
  */
 import { copyInto } from "../buffers.ts";
 import { type Span, varintAt, varintEnd, varintSize, writeVarint } from "./bytes.ts";
 import {
-  idIn,
   isResizableAt,
   keyIn,
+  keyTextIn,
   PART_BITS,
   PART_BYTES,
   type Part,
   type RowCopy,
   type RowImage,
-  spanIn,
-  storedIn,
-  writeResizableMark,
+  storedValueIn,
+  valueSpanIn,
+  writePaddedSize,
 } from "./row-format.ts";
 import { NO_EXPIRY_TAG } from "./value.ts";
 
@@ -25,34 +25,31 @@ const FIRST_PART_BYTES = 4096;
 const FIRST_SLOTS = 64;
 /** As much as a leaf of a B-tree may hold (collections/runs.ts). */
 const RESIZABLE_BYTES = 2048;
-const RESIZABLE_MARK_BYTES = 3;
-/**
- * Marks a forgotten row in the table. The slot must stay taken: rows after it may have been put there because of it.
- */
-const FORGOTTEN = -1;
+const PADDED_SIZE_BYTES = 3;
+/** A slot whose key was dropped by `forget`. It can't become free, since linear probing would stop there. */
+const DELETED_SLOT = -1;
 
-/** Stands where a part was dropped. */
+/** The placeholder for a freed part. */
 const NO_PART: Part = { bytes: Buffer.alloc(0), usedBytes: 0, staleBytes: 0 };
 
 export class RowLog {
   readonly #parts: Part[] = [];
-  /** The number of the part that takes new rows. */
-  #last = 0;
-  /** The numbers of dropped parts, for new ones. */
-  readonly #unused: number[] = [];
+  /** The index of the part to which rows are appended. */
+  #activePart = 0;
+  /** The indexes of freed parts, for reuse. */
+  readonly #freeParts: number[] = [];
   /**
    * A hash table with open addressing. Each slot is a pair: the key's hash, and the position of its newest row plus 1, or
    * 0 if the slot is free.
    */
   #table = new Int32Array(0);
-  /** Slots that are not free, including forgotten ones. */
-  #taken = 0;
+  /** Slots that are not free, including deleted ones. */
+  #usedSlots = 0;
   #count = 0;
   #sizeBytes = 0;
   /** Bytes of rows that were replaced and are still there. */
   #staleBytes = 0;
 
-  /** The number of keys. */
   get count(): number {
     return this.#count;
   }
@@ -69,7 +66,7 @@ export class RowLog {
 
   /** Copies the row into the log. An undefined value is logged as a removal. */
   set(key: Uint8Array, stored: Uint8Array | undefined, hash: number): void {
-    const { bytes, usedBytes } = this.#begin(key, stored ? stored.length + 1 : 0, hash);
+    const { bytes, usedBytes } = this.#appendRow(key, stored ? stored.length + 1 : 0, hash);
     if (stored) copyInto(bytes, stored, usedBytes - stored.length);
   }
 
@@ -78,7 +75,7 @@ export class RowLog {
    * once.
    */
   allocate(key: Uint8Array, length: number, hash: number): Buffer {
-    const { bytes, usedBytes } = this.#begin(key, length + 2, hash);
+    const { bytes, usedBytes } = this.#appendRow(key, length + 2, hash);
     bytes[usedBytes - length - 1] = NO_EXPIRY_TAG;
     return bytes.subarray(usedBytes - length, usedBytes);
   }
@@ -86,7 +83,7 @@ export class RowLog {
   /** Like `allocate`, for a string that `splice` will change often. */
   resizable(key: Uint8Array, length: number, hash: number): Buffer {
     if (length > RESIZABLE_BYTES) return this.allocate(key, length, hash);
-    const { bytes, usedBytes } = this.#begin(key, length + 2, hash, true);
+    const { bytes, usedBytes } = this.#appendRow(key, length + 2, hash, true);
     const start = usedBytes - RESIZABLE_BYTES;
     bytes[start - 1] = NO_EXPIRY_TAG;
     return bytes.subarray(start, start + length);
@@ -99,36 +96,36 @@ export class RowLog {
   splice(position: number, from: number, to: number, length: number): Span | undefined {
     const { bytes } = this.#parts[position >>> PART_BITS] as Part;
     const at = position & (PART_BYTES - 1);
-    const markAt = varintEnd(bytes, at);
-    if (!isResizableAt(bytes, markAt)) return undefined;
-    const before = varintAt(bytes, markAt) - 2;
+    const valueSizeAt = varintEnd(bytes, at);
+    if (!isResizableAt(bytes, valueSizeAt)) return undefined;
+    const before = varintAt(bytes, valueSizeAt) - 2;
     const after = before - (to - from) + length;
     if (after > RESIZABLE_BYTES) return undefined;
-    const start = markAt + RESIZABLE_MARK_BYTES + varintAt(bytes, at) + 1;
+    const start = valueSizeAt + PADDED_SIZE_BYTES + varintAt(bytes, at) + 1;
     if (to - from !== length) bytes.copyWithin(start + from + length, start + to, start + before);
-    writeResizableMark(bytes, after + 2, markAt);
+    writePaddedSize(bytes, after + 2, valueSizeAt);
     return { bytes, start, end: start + after };
   }
 
-  /** Forgets the key's row, even if it is a removal. */
+  /** Drops the key from the hash table. Unlike `set` without a value, this leaves no tombstone. */
   forget(key: Uint8Array, hash: number): void {
     if (this.#count === 0) return;
     const slot = this.#slotOf(key, hash);
     if (this.#table[slot + 1] === 0) return;
-    this.#table[slot + 1] = FORGOTTEN;
+    this.#table[slot + 1] = DELETED_SLOT;
     this.#count--;
   }
 
   /** A view of the stored value without its first `skipped` bytes; undefined for a removal. */
   storedAt(position: number, skipped = 0): Buffer | undefined {
     const { bytes } = this.#parts[position >>> PART_BITS] as Part;
-    return storedIn(bytes, position & (PART_BYTES - 1), skipped);
+    return storedValueIn(bytes, position & (PART_BYTES - 1), skipped);
   }
 
   /** Where the stored value is, without its first `skipped` bytes; undefined for a removal. */
   spanAt(position: number, skipped = 0): Span | undefined {
     const { bytes } = this.#parts[position >>> PART_BITS] as Part;
-    return spanIn(bytes, position & (PART_BYTES - 1), skipped);
+    return valueSpanIn(bytes, position & (PART_BYTES - 1), skipped);
   }
 
   isPresentAt(position: number): boolean {
@@ -138,7 +135,7 @@ export class RowLog {
 
   /** The key as text, which sorts as its bytes do. */
   idAt(position: number): string {
-    return idIn((this.#parts[position >>> PART_BITS] as Part).bytes, position & (PART_BYTES - 1));
+    return keyTextIn((this.#parts[position >>> PART_BITS] as Part).bytes, position & (PART_BYTES - 1));
   }
 
   /** The positions of the newest row of each key, in no particular order. */
@@ -189,24 +186,24 @@ export class RowLog {
     const isEmpty = this.#parts.length === 0;
     const numbers = parts.map((part) => (isEmpty || part.usedBytes > 0 ? this.#adopt(part) : -1));
     if (isEmpty && !each) {
-      [this.#table, this.#taken, this.#count] = [table, count, count];
+      [this.#table, this.#usedSlots, this.#count] = [table, count, count];
       return;
     }
-    if (4 * (this.#taken + count) > this.#table.length) this.#grow(2 * (this.#count + count));
+    if (4 * (this.#usedSlots + count) > this.#table.length) this.#grow(2 * (this.#count + count));
     for (let from = 0; from < table.length; from += 2) {
       if ((table[from + 1] as number) <= 0) continue;
       const hash = table[from] as number;
-      const there = (table[from + 1] as number) - 1;
-      const position = ((numbers[there >>> PART_BITS] as number) << PART_BITS) + (there & (PART_BYTES - 1));
+      const oldPosition = (table[from + 1] as number) - 1;
+      const position = ((numbers[oldPosition >>> PART_BITS] as number) << PART_BITS) + (oldPosition & (PART_BYTES - 1));
       const slot = this.#slotOfRow(position, hash);
       each?.(position, (this.#table[slot + 1] as number) - 1);
-      this.#take(slot, hash, position);
+      this.#setSlot(slot, hash, position);
     }
   }
 
-  /** Returns the part's number here. */
+  /** Adds another log's part. Returns its index in this log. */
   #adopt({ bytes, usedBytes, staleBytes }: RowImage["parts"][number]): number {
-    const number = this.#unused.pop() ?? this.#parts.length;
+    const number = this.#freeParts.pop() ?? this.#parts.length;
     this.#parts[number] = { bytes: Buffer.from(bytes.buffer, 0, bytes.length), usedBytes, staleBytes };
     this.#sizeBytes += usedBytes;
     this.#staleBytes += staleBytes;
@@ -220,42 +217,42 @@ export class RowLog {
   }
 
   /** Writes a row except for its stored value. Returns the part, whose used bytes end with the row. */
-  #begin(key: Uint8Array, mark: number, hash: number, isResizable = false): Part {
-    const storedBytes = isResizable ? RESIZABLE_BYTES + 1 : Math.max(0, mark - 1);
-    const markBytes = isResizable ? RESIZABLE_MARK_BYTES : varintSize(mark);
-    const length = varintSize(key.length) + markBytes + key.length + storedBytes;
+  #appendRow(key: Uint8Array, valueSize: number, hash: number, isResizable = false): Part {
+    const storedBytes = isResizable ? RESIZABLE_BYTES + 1 : Math.max(0, valueSize - 1);
+    const sizeFieldBytes = isResizable ? PADDED_SIZE_BYTES : varintSize(valueSize);
+    const length = varintSize(key.length) + sizeFieldBytes + key.length + storedBytes;
     const part = this.#partFor(length);
-    this.#record(key, hash, (this.#last << PART_BITS) + part.usedBytes);
-    const markAt = writeVarint(part.bytes, key.length, part.usedBytes);
-    if (isResizable) writeResizableMark(part.bytes, mark, markAt);
-    else writeVarint(part.bytes, mark, markAt);
-    copyInto(part.bytes, key, markAt + markBytes);
+    this.#indexRow(key, hash, (this.#activePart << PART_BITS) + part.usedBytes);
+    const valueSizeAt = writeVarint(part.bytes, key.length, part.usedBytes);
+    if (isResizable) writePaddedSize(part.bytes, valueSize, valueSizeAt);
+    else writeVarint(part.bytes, valueSize, valueSizeAt);
+    copyInto(part.bytes, key, valueSizeAt + sizeFieldBytes);
     part.usedBytes += length;
     this.#sizeBytes += length;
     return part;
   }
 
   #partFor(length: number): Part {
-    const last = this.#parts[this.#last];
+    const last = this.#parts[this.#activePart];
     if (last && last.usedBytes + length <= last.bytes.length) return last;
-    const wanted = last ? Math.min(PART_BYTES, 4 * last.bytes.length) : FIRST_PART_BYTES;
-    const part = { bytes: Buffer.allocUnsafeSlow(Math.max(wanted, length)), usedBytes: 0, staleBytes: 0 };
-    this.#last = this.#unused.pop() ?? this.#parts.length;
-    this.#parts[this.#last] = part;
+    const partBytes = last ? Math.min(PART_BYTES, 4 * last.bytes.length) : FIRST_PART_BYTES;
+    const part = { bytes: Buffer.allocUnsafeSlow(Math.max(partBytes, length)), usedBytes: 0, staleBytes: 0 };
+    this.#activePart = this.#freeParts.pop() ?? this.#parts.length;
+    this.#parts[this.#activePart] = part;
     return part;
   }
 
-  #record(key: Uint8Array, hash: number, position: number): void {
-    if (4 * (this.#taken + 1) > this.#table.length) this.#grow(4 * this.#count);
-    this.#take(this.#slotOf(key, hash), hash, position);
+  #indexRow(key: Uint8Array, hash: number, position: number): void {
+    if (4 * (this.#usedSlots + 1) > this.#table.length) this.#grow(4 * this.#count);
+    this.#setSlot(this.#slotOf(key, hash), hash, position);
   }
 
-  #take(slot: number, hash: number, position: number): void {
+  #setSlot(slot: number, hash: number, position: number): void {
     const old = this.#table[slot + 1] as number;
     if (old === 0) {
-      this.#taken++;
+      this.#usedSlots++;
       this.#count++;
-    } else this.#noteReplaced(old - 1);
+    } else this.#countStale(old - 1);
     this.#table[slot] = hash;
     this.#table[slot + 1] = position + 1;
   }
@@ -264,15 +261,15 @@ export class RowLog {
    * Drops a part once all of its rows were replaced. Otherwise each change of a bit in a long string would take the
    * string's length in memory until the next write to LMDB.
    */
-  #noteReplaced(position: number): void {
+  #countStale(position: number): void {
     const number = position >>> PART_BITS;
     const part = this.#parts[number] as Part;
     const length = this.#lengthAt(position);
     part.staleBytes += length;
     this.#staleBytes += length;
-    if (part.staleBytes < part.usedBytes || number === this.#last) return;
+    if (part.staleBytes < part.usedBytes || number === this.#activePart) return;
     this.#parts[number] = NO_PART;
-    this.#unused.push(number);
+    this.#freeParts.push(number);
     this.#staleBytes -= part.usedBytes;
     this.#sizeBytes -= part.usedBytes;
   }
@@ -280,9 +277,11 @@ export class RowLog {
   #lengthAt(position: number): number {
     const { bytes } = this.#parts[position >>> PART_BITS] as Part;
     const at = position & (PART_BYTES - 1);
-    const markAt = varintEnd(bytes, at);
-    const start = varintEnd(bytes, markAt);
-    const storedBytes = isResizableAt(bytes, markAt) ? RESIZABLE_BYTES + 1 : Math.max(0, varintAt(bytes, markAt) - 1);
+    const valueSizeAt = varintEnd(bytes, at);
+    const start = varintEnd(bytes, valueSizeAt);
+    const storedBytes = isResizableAt(bytes, valueSizeAt)
+      ? RESIZABLE_BYTES + 1
+      : Math.max(0, varintAt(bytes, valueSizeAt) - 1);
     return start - at + varintAt(bytes, at) + storedBytes;
   }
 
@@ -292,11 +291,11 @@ export class RowLog {
     const mask = table.length - 1;
     for (let slot = (hash << 1) & mask; ; slot = (slot + 2) & mask) {
       const position = table[slot + 1] as number;
-      if (position === 0 || (position > 0 && table[slot] === hash && this.#isAt(position - 1, key))) return slot;
+      if (position === 0 || (position > 0 && table[slot] === hash && this.#hasKeyAt(position - 1, key))) return slot;
     }
   }
 
-  /** The same for the key of a row. Most rows are of new keys, which need not be read. */
+  /** Like `#slotOf`, for the key of the row at `position`. The key is only read if its hash is in the table. */
   #slotOfRow(position: number, hash: number): number {
     const table = this.#table;
     const mask = table.length - 1;
@@ -306,7 +305,7 @@ export class RowLog {
     return this.#slotOf(keyIn((this.#parts[position >>> PART_BITS] as Part).bytes, position & (PART_BYTES - 1)), hash);
   }
 
-  #isAt(position: number, key: Uint8Array): boolean {
+  #hasKeyAt(position: number, key: Uint8Array): boolean {
     const { bytes } = this.#parts[position >>> PART_BITS] as Part;
     const start = position & (PART_BYTES - 1);
     const { length } = key;
@@ -328,6 +327,6 @@ export class RowLog {
       table[slot + 1] = old[from + 1] as number;
     }
     this.#table = table;
-    this.#taken = this.#count;
+    this.#usedSlots = this.#count;
   }
 }

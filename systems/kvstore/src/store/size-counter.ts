@@ -1,7 +1,7 @@
 /**
  * Counts the bytes of a table's rows, for `maxmemory`. The count is not stored, since every write would then have to
- * look up the row that it replaces, with or without a bound. So it begins with a walk over the table, in slices. Changes
- * behind the walk are counted as they happen, and the walk finds the others.
+ * look up the row that it replaces, even without `maxmemory`. So it begins with a walk over the table, in slices.
+ * Changes to rows that the walk has passed are counted as they happen.
  *
  * Invariant: `bytes` is exact for the rows that the walk has passed. So it is never too high, and once the walk has
  * ended it is the same on every member with the same data.

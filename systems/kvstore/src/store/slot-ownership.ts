@@ -4,7 +4,7 @@
  * lagging replica. An unsharded store has no record, and nothing is checked.
  *
  *     0 (48 bit) | 16                      the record, as JSON
- *     0 (48 bit) | 17 | batch (48 bit)     a piece of a long value that is coming in (import.ts)
+ *     0 (48 bit) | 17 | batch (48 bit)     a piece of a large value being migrated here (slots/import.ts)
  */
 import { KvStoreError } from "../errors.ts";
 import { afterFlush, applyChange, ownSlots, type ShardRecord } from "../shards/record.ts";
@@ -23,6 +23,7 @@ export const RECORD_KEY = Buffer.of(0, 0, 0, 0, 0, 0, RECORD);
 /** Whether the row of the parts is one of the above, which no backup has. */
 export const isSlotsRow = (key: Buffer): boolean => (key[6] === RECORD || key[6] === PIECES) && isSystemRow(key);
 
+/** A slot is another shard's, or this shard's, or this shard's but write-blocked for the end of a migration. */
 const [FOREIGN, OPEN, FROZEN] = [0, 1, 2];
 /** The search for expired keys skips at most this many foreign or frozen keys. Later keys wait until those are gone. */
 const MAX_SKIPPED_KEYS = 4096;
@@ -108,7 +109,7 @@ export class SlotOwnership implements KeyspaceOwnership {
     return this.#stateOf(key) === FOREIGN;
   }
 
-  /** Whether walks must leave out foreign keys. */
+  /** Whether keys of other shards' slots may be stored here (incoming or left over), which scans must hide. */
   get hasHidden(): boolean {
     const record = this.record;
     return record !== undefined && (record.hasLeftovers || record.incoming !== undefined);
@@ -125,8 +126,8 @@ export class SlotOwnership implements KeyspaceOwnership {
   }
 
   /**
-   * The same before a change. The server holds back writes to a frozen slot. One that comes anyway can't be refused here,
-   * since it may have changed parts already. So it ends the move, whose target does not have it.
+   * Like `checkRead`, before a write. The server holds back writes to a frozen slot. One that comes anyway can't be
+   * refused here, since it may have changed rows already. So it aborts the migration, whose target would miss it.
    */
   checkWrite(key: Uint8Array, database: number): void {
     const record = this.record;
@@ -137,7 +138,7 @@ export class SlotOwnership implements KeyspaceOwnership {
     if (state === FROZEN) this.endFreeze();
   }
 
-  /** Gives up a frozen move. Call this for a change that its target may need, and would not get any more. */
+  /** Aborts a frozen migration. Call this for a change that its target may need, and would not get any more. */
   endFreeze(): void {
     const { record } = this;
     if (record?.outgoing?.stage !== "frozen") return;
@@ -148,7 +149,7 @@ export class SlotOwnership implements KeyspaceOwnership {
     if (this.record) throw ONE_DATABASE;
   }
 
-  /** Of keys in order of expiry, those that may be reaped. A target's rows must stay as the source has sent them. */
+  /** Filters the keys that may be deleted on expiry. A migration's target must keep rows as the source sent them. */
   reapable(keys: Iterable<ExpiringKey>): Iterable<ExpiringKey> {
     return this.hasHidden || this.record?.outgoing?.stage === "frozen" ? this.#openKeys(keys) : keys;
   }

@@ -5,14 +5,13 @@
  *     frame = payload length (32 bit) | CRC-32 of the payload (32 bit) | payload
  *     payload = "H" magic, version, epoch, index, time (48 bit each)      first
  *             | "R" (key, stored value)*, each length-prefixed            any number
- *             | "P" the same, parts of collections any number; at least one where there are collections
+ *             | "P" the same, for rows of large collections               at least one if there are collections
  *             | "S" and "Q" as "R" and "P", of a restore that is under way
  *             | "E" number of rows (48 bit)                               last: without it the snapshot was cut short
  *
- * Only members need to know of restores. In the header that they send each other, the state of restores follows as
- * length-prefixed JSON. If there are databases other than 0, the version is 2, and before that comes the physical
- * database of each database (databases/directory.ts) in the same form. Version 3 is for data with the mark of
- * format-mark.ts; it always has that item, which may be null.
+ * The header ends with optional items of length-prefixed JSON. First comes the database map (databases/directory.ts),
+ * in version 2 (databases other than 0) and version 3 (format-mark.ts; it may be null). Then comes the state of
+ * restores in a snapshot for a replica, or null and the slots in a shard's backup.
  */
 import { crc32 } from "node:zlib";
 import { KvStoreError } from "../errors.ts";
@@ -147,14 +146,14 @@ function headerFrame({
     ...(magic === MAGIC ? [] : [physicalDbs ?? null]),
     ...(slots ? [null, slots] : replacement ? [replacement] : []),
   ];
-  const more = items.map((value) => Buffer.from(JSON.stringify(value)));
+  const jsonItems = items.map((value) => Buffer.from(JSON.stringify(value)));
   const frame = Buffer.alloc(
-    PREFIX_BYTES + 1 + MAGIC.length + 18 + more.reduce((sum, text) => sum + sizedLength(text), 0),
+    PREFIX_BYTES + 1 + MAGIC.length + 18 + jsonItems.reduce((sum, text) => sum + sizedLength(text), 0),
   );
   frame[PREFIX_BYTES] = TAG.header;
   let at = PREFIX_BYTES + 1 + magic.copy(frame, PREFIX_BYTES + 1);
   for (const value of [epoch, index, timeMs]) at = frame.writeUIntBE(value, at, 6);
-  for (const text of more) at = writeSized(frame, text, at);
+  for (const text of jsonItems) at = writeSized(frame, text, at);
   return finishFrame(frame);
 }
 
@@ -211,15 +210,15 @@ export async function* decodeSnapshot(chunks: AsyncIterable<Uint8Array>): AsyncG
     } else if (state === "rows" && tag === TAG.end) {
       state = "ended";
       checkCount(payload, count);
-    } else throw bad("its parts are not in order");
+    } else throw badSnapshot("its parts are not in order");
   }
-  if (state !== "ended") throw bad("it is cut short");
+  if (state !== "ended") throw badSnapshot("it is cut short");
 }
 
 function readHeader(payload: Buffer): SnapshotHeader {
   const magic = payload.subarray(1, 1 + MAGIC.length);
   if (![MAGIC, DATABASES_MAGIC, SHARDS_MAGIC].some((known) => known.equals(magic)))
-    throw bad("it is not a snapshot of this version of kvstore");
+    throw badSnapshot("it is not a snapshot of this version of kvstore");
   const reader = new ByteReader(payload, 1 + MAGIC.length);
   const json = () => JSON.parse(reader.sized().toString());
   const start = { epoch: reader.uint48(), index: reader.uint48(), timeMs: reader.uint48() };
@@ -243,14 +242,14 @@ function readRows(payload: Buffer): Row[] {
 
 function checkCount(payload: Buffer, count: number): void {
   const expected = new ByteReader(payload, 1).uint48();
-  if (expected !== count) throw bad(`it holds ${count} rows where ${expected} were written`);
+  if (expected !== count) throw badSnapshot(`it holds ${count} rows where ${expected} were written`);
 }
 
 async function* payloads(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   let held: Buffer[] = [];
   let heldBytes = 0;
   let neededBytes = PREFIX_BYTES;
-  let isBegun = false;
+  let hasSeenFrame = false;
   for await (const chunk of chunks) {
     held.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
     heldBytes += chunk.length;
@@ -258,29 +257,30 @@ async function* payloads(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buff
     let rest = held.length === 1 ? (held[0] as Buffer) : Buffer.concat(held, heldBytes);
     for (neededBytes = frameBytes(rest); rest.length >= neededBytes; neededBytes = frameBytes(rest)) {
       yield openFrame(rest.subarray(0, neededBytes));
-      isBegun = true;
+      hasSeenFrame = true;
       rest = rest.subarray(neededBytes);
     }
     held = [rest];
     heldBytes = rest.length;
   }
   if (heldBytes > 0)
-    throw bad(isBegun ? "it is cut short" : "it is of another kind, or cut short before its first part");
+    throw badSnapshot(hasSeenFrame ? "it is cut short" : "it is of another kind, or cut short before its first part");
 }
 
 /** The length of the first frame, or of its prefix while that is incomplete. */
 function frameBytes(bytes: Buffer): number {
   if (bytes.length < PREFIX_BYTES) return PREFIX_BYTES;
   const payloadBytes = bytes.readUInt32BE(0);
-  if (payloadBytes === 0 || payloadBytes > MAX_FRAME_BYTES) throw bad("the length of a part is impossible");
+  if (payloadBytes === 0 || payloadBytes > MAX_FRAME_BYTES) throw badSnapshot("the length of a part is impossible");
   return PREFIX_BYTES + payloadBytes;
 }
 
 function openFrame(frame: Buffer): Buffer {
   const payload = frame.subarray(PREFIX_BYTES);
-  if (crc32(payload) !== frame.readUInt32BE(4)) throw bad("a checksum does not match: it was altered or damaged");
+  if (crc32(payload) !== frame.readUInt32BE(4))
+    throw badSnapshot("a checksum does not match: it was altered or damaged");
   return payload;
 }
 
-const bad = (why: string): KvStoreError =>
+const badSnapshot = (why: string): KvStoreError =>
   new KvStoreError("bad-snapshot", `The snapshot can't be used: ${why}. Take a new one, or use an older backup.`);

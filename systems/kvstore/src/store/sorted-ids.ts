@@ -1,6 +1,6 @@
 /**
- * A sorted list of ids that supports single insertions. In one sorted array of a hundred thousand, each insertion would
- * move many ids; here it only moves those of one short run. Ids are never removed.
+ * A sorted list of strings ("ids": keys as Latin-1 text) that supports single insertions. In one sorted array of a
+ * hundred thousand, each insertion would move many ids; here it only moves those of one short run. None is removed.
  */
 const RUN_LENGTH = 512;
 

@@ -1,8 +1,8 @@
 /**
  * Replaces the whole content of the store atomically, for a restore. LMDB holds two sets of tables. The new content is
- * first staged, part by part, in the table set that nobody reads; then that table set becomes the live one. Every step
- * is an entry of the log. So all members switch at the same entry, even if some crash meanwhile. The old content is
- * removed later, bit by bit.
+ * first uploaded ("staged") in numbered batches ("parts"), into the table set that nobody reads; then that table set
+ * becomes the live one. Every step is an entry of the log. So all members switch at the same entry, even if some crash
+ * meanwhile. The old content is removed later, bit by bit.
  *
  * A staged restore belongs to one client of one primary. It is abandoned without a trace when that client disconnects (the
  * primary records this in the log), when another staged restore begins, and at the first entry of the next primary.
@@ -45,7 +45,7 @@ export const RESTORE_OPERATIONS = {
   finish: { code: 35, run: (restore, id, [parts]) => restore.finish(id, Number(parts)) },
   /** No more arguments. */
   drop: { code: 36, run: (restore, id) => restore.drop(id) },
-  /** Like `add` and `extend`, for parts of collections. */
+  /** Like `add` and `extend`, for the rows of large collections (collections/parts.ts). */
   addParts: { code: 37, run: (restore, id, [number, ...rows]) => restore.addParts(id, Number(number), rows) },
   extendPart: { code: 38, run: (restore, id, [number, ...row]) => restore.extendPart(id, Number(number), row) },
   /**
@@ -70,14 +70,14 @@ export const restoreOperation = (
 
 export class StagedRestore {
   readonly #live: LayeredKeyspace;
-  readonly #next: LayeredKeyspace;
+  readonly #staging: LayeredKeyspace;
   #state: StagedRestoreState;
   #epoch = 0;
 
   /** `live` is the content that everybody reads. After a staged restore it has the content of `next`. */
   constructor(live: LayeredKeyspace, next: LayeredKeyspace, state: StagedRestoreState) {
     this.#live = live;
-    this.#next = next;
+    this.#staging = next;
     this.#state = state;
   }
 
@@ -87,7 +87,7 @@ export class StagedRestore {
 
   /** Call this after a snapshot with this state was copied in. */
   restored(state: StagedRestoreState): void {
-    if (state.live !== this.#state.live) this.#live.exchange(this.#next);
+    if (state.live !== this.#state.live) this.#live.exchange(this.#staging);
     this.#state = state;
   }
 
@@ -103,67 +103,67 @@ export class StagedRestore {
   }
 
   begin(id: string): Reply {
-    this.#next.clear();
+    this.#staging.clear();
     this.#state = { ...this.#state, staged: { id, epoch: this.#epoch, parts: 0, keys: 0 } };
     return OK;
   }
 
   add(id: string, number: number, rows: Args): Reply {
-    const staged = this.#expect(id, number);
+    const staged = this.#checkSequence(id, number);
     if (staged instanceof ReplyError) return staged;
-    for (let i = 0; i + 1 < rows.length; i += 2) this.#next.put(rows[i] as Buffer, rows[i + 1] as Buffer);
+    for (let i = 0; i + 1 < rows.length; i += 2) this.#staging.put(rows[i] as Buffer, rows[i + 1] as Buffer);
     return this.#countPart({ ...staged, keys: staged.keys + rows.length / 2 });
   }
 
   extend(id: string, number: number, [key, bytes]: Args): Reply {
-    const staged = this.#expect(id, number);
+    const staged = this.#checkSequence(id, number);
     if (staged instanceof ReplyError) return staged;
-    const stored = key && this.#next.get(key);
+    const stored = key && this.#staging.get(key);
     if (!stored || !bytes) return INCOMPLETE;
     if (valueIn(stored).length + bytes.length > MAX_VALUE_BYTES) return TOO_LONG;
-    this.#next.put(key, Buffer.concat([stored, bytes]));
+    this.#staging.put(key, Buffer.concat([stored, bytes]));
     return this.#countPart(staged);
   }
 
   addParts(id: string, number: number, rows: Args): Reply {
-    const staged = this.#expect(id, number);
+    const staged = this.#checkSequence(id, number);
     if (staged instanceof ReplyError) return staged;
     for (let i = 0; i + 1 < rows.length; i += 2)
-      if (!isSlotsRow(rows[i] as Buffer)) this.#next.restorePart(rows[i] as Buffer, rows[i + 1] as Buffer);
+      if (!isSlotsRow(rows[i] as Buffer)) this.#staging.restorePart(rows[i] as Buffer, rows[i + 1] as Buffer);
     return this.#countPart(staged);
   }
 
   extendPart(id: string, number: number, [key, bytes]: Args): Reply {
-    const staged = this.#expect(id, number);
+    const staged = this.#checkSequence(id, number);
     if (staged instanceof ReplyError) return staged;
-    const stored = key && this.#next.parts.get(key);
+    const stored = key && this.#staging.parts.get(key);
     if (!stored || !bytes) return INCOMPLETE;
-    this.#next.restorePart(key, Buffer.concat([stored, bytes]));
+    this.#staging.restorePart(key, Buffer.concat([stored, bytes]));
     return this.#countPart(staged);
   }
 
   /** Stops at the first error, which also ends the restore. */
   perform(id: string, number: number, operations: Args): Reply {
-    const staged = this.#expect(id, number);
+    const staged = this.#checkSequence(id, number);
     if (staged instanceof ReplyError) return staged;
-    const before = this.#next.count().size;
+    const before = this.#staging.count().size;
     // At time 0 no restored key counts as expired before everything is restored.
-    this.#next.now = 0;
+    this.#staging.now = 0;
     for (const operation of operations) {
-      const reply = runOperation(this.#next, decodeOperation(operation), NO_QUERIES);
+      const reply = runOperation(this.#staging, decodeOperation(operation), NO_QUERIES);
       if (reply instanceof ReplyError) return reply;
     }
-    return this.#countPart({ ...staged, keys: staged.keys + this.#next.count().size - before });
+    return this.#countPart({ ...staged, keys: staged.keys + this.#staging.count().size - before });
   }
 
   finish(id: string, parts: number): Reply {
     const done = this.#state.replaced.find((replaced) => replaced.id === id);
     if (done) return done.keys;
-    const staged = this.#expect(id, parts);
+    const staged = this.#checkSequence(id, parts);
     if (staged instanceof ReplyError) return staged;
     const refusal = this.#refusalOfShard();
     if (refusal) return refusal;
-    this.#live.ownership.keepAcross(() => this.#live.exchange(this.#next), true);
+    this.#live.ownership.keepAcross(() => this.#live.exchange(this.#staging), true);
     const replaced = [...this.#state.replaced, { id, keys: staged.keys }].slice(-MAX_FINISHED_RESTORES);
     this.#state = { live: otherTableSet(this.#state.live), replaced };
     this.#discardStaged();
@@ -178,11 +178,11 @@ export class StagedRestore {
   #refusalOfShard(): ReplyError | undefined {
     const { record } = this.#live.ownership;
     if (record?.incoming?.isSealed) return new ReplyError(HANDING_OVER.message);
-    const reason = record && whyNotOneDatabase(this.#next);
+    const reason = record && whyNotOneDatabase(this.#staging);
     return reason === undefined ? undefined : new ReplyError(`ERR this data can't be restored here: ${reason}`);
   }
 
-  #expect(id: string, parts: number): PendingRestore | ReplyError {
+  #checkSequence(id: string, parts: number): PendingRestore | ReplyError {
     const { staged } = this.#state;
     if (staged?.id !== id) return GONE;
     return staged.parts === parts ? staged : INCOMPLETE;
@@ -195,7 +195,7 @@ export class StagedRestore {
 
   /** Drops the staged content from memory; write-behind.ts removes what is already on disk. */
   #discardStaged(): void {
-    this.#next.abandon();
+    this.#staging.abandon();
     this.#state = { ...this.#state, staged: undefined };
   }
 }

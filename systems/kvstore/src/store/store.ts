@@ -27,7 +27,6 @@ export type ScratchKeyspace = Omit<Keyspace, "runner"> &
  * what is in memory. After a crash it is what LMDB holds, and the log replays the rest.
  */
 export interface Store extends StateMachine {
-  /** The folder of the data. */
   readonly dir: string;
   /** Returns the answers to the operations of each entry, in order. Of several very large ones, only the last is kept. */
   apply(entries: readonly Entry[]): readonly (readonly Reply[])[];
@@ -41,9 +40,9 @@ export interface Store extends StateMachine {
   stagedScratch(): ScratchKeyspace;
   /** Grows whenever the data may have changed. */
   readonly version: number;
-  /** The present data, for preparing a long entry on another thread. */
+  /** The present data, for precomputing a slow entry on a worker thread (prepared.ts). */
   baseState(): BaseState;
-  /** The next entry is applied from this, if it is that entry and the data is still the same. */
+  /** Supplies the precomputed result of the next entry. It is ignored if the entry or the data differ. */
   setPrepared(prepared: PreparedEntry): void;
   /** Called for each key that changes while entries are applied. */
   onChange: ChangeListener | undefined;
@@ -51,7 +50,7 @@ export interface Store extends StateMachine {
   readonly ownership: SlotOwnership;
   /** Called at once after entries or a snapshot have changed `ownership.record`. */
   onRecord: (() => void) | undefined;
-  /** Whether `onChange` has anything to do now. If not, it is spared the changes of a long entry. */
+  /** Whether `onChange` has anything to do now. If not, it is not called for a precomputed entry. */
   isListening: () => boolean;
   /** Whether to tell `onChange` which keys are new. */
   tellsNew: boolean;
@@ -76,7 +75,7 @@ export interface Store extends StateMachine {
   countExpiringHashes(database: number): number;
   /** Whether the data has had databases other than 0 at any time since the store was opened. */
   readonly hasHadDatabases: boolean;
-  /** The same for the mark of format-mark.ts. */
+  /** The same for shards or hash field TTLs (format-mark.ts). */
   readonly hasHadShardsFormat: boolean;
   /** The number of keys with an expiry, in all databases. */
   readonly expiring: number;
@@ -106,7 +105,7 @@ export interface StoreOptions {
   readonly query?: Query;
   /** How long a change may stay in memory only; default 500 ms. */
   readonly writeDelayMs?: number;
-  /** With this many bytes of changes in memory, an entry is written in parts; default 96 MiB. */
+  /** With this many bytes of changes in memory, an entry is spilled to disk midway; default 96 MiB. */
   readonly spillBytes?: number;
   /** What the disk allows. Default: no limits. */
   readonly disk?: Pick<DiskGuard, "maxChanges" | "maxChangeBytes" | "isWaiting">;

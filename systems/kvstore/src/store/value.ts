@@ -25,7 +25,7 @@ export interface FieldTimes {
   readonly last: number;
 }
 
-/** The most bytes before a string. */
+/** The maximum size of tag and expiry. */
 export const MAX_HEADER_BYTES = 1 + EXPIRY_BYTES;
 
 /** The latest expiry that 48 bits can hold (the year 10889). */
@@ -36,7 +36,7 @@ export const storedValue = (value: Uint8Array, expiresAt?: number): Buffer => wi
 
 /** The stored form of a string of this length, which begins with `start`, and is followed by zeros. */
 export function storedPadded(start: Uint8Array, length: number, expiresAt?: number): Buffer {
-  const stored = roomFor(NO_EXPIRY_TAG, length, expiresAt);
+  const stored = allocateStored(NO_EXPIRY_TAG, length, expiresAt);
   const at = stored.length - length;
   stored.set(start, at);
   return stored.fill(0, at + start.length);
@@ -47,23 +47,22 @@ export const NO_EXPIRY_TAG = 0;
 
 /** The stored form of a collection, whose body the caller must write into the last `length` bytes. */
 export function collectionOf(length: number, expiresAt?: number, times?: FieldTimes): Buffer {
-  if (!times) return roomFor(IS_COLLECTION, length, expiresAt);
-  const stored = roomFor(IS_COLLECTION | HAS_FIELD_TIMES, FIELD_TIMES_BYTES + length, expiresAt);
+  if (!times) return allocateStored(IS_COLLECTION, length, expiresAt);
+  const stored = allocateStored(IS_COLLECTION | HAS_FIELD_TIMES, FIELD_TIMES_BYTES + length, expiresAt);
   stored.writeUIntBE(times.last, stored.writeUIntBE(times.first, bodyAt(stored), EXPIRY_BYTES), EXPIRY_BYTES);
   return stored;
 }
 
-/** The same value or collection with another expiry, or none. */
 export const withExpiry = (stored: Buffer, expiresAt?: number): Buffer =>
   withTag(tagOf(stored) & ~EXPIRES, bodyOf(stored), expiresAt);
 
 function withTag(tag: number, body: Uint8Array, expiresAt: number | undefined): Buffer {
-  const stored = roomFor(tag, body.length, expiresAt);
+  const stored = allocateStored(tag, body.length, expiresAt);
   copyInto(stored, body, stored.length - body.length);
   return stored;
 }
 
-function roomFor(tag: number, length: number, expiresAt: number | undefined): Buffer {
+function allocateStored(tag: number, length: number, expiresAt: number | undefined): Buffer {
   const stored = Buffer.allocUnsafe((expiresAt === undefined ? 1 : 1 + EXPIRY_BYTES) + length);
   stored[0] = expiresAt === undefined ? tag : tag | EXPIRES;
   if (expiresAt !== undefined) stored.writeUIntBE(expiresAt, 1, EXPIRY_BYTES);

@@ -1,4 +1,4 @@
-/** Views of many short pieces of one buffer. */
+/** Creates Buffer views into one buffer, faster than `subarray`. */
 
 type View = new (buffer: ArrayBufferLike, byteOffset: number, length: number) => Buffer;
 

@@ -1,6 +1,6 @@
 /**
- * Encodes and checks a transaction's WATCHed keys ("guards") in a log entry. Those of each database are one operation,
- * whose arguments alternate key and digest. Those of database 0 come first, even if there are none.
+ * Encodes and checks a transaction's WATCHed keys ("guards") in a log entry. Each database's guards are encoded as one
+ * operation, whose arguments alternate key and digest of its value. Database 0's comes first, even if empty.
  */
 import { DIGESTED_PER_STEP, digestAt } from "./digest.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, inDatabase } from "./entry.ts";
@@ -21,8 +21,8 @@ export function encodeGuards(guards: readonly WatchGuard[]): readonly Buffer[] {
 }
 
 /** Whether all of these keys still have their digest. */
-export function guardsHold(around: ReadableDatabase, { args, database = around.index }: DecodedOperation): boolean {
-  const space = around.database(database);
+export function guardsHold(outer: ReadableDatabase, { args, database = outer.index }: DecodedOperation): boolean {
+  const space = outer.database(database);
   for (let i = 0; i + 1 < args.length; i += 2)
     if (!guardHolds(space, args[i] as Buffer, args[i + 1] as Buffer)) return false;
   return true;
@@ -30,7 +30,7 @@ export function guardsHold(around: ReadableDatabase, { args, database = around.i
 
 const GUARD_STEPS = 5;
 
-/** WATCH has bounded this work. It is only measured, so that a transaction with very many guards counts as long. */
+/** WATCH has bounded this work. It is only measured, so that very many guards move to a worker thread. */
 export const guardHolds = (space: ReadableKeyspace, key: Buffer, digest: Buffer): boolean =>
   metered(new WorkMeter(NO_LIMITS), () => {
     const stored = space.get(key);

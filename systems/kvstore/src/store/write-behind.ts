@@ -42,7 +42,7 @@ const FULL_BYTES = 32 * 1024 * 1024;
 const LIMIT_BYTES = 64 * 1024 * 1024;
 /** How long to wait before writing to a full disk again. */
 const RETRY_MS = 250;
-/** The pause between two sweeps, which leaves most of the disk's time to others. */
+/** The pause between two batches of deletes ("sweeps") in the table set that a restore has replaced. */
 const SWEEP_MS = 50;
 
 export interface AppliedState {
@@ -77,9 +77,9 @@ export class WriteBehind {
   /** Whether a generation became due while another write was under way. */
   #isLate = false;
   /** The state that includes the top layer; undefined when the top layer has no new entries. */
-  #top: AppliedState | undefined;
+  #topState: AppliedState | undefined;
   /** The state that includes the middle layer; undefined when the middle layer is in LMDB. */
-  #middle: AppliedState | undefined;
+  #middleState: AppliedState | undefined;
   /** The state of staged restores in LMDB. */
   #written: StagedRestoreState;
   #step = 0;
@@ -89,7 +89,6 @@ export class WriteBehind {
   #isBroken = false;
   #waiting: (() => void)[] = [];
 
-  /** `written` is the state of staged restores in LMDB. */
   constructor(
     layers: PerTable<Layers>,
     writer: LmdbWriter,
@@ -111,7 +110,7 @@ export class WriteBehind {
 
   /** How full the room is for changes that must wait for the current write: 0 for empty, 1 for full. */
   get fill(): number {
-    if (!this.#middle) return 0;
+    if (!this.#middleState) return 0;
     const { count, sizeBytes } = this.#pendingSize;
     const { maxChanges, maxChangeBytes } = this.#disk;
     return Math.min(1, Math.max(sizeBytes / Math.min(FULL_BYTES, 2 * maxChangeBytes), count / (2 * maxChanges)));
@@ -127,8 +126,8 @@ export class WriteBehind {
    * changes.
    */
   advance(state: Omit<AppliedState, "step">): void {
-    this.#top = { ...state, step: ++this.#step };
-    if (this.#isLarge) this.#attempt();
+    this.#topState = { ...state, step: ++this.#step };
+    if (this.#isOverThreshold) this.#flushIfIdle();
     while (this.#pendingSize.sizeBytes >= LIMIT_BYTES && this.#writer.isBusy) {
       // A member that replays a long log serves nobody meanwhile, not even its probes.
       this.#writer.raisePriority();
@@ -136,14 +135,14 @@ export class WriteBehind {
     }
     const isFull = this.#pendingSize.sizeBytes >= LIMIT_BYTES;
     if (this.#problem && (this.#problem.code !== "disk-full" || isFull)) throw this.#problem;
-    this.#schedule();
+    this.#scheduleFlush();
   }
 
   /** Writes all changes, and blocks until they are in LMDB. Throws the disk's error. */
   spill(state: Omit<AppliedState, "step">): void {
-    this.#top = { ...state, step: ++this.#step };
+    this.#topState = { ...state, step: ++this.#step };
     while (this.#writtenStep < this.#step) {
-      if (!this.#writer.isBusy) this.#begin();
+      if (!this.#writer.isBusy) this.#startFlush();
       this.#writer.finish();
       if (this.#problem) throw this.#problem;
     }
@@ -156,8 +155,8 @@ export class WriteBehind {
   async drain(): Promise<void> {
     const step = this.#step;
     while (this.#writtenStep < step && !this.#isBroken) {
-      if (!this.#writer.isBusy) this.#begin();
-      await this.#settled();
+      if (!this.#writer.isBusy) this.#startFlush();
+      await this.#nextWriteDone();
       if (this.#problem && !this.#writer.isBusy) throw this.#problem;
     }
   }
@@ -167,10 +166,10 @@ export class WriteBehind {
    * under way.
    */
   async discard(): Promise<void> {
-    this.#top = undefined;
-    while (this.#writer.isBusy) await this.#settled();
-    this.#cancel();
-    this.#middle = undefined;
+    this.#topState = undefined;
+    while (this.#writer.isBusy) await this.#nextWriteDone();
+    this.#clearTimers();
+    this.#middleState = undefined;
     this.#writtenStep = this.#step;
     for (const { top, middle } of this.#layers) {
       top.overlay = new Overlay();
@@ -186,53 +185,53 @@ export class WriteBehind {
 
   /** Stops all writing. The top layer may contain half an entry, which must never be written. */
   abandon(): void {
-    this.#cancel();
-    this.#top = undefined;
+    this.#clearTimers();
+    this.#topState = undefined;
     this.#isBroken = true;
   }
 
-  #attempt(): void {
+  #flushIfIdle(): void {
     if (this.#writer.isBusy || this.#isBroken) return;
     if (this.#problem && performance.now() < this.#retryAt) return;
-    this.#begin();
+    this.#startFlush();
   }
 
   /**
    * Starts the next write: the middle layer again if its write failed, otherwise the top layer. If the top layer
    * removes everything beneath it, the middle layer is skipped.
    */
-  #begin(): void {
-    this.#cancel();
-    if (!this.#middle || (this.#top && this.#layers.every(isMiddleObsolete))) this.#shift();
-    if (!this.#middle) return;
-    const { position, timeMs, restoreState, features, progress } = this.#middle;
+  #startFlush(): void {
+    this.#clearTimers();
+    if (!this.#middleState || (this.#topState && this.#layers.every(isMiddleObsolete))) this.#rotateLayers();
+    if (!this.#middleState) return;
+    const { position, timeMs, restoreState, features, progress } = this.#middleState;
     const changes = this.#layers.map(({ middle: { overlay } }) => ({
       rows: overlay.copy(),
       clears: overlay.hidesLower,
     }));
     this.#writer.write({ changes, position, timeMs, restoreState, features, progress }, (failure) =>
-      this.#finished(failure),
+      this.#onFlushed(failure),
     );
   }
 
-  #shift(): void {
-    this.#middle = this.#top;
-    this.#top = undefined;
-    if (!this.#middle) return;
+  #rotateLayers(): void {
+    this.#middleState = this.#topState;
+    this.#topState = undefined;
+    if (!this.#middleState) return;
     for (const { top, middle } of this.#layers) {
       middle.overlay = top.overlay;
       top.overlay = new Overlay();
     }
   }
 
-  #finished(failure: KvStoreError | undefined): void {
+  #onFlushed(failure: KvStoreError | undefined): void {
     this.#problem = failure;
     const { sizeBytes } = sizeOf(this.#layers.map(({ middle }) => middle));
     if (failure) this.#retryAt = performance.now() + RETRY_MS;
     else {
-      this.#writtenStep = this.#middle?.step ?? this.#writtenStep;
-      this.#written = this.#middle?.restoreState ?? this.#written;
-      this.#middle = undefined;
+      this.#writtenStep = this.#middleState?.step ?? this.#writtenStep;
+      this.#written = this.#middleState?.restoreState ?? this.#written;
+      this.#middleState = undefined;
       for (const { middle, lmdb } of this.#layers) {
         lmdb.adopt(middle.overlay);
         middle.overlay = new Overlay();
@@ -245,8 +244,8 @@ export class WriteBehind {
 
   #afterWrite(): void {
     for (const resolve of this.#waiting.splice(0)) resolve();
-    if (this.#isLarge || this.#isLate) this.#attempt();
-    this.#schedule();
+    if (this.#isOverThreshold || this.#isLate) this.#flushIfIdle();
+    this.#scheduleFlush();
     this.#scheduleSweep();
   }
 
@@ -259,14 +258,14 @@ export class WriteBehind {
     return sizeOf(this.#layers.map(({ top }) => top));
   }
 
-  get #isLarge(): boolean {
+  get #isOverThreshold(): boolean {
     const { count, sizeBytes } = this.#pendingSize;
     const { maxChanges, maxChangeBytes } = this.#disk;
     return count >= Math.min(WRITE_COUNT, maxChanges) || sizeBytes >= Math.min(WRITE_BYTES, maxChangeBytes);
   }
 
   /** The table set that is not live but still has rows in LMDB, if any. */
-  get #garbage(): TableSet | undefined {
+  get #obsoleteTableSet(): TableSet | undefined {
     const { live, staged } = this.#written;
     const tableSet = otherTableSet(live);
     const { size, expiring } = this.#layers[tableSet].lmdb;
@@ -275,7 +274,7 @@ export class WriteBehind {
   }
 
   #scheduleSweep(delayMs = SWEEP_MS): void {
-    if (this.#sweepTimer || this.#isBroken || this.#garbage === undefined) return;
+    if (this.#sweepTimer || this.#isBroken || this.#obsoleteTableSet === undefined) return;
     this.#sweepTimer = setTimeout(() => {
       this.#sweepTimer = undefined;
       this.#sweep();
@@ -283,7 +282,7 @@ export class WriteBehind {
   }
 
   #sweep(): void {
-    const sweeps = this.#garbage;
+    const sweeps = this.#obsoleteTableSet;
     // If a write is under way, its end calls `#afterWrite`, which schedules the sweep again.
     if (sweeps === undefined || this.#writer.isBusy || this.#isBroken) return;
     this.#writer.write({ sweeps }, (failure) => {
@@ -293,26 +292,26 @@ export class WriteBehind {
     });
   }
 
-  #settled(): Promise<void> {
+  #nextWriteDone(): Promise<void> {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  #schedule(): void {
-    if (this.#timer || this.#writer.isBusy || this.#isBroken || !(this.#top || this.#middle)) return;
+  #scheduleFlush(): void {
+    if (this.#timer || this.#writer.isBusy || this.#isBroken || !(this.#topState || this.#middleState)) return;
     this.#timer = setTimeout(
       () => {
         this.#timer = undefined;
         // A timer may fire a little early by `performance.now`, and nothing else would try again.
         this.#retryAt = 0;
         this.#isLate = this.#writer.isBusy;
-        this.#attempt();
+        this.#flushIfIdle();
       },
       this.#problem ? RETRY_MS : this.#delayMs,
     );
     this.#timer.unref();
   }
 
-  #cancel(): void {
+  #clearTimers(): void {
     clearTimeout(this.#timer);
     clearTimeout(this.#sweepTimer);
     this.#timer = undefined;

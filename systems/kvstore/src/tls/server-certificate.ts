@@ -1,6 +1,6 @@
 /**
- * The certificate that the server shows to clients. It follows the files, and keeps the last good ones for as long as
- * the new ones are broken or gone. So once there is TLS, it stays until the process ends.
+ * The certificate that the server presents to clients. It reloads the files when they change, and keeps the last good
+ * ones for as long as the new ones are broken or gone. So once there is TLS, it stays until the process ends.
  */
 import { existsSync } from "node:fs";
 import type { Logger } from "@coracle/pod";
@@ -24,12 +24,12 @@ export class ServerCertificate {
   constructor(policy: TlsPolicy, logger: Pick<Logger, "info" | "warn">, intervalMs?: number) {
     this.policy = policy;
     this.#logger = logger;
-    if (this.#isAwaited) logger.info("TLS for clients: off until there is a certificate", { dir: policy.optionalDir });
+    if (this.#isDirEmpty) logger.info("TLS for clients: off until there is a certificate", { dir: policy.optionalDir });
     else this.#load();
     this.stop = followTlsFiles(policy.files, {
       current: this.credentials,
       onRenewed: (renewed, valid) => this.#renew(renewed, valid),
-      onProblem: (problem) => this.#record(problem),
+      onProblem: (problem) => this.#reportProblem(problem),
       intervalMs,
     });
   }
@@ -39,7 +39,7 @@ export class ServerCertificate {
     return this.#valid?.to;
   }
 
-  get #isAwaited(): boolean {
+  get #isDirEmpty(): boolean {
     const { optionalDir, files } = this.policy;
     if (this.credentials || optionalDir === undefined) return false;
     return existsSync(optionalDir) && !existsSync(files.certFile) && !existsSync(files.keyFile);
@@ -70,8 +70,8 @@ export class ServerCertificate {
     else this.#logger.warn("TLS for clients: the certificate is not valid now, so clients will refuse it", facts);
   }
 
-  #record(problem: string | undefined): void {
-    this.problem = this.#isAwaited ? undefined : problem;
+  #reportProblem(problem: string | undefined): void {
+    this.problem = this.#isDirEmpty ? undefined : problem;
     if (this.problem === undefined) return;
     const outcome = this.credentials ? "the former ones stay in use" : "only plain clients can connect";
     this.#logger.warn(`TLS for clients: the new files can't be used; ${outcome}`, { problem });

@@ -18,8 +18,8 @@ import { keysIn } from "../snapshot-keys.ts";
 import { allSettledOrThrow, coverAllSlots, primaryTarget, targetAt, withAllSlots } from "./layout.ts";
 import { mergeCopies, type ShardCopy, summarizeSnapshot } from "./merge.ts";
 
-/** Slots count as missing once so many attempts in a row have not found them. A handover hides them for less. */
-const MISSES = 4;
+/** Slots count as missing once so many attempts in a row have not found them. A slot handover is over sooner. */
+const MAX_MISSES = 4;
 const ADVICE = "If a shard is lost for good, --allow-missing-slots saves the others.";
 
 /** A snapshot of which only the header has been read. */
@@ -55,27 +55,27 @@ export async function snapshotOfShards(options: BackupOptions): Promise<Snapshot
 
 function copyAll(options: BackupOptions, fileOf: (shard: number) => string) {
   const misses: string[] = [];
-  const mayLack = (missing: SlotRanges): boolean => {
+  const isAcceptable = (missing: SlotRanges): boolean => {
     misses.push(JSON.stringify(missing));
-    const isLasting = misses.length >= MISSES && new Set(misses.slice(-MISSES)).size === 1;
+    const isLasting = misses.length >= MAX_MISSES && new Set(misses.slice(-MAX_MISSES)).size === 1;
     return missing.length === 0 || (isLasting && options.allowMissingSlots === true);
   };
   return withAllSlots(options.target, async (owners) => {
-    const outcomes = await Promise.allSettled(owners.map((shard) => begin(options, shard, fileOf(shard.shard))));
+    const outcomes = await Promise.allSettled(owners.map((shard) => openAt(options, shard, fileOf(shard.shard))));
     const all = outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? [outcome.value] : []));
     try {
       for (const outcome of outcomes)
         if (outcome.status === "rejected" && !(options.allowMissingSlots && isUnreachable(outcome.reason)))
           throw outcome.reason;
-      const begun = all.filter(({ header }) => slotsIn(header).length > 0);
-      const missing = missingIn(begun.map(({ header }) => header));
-      if (!missing || begun.length === 0 || !mayLack(missing)) return undefined;
-      const copies = begun.map(async ({ file, header, content }) => ({
+      const withSlots = all.filter(({ header }) => slotsIn(header).length > 0);
+      const missing = missingIn(withSlots.map(({ header }) => header));
+      if (!missing || withSlots.length === 0 || !isAcceptable(missing)) return undefined;
+      const copies = withSlots.map(async ({ file, header, content }) => ({
         file,
         header,
         ...(await summarizeSnapshot(content)),
       }));
-      return { copies: await allSettledOrThrow(copies), missing, from: begun.map(({ host }) => host).join(", ") };
+      return { copies: await allSettledOrThrow(copies), missing, from: withSlots.map(({ host }) => host).join(", ") };
     } finally {
       for (const one of all) await one[Symbol.asyncDispose]();
     }
@@ -84,7 +84,7 @@ function copyAll(options: BackupOptions, fileOf: (shard: number) => string) {
 
 const isUnreachable = (error: unknown): boolean => error instanceof KvStoreError && error.code === "connection";
 
-async function begin({ target, fromReplica }: BackupOptions, shard: ShardLayout, file: string): Promise<OpenSnapshot> {
+async function openAt({ target, fromReplica }: BackupOptions, shard: ShardLayout, file: string): Promise<OpenSnapshot> {
   const members = shard.members.map((member) => targetAt(target, member));
   const member: Target = fromReplica
     ? await replicaAmong(members, `of shard ${shard.shard}`)

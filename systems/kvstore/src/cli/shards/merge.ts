@@ -19,10 +19,10 @@ import { expiryIn, storedValue } from "../../store/value.ts";
 import type { BackupRows } from "../backup-file.ts";
 import { keysIn } from "../snapshot-keys.ts";
 
-const MARK_BYTES = 8;
+const VERSION_BYTES = 8;
 
 interface SnapshotSummary {
-  /** Those of the large collections, in order. */
+  /** The ids of the large collections, in order. */
   readonly ids: readonly number[];
   /** Users, function libraries and loaded scripts. */
   readonly metadata: readonly Row[];
@@ -57,27 +57,27 @@ async function* mergedContent(copies: readonly ShardCopy[], hasShardsFormat: boo
   let lastId = 0;
   const renumbered = copies.map(({ file, ids }) => ({ file, newIds: new Map(ids.map((id) => [id, ++lastId])) }));
   for await (const rows of inKeyOrder(renumbered.map(({ file, newIds }) => rowsIn(file, newIds)))) yield { rows };
-  yield { parts: [...ownRows(lastId, hasShardsFormat), ...mergedMetadata(copies)].sort(byKey) };
+  yield { parts: [...systemRows(lastId, hasShardsFormat), ...mergedMetadata(copies)].sort(byKey) };
   for (const { file, newIds } of renumbered)
     for await (const part of keysIn(createReadStream(file)))
       if ("parts" in part)
-        yield { parts: part.parts.flatMap((row) => partWith(newIds.get(collectionIdOf(row.key)), row)) };
+        yield { parts: part.parts.flatMap((row) => withCollectionId(newIds.get(collectionIdOf(row.key)), row)) };
 }
 
 /** The rows that the store keeps about its collections and its format, and that `keysIn` leaves out. */
-export function ownRows(lastId: number, hasShardsFormat: boolean): readonly Row[] {
+export function systemRows(lastId: number, hasShardsFormat: boolean): readonly Row[] {
   return [
     ...(lastId > 0 ? [{ key: Buffer.alloc(ID_BYTES + 1), stored: storedValue(uint48Bytes(lastId)) }] : []),
     ...(hasShardsFormat ? [{ key: FORMAT_MARK_KEY, stored: storedValue(Buffer.alloc(0)) }] : []),
   ];
 }
 
-/** Of texts with the same name, that of the lowest shard is kept. The marks are new, since no shard may have had this set. */
+/** If shards have a user, library or script of the same name, the lowest shard wins. The version tokens are new. */
 function mergedMetadata(copies: readonly ShardCopy[]): readonly Row[] {
   const metadata = copies.toReversed().flatMap((copy) => copy.metadata);
   const byName = new Map(metadata.map((row) => [row.key.toString("latin1"), row]));
   return [...byName.values()].map((row) =>
-    isVersionRow(row.key) ? { key: row.key, stored: storedValue(randomBytes(MARK_BYTES)) } : row,
+    isVersionRow(row.key) ? { key: row.key, stored: storedValue(randomBytes(VERSION_BYTES)) } : row,
   );
 }
 
@@ -91,7 +91,7 @@ async function* rowsIn(file: string, newIds: ReadonlyMap<number, number>): Async
       });
 }
 
-function partWith(id: number | undefined, { key, stored }: Row): readonly Row[] {
+function withCollectionId(id: number | undefined, { key, stored }: Row): readonly Row[] {
   if (id === undefined) return [];
   const newKey = Buffer.from(key);
   newKey.writeUIntBE(id, 0, ID_BYTES);
@@ -100,7 +100,7 @@ function partWith(id: number | undefined, { key, stored }: Row): readonly Row[] 
 
 const byKey = (a: Row, b: Row): number => Buffer.compare(a.key, b.key);
 
-/** Merges sorted sources. No source can bring a key any more that is below the last one of each present batch. */
+/** A k-way merge of sorted batches. Each round yields the rows up to the smallest of the batches' last keys. */
 async function* inKeyOrder(sources: readonly AsyncGenerator<readonly Row[]>[]): AsyncGenerator<readonly Row[]> {
   let open = sources.map((source) => ({ source, rows: [] as Row[] }));
   try {

@@ -9,7 +9,7 @@ const MAX_INT = 2 ** 31 - 1;
 
 type NumberName = "encodeDepth" | "decodeDepth" | "digits" | "sparseRatio" | "safeLength";
 
-function change(args: Arguments, position: number, name: NumberName, min: number, max: number): number {
+function updateSetting(args: Arguments, position: number, name: NumberName, min: number, max: number): number {
   const { machine } = args;
   if (args.at(position) !== undefined) {
     const value = args.integer(position);
@@ -21,7 +21,7 @@ function change(args: Arguments, position: number, name: NumberName, min: number
 
 const number =
   (name: NumberName, min: number, max: number) =>
-  (args: Arguments): readonly Value[] => [change(args, 1, name, min, max)];
+  (args: Arguments): readonly Value[] => [updateSetting(args, 1, name, min, max)];
 
 function setInvalidNumbers(args: Arguments): readonly Value[] {
   const value = args.at(1);
@@ -35,8 +35,8 @@ function setInvalidNumbers(args: Arguments): readonly Value[] {
 function setSparse(args: Arguments): readonly Value[] {
   const isObject = args.at(1);
   if (typeof isObject === "boolean") args.machine.json = { ...args.machine.json, isSparseObject: isObject };
-  const ratio = change(args, 2, "sparseRatio", 0, MAX_INT);
-  return [args.machine.json.isSparseObject, ratio, change(args, 3, "safeLength", 0, MAX_INT)];
+  const ratio = updateSetting(args, 2, "sparseRatio", 0, MAX_INT);
+  return [args.machine.json.isSparseObject, ratio, updateSetting(args, 3, "safeLength", 0, MAX_INT)];
 }
 
 export const JSON_SETTERS: Library = {

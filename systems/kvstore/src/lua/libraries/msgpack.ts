@@ -185,7 +185,6 @@ class Reader {
   }
 }
 
-/** The readers by the first byte of a value. */
 const READERS: Readonly<Record<number, (reader: Reader, depth: number) => Value>> = {
   192: () => undefined,
   194: () => false,

@@ -30,7 +30,7 @@ export interface JoinedShard {
   readonly layout: Layout | undefined;
 }
 
-/** Waits as long as it must, and says why in the log and to the readiness probe. */
+/** Retries until the pod may start, and gives the reason for waiting in the log and to the readiness probe. */
 export async function joinShard(options: JoinOptions): Promise<JoinedShard> {
   const { settings, health, logger } = options;
   let lastReason = "";
@@ -40,7 +40,7 @@ export async function joinShard(options: JoinOptions): Promise<JoinedShard> {
     const isRenewed = renewedAt !== undefined && lease?.renewedAt !== undefined && lease.renewedAt !== renewedAt;
     renewedAt = lease?.renewedAt;
     const dataId = await dataIdIn(join(settings.dataDir, "log"));
-    const placement = await decide(options, { lease, isRenewed, dataId });
+    const placement = await placementOf(options, { lease, isRenewed, dataId });
     if (placement.kind === "start-empty") {
       if (dataId !== undefined)
         logger.info("deleting this copy of shard 0's data, which all its members have", { shard: placement.shard });
@@ -54,7 +54,7 @@ export async function joinShard(options: JoinOptions): Promise<JoinedShard> {
   }
 }
 
-async function decide(
+async function placementOf(
   { set, ordinal, settings }: JoinOptions,
   seen: Pick<PlacementInputs, "lease" | "isRenewed" | "dataId">,
 ): Promise<Placement> {

@@ -1,12 +1,12 @@
 /**
- * Picks the problems that are worth a warning. While pods start or a shard elects its primary, the report names
- * problems that pass by themselves.
+ * Debounces warnings about shards: a problem is logged only once it has lasted, since pod starts and elections cause
+ * transient ones.
  */
 
 export const LASTING_MS = 10_000;
 
 export class LastingProblems {
-  /** When each present problem is due; never, once it was returned. */
+  /** When each current problem is to be logged; Infinity once it was. */
   #dueAt = new Map<string, number>();
 
   /** Returns the problems that have lasted long enough by now, each once for as long as it lasts. */

@@ -1,9 +1,9 @@
 /**
  * Which pods make up which shard. Pod number `n` belongs to shard `floor(n / membersPerShard)`.
  *
- * The settings SHARDS and MEMBERS_PER_SHARD reach each pod at another time, and people change them by mistake. So no
- * member acts on them but shard 0's primary. It checks them, and writes the layout into annotations of its Lease, which
- * all members follow. Each member also keeps the layout on its disk, in case the Lease is lost.
+ * The settings SHARDS and MEMBERS_PER_SHARD reach each pod at another time, and people change them by mistake. So only
+ * shard 0's primary acts on them. It checks them, and writes the layout into annotations of its Lease, which all
+ * members follow. Each member also keeps the layout on its disk, in case the Lease is lost.
  */
 
 export interface Layout {
@@ -21,7 +21,7 @@ const SHARDS_ANNOTATION = "coracle.dev/shards";
 /** With fewer pods, slots are unavailable. `coracle up` and the chart never set fewer. */
 const MIN_REPLICAS_ANNOTATION = "coracle.dev/min-replicas";
 
-/** As many as the Role of the manifests has Leases. */
+/** The RBAC Role in the manifests grants access to this many Leases. */
 export const MAX_SHARDS = 32;
 export const MAX_MEMBERS_PER_SHARD = 9;
 

@@ -27,13 +27,13 @@ const ASYNC = "REPLICATION_MODE is async, in which a failover could lose a hando
 /** Why this group can't become a shard yet. */
 export function whyNotSharded({ store, log }: ShardBackend, shard: number): string | undefined {
   const { ownership } = store;
-  const isNew = ownership.record === undefined;
-  // The first record ends the way back for good, so then it is not enough that no older member is connected.
+  const isUnsharded = ownership.record === undefined;
+  // Sharding rules out a downgrade, so at first even disconnected replicas must be known to support it.
   const older = log
     .status()
     .replicas.filter(
-      ({ state, commandsVersion }) => commandsVersion < SHARDS_VERSION && (isNew || state !== "connecting"),
+      ({ state, commandsVersion }) => commandsVersion < SHARDS_VERSION && (isUnsharded || state !== "connecting"),
     );
   if (older.length > 0) return `${older.map(({ id }) => id).join(", ")} must run a version that knows shards`;
-  return isNew ? ownership.whyNotJoin(shard) : undefined;
+  return isUnsharded ? ownership.whyNotJoin(shard) : undefined;
 }

@@ -64,8 +64,8 @@ function blockerOf(inputs: LayoutInputs, shards: number, members: number): strin
 }
 
 /**
- * How many pods the shards need that own slots or may do so. The number only falls once all is balanced: before that, a
- * shard that has not reported may own slots. For the same reason, a new Lease gets none until all slots are accounted for.
+ * The minimum pod count that covers every shard that may own slots. It only falls once all is balanced: before that, a
+ * shard that has not reported may own slots. Likewise, a new Lease gets none until all slots are accounted for.
  */
 export function neededReplicas(
   layout: Layout,

@@ -3,7 +3,8 @@
  *
  * A pod whose number belongs to a later shard may hold a copy of shard 0's data: it was a replica of a larger store, or
  * started before there was a layout. That copy is deleted, but only while the Lease shows that every member of shard 0
- * has the same data and that this pod no longer counts. A primary must be renewing it: the Lease outlives lost disks.
+ * has the same data and that this pod has left the in-sync set. A primary must be renewing the Lease, since a stale one
+ * may list lost disks.
  */
 import { type Layout, podNames, shardOf } from "./layout.ts";
 import { DEFAULT_MEMBERS_PER_SHARD, type ShardSettings } from "./shard-settings.ts";
@@ -58,12 +59,12 @@ function placeByMembership(ordinal: number, { shard, ...layout }: Membership, cu
 
 function withoutLayout({ set, ordinal, settings, dataId, lease }: PlacementInputs): Placement {
   const { shards, membersPerShard = DEFAULT_MEMBERS_PER_SHARD, problem } = settings;
-  // Without shards, it would serve as an empty store in place of a lost shard 0, and take keys of any slot.
+  // Unsharded, this pod could serve as an empty store in place of a lost shard 0, and take keys of any slot.
   if (problem !== undefined && dataId === undefined && lease?.data === undefined)
     return wait(`the store may be new, and its settings do not say whether it has shards: ${problem}`);
   if (shards === undefined || dataId !== undefined) return inFirstShard(undefined);
   if (lease === undefined) return wait("SHARDS is set, and the Lease of shard 0 can't be read");
-  // It would copy all of shard 0's data, only to delete it again.
+  // Otherwise this pod would copy all of shard 0's data, only to delete it again.
   if (ordinal >= membersPerShard)
     return wait(`SHARDS is set, but shard 0 has not begun to use shards. See why: coracle status ${set}`);
   // A new shard 0 may replace one that was lost. So it must not serve before it has heard from the other shards.
@@ -78,10 +79,10 @@ function inLaterShard({ set, ordinal, dataId, lease, isRenewed }: PlacementInput
       `this pod belongs to shard ${shard}, but its disk has data of another store (${dataId}). If nobody needs that data, delete this pod's claim and the pod`,
     );
   const { members } = lease.data;
-  const isCounted = members.includes(`${set}-${ordinal}`);
+  const isInSync = members.includes(`${set}-${ordinal}`);
   if (!isFirstShardComplete(set, layout, members))
-    return isCounted ? inFirstShard(layout) : wait("this disk keeps its copy until all members of shard 0 are in sync");
-  if (isCounted) return wait("shard 0 still counts this pod as in sync");
+    return isInSync ? inFirstShard(layout) : wait("this disk keeps its copy until all members of shard 0 are in sync");
+  if (isInSync) return wait("shard 0 still counts this pod as in sync");
   return isRenewed
     ? { kind: "start-empty", shard, layout }
     : wait("this disk keeps its copy until shard 0 has a primary");

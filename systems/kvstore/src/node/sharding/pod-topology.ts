@@ -35,7 +35,7 @@ export class PodTopology implements Topology {
   #ownLease: Pick<LeaseRecord, "holder" | "annotations"> | undefined;
   #groups: readonly ShardGroup[] = [];
   #peers: readonly Peer[] = [];
-  #text = "";
+  #lastStateJson = "";
 
   constructor(options: PodTopologyOptions) {
     this.#options = options;
@@ -97,14 +97,14 @@ export class PodTopology implements Topology {
 
   #update(): void {
     const pods = this.#options.pods.peers();
-    // A member of a larger store stays a replica until it has left by itself. It may be the only one with all data.
+    // A pod that now belongs to another shard stays a peer while it is in sync. It may be the only one with all data.
     const inSync = inSyncOf(this.#ownLease?.annotations)?.members ?? [];
     const peers = pods.filter(({ id }) => this.isOwn(id) || inSync.includes(id));
     const shards = new Set(pods.flatMap(({ id }) => this.#shardOf(id) ?? []));
     const groups = [...shards].sort((a, b) => a - b).map((shard) => this.#groupOf(shard, pods));
     const text = JSON.stringify([this.#layout, groups, peers]);
-    if (text === this.#text) return;
-    [this.#text, this.#groups, this.#peers] = [text, groups, peers];
+    if (text === this.#lastStateJson) return;
+    [this.#lastStateJson, this.#groups, this.#peers] = [text, groups, peers];
     for (const listener of [...this.#listeners]) listener();
   }
 

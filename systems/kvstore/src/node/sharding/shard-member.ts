@@ -34,7 +34,7 @@ export interface ShardMemberOptions extends ShardBackend {
 type Server = Pick<KvServer, "proposer" | "eviction">;
 
 const TOPIC = "slots";
-const AFTER_FAULT_MS = 1000;
+const RESTART_MOVER_MS = 1000;
 const EVENTS = { begun: "began to move slots", moved: "moved slots", aborted: "gave up moving slots" };
 
 export class MemberShards implements Shards {
@@ -44,7 +44,7 @@ export class MemberShards implements Shards {
   readonly #options: ShardMemberOptions;
   readonly #statuses = new StatusTable(() => performance.now());
   readonly #listeners = new Set<() => void>();
-  readonly #leftListeners = new Set<(slots: SlotRanges) => void>();
+  readonly #slotsLeftListeners = new Set<(slots: SlotRanges) => void>();
   /** One callback for each `holdMoves` call, which resolves it once no slots are moving. */
   readonly #holds = new Set<() => void>();
   #server: Server | undefined;
@@ -54,7 +54,7 @@ export class MemberShards implements Shards {
   #timer: NodeJS.Timeout | undefined;
   #opening: Promise<void> | undefined;
   #isStopped = false;
-  #wasAlone = false;
+  #wasOnlyShard = false;
   #refusal: string | undefined;
   /** Undefined while `isOn` is false. */
   #router: SlotRouter | undefined;
@@ -142,8 +142,8 @@ export class MemberShards implements Shards {
   }
 
   onSlotsLeft(listener: (slots: SlotRanges) => void): () => void {
-    this.#leftListeners.add(listener);
-    return () => void this.#leftListeners.delete(listener);
+    this.#slotsLeftListeners.add(listener);
+    return () => void this.#slotsLeftListeners.delete(listener);
   }
 
   holdMoves(signal: AbortSignal): Promise<void> {
@@ -173,8 +173,8 @@ export class MemberShards implements Shards {
   }
 
   /** Whether this is a store that has served without shards. A shard 0 that has lost its disks has not. */
-  get #isEstablished(): boolean {
-    return this.#wasAlone || this.#options.store.count().size > 0;
+  get #hasServedUnsharded(): boolean {
+    return this.#wasOnlyShard || this.#options.store.count().size > 0;
   }
 
   #open(): Promise<void> {
@@ -195,7 +195,7 @@ export class MemberShards implements Shards {
     this.#runMoverStep(() => this.#mover?.tick());
   }
 
-  /** A damaged row must stop the move, and not the member. A new mover gives the move up. */
+  /** An error such as a damaged row must stop the migration, not the member. The next mover aborts the migration. */
   #runMoverStep(step: () => void): void {
     if (this.#isStopped) return;
     try {
@@ -203,7 +203,7 @@ export class MemberShards implements Shards {
     } catch (error) {
       this.#options.logger.error("a move of slots has failed", { reason: messageOf(error) });
       this.#endTerm();
-      setTimeout(() => this.#update(), AFTER_FAULT_MS).unref();
+      setTimeout(() => this.#update(), RESTART_MOVER_MS).unref();
     }
     this.#refresh();
   }
@@ -231,25 +231,25 @@ export class MemberShards implements Shards {
     const heard = joinedTo(this.#storeId, this.#statuses).map((status) => status.record);
     if (!this.#router?.update(record, heard, this.#mover?.throttled)) return;
     const owned = record ? ownSlots(record) : [];
-    const left = without(this.#owned, owned);
+    const lostSlots = without(this.#owned, owned);
     this.#owned = owned;
-    queueMicrotask(() => this.#notify(left));
+    queueMicrotask(() => this.#notify(lostSlots));
   }
 
   #isOnWithoutRecord(): boolean {
     const { topology } = this;
     if (topology.shard !== 0 || this.#storeId !== undefined) return true;
-    if (topology.wanted() !== undefined) return !this.#isEstablished;
-    this.#wasAlone ||= topology.groups().every(({ shard }) => shard === 0);
+    if (topology.wanted() !== undefined) return !this.#hasServedUnsharded;
+    this.#wasOnlyShard ||= topology.groups().every(({ shard }) => shard === 0);
     return false;
   }
 
-  #notify(left: SlotRanges = []): void {
-    if (left.length > 0) for (const listener of [...this.#leftListeners]) listener(left);
+  #notify(lostSlots: SlotRanges = []): void {
+    if (lostSlots.length > 0) for (const listener of [...this.#slotsLeftListeners]) listener(lostSlots);
     for (const listener of [...this.#listeners]) listener();
   }
 
-  #witnesses(): readonly number[] | undefined {
+  #shardsToConsult(): readonly number[] | undefined {
     const refusal = whyNotSharded(this.#options, 0);
     if (refusal !== undefined && refusal !== this.#refusal)
       this.#options.logger.warn("SHARDS is set, but the store can't have shards yet", { reason: refusal });
@@ -257,7 +257,7 @@ export class MemberShards implements Shards {
     const wanted = this.topology.wanted();
     if (refusal !== undefined || wanted === undefined) return undefined;
     const present = this.topology.groups().map(({ shard }) => shard);
-    return [...present, ...(this.#isEstablished ? [] : Array(wanted).keys())].filter((shard) => shard !== 0);
+    return [...present, ...(this.#hasServedUnsharded ? [] : Array(wanted).keys())].filter((shard) => shard !== 0);
   }
 
   #portsFor({ proposer, eviction }: Server): MoverPorts {
@@ -268,7 +268,7 @@ export class MemberShards implements Shards {
       isCurrent: () => log.canRead() && !store.isRestoring,
       record: () => this.#record,
       commit: (change, rows, done) => {
-        // Not within the proposer's own turn: the next step may walk many keys, and clients' replies come first.
+        // Deferred: the next step may walk many keys, and clients' replies come first.
         const end = (wasApplied: boolean): void => void setImmediate(() => this.#runMoverStep(() => done(wasApplied)));
         const step = operation("slots", JSON.stringify(change), rows ?? EMPTY);
         proposer.propose([step], {
@@ -283,7 +283,7 @@ export class MemberShards implements Shards {
       },
       broadcast: (message) => this.bus.broadcast(TOPIC, encode(message)),
       wanted: () => topology.wanted(),
-      witnesses: () => this.#witnesses(),
+      witnesses: () => this.#shardsToConsult(),
       blockers: () =>
         moveBlockersOf(this.#options, topology.shard, {
           isHeld: this.#holds.size > 0,

@@ -29,8 +29,8 @@ const invalid = (name: string, max: number, text: string): ShardSettings => ({
 });
 
 /**
- * Reads both from the same version of the ConfigMap, since the first MEMBERS_PER_SHARD is final. The files are small and
- * in memory, so they are read without a thread.
+ * Reads both from the same version of the ConfigMap, since MEMBERS_PER_SHARD can't change once it was used. The files
+ * are small and in memory, so they are read without a thread.
  */
 export function readShardSettings(
   files: Pick<ServerSettings, "shardsFile" | "membersPerShardFile">,

@@ -1,4 +1,4 @@
-/** Connects a member in Kubernetes to its shard: all that kubernetes.ts needs from this folder. */
+/** The sharding facade for kubernetes.ts: finds the pod's shard, and supplies its Lease name, labels and supervisor. */
 import { type KubeClient, resources } from "@coracle/kube";
 import {
   type Candidacy,
@@ -93,7 +93,7 @@ export class Sharding {
     return { ...candidacy, annotations: { ...candidacy.annotations, ...annotationsOf(layout) } };
   }
 
-  /** The role label is kept in each shard by itself. */
+  /** Options for the pod's role label. Each shard labels its own primary. */
   labelOptions({ shards }: Pick<Replica, "shards">): Pick<RoleLabelOptions, "word" | "isInGroup" | "idle"> {
     const { topology } = this;
     const isIdle = (): boolean => topology.shard > 0 && !(shards?.isOn && shards.ownedSlots > 0);

@@ -27,7 +27,6 @@ export interface SupervisorOptions {
   readonly log: Pick<ReplicatedLog, "status">;
   readonly shards: Pick<Shards, "progress"> | undefined;
   readonly whyNotData: () => string | undefined;
-  /** Sets labels of this pod. */
   readonly label: (labels: Readonly<Record<string, string>>) => Promise<unknown>;
   readonly logger: Logger;
 }
@@ -35,7 +34,7 @@ export interface SupervisorOptions {
 export class ShardSupervisor {
   readonly #options: SupervisorOptions;
   #restart: (reason: string) => void = () => undefined;
-  #end: () => void = () => undefined;
+  #stopPolling: () => void = () => undefined;
   #checking: Promise<void> | undefined;
   #isLabelled = false;
   #stored: Layout | undefined;
@@ -52,7 +51,7 @@ export class ShardSupervisor {
     const poll = (): void => void this.check();
     const timer = setInterval(poll, POLL_MS).unref();
     const unsubscribe = this.#options.topology.subscribe(poll);
-    this.#end = () => {
+    this.#stopPolling = () => {
       clearInterval(timer);
       unsubscribe();
     };
@@ -60,16 +59,16 @@ export class ShardSupervisor {
   }
 
   stop(): void {
-    this.#end();
+    this.#stopPolling();
   }
 
   /** Checks once, unless a check is under way. Never rejects. */
   check(): Promise<void> {
-    this.#checking ??= Promise.all([this.#follow(), this.#coordinate()].map((work) => this.#logFailure(work))).then(
-      () => {
-        this.#checking = undefined;
-      },
-    );
+    this.#checking ??= Promise.all(
+      [this.#reconcileOwnPod(), this.#publishLayout()].map((work) => this.#logFailure(work)),
+    ).then(() => {
+      this.#checking = undefined;
+    });
     return this.#checking;
   }
 
@@ -83,7 +82,7 @@ export class ShardSupervisor {
       settings,
       layout,
       isCoordinator: this.#isCoordinator,
-      waitsFor: this.#isCoordinator ? this.#next(settings).waitsFor : undefined,
+      waitsFor: this.#isCoordinator ? this.#nextLayout(settings).waitsFor : undefined,
       // Never less than the Lease says, so that nobody is told to remove pods before that number has fallen.
       minReplicas: layout ? Math.max(recorded ?? 0, neededReplicas(layout, recorded, progress) ?? 0) : 0,
       groups: topology.groups(),
@@ -100,7 +99,7 @@ export class ShardSupervisor {
     return topology.layout && shards?.progress();
   }
 
-  async #follow(): Promise<void> {
+  async #reconcileOwnPod(): Promise<void> {
     const { id, set, topology, election, settings, label } = this.#options;
     const { layout, shard } = topology;
     if (!layout) return;
@@ -116,10 +115,10 @@ export class ShardSupervisor {
     this.#stored = layout;
   }
 
-  async #coordinate(): Promise<void> {
+  async #publishLayout(): Promise<void> {
     const { election, logger } = this.#options;
     if (!this.#isCoordinator) return void this.#problems.update([], performance.now());
-    const { layout } = this.#next(readShardSettings(this.#options.settings));
+    const { layout } = this.#nextLayout(readShardSettings(this.#options.settings));
     const now = election.observed?.annotations ?? {};
     const next = layout ? annotationsOf(layout, neededReplicas(layout, minReplicasIn(now), this.#progress())) : {};
     if (Object.entries(next).some(([key, value]) => now[key] !== value)) {
@@ -129,7 +128,7 @@ export class ShardSupervisor {
     for (const problem of this.#problems.update(this.report().problems, performance.now())) logger.warn(problem);
   }
 
-  #next(settings: ShardSettings): NextLayout {
+  #nextLayout(settings: ShardSettings): NextLayout {
     const { set, topology, log, whyNotData } = this.#options;
     const { minInSync, replicationEnabled: isReplicated } = this.#options.settings;
     const members = topology.groups().flatMap((group) => group.members);

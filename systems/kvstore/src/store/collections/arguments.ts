@@ -20,30 +20,29 @@ export const at = (args: Args, index: number): Buffer => args[index] ?? EMPTY;
 /** The word as Redis' errors quote it: up to the first zero byte. */
 export const quoted = (word: Buffer | undefined): string => String(word).split("\0", 1)[0] as string;
 
-/** A keyword argument in upper case. */
 export const keyword = (word: Buffer | undefined): string => (word ? wordOf(word).toUpperCase() : "");
 
 /** Parses an integer. Values beyond 2^53 are rounded, which is harmless: no collection here has so many members. */
-export function integer(word: Buffer | undefined, otherwise: ReplyError | string = NOT_AN_INTEGER): number {
+export function integer(word: Buffer | undefined, errorReply: ReplyError | string = NOT_AN_INTEGER): number {
   const short = parseShort(word ?? EMPTY);
   if (short !== undefined) return short;
   const value = parseInteger(word ?? EMPTY);
-  if (value === undefined) throw refusal(otherwise);
+  if (value === undefined) throw refusal(errorReply);
   return Number(value);
 }
 
-export function integerFrom(min: number, word: Buffer | undefined, otherwise: string): number {
-  const value = integer(word, otherwise);
-  if (value < min) throw refusal(otherwise);
+export function integerFrom(min: number, word: Buffer | undefined, errorReply: string): number {
+  const value = integer(word, errorReply);
+  if (value < min) throw refusal(errorReply);
   return value;
 }
 
 export const count = (word: Buffer | undefined): number =>
   integerFrom(0, word, "value is out of range, must be positive");
 
-export function decimal(word: Buffer | undefined, otherwise: ReplyError | string = NOT_A_FLOAT): number {
+export function decimal(word: Buffer | undefined, errorReply: ReplyError | string = NOT_A_FLOAT): number {
   const value = parseDecimal(word ?? EMPTY);
-  if (value === undefined) throw refusal(otherwise);
+  if (value === undefined) throw refusal(errorReply);
   return value;
 }
 
@@ -72,16 +71,16 @@ export function countedKeys(
 
 /** Reads [COUNT count], which may occur once. Returns 1 without it. */
 export function countOption(words: Args): number {
-  let many: number | undefined;
+  let parsedCount: number | undefined;
   const take = (number: Buffer): void => {
-    if (many !== undefined) throw refusal(SYNTAX_ERROR);
-    many = integerFrom(1, number, "count should be greater than 0");
+    if (parsedCount !== undefined) throw refusal(SYNTAX_ERROR);
+    parsedCount = integerFrom(1, number, "count should be greater than 0");
   };
   readOptions(words, { COUNT: [1, take] });
-  return many ?? 1;
+  return parsedCount ?? 1;
 }
 
-/** Parses an integer whose sign can be changed within 64 bits. */
+/** Parses a 64-bit integer other than -2^63, which can't be negated. */
 export function negatable(word: Buffer): bigint {
   const value = parseInteger(word);
   if (value === undefined) throw refusal(NOT_AN_INTEGER);

@@ -6,7 +6,7 @@ import { MAX_REPLY_BYTES, type Reply, replyBytes, TOO_LARGE_A_REPLY } from "../.
 import { chargeSteps } from "../meter.ts";
 import { refusal } from "./arguments.ts";
 
-/** Members that one command may read or write. */
+/** The maximum number of members that one command may read or write. */
 const MAX_MEMBERS_AT_ONCE = 1_000_000;
 
 /** Throws when a command would touch more members than it may. */
@@ -15,14 +15,14 @@ export function checkWork(members: number): void {
     throw refusal(`this would touch more than ${MAX_MEMBERS_AT_ONCE} members at once: do it in parts`);
 }
 
-/** Collects the items, converted by `show`, into a list. Throws once they exceed the largest reply. */
+/** Collects the items, converted by `toReply`, into a list. Throws once they exceed the largest reply. */
 export function collectBounded<T extends Reply>(items: Iterable<T>): T[];
-export function collectBounded<T, R extends Reply>(items: Iterable<T>, show: (item: T) => R): R[];
-export function collectBounded<T>(items: Iterable<T>, show: (item: T) => Reply = (item) => item as Reply): Reply[] {
+export function collectBounded<T, R extends Reply>(items: Iterable<T>, toReply: (item: T) => R): R[];
+export function collectBounded<T>(items: Iterable<T>, toReply: (item: T) => Reply = (item) => item as Reply): Reply[] {
   const list: Reply[] = [];
   let size = 0;
   for (const item of items) {
-    const reply = show(item);
+    const reply = toReply(item);
     chargeSteps(0.5);
     size += replyBytes(reply);
     if (size > MAX_REPLY_BYTES) throw refusal(TOO_LARGE_A_REPLY);

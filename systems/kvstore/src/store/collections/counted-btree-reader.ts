@@ -1,16 +1,16 @@
 /**
  * Reads a counted B+ tree that holds the items of a large list or sorted set by their index. Inner nodes
  * count the items below each child, so that the millionth item is found, added and removed in a few steps. Each node is
- * a row (parts.ts). The counts change with every item, while the list of children seldom does. So counts are stored
- * apart from the children, and changed in place.
+ * a database row (parts.ts). The counts change with every item, while the list of children seldom does. So counts are
+ * stored apart from the children, and changed in place.
  *
- *     NODES   id (48 bit)    a leaf: a run of items (runs.ts)
+ *     NODES   id (48 bit)    a leaf: length-prefixed items (a "run", runs.ts)
  *                            an inner node: children (16 bit) | (id (48 bit) | end of its bound (32 bit))* | bounds
  *     COUNTS  id (48 bit)    (count (48 bit))*
  *
- * In a sorted sequence, a child's bound is at most its first item, and greater than every item before it. The first
- * child's bound is never read. Nodes that have become small are not merged. Each has at least one item, so there are
- * never more nodes than items.
+ * In a sorted sequence, a child's bound (its separator key) is at most its first item, and greater than every item
+ * before it. The first child's bound is never read. Nodes that have become small are not merged. Each has at least one
+ * item, so there are never more nodes than items.
  */
 import { Buffer } from "node:buffer";
 import { copyOf } from "../../buffers.ts";
@@ -23,7 +23,7 @@ export const NODES = 1;
 export const COUNTS = 2;
 export const ID_BYTES = 6;
 export const CHILD_BYTES = ID_BYTES + 4;
-const NOTHING = spanOf(Buffer.alloc(0));
+const EMPTY_SPAN = spanOf(Buffer.alloc(0));
 
 /** The root of the tree, which is stored in the metadata of the collection's head. */
 export interface Root {
@@ -62,7 +62,7 @@ export class CountedBTreeReader {
 
   at(index: number): Buffer {
     const { leaf, first } = this.#leafAt(index);
-    return copyOf(charged(itemAt(leaf.bytes, startOf(leaf.bytes, index - first, leaf.start))));
+    return copyOf(meteredItem(itemAt(leaf.bytes, startOf(leaf.bytes, index - first, leaf.start))));
   }
 
   /**
@@ -75,10 +75,10 @@ export class CountedBTreeReader {
       const run = copyOf(viewOf(leaf));
       if (isReverse) {
         const starts = startsIn(run);
-        for (; next >= first; next--) yield charged(itemAt(run, starts[next - first] as number));
+        for (; next >= first; next--) yield meteredItem(itemAt(run, starts[next - first] as number));
       } else
         for (let at = startOf(run, next - first); at < run.length; at = endOf(run, at), next++)
-          yield charged(itemAt(run, at));
+          yield meteredItem(itemAt(run, at));
     }
   }
 
@@ -111,15 +111,15 @@ export class CountedBTreeReader {
   }
 
   protected leaf(id: number): Span {
-    return this.#parts.find(NODES, id) ?? NOTHING;
+    return this.#parts.find(NODES, id) ?? EMPTY_SPAN;
   }
 
   protected inner(id: number): InnerNode {
-    return new InnerNode(this.leaf(id), this.#parts.find(COUNTS, id) ?? NOTHING);
+    return new InnerNode(this.leaf(id), this.#parts.find(COUNTS, id) ?? EMPTY_SPAN);
   }
 }
 
-function charged(item: Buffer): Buffer {
+function meteredItem(item: Buffer): Buffer {
   chargeSteps(0.25);
   chargeMemory(OBJECT_BYTES + item.length);
   return item;
@@ -133,7 +133,6 @@ export interface Child {
 
 /** An inner node as it is stored. */
 export class InnerNode {
-  /** The number of children. */
   readonly size: number;
   readonly #bytes: Buffer;
   /** Where the table of children begins. */
@@ -155,7 +154,7 @@ export class InnerNode {
     return uint48At(this.#counts.bytes, this.#counts.start + child * ID_BYTES);
   }
 
-  /** Changes the count in place. Only for a node whose counts are owned (see `CollectionParts.findWritable`). */
+  /** Changes the count in place. The counts must come from `CollectionParts.findWritable`. */
   count(child: number, difference: number): void {
     setUint48(this.#counts.bytes, this.countOf(child) + difference, this.#counts.start + child * ID_BYTES);
   }
@@ -183,7 +182,7 @@ export class InnerNode {
     return { child, before };
   }
 
-  /** The child whose span includes the item. */
+  /** The child whose key range includes the item. */
   childOf(item: Buffer): number {
     return firstIndex(this.size - 1, (i) => {
       const start = this.#boundAt(i + 1);

@@ -24,16 +24,14 @@ const TALL_HEIGHT = 224;
 /** Four children of this size fit into a node. */
 const CAPPED_CHILD_BYTES = 512;
 
-/** A leaf and the path to it. */
 interface LeafPath {
   /** The inner nodes from the root down, each with the child that the path takes. Their counts may be changed. */
   readonly steps: readonly (readonly [node: InnerNode, child: number])[];
   readonly leaf: number;
-  /** How many items the leaf has. */
   readonly count: number;
 }
 
-/** Changes are written to the parts at once. The caller must store the new root in the collection's head. */
+/** Changes are written to the nodes' rows at once. The caller must store the new root in the collection's head. */
 export class CountedBTree extends CountedBTreeReader {
   readonly #parts: CollectionParts;
   readonly #isSorted: boolean;
@@ -93,7 +91,7 @@ export class CountedBTree extends CountedBTreeReader {
     let { id, height } = this.root;
     let [left, count] = [index, this.items];
     for (; height > 0; height--) {
-      const node = this.#ownInner(id);
+      const node = this.#writableInner(id);
       // Lists grow and shrink at their ends. For the last child, subtract instead of adding up all counts before it.
       const last = { child: node.size - 1, before: count - node.countOf(node.size - 1) };
       const { child, before } = left >= last.before ? last : node.childAt(left);
@@ -107,13 +105,13 @@ export class CountedBTree extends CountedBTreeReader {
     return this.#changeLeafOf({ steps, leaf: id, count }, run, at, removed, item);
   }
 
-  /** The path to the leaf whose span includes the item. */
+  /** The path to the leaf whose key range includes the item. */
   #pathOf(item: Buffer): LeafPath {
     const steps: [InnerNode, number][] = [];
     let { id, height } = this.root;
     let count = this.items;
     for (; height > 0; height--) {
-      const node = this.#ownInner(id);
+      const node = this.#writableInner(id);
       const child = node.childOf(item);
       steps.push([node, child]);
       count = node.countOf(child);
@@ -122,7 +120,7 @@ export class CountedBTree extends CountedBTreeReader {
     return { steps, leaf: id, count };
   }
 
-  /** Changes one leaf. `at` is where the change begins in the buffer that has the leaf's run. */
+  /** Changes one leaf. `at` is the change's offset in `bytes`. Returns false if the leaf would be empty or overfull. */
   #changeLeafOf(
     { steps, leaf, count }: LeafPath,
     { bytes, start, end }: Span,
@@ -142,8 +140,7 @@ export class CountedBTree extends CountedBTreeReader {
     return true;
   }
 
-  /** An inner node whose counts may be changed. */
-  #ownInner(id: number): InnerNode {
+  #writableInner(id: number): InnerNode {
     return new InnerNode(this.leaf(id), this.#parts.findWritable(COUNTS, id) ?? EMPTY_SPAN);
   }
 
@@ -164,7 +161,7 @@ export class CountedBTree extends CountedBTreeReader {
       const { id, height, lastId } = this.root;
       const node = this.inner(id);
       if (node.size > 1) return;
-      this.#forget(id);
+      this.#deleteInner(id);
       this.root = { id: node.idOf(0), height: height - 1, lastId };
     }
   }
@@ -181,7 +178,7 @@ export class CountedBTree extends CountedBTreeReader {
     if (nodes.length === 1) {
       const difference = items.length - removed;
       const count = node.before(node.size) + difference;
-      this.#ownInner(id).count(child, difference);
+      this.#writableInner(id).count(child, difference);
       return [{ id, count, bound: EMPTY }];
     }
     const children = node.children();
@@ -213,7 +210,7 @@ export class CountedBTree extends CountedBTreeReader {
     for (const child of node.children()) {
       const from = Math.min(child.count, Math.max(0, index - first));
       const to = Math.min(child.count, Math.max(0, index + removed - first));
-      if (to - from === child.count) this.#drop(child.id, height - 1);
+      if (to - from === child.count) this.#deleteSubtree(child.id, height - 1);
       else if (from === to) children.push(child);
       else {
         const nodes = this.#change(child.id, height - 1, { index: from, removed: to - from, items: [] });
@@ -227,17 +224,17 @@ export class CountedBTree extends CountedBTreeReader {
   #writeLeaves(id: number, items: readonly Buffer[], side: Side): Child[] {
     let last: Buffer | undefined;
     return splitToFit(items, (item) => item.length + 1, side).map((piece) => {
-      const own = last ? this.#newId() : id;
+      const nodeId = last ? this.#newId() : id;
       const bound = last && this.#isSorted ? boundBetween(last, piece[0] as Buffer) : EMPTY;
       last = piece.at(-1);
-      this.#parts.put(NODES, own, runOf(piece));
-      return { id: own, count: piece.length, bound };
+      this.#parts.put(NODES, nodeId, runOf(piece));
+      return { id: nodeId, count: piece.length, bound };
     });
   }
 
   #writeInner(id: number, children: readonly Child[], side: Side): Child[] {
     if (children.length === 0) {
-      this.#forget(id);
+      this.#deleteInner(id);
       return [];
     }
     const maxBytes = this.#maxChildBytes(children);
@@ -245,33 +242,33 @@ export class CountedBTree extends CountedBTreeReader {
     const size = children.reduce((sum, child) => sum + bytesOf(child), 0);
     const parts = fits(children.length, size) ? [children] : splitToFit(children, bytesOf, side);
     return parts.map((part, i) => {
-      const own = i === 0 ? id : this.#newId();
-      this.#parts.put(NODES, own, innerBytes(part));
-      const counts = this.#parts.allocate(COUNTS, own, part.length * ID_BYTES);
+      const nodeId = i === 0 ? id : this.#newId();
+      this.#parts.put(NODES, nodeId, innerBytes(part));
+      const counts = this.#parts.allocate(COUNTS, nodeId, part.length * ID_BYTES);
       for (const [child, { count }] of part.entries()) setUint48(counts, count, child * ID_BYTES);
-      return { id: own, count: part.reduce((sum, { count }) => sum + count, 0), bound: part[0]?.bound ?? EMPTY };
+      return { id: nodeId, count: part.reduce((sum, { count }) => sum + count, 0), bound: part[0]?.bound ?? EMPTY };
     });
   }
 
   /**
-   * How much of a node's room one child counts for. Items with a long common beginning have long bounds, and with one
-   * such child in each node, the tree would grow upwards without end. The cap only applies where it would, or nearly has:
-   * WATCH compares roots, so all versions must give any other tree the same shape.
+   * The cap on the size that one child counts for when a node is split. Items with a long common prefix have long
+   * separator keys (bounds), and with only one child per node the tree would grow taller without end. Other trees get
+   * no cap: WATCH compares roots, so all versions must give them the same shape.
    */
   #maxChildBytes(children: readonly Child[]): number {
-    const isEndless = children.some(({ bound }) => !fits(2, 2 * CHILD_BYTES + bound.length));
-    return isEndless || this.root.height >= TALL_HEIGHT ? CAPPED_CHILD_BYTES : Number.POSITIVE_INFINITY;
+    const hasHugeBound = children.some(({ bound }) => !fits(2, 2 * CHILD_BYTES + bound.length));
+    return hasHugeBound || this.root.height >= TALL_HEIGHT ? CAPPED_CHILD_BYTES : Number.POSITIVE_INFINITY;
   }
 
-  #drop(id: number, height: number): void {
+  #deleteSubtree(id: number, height: number): void {
     if (height > 0) {
       const node = this.inner(id);
-      for (let i = 0; i < node.size; i++) this.#drop(node.idOf(i), height - 1);
-      this.#forget(id);
+      for (let i = 0; i < node.size; i++) this.#deleteSubtree(node.idOf(i), height - 1);
+      this.#deleteInner(id);
     } else this.#parts.remove(NODES, id);
   }
 
-  #forget(inner: number): void {
+  #deleteInner(inner: number): void {
     this.#parts.remove(NODES, inner);
     this.#parts.remove(COUNTS, inner);
   }
@@ -301,7 +298,7 @@ const withBound = ([first, ...others]: readonly Child[], { bound }: Child): Chil
 
 const sideOf = (index: number, ends: number): Side => (index >= ends - 1 ? "end" : index === 0 ? "start" : "middle");
 
-/** The shortest bytes that are greater than `last` and at most `first`. */
+/** The shortest separator key that is greater than `last` and at most `first`. */
 function boundBetween(last: Buffer, first: Buffer): Buffer {
   let same = 0;
   while (same < last.length && last[same] === first[same]) same++;

@@ -15,7 +15,7 @@ const MAX_EMBEDDED_BYTES = 44;
 /** Redis' default `set-max-listpack-entries`. */
 const MAX_PACKED_SET = 128;
 
-/** The names for a packed collection, and for one stored in parts. */
+/** The names for a small collection (packed into its key's row), and for a large one (in rows of its own). */
 const NAMES = {
   hash: ["listpack", "hashtable"],
   set: ["listpack", "hashtable"],
@@ -42,7 +42,7 @@ const SAMPLES = 5;
 /** A sorted set also stores its members in order, which takes as much space again. */
 const COPIES_PER_MEMBER = { hash: 1, set: 1, zset: 2, list: 1, stream: 1 } as const;
 
-/** Bytes of the key's row plus its parts, estimated from a few of them. */
+/** Bytes of the key's row plus the rows of its members, estimated from a sample. */
 export function usageOf(space: ReadableKeyspace, key: Buffer, stored: Buffer, samples = SAMPLES): number {
   const row = key.length + stored.length;
   const kind = typeOf(stored);

@@ -23,7 +23,6 @@ function pointFrom(longitude: Buffer | undefined, latitude: Buffer | undefined):
   return point;
 }
 
-/** The distance as text with four decimal places. */
 export const distanceReply = (distance: number): Reply => distance.toFixed(4);
 
 export const pointReply = ({ longitude, latitude }: Point): Reply => [coordinate(longitude), coordinate(latitude)];
@@ -74,12 +73,12 @@ export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: F
     search.centre = centre;
     hasCentre = true;
   };
-  const around = (name: Buffer | undefined): void => {
+  const centreOnMember = (name: Buffer | undefined): void => {
     const score = members.get(name as Buffer);
     if (!score && members.size > 0) throw refusal("could not decode requested zset member");
     setCentre(score && pointOf(scoreIn(score)));
   };
-  const circle = (radius: Buffer | undefined, unit: Buffer | undefined): void => {
+  const setRadius = (radius: Buffer | undefined, unit: Buffer | undefined): void => {
     const value = decimal(radius, "need numeric radius");
     if (value < 0) throw refusal("radius cannot be negative");
     search.unit = unitOf(unit);
@@ -88,11 +87,11 @@ export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: F
   let words = args;
   if (form.form === "radius") {
     setCentre(pointFrom(args[0], args[1]));
-    circle(args[2], args[3]);
+    setRadius(args[2], args[3]);
     words = args.slice(4);
   } else if (form.form === "member") {
-    around(args[0]);
-    if (members.size > 0) circle(args[1], args[2]);
+    centreOnMember(args[0]);
+    if (members.size > 0) setRadius(args[1], args[2]);
     words = args.slice(3);
   }
   readOptions(words, {
@@ -102,7 +101,7 @@ export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: F
     ASC: [0, () => (search.order = "ASC")],
     DESC: [0, () => (search.order = "DESC")],
     ANY: [0, () => (search.isAny = true)],
-    COUNT: [1, (word) => (search.count = positive(word))],
+    COUNT: [1, (word) => (search.count = parseCount(word))],
     ...(form.mayStore && {
       STORE: [1, (target: Buffer) => (search.target = { key: target, byDistance: false })] as const,
       STOREDIST: [1, (target: Buffer) => (search.target = { key: target, byDistance: true })] as const,
@@ -111,13 +110,13 @@ export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: F
       STOREDIST: [0, () => (search.target = { key: form.target as Buffer, byDistance: true })] as const,
     }),
     ...(form.form === "search" && {
-      FROMMEMBER: [1, (name: Buffer) => once(hasCentre, () => around(name))] as const,
-      FROMLONLAT: [2, (x: Buffer, y: Buffer) => once(hasCentre, () => setCentre(pointFrom(x, y)))] as const,
-      BYRADIUS: [2, (radius: Buffer, unit: Buffer) => once(search.shape, () => circle(radius, unit))] as const,
+      FROMMEMBER: [1, (name: Buffer) => onlyOnce(hasCentre, () => centreOnMember(name))] as const,
+      FROMLONLAT: [2, (x: Buffer, y: Buffer) => onlyOnce(hasCentre, () => setCentre(pointFrom(x, y)))] as const,
+      BYRADIUS: [2, (radius: Buffer, unit: Buffer) => onlyOnce(search.shape, () => setRadius(radius, unit))] as const,
       BYBOX: [
         3,
         (width: Buffer, height: Buffer, unit: Buffer) =>
-          once(search.shape, () => {
+          onlyOnce(search.shape, () => {
             const [w, h] = [decimal(width, "need numeric width"), decimal(height, "need numeric height")];
             if (w < 0 || h < 0) throw refusal("height or width cannot be negative");
             search.unit = unitOf(unit);
@@ -126,22 +125,22 @@ export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: F
       ] as const,
     }),
   });
-  check(search, hasCentre, form);
+  checkOptions(search, hasCentre, form);
   return { search, found: search.centre && search.shape ? find(space, key as Buffer, search) : [] };
 }
 
-function once(given: unknown, take: () => void): void {
-  if (given) throw refusal(SYNTAX_ERROR);
+function onlyOnce(earlierValue: unknown, take: () => void): void {
+  if (earlierValue) throw refusal(SYNTAX_ERROR);
   take();
 }
 
-function positive(word: Buffer | undefined): number {
+function parseCount(word: Buffer | undefined): number {
   const count = integer(word);
   if (count <= 0) throw refusal("COUNT must be > 0");
   return count;
 }
 
-function check(search: Search, hasCentre: boolean, { form, name, target }: Form): void {
+function checkOptions(search: Search, hasCentre: boolean, { form, name, target }: Form): void {
   if (search.target && search.shown.size > 0)
     throw refusal(
       `${target ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS"} is not compatible with WITHDIST, WITHHASH and WITHCOORD options`,
@@ -157,12 +156,12 @@ function find(space: ReadableKeyspace, key: Buffer, search: Search): readonly Fo
   const sorted = readSortedSet(space, key);
   const found: FoundPoint[] = [];
   const area = { halfHeight: shape.height / 2, halfWidth: shape.width / 2 };
-  let looked = 0;
+  let examined = 0;
   for (const [min, max] of rangesAround(centre, area)) {
     const end = scoreBytes(max);
     for (const item of sorted.from(sorted.rankOf(scoreBytes(min)))) {
       if (Buffer.compare(item, end) >= 0 || (isAny && found.length >= count)) break;
-      checkWork(++looked);
+      checkWork(++examined);
       const scored = scoredIn(item);
       const point = pointOf(scored.score);
       const distance = distanceOf(centre, point);

@@ -1,6 +1,6 @@
 /**
- * Positions on the earth as scores: the bits of longitude and latitude alternate, 26 of each, so nearby positions often
- * have nearby scores. Ranges and constants are those of Redis, because its data and answers depend on them.
+ * Encodes positions as geohash scores: the bits of longitude and latitude alternate, 26 of each, so nearby positions
+ * often have nearby scores. Ranges and constants are those of Redis, because its data and answers depend on them.
  */
 const STEPS = 26;
 const LATITUDES = { min: -85.05112878, max: 85.05112878 };
@@ -82,7 +82,7 @@ export interface Area {
 /** A range of scores: `from` inclusive, `to` exclusive. */
 export type ScoreRange = readonly [from: number, to: number];
 
-/** The most cells on one side of the searched area. */
+/** The maximum number of cells along one side of the searched area. */
 const MAX_SIDE = 4;
 
 /** Score ranges, in ascending order, that cover all points in the area. They also contain points outside of it. */
@@ -114,7 +114,7 @@ export function rangesAround(centre: Point, { halfHeight, halfWidth }: Area): Sc
  * The centre's cell, its neighbours to the north, south, east and west, then those at the corners, as steps up and to
  * the right.
  */
-const AROUND: readonly (readonly [up: number, right: number])[] = [
+const NEIGHBOUR_OFFSETS: readonly (readonly [up: number, right: number])[] = [
   ...([
     [0, 0],
     [1, 0],
@@ -142,7 +142,7 @@ export function cellsAround(centre: Point, area: Area, radius: number): (score: 
     cellOf(centre.longitude, LONGITUDES, steps),
   ] as const;
   const side = 2 ** steps;
-  const cells = AROUND.map(([up, right]) =>
+  const cells = NEIGHBOUR_OFFSETS.map(([up, right]) =>
     interleave((row + up + side) % side, (column + right + side) % side, steps),
   );
   const scale = 4 ** (STEPS - steps);
@@ -150,7 +150,7 @@ export function cellsAround(centre: Point, area: Area, radius: number): (score: 
   return (score) => cells.indexOf(Math.floor(score / scale)) >>> 0;
 }
 
-/** The smallest cells of which nine cover the area in most cases, or one size larger where they do not. */
+/** The geohash precision at which 3 x 3 cells cover the area, estimated from the radius as Redis does. */
 function stepsFor(centre: Point, { halfHeight, halfWidth }: Area, radius: number): number {
   const doublings = radius > 0 ? Math.max(0, Math.ceil(Math.log2(HALF_WORLD_M / radius))) : STEPS + 1;
   const latitude = Math.abs(centre.latitude);

@@ -8,9 +8,9 @@ import { indexIn, type Member, membersIn, type ReadableMembers } from "./members
 import { PartsReader } from "./parts.ts";
 import { startOf } from "./runs.ts";
 
-/** The most expired fields that `length` looks at. */
-const MAX_UNCOUNTED = 1000;
-/** Among how many adjacent fields `any` looks for one that has not expired, before it goes on. */
+/** The maximum number of expired fields that `length` subtracts. */
+const MAX_EXPIRED_SCAN = 1000;
+/** The page size with which `any` scans for a field that has not expired. */
 const PAGE_FIELDS = 16;
 const CURSORS = 2 ** 32;
 
@@ -42,9 +42,9 @@ export class HashReader implements ReadableMembers {
     return this.#size;
   }
 
-  /** Like `size` at a bounded cost. While many fields wait for their removal, it counts most of them, as Redis does. */
+  /** Like `size` at a bounded cost. Beyond that bound it includes expired fields, as Redis' HLEN does. */
   get length(): number {
-    return this.#fields.size - this.#countExpired(MAX_UNCOUNTED);
+    return this.#fields.size - this.#countExpired(MAX_EXPIRED_SCAN);
   }
 
   /** In milliseconds since 1970; undefined if the field has no expiry, or is not stored. */
@@ -68,9 +68,9 @@ export class HashReader implements ReadableMembers {
     return this.#hasExpired ? { ...page, members: page.members.filter(([field]) => this.#isLive(field)) } : page;
   }
 
-  any(chance: number): Member | undefined {
-    if (!this.#hasExpired) return this.#fields.any(chance);
-    const position = chance * CURSORS;
+  any(random: number): Member | undefined {
+    if (!this.#hasExpired) return this.#fields.any(random);
+    const position = random * CURSORS;
     // A hash that can be read has a field that has not expired, so the second walk finds one.
     for (let cursor of [Math.floor(position), 0])
       do {

@@ -35,7 +35,7 @@ const removeFields: Edit = (space, [key = EMPTY, ...fields]) => {
   return removed;
 };
 
-/** Adds to a field. `by` is a valid number. `sum` receives the old value as text, if there is one. */
+/** Adds to a field. `sum` receives the old value as text, if there is one. */
 function add(space: Keyspace, [key = EMPTY, field = EMPTY]: Args, sum: (old: Buffer | undefined) => Reply): Reply {
   const hash = openHash(space, key);
   const result = sum(hash.get(field));

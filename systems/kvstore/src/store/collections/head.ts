@@ -1,7 +1,7 @@
 /**
- * The storage format of a collection's key. A small collection is "packed" entirely into the key's row. A large one is
- * "unpacked": that row has only a header, and the elements ("parts") have rows of their own (parts.ts), so that a
- * change costs the same at any size. "meta" is specific to the type.
+ * The storage format of a collection's main row (its "head"). A small collection is "packed" entirely into the key's
+ * row. A large one is "unpacked": that row has only a header, and the elements ("parts") have rows of their own
+ * (parts.ts), so that a change costs the same at any size. "meta" is specific to the type.
  *
  *     kind (8 bit) | 0 | (length (varint) | bytes)*                                          packed
  *     kind (8 bit) | 1 | id (48 bit) | size (48 bit) | changes (48 bit) | meta               unpacked
@@ -23,7 +23,7 @@ export type CollectionType = keyof typeof KINDS;
 export interface PackedHead {
   /** The items one after another (runs.ts); the kind decides what they mean. A view of the row. */
   readonly run: Buffer;
-  /** Only for a hash in which fields expire, like `fieldTimes`. */
+  /** This and `fieldTimes` are only set for a hash with field TTLs. */
   readonly typeMeta?: Buffer | undefined;
   readonly fieldTimes?: FieldTimes | undefined;
 }
@@ -54,7 +54,7 @@ const NO_TYPE_META = Buffer.alloc(0);
 export const headAt = (space: ReadableKeyspace, key: Uint8Array, kind: CollectionType): Head | undefined =>
   headIn(space.get(key), kind);
 
-/** The same for a stored value. */
+/** Like `headAt`, for a value that was read already. */
 export function headIn(stored: Buffer | undefined, kind: CollectionType): Head | undefined {
   if (!stored) return undefined;
   if (stored[collectionAt(stored)] !== KINDS[kind]) throw WRONG_TYPE;
@@ -92,7 +92,6 @@ export function collectionIdIn(stored: Buffer): number | undefined {
   return stored[at + 1] === UNPACKED ? uint48At(stored, at + 2) : undefined;
 }
 
-/** The stored form of a collection. */
 export function encode(kind: CollectionType, head: Head, expiresAt: number | undefined): Buffer {
   const length = isPacked(head)
     ? RUN_OFFSET + (head.typeMeta ? sizedLength(head.typeMeta) : 0) + head.run.length
@@ -112,7 +111,6 @@ export function encode(kind: CollectionType, head: Head, expiresAt: number | und
   return stored;
 }
 
-/** Reads the stored form of a collection. */
 export function decode(stored: Buffer): Head {
   const at = collectionAt(stored);
   if (stored[at + 1] === PACKED) return { run: stored.subarray(at + RUN_OFFSET) };

@@ -3,13 +3,13 @@ import { parseInteger } from "../numbers.ts";
 
 const MINUS = 0x2d;
 /** From this length on, a number may not fit into 64 bits. */
-const LONG = 19;
+const MAX_DIGITS = 19;
 
 export function isInteger(name: Buffer): boolean {
   const first = name[0] === MINUS ? 1 : 0;
   const digits = name.length - first;
-  if (digits === 0 || digits > LONG) return false;
-  if (digits === LONG || name[first] === 0x30) return parseInteger(name) !== undefined;
+  if (digits === 0 || digits > MAX_DIGITS) return false;
+  if (digits === MAX_DIGITS || name[first] === 0x30) return parseInteger(name) !== undefined;
   for (let i = first; i < name.length; i++) if (((name[i] as number) ^ 0x30) > 9) return false;
   return true;
 }

@@ -11,7 +11,7 @@ import { headAt, headIn, isPacked, putHead, type UnpackedHead } from "./head.ts"
 import { CollectionParts, newCollection, PartsReader } from "./parts.ts";
 import { countIn, endOf, itemAt, itemsIn, spliceRun, startOf } from "./runs.ts";
 
-/** Clients cannot see where packing ends. At this size, rewriting the row costs as much as changing a tree. */
+/** At this size, rewriting the row costs as much as changing a tree. The threshold changes no list's content. */
 const MAX_PACKED_BYTES = 2048;
 
 export interface ReadableItems {
@@ -51,7 +51,7 @@ export function readList(space: ReadableKeyspace, key: Uint8Array): ReadableItem
     : new CountedBTreeReader(new PartsReader(space.parts, head.id), rootIn(head.typeMeta), head.size);
 }
 
-/** The items of a key, for changes. Nothing is stored until `save`. */
+/** A writable list. Call `save` after changing it. */
 export class List implements ReadableItems {
   readonly #space: Keyspace;
   readonly #key: Uint8Array;
@@ -105,12 +105,12 @@ export class List implements ReadableItems {
   }
 
   save(): void {
-    putHead(this.#space, this.#key, "list", this.#headNow(), this.#before);
+    putHead(this.#space, this.#key, "list", this.#currentHead(), this.#before);
     // The list may be changed and saved again.
     this.#before = undefined;
   }
 
-  #headNow(): Parameters<typeof putHead>[3] {
+  #currentHead(): Parameters<typeof putHead>[3] {
     if (!this.#unpacked) return this.#packed.length > 0 ? { run: this.#packed } : undefined;
     const { id, tree } = this.#unpacked;
     if (tree.size === 0) return undefined;

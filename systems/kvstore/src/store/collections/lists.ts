@@ -25,7 +25,6 @@ function sideOf(word: Buffer | undefined): Side {
   return side;
 }
 
-/** Pushes the items one by one, each at the end of the list given by `side`. */
 const push =
   (side: Side, needsList = false): Edit =>
   (space, [key, ...items]) => {
@@ -39,23 +38,23 @@ const push =
 
 /** Removes up to `number` items from one end and returns them, the outermost first. */
 function popItems(list: List, side: Side, number: number): Buffer[] {
-  const many = Math.min(number, list.size);
-  const index = side === "LEFT" ? 0 : list.size - many;
+  const popCount = Math.min(number, list.size);
+  const index = side === "LEFT" ? 0 : list.size - popCount;
   const items =
-    many === 1
+    popCount === 1
       ? [list.at(index)]
-      : collectBounded(upTo(many, list.from(side === "LEFT" ? 0 : list.size - 1, side === "RIGHT")));
-  list.remove(index, many);
+      : collectBounded(upTo(popCount, list.from(side === "LEFT" ? 0 : list.size - 1, side === "RIGHT")));
+  list.remove(index, popCount);
   return items;
 }
 
 const pop =
   (side: Side): Edit =>
   (space, [key, number]) => {
-    const many = number === undefined ? 1 : count(number);
+    const popCount = number === undefined ? 1 : count(number);
     const list = new List(space, key as Buffer);
     if (list.size === 0) return number === undefined ? null : NO_LIST;
-    const items = popItems(list, side, many);
+    const items = popItems(list, side, popCount);
     if (items.length > 0) list.save();
     return number === undefined ? (items[0] as Buffer) : items;
   };
@@ -64,11 +63,11 @@ const pop =
 const popFirst: Edit = (space, args) => {
   const [keys, [word, ...options]] = countedKeys(args);
   const side = sideOf(word);
-  const many = countOption(options);
+  const popCount = countOption(options);
   for (const key of keys) {
     const list = new List(space, key);
     if (list.size === 0) continue;
-    const items = popItems(list, side, many);
+    const items = popItems(list, side, popCount);
     list.save();
     return [key, items];
   }
@@ -132,8 +131,8 @@ const remove: Edit = (space, args) => {
   const indexes = indexesOf(list, at(args, 2), Math.abs(number) || Number.POSITIVE_INFINITY, number < 0);
   if (indexes.length === 0) return 0;
   if (indexes.length * REWRITE_RATIO > list.size) {
-    const gone = new Set(indexes);
-    const kept = [...list.from(0)].filter((_, index) => !gone.has(index));
+    const removedIndexes = new Set(indexes);
+    const kept = [...list.from(0)].filter((_, index) => !removedIndexes.has(index));
     list.remove(0, list.size);
     list.insert(0, kept);
   } else for (const index of indexes.sort((a, b) => b - a)) list.remove(index);

@@ -1,17 +1,17 @@
 /**
- * Filters the rows of large collections (parts.ts) for a copy of the data. It leaves out those of deleted collections,
- * and their tombstones.
+ * Filters the rows of large collections (parts.ts) for a backup. Drops the rows of deleted collections that await
+ * garbage collection, and the markers that list those collections.
  */
 import type { Row } from "../keyspace.ts";
 import { collectionIdOf, disposedIdIn, isSystemRow } from "./parts.ts";
 
-/** A filter to which all parts are passed in order; the metadata comes first. */
+/** Returns a stateful filter. Pass it all rows in key order, so that it sees the markers first. */
 export function livePartsFilter(): (parts: readonly Row[]) => readonly Row[] {
-  const gone = new Set<number>();
+  const deletedIds = new Set<number>();
   return (parts) =>
     parts.filter(({ key }) => {
       const disposed = disposedIdIn(key);
-      if (disposed !== undefined) gone.add(disposed);
-      return disposed === undefined && (isSystemRow(key) || !gone.has(collectionIdOf(key)));
+      if (disposed !== undefined) deletedIds.add(disposed);
+      return disposed === undefined && (isSystemRow(key) || !deletedIds.has(collectionIdOf(key)));
     });
 }

@@ -5,7 +5,7 @@
  * its cursor, and a random checksum leads to a random member.
  *
  *     checksum (32 bit) | 0 | member              value
- *     checksum (32 bit) | 1 | SHA-256             (length | member) | value: a long member
+ *     checksum (32 bit) | 1 | SHA-256             (length | member) | value: a name above `LONG_BYTES`
  */
 import { createHash } from "node:crypto";
 import { copyInto, EMPTY } from "../../buffers.ts";
@@ -18,7 +18,7 @@ import { type CollectionType, type Head, headAt, headIn, isPacked, putHead } fro
 import { CollectionParts, newCollection, type Part, PartsReader, PREFIX_BYTES } from "./parts.ts";
 import { countIn, endOf, isItemAt, itemAt, itemsIn, spliceRun, startOf } from "./runs.ts";
 
-/** The table of parts that holds the members. Each kind may define further tables. */
+/** The table of parts that holds the members. Each data type may define further tables. */
 export const MEMBERS = 0;
 const LONG_BYTES = 1024;
 /** Earlier versions could store a longer name with the checksum 0. Such a member stays where it is. */
@@ -26,9 +26,9 @@ const MAX_ALWAYS_CHECKSUMMED_BYTES = 200;
 const SHORT = 0;
 const LONG = 1;
 const CHECKSUMS = 2 ** 32;
-/** How many adjacent members the second random choice considers. */
+/** How many adjacent members `any` chooses from, after it has picked a random checksum. */
 const RANDOM_WINDOW = 8;
-/** How many packed members a search passes in one step. */
+/** For the work limit (meter.ts): searching this many packed members costs one step. */
 const MEMBERS_PER_STEP = 64;
 
 /** A page of a scan ends early once its values have this size. */
@@ -36,7 +36,7 @@ export const MAX_PAGE_BYTES = 8 * 1024 * 1024;
 
 export type Member = readonly [name: Buffer, value: Buffer];
 
-/** Up to which size members are packed, and in which order. A run has names and values in turn. */
+/** Up to which size members are packed, and in which order. A "run" (runs.ts) alternates names and values. */
 export interface PackingLimits {
   readonly members: number;
   /** The longest name or value. */
@@ -54,8 +54,8 @@ export interface ReadableMembers {
   all(): Iterable<Member>;
   /** About `count` members from a cursor on. The cursor is 0 at the start, and 0 again after the last page. */
   page(cursor: number, count: number): { readonly next: number; readonly members: readonly Member[] };
-  /** A random member; `chance` is at least 0 and less than 1. Undefined if there are no members. */
-  any(chance: number): Member | undefined;
+  /** A random member; `random` is at least 0 and less than 1. Undefined if there are no members. */
+  any(random: number): Member | undefined;
 }
 
 const NO_MEMBERS: ReadableMembers = {
@@ -77,7 +77,7 @@ export function membersIn(space: ReadableKeyspace, head: Head | undefined): Read
     : new UnpackedMembers(new PartsReader(space.parts, head.id), head.size);
 }
 
-/** The members of a key, for changes. Nothing is stored until `save`. */
+/** The writable members of a key. Call `save` after changing them. */
 export class Members implements ReadableMembers {
   /** As it was when the members were opened. */
   readonly head: Head;
@@ -90,7 +90,7 @@ export class Members implements ReadableMembers {
   #unpacked: CollectionParts | undefined;
   #size: number;
   /** The last name that was used and its key among the parts: most changes begin with a look-up. */
-  #last: readonly [name: Uint8Array, partKey: Buffer] | undefined;
+  #lastLookup: readonly [name: Uint8Array, partKey: Buffer] | undefined;
 
   constructor(space: Keyspace, key: Uint8Array, kind: CollectionType, limits: PackingLimits) {
     this.#space = space;
@@ -109,7 +109,7 @@ export class Members implements ReadableMembers {
     return this.#size;
   }
 
-  /** The parts, once the members have outgrown the row. The kind may keep tables of its own there. */
+  /** The parts, once the members have outgrown the row. A data type may add tables of its own there. */
   get parts(): CollectionParts | undefined {
     return this.#unpacked;
   }
@@ -119,7 +119,7 @@ export class Members implements ReadableMembers {
     return this.#packed;
   }
 
-  /** The kind's own data in the head of a collection with parts. */
+  /** The type-specific metadata in the head (head.ts). */
   get typeMeta(): Buffer {
     return this.head.typeMeta ?? EMPTY;
   }
@@ -138,8 +138,8 @@ export class Members implements ReadableMembers {
     return this.#reader.page(cursor, count);
   }
 
-  any(chance: number): Member | undefined {
-    return this.#reader.any(chance);
+  any(random: number): Member | undefined {
+    return this.#reader.any(random);
   }
 
   /** Returns whether the member is new. Pass `isNew` if you have looked it up already. */
@@ -151,9 +151,9 @@ export class Members implements ReadableMembers {
     return isNew;
   }
 
-  /** Returns whether the member existed. Pass `isThere` if you have looked it up already. */
-  delete(name: Uint8Array, isThere = this.get(name) !== undefined): boolean {
-    if (!isThere) return false;
+  /** Returns whether the member existed. Pass `exists` if you have looked it up already. */
+  delete(name: Uint8Array, exists = this.get(name) !== undefined): boolean {
+    if (!exists) return false;
     this.#size--;
     if (this.#packed) {
       const run = without(this.#packed, name);
@@ -176,9 +176,7 @@ export class Members implements ReadableMembers {
     this.#packed = spliceRun(others, at, at, [name, valueIn(run, name) as Buffer]);
   }
 
-  /**
-   * Writes the key's row. `typeMeta` is the kind's own data. Packed members only have it together with `fieldTimes`.
-   */
+  /** Writes the key's row. A packed collection stores `typeMeta` only together with `fieldTimes`. */
   save(typeMeta: Buffer = this.typeMeta, fieldTimes?: FieldTimes): void {
     let head: Head | undefined;
     if (this.#packed) head = fieldTimes ? { run: this.#packed, typeMeta, fieldTimes } : { run: this.#packed };
@@ -197,11 +195,11 @@ export class Members implements ReadableMembers {
       : new UnpackedMembers(this.#unpacked as CollectionParts, this.#size);
   }
 
-  /** A changed member keeps its place unless the kind's order moves it. */
+  /** A changed member keeps its place unless `rankOf` moves it. */
   #repacked(run: Buffer, [name, value]: Member, isNew: boolean): Buffer {
     const { rankOf } = this.#limits;
     if (!isNew) {
-      const at = endOf(run, pairOf(run, name));
+      const at = endOf(run, pairOffset(run, name));
       if (isItemAt(run, at, value)) return run;
       if (!rankOf) return spliceRun(run, at, endOf(run, at), [value]);
     }
@@ -216,8 +214,8 @@ export class Members implements ReadableMembers {
   }
 
   #partKeyOf(name: Uint8Array): Buffer {
-    if (this.#last?.[0] !== name) this.#last = [name, partKeyOf(this.#unpacked as CollectionParts, name)];
-    return this.#last[1];
+    if (this.#lastLookup?.[0] !== name) this.#lastLookup = [name, partKeyOf(this.#unpacked as CollectionParts, name)];
+    return this.#lastLookup[1];
   }
 
   #unpack(): void {
@@ -251,9 +249,9 @@ class PackedMembers implements ReadableMembers {
     return { next: 0, members: pairsIn(this.#run) };
   }
 
-  any(chance: number): Member | undefined {
+  any(random: number): Member | undefined {
     const pairs = pairsIn(this.#run);
-    return pairs[Math.floor(chance * pairs.length)];
+    return pairs[Math.floor(random * pairs.length)];
   }
 }
 
@@ -293,8 +291,8 @@ class UnpackedMembers implements ReadableMembers {
    * The gaps between checksums differ, so always taking the member after a random checksum would favour some members.
    * Therefore a second random choice picks one of the members that follow.
    */
-  any(chance: number): Member | undefined {
-    const point = chance * CHECKSUMS;
+  any(random: number): Member | undefined {
+    const point = random * CHECKSUMS;
     let left = Math.floor((point % 1) * Math.min(RANDOM_WINDOW, this.size));
     for (const from of [{ start: checksumBytes(Math.floor(point)) }, {}])
       for (const part of this.#unpacked.range(MEMBERS, { ...from, limit: left + 1 }))
@@ -304,18 +302,18 @@ class UnpackedMembers implements ReadableMembers {
 }
 
 /** Where the member's pair begins in a run; -1 if it is not there. */
-function pairOf(run: Buffer, name: Uint8Array): number {
+function pairOffset(run: Buffer, name: Uint8Array): number {
   for (let at = 0; at < run.length; at = endOf(run, endOf(run, at))) if (isItemAt(run, at, name)) return at;
   return -1;
 }
 
 function valueIn(run: Buffer, name: Uint8Array): Buffer | undefined {
-  const at = pairOf(run, name);
+  const at = pairOffset(run, name);
   return at < 0 ? undefined : itemAt(run, endOf(run, at));
 }
 
 function without(run: Buffer, name: Uint8Array): Buffer {
-  const at = pairOf(run, name);
+  const at = pairOffset(run, name);
   return spliceRun(run, at, endOf(run, endOf(run, at)), []);
 }
 
@@ -353,7 +351,7 @@ export const memberIdOf = (parts: PartsReader, name: Uint8Array): Buffer =>
 
 /** How many members come before this one in a run; -1 if it is not there. */
 export function indexIn(run: Buffer, name: Uint8Array): number {
-  const at = pairOf(run, name);
+  const at = pairOffset(run, name);
   return at < 0 ? at : countIn(run.subarray(0, at)) / 2;
 }
 

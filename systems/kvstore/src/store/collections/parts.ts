@@ -1,11 +1,11 @@
 /**
- * Stores a large collection in many rows ("parts"), apart from the table of keys. Each part belongs to a table of its
- * collection, such as members by name or members by score.
+ * Stores a large collection in many rows ("parts"), in an LMDB table separate from that of the keys. Each part belongs
+ * to a table of its collection, such as members by name or members by score.
  *
  *     id of the collection (48 bit) | table (8 bit) | key
  *
- * No collection has id 0. Its rows hold the last id that was assigned, and the ids of removed collections, whose parts
- * `reapDisposed` removes step by step.
+ * No collection has id 0. That id's rows hold the last assigned id, and the ids of deleted ("disposed") collections,
+ * whose parts `reapDisposed` garbage-collects in batches.
  */
 
 import { Buffer } from "node:buffer";
@@ -28,7 +28,6 @@ export interface Part {
   readonly value: Buffer;
 }
 
-/** Reads the parts of one collection. */
 export class PartsReader {
   readonly id: number;
   readonly #parts: ReadablePartsTable;
@@ -38,7 +37,7 @@ export class PartsReader {
     this.id = id;
   }
 
-  /** A number as the key means its 48-bit form. */
+  /** A numeric key is encoded in 48 bits. */
   get(table: number, key: Uint8Array | number): Buffer | undefined {
     return this.#parts.value(partKey(this.id, table, key));
   }
@@ -115,7 +114,6 @@ export class CollectionParts extends PartsReader {
   }
 }
 
-/** Assigns an id for a new collection. */
 export function newCollection(parts: PartsTable): CollectionParts {
   const id = nextId(parts);
   new CollectionParts(parts, 0).put(LAST_ID, EMPTY, uint48Bytes(id));
@@ -140,11 +138,11 @@ const PIECE_BYTES = 1024 * 1024;
 
 /**
  * Copies all parts under a new id, and calls `checkpoint` after each piece. The id is assigned last. So until then the
- * copies belong to nobody, and a second attempt writes the same rows.
+ * copies are unreferenced, and a retry after a crash writes the same rows.
  */
 export function copyParts(parts: PartsTable, id: number, checkpoint: () => void): number {
   const prefix = uint48Bytes(nextId(parts));
-  for (let piece = pieceOf(parts, id); piece.length > 0; piece = pieceOf(parts, id, piece.at(-1)?.key)) {
+  for (let piece = readPiece(parts, id); piece.length > 0; piece = readPiece(parts, id, piece.at(-1)?.key)) {
     for (const { key, stored } of piece) {
       const value = valueIn(stored);
       parts.allocate(Buffer.concat([prefix, key.subarray(ID_BYTES)]), value.length).set(value);
@@ -154,7 +152,7 @@ export function copyParts(parts: PartsTable, id: number, checkpoint: () => void)
   return newCollection(parts).id;
 }
 
-function pieceOf(parts: PartsTable, id: number, after?: Buffer): readonly Row[] {
+function readPiece(parts: PartsTable, id: number, after?: Buffer): readonly Row[] {
   const span = { start: after ?? uint48Bytes(id), afterStart: true, end: uint48Bytes(id + 1), includeEnd: false };
   const piece: Row[] = [];
   let sizeBytes = 0;
@@ -175,8 +173,8 @@ export function hasDisposed(parts: ReadablePartsTable): boolean {
 }
 
 /**
- * Removes up to `limit` parts of removed collections. If it stops within one, it returns the last key. Pass that as
- * `after` next time: it changes no result, but a walk from the start would pass all removals that are not in LMDB yet.
+ * Removes up to `limit` parts of removed collections. If it stops inside a collection, it returns the last key. Pass
+ * that as `after` next time: it changes no result, but a walk from the start must skip all recent tombstones.
  */
 export function reapDisposed(parts: PartsTable, limit: number, after?: Buffer): Buffer | undefined {
   let left = limit;
@@ -196,7 +194,6 @@ export function reapDisposed(parts: PartsTable, limit: number, after?: Buffer): 
   return undefined;
 }
 
-/** The id of the collection that a row of the parts belongs to. */
 export const collectionIdOf = (key: Buffer): number => key.readUIntBE(0, ID_BYTES);
 
 /** Whether the row is metadata about collections, which belongs to none of them. */

@@ -4,13 +4,12 @@
  */
 import type { Member, ReadableMembers } from "./members.ts";
 
-/** At least 0 and less than 1. */
+/** Returns a number in [0, 1). */
 export type RandomSource = () => number;
 
-/** A random seed of 32 bits. */
 export const newSeed = (): string => String(Math.floor(Math.random() * 2 ** 32));
 
-/** The generator known as mulberry32; two of its numbers make one of ours. */
+/** The generator known as mulberry32; two of its 32-bit outputs make one 53-bit fraction. */
 export function randomSourceFrom(seed: Buffer): RandomSource {
   let state = Number(seed.toString("latin1")) | 0;
   const next = (): number => {

@@ -10,7 +10,7 @@ export type RangeKind = "rank" | "score" | "name";
 /** A range of indexes: `from` inclusive, `to` exclusive. */
 export type IndexRange = readonly [from: number, to: number];
 
-/** Finds the indexes in a set. The bounds were parsed before. */
+/** A parsed range: returns the indexes that it covers in a given set. */
 export type Range = (sorted: ReadableSortedSet) => IndexRange;
 
 /** Pass the lower bound first. */
@@ -56,8 +56,8 @@ function nameBound(word: Buffer | undefined, isLow: boolean): RankLookup {
   if (!word || (isEnd && word.length > 1) || !"-+[(".includes(sign))
     throw refusal("min or max not valid string range item");
   if (isEnd) return ({ size }) => (sign === "-" ? 0 : size);
-  const isBehind = (sign === "(") === isLow;
-  const name = isBehind ? Buffer.concat([word.subarray(1), Buffer.of(0)]) : word.subarray(1);
+  const startsAfterName = (sign === "(") === isLow;
+  const name = startsAfterName ? Buffer.concat([word.subarray(1), Buffer.of(0)]) : word.subarray(1);
   return (sorted) => {
     if (sorted.size === 0) return 0;
     const first = sorted.at(0).subarray(0, SCORE_BYTES);
@@ -90,7 +90,7 @@ export function selectionOf([first, last, ...words]: Args, form: RangeForm): Sel
   if (words.length > 0)
     readOptions(words, {
       ...(!form.isStored && { WITHSCORES: [0, () => (withScores = true)] }),
-      LIMIT: [2, (from, many) => ([offset, limit] = [integer(from), integer(many)])],
+      LIMIT: [2, (from, count) => ([offset, limit] = [integer(from), integer(count)])],
       ...(isReverse === undefined && { REV: [0, () => (isReverse = true)] }),
       ...(kind === undefined && {
         BYLEX: [0, () => (kind = kindOnce(kind, "name"))],

@@ -10,7 +10,7 @@ import { Stream } from "./streams/stream.ts";
 
 const timeIn = (word: Buffer | undefined): number => Math.min(count(word), MAX_TIME_MS);
 
-/** Changes the groups of a stream without an event. The arguments begin with key, group and consumer. */
+/** Changes a stream's groups without a keyspace notification. The arguments begin with key, group and consumer. */
 function changeGroups(space: Keyspace, args: Args, change: (groups: Groups) => void): typeof OK {
   const stream = Stream.at(space, at(args, 0));
   const groups = stream && new Groups(stream.parts);
@@ -46,7 +46,7 @@ const restorePending: Edit = (space, args) => {
   });
 };
 
-/** Argument: a key of one dump among several. Two collections under one name would be mixed. */
+/** Argument: a key. Fails if an earlier dump has created it, since the two collections would be merged. */
 const restoreNew: Edit = (space, [key]) =>
   key && space.get(key)
     ? new ReplyError(`ERR the key "${quoted(key)}" of database ${space.index} is in more than one of the dumps`)

@@ -8,7 +8,7 @@ import { EMPTY } from "../../buffers.ts";
 import { sizedLength, varintAt, varintEnd, writeSized } from "../bytes.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
 
-/** The most that one node may hold: small enough to rewrite with every change, large enough to keep the tree flat. */
+/** A node's capacity: small enough to rewrite with every change, large enough to keep the tree flat. */
 const MAX_ENTRIES = 64;
 const MAX_BYTES = 2048;
 
@@ -32,22 +32,21 @@ export function splitToFit<T>(entries: readonly T[], bytesOf: (entry: T) => numb
   const parts = side === "end" ? 1 : Math.max(2, Math.ceil(entries.length / MAX_ENTRIES), Math.ceil(total / MAX_BYTES));
   const max = side === "end" ? MAX_ENTRIES : Math.ceil(entries.length / parts);
   const maxBytes = side === "end" ? MAX_BYTES : Math.ceil(total / parts);
-  const found: T[][] = [];
+  const pieces: T[][] = [];
   let room = 0;
   for (const entry of entries) {
-    const piece = found.at(-1);
+    const piece = pieces.at(-1);
     const bytes = bytesOf(entry);
     if (piece && piece.length < max && bytes <= room) piece.push(entry);
     else {
-      found.push([entry]);
+      pieces.push([entry]);
       room = maxBytes;
     }
     room -= bytes;
   }
-  return found;
+  return pieces;
 }
 
-/** Bytes that the items take in a run. */
 const runBytes = (items: readonly Uint8Array[]): number => items.reduce((size, item) => size + sizedLength(item), 0);
 
 export const runOf = (items: readonly Uint8Array[]): Buffer => spliceRun(EMPTY, 0, 0, items);
@@ -129,12 +128,12 @@ export function isItemAt(run: Buffer, start: number, other: Uint8Array): boolean
   return true;
 }
 
-/** The first index from 0 to `size` at which `isBehind` is true. It must also be true at all later indexes. */
-export function firstIndex(size: number, isBehind: (index: number) => boolean): number {
+/** Binary search: the first index from 0 to `size` from which on `predicate` is true. */
+export function firstIndex(size: number, predicate: (index: number) => boolean): number {
   let [low, high] = [0, size];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (isBehind(middle)) high = middle;
+    if (predicate(middle)) high = middle;
     else low = middle + 1;
   }
   return low;

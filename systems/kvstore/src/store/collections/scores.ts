@@ -32,8 +32,8 @@ export function parseDecimal(bytes: Uint8Array): number | undefined {
   if (infinite) return infinite[1] === "-" ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
   if (!DECIMAL.test(text)) return undefined;
   const value = Number(text);
-  const isLost = value === 0 && /[1-9]/.test(text.replace(/e.*/i, ""));
-  return Number.isFinite(value) && !isLost ? value : undefined;
+  const hasUnderflowed = value === 0 && /[1-9]/.test(text.replace(/e.*/i, ""));
+  return Number.isFinite(value) && !hasUnderflowed ? value : undefined;
 }
 
 /** Parses the bound of a range: an empty text is 0, and a number that is too large is infinite. */

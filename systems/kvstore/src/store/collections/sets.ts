@@ -21,7 +21,7 @@ const LIMITS: PackingLimits = {
   without: (run, name) => (isInteger(name as Buffer) ? run : sortedIfIntegers(run)),
 };
 
-/** Returns the position in numeric order or, if the set has other names too, the end. */
+/** Returns the position in numeric order or, if the set has non-integer members, the end. */
 function insertionPointOfInteger(run: Buffer, name: Buffer): number {
   let index = run.length;
   for (let at = 0; at < run.length; at = endOf(run, endOf(run, at))) {
@@ -32,7 +32,7 @@ function insertionPointOfInteger(run: Buffer, name: Buffer): number {
   return index;
 }
 
-/** Sorts the integers once the last other name is gone. */
+/** Sorts the set numerically once its last non-integer member is gone. */
 function sortedIfIntegers(run: Buffer): Buffer {
   if (run.length > 0 && !isInteger(itemAt(run, 0))) return run;
   const names = itemsIn(run).filter((_, i) => i % 2 === 0);
@@ -71,9 +71,9 @@ const move: Edit = (space, args) => {
 
 /** Arguments: seed, key, and how many members to remove; without a number, one member is returned by itself. */
 const pop: Edit = (space, [seed = EMPTY, key = EMPTY, number]) => {
-  const wanted = number === undefined ? 1 : count(number);
+  const popCount = number === undefined ? 1 : count(number);
   const set = openSet(space, key);
-  const names = collectBounded(pickRandom(set, wanted, randomSourceFrom(seed)), ([name]) => name);
+  const names = collectBounded(pickRandom(set, popCount, randomSourceFrom(seed)), ([name]) => name);
   for (const name of names) set.delete(name);
   if (names.length > 0) set.save();
   return number === undefined ? (names[0] ?? null) : new ReplySet(names);

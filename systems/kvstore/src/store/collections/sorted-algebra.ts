@@ -30,7 +30,6 @@ interface Source {
 export type Combination = "union" | "inter" | "diff";
 
 interface Form {
-  /** The command's name, for error messages. */
   readonly name: string;
   readonly combination: Combination;
   readonly isStored?: boolean;

@@ -11,7 +11,7 @@ import { type Combination, combineSortedSets } from "./sorted-algebra.ts";
 
 const FLAGS = new Set(["NX", "XX", "CH", "INCR", "GT", "LT"]);
 const NO_FLAGS: ReadonlySet<string> = new Set();
-const INCREASES: ReadonlySet<string> = new Set(["INCR"]);
+const INCR_FLAG: ReadonlySet<string> = new Set(["INCR"]);
 /** Words that begin with a digit or a sign are scores, never flags. */
 const NINE = 0x39;
 const isFlag = (word: Buffer): boolean => (word[0] ?? 0) > NINE && FLAGS.has(keyword(word));
@@ -19,17 +19,17 @@ const isFlag = (word: Buffer): boolean => (word[0] ?? 0) > NINE && FLAGS.has(key
 export const scoreReply = (score: number): ReplyDouble => new ReplyDouble(formatScore(score));
 
 /** ZADD key [NX|XX] [GT|LT] [CH] [INCR] score member [score member ...] */
-function add(space: Keyspace, [key, ...words]: Args, always: ReadonlySet<string>): Reply {
+function add(space: Keyspace, [key, ...words]: Args, impliedFlags: ReadonlySet<string>): Reply {
   const first = words.findIndex((word) => !isFlag(word));
-  const flags = first === 0 ? always : new Set([...words.slice(0, first).map(keyword), ...always]);
+  const flags = first === 0 ? impliedFlags : new Set([...words.slice(0, first).map(keyword), ...impliedFlags]);
   const pairs = first < 0 ? [] : words.slice(first);
   if (pairs.length === 0 || pairs.length % 2 === 1) throw refusal(SYNTAX_ERROR);
   checkFlags(flags, pairs.length / 2);
-  const wanted: ScoredMember[] = [];
-  for (let i = 0; i < pairs.length; i += 2) wanted.push({ score: decimal(pairs[i]), name: pairs[i + 1] as Buffer });
+  const requested: ScoredMember[] = [];
+  for (let i = 0; i < pairs.length; i += 2) requested.push({ score: decimal(pairs[i]), name: pairs[i + 1] as Buffer });
   const set = new SortedSet(space, key as Buffer);
   const outcome = { added: 0, updated: 0, score: undefined as number | undefined };
-  for (const { name, score } of wanted) {
+  for (const { name, score } of requested) {
     const old = set.scoreOf(name);
     const next = nextScore(old, score, flags);
     if (next === undefined) continue;
@@ -83,9 +83,9 @@ const removeRange =
 
 type End = "MIN" | "MAX";
 
-/** Removes up to `many` members from one end, the outermost first. */
-function popMembers(set: SortedSet, end: End, many: number): readonly ScoredMember[] {
-  const number = Math.min(many, set.size);
+/** Removes up to `maxCount` members from one end, the outermost first. */
+function popMembers(set: SortedSet, end: End, maxCount: number): readonly ScoredMember[] {
+  const number = Math.min(maxCount, set.size);
   checkWork(number);
   // Check that all of them fit into a reply before any is removed.
   if (number > 1) collectBounded(upTo(number, set.items.from(end === "MIN" ? 0 : set.size - number)));
@@ -99,8 +99,8 @@ export const pairOf = ({ name, score }: ScoredMember) => [name, scoreReply(score
 const pop =
   (end: End): Edit =>
   (space, [key, number]) => {
-    const many = number === undefined ? 1 : count(number);
-    const taken = popMembers(new SortedSet(space, key as Buffer), end, many).map(pairOf);
+    const maxCount = number === undefined ? 1 : count(number);
+    const taken = popMembers(new SortedSet(space, key as Buffer), end, maxCount).map(pairOf);
     return number === undefined ? taken.flat() : new ReplyPairs(taken);
   };
 
@@ -109,10 +109,10 @@ const popFirst: Edit = (space, args) => {
   const [keys, [word, ...options]] = countedKeys(args);
   const end = keyword(word);
   if (end !== "MIN" && end !== "MAX") throw refusal(SYNTAX_ERROR);
-  const many = countOption(options);
+  const maxCount = countOption(options);
   for (const key of keys) {
     const set = new SortedSet(space, key);
-    if (set.size > 0) return [key, popMembers(set, end, many).map(pairOf)];
+    if (set.size > 0) return [key, popMembers(set, end, maxCount).map(pairOf)];
   }
   return NO_LIST;
 };
@@ -146,7 +146,7 @@ const storeRange: Edit = (space, [target, source, ...words]) => {
 
 export const SORTED_SET_EDITS = {
   zadd: (space, args) => add(space, args, NO_FLAGS),
-  zincrby: (space, args) => add(space, args, INCREASES),
+  zincrby: (space, args) => add(space, args, INCR_FLAG),
   zrem: remove,
   zremrangebyrank: removeRange("rank"),
   zremrangebyscore: removeRange("score"),

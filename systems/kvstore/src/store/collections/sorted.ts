@@ -41,7 +41,7 @@ function itemOf(name: Uint8Array, score: number): Buffer {
 export const nameIn = (item: Buffer): Buffer => item.subarray(SCORE_BYTES);
 export const scoredIn = (item: Buffer): ScoredMember => ({ name: nameIn(item), score: scoreIn(item) });
 
-/** Where the first pair begins that is not less. Packed members are stored in order. */
+/** The offset at which this member belongs. Packed members are stored in order. */
 function rankOf(run: Buffer, name: Buffer, score: Buffer): number {
   let at = 0;
   while (at < run.length && (compareAt(run, endOf(run, at), score) || compareAt(run, at, name)) < 0)
@@ -86,7 +86,7 @@ export function readSortedSet(space: ReadableKeyspace, key: Uint8Array): Readabl
   return new CountedBTreeReader(new PartsReader(space.parts, head.id), rootIn(head.typeMeta), head.size);
 }
 
-/** The members of a key, for changes. Nothing is stored until `save`. */
+/** A writable sorted set. Call `save` after changing it. */
 export class SortedSet {
   readonly #members: Members;
   #tree: CountedBTree | undefined;

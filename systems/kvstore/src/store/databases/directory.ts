@@ -8,7 +8,7 @@
  *
  *     0 (48 bit) | 5                          the directory, as JSON
  *     0 (48 bit) | 6 | db (48 bit)            how many keys it has, and how many of them expire (48 bit each)
- *     0 (48 bit) | 7 | collection (48 bit)    a mark that spares the collection when db 0 is flushed (reclaim.ts)
+ *     0 (48 bit) | 7 | collection (48 bit)    exempts the collection from a flush of db 0 (reclaim.ts)
  *     0 (48 bit) | 8 | db (48 bit)   | key    the key's stored value (value.ts)
  *
  * There is no directory, and none of these rows, while only database 0 has been written since the store was last emptied.
@@ -33,7 +33,7 @@ export interface DatabaseDirectory {
   readonly flushes: number;
   /** While flushed physical databases have keys left: the row at which their removal goes on, in hexadecimal. */
   readonly dropFrom?: string | undefined;
-  /** While physical database 0 has left collections behind: the ids among which they are. */
+  /** After a flush of physical database 0: the range of collection ids still to be checked for orphans. */
   readonly orphans?: readonly [first: number, last: number] | undefined;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Stores the keys of further Redis databases. Each has a key prefix in the table that also holds the rows
+ * Stores the keys of the physical databases other than 0. Each has a key prefix in the table that also holds the rows
  * of large collections (directory.ts).
  */
 
@@ -18,7 +18,7 @@ const NUMBER_BYTES = 6;
 /** The bytes before the key in a row's key. */
 export const DB_PREFIX_BYTES = DB_AT + NUMBER_BYTES;
 
-/** The key of a key's row. */
+/** The LMDB key for a client's key. */
 export function rowKeyOf(physicalDb: number, key: Uint8Array = EMPTY): Buffer {
   const bytes = Buffer.allocUnsafe(DB_PREFIX_BYTES + key.length);
   setUint48(bytes, 0, 0);
@@ -28,7 +28,7 @@ export function rowKeyOf(physicalDb: number, key: Uint8Array = EMPTY): Buffer {
   return bytes;
 }
 
-/** The physical database, if the row of the parts is that of a key. */
+/** The physical database of a client's key; undefined for any other row of the table. */
 export const physicalDbOf = (rowKey: Buffer): number | undefined =>
   rowKey[TABLE_AT] === TABLES.keys && isSystemRow(rowKey) ? uint48At(rowKey, DB_AT) : undefined;
 
@@ -75,7 +75,7 @@ export class PhysicalDbRows implements KeyRows {
     for (const { key, stored } of rows) yield { key: keyIn(key), stored };
   }
 
-  /** Walks over the expiries of all these physical databases, and gives up after `limit` of them. */
+  /** Scans at most `limit` entries of the shared expiry index, so it may miss some of this database. */
   expiries(limit: number): number[] {
     const times: number[] = [];
     let left = limit;
@@ -90,13 +90,13 @@ export class PhysicalDbRows implements KeyRows {
     const id = collectionIdIn(stored);
     if (id !== undefined && id !== (old && collectionIdIn(old)))
       new CollectionParts(this.#parts, 0).put(TABLES.spared, id);
-    this.#count(old ? 0 : 1, expires(stored) - expires(old));
+    this.#addToCounts(old ? 0 : 1, expires(stored) - expires(old));
     this.#parts.put(rowKeyOf(this.#physicalDb, key), stored);
   }
 
   remove(key: Uint8Array, old: Buffer | undefined): void {
     if (!old) return;
-    this.#count(-1, -expires(old));
+    this.#addToCounts(-1, -expires(old));
     this.#parts.remove(rowKeyOf(this.#physicalDb, key));
   }
 
@@ -105,7 +105,7 @@ export class PhysicalDbRows implements KeyRows {
     return span ? [uint48At(span.bytes, span.start), uint48At(span.bytes, span.start + NUMBER_BYTES)] : [0, 0];
   }
 
-  #count(moreKeys: number, moreExpiring: number): void {
+  #addToCounts(moreKeys: number, moreExpiring: number): void {
     if (moreKeys === 0 && moreExpiring === 0) return;
     const [size, expiring] = this.#counts();
     const bytes = new CollectionParts(this.#parts, 0).allocate(TABLES.counts, this.#physicalDb, 2 * NUMBER_BYTES);

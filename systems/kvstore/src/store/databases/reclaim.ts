@@ -2,9 +2,9 @@
  * Deletes the rows of flushed databases incrementally, in the background operation `reap`. directory.ts explains
  * physical databases.
  *
- * A physical database other than 0 is only dropped from the directory. Its rows are removed here, and tell which
- * collections go with them. The table of keys is emptied at once, so nothing tells which of the collections were its
- * own. Therefore all others have a mark, and each collection that existed at the flush and has none is an orphan.
+ * FLUSHDB only drops a physical database other than 0 from the directory. Its keys are deleted here, each with its
+ * large collection. Physical database 0 is emptied at once, which loses the references to its large collections. So
+ * those of all other databases carry a mark (`TABLES.spared`), and an unmarked one from before the flush is an orphan.
  */
 import { setUint48, uint48At } from "../bytes.ts";
 import { collectionIdIn } from "../collections/head.ts";
@@ -42,7 +42,7 @@ export function spareUntilFlush(parts: PartsTable, id: number, { flushes }: Data
   setUint48(new CollectionParts(parts, 0).allocate(TABLES.spared, id, 6), flushes, 0);
 }
 
-/** Like `dispose`, for a store with a directory. */
+/** Like `dispose`, but also removes the collection's mark. */
 export function disposeMarked(parts: PartsTable, id: number): void {
   dispose(parts, id);
   new CollectionParts(parts, 0).remove(TABLES.spared, id);
@@ -58,7 +58,7 @@ export function dropRow(parts: LayeredRows, rowKey: Buffer): void {
 
 export const hasLeftovers = ({ dropFrom, orphans }: DatabaseDirectory): boolean => (dropFrom ?? orphans) !== undefined;
 
-/** Takes up to `limit` steps of each kind, and returns the directory after them. */
+/** Deletes up to `limit` keys and checks up to `limit` collections. Returns the updated directory. */
 export const reclaim = (parts: LayeredRows, directory: DatabaseDirectory, limit: number): DatabaseDirectory => ({
   ...directory,
   dropFrom: dropKeys(parts, directory, limit),

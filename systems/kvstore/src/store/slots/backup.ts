@@ -18,18 +18,18 @@ export const slotsIn = (record: ShardRecord): SnapshotSlots => ({
   claims: ownClaims(record),
 });
 
-/** Walk the rows before the parts. */
+/** Iterate `rows` before `parts`: the keys decide which collections' rows are kept. */
 export function ownContent(record: ShardRecord, { rows, parts }: SnapshotContent): SnapshotContent {
   const owned = slotTable(ownSlots(record));
-  const hidden = new Set<number | undefined>();
+  const foreignIds = new Set<number | undefined>();
   const isOwn = ({ key, stored }: Row): boolean => {
     if (owned[slotOf(key)] === 1) return true;
-    hidden.add(collectionIdIn(stored));
+    foreignIds.add(collectionIdIn(stored));
     return false;
   };
   return {
     rows: filterWithPauses(rows, isOwn),
-    parts: filterWithPauses(parts, ({ key }) => !isSlotsRow(key) && !hidden.has(collectionIdOf(key))),
+    parts: filterWithPauses(parts, ({ key }) => !isSlotsRow(key) && !foreignIds.has(collectionIdOf(key))),
   };
 }
 

@@ -3,7 +3,7 @@
  *
  *     batch = (kind (8 bit) | length (varint) | key | length (varint) | value)*
  *
- * A long value is cut. Each piece but the last ends a batch, and the last comes with the row's own kind plus `IS_JOINED`.
+ * A large value is split into pieces, one per batch. The last piece has the row's own kind, plus the flag `IS_JOINED`.
  */
 
 import { EMPTY } from "../../buffers.ts";
@@ -11,7 +11,7 @@ import { ByteReader, sizedLength, writeSized } from "../bytes.ts";
 
 /** These numbers are stored in logs and must never change. */
 export const ITEMS = {
-  /** A key and its stored value. If that is the head of a large collection, its parts follow. */
+  /** A key and its stored value. For a large collection that is its main row ("head"), and its "parts" follow. */
   key: 1,
   /** The new head of a large collection whose parts the target has. */
   head: 2,
@@ -22,9 +22,9 @@ export const ITEMS = {
   part: 5,
   removePart: 6,
   piece: 7,
-  /** The key is a kind of metadata (metadata.ts). */
+  /** Removes all metadata (metadata.ts) of the kind that the key names: users, libraries or scripts. */
   removeNotes: 8,
-  /** The key is the kind, a space, and the name. */
+  /** One user, library or script. The key is the kind, a space, and the name. */
   note: 9,
   /** Like `key`, for one that this move has not sent before. A target begins without foreign keys, so it need not look. */
   newKey: 10,
@@ -40,8 +40,8 @@ export interface Item {
 
 /** A batch takes the target some milliseconds, and fits into an entry at the lowest MAX_VALUE_MIB. */
 const MAX_ITEMS = 2048;
-/** The target stores such an item without a lookup. */
-const NEW_KEY_SHARE = 0.5;
+/** A `newKey` item counts this much towards `MAX_ITEMS`, since the target stores it without a lookup. */
+const NEW_KEY_WEIGHT = 0.5;
 const BATCH_BYTES = 512 * 1024;
 
 export function* itemsIn(batch: Uint8Array): Generator<Item> {
@@ -70,17 +70,17 @@ export class BatchWriter {
     let rest = value;
     for (; rest.length > BATCH_BYTES; rest = rest.subarray(BATCH_BYTES)) {
       this.#write(ITEMS.piece, EMPTY, rest.subarray(0, BATCH_BYTES));
-      this.#cut();
+      this.#endBatch();
     }
     if (owner && owner !== this.#owner) this.#write(ITEMS.owner, owner, EMPTY);
     this.#write(rest === value ? kind : kind | IS_JOINED, key, rest);
     this.#owner = owner ?? key;
-    if (this.#at >= BATCH_BYTES || this.#items >= MAX_ITEMS) this.#cut();
+    if (this.#at >= BATCH_BYTES || this.#items >= MAX_ITEMS) this.#endBatch();
   }
 
   /** The next batch, which may be empty. */
   take(): Buffer {
-    if (this.#complete.length === 0) this.#cut();
+    if (this.#complete.length === 0) this.#endBatch();
     return this.#complete.shift() as Buffer;
   }
 
@@ -89,10 +89,10 @@ export class BatchWriter {
     if (end > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], end);
     this.#bytes[this.#at] = kind;
     this.#at = writeSized(this.#bytes, value, writeSized(this.#bytes, key, this.#at + 1));
-    this.#items += kind === ITEMS.newKey ? NEW_KEY_SHARE : 1;
+    this.#items += kind === ITEMS.newKey ? NEW_KEY_WEIGHT : 1;
   }
 
-  #cut(): void {
+  #endBatch(): void {
     this.#complete.push(Buffer.from(this.#bytes.subarray(0, this.#at)));
     this.#at = 0;
     this.#items = 0;

@@ -1,7 +1,7 @@
 /**
- * Copies the rows of migrating hash slots while clients go on writing. It scans the live keys in slices, and notes
- * which scanned rows change; those are sent again, as they are by then. So no LMDB read transaction stays open, a hot
- * key costs one note, and the target has the source's rows whenever no note is left.
+ * Copies the rows of migrating hash slots while clients go on writing. It scans the live keys in slices, and marks
+ * scanned rows as dirty when they change; their current values are sent again. So no LMDB read transaction stays open,
+ * a hot key is tracked once, and after the scan the target is up to date whenever no row is dirty.
  */
 
 import { fromLatin1, latin1 } from "../../buffers.ts";
@@ -22,16 +22,16 @@ export const SLICE_BYTES = 4 * 1024 * 1024;
 const MANY_CHANGES = 16_384;
 /** Above this many, writers wait. */
 const MAX_CHANGES = 131_072;
-/** The slots are frozen once at most `FEW_CHANGES` are left, or after `MAX_CATCH_UPS` batches of changes. */
+/** Writes are blocked ("frozen") once at most `FEW_CHANGES` are left, or after `MAX_CATCH_UPS` batches. */
 const FEW_CHANGES = 1024;
 const MAX_CATCH_UPS = 128;
-/** A batch counts only so much if it is of a new collection, which the freeze should not have to wait for. */
-const WALK_SHARE = 1 / 64;
+/** A batch that scans a new large collection counts only this much towards `MAX_CATCH_UPS`, to put off the freeze. */
+const SCAN_BATCH_WEIGHT = 1 / 64;
 const MAX_COLLECTIONS = 200_000;
 /** Users go first, so that they are replaced in one batch. */
 const METADATA_ORDER: readonly MetadataKind[] = ["users", "libraries", "scripts"];
 
-/** A large collection whose head was sent. Keys are Latin-1 text here, which sorts as their bytes do. */
+/** A large collection whose main row ("head") was sent. Keys are Latin-1 text, which sorts as their bytes do. */
 interface Collection {
   readonly name: string;
   readonly id: number;
@@ -47,40 +47,40 @@ export class SlotCopy implements RowSource {
   readonly #writer = new BatchWriter();
   /** The last key that was walked. */
   #cursor: Buffer | undefined;
-  #isWalked = false;
+  #isScanDone = false;
   /** The key at the cursor, while its collection is not sent entirely. */
   #unfinished: string | undefined;
-  readonly #changed = new Set<string>();
-  #changedParts = 0;
+  readonly #dirtyKeys = new Set<string>();
+  #dirtyParts = 0;
   #catchUps = 0;
   /** Whether the last batch left no change behind, and whether it ended within the walk of a collection. */
   #last = { hadAll: false, wasWalking: false };
   readonly #byName = new Map<string, Collection>();
   readonly #byId = new Map<number, Collection>();
-  /** The marks of the metadata that was sent, until they were compared for the last time. */
-  #marks: Map<MetadataKind, string | undefined> | undefined;
+  /** The versions of the metadata that was sent. Undefined if none is sent, or after the last check at the freeze. */
+  #sentVersions: Map<MetadataKind, string | undefined> | undefined;
 
   /** One copy may run on a store at a time. `withMetadata`: the target gets the users, libraries and scripts too. */
   constructor(ownership: SlotOwnership, slots: SlotRanges, withMetadata: boolean) {
     this.#ownership = ownership;
     this.#slots = slotTable(slots);
-    ownership.keys.onWrite = (key) => this.#noteKey(key);
-    ownership.space.parts.onWrite = (key) => this.#notePart(key as Buffer);
-    this.#marks = withMetadata ? new Map() : undefined;
+    ownership.keys.onWrite = (key) => this.#markKeyDirty(key);
+    ownership.space.parts.onWrite = (key) => this.#markPartDirty(key as Buffer);
+    this.#sentVersions = withMetadata ? new Map() : undefined;
     this.#sendMetadata();
   }
 
   get #backlog(): number {
-    return this.#changed.size + this.#changedParts;
+    return this.#dirtyKeys.size + this.#dirtyParts;
   }
 
   get isCaughtUp(): boolean {
-    if (!this.#isWalked || !this.#writer.isEmpty) return false;
+    if (!this.#isScanDone || !this.#writer.isEmpty) return false;
     return (this.#last.hadAll && this.#backlog <= FEW_CHANGES) || this.#catchUps >= MAX_CATCH_UPS;
   }
 
   get isDrained(): boolean {
-    return this.#isWalked && this.#changed.size === 0 && this.#writer.isEmpty;
+    return this.#isScanDone && this.#dirtyKeys.size === 0 && this.#writer.isEmpty;
   }
 
   get isBehind(): boolean {
@@ -94,17 +94,17 @@ export class SlotCopy implements RowSource {
   next(isFrozen: boolean): Uint8Array {
     if (isFrozen) {
       this.#sendMetadata();
-      this.#marks = undefined;
+      this.#sentVersions = undefined;
     }
     this.#last.wasWalking = false;
-    if (this.#isWalked) {
+    if (this.#isScanDone) {
       this.#sendChanged(1);
-      this.#catchUps += this.#last.wasWalking ? WALK_SHARE : 1;
+      this.#catchUps += this.#last.wasWalking ? SCAN_BATCH_WEIGHT : 1;
     } else {
       if (this.#backlog > MANY_CHANGES) this.#sendChanged(0.5);
-      this.#walk();
+      this.#scanSlice();
     }
-    this.#last.hadAll = this.#changed.size === 0;
+    this.#last.hadAll = this.#dirtyKeys.size === 0;
     return this.#writer.take();
   }
 
@@ -113,24 +113,24 @@ export class SlotCopy implements RowSource {
     this.#ownership.space.parts.onWrite = undefined;
   }
 
-  #noteKey(key: Uint8Array): void {
+  #markKeyDirty(key: Uint8Array): void {
     if (this.#slots[slotOf(key)] === 0) return;
-    if (this.#isWalked || (this.#cursor && Buffer.compare(key, this.#cursor) <= 0)) this.#changed.add(latin1(key));
+    if (this.#isScanDone || (this.#cursor && Buffer.compare(key, this.#cursor) <= 0)) this.#dirtyKeys.add(latin1(key));
   }
 
   /** Not every change of a part changes its head too. */
-  #notePart(key: Buffer): void {
+  #markPartDirty(key: Buffer): void {
     const collection = this.#byId.get(collectionIdOf(key));
     if (!collection) return;
     const text = latin1(key);
     if (collection.cursor !== undefined && text > collection.cursor) return;
     collection.changed ??= new Set();
-    if (!collection.changed.has(text)) this.#changedParts++;
+    if (!collection.changed.has(text)) this.#dirtyParts++;
     collection.changed.add(text);
-    this.#changed.add(collection.name);
+    this.#dirtyKeys.add(collection.name);
   }
 
-  #walk(): void {
+  #scanSlice(): void {
     if (this.#unfinished !== undefined && !this.#sendAgain(this.#unfinished, 1)) return;
     this.#unfinished = undefined;
     if (this.#writer.fill >= 1) return;
@@ -145,7 +145,7 @@ export class SlotCopy implements RowSource {
         return;
       }
     }
-    this.#isWalked = true;
+    this.#isScanDone = true;
   }
 
   #sendFirst(key: Buffer, stored: Buffer): void {
@@ -155,10 +155,10 @@ export class SlotCopy implements RowSource {
   }
 
   #sendChanged(maxFill: number): void {
-    for (const name of this.#changed) {
+    for (const name of this.#dirtyKeys) {
       if (this.#writer.fill >= maxFill) return;
-      this.#changed.delete(name);
-      if (!this.#sendAgain(name, maxFill)) this.#changed.add(name);
+      this.#dirtyKeys.delete(name);
+      if (!this.#sendAgain(name, maxFill)) this.#dirtyKeys.add(name);
     }
   }
 
@@ -172,22 +172,22 @@ export class SlotCopy implements RowSource {
   #send(name: string, key: Buffer, stored: Buffer | undefined, maxFill: number): boolean {
     const id = stored && collectionIdIn(stored);
     const sent = this.#byName.get(name);
-    // If the collection was sent under another name meanwhile, the changes since were noted for that one.
+    // If the collection was sent under another name meanwhile, the changes since were tracked under that name.
     const isKnown = sent !== undefined && sent.id === id && this.#byId.get(id) === sent;
-    if (sent && !isKnown) this.#drop(sent);
+    if (sent && !isKnown) this.#untrackCollection(sent);
     this.#writer.add(!stored ? ITEMS.removeKey : isKnown ? ITEMS.head : ITEMS.key, key, stored);
-    return id === undefined || this.#sendParts(isKnown ? sent : this.#follow(name, id), key, maxFill);
+    return id === undefined || this.#sendParts(isKnown ? sent : this.#trackCollection(name, id), key, maxFill);
   }
 
-  #follow(name: string, id: number): Collection {
+  #trackCollection(name: string, id: number): Collection {
     const collection = { name, id, cursor: latin1(uint48Bytes(id)), changed: undefined };
     this.#byName.set(name, collection);
     this.#byId.set(id, collection);
     return collection;
   }
 
-  #drop(collection: Collection): void {
-    this.#changedParts -= collection.changed?.size ?? 0;
+  #untrackCollection(collection: Collection): void {
+    this.#dirtyParts -= collection.changed?.size ?? 0;
     this.#byName.delete(collection.name);
     if (this.#byId.get(collection.id) === collection) this.#byId.delete(collection.id);
   }
@@ -202,11 +202,11 @@ export class SlotCopy implements RowSource {
     for (const text of collection.changed ?? []) {
       if (writer.fill >= changesFill) break;
       collection.changed?.delete(text);
-      this.#changedParts--;
+      this.#dirtyParts--;
       add(fromLatin1(text), parts.get(fromLatin1(text)));
     }
     if (collection.changed?.size === 0) collection.changed = undefined;
-    else if (collection.changed) this.#changed.add(collection.name);
+    else if (collection.changed) this.#dirtyKeys.add(collection.name);
     if (collection.cursor === undefined) return true;
     const span = { start: fromLatin1(collection.cursor), afterStart: true, end: uint48Bytes(collection.id + 1) };
     for (const { key, stored } of parts.rows({ ...span, includeEnd: false })) {
@@ -223,9 +223,9 @@ export class SlotCopy implements RowSource {
   #sendMetadata(): void {
     const { parts } = this.#ownership.space;
     for (const kind of METADATA_ORDER) {
-      const mark = versionOf(parts, kind)?.toString("hex");
-      if (!this.#marks || (this.#marks.has(kind) && this.#marks.get(kind) === mark)) continue;
-      this.#marks.set(kind, mark);
+      const version = versionOf(parts, kind)?.toString("hex");
+      if (!this.#sentVersions || (this.#sentVersions.has(kind) && this.#sentVersions.get(kind) === version)) continue;
+      this.#sentVersions.set(kind, version);
       this.#writer.add(ITEMS.removeNotes, fromLatin1(kind));
       for (const [name, text] of walkMetadata(parts, kind))
         this.#writer.add(ITEMS.note, fromLatin1(`${kind} ${name}`), text);

@@ -22,12 +22,12 @@ import { IS_JOINED, ITEMS, itemsIn } from "./batch.ts";
 export class SlotImport {
   /** How many more keys there are than before. */
   addedKeys = 0;
-  /** The same for the bytes of rows. The parts of a removed collection are not taken off. */
+  /** How many more bytes of rows there are. The rows of a removed large collection are not subtracted. */
   addedBytes = 0;
   readonly #ownership: SlotOwnership;
   readonly #version: number;
   readonly #pieces: CollectionParts;
-  /** The start of the keys of the parts that come next. */
+  /** The key prefix of the large collection whose rows ("parts") come next. */
   #prefix: Buffer | undefined;
 
   /** `version` is that of the shard's migration state (shards/record.ts), which differs for each batch. */
@@ -44,10 +44,11 @@ export class SlotImport {
   }
 
   #store(kind: number, key: Buffer, value: Buffer): void {
-    if (kind === ITEMS.newKey) this.#replace(this.#foreign(key), value, undefined);
-    else if (kind === ITEMS.key || kind === ITEMS.head) this.#replace(key, value, this.#old(key), kind === ITEMS.head);
-    else if (kind === ITEMS.removeKey) this.#replace(key, undefined, this.#old(key));
-    else if (kind === ITEMS.owner) this.#prefix = uint48Bytes(idIn(this.#old(key)));
+    if (kind === ITEMS.newKey) this.#replace(this.#checkForeign(key), value, undefined);
+    else if (kind === ITEMS.key || kind === ITEMS.head)
+      this.#replace(key, value, this.#oldRow(key), kind === ITEMS.head);
+    else if (kind === ITEMS.removeKey) this.#replace(key, undefined, this.#oldRow(key));
+    else if (kind === ITEMS.owner) this.#prefix = uint48Bytes(requireCollectionId(this.#oldRow(key)));
     else if (kind === ITEMS.part) this.#replacePart(key, value);
     else if (kind === ITEMS.removePart) this.#replacePart(key, undefined);
     else if (kind === ITEMS.piece) this.#addPiece(value);
@@ -59,19 +60,19 @@ export class SlotImport {
   #replace(key: Buffer, value: Buffer | undefined, old: Buffer | undefined, hasParts = false): void {
     const { space, keys } = this.#ownership;
     const isLargeCollection = value !== undefined && collectionIdIn(value) !== undefined;
-    const id = !isLargeCollection ? undefined : hasParts ? idIn(old) : newCollection(space.parts).id;
+    const id = !isLargeCollection ? undefined : hasParts ? requireCollectionId(old) : newCollection(space.parts).id;
     this.#prefix = id === undefined ? undefined : uint48Bytes(id);
-    const mayBeCut = old?.length === MAX_HEADER_BYTES;
-    this.addedBytes += rowBytes(key, value?.length) - (mayBeCut ? keys.bytesOf(key) : rowBytes(key, old?.length));
+    const mayBeTruncated = old?.length === MAX_HEADER_BYTES;
+    this.addedBytes += rowBytes(key, value?.length) - (mayBeTruncated ? keys.bytesOf(key) : rowBytes(key, old?.length));
     if (value || old) space.replaceHidden(key, value && id !== undefined ? withId(value, id) : value, old);
     this.addedKeys += (value ? 1 : 0) - (old ? 1 : 0);
   }
 
-  #old(key: Buffer): Buffer | undefined {
-    return this.#ownership.keys.getHeader(this.#foreign(key));
+  #oldRow(key: Buffer): Buffer | undefined {
+    return this.#ownership.keys.getHeader(this.#checkForeign(key));
   }
 
-  #foreign(key: Buffer): Buffer {
+  #checkForeign(key: Buffer): Buffer {
     if (!this.#ownership.isForeign(key)) throw badBatch("a key of one of this shard's own slots");
     return key;
   }
@@ -116,7 +117,7 @@ export class SlotImport {
   }
 }
 
-function idIn(stored: Buffer | undefined): number {
+function requireCollectionId(stored: Buffer | undefined): number {
   const id = stored && collectionIdIn(stored);
   if (id === undefined) throw badBatch("changes of a collection that is not here");
   return id;

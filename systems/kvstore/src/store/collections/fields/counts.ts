@@ -1,9 +1,9 @@
 /**
  * Counts how many hashes of a physical database (databases/directory.ts) have fields that expire, and how many
- * of those keys have no expiry of their own. The index of expiries lists the latter too, and they must not count as
- * keys that expire.
+ * of those keys have no expiry of their own. The expiry index lists the latter too, so they are subtracted from the
+ * count of keys with a TTL.
  *
- *     0 (48 bit) | 10 | db (48 bit)          both numbers (48 bit each)
+ *     0 (48 bit) | 10 | db (48 bit)          all, withoutExpiry (48 bit each)
  */
 import { setUint48, uint48At } from "../../bytes.ts";
 import { markShardsFormat } from "../../format-mark.ts";
@@ -34,20 +34,20 @@ export function countHashes(
   old: Buffer | undefined,
   stored: Buffer | undefined,
 ): void {
-  const [more, moreWithout] = [counts(stored) - counts(old), countsWithout(stored) - countsWithout(old)];
-  if (more === 0 && moreWithout === 0) return;
+  const [delta, deltaWithoutTtl] = [countOf(stored) - countOf(old), countWithoutTtlOf(stored) - countWithoutTtlOf(old)];
+  if (delta === 0 && deltaWithoutTtl === 0) return;
   markShardsFormat(parts);
   const { all, withoutExpiry } = hashCountsOf(parts, physicalDb);
   const bytes = new CollectionParts(parts, 0).allocate(TABLE, physicalDb, 2 * NUMBER_BYTES);
-  setUint48(bytes, all + more, 0);
-  setUint48(bytes, withoutExpiry + moreWithout, NUMBER_BYTES);
+  setUint48(bytes, all + delta, 0);
+  setUint48(bytes, withoutExpiry + deltaWithoutTtl, NUMBER_BYTES);
 }
 
 export function clearHashCounts(parts: PartsTable, physicalDb: number): void {
   if (hashCountsOf(parts, physicalDb).all > 0) new CollectionParts(parts, 0).remove(TABLE, physicalDb);
 }
 
-const counts = (stored: Buffer | undefined): number => (stored && hasFieldTimes(stored) ? 1 : 0);
+const countOf = (stored: Buffer | undefined): number => (stored && hasFieldTimes(stored) ? 1 : 0);
 
-const countsWithout = (stored: Buffer | undefined): number =>
+const countWithoutTtlOf = (stored: Buffer | undefined): number =>
   stored && hasFieldTimes(stored) && expiryIn(stored) === undefined ? 1 : 0;

@@ -8,21 +8,21 @@ import { type ExpiringHash, openExpiringHash } from "./hash.ts";
 /** Redis' limit, which is in the year 4199. */
 export const MAX_FIELD_TIME_MS = 2 ** 46 - 1;
 
-/** The answers for one field. */
+/** Redis' reply codes for one field. */
 export const NO_FIELD = -2;
 export const NO_EXPIRY = -1;
 const UNCHANGED = 0;
 const CHANGED = 1;
 const DELETED = 2;
 
-type Condition = (present: number | undefined, wanted: number) => boolean;
+type Condition = (current: number | undefined, requested: number) => boolean;
 
 /** A field without an expiry counts as expiring last. */
 const CONDITIONS: ReadonlyMap<string, Condition> = new Map<string, Condition>([
-  ["NX", (present) => present === undefined],
-  ["XX", (present) => present !== undefined],
-  ["GT", (present, wanted) => present !== undefined && wanted > present],
-  ["LT", (present, wanted) => present === undefined || wanted < present],
+  ["NX", (current) => current === undefined],
+  ["XX", (current) => current !== undefined],
+  ["GT", (current, requested) => current !== undefined && requested > current],
+  ["LT", (current, requested) => current === undefined || requested < current],
 ]);
 
 /** Reads FIELDS numfields field... */

@@ -1,15 +1,15 @@
 /**
  * The storage format of hash field TTLs (HEXPIRE). The fields themselves are stored as in any hash (members.ts), so the
- * first expiry in a hash of a million fields costs no more than the next.
+ * first TTL in a hash of a million fields costs no more than the next.
  *
- * In a small hash, which is packed into one row (head.ts), the fields that expire come first, ordered by their time as
- * in Redis. The metadata in its head is those times (48 bit each). A large hash has two more tables:
+ * A small hash is packed into its key's row (head.ts). The fields with a TTL come first, ordered by expiry as in Redis,
+ * and the row's metadata lists those times (48 bit each). A large hash has two more tables (parts.ts):
  *
- *     1 | member's id                    time (48 bit)
- *     2 | time (48 bit) | member's id    nothing
+ *     BY_FIELD | member's id                   time (48 bit)
+ *     BY_TIME  | time (48 bit) | member's id   no value
  *
- * Its metadata is a run of the number of rows in table 2, its first key and its last key. A walk from the start of the
- * table would pass all rows that were just removed, and most changes would need one.
+ * Its metadata caches the row count, first key and last key of BY_TIME. Most changes need these, and a scan from the
+ * start of the table would have to skip the tombstones of all fields that just expired.
  */
 import { setUint48, uint48At, uint48Bytes } from "../../bytes.ts";
 import type { ReadablePartsTable } from "../../keyspace.ts";
@@ -29,7 +29,7 @@ export interface Expiries {
   set(field: Buffer, expiresAt: number | undefined): void;
   /** Deletes up to `limit` fields that expire by `now`, the earliest first. Returns how many. */
   deleteExpired(now: number, limit: number): number;
-  /** What the head must have; undefined if no field has an expiry. */
+  /** The figures to store in the key's row; undefined if no field has an expiry. */
   summary(): ExpirySummary | undefined;
 }
 
@@ -46,14 +46,13 @@ export const expiriesOf = (fields: Members): Expiries =>
 export const packedTimes = (typeMeta: Buffer): number[] =>
   Array.from({ length: typeMeta.length / TIME_BYTES }, (_, i) => uint48At(typeMeta, i * TIME_BYTES));
 
-/** The expiry of the packed field that has `index` others before it. */
 export const packedTimeAt = (typeMeta: Buffer, index: number): number | undefined =>
   index >= 0 && index * TIME_BYTES < typeMeta.length ? uint48At(typeMeta, index * TIME_BYTES) : undefined;
 
 export const unpackedExpiry = (parts: PartsReader, field: Uint8Array): number | undefined =>
   timeOf(parts, memberIdOf(parts, field));
 
-/** The keys in table 2 of the fields that expire by `now`. */
+/** The keys in BY_TIME of the fields that expire by `now`. */
 export function* expiredKeys(parts: PartsReader, typeMeta: Buffer, now: number, limit: number): Generator<Buffer> {
   const start = itemsIn(typeMeta)[1] as Buffer;
   const span = { start, end: uint48Bytes(now + 1), includeEnd: false, limit, keysOnly: true };
@@ -87,12 +86,12 @@ export class PackedExpiries implements Expiries {
 
   set(field: Buffer, expiresAt: number | undefined): void {
     const times = this.#times;
-    const hadOne = times.splice(indexIn(this.#run, field), 1).length > 0;
+    const hadExpiry = times.splice(indexIn(this.#run, field), 1).length > 0;
     if (expiresAt !== undefined) {
       const index = times.findLastIndex((time) => time < expiresAt) + 1;
       times.splice(index, 0, expiresAt);
       this.#fields.reorder(field, index);
-    } else if (hadOne) this.#fields.reorder(field, this.#fields.size - 1);
+    } else if (hadExpiry) this.#fields.reorder(field, this.#fields.size - 1);
   }
 
   deleteExpired(now: number, limit: number): number {
@@ -121,7 +120,7 @@ class UnpackedExpiries implements Expiries {
   readonly #fields: Members;
   readonly #parts: CollectionParts;
   #count: number;
-  /** No key of table 2 is outside of these two. They are keys themselves, unless one of them was removed since. */
+  /** Bounds on the keys of BY_TIME. They are its first and last key, unless that key was removed since. */
   #first: Buffer | undefined;
   #last: Buffer | undefined;
 

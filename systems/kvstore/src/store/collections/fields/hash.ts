@@ -1,7 +1,7 @@
 /**
  * A writable hash whose fields may expire. An expired field is invisible to every command at once, but stays stored
  * until the background operation `reap` deletes it or a command overwrites it. So no command has to clean up, and no
- * reply depends on how far `reap` is.
+ * reply depends on the progress of `reap`.
  */
 import type { Keyspace } from "../../keyspace.ts";
 import { MAX_TIME_MS } from "../../value.ts";
@@ -47,7 +47,7 @@ export class ExpiringHash implements Hash {
     return this.#isExpired(field) ? undefined : this.#fields.get(field);
   }
 
-  /** Of a field that exists. */
+  /** The field must exist. */
   expiryOf(field: Buffer): number | undefined {
     return this.#expiries.get(field);
   }
@@ -67,7 +67,7 @@ export class ExpiringHash implements Hash {
     return true;
   }
 
-  /** Of a field that exists. */
+  /** The field must exist. */
   expire(field: Buffer, expiresAt: number): void {
     this.#expiries.set(field, expiresAt);
   }

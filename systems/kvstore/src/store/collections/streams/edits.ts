@@ -9,7 +9,6 @@ import { EMPTY_META, Stream, type StreamMeta } from "./stream.ts";
 const MAX_NUMBER = 2n ** 64n - 1n;
 const EXHAUSTED = "The stream has exhausted the last possible ID, unable to add more items";
 
-/** The id of the new entry. */
 function nextId({ id, isPartial }: WantedId, { lastId }: StreamMeta, now: number): Id {
   if (lastId === LAST_ID) throw refusal(EXHAUSTED);
   const ms = BigInt(now);

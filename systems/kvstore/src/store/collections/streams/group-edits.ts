@@ -17,7 +17,7 @@ interface OpenGroup {
   readonly group: Group;
 }
 
-const open = (stream: Stream): Groups => new Groups(stream.parts);
+const groupsOf = (stream: Stream): Groups => new Groups(stream.parts);
 
 function nameIn(word: Buffer | undefined): Buffer {
   const name = word ?? Buffer.alloc(0);
@@ -36,7 +36,7 @@ function streamFor(space: Keyspace, key: Buffer | undefined): Stream {
 
 function openGroupOrThrow(space: Keyspace, key: Buffer | undefined, word: Buffer | undefined): OpenGroup {
   const stream = streamFor(space, key);
-  const groups = open(stream);
+  const groups = groupsOf(stream);
   const group = groups.get(nameIn(word));
   if (!group) throw noGroupOf(key, word);
   return { stream, groups, group };
@@ -75,7 +75,7 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, SubcommandEdit>> = {
     if (words.length > 3) throw wrongSubcommand(word, "XGROUP");
     const lastId = startIn(start, known);
     const stream = known ?? Stream.make(space, key as Buffer);
-    const groups = open(stream);
+    const groups = groupsOf(stream);
     if (groups.get(nameIn(name))) return new ReplyError("BUSYGROUP Consumer Group name already exists");
     groups.put({ name: name as Buffer, lastId, read });
     stream.save();
@@ -93,7 +93,7 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, SubcommandEdit>> = {
   },
   DESTROY: (space, key, [name]) => {
     const stream = streamFor(space, key);
-    const groups = open(stream);
+    const groups = groupsOf(stream);
     if (!groups.get(nameIn(name))) return 0;
     groups.remove(name as Buffer);
     stream.save();
@@ -159,7 +159,7 @@ const readGroup: Edit = (space, [key, name, consumer, from, limit, noAck]) => {
 
 const acknowledge: Edit = (space, [key, name, ...words]) => {
   const stream = Stream.at(space, key as Buffer);
-  const groups = stream && open(stream);
+  const groups = stream && groupsOf(stream);
   if (!stream || !groups?.get(nameIn(name))) return 0;
   const ids = words.map((word) => idIn(word));
   const done = ids.filter((id) => groups.acknowledge(name as Buffer, id)).length;
@@ -174,7 +174,7 @@ const openForConsumer = (
   where?: string,
 ): OpenGroup => {
   const stream = Stream.at(space, key as Buffer);
-  const groups = stream && open(stream);
+  const groups = stream && groupsOf(stream);
   const group = groups?.get(nameIn(name));
   if (!stream || !groups || !group) throw noGroup(key, name, where);
   return { stream, groups, group };
@@ -188,7 +188,6 @@ interface ClaimOptions {
   readonly lastId: Id;
 }
 
-/** Options of XCLAIM that take a number. */
 const CLAIM_NUMBERS: readonly string[] = ["IDLE", "TIME", "RETRYCOUNT"];
 
 function claimOptions(words: Args, now: number): ClaimOptions {
@@ -229,8 +228,8 @@ const claim: Edit = (space, [key, name, consumer, idle, ...words]) => {
   const known = words.map((word) => parseId(String(word), 0n));
   const end = known.includes(undefined) ? known.indexOf(undefined) : known.length;
   const ids = known.slice(0, end) as readonly Id[];
-  const wanted = claimOptions(words.slice(end), space.now);
-  if (wanted.lastId > group.lastId) groups.put({ ...group, lastId: wanted.lastId });
+  const options = claimOptions(words.slice(end), space.now);
+  if (options.lastId > group.lastId) groups.put({ ...group, lastId: options.lastId });
   const consumerName = nameIn(consumer);
   const claimed: Reply[] = [];
   for (const id of ids) {
@@ -238,20 +237,20 @@ const claim: Edit = (space, [key, name, consumer, idle, ...words]) => {
     const old = groups.pendingAt(group.name, id);
     // A deleted entry cannot be claimed, so it is no longer pending either.
     if (!entry && old) groups.acknowledge(group.name, id);
-    if (!entry || !(old || wanted.isForced) || (old && minIdle > 0 && space.now - old.deliveredAt < minIdle)) continue;
+    if (!entry || !(old || options.isForced) || (old && minIdle > 0 && space.now - old.deliveredAt < minIdle)) continue;
     if (claimed.length === 0) touchConsumer(space, groups, group.name, consumerName, true);
-    groups.deliver(group.name, claimedEntry(id, consumerName, old, wanted));
-    claimed.push(wanted.justIds ? textOfId(id) : entryReply(entry));
+    groups.deliver(group.name, claimedEntry(id, consumerName, old, options));
+    claimed.push(options.justIds ? textOfId(id) : entryReply(entry));
   }
   stream.save();
   return claimed;
 };
 
-const claimedEntry = (id: Id, consumer: Buffer, old: PendingEntry | undefined, wanted: ClaimOptions): PendingEntry => ({
+const claimedEntry = (id: Id, consumer: Buffer, old: PendingEntry | undefined, claim: ClaimOptions): PendingEntry => ({
   id,
   consumer,
-  deliveredAt: wanted.deliveredAt,
-  deliveries: wanted.deliveries ?? (old?.deliveries ?? 0) + (wanted.justIds ? 0 : 1),
+  deliveredAt: claim.deliveredAt,
+  deliveries: claim.deliveries ?? (old?.deliveries ?? 0) + (claim.justIds ? 0 : 1),
 });
 
 /** Redis' limit; the error text is also the one of Redis. */

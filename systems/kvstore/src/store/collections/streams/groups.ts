@@ -13,7 +13,7 @@ import { ID_BYTES, type Id, idBytes, idIn, LAST_ID } from "./ids.ts";
 const GROUPS = 1;
 const PENDING = 2;
 const CONSUMERS = 3;
-const OWNED = 4;
+const BY_CONSUMER = 4;
 /** Names are limited because they are part of keys. */
 export const MAX_NAME_BYTES = 800;
 /** Stands for an unknown number of entries read. */
@@ -49,14 +49,13 @@ function lengthPrefixed(...names: readonly Uint8Array[]): Buffer {
   return bytes;
 }
 
-/** The range of all keys that begin with the prefix. */
 const prefixRange = (prefix: Buffer, from: Id = 0n) => ({
   start: Buffer.concat([prefix, idBytes(from)]),
   end: Buffer.concat([prefix, idBytes(LAST_ID)]),
 });
 
 /** Sorts after the names of all consumers of a group. */
-const BEHIND_NAMES = Buffer.alloc(MAX_NAME_BYTES + 1, 0xff);
+const AFTER_ALL_NAMES = Buffer.alloc(MAX_NAME_BYTES + 1, 0xff);
 
 export class GroupsReader {
   readonly #parts: PartsReader;
@@ -89,7 +88,7 @@ export class GroupsReader {
   /** The pending entries of one consumer, in order of id. */
   *owned(group: Uint8Array, consumer: Uint8Array, from?: Id): Generator<Id> {
     const prefix = lengthPrefixed(group, consumer);
-    for (const { key } of this.#parts.range(OWNED, prefixRange(prefix, from))) yield idIn(key, prefix.length);
+    for (const { key } of this.#parts.range(BY_CONSUMER, prefixRange(prefix, from))) yield idIn(key, prefix.length);
   }
 
   consumer(group: Uint8Array, name: Uint8Array): Consumer | undefined {
@@ -99,7 +98,7 @@ export class GroupsReader {
 
   consumers(group: Uint8Array): readonly Consumer[] {
     const prefix = lengthPrefixed(group);
-    const span = { start: prefix, end: Buffer.concat([prefix, BEHIND_NAMES]) };
+    const span = { start: prefix, end: Buffer.concat([prefix, AFTER_ALL_NAMES]) };
     return [...this.#parts.range(CONSUMERS, span)].map(({ key, value }) =>
       consumerOf(key.subarray(prefix.length), value),
     );
@@ -138,7 +137,7 @@ export class Groups extends GroupsReader {
     const ids = [...this.owned(group, name)];
     for (const id of ids) {
       this.#parts.remove(PENDING, Buffer.concat([lengthPrefixed(group), idBytes(id)]));
-      this.#parts.remove(OWNED, Buffer.concat([lengthPrefixed(group, name), idBytes(id)]));
+      this.#parts.remove(BY_CONSUMER, Buffer.concat([lengthPrefixed(group, name), idBytes(id)]));
     }
     this.#parts.remove(CONSUMERS, Buffer.concat([lengthPrefixed(group), name]));
     return ids.length;
@@ -155,8 +154,8 @@ export class Groups extends GroupsReader {
     value.set(consumer, 10);
     this.#parts.put(PENDING, Buffer.concat([lengthPrefixed(group), idBytes(id)]), value);
     if (!isNew) return;
-    this.#parts.put(OWNED, Buffer.concat([lengthPrefixed(group, consumer), idBytes(id)]));
-    this.#count(group, consumer, 1);
+    this.#parts.put(BY_CONSUMER, Buffer.concat([lengthPrefixed(group, consumer), idBytes(id)]));
+    this.#addPending(group, consumer, 1);
   }
 
   /** Returns whether the entry was pending. */
@@ -164,12 +163,12 @@ export class Groups extends GroupsReader {
     const old = this.pendingAt(group, id);
     if (!old) return false;
     this.#parts.remove(PENDING, Buffer.concat([lengthPrefixed(group), idBytes(id)]));
-    this.#parts.remove(OWNED, Buffer.concat([lengthPrefixed(group, old.consumer), idBytes(id)]));
-    this.#count(group, old.consumer, -1);
+    this.#parts.remove(BY_CONSUMER, Buffer.concat([lengthPrefixed(group, old.consumer), idBytes(id)]));
+    this.#addPending(group, old.consumer, -1);
     return true;
   }
 
-  #count(group: Uint8Array, name: Buffer, change: number): void {
+  #addPending(group: Uint8Array, name: Buffer, change: number): void {
     const consumer = this.consumer(group, name);
     if (consumer) this.putConsumer(group, { ...consumer, pending: consumer.pending + change });
   }

@@ -23,11 +23,11 @@ const MAX_TEXT = 127;
 /** Like Redis, this accepts blanks and a plus before a number. */
 const ID = /^[\t-\r ]*\+?(\d+)(?:-[\t-\r ]*\+?(\d+))?$/;
 
-/** Parses `ms-number`, or `ms` alone, whose number is then `otherwise`. Undefined for an invalid id. */
-export function parseId(text: string, otherwise: bigint): Id | undefined {
+/** Parses `ms-sequence`, or `ms` alone. Undefined for an invalid id. */
+export function parseId(text: string, defaultSequence: bigint): Id | undefined {
   const [, ms, number] = (text.length <= MAX_TEXT && ID.exec(text)) || [];
   if (ms === undefined) return undefined;
-  const [high, low] = [BigInt(ms), number === undefined ? otherwise : BigInt(number)];
+  const [high, low] = [BigInt(ms), number === undefined ? defaultSequence : BigInt(number)];
   return high > MAX_HALF || low > MAX_HALF ? undefined : idOf(high, low);
 }
 

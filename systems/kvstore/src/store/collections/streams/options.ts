@@ -7,8 +7,8 @@ import type { TrimOptions } from "./stream.ts";
 
 const INVALID_ID = "Invalid stream ID specified as stream command argument";
 
-export function idIn(word: Buffer | undefined, otherwise: bigint = 0n): Id {
-  const id = parseId(String(word), otherwise);
+export function idIn(word: Buffer | undefined, defaultSequence: bigint = 0n): Id {
+  const id = parseId(String(word), defaultSequence);
   if (id === undefined) throw refusal(INVALID_ID);
   return id;
 }
@@ -28,7 +28,7 @@ export function boundIn(word: Buffer | undefined, isEnd: boolean): Id {
 
 /** With `~`, trimming stops after this many entries unless LIMIT says otherwise. */
 const DEFAULT_APPROXIMATE_LIMIT = 10_000;
-const ONE_KIND = "syntax error, MAXLEN and MINID options at the same time are not compatible";
+const MAXLEN_AND_MINID = "syntax error, MAXLEN and MINID options at the same time are not compatible";
 
 interface TrimmingWords {
   /** Undefined if nothing is to be trimmed. */
@@ -36,7 +36,7 @@ interface TrimmingWords {
   readonly createsStream: boolean;
   /** For XADD. */
   readonly wanted: WantedId;
-  /** The arguments behind the id. */
+  /** The arguments after the id. */
   readonly rest: Args;
 }
 
@@ -50,7 +50,7 @@ export interface WantedId {
 
 const ANY_ID: WantedId = { id: undefined, isPartial: false };
 
-function wantedIdIn(word: Buffer): WantedId {
+function parseAddId(word: Buffer): WantedId {
   const text = wordOf(word);
   if (text === "*") return ANY_ID;
   const isPartial = text.endsWith("-*");
@@ -71,7 +71,7 @@ export function trimmingIn(words: Args, isAdd: boolean): TrimmingWords {
     const option = keyword(words[at]);
     const hasValue = at + 1 < words.length;
     if ((option === "MAXLEN" || option === "MINID") && hasValue) {
-      if (threshold) throw refusal(ONE_KIND);
+      if (threshold) throw refusal(MAXLEN_AND_MINID);
       const sign = at + 2 < words.length ? wordOf(words[at + 1] as Buffer) : "";
       isApproximate = sign === "~";
       if (isApproximate || sign === "=") at++;
@@ -81,7 +81,7 @@ export function trimmingIn(words: Args, isAdd: boolean): TrimmingWords {
       if (limit < 0) throw refusal("The LIMIT argument must be >= 0.");
     } else if (isAdd && option === "NOMKSTREAM") createsStream = false;
     else if (isAdd) {
-      wanted = wantedIdIn(words[at++] as Buffer);
+      wanted = parseAddId(words[at++] as Buffer);
       break;
     } else throw refusal("syntax error");
   }
@@ -120,7 +120,7 @@ export const noGroup = (key: Buffer | undefined, group: Buffer | undefined, wher
 export const noGroupOf = (key: Buffer | undefined, group: Buffer | undefined): ReturnType<typeof refusal> =>
   refusal(new ReplyError(`NOGROUP No such consumer group '${quoted(group)}' for key name '${quoted(key)}'`));
 
-/** Where XREADGROUP's error says that it comes from. */
+/** The suffix of XREADGROUP's NOGROUP error. */
 export const IN_XREADGROUP = " in XREADGROUP with GROUP option";
 
 /** The error for arguments that a subcommand does not have. */

@@ -33,12 +33,13 @@ export function countAt(stream: StreamExtent, id: Id): number | undefined {
 }
 
 /** Whether no deleted entry may lie after `lastId`, so that the group's count can be continued. */
-const isCounted = (stream: StreamExtent, lastId: Id): boolean => lastId > stream.meta.maxDeletedId || !hasGaps(stream);
+const isCounterValid = (stream: StreamExtent, lastId: Id): boolean =>
+  lastId > stream.meta.maxDeletedId || !hasGaps(stream);
 
 /** The group's count after it received the entries with these ids. */
 export function readAfter(stream: StreamExtent, { read }: GroupProgress, ids: readonly Id[]): number | undefined {
   return ids.reduce<number | undefined>(
-    (count, lastId) => (count !== undefined && isCounted(stream, lastId) ? count + 1 : countAt(stream, lastId)),
+    (count, lastId) => (count !== undefined && isCounterValid(stream, lastId) ? count + 1 : countAt(stream, lastId)),
     read,
   );
 }
@@ -47,7 +48,7 @@ export function readAfter(stream: StreamExtent, { read }: GroupProgress, ids: re
 export function lagOf(stream: StreamExtent, group: GroupProgress): number | undefined {
   const { added } = stream.meta;
   if (added === 0) return 0;
-  const known = isCounted(stream, group.lastId) ? group.read : undefined;
+  const known = isCounterValid(stream, group.lastId) ? group.read : undefined;
   const read = known ?? countAt(stream, group.lastId);
   return read === undefined ? undefined : added - read;
 }

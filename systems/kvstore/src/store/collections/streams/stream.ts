@@ -13,7 +13,7 @@ import { ID_BYTES, type Id, idBytes, idIn, writeId } from "./ids.ts";
 /** The table of entries; groups.ts defines those of groups. */
 const ENTRIES = 0;
 
-/** Redis stores entries in blocks of this many, and removes only whole blocks when a little more may remain. */
+/** Redis stores entries in blocks of this many, and approximate trimming (`~`) removes only whole blocks. */
 export const BLOCK = 100;
 
 export interface StreamEntry {
@@ -27,9 +27,7 @@ export interface StreamMeta {
   readonly maxDeletedId: Id;
   /** How many entries were ever added. */
   readonly added: number;
-  /**
-   * No entry has a lower id. A walk from the start begins here, so that it need not pass all recently trimmed entries.
-   */
+  /** No entry has a lower id. A walk from the start begins here, to skip the tombstones of trimmed entries. */
   readonly firstId: Id;
 }
 
@@ -108,7 +106,7 @@ export function readStream(space: ReadableKeyspace, key: Uint8Array): StreamRead
   return head && new StreamReader(new PartsReader(space.parts, head.id), head.size, decodeMeta(head.typeMeta));
 }
 
-/** A stream for changes. The head is stored by `save`. An empty stream remains, with its groups and its last id. */
+/** A writable stream. Call `save` after changing it. An empty stream remains, with its groups and its last id. */
 export class Stream {
   readonly parts: CollectionParts;
   size: number;
@@ -159,9 +157,9 @@ export class Stream {
   /**
    * Removes the oldest entries until `length` are left, or all below `minId`, but at most `limit`. Returns how many.
    */
-  trim({ length, minId, limit = Number.POSITIVE_INFINITY, isApproximate: isLoose }: TrimOptions): number {
+  trim({ length, minId, limit = Number.POSITIVE_INFINITY, isApproximate }: TrimOptions): number {
     const max = Math.min(limit, length === undefined ? this.size : this.size - length);
-    const surplus = isLoose && length !== undefined ? this.#inBlocks(max) : max;
+    const surplus = isApproximate && length !== undefined ? this.#inBlocks(max) : max;
     if (surplus <= 0 || (minId !== undefined && minId <= this.meta.firstId)) return 0;
     const span = { start: idBytes(this.meta.firstId), ...(minId !== undefined && { end: idBytes(minId - 1n) }) };
     const old = [...this.parts.range(ENTRIES, { ...span, limit: surplus, keysOnly: true })];
