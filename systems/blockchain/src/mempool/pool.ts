@@ -141,7 +141,10 @@ export class Pool {
   }
 
   async submitPackage(transactions: readonly Transaction[]): Promise<api.PackageResult> {
-    return withoutEvicted(await this.#submitAll(transactions), this.graph);
+    const result = withoutEvicted(await this.#submitAll(transactions), this.graph);
+    // Orphans come last: one may replace a transaction of the package, which would then be reported as evicted.
+    this.adopt(transactions.filter((tx) => result.outcomes.get(tx)?.kind === "accepted"));
+    return result;
   }
 
   /** Tries each transaction alone first, so that only those with too low a fee are validated as a package. */
@@ -197,6 +200,8 @@ export class Pool {
     const queue = [...parents];
     for (let i = 0; i < queue.length && i < MAX_ADOPTED; i++) {
       for (const { tx, sender } of this.#orphans.takeChildren(txidOf(queue[i]!))) {
+        // An orphan may have been accepted in a package with its parent.
+        if (this.graph.get(txidOf(tx))) continue;
         if (isLarge(tx)) {
           this.#submitLater(tx, sender);
           continue;

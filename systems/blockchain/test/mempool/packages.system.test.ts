@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { isChildWithParents, packageProblem } from "../../src/mempool/packages.ts";
 import { hashText } from "../../src/primitives/hash.ts";
 import { encodeTransaction, txid, wtxid } from "../../src/primitives/transaction.ts";
@@ -140,5 +140,34 @@ describe("transaction packages", { timeout: 60_000 }, () => {
     expect((await submit(200, 200, own[1])).package_msg).toBe("transaction failed");
     const free = await submit(0, 900_000, own[1]);
     expect(JSON.stringify(free)).toContain("min relay fee not met");
+  });
+
+  describe("with waiting orphans", () => {
+    /** A parent without a fee, which is accepted only together with its child. */
+    const family = (coin) => {
+      const parent = { ...pay([coin], 50e8), version: 3 };
+      const child = (fee) => ({ ...pay([outputOf(parent, 0, 1)], 50e8 - fee), version: 3 });
+      return { parent, child };
+    };
+
+    it("do not refuse an orphan that is itself in the package", async () => {
+      const { mempool } = shared.rpc.node;
+      const { parent, child } = family(shared.coins[10]);
+      const [orphan, refused] = [child(1000), vi.fn()];
+      mempool.accept(orphan, { sender: { id: 1, refused } });
+      expect(mempool.hasOrphan(wtxid(orphan))).toBe(true);
+      expect((await mempool.submitPackage([parent, orphan])).message).toBe("success");
+      expect(mempool.hasOrphan(wtxid(orphan))).toBe(false);
+      expect(refused).not.toHaveBeenCalled();
+    });
+
+    it('let an orphan in, and do not report "mempool full" for the child that it replaces', async () => {
+      const { mempool } = shared.rpc.node;
+      const { parent, child } = family(shared.coins[11]);
+      const [cheap, orphan] = [child(1000), child(50_000)];
+      expect(mempool.accept(orphan)).toMatchObject({ kind: "orphan" });
+      expect((await mempool.submitPackage([parent, cheap])).message).toBe("success");
+      expect([parent, cheap, orphan].map((tx) => mempool.has(txid(tx)))).toEqual([true, false, true]);
+    });
   });
 });
