@@ -29,11 +29,8 @@ export const bridgeGauges: Readonly<Record<string, GaugeDefinition>> = {
     ({ oldest }, nowMs) => (oldest?.since ? Math.max(0, nowMs - Date.parse(oldest.since)) / 1000 : 0),
   ],
   bridge_shortfall_btc: [
-    "What the bridge lacks on the outer chain; NaN until it has been checked",
+    "BTC that the bridge lacks to back its coins; NaN until checked",
     ({ shortfall }) => Number(shortfall) / 1e18,
   ],
-  bridge_problems: [
-    "Known reasons why transfers don't go on; the status names them",
-    ({ problems }) => problems.length,
-  ],
+  bridge_problems: ["Known problems that hold up transfers; the status names them", ({ problems }) => problems.length],
 };

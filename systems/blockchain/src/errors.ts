@@ -45,6 +45,7 @@ export type BlockchainErrorCode =
   | "verifier"
   | "miner"
   /** No node was reached. */
+  /** The connection failed or was closed. */
   | "connection"
   | "closed"
   | P2pErrorCode
@@ -74,5 +75,6 @@ export type P2pErrorCode =
   | "misbehaving"
   /** The peer is on another network, is this node itself, or is too old. */
   | "unsuitable"
+  /** The peer did not answer in time. */
   | "timeout"
   | "connection";

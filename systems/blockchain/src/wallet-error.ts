@@ -1,11 +1,17 @@
 /** The errors of a wallet. JSON-RPC and REST choose their own codes by these. */
 
 export type WalletErrorCode =
+  /** The address is invalid. */
   | "bad-address"
+  /** The amount is invalid. */
   | "bad-amount"
+  /** An argument is invalid. */
   | "bad-argument"
+  /** The mnemonic is invalid. */
   | "bad-mnemonic"
+  /** The passphrase is wrong or not allowed. */
   | "bad-passphrase"
+  /** The PSBT is invalid. */
   | "bad-psbt"
   /** The wallet file is incomplete, altered or of another version. Nothing was changed. */
   | "bad-file"
@@ -13,7 +19,9 @@ export type WalletErrorCode =
   | "bad-fee"
   /** The fee would be higher than the caller agreed to. Nothing was sent. */
   | "fee-changed"
+  /** The wallet or file already exists. */
   | "exists"
+  /** The wallet has insufficient funds. */
   | "insufficient"
   /** No transaction can be built as asked, though there may be enough coins. */
   | "unfundable"
@@ -29,16 +37,21 @@ export type WalletErrorCode =
   | "locked"
   /** The wallet may have no private keys, or lacks the one that is needed. */
   | "no-private-keys"
+  /** The wallet has no passphrase. */
   | "not-encrypted"
+  /** The wallet already has a passphrase. */
   | "already-encrypted"
+  /** The wallet, or what was asked of it, does not exist. */
   | "not-found"
   /** The mempool or the chain refuses the transaction. */
   | "rejected"
+  /** A rescan is running. */
   | "scanning"
   /** Blocks that the wallet needs were pruned. */
   | "pruned"
   /** The user aborted the rescan. */
   | "aborted"
+  /** The wallet is closed. */
   | "closed";
 
 export class WalletError extends Error {

@@ -17,7 +17,7 @@ export function registerRpcMetrics(registers: readonly Registry[], prefix: strin
   const counter = (name: string, help: string, labelNames: readonly string[]) =>
     new Counter({ name: `${prefix}_json_rpc_${name}`, help, labelNames, registers: [...registers] });
   const requests = counter("requests_total", "Requests of JSON-RPC", ["method", "result"]);
-  const seconds = counter("seconds_total", "Time that their answers took", ["method"]);
+  const seconds = counter("seconds_total", "Time spent answering JSON-RPC requests", ["method"]);
   return (calls: readonly MethodCalls[]): void => {
     for (const { method, count, failed, ms } of calls) {
       requests.inc({ method, result: "ok" }, count - failed);

@@ -60,7 +60,7 @@ function program(input: StandardInput): Command {
       "log in as this user instead of with the cookie; the password comes from RPC_PASSWORD",
       env.RPC_USER,
     )
-    .option("--stdinrpcpass", "read that user's password from standard input")
+    .option("--stdinrpcpass", "read the password of --user from standard input")
     .option("--wallet <name>", "the wallet to use")
     .addHelpText("after", EXAMPLES)
     .exitOverride();

@@ -31,7 +31,7 @@ export const SETTINGS = {
   nodeMiningAddress: setting.string({
     help: "address that receives mined coins (default: one of the node's own wallet)",
   }),
-  minerAddress: setting.string({ help: "the same, under the name used in the Secret" }),
+  minerAddress: setting.string({ help: "the mining address, under the name used in the Secret" }),
   walletAddressPool: setting.string({
     help: "addresses, separated by commas, of which INSTANCE_NUMBER selects the mining address",
   }),
@@ -86,7 +86,7 @@ export const SETTINGS = {
   rpcHost: setting.string({ help: "address of JSON-RPC", default: "127.0.0.1" }),
   rpcPort: port("port of JSON-RPC; 0 chooses a free one", 18_443),
   rpcUser: setting.string({ help: "a user for JSON-RPC, in addition to the one in the cookie file" }),
-  rpcPassword: setting.secret({ help: "that user's password" }),
+  rpcPassword: setting.secret({ help: "password of the JSON-RPC user" }),
   rest: setting.boolean({
     help: "let everybody who reaches the port of JSON-RPC read the chain without a password, which electrs needs",
     default: false,
@@ -124,7 +124,7 @@ export const SETTINGS = {
     parse: (text: string): boolean => text.toLowerCase() === "basic" || filterIndex.parse(text),
   },
   peerblockfilters: setting.boolean({
-    help: "send these filters to light clients that ask for them (BIP 157)",
+    help: "serve block filters to light clients (BIP 157)",
     default: false,
   }),
   maxInboundPeers: setting.integer({

@@ -30,10 +30,10 @@ export function registerWebMetrics(registry: Registry | undefined): WebMetrics {
       const gauges: readonly (readonly [string, string, () => number])[] = [
         [
           "blockchain_rate_limits_degraded",
-          "1 while each webserver counts for itself because Redis is away",
+          "1 while rate limits are per webserver because Redis is unreachable",
           () => (buckets.degraded === undefined ? 0 : 1),
         ],
-        ["blockchain_web_event_clients", "Listeners to events", () => events.clients],
+        ["blockchain_web_event_clients", "Clients subscribed to events", () => events.clients],
       ];
       for (const [name, help, read] of gauges)
         new Gauge({

@@ -6,7 +6,7 @@ const addresses = (what: string) =>
   setting.list({ help: `ZeroMQ addresses, such as tcp://127.0.0.1:28332, to publish ${what} on`, default: [] });
 const highWaterMark = (topic: TopicName) =>
   setting.integer({
-    help: `${topic} messages are dropped for a subscriber for whom so many messages wait; 0: no limit`,
+    help: `drop ${topic} messages once this many are queued for a subscriber; 0: no limit`,
     default: 1000,
     min: 0,
     max: 2 ** 31 - 1,

@@ -48,7 +48,7 @@ function program(): Command {
     .option("--cacert <file>", "CA of the server's certificate (default: those that Node.js trusts)")
     .option("--sni <name>", "name that the server's certificate must have (default: the host)")
     .option("--cert <file>", "client certificate")
-    .option("--key <file>", "its key")
+    .option("--key <file>", "key of the client certificate")
     .option("--no-tls", "connect without TLS")
     .addHelpText("after", EXAMPLES)
     .exitOverride();
@@ -166,7 +166,7 @@ function addRestore(command: Command): void {
     .option("--from-cacert <file>", "with rediss://: CA of its certificate (default: those that Node.js trusts)")
     .option("--from-sni <name>", "with rediss://: name that the certificates of all its nodes must have")
     .option("--from-cert <file>", "with rediss://: client certificate")
-    .option("--from-key <file>", "its key")
+    .option("--from-key <file>", "key of the client certificate")
     .option("--replace", "first remove all present keys; a copy of them is saved beside the backup")
     .option("--skip-unsupported", "go on without the keys of a dump that can't be kept, and name them")
     .option("--data-dir <folder>", "load into this empty data folder while no server uses it; not in Kubernetes")

@@ -20,17 +20,17 @@ const GAUGES: readonly (readonly [string, string, (replica: Replica) => number])
   ["kvstore_is_primary", "1 on the primary", ({ log }) => (log.status().role === "primary" ? 1 : 0)],
   ["kvstore_epoch", "Epoch of the Lease as this member knows it", ({ log }) => log.status().epoch],
   ["kvstore_in_sync_members", "Members of the in-sync set", ({ log }) => log.status().inSync.length],
-  ["kvstore_last_index", "Newest log entry here", ({ log }) => log.status().last.index],
-  ["kvstore_commit_index", "Newest committed log entry known here", ({ log }) => log.status().commitIndex],
-  ["kvstore_applied_index", "Newest log entry in the data here", ({ log }) => log.status().applied.index],
+  ["kvstore_last_index", "Index of this member's last log entry", ({ log }) => log.status().last.index],
+  ["kvstore_commit_index", "Highest committed index that this member knows", ({ log }) => log.status().commitIndex],
+  ["kvstore_applied_index", "Index of the last applied log entry", ({ log }) => log.status().applied.index],
   ["kvstore_writes_blocked", "1 while writes are refused", (replica) => (writesBlocked(replica) === undefined ? 0 : 1)],
   ["kvstore_staleness_seconds", "Age of a replica's data", ({ log }) => log.status().staleMs / 1000],
   ["kvstore_keys", "Keys stored, about a second ago", ({ store }) => store.written.size],
   ["kvstore_keys_expiring", "Keys with an expiry, about a second ago", ({ store }) => store.written.expiring],
-  ["kvstore_maxmemory_bytes", "The bound on the data; 0 for none", ({ server }) => server.eviction.settings.maxmemory],
+  ["kvstore_maxmemory_bytes", "The maxmemory limit; 0 for none", ({ server }) => server.eviction.settings.maxmemory],
   [
     "kvstore_data_bytes",
-    "What counts towards that bound; -1 without one",
+    "Bytes that count towards maxmemory; -1 without a limit",
     ({ server }) => server.eviction.evictor?.usedBytes ?? -1,
   ],
   ["kvstore_clients", "Client connections", ({ server }) => server.clients],
@@ -46,7 +46,7 @@ const GAUGES: readonly (readonly [string, string, (replica: Replica) => number])
     "1 while the present files of TLS can't be used",
     ({ gate }) => (gate?.certificate.problem === undefined ? 0 : 1),
   ],
-  ["kvstore_disk_free_bytes", "Room on the data disk", ({ disk }) => disk.freeBytes],
+  ["kvstore_disk_free_bytes", "Free space on the data disk", ({ disk }) => disk.freeBytes],
 ];
 
 const TOTALS: readonly (readonly [string, string, (replica: Replica) => number])[] = [
@@ -75,7 +75,7 @@ const LAGS: readonly (readonly [string, string, (lag: ReplicaLag) => number])[] 
   ["kvstore_replica_lag_bytes", "Bytes of log that a replica lacks, as the primary sees it", (lag) => lag.lagBytes],
   [
     "kvstore_replica_lag_seconds",
-    "Since a replica last held everything, as the primary sees it",
+    "Time since a replica was last caught up, as the primary sees it",
     (lag) => lag.lagMs / 1000,
   ],
 ];
@@ -98,7 +98,7 @@ export function registerMetrics(registry: Registry): Metrics {
   });
   const latency = new Histogram({
     name: "kvstore_commit_seconds",
-    help: "From proposal to acknowledgement, of the oldest entry of each round",
+    help: "Commit latency of the oldest entry of each batch",
     buckets: LATENCY_BUCKETS,
     registers,
   });

@@ -88,7 +88,7 @@ export const SETTINGS = {
     parse: parseBytes,
   },
   maxmemoryPolicy: setting.oneOf({
-    help: "which keys are evicted at that bound; with noeviction, writes are refused",
+    help: "which keys are evicted at maxmemory; with noeviction, writes are refused",
     values: POLICY_NAMES,
     default: NO_EVICTION.maxmemoryPolicy,
   }),
@@ -119,7 +119,7 @@ export const SETTINGS = {
   tlsCertFile: setting.string({
     help: "certificate for clients' TLS (PEM), instead of tls.crt; changes apply at once",
   }),
-  tlsKeyFile: setting.string({ help: "its key, instead of tls.key" }),
+  tlsKeyFile: setting.string({ help: "the certificate's key, instead of tls.key" }),
   tlsCaFile: setting.string({ help: "CAs of the clients' certificates, instead of ca.crt" }),
   tlsRequired: setting.boolean({
     help: "refuse clients without TLS (default: true with TLS_CERT_FILE or TLS_AUTH_CLIENTS=yes, else false)",
@@ -134,8 +134,8 @@ export const SETTINGS = {
     min: 0,
     max: 65_535,
   }),
-  sentinelMasterName: setting.string({ help: "name by which they ask for the primary", default: "mymaster" }),
-  sentinelPassword: setting.secret({ help: "password that they must send to that port; may be several, one a line" }),
+  sentinelMasterName: setting.string({ help: "the primary's name for Sentinel clients", default: "mymaster" }),
+  sentinelPassword: setting.secret({ help: "password for Sentinel clients; may be several, one a line" }),
   sentinelPasswordsFile: setting.string({
     help: "file with such passwords, instead of SENTINEL_PASSWORD; it may be created and changed while the server runs",
   }),

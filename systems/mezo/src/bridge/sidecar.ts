@@ -38,8 +38,10 @@ export async function runSidecar(options: SidecarOptions): Promise<PodRuntime> {
   const health = await serveHealth();
   health.ready("ethereum", () => follower.notReady());
   gauge("mezo_sidecar_failing", "1 while Ethereum can't be read", () => Number(follower.failure !== undefined));
-  gauge("mezo_sidecar_events", "Locks that are kept", () => follower.events.size);
-  gauge("mezo_sidecar_last_sequence", "Number of the newest lock", () => Number(follower.events.last?.sequence ?? 0));
+  gauge("mezo_sidecar_events", "Deposit events that the sidecar holds", () => follower.events.size);
+  gauge("mezo_sidecar_last_sequence", "Sequence number of the newest deposit", () =>
+    Number(follower.events.last?.sequence ?? 0),
+  );
   gauge(
     "mezo_sidecar_finalized_block",
     "Last finalized block of Ethereum that was read",

@@ -20,7 +20,7 @@ interface EthereumFlags {
   readonly genesis?: string;
 }
 
-const GENESIS_HELP = "of the validators' chain: those who run its bridge pay out what comes back over it";
+const GENESIS_HELP = "genesis of the validators' chain, whose bridge validators sign withdrawals";
 
 /** Returns the accounts of the validators in a genesis file that run the bridge, and the chain's EVM chain id. */
 async function signersIn(file: string | undefined): Promise<{ validators: readonly string[]; mezoChainId?: bigint }> {
@@ -82,7 +82,7 @@ export function addEthereumCommands(testnet: Command, { print }: CommandContext)
 
   withLocationOptions(testnet.command("faucet <address>"))
     .description("give an address ether and test tBTC on the test Ethereum")
-    .option("--amount <number>", "amount of each", "1")
+    .option("--amount <number>", "amount of ether and of tBTC", "1")
     .action(async (address: string, { amount: text, ...where }: EthereumTarget & { readonly amount: string }) => {
       const [{ amountOf, fundAddress }, recipient] = await Promise.all([
         import("../ethereum/coins.ts"),

@@ -45,7 +45,7 @@ export function addGenesisCommands(program: Command, { home, print, withPrompter
     .command("genval <key>")
     .description("write the file that adds this node to the genesis as a validator")
     .option("--ip <host>", "name or address at which peers reach this node", "127.0.0.1")
-    .option("--p2p-port <port>", "its port", "26656")
+    .option("--p2p-port <port>", "port at which peers reach this node", "26656")
     .option("--moniker <name>", "the node's name (default: moniker in config.toml)")
     .option("--identity <text>", "", "")
     .option("--website <url>", "", "")
@@ -66,7 +66,7 @@ export function addGenesisCommands(program: Command, { home, print, withPrompter
 
   genesis
     .command("collect-genvals")
-    .description("add the validators of all these files to the genesis")
+    .description("add the validators of all genval files to the genesis")
     .option("--genval-dir <dir>", "folder with the files (default: config/genval)")
     .action(async ({ genvalDir }: { readonly genvalDir?: string }) => {
       const genvals = await collectGenvals(home(), genvalDir ?? home().genvals);

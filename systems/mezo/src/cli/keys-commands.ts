@@ -70,7 +70,7 @@ export function addKeysCommands(program: Command, { home, print, note, withPromp
         }
       });
     });
-  command("show [name]", "a key's address")
+  command("show [name]", "print a key's address")
     .option("--bech <prefix>", "acc shows the account's address; val shows only the operator's", "acc")
     .option("-a, --address", "print only the address")
     .action(
@@ -88,7 +88,7 @@ export function addKeysCommands(program: Command, { home, print, note, withPromp
         else show(name, address, options);
       },
     );
-  command("list", "all keys").action(async (given: Options) => {
+  command("list", "list all keys").action(async (given: Options) => {
     const options = await withFormat(given);
     await withPrompter(async (prompter) => {
       const keyring = await unlockKeyring(home().keyring, prompter);

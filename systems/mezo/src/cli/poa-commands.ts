@@ -54,7 +54,7 @@ const CHANGES: readonly (readonly [usage: string, about: string, send: Send])[] 
   ["add-bridge <operators...>", "allow validators to confirm the bridge's deposits (owner only)", addBridge],
   [
     "remove-bridge <operators...>",
-    "withdraw that permission (owner only)",
+    "revoke validators' bridge privilege (owner only)",
     (client, account, operators) => client.send(account, validatorPool, "removePrivilege", operators, BRIDGE_PRIVILEGE),
   ],
   [
@@ -136,9 +136,9 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
       }),
     );
   };
-  list("validators", "validator", "all validators, one JSON object a line");
-  list("applications", "application", "who wants to become one");
-  command("owner", "who decides on that").action((options: Options) =>
+  list("validators", "validator", "list the validators, one JSON object a line");
+  list("applications", "application", "list the applications to become a validator");
+  command("owner", "print the owner, who approves and removes validators").action((options: Options) =>
     withClient(options, async (client) => {
       const [[owner], [next]] = [
         await client.view(validatorPool, "owner"),

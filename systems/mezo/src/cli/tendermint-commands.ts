@@ -13,7 +13,7 @@ const RESET = `Removes the chain's data, so that the node fetches it anew.
 
 The sign state stays: without it this validator could sign something else than before, which is proof of fraud.`;
 
-const ALLOW = `Lets a validator sign that watches because its sign state may be old.
+const ALLOW = `Lets a validator sign again that has stopped signing because its sign state may be old.
 
 Do this only when you are sure that no other process has its key. The log of the node says when it is needed: as a rule, it signs again by itself.`;
 
@@ -29,15 +29,15 @@ export function addTendermintCommands(program: Command, { home, print }: Command
       .description(about)
       .action(async () => print(await run()));
 
-  command("show-node-id", "by which peers know this node", async () => (await readKey((await files()).nodeKey)).id);
-  command("show-validator", "the public key that its votes are checked with", async () => {
+  command("show-node-id", "print this node's peer id", async () => (await readKey((await files()).nodeKey)).id);
+  command("show-validator", "print the validator's public key", async () => {
     const { publicKey } = await readKey((await files()).validatorKey);
     return JSON.stringify({
       "@type": "/cosmos.crypto.ed25519.PubKey",
       key: Buffer.from(publicKey).toString("base64"),
     });
   });
-  command("show-address", "the validator's address, mezovalcons1...", async () =>
+  command("show-address", "print the validator's address, mezovalcons1...", async () =>
     bech32.encodeFromBytes("mezovalcons", hex.decode((await readKey((await files()).validatorKey)).id)),
   );
   command(
@@ -54,8 +54,8 @@ export function addTendermintCommands(program: Command, { home, print }: Command
     .alias("unsafe_reset_all")
     .option("--keep-addr-book", "has no effect, because there is no address book")
     .addHelpText("before", `${RESET}\n`);
-  command("reset-state", "the same", reset);
-  command("allow-signing", "let a validator sign that watches", async () => {
+  command("reset-state", "the same as unsafe-reset-all", reset);
+  command("allow-signing", "let a validator sign again although its sign state may be old", async () => {
     await givePermit((await files()).signState);
     return "This validator signs from now on.";
   }).addHelpText("before", `${ALLOW}\n`);

@@ -9,11 +9,11 @@ type Status = ReturnType<Node["bridge"]["status"]>;
 const btcOf = (amount: bigint): number => Number(amount) / 1e18;
 
 const VALUES: Readonly<Record<string, readonly [help: string, value: (status: Status, node: Node) => number]>> = {
-  locked_sequence: ["Number of the last lock on Ethereum that was minted", ({ lastDeposit }) => Number(lastDeposit)],
+  locked_sequence: ["Sequence number of the last minted deposit", ({ lastDeposit }) => Number(lastDeposit)],
   unlocked_sequence: ["Number of the last withdrawal to Ethereum", ({ lastWithdrawal }) => Number(lastWithdrawal)],
   minted_btc: ["All BTC that came over the bridge", ({ minted }) => btcOf(minted)],
-  burnt_btc: ["All BTC that went back", ({ withdrawn }) => btcOf(withdrawn)],
-  pending_locks: ["Locks that the sidecar tells of and the chain has not minted, up to 100", ({ pending }) => pending],
+  burnt_btc: ["All BTC burnt for withdrawals", ({ withdrawn }) => btcOf(withdrawn)],
+  pending_locks: ["Deposits that the sidecar reports but are not minted yet, up to 100", ({ pending }) => pending],
   sidecar_failing: [
     "1 while the Ethereum sidecar's answers can't be used",
     ({ lockFailure }) => Number(lockFailure !== undefined),

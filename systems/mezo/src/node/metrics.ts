@@ -19,13 +19,13 @@ export interface MetricsOptions {
 /** Metrics whose values are read when somebody requests them. */
 const GAUGES: Readonly<Record<string, readonly [help: string, value: (node: MezoNode) => number]>> = {
   consensus_height: ["Height that is being decided", ({ bft }) => bft.status().height + 1],
-  consensus_rounds: ["Round of that height", ({ bft }) => Math.max(0, bft.status().round)],
+  consensus_rounds: ["Current consensus round", ({ bft }) => Math.max(0, bft.status().round)],
   consensus_latest_block_height: ["Height of the newest block", ({ bft }) => bft.status().height],
   consensus_validators: ["Number of validators", ({ bft }) => bft.chain.validators.members.length],
   consensus_validators_power: ["Power of all validators", ({ bft }) => bft.chain.validators.total],
   p2p_peers: ["Number of connected peers", ({ bft }) => bft.status().peers.length],
   mempool_size: ["Transactions that wait for a block", ({ node }) => node.pool.size.all],
-  mempool_size_bytes: ["Bytes of all of them", ({ node }) => node.pool.size.bytes],
+  mempool_size_bytes: ["Size of the transactions in the mempool", ({ node }) => node.pool.size.bytes],
 };
 
 const LABELS = ["validator_address"] as const;
@@ -51,11 +51,11 @@ export function registerMetrics(options: MetricsOptions): (stored: StoredBlock) 
   const gauge = (name: string, help: string) => new Gauge(common(`consensus_${name}`, help));
   const own = (name: string, help: string) => new Gauge({ ...common(`consensus_${name}`, help), labelNames: LABELS });
   const missing = gauge("missing_validators", "Validators that did not sign the last block");
-  const missingPower = gauge("missing_validators_power", "Their power");
-  const byzantine = gauge("byzantine_validators", "Validators that the newest block accuses of two votes");
-  const byzantinePower = gauge("byzantine_validators_power", "Their power");
+  const missingPower = gauge("missing_validators_power", "Voting power of the missing validators");
+  const byzantine = gauge("byzantine_validators", "Validators with double-vote evidence in the newest block");
+  const byzantinePower = gauge("byzantine_validators_power", "Voting power of the validators that voted twice");
   const doubleVotes = new Counter(
-    common("consensus_double_votes_total", "Proofs of two votes in all blocks since the start"),
+    common("consensus_double_votes_total", "Double votes proven in blocks since the start"),
   );
   const bytes = gauge("block_size_bytes", "Size of the newest block");
   const transactions = gauge("num_txs", "Transactions in the newest block");
@@ -65,8 +65,8 @@ export function registerMetrics(options: MetricsOptions): (stored: StoredBlock) 
     buckets: [0.5, 1, 2, 3, 4, 5, 7.5, 10, 15, 30, 60, 300],
   });
   const ownPower = own("validator_power", "Power of this node's validator");
-  const lastSigned = own("validator_last_signed_height", "Last height that it signed");
-  const missed = own("validator_missed_blocks", "Blocks that it did not sign since the start");
+  const lastSigned = own("validator_last_signed_height", "Last height that this validator signed");
+  const missed = own("validator_missed_blocks", "Blocks that this validator missed since the start");
   const address = validatorAddress(publicKey);
 
   return ({ block, before }) => {

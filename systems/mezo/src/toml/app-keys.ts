@@ -13,10 +13,10 @@ export const APP_KEYS = {
     "default",
     "Heights whose state can still be read: default (128), nothing (all from now on: an archive), everything (2) or custom.",
   ),
-  "pruning-keep-recent": integer("0", "With pruning = custom: number of these heights."),
+  "pruning-keep-recent": integer("0", "With pruning = custom: number of recent heights whose state is kept."),
   "pruning-interval": unused(text("0", "Each block lets go of one old state.")),
   "halt-height": integer(0, "The last block that this node takes part in; it answers reads from then on. 0 is never."),
-  "halt-time": integer(0, "The same for the first block at or after this Unix time in seconds; 0 is never."),
+  "halt-time": integer(0, "Like halt-height, for the first block at or after this Unix time in seconds; 0 is never."),
   "min-retain-blocks": integer(
     0,
     "Number of recent blocks that are kept, with their receipts and indexes; 0 keeps all.",
@@ -81,7 +81,7 @@ export const APP_KEYS = {
   "json-rpc.ws-api": commaList("", "Groups of methods that are served at ws-address; empty means those of api."),
   "json-rpc.max-answer-bytes": integer(
     0,
-    "Size of a trace, a simulation or a list of logs or receipts; 0 means 64 MiB, or less with under 2 GiB of memory.",
+    "Maximum size of a trace, simulation, or list of logs or receipts; 0 means 64 MiB, or less with under 2 GiB of memory.",
   ),
   "json-rpc.gas-cap": integer(25_000_000, "Gas that eth_call and eth_estimateGas may use; 0 means no limit."),
   "json-rpc.evm-timeout": duration("5s", "Time that eth_call may take; 0 means no limit."),
@@ -95,7 +95,7 @@ export const APP_KEYS = {
   "json-rpc.block-range-cap": integer(10_000, "Number of blocks that one eth_getLogs may search."),
   "json-rpc.http-timeout": duration("30s", "Time that an HTTP request may take; 0 means no limit."),
   "json-rpc.http-idle-timeout": duration("2m0s", "Time that an idle HTTP connection stays open."),
-  "json-rpc.allow-unprotected-txs": flag(false, "Take transactions that name no chain (before EIP-155)."),
+  "json-rpc.allow-unprotected-txs": flag(false, "Accept transactions without a chain id (before EIP-155)."),
   "json-rpc.max-open-connections": integer(0, "Number of connections at once; 0 means no separate limit."),
   "json-rpc.enable-indexer": unused(flag(false, "The bridge's own transactions are always shown.")),
   "json-rpc.metrics-address": text(
@@ -113,7 +113,7 @@ export const APP_KEYS = {
   ),
 
   "tls.certificate-path": text("", "Certificate (.pem) of the JSON-RPC servers; empty serves without TLS."),
-  "tls.key-path": text("", "Key (.pem) of that certificate."),
+  "tls.key-path": text("", "Private key (.pem) of the JSON-RPC servers."),
 
   "ethereum-sidecar.client.server-address": text(
     "127.0.0.1:7500",

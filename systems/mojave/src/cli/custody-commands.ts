@@ -40,7 +40,7 @@ export function addCustodyCommands(root: Command): void {
   const plan = custody.command("plan").summary("prints the setting that moves the deposits to other signers");
   const threshold = setting.integer({
     placeholder: "<count>",
-    help: "how many of them must sign",
+    help: "how many of the vault's keys must sign",
     required: true,
     min: 1,
     max: 100,

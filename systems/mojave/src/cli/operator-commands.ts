@@ -77,18 +77,18 @@ const COMMANDS: readonly OperatorCommand[] = [
   {
     name: "pause",
     help: "stops making blocks, even after a fail-over; transactions wait",
-    options: [["--reason <text>", "for whoever looks at the status"]],
+    options: [["--reason <text>", "the reason, shown in the status"]],
     text: ({ height }: SequencerStatus) => `paused after block ${height}`,
   },
   {
     name: "resume",
-    help: "makes blocks again",
+    help: "resumes making blocks after a pause",
     text: ({ height }: SequencerStatus) => `goes on after block ${height}`,
   },
   {
     name: "switchover",
     help: "hands leadership to another sequencer",
-    options: [["--to <pod>", "to this sequencer (default: any that is in sync)"]],
+    options: [["--to <pod>", "the next leader (default: any that is in sync)"]],
     text: ({ from, to, pauseMs }: Switchover) => `${to} leads in place of ${from}; ${pauseMs} ms between their blocks`,
   },
   {

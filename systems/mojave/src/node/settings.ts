@@ -76,8 +76,12 @@ export const NODE_OPTIONS = {
     help: "address of the JSON-RPC that requires a token",
     default: "127.0.0.1",
   }),
-  "authrpc.port": setting.integer({ ...PORT, help: "its port", default: 8551 }),
-  "authrpc.api": setting.custom({ placeholder: "<names>", help: "its namespaces (default: all)", parse: namespaces }),
+  "authrpc.port": setting.integer({ ...PORT, help: "port of the JSON-RPC that requires a token", default: 8551 }),
+  "authrpc.api": setting.custom({
+    placeholder: "<names>",
+    help: "namespaces of the JSON-RPC that requires a token (default: all)",
+    parse: namespaces,
+  }),
   "authrpc.jwtsecret": setting.string({
     placeholder: "<file>",
     help: "file in the data folder with the secret that signs tokens; created if it is missing",

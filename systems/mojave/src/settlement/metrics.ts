@@ -7,7 +7,7 @@ import { type SettlementStatus, settlementStatus } from "./status.ts";
 const GAUGES: GaugeTable<SettlementStatus> = {
   bitcoin_height: ["Newest block of Bitcoin that the committer has seen", ({ bitcoinHeight }) => bitcoinHeight],
   confirmed_batches: ["Number of the last batch in a block of Bitcoin", ({ committed }) => committed],
-  settled_batches: ["Number of the last batch that is deep enough on Bitcoin", ({ settled }) => settled],
+  settled_batches: ["Number of the last batch with enough confirmations on Bitcoin", ({ settled }) => settled],
   uncommitted_batches: [
     "Batches with a proof that no block of Bitcoin has",
     ({ proven, committed }) => proven - committed,

@@ -9,10 +9,10 @@ const SATOSHIS = 1e8;
 const GAUGES: GaugeTable<SignerStatus> = {
   is_on: ["1 if CUSTODY is set", ({ custody }) => Number(custody !== undefined)],
   can_sign: [
-    "1 if its key is one of the vault's, and nothing keeps it from signing",
+    "1 if this signer has a key of the vault and is able to sign",
     ({ vault, problem }) => Number(vault?.isMember === true && problem === undefined),
   ],
-  height: ["The last block that it has derived from Bitcoin and verified", ({ height = 0 }) => height],
+  height: ["Last block that this signer derived from Bitcoin and verified", ({ height = 0 }) => height],
   vault_btc: ["The vault's coins; NaN until known", ({ vault }) => Number(vault?.held) / SATOSHIS],
   shortfall_btc: [
     "What the vault lacks to cover the rollup's coins; NaN until known",

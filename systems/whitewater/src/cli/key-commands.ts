@@ -79,7 +79,7 @@ interface KeyCommand {
   readonly run: Action;
 }
 
-const PREFIX = ["--prefix", "all keys that begin so"] as const;
+const PREFIX = ["--prefix", "all keys with this prefix"] as const;
 const IF_REVISION = [
   "--if-revision <n>",
   "only if the key's last change was at this revision; 0 means only if the key does not exist",
@@ -91,11 +91,11 @@ const keyCommands: readonly KeyCommand[] = [
     summary: "print a key's value",
     options: [
       PREFIX,
-      ["--limit <n>", "at most so many"],
-      ["--revision <n>", "as it was then"],
-      ["--keys-only", "no values"],
-      ["--stale", "what the asked member has, without asking the others"],
-      ["--raw", "the bytes and nothing else"],
+      ["--limit <n>", "maximum number of keys"],
+      ["--revision <n>", "read at this revision"],
+      ["--keys-only", "print keys without values"],
+      ["--stale", "read from one member, which may be out of date"],
+      ["--raw", "print only the value's bytes"],
     ],
     examples: ["whitewater get config/colour", "whitewater get config/ --prefix --json"],
     run: get,
@@ -103,7 +103,7 @@ const keyCommands: readonly KeyCommand[] = [
   {
     usage: "put <key> [value]",
     summary: "write a key; without a value, reads it from standard input",
-    options: [IF_REVISION, ["--lease <id>", "to go with this lease"]],
+    options: [IF_REVISION, ["--lease <id>", "attach the key to this lease"]],
     examples: [
       "whitewater put config/colour blue",
       "whitewater put logo < logo.png",
@@ -121,7 +121,7 @@ const keyCommands: readonly KeyCommand[] = [
   {
     usage: "watch <key>",
     summary: "print changes as they happen",
-    options: [PREFIX, ["--revision <n>", "from then on"]],
+    options: [PREFIX, ["--revision <n>", "start at this revision"]],
     examples: ["whitewater watch config/ --prefix"],
     run: watch,
   },

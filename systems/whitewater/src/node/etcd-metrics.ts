@@ -12,13 +12,17 @@ export const etcdGauges: readonly GaugeRow[] = [
   ["etcd_server_is_learner", "1 on a learner", ({ raft }) => Number(raft.status().role === "learner")],
   ["etcd_server_proposals_committed_total", "Log entries committed", ({ raft }) => raft.status().commitIndex],
   ["etcd_server_proposals_applied_total", "Log entries applied here", ({ raft }) => raft.status().appliedIndex],
-  ["etcd_server_quota_backend_bytes", "The quota; 0 for none", ({ kv }) => kv.status().quotaBytes],
-  ["etcd_mvcc_db_total_size_in_bytes", "Size as the quota counts it", ({ kv }) => kv.status().sizeBytes],
-  ["etcd_mvcc_db_total_size_in_use_in_bytes", "The same", ({ kv }) => kv.status().sizeBytes],
+  ["etcd_server_quota_backend_bytes", "The store's size quota; 0 for none", ({ kv }) => kv.status().quotaBytes],
+  ["etcd_mvcc_db_total_size_in_bytes", "Size of the store, as the quota counts it", ({ kv }) => kv.status().sizeBytes],
+  [
+    "etcd_mvcc_db_total_size_in_use_in_bytes",
+    "Size of the store, as the quota counts it",
+    ({ kv }) => kv.status().sizeBytes,
+  ],
   ["etcd_debugging_mvcc_keys_total", "Keys stored", ({ kv }) => kv.status().keys],
   ["etcd_debugging_mvcc_watcher_total", "Watches", ({ kv }) => kv.status().watchers],
   ["etcd_debugging_mvcc_current_revision", "Revision of the store", ({ kv }) => kv.status().revision],
-  ["etcd_debugging_mvcc_compact_revision", "Of the last compaction", ({ kv }) => kv.status().compactRevision],
+  ["etcd_debugging_mvcc_compact_revision", "Revision of the last compaction", ({ kv }) => kv.status().compactRevision],
 ];
 
 /** gRPC's codes as Go names them. */
@@ -69,10 +73,14 @@ export function registerCalls(registry: Registry, callStats: CallStats): void {
         for (const [labels, value] of read()) this.inc(labels, value);
       },
     });
-  total("grpc_server_started_total", "Calls begun", methodLabels, () => started(callStats));
-  total("grpc_server_handled_total", "Calls ended, by their code", [...methodLabels, "grpc_code"], () =>
+  total("grpc_server_started_total", "gRPC calls started", methodLabels, () => started(callStats));
+  total("grpc_server_handled_total", "gRPC calls completed, by status code", [...methodLabels, "grpc_code"], () =>
     handled(callStats),
   );
-  total("etcd_network_client_grpc_received_bytes_total", "From clients", [], () => [[{}, callStats.receivedBytes]]);
-  total("etcd_network_client_grpc_sent_bytes_total", "To clients", [], () => [[{}, callStats.sentBytes]]);
+  total("etcd_network_client_grpc_received_bytes_total", "Bytes received from gRPC clients", [], () => [
+    [{}, callStats.receivedBytes],
+  ]);
+  total("etcd_network_client_grpc_sent_bytes_total", "Bytes sent to gRPC clients", [], () => [
+    [{}, callStats.sentBytes],
+  ]);
 }

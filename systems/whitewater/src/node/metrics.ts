@@ -37,25 +37,29 @@ const GAUGES: readonly GaugeRow[] = [
     "Members that do not vote",
     ({ raft }) => raft.status().members.filter((m) => m.isLearner).length,
   ],
-  ["whitewater_inactive_members", "Members that the leader does not hear; on the leader", inactive],
-  ["whitewater_last_index", "Newest log entry here", ({ raft }) => raft.status().lastIndex],
-  ["whitewater_commit_index", "Newest committed log entry known here", ({ raft }) => raft.status().commitIndex],
-  ["whitewater_applied_index", "Newest log entry in the store here", ({ raft }) => raft.status().appliedIndex],
+  ["whitewater_inactive_members", "Members that do not answer the leader; reported by the leader", inactive],
+  ["whitewater_last_index", "Index of this member's last log entry", ({ raft }) => raft.status().lastIndex],
+  [
+    "whitewater_commit_index",
+    "Highest committed index that this member knows",
+    ({ raft }) => raft.status().commitIndex,
+  ],
+  ["whitewater_applied_index", "Index of the last applied log entry", ({ raft }) => raft.status().appliedIndex],
   ["whitewater_log_bytes", "Size of the log", ({ raft }) => raft.status().logBytes],
   ["whitewater_revision", "Revision of the store", ({ kv }) => kv.status().revision],
   ["whitewater_keys", "Keys stored", ({ kv }) => kv.status().keys],
   ["whitewater_store_bytes", "Size of the store, as the quota counts it", ({ kv }) => kv.status().sizeBytes],
-  ["whitewater_store_quota_bytes", "The quota; 0 for none", ({ kv }) => kv.status().quotaBytes],
+  ["whitewater_store_quota_bytes", "The store's size quota; 0 for none", ({ kv }) => kv.status().quotaBytes],
   [
     "whitewater_store_memory_ratio",
-    "How much the store takes of the memory that it may have; writes are refused at 1",
+    "The store's memory use as a share of its limit; writes are refused at 1",
     ({ kv }) => kv.status().memoryShare,
   ],
   ["whitewater_leases", "Leases", ({ kv }) => kv.status().leases],
   ["whitewater_watchers", "Watches", ({ kv }) => kv.status().watchers],
   ["whitewater_alarms", "Alarms that are active", ({ kv }) => kv.alarms().length],
   ["whitewater_http_requests", "HTTP requests under way", ({ requests }) => requests()],
-  ["whitewater_disk_free_bytes", "Room on the data disk", ({ disk }) => disk.freeBytes()],
+  ["whitewater_disk_free_bytes", "Free space on the data disk", ({ disk }) => disk.freeBytes()],
 ];
 
 function inactive({ raft }: MetricSources): number {
@@ -78,16 +82,16 @@ export function registerMetrics(registry: Registry): Metrics {
   const histogram = (name: string, help: string): Histogram =>
     new Histogram({ name, help, buckets: BUCKETS, registers });
   const counter = (name: string, help: string): Counter => new Counter({ name, help, registers });
-  const commits = histogram("whitewater_commit_seconds", "From proposal to result, of the longest wait of each group");
+  const commits = histogram("whitewater_commit_seconds", "Latency of the slowest proposal of each batch");
   const reads = histogram("whitewater_read_barrier_seconds", "How long linearizable reads wait");
   const callStats = new CallStats();
   registerCalls(registry, callStats);
-  const leaderChanges = counter("etcd_server_leader_changes_seen_total", "Leaders seen one after the other");
-  const etcdSyncs = histogram("etcd_disk_wal_fsync_duration_seconds", "As whitewater_append_seconds");
-  const syncs = histogram("whitewater_append_seconds", "Writing a group of entries to the log, synced");
+  const leaderChanges = counter("etcd_server_leader_changes_seen_total", "Leader changes seen");
+  const etcdSyncs = histogram("etcd_disk_wal_fsync_duration_seconds", "Time to write and sync a batch of log entries");
+  const syncs = histogram("whitewater_append_seconds", "Time to write and sync a batch of log entries");
   const proposed = counter("whitewater_proposals_total", "Commands acknowledged that were proposed here");
   const elections = counter("whitewater_elections_total", "Elections that this member began");
-  const questions = counter("whitewater_discovery_questions_total", "Questions that discovery put to DNS");
+  const questions = counter("whitewater_discovery_questions_total", "DNS queries made by discovery");
   const snapshots = new Counter({
     name: "whitewater_snapshots_total",
     help: "Snapshots written here, sent, and received",

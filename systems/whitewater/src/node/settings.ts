@@ -125,7 +125,7 @@ export const SETTINGS = {
   certFile: setting.string({
     help: "certificate for the port of etcd's clients (PEM), if it has its own; changes to it, its key and its CA apply at once",
   }),
-  keyFile: setting.string({ help: "its key" }),
+  keyFile: setting.string({ help: "private key of the certificate for etcd's clients" }),
   trustedCaFile: setting.string({ help: "CA of the certificates that etcd's clients must show" }),
   clientCertAuth: setting.boolean({
     help: "a client without a token is the user that its certificate's common name says",
@@ -150,7 +150,7 @@ export const SETTINGS = {
   tlsCertFile: setting.string({
     help: "this member's certificate (PEM); with its key and CA, all ports speak TLS, and members check each other's certificates",
   }),
-  tlsKeyFile: setting.string({ help: "its key" }),
+  tlsKeyFile: setting.string({ help: "private key of this member's certificate" }),
   tlsCaFile: setting.string({ help: "CA of the members' certificates; whoever has one counts as a member" }),
   tlsAllowedCn: setting.string({
     help: "accept only members whose certificate has one of these common names, such as a,b (etcd's --peer-cert-allowed-cn)",

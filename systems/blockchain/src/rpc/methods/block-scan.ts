@@ -97,7 +97,7 @@ export function blockScanMethods(): readonly RpcMethod[] {
     rpc(
       "scanblocks",
       "Blockchain",
-      "finds the blocks that concern descriptors; needs BLOCKFILTERINDEX",
+      "finds the blocks that match descriptors; needs BLOCKFILTERINDEX",
       {
         action: scanAction,
         scanobjects: optional(scanObjects),

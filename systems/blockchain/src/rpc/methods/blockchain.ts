@@ -135,7 +135,7 @@ export const blockchainMethods: readonly RpcMethod[] = [
   rpc("getblockchaininfo", CATEGORY, "state of the chain", {}, (context) => info(context)),
   rpc("getbestblockhash", CATEGORY, "hash of the tip", {}, ({ chain }) => hashText(chain.tip.hash)),
   rpc("getblockcount", CATEGORY, "height of the tip", {}, ({ chain }) => chain.tip.height),
-  rpc("getblockhash", CATEGORY, "hash at a height", { height }, (context, values) =>
+  rpc("getblockhash", CATEGORY, "hash of the block at a height", { height }, (context, values) =>
     hashText(entryAt(context, values.height).hash),
   ),
   rpc(
@@ -152,19 +152,19 @@ export const blockchainMethods: readonly RpcMethod[] = [
   rpc(
     "getblock",
     CATEGORY,
-    "a block",
+    "a block, as hex or decoded",
     {
       blockhash,
       verbosity: withDefault(param.verbosity("0 hexadecimal, 1 ids, 2 transactions, 3 with what they spend"), 1),
     },
     (context, values) => getBlock(context, values.blockhash, values.verbosity),
   ),
-  rpc("getchaintips", CATEGORY, "ends of all branches", {}, (context, _, call) => chainTips(context, call)),
+  rpc("getchaintips", CATEGORY, "tips of all known branches", {}, (context, _, call) => chainTips(context, call)),
   rpc("getdifficulty", CATEGORY, "difficulty of the tip", {}, ({ chain }) => difficultyOf(chain.tip.bits)),
   rpc(
     "getchaintxstats",
     CATEGORY,
-    "transactions over time",
+    "number and rate of transactions in the chain",
     { nblocks: optional(param.integer("blocks of the window", 0)), blockhash: optional(blockhash) },
     (context, values) => {
       const { chain } = context;
@@ -213,7 +213,7 @@ export const blockchainMethods: readonly RpcMethod[] = [
   rpc("invalidateblock", CATEGORY, "treats a block as invalid", { blockhash }, (context, values) =>
     markBlock(context, values.blockhash, "invalidate"),
   ),
-  rpc("reconsiderblock", CATEGORY, "takes back invalidateblock", { blockhash }, (context, values) =>
+  rpc("reconsiderblock", CATEGORY, "undoes invalidateblock", { blockhash }, (context, values) =>
     markBlock(context, values.blockhash, "reconsider"),
   ),
   rpc("preciousblock", CATEGORY, "prefers a block to others with as much work", { blockhash }, (context, values) =>

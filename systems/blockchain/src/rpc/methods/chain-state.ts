@@ -36,14 +36,14 @@ export const chainStateMethods: readonly RpcMethod[] = [
   rpc(
     "getdeploymentinfo",
     "Blockchain",
-    "changes of the rules, and from which block on they apply",
+    "soft forks and their activation heights",
     { blockhash: optional(param.hash("block; the tip if left out")) },
     (context, { blockhash }) => {
       const { hash, height } = blockhash ? entryOf(context, blockhash) : context.chain.tip;
       return { hash: hashText(hash), height, deployments: deployments(context.chain.network, height) };
     },
   ),
-  rpc("getchainstates", "Blockchain", "how far the sets of coins are", {}, ({ chain }) => ({
+  rpc("getchainstates", "Blockchain", "height and validation status of each chainstate", {}, ({ chain }) => ({
     headers: chain.bestHeader.height,
     chainstates: chainStates(chain),
   })),

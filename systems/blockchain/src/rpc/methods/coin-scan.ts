@@ -75,7 +75,7 @@ export function coinScanMethods(): readonly RpcMethod[] {
     rpc(
       "scantxoutset",
       "Blockchain",
-      "looks through all unspent outputs for those of descriptors",
+      "scans the UTXO set for outputs that match descriptors",
       { action: scanAction, scanobjects: optional(scanObjects) },
       (context, { action, scanobjects: objects }, call) =>
         scans.act(action, call, (scan) => run(context, neededObjects(objects), scan, call)),

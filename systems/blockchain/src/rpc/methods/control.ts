@@ -49,8 +49,12 @@ const GENERATE_IS_GONE =
 
 /** `methods` returns the complete table, these methods included. It is called only when a method runs. */
 export const controlMethods = (methods: () => readonly RpcMethod[]): readonly RpcMethod[] => [
-  rpc("help", "Control", "what there is", { command: optional(param.string("only this method")) }, (_, { command }) =>
-    command === undefined ? listing(methods()) : page(methods(), command),
+  rpc(
+    "help",
+    "Control",
+    "lists the methods, or explains one",
+    { command: optional(param.string("only this method")) },
+    (_, { command }) => (command === undefined ? listing(methods()) : page(methods(), command)),
   ),
   rpc(
     "uptime",
@@ -66,7 +70,7 @@ export const controlMethods = (methods: () => readonly RpcMethod[]): readonly Rp
     { mode: withDefault(param.string("stats"), "stats") },
     (_, { mode }) => memory(mode),
   ),
-  rpc("getrpcinfo", "Control", "the calls that are being answered", {}, ({ calls }) => ({
+  rpc("getrpcinfo", "Control", "the RPC calls in progress", {}, ({ calls }) => ({
     active_commands: [...calls].map(({ method, startedMs }) => ({
       method,
       duration: Math.round((performance.now() - startedMs) * 1000),
@@ -74,7 +78,7 @@ export const controlMethods = (methods: () => readonly RpcMethod[]): readonly Rp
     // The log goes to standard output.
     logpath: "",
   })),
-  rpc("stop", "Control", "ends this node", { wait: optional(param.integer("ignored")) }, (context) => {
+  rpc("stop", "Control", "stops this node", { wait: optional(param.integer("ignored")) }, (context) => {
     context.stop();
     return "Coracle blockchain stopping";
   }),
@@ -91,7 +95,7 @@ export const controlMethods = (methods: () => readonly RpcMethod[]): readonly Rp
       return null;
     },
   ),
-  rpc("getzmqnotifications", "Zmq", "what is published over ZeroMQ", {}, ({ notifier }) =>
+  rpc("getzmqnotifications", "Zmq", "the active ZeroMQ notifications", {}, ({ notifier }) =>
     notifier.notifications.map(({ topic, address, highWaterMark }) => ({
       type: `pub${topic}`,
       address,
@@ -116,9 +120,13 @@ export const controlMethods = (methods: () => readonly RpcMethod[]): readonly Rp
     rpc(name, HIDDEN, "returns what it is given", anything, (_, values) => echo(values)),
   ),
   // Only some builds of Bitcoin Core send it through another process.
-  rpc("echoipc", HIDDEN, "returns the text", { arg: param.string("text") }, (_, { arg }) => arg),
-  rpc("validateaddress", "Util", "what an address is", { address: param.string("address") }, (context, { address }) =>
-    validate(context, address),
+  rpc("echoipc", HIDDEN, "returns its argument", { arg: param.string("text") }, (_, { arg }) => arg),
+  rpc(
+    "validateaddress",
+    "Util",
+    "whether an address is valid, and its script",
+    { address: param.string("address") },
+    (context, { address }) => validate(context, address),
   ),
 ];
 

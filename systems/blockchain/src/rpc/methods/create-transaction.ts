@@ -105,10 +105,15 @@ function* make(values: ValuesOf<typeof parameters>, prefixes: AddressPrefixes): 
 const CATEGORY = "Rawtransactions";
 
 export const createTransactionMethods: readonly RpcMethod[] = [
-  rpc("createrawtransaction", CATEGORY, "an unsigned transaction", parameters, async ({ chain }, values, { signal }) =>
-    encodeTransaction(await inSlices(make(values, chain.network), signal)).toString("hex"),
+  rpc(
+    "createrawtransaction",
+    CATEGORY,
+    "creates an unsigned transaction",
+    parameters,
+    async ({ chain }, values, { signal }) =>
+      encodeTransaction(await inSlices(make(values, chain.network), signal)).toString("hex"),
   ),
-  rpc("createpsbt", CATEGORY, "an unsigned transaction as PSBT", parameters, async ({ chain }, values, { signal }) =>
+  rpc("createpsbt", CATEGORY, "creates an unsigned PSBT", parameters, async ({ chain }, values, { signal }) =>
     formatPsbt(createPsbt(await inSlices(make(values, chain.network), signal))),
   ),
 ];

@@ -50,13 +50,13 @@ function addressesOf({ scripts }: Expansion, network: RpcContext["chain"]["netwo
 const descriptor = param.string("the descriptor");
 
 export const descriptorUtilMethods: readonly RpcMethod[] = [
-  rpc("getdescriptorinfo", CATEGORY, "what a descriptor is", { descriptor }, (context, values) =>
+  rpc("getdescriptorinfo", CATEGORY, "checksum and properties of a descriptor", { descriptor }, (context, values) =>
     info(context, values.descriptor),
   ),
   rpc(
     "deriveaddresses",
     CATEGORY,
-    "the addresses that a descriptor stands for",
+    "derives addresses from a descriptor",
     { descriptor, range: optional(param.json("last index, or first and last, if the descriptor has a range")) },
     (context, values) => derive(context, values.descriptor, values.range),
   ),

@@ -58,7 +58,7 @@ export const feeMethods: readonly RpcMethod[] = [
   rpc(
     "estimaterawfee",
     "Hidden",
-    "the counts behind an estimate",
+    "a fee estimate with its underlying statistics",
     {
       conf_target: confirmationTarget,
       threshold: withDefault(param.number("share confirmed in time, from 0 to 1"), 0.95),

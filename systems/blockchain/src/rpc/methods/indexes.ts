@@ -56,7 +56,7 @@ export const indexMethods: readonly RpcMethod[] = [
   rpc(
     "getindexinfo",
     "Util",
-    "how far the indexes are",
+    "sync status of the indexes",
     { index_name: optional(param.string("only this one")) },
     (context, { index_name: indexName }) => indexes(context, indexName),
   ),

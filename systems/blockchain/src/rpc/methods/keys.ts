@@ -98,7 +98,7 @@ export const keyMethods: readonly RpcMethod[] = [
   rpc(
     "createmultisig",
     CATEGORY,
-    "an address that takes signatures of several keys",
+    "creates a multisig address",
     {
       nrequired: param.integer("how many of them"),
       keys: param.list("public keys", param.string("in hexadecimal")),

@@ -140,7 +140,7 @@ export const mempoolMethods: readonly RpcMethod[] = [
   rpc(
     "getrawmempool",
     "Blockchain",
-    "all that waits",
+    "all transactions in the mempool",
     { verbose, mempool_sequence: withDefault(param.boolean("with the sequence number"), false) },
     ({ mempool }, values) => {
       if (values.verbose && values.mempool_sequence)
@@ -150,14 +150,22 @@ export const mempoolMethods: readonly RpcMethod[] = [
       return values.mempool_sequence ? { txids: all, mempool_sequence: mempool.sequence + 1 } : all;
     },
   ),
-  rpc("getmempoolentry", "Blockchain", "one that waits", { txid }, (context, values) =>
+  rpc("getmempoolentry", "Blockchain", "details of a mempool transaction", { txid }, (context, values) =>
     entryView(snapshotOf(entryOf(context, values.txid))),
   ),
-  rpc("getmempoolancestors", "Blockchain", "what it depends on", { txid, verbose }, (context, values) =>
-    listed(context.mempool.ancestorsOf(entryOf(context, values.txid)), values.verbose),
+  rpc(
+    "getmempoolancestors",
+    "Blockchain",
+    "a transaction's ancestors in the mempool",
+    { txid, verbose },
+    (context, values) => listed(context.mempool.ancestorsOf(entryOf(context, values.txid)), values.verbose),
   ),
-  rpc("getmempooldescendants", "Blockchain", "what depends on it", { txid, verbose }, (context, values) =>
-    listed(context.mempool.descendantsOf(entryOf(context, values.txid)), values.verbose),
+  rpc(
+    "getmempooldescendants",
+    "Blockchain",
+    "a transaction's descendants in the mempool",
+    { txid, verbose },
+    (context, values) => listed(context.mempool.descendantsOf(entryOf(context, values.txid)), values.verbose),
   ),
   rpc("savemempool", "Blockchain", "writes the mempool to its file", {}, async ({ mempool }) => {
     const filename = await mempool.save();
@@ -181,7 +189,7 @@ export const mempoolMethods: readonly RpcMethod[] = [
   rpc(
     "gettxspendingprevout",
     "Blockchain",
-    "which waiting transactions spend outputs",
+    "the mempool transactions that spend the given outputs",
     { outputs: param.list("outputs", param.object("txid and vout")) },
     ({ mempool }, { outputs }) => {
       if (outputs.length === 0) throw new RpcError("invalidParameter", "Invalid parameter, outputs are missing");
@@ -196,7 +204,7 @@ export const mempoolMethods: readonly RpcMethod[] = [
   rpc(
     "prioritisetransaction",
     "Mining",
-    "makes the miner see another fee",
+    "adds a fee delta to a transaction's mining priority",
     { txid, dummy: optional(param.number("must be 0")), fee_delta: param.integer("satoshis") },
     ({ mempool }, values) => {
       if (values.dummy)
@@ -208,7 +216,7 @@ export const mempoolMethods: readonly RpcMethod[] = [
       return true;
     },
   ),
-  rpc("getprioritisedtransactions", "Mining", "what prioritisetransaction has set", {}, ({ mempool }) =>
+  rpc("getprioritisedtransactions", "Mining", "the fee deltas set by prioritisetransaction", {}, ({ mempool }) =>
     Object.fromEntries(
       mempool
         .prioritised()

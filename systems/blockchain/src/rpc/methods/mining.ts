@@ -198,21 +198,21 @@ export const miningMethods: readonly RpcMethod[] = [
   rpc(
     "submitblock",
     "Mining",
-    "takes a block",
+    "submits a block",
     { hexdata: param.hex("the block", "deserialization", "Block"), dummy: optional(param.json("ignored")) },
     (context, values) => submitBlock(context, values.hexdata),
   ),
   rpc(
     "submitheader",
     "Mining",
-    "takes a header",
+    "submits a block header",
     { hexdata: param.hex("the header", "deserialization", "Block header") },
     (context, values) => submitHeader(context, values.hexdata),
   ),
   rpc(
     "generatetoaddress",
     "Generating",
-    "mines blocks at once",
+    "mines blocks to an address at once",
     { nblocks: count, address: param.string("where the coins go"), maxtries },
     (context, values, { signal }) => {
       const script = addressScript(values.address, context.chain.network, "Error: Invalid address");
@@ -222,7 +222,7 @@ export const miningMethods: readonly RpcMethod[] = [
   rpc(
     "generatetodescriptor",
     "Generating",
-    "mines blocks at once",
+    "mines blocks to a descriptor at once",
     { num_blocks: count, descriptor: param.string("where the coins go"), maxtries },
     (context, values, { signal }) =>
       generate(context, scriptOfDescriptor(context, values.descriptor), values.num_blocks, values.maxtries, signal),
@@ -230,7 +230,7 @@ export const miningMethods: readonly RpcMethod[] = [
   rpc(
     "generateblock",
     "Generating",
-    "mines a block with just these transactions",
+    "mines a block with only the given transactions",
     {
       output: param.string("address or descriptor"),
       transactions: param.list("ids or hexadecimal", param.string("transaction")),

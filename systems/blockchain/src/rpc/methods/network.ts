@@ -235,9 +235,9 @@ export const networkMethods: readonly RpcMethod[] = [
     {},
     ({ network }) => network.peers().filter(({ isReady }) => isReady).length,
   ),
-  rpc("getpeerinfo", CATEGORY, "all peers", {}, ({ network }) => network.peers().map(peerView)),
+  rpc("getpeerinfo", CATEGORY, "details of each connected peer", {}, ({ network }) => network.peers().map(peerView)),
   rpc("getnetworkinfo", CATEGORY, "state of the peer network", {}, info),
-  rpc("getnettotals", CATEGORY, "bytes so far", {}, (context) => {
+  rpc("getnettotals", CATEGORY, "total bytes sent and received", {}, (context) => {
     const { bytesReceived, bytesSent } = context.network.totals();
     return {
       totalbytesrecv: bytesReceived,
@@ -261,7 +261,7 @@ export const networkMethods: readonly RpcMethod[] = [
   rpc(
     "getnodeaddresses",
     CATEGORY,
-    "known addresses",
+    "known addresses of possible peers",
     {
       count: withDefault(param.integer("0: all"), 1),
       network: optional(param.string("only those of ipv4, ipv6, onion, i2p or cjdns")),
@@ -279,7 +279,7 @@ export const networkMethods: readonly RpcMethod[] = [
   rpc(
     "addnode",
     CATEGORY,
-    "dials a node",
+    "adds or removes a manual peer, or tries it once",
     {
       node: param.string("host:port"),
       command: param.oneOf("what to do", ["add", "remove", "onetry"], "misc"),
@@ -290,7 +290,7 @@ export const networkMethods: readonly RpcMethod[] = [
   rpc(
     "getaddednodeinfo",
     CATEGORY,
-    "nodes of addnode",
+    "the peers added with addnode",
     { node: optional(param.string("only this one")) },
     ({ network }, { node }) => {
       const known = addedNodes(network).filter(({ addednode }) => node === undefined || addednode === node);
@@ -302,14 +302,14 @@ export const networkMethods: readonly RpcMethod[] = [
   rpc(
     "disconnectnode",
     CATEGORY,
-    "ends a connection",
+    "disconnects a peer",
     { address: withDefault(param.string("host:port"), ""), nodeid: optional(param.integer("id of getpeerinfo")) },
     (context, values) => disconnectNode(context, values.address || undefined, values.nodeid),
   ),
   rpc(
     "setban",
     CATEGORY,
-    "keeps an address out",
+    "bans or unbans an address or subnet",
     {
       subnet: param.string("address, or subnet such as 10.0.0.0/8"),
       command: param.oneOf("what to do", ["add", "remove"], "misc"),
@@ -318,7 +318,7 @@ export const networkMethods: readonly RpcMethod[] = [
     },
     (context, values) => setBan(context, values.subnet, values.command, values.bantime, values.absolute),
   ),
-  rpc("listbanned", CATEGORY, "addresses that are kept out", {}, (context) =>
+  rpc("listbanned", CATEGORY, "banned addresses and subnets", {}, (context) =>
     [...context.network.bans()].sort(byAddress).map(({ address, createdMs, untilMs, reason }) => ({
       address: withPrefixLength(address),
       ban_created: seconds(createdMs),
@@ -328,14 +328,14 @@ export const networkMethods: readonly RpcMethod[] = [
       ban_reason: reason,
     })),
   ),
-  rpc("clearbanned", CATEGORY, "keeps nobody out", {}, ({ network }) => {
+  rpc("clearbanned", CATEGORY, "lifts all bans", {}, ({ network }) => {
     network.clearBans();
     return null;
   }),
   rpc(
     "setnetworkactive",
     CATEGORY,
-    "switches the peer network",
+    "turns peer networking on or off",
     { state: param.boolean("on or off") },
     ({ network }, { state }) => {
       network.setActive(state);

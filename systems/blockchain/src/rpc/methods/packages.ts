@@ -98,7 +98,7 @@ export const packageMethods: readonly RpcMethod[] = [
   rpc(
     "testmempoolaccept",
     CATEGORY,
-    "whether transactions would be taken together",
+    "whether the mempool would accept transactions",
     { rawtxs: transactions, maxfeerate },
     async (context, values, { signal }) =>
       test(context, await inSlices(readAll(values.rawtxs), signal), values.maxfeerate),
@@ -106,7 +106,7 @@ export const packageMethods: readonly RpcMethod[] = [
   rpc(
     "submitpackage",
     CATEGORY,
-    "takes and relays a transaction with its parents, for which it may pay",
+    "submits and relays a child with its parents, whose fees it may pay",
     { package: transactions },
     async (context, values) => submit(context, await inSlices(readAll(values.package))),
   ),

@@ -67,7 +67,7 @@ export const proofMethods: readonly RpcMethod[] = [
   rpc(
     "verifytxoutproof",
     "Blockchain",
-    "the transactions that a proof proves",
+    "verifies a Merkle proof and returns its txids",
     { proof: param.hex("the proof", "invalidParameter") },
     (context, { proof }) => verify(context, proof),
   ),

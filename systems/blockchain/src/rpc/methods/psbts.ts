@@ -148,18 +148,21 @@ const psbt = param.string("a PSBT in base64");
 const descriptors = param.list("what it belongs to", param.json("a descriptor, or an object with desc and range"));
 
 export const psbtMethods: readonly RpcMethod[] = [
-  psbtMethod("analyzepsbt", "who has to do what next", { psbt }, async (_, values, { signal }) =>
-    analysisView(await inSlices(analyzePsbt(parsePsbt(values.psbt)), signal)),
+  psbtMethod(
+    "analyzepsbt",
+    "what a PSBT still lacks, and which role is next",
+    { psbt },
+    async (_, values, { signal }) => analysisView(await inSlices(analyzePsbt(parsePsbt(values.psbt)), signal)),
   ),
   psbtMethod(
     "joinpsbts",
-    "one PSBT with all inputs and outputs of several",
+    "joins the inputs and outputs of several PSBTs",
     { txs: param.list("PSBTs", psbt) },
     (_, { txs }) => formatPsbt(join(txs.map(parsePsbt))),
   ),
   psbtMethod(
     "converttopsbt",
-    "a transaction as PSBT",
+    "converts a raw transaction to a PSBT",
     {
       hexstring: param.hex("the transaction"),
       permitsigdata: withDefault(param.boolean("drop signatures instead of refusing them"), false),
@@ -174,7 +177,7 @@ export const psbtMethods: readonly RpcMethod[] = [
   ),
   psbtMethod(
     "utxoupdatepsbt",
-    "adds what the node and descriptors tell about inputs and outputs",
+    "updates a PSBT from the node's UTXOs and from descriptors",
     { psbt, descriptors: withDefault(descriptors, []) },
     async (context, values, call) => {
       const store = await storeOf(context, values.descriptors, call, false);
@@ -184,7 +187,7 @@ export const psbtMethods: readonly RpcMethod[] = [
   ),
   psbtMethod(
     "descriptorprocesspsbt",
-    "adds what the node and descriptors tell, and signs with the descriptors' private keys",
+    "updates a PSBT from UTXOs and descriptors, and signs it with their private keys",
     {
       psbt,
       descriptors,
@@ -200,7 +203,7 @@ export const psbtMethods: readonly RpcMethod[] = [
   ),
   psbtMethod(
     "finalizepsbt",
-    "finalizes what can be, and extracts the transaction",
+    "finalizes a PSBT's inputs, and extracts the transaction",
     { psbt, extract: withDefault(param.boolean("extract it"), true) },
     async (_, values, { signal }) => {
       const { psbt: finalized, complete } = await inSlices(finalizePsbt(parsePsbt(values.psbt)), signal);
@@ -212,14 +215,14 @@ export const psbtMethods: readonly RpcMethod[] = [
   ),
   psbtMethod(
     "combinepsbt",
-    "one PSBT of many of one transaction",
+    "merges several PSBTs of the same transaction",
     { txs: param.list("PSBTs in base64", psbt) },
     (_, { txs }) => {
       if (txs.length === 0) throw new RpcError("invalidParameter", "Parameter 'txs' cannot be empty");
       return formatPsbt(combinePsbts(txs.map(parsePsbt)));
     },
   ),
-  psbtMethod("decodepsbt", "a PSBT's parts", { psbt }, ({ chain }, values) =>
+  psbtMethod("decodepsbt", "decodes a PSBT", { psbt }, ({ chain }, values) =>
     psbtView(parsePsbt(values.psbt), chain.network),
   ),
 ];

@@ -125,7 +125,7 @@ export const rawSigningMethods: readonly RpcMethod[] = [
   rpc(
     "signrawtransactionwithkey",
     CATEGORY,
-    "signs the inputs that belong to keys",
+    "signs a transaction with the given private keys",
     {
       hexstring: param.hex("the transaction"),
       privkeys: param.list("private keys", param.string("WIF")),
@@ -145,7 +145,7 @@ export const rawSigningMethods: readonly RpcMethod[] = [
   rpc(
     "combinerawtransaction",
     CATEGORY,
-    "one transaction with the signatures of several copies",
+    "merges the signatures of several copies of a transaction",
     { txs: param.list("copies", param.string("in hexadecimal")) },
     (context, { txs }, { signal }) => inSlices(combine(context, txs), signal),
   ),

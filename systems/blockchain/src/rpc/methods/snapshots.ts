@@ -53,7 +53,7 @@ export const snapshotMethods: readonly RpcMethod[] = [
   rpc(
     "dumptxoutset",
     "Blockchain",
-    "writes all coins to a file, from which a node can start",
+    "writes a UTXO snapshot, from which a node can start",
     { path },
     async (context, values, { signal }) => {
       const file = resolve(values.path);
@@ -68,7 +68,7 @@ export const snapshotMethods: readonly RpcMethod[] = [
       };
     },
   ),
-  rpc("loadtxoutset", "Blockchain", "starts a new node from such a file", { path }, async ({ chain }, values) => {
+  rpc("loadtxoutset", "Blockchain", "starts a new node from a UTXO snapshot", { path }, async ({ chain }, values) => {
     const file = resolve(values.path);
     const { base, coinCount } = await withRpcCodes(chain.snapshot.load(file));
     return { coins_loaded: coinCount, tip_hash: hashText(base.hash), base_height: base.height, path: file };

@@ -13,7 +13,7 @@ export const testingMethods: readonly RpcMethod[] = [
   rpc(
     "addconnection",
     CATEGORY,
-    "dials a node for a purpose (regtest)",
+    "opens an outbound connection of a given type (regtest)",
     {
       address: param.string("host:port"),
       connection_type: param.oneOf("purpose", KINDS),

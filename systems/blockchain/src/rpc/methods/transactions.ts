@@ -165,7 +165,7 @@ export const transactionMethods: readonly RpcMethod[] = [
   rpc(
     "decoderawtransaction",
     CATEGORY,
-    "a transaction's parts",
+    "decodes a raw transaction",
     { hexstring, iswitness: optional(param.boolean("whether it has witnesses; by default, both forms are tried")) },
     async ({ chain }, { hexstring: bytes, iswitness }, { signal }) => {
       const tx = await inSlices(decodeDraft(bytes, iswitness), signal);
@@ -176,14 +176,14 @@ export const transactionMethods: readonly RpcMethod[] = [
   rpc(
     "decodescript",
     CATEGORY,
-    "a script's parts",
+    "decodes a script",
     { hexstring: param.hex("the script", "invalidParameter") },
     (context, values) => decodeScript(context, values.hexstring),
   ),
   rpc(
     "sendrawtransaction",
     CATEGORY,
-    "takes and relays a transaction",
+    "submits a transaction to the mempool and relays it",
     { hexstring, maxfeerate, maxburnamount: withDefault(param.amount("coins that may become unspendable"), 0) },
     (context, values) => send(context, values.hexstring, values.maxfeerate, values.maxburnamount),
   ),

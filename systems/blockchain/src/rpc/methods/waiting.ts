@@ -35,7 +35,7 @@ export const waitMethods: readonly RpcMethod[] = [
   rpc(
     "waitforblockheight",
     CATEGORY,
-    "waits until the tip is that high",
+    "waits until the tip reaches a height",
     { height: param.integer("height", 0), timeout },
     (context, values, call) =>
       waitForTip(context, values.timeout, call, () => context.chain.tip.height >= values.height),
@@ -43,7 +43,7 @@ export const waitMethods: readonly RpcMethod[] = [
   rpc(
     "waitforblock",
     CATEGORY,
-    "waits until that block is the tip",
+    "waits until the given block is the tip",
     { blockhash: param.hash("block"), timeout },
     (context, values, call) =>
       waitForTip(context, values.timeout, call, () => context.chain.tip.hash.equals(values.blockhash)),
@@ -51,7 +51,7 @@ export const waitMethods: readonly RpcMethod[] = [
   rpc(
     "waitfornewblock",
     CATEGORY,
-    "waits for another tip",
+    "waits until the tip changes",
     { timeout, current_tip: optional(param.hash("the tip that is known")) },
     (context, values, call) => {
       const before = values.current_tip ?? context.chain.tip.hash;

@@ -52,7 +52,7 @@ function* groupings(wallet: Wallet): Steps<unknown> {
 export const addressMethods: readonly RpcMethod[] = [
   walletMethod(
     "getnewaddress",
-    "an address that was never handed out",
+    "a new receiving address",
     { label: withDefault(param.string("a label"), ""), address_type: addressType },
     (wallet, values) => wallet.newAddress({ label: labelOf(values.label), type: typeIn(values.address_type) }),
   ),
@@ -61,7 +61,7 @@ export const addressMethods: readonly RpcMethod[] = [
   ),
   walletMethod(
     "keypoolrefill",
-    "watches more addresses after the last used one",
+    "refills the keypool",
     { newsize: withDefault(param.integer("how many"), 0) },
     async (wallet, values) => {
       if (values.newsize < 0 || values.newsize > MAX_WATCHED)
@@ -72,7 +72,7 @@ export const addressMethods: readonly RpcMethod[] = [
   ),
   walletMethod(
     "setlabel",
-    "names an address",
+    "sets an address's label",
     { address, label: param.string("its label") },
     async (wallet, values, { chain }) => {
       scriptOfText(values.address, chain.network, "Invalid Bitcoin address");

@@ -23,7 +23,7 @@ function* balanceOf(wallet: Wallet, minconf: number, avoidReuse: boolean | undef
 export const balanceMethods: readonly RpcMethod[] = [
   slicedWalletMethod(
     "getbalance",
-    "what can be spent",
+    "the wallet's spendable balance",
     {
       dummy: optional(param.string("must be *")),
       minconf: withDefault(param.integer("confirmations at least"), 0),
@@ -38,7 +38,7 @@ export const balanceMethods: readonly RpcMethod[] = [
       return coins(yield* balanceOf(wallet, minconf, avoid_reuse));
     },
   ),
-  walletMethod("getbalances", "all balances", {}, (wallet, _, context) => {
+  walletMethod("getbalances", "the wallet's trusted, pending and immature balances", {}, (wallet, _, context) => {
     const { trusted, pending, immature, used } = wallet.balances();
     return {
       mine: {
@@ -50,7 +50,7 @@ export const balanceMethods: readonly RpcMethod[] = [
       ...lastBlock(wallet, context),
     };
   }),
-  walletMethod("getunconfirmedbalance", "payments from others that are in no block", {}, (wallet) =>
+  walletMethod("getunconfirmedbalance", "total of unconfirmed payments from others", {}, (wallet) =>
     coins(wallet.balances().pending),
   ),
 ];

@@ -134,7 +134,7 @@ function* lockedCoins(wallet: Wallet): Steps<Outpoint[]> {
 export const coinMethods: readonly RpcMethod[] = [
   slicedWalletMethod(
     "listunspent",
-    "coins",
+    "the wallet's unspent outputs",
     {
       minconf: withDefault(param.integer("confirmations at least"), 1),
       maxconf: withDefault(param.integer("confirmations at most"), 9_999_999),
@@ -161,7 +161,7 @@ export const coinMethods: readonly RpcMethod[] = [
   ),
   walletMethod(
     "lockunspent",
-    "keeps coins from being chosen",
+    "locks or unlocks outputs for coin selection",
     {
       unlock: param.boolean("true to let them be chosen again"),
       transactions: optional(
@@ -181,5 +181,5 @@ export const coinMethods: readonly RpcMethod[] = [
       return true;
     },
   ),
-  slicedWalletMethod("listlockunspent", "coins that are not chosen", {}, lockedCoins),
+  slicedWalletMethod("listlockunspent", "the outputs locked with lockunspent", {}, lockedCoins),
 ];

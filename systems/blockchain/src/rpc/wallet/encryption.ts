@@ -49,7 +49,7 @@ export const encryptionMethods: readonly RpcMethod[] = [
   }),
   walletMethod(
     "walletpassphrasechange",
-    "exchanges the passphrase and locks",
+    "changes the passphrase and locks the wallet",
     { oldpassphrase: passphrase, newpassphrase: passphrase },
     async (wallet, values) => {
       requireEncrypted(wallet.info().encrypted, "walletpassphrasechange");
@@ -57,7 +57,7 @@ export const encryptionMethods: readonly RpcMethod[] = [
       return null;
     },
   ),
-  walletMethod("getmnemonic", "the words that restore the wallet; needs it unlocked", {}, (wallet) => ({
+  walletMethod("getmnemonic", "the wallet's mnemonic; the wallet must be unlocked", {}, (wallet) => ({
     mnemonic: wallet.mnemonic(),
   })),
 ];

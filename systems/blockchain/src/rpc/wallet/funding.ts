@@ -179,7 +179,7 @@ export const fundingMethods: readonly RpcMethod[] = [
   ),
   walletMethod(
     "walletcreatefundedpsbt",
-    "a PSBT that pays, with inputs of the wallet",
+    "creates a PSBT funded by the wallet",
     {
       inputs: optional(param.list("coins to spend; chosen when empty", param.object("txid and vout"))),
       outputs,

@@ -119,7 +119,7 @@ async function getTransaction(wallet: Wallet, id: Buffer, verbose: boolean, cont
 export const historyMethods: readonly RpcMethod[] = [
   slicedWalletMethod(
     "listtransactions",
-    "the newest payments, the oldest of them first",
+    "the wallet's most recent transactions, oldest first",
     {
       label: withDefault(param.string("of this label only; * for all"), "*"),
       count: withDefault(param.integer("how many"), 10),
@@ -136,7 +136,7 @@ export const historyMethods: readonly RpcMethod[] = [
   ),
   walletMethod(
     "gettransaction",
-    "a payment",
+    "details of a wallet transaction",
     {
       txid: param.hash("transaction"),
       include_watchonly: ignored,
@@ -146,7 +146,7 @@ export const historyMethods: readonly RpcMethod[] = [
   ),
   walletMethod(
     "abandontransaction",
-    "frees the coins of a payment that nobody carries",
+    "frees the inputs of a transaction that is in no block or mempool",
     { txid: param.hash("transaction") },
     async (wallet, values) => {
       await wallet.abandon(hashText(values.txid));

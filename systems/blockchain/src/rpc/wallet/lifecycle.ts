@@ -60,7 +60,7 @@ export const lifecycleMethods: readonly RpcMethod[] = [
   ),
   methodWithWalletErrors(
     "loadwallet",
-    "has a wallet follow the chain",
+    "loads a wallet",
     { filename: walletName, load_on_startup },
     async ({ wallets }, values) => {
       const { name } = await wallets.load(values.filename, values.load_on_startup);
@@ -70,7 +70,7 @@ export const lifecycleMethods: readonly RpcMethod[] = [
   ),
   methodWithWalletErrors(
     "unloadwallet",
-    "ends that",
+    "unloads a wallet",
     { wallet_name: optional(walletName), load_on_startup },
     async (context, { wallet_name: name, load_on_startup: atStart }, call) => {
       if (name !== undefined && call.wallet !== undefined && name !== call.wallet)
@@ -83,7 +83,7 @@ export const lifecycleMethods: readonly RpcMethod[] = [
     },
     { "not-found": "walletNotFound" },
   ),
-  methodWithWalletErrors("listwallets", "the wallets that follow the chain", {}, ({ wallets }) =>
+  methodWithWalletErrors("listwallets", "the loaded wallets", {}, ({ wallets }) =>
     wallets.loaded().map(({ name }) => name),
   ),
   methodWithWalletErrors("listwalletdir", "all wallets of the node", {}, ({ wallets }) => ({
@@ -91,7 +91,7 @@ export const lifecycleMethods: readonly RpcMethod[] = [
   })),
   methodWithWalletErrors(
     "restorewallet",
-    "takes a wallet out of a backup",
+    "restores a wallet from a backup file",
     { wallet_name: walletName, backup_file: param.string("path at the node"), load_on_startup },
     async ({ wallets }, values) => {
       const { name } = await wallets.restore(values.wallet_name, values.backup_file, values.load_on_startup);

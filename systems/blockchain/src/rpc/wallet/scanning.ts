@@ -7,7 +7,7 @@ import { walletMethod } from "./common.ts";
 export const scanningMethods: readonly RpcMethod[] = [
   walletMethod(
     "rescanblockchain",
-    "looks for earlier payments to the wallet",
+    "rescans the chain for the wallet's transactions",
     {
       start_height: withDefault(param.integer("first block"), 0),
       stop_height: optional(param.integer("last block; default: the tip")),
@@ -22,5 +22,5 @@ export const scanningMethods: readonly RpcMethod[] = [
       return { start_height: start, stop_height: stop ?? wallet.info().height };
     },
   ),
-  walletMethod("abortrescan", "ends that", {}, (wallet) => wallet.abortRescan()),
+  walletMethod("abortrescan", "stops a running rescan", {}, (wallet) => wallet.abortRescan()),
 ];

@@ -120,7 +120,7 @@ export const sendingMethods: readonly RpcMethod[] = [
   ),
   walletMethod(
     "sendmany",
-    "pays to many",
+    "pays several addresses in one transaction",
     {
       dummy: optional(param.string("must be empty")),
       amounts: param.object("coins by address"),
@@ -151,7 +151,7 @@ export const sendingMethods: readonly RpcMethod[] = [
   ),
   walletMethod(
     "settxfee",
-    "the fee rate of payments that name none, until a restart",
+    "sets the wallet's default fee rate, until a restart",
     { amount: param.amount("coins per 1000 virtual bytes; 0: estimated") },
     (wallet, { amount }, { mempool }) => {
       const [rate, minimum] = [perByte(amount), mempool.info().minFeeRate / 1_000];
@@ -168,7 +168,7 @@ export const sendingMethods: readonly RpcMethod[] = [
   ),
   walletMethod(
     "bumpfee",
-    "replaces a payment by one that pays more",
+    "replaces a transaction by one with a higher fee",
     bumpParameters,
     async (wallet, values, context) => {
       if (!wallet.info().hasPrivateKeys)
@@ -183,7 +183,7 @@ export const sendingMethods: readonly RpcMethod[] = [
   ),
   walletMethod(
     "psbtbumpfee",
-    "the same replacement as an unsigned PSBT",
+    "like bumpfee, but returns an unsigned PSBT",
     bumpParameters,
     async (wallet, values, context) => {
       const bumped = await wallet.payer.fundBump(hashText(values.txid), await bumpOf(values.options, context));

@@ -19,7 +19,7 @@ const sighashtype = optional(param.string("ALL unless given"));
 export const signingMethods: readonly RpcMethod[] = [
   walletMethod(
     "walletprocesspsbt",
-    "adds what the wallet knows, and its signatures",
+    "updates a PSBT from the wallet, and signs it",
     {
       psbt,
       sign: withDefault(param.boolean("sign too"), true),
@@ -44,7 +44,7 @@ export const signingMethods: readonly RpcMethod[] = [
   ),
   walletMethod(
     "signrawtransactionwithwallet",
-    "signs the inputs that are the wallet's",
+    "signs a transaction with the wallet's keys",
     {
       hexstring: param.hex("the transaction"),
       prevtxs: optional(

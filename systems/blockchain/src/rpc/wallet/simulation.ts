@@ -41,7 +41,7 @@ function* changeBy(wallet: Wallet, rawtxs: readonly Buffer[], context: RpcContex
 export const simulationMethods: readonly RpcMethod[] = [
   walletMethod(
     "simulaterawtransaction",
-    "what transactions would change in the balance",
+    "how transactions would change the wallet's balance",
     {
       rawtxs: withDefault(param.list("transactions", param.hex("a transaction")), []),
       options: withFields(withDefault(param.object("include_watchonly, which has no meaning here"), {}), [

@@ -43,7 +43,7 @@ const blockOrNothing: typeof block = {
 export const sinceMethods: readonly RpcMethod[] = [
   walletMethod(
     "listsinceblock",
-    "payments that are in no block up to that one",
+    "the wallet's transactions since a block",
     {
       blockhash: blockOrNothing,
       target_confirmations: withDefault(param.integer("how deep `lastblock` lies"), 1),

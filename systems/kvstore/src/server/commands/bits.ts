@@ -96,14 +96,21 @@ const BITFIELD_RO = readCommand({
   name: "bitfield_ro",
   arity: -2,
   flags: ["fast"],
-  summary: "Reads numbers of any width.",
+  summary: "Reads integer bit fields of a string.",
   run: readFields,
 });
 
 export const BIT_COMMANDS: readonly Command[] = [
   { kind: "write", name: "setbit", arity: 4, keys: [1, 1, 1], summary: "Sets a bit of a value.", plan: planSetBit },
   readCommand({ name: "getbit", arity: 3, flags: ["fast"], summary: "Returns a bit of a value.", run: getBit }),
-  { kind: "read", name: "bitcount", arity: -2, keys: [1, 1, 1], summary: "Counts a value's ones.", run: countBits },
+  {
+    kind: "read",
+    name: "bitcount",
+    arity: -2,
+    keys: [1, 1, 1],
+    summary: "Counts the set bits of a value.",
+    run: countBits,
+  },
   readCommand({ name: "bitpos", arity: -3, summary: "Finds the first bit that is 1 or 0.", run: findBit }),
   edit({
     name: "bitop",
@@ -111,13 +118,13 @@ export const BIT_COMMANDS: readonly Command[] = [
     flags: ["touch"],
     access: ["w", "r"],
     keys: [2, -1, 1],
-    summary: "Stores values combined bit by bit.",
+    summary: "Stores the result of a bitwise operation.",
   }),
   edit({
     name: "bitfield",
     arity: -2,
     access: (args) => [hasWord(args.slice(1), "SET", "INCRBY") ? "rw" : "r"],
-    summary: "Reads and changes numbers of any width.",
+    summary: "Reads and changes integer bit fields of a string.",
     asRead: readUnless(["SET", "INCRBY"], BITFIELD_RO),
   }),
   BITFIELD_RO,
@@ -127,7 +134,7 @@ export const BIT_COMMANDS: readonly Command[] = [
     group: "hyperloglog",
     flags: ["fast"],
     access: ["w"],
-    summary: "Notes things seen, to count the different ones.",
+    summary: "Adds elements to a HyperLogLog.",
   }),
   edit({
     name: "pfmerge",
@@ -136,7 +143,7 @@ export const BIT_COMMANDS: readonly Command[] = [
     flags: ["touch"],
     access: ["rw", "r"],
     keys: [1, -1, 1],
-    summary: "Stores what several counts have seen.",
+    summary: "Merges HyperLogLogs into one.",
   }),
   {
     kind: "read",
@@ -145,7 +152,7 @@ export const BIT_COMMANDS: readonly Command[] = [
     group: "hyperloglog",
     flags: ["may-replicate"],
     keys: [1, -1, 1],
-    summary: "Counts the different things seen, about.",
+    summary: "Estimates the number of distinct elements.",
     run: pfCount,
   },
 ];

@@ -100,4 +100,4 @@ const CONFIG: Subcommands<(session: Session, args: Args) => Reply> = {
   REWRITE: { arity: 2, flags: ["admin"], run: () => new ReplyError("ERR The server is running without a config file") },
 };
 
-export const CONFIG_COMMAND = containerCommand("config", "Tells settings, and changes some.", CONFIG);
+export const CONFIG_COMMAND = containerCommand("config", "Reads settings, and changes some.", CONFIG);

@@ -25,7 +25,7 @@ const TOO_LARGE = new ReplyError("ERR the value is too large for one write (twic
 const dump = readCommand({
   name: "dump",
   arity: 2,
-  summary: "Returns a value in Redis' own form.",
+  summary: "Returns a value in Redis' serialization format.",
   run: (space, [key]) => {
     const stored = space.get(key as Buffer);
     return stored ? payloadOf(valueFor(space, key as Buffer, stored)) : null;

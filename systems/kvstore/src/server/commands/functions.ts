@@ -288,7 +288,7 @@ export function functionCommands(find: (name: string) => Command | undefined): r
       name: "function",
       arity: -2,
       flags: ["no-script"],
-      summary: "Keeps libraries of functions.",
+      summary: "Manages libraries of functions.",
       subcommands,
       plan: planFunction,
       run: runFunction,

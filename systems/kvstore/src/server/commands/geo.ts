@@ -52,7 +52,7 @@ const radius = (name: string, arity: number, form: SearchForm, summary: string):
 };
 
 export const GEO_COMMANDS: readonly Command[] = [
-  edit({ name: "geoadd", arity: -5, access: ["w"], summary: "Adds places, or moves them." }),
+  edit({ name: "geoadd", arity: -5, access: ["w"], summary: "Adds members with their coordinates, or moves them." }),
   ...radius("georadius", -6, "radius", "Returns the members around a place, or stores them."),
   ...radius("georadiusbymember", -5, "member", "Returns the members around another, or stores them."),
   edit({

@@ -125,7 +125,7 @@ export const KEY_COMMANDS: readonly Command[] = [
     },
   }),
   { kind: "read", name: "dbsize", arity: 1, flags: ["fast"], summary: "Counts the keys.", run: (space) => space.size },
-  { kind: "read", name: "randomkey", arity: 1, summary: "Returns some key.", run: randomKey },
+  { kind: "read", name: "randomkey", arity: 1, summary: "Returns a random key.", run: randomKey },
   {
     kind: "read",
     name: "keys",
@@ -138,7 +138,7 @@ export const KEY_COMMANDS: readonly Command[] = [
     kind: "read",
     name: "scan",
     arity: -2,
-    summary: "Walks over the keys in steps.",
+    summary: "Iterates over the keys with a cursor.",
     run: scan,
   },
   renameCommand("rename", ["allow-oom"], "", "Renames a key."),

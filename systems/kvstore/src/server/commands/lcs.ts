@@ -107,6 +107,6 @@ export const LCS_COMMAND: ReadCommand = {
   name: "lcs",
   arity: -3,
   keys: [1, 2, 1],
-  summary: "Returns what two strings have in common, in order.",
+  summary: "Returns the longest common subsequence of two strings.",
   run: lcs,
 };

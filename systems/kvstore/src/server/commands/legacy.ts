@@ -109,7 +109,7 @@ export const LEGACY_COMMANDS: readonly Command[] = [
     name: "readrange",
     arity: -3,
     flags: ["all-keys"],
-    summary: "Returns the keys between two, both included, and their values, in order.",
+    summary: "Returns the keys and values in an inclusive range, in order.",
     run: readRange,
   },
 ];

@@ -88,10 +88,10 @@ const SORT_RO = readCommand({
 });
 
 export const LIST_COMMANDS: readonly Command[] = [
-  push("lpush", "Adds items before the first of a list."),
-  push("rpush", "Adds items behind the last of a list."),
-  push("lpushx", "Adds items before the first of a list that exists."),
-  push("rpushx", "Adds items behind the last of a list that exists."),
+  push("lpush", "Prepends items to a list."),
+  push("rpush", "Appends items to a list."),
+  push("lpushx", "Prepends items to a list that exists."),
+  push("rpushx", "Appends items to a list that exists."),
   pop("lpop", "Removes the first items of a list and returns them."),
   pop("rpop", "Removes the last items of a list and returns them."),
   edit({
@@ -108,11 +108,11 @@ export const LIST_COMMANDS: readonly Command[] = [
     arity: 3,
     access: ["rw", "w"],
     keys: [1, 2, 1],
-    summary: "Moves the last item before the first of a list.",
+    summary: "Moves the last item of a list to the front of another.",
   }),
   edit({ name: "lset", arity: 4, access: ["w"], summary: "Replaces an item." }),
-  edit({ name: "linsert", arity: 5, access: ["w"], summary: "Adds an item before or behind another." }),
-  edit({ name: "lrem", arity: 4, access: ["w"], frees: "now", summary: "Removes equal items." }),
+  edit({ name: "linsert", arity: 5, access: ["w"], summary: "Inserts an item before or after another." }),
+  edit({ name: "lrem", arity: 4, access: ["w"], frees: "now", summary: "Removes the items that equal a value." }),
   edit({ name: "ltrim", arity: 4, access: ["w"], frees: "now", summary: "Removes all items outside of a range." }),
   edit({
     name: "sort",
@@ -134,6 +134,6 @@ export const LIST_COMMANDS: readonly Command[] = [
     run: (space, args) => readList(space, at(args, 0)).size,
   }),
   readCommand({ name: "lrange", arity: 4, summary: "Returns a range of items.", run: range }),
-  readCommand({ name: "lindex", arity: 3, summary: "Returns the item at a place.", run: itemAt }),
-  readCommand({ name: "lpos", arity: -3, summary: "Tells where an item stands.", run: findPositions }),
+  readCommand({ name: "lindex", arity: 3, summary: "Returns the item at an index.", run: itemAt }),
+  readCommand({ name: "lpos", arity: -3, summary: "Returns the index of an item.", run: findPositions }),
 ];

@@ -35,7 +35,7 @@ export const scanOf = (kind: CollectionType, name: string, format: FormatMember)
   name,
   arity: -3,
   keys: [1, 1, 1],
-  summary: "Walks over the members in steps.",
+  summary: "Iterates over the members with a cursor.",
   run: (space, args) => {
     const cursor = at(args, 1).toString("latin1");
     if (!isCursor(cursor)) return BAD_CURSOR;

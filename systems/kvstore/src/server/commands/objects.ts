@@ -59,7 +59,7 @@ export const OBJECT_COMMANDS: readonly Command[] = [
     arity: -2,
     flags: ["no-touch"],
     keys: [2, 2, 1],
-    summary: "Tells how a value is kept.",
+    summary: "Inspects how a value is stored.",
     ...container("object", OBJECT),
   },
   {
@@ -69,7 +69,7 @@ export const OBJECT_COMMANDS: readonly Command[] = [
     group: "server",
     flags: ["no-touch"],
     keys: [2, 2, 1],
-    summary: "Tells the bytes that a key takes.",
+    summary: "Reports the memory usage of a key.",
     ...container("memory", MEMORY),
   },
 ];

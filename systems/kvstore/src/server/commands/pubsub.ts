@@ -122,7 +122,7 @@ const PUBSUB: Subcommands<Handler> = {
 
 export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
   subscribeCommand("subscribe", "channel", "Listens to channels."),
-  subscribeCommand("psubscribe", "pattern", "Listens to all channels that match."),
+  subscribeCommand("psubscribe", "pattern", "Listens to the channels that match patterns."),
   subscribeCommand("ssubscribe", "shard", "Listens to shard channels."),
   unsubscribeCommand("unsubscribe", "channel", "Stops listening to channels."),
   unsubscribeCommand("punsubscribe", "pattern", "Stops listening to patterns."),

@@ -99,9 +99,9 @@ export function scriptCommands(find: FindCommand): readonly Command[] {
   };
   return [
     evalCommand("eval", "Runs a script."),
-    evalCommand("evalsha", "Runs a script that the server knows by its checksum."),
+    evalCommand("evalsha", "Runs a cached script by its SHA-1."),
     evalCommand("eval_ro", "Runs a script that only reads."),
-    evalCommand("evalsha_ro", "Runs a script that only reads and that the server knows."),
+    evalCommand("evalsha_ro", "Runs a cached read-only script by its SHA-1."),
     SCRIPT_COMMAND,
   ];
 }
@@ -147,7 +147,7 @@ const SCRIPT_COMMAND: SessionCommand = {
   name: "script",
   arity: -2,
   flags: ["no-script"],
-  summary: "Keeps scripts that clients call by their checksum.",
+  summary: "Manages the script cache.",
   subcommands,
   plan: planScript,
   // KILL bypasses the write queue, which the running script blocks.

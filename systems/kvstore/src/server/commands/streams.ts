@@ -107,7 +107,7 @@ const xread = blocking({
   arity: -4,
   flags: ["readonly", "touch"],
   access: ["r"],
-  summary: "Reads entries of streams behind given ids, or waits for some.",
+  summary: "Reads entries of streams after given ids, or waits for some.",
   parse: (args) =>
     orReplyError(() => {
       const parsed = parseReadOptions(false, args);
@@ -252,7 +252,7 @@ const GROUP_HELP = readCommand({
 });
 
 const xgroup: WriteCommand = {
-  ...edit({ name: "xgroup", arity: -2, keys: [2, 2, 1], summary: "Changes the groups of a stream." }),
+  ...edit({ name: "xgroup", arity: -2, keys: [2, 2, 1], summary: "Manages the consumer groups of a stream." }),
   subcommands: GROUP_CONTAINER.subcommands,
   asRead: ([word]) => (keyword(word) === "HELP" ? GROUP_HELP : undefined),
 };

@@ -211,7 +211,7 @@ export const STRING_COMMANDS: readonly Command[] = [
   msetCommand("mset", "put", "Sets several keys at once."),
   msetCommand("msetnx", "putAllIfAbsent", "Sets several keys at once, if none of them exists."),
   incrementCommand("incr", 2, 1n, "Adds one to a number."),
-  incrementCommand("decr", 2, -1n, "Takes one from a number."),
+  incrementCommand("decr", 2, -1n, "Subtracts one from a number."),
   incrementCommand("incrby", 3, 1n, "Adds to a number."),
   incrementCommand("decrby", 3, -1n, "Subtracts from a number."),
   writeCommand({
