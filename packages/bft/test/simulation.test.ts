@@ -25,7 +25,7 @@ const ONLY = process.env.SIM_SEED;
 const seeds = ONLY === undefined ? Array.from({ length: COUNT }, (_, i) => FROM + i) : [Number(ONLY)];
 
 function expectKept(seed: number, { problems, faults }: RunResult): void {
-  const replay = `SIM_SEED=${seed} npx vitest run packages/bft/test/simulation.test.ts -t promises`;
+  const replay = `SIM_SEED=${seed} npx vitest run packages/bft/test/simulation.test.ts -t "for every seed"`;
   expect(problems, `replay: ${replay}\n${faults.join("\n")}`).toEqual([]);
 }
 
