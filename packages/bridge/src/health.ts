@@ -29,7 +29,7 @@ export const bridgeGauges: Readonly<Record<string, GaugeDefinition>> = {
     ({ oldest }, nowMs) => (oldest?.since ? Math.max(0, nowMs - Date.parse(oldest.since)) / 1000 : 0),
   ],
   bridge_shortfall_btc: [
-    "BTC that the bridge lacks to back its coins; NaN until checked",
+    "BTC that the bridge lacks on the outer chain; NaN until checked",
     ({ shortfall }) => Number(shortfall) / 1e18,
   ],
   bridge_problems: ["Known problems that hold up transfers; the status names them", ({ problems }) => problems.length],

@@ -45,8 +45,8 @@ export type BlockchainErrorCode =
   | "verifier"
   | "miner"
   /** No node was reached. */
-  /** The connection failed or was closed. */
   | "connection"
+  /** The chain, the miner or the verifier was stopped, or the client has left. */
   | "closed"
   | P2pErrorCode
   /** A refusal of JSON-RPC. */
@@ -75,6 +75,7 @@ export type P2pErrorCode =
   | "misbehaving"
   /** The peer is on another network, is this node itself, or is too old. */
   | "unsuitable"
-  /** The peer did not answer in time. */
+  /** Never raised: an attempt to connect that times out fails with `connection`. */
   | "timeout"
+  /** The peer was not reached, or the node can't listen on its port. */
   | "connection";

@@ -19,7 +19,7 @@ export type WalletErrorCode =
   | "bad-fee"
   /** The fee would be higher than the caller agreed to. Nothing was sent. */
   | "fee-changed"
-  /** The wallet or file already exists. */
+  /** The wallet already exists, or is already loaded. */
   | "exists"
   /** The wallet has insufficient funds. */
   | "insufficient"
@@ -41,17 +41,17 @@ export type WalletErrorCode =
   | "not-encrypted"
   /** The wallet already has a passphrase. */
   | "already-encrypted"
-  /** The wallet, or what was asked of it, does not exist. */
+  /** The wallet is not loaded, or it, its backup or what was asked of it does not exist. */
   | "not-found"
   /** The mempool or the chain refuses the transaction. */
   | "rejected"
-  /** A rescan is running. */
+  /** A rescan is running, or could not keep up with the chain. */
   | "scanning"
   /** Blocks that the wallet needs were pruned. */
   | "pruned"
   /** The user aborted the rescan. */
   | "aborted"
-  /** The wallet is closed. */
+  /** The node is stopping. */
   | "closed";
 
 export class WalletError extends Error {

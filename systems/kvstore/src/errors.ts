@@ -43,7 +43,7 @@ export type KvStoreErrorCode =
   | "uncertain"
   /** The other side violates the RESP protocol. */
   | "protocol"
-  /** The store or the connection is already closed. */
+  /** The server has dropped the connection. */
   | "closed";
 
 export class KvStoreError extends Error {

@@ -98,7 +98,7 @@ export function registerMetrics(registry: Registry): Metrics {
   });
   const latency = new Histogram({
     name: "kvstore_commit_seconds",
-    help: "Commit latency of the oldest entry of each batch",
+    help: "Time from proposal to acknowledgement, for the oldest entry of each batch",
     buckets: LATENCY_BUCKETS,
     registers,
   });

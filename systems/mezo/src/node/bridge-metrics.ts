@@ -9,7 +9,10 @@ type Status = ReturnType<Node["bridge"]["status"]>;
 const btcOf = (amount: bigint): number => Number(amount) / 1e18;
 
 const VALUES: Readonly<Record<string, readonly [help: string, value: (status: Status, node: Node) => number]>> = {
-  locked_sequence: ["Sequence number of the last minted deposit", ({ lastDeposit }) => Number(lastDeposit)],
+  locked_sequence: [
+    "Sequence number of the last minted deposit from Ethereum",
+    ({ lastDeposit }) => Number(lastDeposit),
+  ],
   unlocked_sequence: ["Number of the last withdrawal to Ethereum", ({ lastWithdrawal }) => Number(lastWithdrawal)],
   minted_btc: ["All BTC that came over the bridge", ({ minted }) => btcOf(minted)],
   burnt_btc: ["All BTC burnt for withdrawals", ({ withdrawn }) => btcOf(withdrawn)],

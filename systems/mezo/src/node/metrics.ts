@@ -53,7 +53,10 @@ export function registerMetrics(options: MetricsOptions): (stored: StoredBlock) 
   const missing = gauge("missing_validators", "Validators that did not sign the last block");
   const missingPower = gauge("missing_validators_power", "Voting power of the missing validators");
   const byzantine = gauge("byzantine_validators", "Validators with double-vote evidence in the newest block");
-  const byzantinePower = gauge("byzantine_validators_power", "Voting power of the validators that voted twice");
+  const byzantinePower = gauge(
+    "byzantine_validators_power",
+    "Voting power of the validators with double-vote evidence in the newest block",
+  );
   const doubleVotes = new Counter(
     common("consensus_double_votes_total", "Double votes proven in blocks since the start"),
   );

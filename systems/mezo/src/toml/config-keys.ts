@@ -49,7 +49,7 @@ export const CONFIG_KEYS = {
   "rpc.pprof_laddr": unused(text("", "Node.js has its own profiler.")),
 
   "p2p.laddr": text("tcp://0.0.0.0:26656", "Address to listen on for peers."),
-  "p2p.members_tls": flag(true, "Encrypt connections between validators with TLS."),
+  "p2p.members_tls": flag(true, "Use TLS with all peers that support it."),
   "p2p.external_address": text("", "The address that /status shows for peers; empty is that of the listener."),
   "p2p.seeds": commaList("", "Further nodes (id@host:port) to stay connected to."),
   "p2p.persistent_peers": commaList("", "Nodes (id@host:port) to stay connected to."),
@@ -109,7 +109,7 @@ export const CONFIG_KEYS = {
   "consensus.timeout_commit": duration("3s", "Pause after a block."),
   "consensus.double_sign_check_height": integer(
     0,
-    "If this key signed one of the last N blocks, wait N blocks after a start before signing again.",
+    "If this key signed one of the last N blocks, wait at least N blocks after a start before signing again.",
   ),
   "consensus.skip_timeout_commit": flag(false, "Go on as soon as all precommits are there."),
   "consensus.create_empty_blocks": flag(true, "Make blocks without transactions too."),

@@ -82,7 +82,7 @@ export function registerMetrics(registry: Registry): Metrics {
   const histogram = (name: string, help: string): Histogram =>
     new Histogram({ name, help, buckets: BUCKETS, registers });
   const counter = (name: string, help: string): Counter => new Counter({ name, help, registers });
-  const commits = histogram("whitewater_commit_seconds", "Latency of the slowest proposal of each batch");
+  const commits = histogram("whitewater_commit_seconds", "Time from proposal to result, for each batch's oldest");
   const reads = histogram("whitewater_read_barrier_seconds", "How long linearizable reads wait");
   const callStats = new CallStats();
   registerCalls(registry, callStats);

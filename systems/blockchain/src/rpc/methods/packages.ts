@@ -98,7 +98,7 @@ export const packageMethods: readonly RpcMethod[] = [
   rpc(
     "testmempoolaccept",
     CATEGORY,
-    "whether the mempool would accept transactions",
+    "whether the mempool would accept transactions together",
     { rawtxs: transactions, maxfeerate },
     async (context, values, { signal }) =>
       test(context, await inSlices(readAll(values.rawtxs), signal), values.maxfeerate),

@@ -203,7 +203,7 @@ export const psbtMethods: readonly RpcMethod[] = [
   ),
   psbtMethod(
     "finalizepsbt",
-    "finalizes a PSBT's inputs, and extracts the transaction",
+    "finalizes the inputs that are ready, and extracts the transaction if all are",
     { psbt, extract: withDefault(param.boolean("extract it"), true) },
     async (_, values, { signal }) => {
       const { psbt: finalized, complete } = await inSlices(finalizePsbt(parsePsbt(values.psbt)), signal);

@@ -125,7 +125,7 @@ export const rawSigningMethods: readonly RpcMethod[] = [
   rpc(
     "signrawtransactionwithkey",
     CATEGORY,
-    "signs a transaction with the given private keys",
+    "signs the inputs that belong to the given private keys",
     {
       hexstring: param.hex("the transaction"),
       privkeys: param.list("private keys", param.string("WIF")),

@@ -61,7 +61,7 @@ export const addressMethods: readonly RpcMethod[] = [
   ),
   walletMethod(
     "keypoolrefill",
-    "refills the keypool",
+    "extends the keypool: the addresses watched after the last used one",
     { newsize: withDefault(param.integer("how many"), 0) },
     async (wallet, values) => {
       if (values.newsize < 0 || values.newsize > MAX_WATCHED)

@@ -44,7 +44,7 @@ export const signingMethods: readonly RpcMethod[] = [
   ),
   walletMethod(
     "signrawtransactionwithwallet",
-    "signs a transaction with the wallet's keys",
+    "signs the inputs that belong to the wallet",
     {
       hexstring: param.hex("the transaction"),
       prevtxs: optional(

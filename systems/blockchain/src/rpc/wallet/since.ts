@@ -43,7 +43,7 @@ const blockOrNothing: typeof block = {
 export const sinceMethods: readonly RpcMethod[] = [
   walletMethod(
     "listsinceblock",
-    "the wallet's transactions since a block",
+    "the wallet's transactions after a block, including unconfirmed ones",
     {
       blockhash: blockOrNothing,
       target_confirmations: withDefault(param.integer("how deep `lastblock` lies"), 1),

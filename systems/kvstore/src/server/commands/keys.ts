@@ -125,7 +125,13 @@ export const KEY_COMMANDS: readonly Command[] = [
     },
   }),
   { kind: "read", name: "dbsize", arity: 1, flags: ["fast"], summary: "Counts the keys.", run: (space) => space.size },
-  { kind: "read", name: "randomkey", arity: 1, summary: "Returns a random key.", run: randomKey },
+  {
+    kind: "read",
+    name: "randomkey",
+    arity: 1,
+    summary: "Returns a random key; the choice is not uniform.",
+    run: randomKey,
+  },
   {
     kind: "read",
     name: "keys",

@@ -112,7 +112,7 @@ export const LIST_COMMANDS: readonly Command[] = [
   }),
   edit({ name: "lset", arity: 4, access: ["w"], summary: "Replaces an item." }),
   edit({ name: "linsert", arity: 5, access: ["w"], summary: "Inserts an item before or after another." }),
-  edit({ name: "lrem", arity: 4, access: ["w"], frees: "now", summary: "Removes the items that equal a value." }),
+  edit({ name: "lrem", arity: 4, access: ["w"], frees: "now", summary: "Removes items that equal a value." }),
   edit({ name: "ltrim", arity: 4, access: ["w"], frees: "now", summary: "Removes all items outside of a range." }),
   edit({
     name: "sort",

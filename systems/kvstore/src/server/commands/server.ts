@@ -84,7 +84,7 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
     name: "lastsave",
     arity: 1,
     flags: ["admin", "fast"],
-    summary: "Returns the time of the last write, which is already on disk.",
+    summary: "Returns the time of the last write, which is already on disk, or of the start if that is later.",
     run: ({ server }) => lastSaveSeconds(server),
   }),
   sessionCommand({

@@ -131,9 +131,15 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
   range("zrange", "Returns a range of members.", {}),
   range("zrevrange", "Returns a range of members, the highest score first.", { kind: "rank", isReverse: true }),
   range("zrangebyscore", "Returns the members in a score range.", { kind: "score", isReverse: false }),
-  range("zrevrangebyscore", "Returns a score range, the highest first.", { kind: "score", isReverse: true }),
+  range("zrevrangebyscore", "Returns the members in a score range, the highest first.", {
+    kind: "score",
+    isReverse: true,
+  }),
   range("zrangebylex", "Returns a lexicographic range of members.", { kind: "name", isReverse: false }),
-  range("zrevrangebylex", "Returns a lexicographic range, reversed.", { kind: "name", isReverse: true }),
+  range("zrevrangebylex", "Returns a lexicographic range of members, the last first.", {
+    kind: "name",
+    isReverse: true,
+  }),
   countCommand("zcount", "Counts the members in a score range.", "score"),
   countCommand("zlexcount", "Counts the members in a lexicographic range.", "name"),
   rank("zrank", "Returns a member's rank.", false),
