@@ -68,18 +68,18 @@ const sidesOf = (settings: Settings): PodTarget[] =>
 
 const checkPodsExist: Check = (settings, { registry, processes }) => {
   const sides = sidesOf(settings);
-  const absent = sides.flatMap((side) => {
+  const reasons = sides.flatMap((side) => {
     const pods = podsOf(registry, side);
     const missing = (side.pods ?? []).filter((name) => !pods.some(({ metadata }) => metadata.name === name));
     const isRunning = pods.some((pod) => processes.programsOf(refOf(pod)) !== "not-running");
     if (!isRunning) return [noRunningPodMessage(side, registry, side === settings ? undefined : "the pods of from")];
     return missing.map((name) => `There is no pod ${name} in the namespace ${namespaceOf(side)}.`);
   });
-  const [own, other] = sides.map((side) => podsOf(registry, side));
-  const isAlone = own?.length === 1 && other?.every(podFilter(settings)) === true;
-  return absent.length === 0 && isAlone
+  const [targetPods, peerPods] = sides.map((side) => podsOf(registry, side));
+  const isOnlyItsOwnPeer = targetPods?.length === 1 && peerPods?.every(podFilter(settings)) === true;
+  return reasons.length === 0 && isOnlyItsOwnPeer
     ? ["A pod always reaches itself. Name other pods in from."]
-    : absent.slice(0, 1);
+    : reasons.slice(0, 1);
 };
 
 const containersOf = ({ spec }: Pod) => [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
@@ -89,8 +89,8 @@ const volumesOf = (pod: Pod): string[] =>
 
 const checkVolumeAndContainerExist: Check = (settings, { registry }) =>
   podsOf(registry, settings).flatMap((pod) => [
-    ...lacks(pod, "volume", settings.volume, volumesOf(pod)),
-    ...lacks(
+    ...whyMissing(pod, "volume", settings.volume, volumesOf(pod)),
+    ...whyMissing(
       pod,
       "container",
       settings.container,
@@ -98,9 +98,9 @@ const checkVolumeAndContainerExist: Check = (settings, { registry }) =>
     ),
   ]);
 
-function lacks(pod: Stored<Pod>, what: string, wanted: string | undefined, present: readonly string[]): string[] {
-  if (wanted === undefined || present.includes(wanted)) return [];
-  return [`${qualifiedNameOf(pod)} has no ${what} ${wanted}; it has ${[...new Set(present)].join(", ") || "none"}.`];
+function whyMissing(pod: Stored<Pod>, what: string, name: string | undefined, names: readonly string[]): string[] {
+  if (name === undefined || names.includes(name)) return [];
+  return [`${qualifiedNameOf(pod)} has no ${what} ${name}; it has ${[...new Set(names)].join(", ") || "none"}.`];
 }
 
 /** Checks both sides of a network fault, since only a Node.js program connects from its pod's address. */

@@ -28,7 +28,7 @@ const ALLOWANCE_BYTES = 32 * 1024 * 1024;
 
 /** Checks the limits regularly until the returned function is called. */
 export function watchLimits(workers: () => Iterable<PodWorker>, clock: Clock, timing: LimitTiming): () => void {
-  const checkMemory = memoryCheck();
+  const checkMemory = createMemoryCheck();
   const stops = [
     repeat(clock, timing.memoryCheckMs, async () => checkMemory([...workers()])),
     repeat(clock, timing.volumeCheckMs, async () => {
@@ -61,24 +61,24 @@ function repeat(clock: Clock, everyMs: number, round: () => Promise<void>): () =
 const CHECKS_PER_LIST = 5;
 
 /** Returns the function that checks the memory of all containers once. */
-function memoryCheck(): (workers: readonly PodWorker[]) => void {
-  const listed = new WeakMap<RunningContainer, readonly number[]>();
-  const members = new ContainerProcessIndex();
-  let count = 0;
+function createMemoryCheck(): (workers: readonly PodWorker[]) => void {
+  const cachedPids = new WeakMap<RunningContainer, readonly number[]>();
+  const processIndex = new ContainerProcessIndex();
+  let checkCount = 0;
 
-  function usedBy(running: RunningContainer, shouldRelist: boolean): number {
-    const pids = (shouldRelist ? undefined : listed.get(running)) ?? members.of(running);
-    listed.set(running, pids);
-    return pids.reduce((sum, pid) => sum + ownBytes(pid), 0);
+  function usedBytesOf(running: RunningContainer, shouldRelist: boolean): number {
+    const pids = (shouldRelist ? undefined : cachedPids.get(running)) ?? processIndex.pidsOf(running);
+    cachedPids.set(running, pids);
+    return pids.reduce((sum, pid) => sum + privateResidentBytes(pid), 0);
   }
 
   return (workers) => {
-    const shouldRelist = count++ % CHECKS_PER_LIST === 0 && members.refresh();
+    const shouldRelist = checkCount++ % CHECKS_PER_LIST === 0 && processIndex.refresh();
     for (const { pod, runtime } of workers) {
       const all = [...runtime.containers.values()];
-      const excessive = overLimit(pod, all, (running) => usedBy(running, shouldRelist));
+      const excessive = overLimit(pod, all, (running) => usedBytesOf(running, shouldRelist));
       if (excessive.length > 0)
-        for (const running of overLimit(pod, all, (each) => usedBy(each, true))) running.killForMemory();
+        for (const running of overLimit(pod, all, (each) => usedBytesOf(each, true))) running.killForMemory();
     }
   };
 }
@@ -87,13 +87,13 @@ function memoryCheck(): (workers: readonly PodWorker[]) => void {
 function overLimit(
   pod: Pod,
   containers: readonly RunningContainer[],
-  usedBy: (running: RunningContainer) => number,
+  usedBytesOf: (running: RunningContainer) => number,
 ): readonly RunningContainer[] {
   const podLimit = memoryLimitIn(pod.spec as WithMemoryLimit | undefined);
   const measured = containers
     .map((running) => ({ running, limit: containerLimitOf(pod, running.name) }))
     .filter(({ limit }) => limit !== undefined || podLimit !== undefined)
-    .map(({ running, limit = Number.POSITIVE_INFINITY }) => ({ running, limit, used: usedBy(running) }));
+    .map(({ running, limit = Number.POSITIVE_INFINITY }) => ({ running, limit, used: usedBytesOf(running) }));
   const excessive = measured.filter(({ limit, used }) => used > limit + ALLOWANCE_BYTES);
   const total = measured.reduce((sum, { used }) => sum + used, 0);
   if (excessive.length === 0 && podLimit !== undefined && total > podLimit + ALLOWANCE_BYTES)
@@ -102,7 +102,7 @@ function overLimit(
 }
 
 /** Resident memory that does not belong to files, so that code shared by many processes is not counted. */
-function ownBytes(pid: number): number {
+function privateResidentBytes(pid: number): number {
   const [, resident = 0, shared = 0] = (tryReadFile(`/proc/${pid}/statm`) ?? "").split(" ").map(Number);
   return (resident - shared) * pageBytes;
 }

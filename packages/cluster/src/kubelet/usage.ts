@@ -20,7 +20,7 @@ const MIN_SPAN_MS = 1_000;
 
 export class UsageMeter {
   readonly #clock: Clock;
-  readonly #members = new ContainerProcessIndex();
+  readonly #processIndex = new ContainerProcessIndex();
   readonly #samples = new WeakMap<RunningContainer, Sample>();
 
   constructor(clock: Clock) {
@@ -28,9 +28,9 @@ export class UsageMeter {
   }
 
   measure(containers: Iterable<RunningContainer>): ContainerUsage[] {
-    this.#members.refresh();
+    this.#processIndex.refresh();
     return [...containers].map((container) => {
-      const processes = this.#members.of(container).flatMap((pid) => statOf(pid) ?? []);
+      const processes = this.#processIndex.pidsOf(container).flatMap((pid) => statOf(pid) ?? []);
       const cpuTicks = processes.reduce((sum, each) => sum + each.cpuTicks, 0);
       const memoryBytes = processes.reduce((sum, each) => sum + each.residentBytes, 0);
       return { name: container.name, cpuNanoCores: this.#rate(container, cpuTicks), memoryBytes };

@@ -35,8 +35,8 @@ const programs = new Map<string, RE2JS>();
 
 /** Throws PatternError if Go refuses the pattern, or if matching it would take too long. */
 export function compilePattern(pattern: string): RE2JS {
-  const known = programs.get(pattern);
-  if (known) return known;
+  const cached = programs.get(pattern);
+  if (cached) return cached;
   if (programSizeOf(pattern) > MAX_PROGRAM_SIZE) throw new PatternError("error parsing regexp: expression too large");
   const program = parse(pattern);
   if (programs.size >= MAX_PROGRAMS) programs.delete(programs.keys().next().value as string);
@@ -66,6 +66,12 @@ export function matchesPattern(pattern: string, text: string): boolean {
 /** The maximum cost of a match: each character of the text may be tested by each instruction of the program. */
 export const stepsOfMatch = (program: RE2JS, text: string): number => program.programSize() * (text.length + 1);
 
+/** A parenthesized group. A repetition such as `{2,5}` multiplies its last atom: a character, a class or a group. */
+interface Group {
+  size: number;
+  lastAtomSize: number;
+}
+
 const TOKENS = /\\Q(?:[^\\]|\\(?!E))*(?:\\E)?|\\[\s\S]|\[:\^?\w+:\]|\{(\d+)(?:,(\d*))?\}|[\s\S]/g;
 
 /**
@@ -73,26 +79,26 @@ const TOKENS = /\\Q(?:[^\\]|\\(?!E))*(?:\\E)?|\\[\s\S]|\[:\^?\w+:\]|\{(\d+)(?:,(
  * repetitions around it.
  */
 function programSizeOf(pattern: string): number {
-  const groups = [{ size: 0, last: 0 }];
+  const groups = [{ size: 0, lastAtomSize: 0 }];
   let isInClass = false;
   for (const [token, min, max] of pattern.matchAll(TOKENS)) {
-    const group = groups.at(-1) as { size: number; last: number };
+    const group = groups.at(-1) as Group;
     if (isInClass) isInClass = token !== "]";
-    else if (token === "(") groups.push({ size: 0, last: 0 });
+    else if (token === "(") groups.push({ size: 0, lastAtomSize: 0 });
     else if (token === ")" && groups.length > 1) {
       groups.pop();
-      add(groups.at(-1), group.size);
-    } else if (min !== undefined) group.size += group.last * (Math.max(Number(min), Number(max ?? 0)) - 1);
+      addAtom(groups.at(-1), group.size);
+    } else if (min !== undefined) group.size += group.lastAtomSize * (Math.max(Number(min), Number(max ?? 0)) - 1);
     else {
       isInClass = token === "[";
-      add(group, token.length);
+      addAtom(group, token.length);
     }
   }
   return groups.reduce((sum, { size }) => sum + size, 0);
 }
 
-function add(group: { size: number; last: number } | undefined, size: number): void {
+function addAtom(group: Group | undefined, size: number): void {
   if (!group) return;
   group.size += size;
-  group.last = size;
+  group.lastAtomSize = size;
 }

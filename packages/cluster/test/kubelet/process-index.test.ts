@@ -12,7 +12,7 @@ it("a process that reuses a pid is not assigned to the former process's containe
     pidsBelow: (first) => [first],
   });
   const pidsOf = (id: string, first: number) =>
-    members.of({ containerID: `x://${id}`, process: { identity: { pid: first } } });
+    members.pidsOf({ containerID: `x://${id}`, process: { identity: { pid: first } } });
   members.refresh();
   expect(pidsOf("a", 1)).toEqual([1, pid]);
   present = { containerID: "b", startTicks: "2" };

@@ -178,8 +178,8 @@ describe("restarting a container", () => {
       state: { terminated: { exitCode: 2, reason: "Error" } },
     });
     expect(machine.wakesIn).toBe(1);
-    expect(machine.wait(1).actions).toEqual(["announce main"]);
-    machine.tell({ type: "announced", name: "main" });
+    expect(machine.wait(1).actions).toEqual(["showBackoff main"]);
+    machine.tell({ type: "backoffShown", name: "main" });
     const message = "back-off 10s restarting failed container=main pod=p_ns(u)";
     expect(machine.status.containerStatuses?.[0]).toMatchObject({
       state: { waiting: { reason: "CrashLoopBackOff", message } },
@@ -204,8 +204,8 @@ describe("restarting a container", () => {
       reason: "ErrImagePull",
       message: "maps to nothing",
     });
-    expect(machine.wait(1).actions).toEqual(["announce main"]);
-    machine.tell({ type: "announced", name: "main" });
+    expect(machine.wait(1).actions).toEqual(["showBackoff main"]);
+    machine.tell({ type: "backoffShown", name: "main" });
     expect(machine.status.containerStatuses?.[0]?.state?.waiting?.reason).toBe("ImagePullBackOff");
     expect(machine.wait(9).actions).toEqual(["start main"]);
     expect(machine.status.phase).toBe("Pending");

@@ -36,7 +36,7 @@ export async function serveOpenApi({ registry, remoteApis }: ApiContext, call: A
     return sendJson(response, 200, { swagger: "2.0", info, paths: pathsOf(groups.flatMap(allResources), 2) });
   const resources = groups.flatMap(({ group, versions }) =>
     versions
-      .filter(({ version }) => path === `/openapi/v3/${addressOf(group, version)}`)
+      .filter(({ version }) => path === `/openapi/v3/${groupVersionPath(group, version)}`)
       .flatMap((found) => found.resources),
   );
   const [, group = "", version = ""] = /^\/openapi\/v3\/apis\/([^/]+)\/([^/]+)$/.exec(path) ?? [];
@@ -58,13 +58,15 @@ function commonFields(): CommonFields {
 }
 
 const allResources = ({ versions }: ServedGroup) => versions.flatMap(({ resources }) => resources);
-const addressOf = (group: string, version: string): string =>
+const groupVersionPath = (group: string, version: string): string =>
   group === "" ? `api/${version}` : `apis/${apiVersionOf({ group, version })}`;
 
 const index = (groups: readonly ServedGroup[]) => {
-  const addresses = groups.flatMap(({ group, versions }) => versions.map(({ version }) => addressOf(group, version)));
-  const entry = (address: string) => ({ serverRelativeURL: `/openapi/v3/${address}` });
-  return { paths: Object.fromEntries(addresses.map((address) => [address, entry(address)])) };
+  const apiPaths = groups.flatMap(({ group, versions }) =>
+    versions.map(({ version }) => groupVersionPath(group, version)),
+  );
+  const entry = (apiPath: string) => ({ serverRelativeURL: `/openapi/v3/${apiPath}` });
+  return { paths: Object.fromEntries(apiPaths.map((apiPath) => [apiPath, entry(apiPath)])) };
 };
 
 /**
@@ -77,7 +79,7 @@ function pathsOf(resources: readonly ResourceDescriptor[], format: 2 | 3) {
   return Object.fromEntries(
     resources.flatMap((resource) => {
       const { group, version, kind, namespaced, plural } = resource;
-      const address = `/${addressOf(group, version)}/${namespaced ? "namespaces/{namespace}/" : ""}${plural}`;
+      const apiPath = `/${groupVersionPath(group, version)}/${namespaced ? "namespaces/{namespace}/" : ""}${plural}`;
       const operation = (verb: string) => ({
         operationId: `${verb}${kind}`,
         "x-kubernetes-action": verb,
@@ -86,9 +88,9 @@ function pathsOf(resources: readonly ResourceDescriptor[], format: 2 | 3) {
         responses,
       });
       return [
-        [address, { get: operation("list"), post: operation("post") }],
+        [apiPath, { get: operation("list"), post: operation("post") }],
         [
-          `${address}/{name}`,
+          `${apiPath}/{name}`,
           { get: operation("get"), put: operation("put"), patch: operation("patch"), delete: operation("delete") },
         ],
       ];

@@ -1,4 +1,4 @@
-/** Builds OpenAPI component schemas for `kubectl explain`. A type's "address" is its module's path. */
+/** Builds OpenAPI component schemas for `kubectl explain`. */
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import type { DocumentedField, DocumentedType, ReadType } from "./documented-types.ts";
 
@@ -18,29 +18,29 @@ export function schemasFor(
   common: CommonFields = {},
 ): Record<string, Schema> {
   const schemas: Record<string, Schema> = {};
-  const needed: string[] = [];
-  const sources: SchemaSources = { refer: (address) => needed.push(address), readType, common };
+  const referenced: string[] = [];
+  const sources: SchemaSources = { onReference: (modulePath) => referenced.push(modulePath), readType, common };
   for (const resource of resources) {
     const { group, version, kind } = resource;
-    const address = addressOfKind(resource);
-    const type = readType(address);
+    const modulePath = modulePathOfKind(resource);
+    const type = readType(modulePath);
     if (type === undefined) continue;
-    schemas[componentName(address)] = {
+    schemas[componentName(modulePath)] = {
       ...structSchema(type, sources),
       "x-kubernetes-group-version-kind": [{ group, version, kind }],
     };
   }
-  return { ...typesFor(readType, needed), ...schemas };
+  return { ...typesFor(readType, referenced), ...schemas };
 }
 
-/** The schemas of the types at these addresses, and of every type that they refer to. */
-export function typesFor(readType: ReadType, addresses: readonly string[]): Record<string, Schema> {
+/** The schemas of the types at these module paths, and of every type that they refer to. */
+export function typesFor(readType: ReadType, modulePaths: readonly string[]): Record<string, Schema> {
   const schemas: Record<string, Schema> = {};
-  const pending = [...addresses];
-  const sources: SchemaSources = { refer: (address) => pending.push(address), readType, common: {} };
-  for (let address = pending.pop(); address !== undefined; address = pending.pop()) {
-    const name = componentName(address);
-    schemas[name] ??= componentSchema(address, sources);
+  const pending = [...modulePaths];
+  const sources: SchemaSources = { onReference: (modulePath) => pending.push(modulePath), readType, common: {} };
+  for (let modulePath = pending.pop(); modulePath !== undefined; modulePath = pending.pop()) {
+    const name = componentName(modulePath);
+    schemas[name] ??= componentSchema(modulePath, sources);
   }
   return schemas;
 }
@@ -52,21 +52,21 @@ export const OBJECT_META = `${MACHINERY}apis/meta/v1/ObjectMeta`;
  * OpenAPI ignores everything beside a $ref. So the reference is put in an `allOf`, which can have a description beside
  * it.
  */
-export const referenceTo = (address: string): Schema => ({ allOf: [plainReference(address)], default: {} });
+export const referenceTo = (modulePath: string): Schema => ({ allOf: [plainReference(modulePath)], default: {} });
 
-const plainReference = (address: string): Schema => ({ $ref: `${COMPONENT_PREFIX}${componentName(address)}` });
+const plainReference = (modulePath: string): Schema => ({ $ref: `${COMPONENT_PREFIX}${componentName(modulePath)}` });
 
-const addressOfKind = ({ group, version, kind }: ResourceDescriptor): string =>
+const modulePathOfKind = ({ group, version, kind }: ResourceDescriptor): string =>
   ["kubernetes-models", group, version, kind].filter(Boolean).join("/");
 
 /**
  * Converts `kubernetes-models/apps/v1/Deployment` to `io.k8s.api.apps.v1.Deployment`. `kubectl explain` shows the last
  * part.
  */
-function componentName(address: string): string {
-  if (address.startsWith(MACHINERY))
-    return `io.k8s.apimachinery.pkg.${address.slice(MACHINERY.length).replaceAll("/", ".")}`;
-  const [kind = "", version = "", group = "core"] = address.slice(MODELS.length).split("/").toReversed();
+function componentName(modulePath: string): string {
+  if (modulePath.startsWith(MACHINERY))
+    return `io.k8s.apimachinery.pkg.${modulePath.slice(MACHINERY.length).replaceAll("/", ".")}`;
+  const [kind = "", version = "", group = "core"] = modulePath.slice(MODELS.length).split("/").toReversed();
   if (group === "apiextensions.k8s.io")
     return `io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.${version}.${kind}`;
   return `io.k8s.api.${group.split(".")[0]}.${version}.${kind}`;
@@ -74,28 +74,30 @@ function componentName(address: string): string {
 
 interface SchemaSources {
   /** Must be called for each type that a schema refers to. */
-  readonly refer: (address: string) => void;
+  readonly onReference: (modulePath: string) => void;
   readonly readType: ReadType;
   readonly common: CommonFields;
 }
 
 /** Types whose JSON differs from their declaration. */
-const special: Readonly<Record<string, Schema>> = {
+const schemaOverrides: Readonly<Record<string, Schema>> = {
   IntOrString: { format: "int-or-string", oneOf: [{ type: "integer" }, { type: "string" }] },
   Quantity: { oneOf: [{ type: "string" }, { type: "number" }] },
 };
 
-function componentSchema(address: string, sources: SchemaSources): Schema {
-  const type = sources.readType(address);
+function componentSchema(modulePath: string, sources: SchemaSources): Schema {
+  const type = sources.readType(modulePath);
   if (type === undefined) return { type: "object" };
-  const schema = special[address.split("/").at(-1) as string];
+  const schema = schemaOverrides[modulePath.split("/").at(-1) as string];
   if (schema === undefined) return structSchema(type, sources);
   return { ...(type.description && { description: type.description }), ...schema };
 }
 
 function structSchema(type: DocumentedType, sources: SchemaSources): Schema {
   const { description, fields = [] } = type;
-  const required = fields.filter(({ name, isRequired }) => isRequired && !isCommon(name, type)).map(({ name }) => name);
+  const required = fields
+    .filter(({ name, isRequired }) => isRequired && !isTypeMetaField(name, type))
+    .map(({ name }) => name);
   const properties = fields.map((field) => [field.name, fieldSchema(field, type, sources)]);
   return {
     ...(description && { description }),
@@ -109,12 +111,12 @@ function structSchema(type: DocumentedType, sources: SchemaSources): Schema {
  * Whether this is the `apiVersion` or `kind` of a kind, whose type is a constant such as `"apps/v1"`. In references to
  * other objects, these fields are plain strings.
  */
-const isCommon = (name: string, { fields = [] }: DocumentedType): boolean =>
+const isTypeMetaField = (name: string, { fields = [] }: DocumentedType): boolean =>
   (name === "apiVersion" || name === "kind") &&
   fields.some((field) => field.name === name && field.type.startsWith('"'));
 
 function fieldSchema(field: DocumentedField, type: DocumentedType, sources: SchemaSources): Schema {
-  if (isCommon(field.name, type)) return { ...describedBy(sources.common[field.name]), type: "string" };
+  if (isTypeMetaField(field.name, type)) return { ...describedBy(sources.common[field.name]), type: "string" };
   const schema = typeSchema(field.type, type, sources);
   return { ...describedBy(field.description), ...("$ref" in schema ? { allOf: [schema], default: {} } : schema) };
 }
@@ -135,12 +137,12 @@ function typeSchema(text: string, owner: DocumentedType, sources: SchemaSources)
   if (text.startsWith('"')) return { type: "string", enum: text.split(" | ").map((value) => JSON.parse(value)) };
   const scalar = scalars[text];
   if (scalar !== undefined) return scalar;
-  const address = owner.addressOf(text);
-  return address === undefined ? { type: "object" } : referenceSchema(address, sources);
+  const modulePath = owner.modulePathOf(text);
+  return modulePath === undefined ? { type: "object" } : referenceSchema(modulePath, sources);
 }
 
-function referenceSchema(address: string, { refer }: SchemaSources): Schema {
-  if (/\/meta\/v1\/(Micro)?Time$/.test(address)) return { type: "string", format: "date-time" };
-  refer(address);
-  return plainReference(address);
+function referenceSchema(modulePath: string, { onReference }: SchemaSources): Schema {
+  if (/\/meta\/v1\/(Micro)?Time$/.test(modulePath)) return { type: "string", format: "date-time" };
+  onReference(modulePath);
+  return plainReference(modulePath);
 }

@@ -11,18 +11,24 @@ import { messageOf, messageOfKind, type WireField } from "./schema.ts";
 const magic = Buffer.from("k8s\0");
 const MAX_DEPTH = 64;
 
+/** Field numbers of runtime.Unknown, and of its TypeMeta. */
+const envelopeFields = { typeMeta: 1, raw: 2 };
+const typeMetaFields = { apiVersion: 1, kind: 2 };
+
 /** Decodes a body in Kubernetes' envelope (`k8s\0` and a runtime.Unknown). Throws WireError. */
 export function decodeProtobuf(body: Buffer): JsonObject {
   if (!body.subarray(0, magic.length).equals(magic))
     throw new WireError("provided data does not appear to be a protobuf message");
   const envelope = new Map([...readFields(body.subarray(magic.length))].map(({ number, value }) => [number, value]));
-  const type = new Map([...readFields(bytesOf(envelope.get(1)))].map(({ number, value }) => [number, value]));
-  const apiVersion = bytesOf(type.get(1)).toString();
-  const kind = bytesOf(type.get(2)).toString();
+  const typeMeta = new Map(
+    [...readFields(bytesOf(envelope.get(envelopeFields.typeMeta)))].map(({ number, value }) => [number, value]),
+  );
+  const apiVersion = bytesOf(typeMeta.get(typeMetaFields.apiVersion)).toString();
+  const kind = bytesOf(typeMeta.get(typeMetaFields.kind)).toString();
   const message = messageOfKind(apiVersion, kind);
   if (messageOf(message) === undefined)
     throw new WireError(`no protobuf schema for ${kind} in ${apiVersion}; send it as JSON`);
-  return { apiVersion, kind, ...decodeMessage(message, bytesOf(envelope.get(2)), 0) };
+  return { apiVersion, kind, ...decodeMessage(message, bytesOf(envelope.get(envelopeFields.raw)), 0) };
 }
 
 const bytesOf = (value: number | Buffer | undefined): Buffer => {
@@ -83,13 +89,13 @@ const isZero = (value: unknown): boolean =>
 function decodeValue(field: WireField, value: number | Buffer, depth: number): unknown {
   if ("message" in field.type) {
     const { message } = field.type;
-    const special = customDecoders[message];
-    return special === undefined ? decodeMessage(message, bytesOf(value), depth) : special(bytesOf(value));
+    const decodeCustom = customDecoders[message];
+    return decodeCustom === undefined ? decodeMessage(message, bytesOf(value), depth) : decodeCustom(bytesOf(value));
   }
   const { scalar } = field.type;
-  if (scalar === "s") return bytesOf(value).toString();
-  if (scalar === "y") return bytesOf(value).toString("base64");
-  return scalar === "b" ? value === 1 : Number(value);
+  if (scalar === "string") return bytesOf(value).toString();
+  if (scalar === "bytes") return bytesOf(value).toString("base64");
+  return scalar === "boolean" ? value === 1 : Number(value);
 }
 
 type CustomDecoder = (bytes: Buffer) => unknown;
@@ -100,13 +106,13 @@ const customDecoders: Readonly<Record<string, CustomDecoder>> = {
   "meta.v1.MicroTime": (bytes) => timestamp(bytes, 6),
   "meta.v1.FieldsV1": rawJson,
   "runtime.RawExtension": rawJson,
-  "api.resource.Quantity": (bytes) => bytesOf(firstOf(bytes)).toString(),
+  "api.resource.Quantity": (bytes) => bytesOf(firstFieldOf(bytes)).toString(),
   "util.intstr.IntOrString": intOrString,
   "authentication.v1.ExtraValue": strings,
   "authorization.v1.ExtraValue": strings,
 };
 
-const firstOf = (bytes: Buffer): number | Buffer | undefined =>
+const firstFieldOf = (bytes: Buffer): number | Buffer | undefined =>
   [...readFields(bytes)].find(({ number }) => number === 1)?.value;
 
 function strings(bytes: Buffer): string[] {
@@ -115,7 +121,7 @@ function strings(bytes: Buffer): string[] {
 
 /** RFC 3339 with `digits` fractional digits; null for the zero time. */
 function timestamp(bytes: Buffer, digits: number): string | null {
-  const [seconds = 0, nanos = 0] = numbersOf(bytes);
+  const [seconds = 0, nanos = 0] = firstTwoNumbersOf(bytes);
   if (seconds === 0 && nanos === 0) return null;
   const date = new Date(seconds * 1000);
   if (Number.isNaN(date.getTime())) throw new WireError("a time is out of range");
@@ -123,22 +129,23 @@ function timestamp(bytes: Buffer, digits: number): string | null {
   return `${date.toISOString().slice(0, 19)}${fraction}Z`;
 }
 
-function numbersOf(bytes: Buffer): number[] {
+function firstTwoNumbersOf(bytes: Buffer): number[] {
   const numbers: number[] = [];
   for (const { number, value } of readFields(bytes))
     if (number <= 2 && typeof value === "number") numbers[number - 1] = value;
   return numbers;
 }
 
+/** The fields are the type (1), which is 0 for an integer, the integer (2), and the string (3). */
 function intOrString(bytes: Buffer): number | string {
-  const [type = 0, number = 0] = numbersOf(bytes);
+  const [type = 0, number = 0] = firstTwoNumbersOf(bytes);
   if (type === 0) return number;
   const text = [...readFields(bytes)].find((field) => field.number === 3)?.value;
   return bytesOf(text).toString();
 }
 
 function rawJson(bytes: Buffer): unknown {
-  const raw = bytesOf(firstOf(bytes));
+  const raw = bytesOf(firstFieldOf(bytes));
   if (raw.length === 0) return null;
   try {
     return parseJsonText(raw);

@@ -1,7 +1,8 @@
-/** The wire schema. Each message is parsed when it is first needed. */
+/** Parses the text in wire-schema.ts, which lists the fields of each protobuf message. A message is parsed on first use. */
 import { WIRE_SCHEMA } from "./wire-schema.ts";
 
-export type ScalarCode = "s" | "i" | "b" | "y" | "d";
+const scalarsByCode = { s: "string", i: "integer", b: "boolean", y: "bytes", d: "double" } as const;
+type ScalarCode = keyof typeof scalarsByCode;
 
 export interface WireField {
   readonly name: string;
@@ -11,23 +12,23 @@ export interface WireField {
   readonly isList: boolean;
   readonly isMap: boolean;
   /** A scalar type, or the name of a message. */
-  readonly type: { readonly scalar: ScalarCode } | { readonly message: string };
+  readonly type: { readonly scalar: (typeof scalarsByCode)[ScalarCode] } | { readonly message: string };
 }
 
 export type WireMessage = ReadonlyMap<number, WireField>;
 
-const lines = new Map<string, string>();
-const parsed = new Map<string, WireMessage>();
+const linesByMessage = new Map<string, string>();
+const parsedMessages = new Map<string, WireMessage>();
 
 /** The message's fields by number. Undefined if the message is unknown. */
 export function messageOf(name: string): WireMessage | undefined {
-  if (lines.size === 0) readLines();
-  const line = lines.get(name);
+  if (linesByMessage.size === 0) readLines();
+  const line = linesByMessage.get(name);
   if (line === undefined) return undefined;
-  let message = parsed.get(name);
+  let message = parsedMessages.get(name);
   if (message === undefined) {
     message = new Map(line === "" ? [] : line.split(", ").map(parseField));
-    parsed.set(name, message);
+    parsedMessages.set(name, message);
   }
   return message;
 }
@@ -35,26 +36,27 @@ export function messageOf(name: string): WireMessage | undefined {
 function readLines(): void {
   for (const line of WIRE_SCHEMA.trim().split("\n")) {
     const colon = line.indexOf(":");
-    lines.set(line.slice(0, colon), line.slice(colon + 1).trim());
+    linesByMessage.set(line.slice(0, colon), line.slice(colon + 1).trim());
   }
 }
 
 const FLAGS = "?~*%";
 
+/** Parses `NUMBER NAME FLAGSTYPE`, such as `1 selector ?@meta.v1.LabelSelector`. */
 function parseField(text: string): [number, WireField] {
   const [number, name = "", code = ""] = text.split(" ");
-  const start = [...code].findIndex((character) => !FLAGS.includes(character));
-  const present = code.slice(0, start);
-  const type = code.slice(start);
+  const typeStart = [...code].findIndex((character) => !FLAGS.includes(character));
+  const flags = code.slice(0, typeStart);
+  const type = code.slice(typeStart);
   return [
     Number(number),
     {
       name,
-      isNullable: present.includes("?"),
-      isEmbedded: present.includes("~"),
-      isList: present.includes("*"),
-      isMap: present.includes("%"),
-      type: type.startsWith("@") ? { message: type.slice(1) } : { scalar: type as ScalarCode },
+      isNullable: flags.includes("?"),
+      isEmbedded: flags.includes("~"),
+      isList: flags.includes("*"),
+      isMap: flags.includes("%"),
+      type: type.startsWith("@") ? { message: type.slice(1) } : { scalar: scalarsByCode[type as ScalarCode] },
     },
   ];
 }

@@ -137,13 +137,13 @@ function byUtilization(
   const averageValue = unit.format(used / measured.length);
   // When shrinking, pods without data are assumed to use all of their request, or the target utilization if that is
   // higher.
-  const max = Math.max(100, utilization) / 100;
-  const ratioWith: RatioWith = (unmeasured, isGrowing) => {
-    const assumed = isGrowing ? 0 : requested(unmeasured) * max;
+  const assumedShareOfRequest = Math.max(100, utilization) / 100;
+  const ratioIncluding: RatioIncluding = (unmeasured, isGrowing) => {
+    const assumed = isGrowing ? 0 : requested(unmeasured) * assumedShareOfRequest;
     return (((used + assumed) / requested([...measured, ...unmeasured])) * 100) / utilization;
   };
   return {
-    replicas: replicasFor(current / utilization, groups, replicas, ratioWith),
+    replicas: replicasFor(current / utilization, groups, replicas, ratioIncluding),
     what: `${resource} resource utilization (percentage of request)`,
     status: { type: "Resource", resource: { name: resource, current: { averageUtilization: current, averageValue } } },
   };
@@ -153,12 +153,12 @@ function byValue({ resource, unit, averageValue = 0 }: Target, groups: PodGroups
   const { measured } = groups;
   const used = usedBy(measured, unit);
   const average = used / measured.length;
-  const ratioWith: RatioWith = (unmeasured, isGrowing) => {
+  const ratioIncluding: RatioIncluding = (unmeasured, isGrowing) => {
     const assumed = isGrowing ? 0 : unmeasured.length * averageValue;
     return (used + assumed) / ((measured.length + unmeasured.length) * averageValue);
   };
   return {
-    replicas: replicasFor(average / averageValue, groups, replicas, ratioWith),
+    replicas: replicasFor(average / averageValue, groups, replicas, ratioIncluding),
     what: `${resource} resource`,
     status: { type: "Resource", resource: { name: resource, current: { averageValue: unit.format(average) } } },
   };
@@ -167,7 +167,8 @@ function byValue({ resource, unit, averageValue = 0 }: Target, groups: PodGroups
 const usedBy = (samples: readonly Sample[], unit: ResourceUnit) =>
   samples.reduce((sum, { usage }) => sum + unit.used(usage ?? []), 0);
 
-type RatioWith = (unmeasured: readonly Sample[], isGrowing: boolean) => number;
+/** The ratio of usage to target, with an assumed usage for the pods without data. */
+type RatioIncluding = (unmeasured: readonly Sample[], isGrowing: boolean) => number;
 
 /**
  * Assumes that pods without data are idle if the target grows, and busy if it shrinks, so that they never make the
@@ -178,14 +179,14 @@ function replicasFor(
   ratio: number,
   { measured, missing, starting }: PodGroups,
   replicas: number,
-  ratioWith: RatioWith,
+  ratioIncluding: RatioIncluding,
 ) {
   const isGrowing = ratio > 1;
   const unmeasured = isGrowing ? [...missing, ...starting] : missing;
   if (unmeasured.length === 0) return scaleBy(ratio, measured.length, replicas);
-  const cautious = ratioWith(unmeasured, isGrowing);
-  if (cautious > 1 !== isGrowing) return replicas;
-  const scaled = scaleBy(cautious, measured.length + unmeasured.length, replicas);
+  const cautiousRatio = ratioIncluding(unmeasured, isGrowing);
+  if (cautiousRatio > 1 !== isGrowing) return replicas;
+  const scaled = scaleBy(cautiousRatio, measured.length + unmeasured.length, replicas);
   return isGrowing ? Math.max(scaled, replicas) : Math.min(scaled, replicas);
 }
 

@@ -60,22 +60,23 @@ export const pruneHistory = ({ recommendations, changes }: ScalingHistory, now: 
 
 /** Grows at most to the lowest recent recommendation, and shrinks at most to the highest. */
 function stabilize(
-  wanted: number,
+  desired: number,
   current: number,
   { recommendations }: ScalingHistory,
   rules: ReturnType<typeof rulesOf>,
   now: number,
 ): number {
-  const within = ({ stabilizationWindowSeconds = 0 }: HPAScalingRules) =>
+  const recommendationsInWindow = ({ stabilizationWindowSeconds = 0 }: HPAScalingRules) =>
     recommendations
       .filter(({ atMs }) => now - atMs < stabilizationWindowSeconds * SECOND_MS)
       .map(({ replicas }) => replicas);
-  const lowest = Math.min(wanted, ...within(rules.up));
-  const highest = Math.max(wanted, ...within(rules.down));
+  const lowest = Math.min(desired, ...recommendationsInWindow(rules.up));
+  const highest = Math.max(desired, ...recommendationsInWindow(rules.down));
   return Math.min(Math.max(current, lowest), highest);
 }
 
-function permitted(
+/** The furthest replica count that the scaling policies allow now, upwards (`direction` 1) or downwards (-1). */
+function rateLimitedReplicas(
   rules: HPAScalingRules,
   current: number,
   { changes }: ScalingHistory,
@@ -87,17 +88,17 @@ function permitted(
     const recent = changes.filter(
       ({ atMs, replicas }) => now - atMs < policy.periodSeconds * SECOND_MS && replicas * direction > 0,
     );
-    const start = current - recent.reduce((sum, { replicas }) => sum + replicas, 0);
-    return boundOf(policy, start, direction);
+    const periodStartReplicas = current - recent.reduce((sum, { replicas }) => sum + replicas, 0);
+    return boundOf(policy, periodStartReplicas, direction);
   });
   const pick = (rules.selectPolicy === "Min") === (direction === 1) ? Math.min : Math.max;
   return direction === 1 ? Math.max(current, pick(...bounds)) : Math.min(current, pick(...bounds));
 }
 
-function boundOf({ type, value }: HPAScalingPolicy, start: number, direction: 1 | -1): number {
-  if (type === "Pods") return start + direction * value;
-  const share = (start * (100 + direction * value)) / 100;
-  return direction === 1 ? Math.ceil(share) : Math.floor(share);
+function boundOf({ type, value }: HPAScalingPolicy, periodStartReplicas: number, direction: 1 | -1): number {
+  if (type === "Pods") return periodStartReplicas + direction * value;
+  const scaled = (periodStartReplicas * (100 + direction * value)) / 100;
+  return direction === 1 ? Math.ceil(scaled) : Math.floor(scaled);
 }
 
 const inRange: ScalingLimit = {
@@ -113,17 +114,17 @@ const limited = (reason: string, rest: string): ScalingLimit => ({
 
 export function recommend(
   spec: HorizontalPodAutoscalerSpec,
-  wanted: number,
+  desired: number,
   current: number,
   history: ScalingHistory,
   now: number,
 ): Recommendation {
   const { minReplicas = 1, maxReplicas, behavior } = spec;
   const rules = rulesOf(behavior);
-  const stable = stabilize(wanted, current, history, rules, now);
-  const stabilized = stable === wanted ? undefined : stable < wanted ? "up" : "down";
-  const max = permitted(rules.up, current, history, now, 1);
-  const min = permitted(rules.down, current, history, now, -1);
+  const stable = stabilize(desired, current, history, rules, now);
+  const stabilized = stable === desired ? undefined : stable < desired ? "up" : "down";
+  const max = rateLimitedReplicas(rules.up, current, history, now, 1);
+  const min = rateLimitedReplicas(rules.down, current, history, now, -1);
   const bounded = Math.min(Math.max(stable, minReplicas), maxReplicas);
   if (bounded > current && bounded > max)
     return {

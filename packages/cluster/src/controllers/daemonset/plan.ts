@@ -60,16 +60,18 @@ function nodeShouldRunDaemonPod(
 const isCurrent = (pod: Pod, hash: string) => pod.metadata?.labels?.[HASH_LABEL] === hash;
 
 /** Outdated pods that can be deleted now. At most maxUnavailable nodes are without an available pod at a time. */
-function outdated(observed: ObservedDaemonSet, wanted: number): Stored<Pod>[] {
+function deletableOutdatedPods(observed: ObservedDaemonSet, desiredCount: number): Stored<Pod>[] {
   const { type = "RollingUpdate", rollingUpdate } = observed.set.spec?.updateStrategy ?? {};
   if (type !== "RollingUpdate") return [];
   const minReadySeconds = observed.set.spec?.minReadySeconds ?? 0;
-  const serving = observed.pods.filter((pod) => !isDeleting(pod) && isAvailable(pod, minReadySeconds, observed.now));
-  const unavailable = wanted - new Set(serving.map(nodeOf)).size;
-  const budget = Math.max(0, resolveIntOrPercent(rollingUpdate?.maxUnavailable ?? 1, wanted, "up") - unavailable);
-  const old = observed.pods.filter((pod) => !isDeleting(pod) && !isCurrent(pod, observed.hash));
-  const idle = old.filter((pod) => !serving.includes(pod));
-  return [...idle, ...old.filter((pod) => serving.includes(pod)).slice(0, budget)];
+  const availablePods = observed.pods.filter(
+    (pod) => !isDeleting(pod) && isAvailable(pod, minReadySeconds, observed.now),
+  );
+  const unavailable = desiredCount - new Set(availablePods.map(nodeOf)).size;
+  const budget = Math.max(0, resolveIntOrPercent(rollingUpdate?.maxUnavailable ?? 1, desiredCount, "up") - unavailable);
+  const outdatedPods = observed.pods.filter((pod) => !isDeleting(pod) && !isCurrent(pod, observed.hash));
+  const unavailableOutdated = outdatedPods.filter((pod) => !availablePods.includes(pod));
+  return [...unavailableOutdated, ...outdatedPods.filter((pod) => availablePods.includes(pod)).slice(0, budget)];
 }
 
 export function planDaemonSet(observed: ObservedDaemonSet): DaemonPlan {
@@ -78,17 +80,19 @@ export function planDaemonSet(observed: ObservedDaemonSet): DaemonPlan {
   const names = new Set(observed.nodes.map(({ metadata }) => metadata.name));
   for (const pod of observed.pods) if (!names.has(nodeOf(pod) ?? "") && !isDeleting(pod)) remove.add(pod);
   for (const node of observed.nodes) {
-    const here = observed.pods.filter((pod) => nodeOf(pod) === node.metadata.name);
+    const podsOnNode = observed.pods.filter((pod) => nodeOf(pod) === node.metadata.name);
     const { mayStart, mayStay } = nodeShouldRunDaemonPod(observed, node);
-    if (mayStart && here.length === 0) create.push(node.metadata.name);
-    const surplus = mayStay ? here.filter((pod) => !isDeleting(pod)).slice(1) : here.filter((pod) => !isDeleting(pod));
+    if (mayStart && podsOnNode.length === 0) create.push(node.metadata.name);
+    const surplus = mayStay
+      ? podsOnNode.filter((pod) => !isDeleting(pod)).slice(1)
+      : podsOnNode.filter((pod) => !isDeleting(pod));
     for (const pod of surplus) remove.add(pod);
   }
-  for (const pod of outdated(observed, desiredNodes(observed))) remove.add(pod);
+  for (const pod of deletableOutdatedPods(observed, desiredNodeCount(observed))) remove.add(pod);
   return { create, remove: [...remove] };
 }
 
-const desiredNodes = (observed: ObservedDaemonSet) =>
+const desiredNodeCount = (observed: ObservedDaemonSet) =>
   observed.nodes.filter((node) => nodeShouldRunDaemonPod(observed, node).mayStart).length;
 
 export function daemonSetStatus(observed: ObservedDaemonSet): DaemonSetStatus {

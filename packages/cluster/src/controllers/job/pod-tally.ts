@@ -40,40 +40,43 @@ export interface PodTally {
 export function tallyFinishedPods(job: Job, pods: readonly Stored<Pod>[]): PodTally {
   const status = job.status ?? {};
   const tracked = new Map(pods.filter(isTracked).map((pod) => [pod.metadata.uid, pod]));
-  const lists = {
+  const uncountedUids = {
     succeeded: status.uncountedTerminatedPods?.succeeded ?? [],
     failed: status.uncountedTerminatedPods?.failed ?? [],
   };
-  const listed = new Set([...lists.succeeded, ...lists.failed]);
-  const indexes = parseIndexes(status.completedIndexes, job.spec?.completions);
+  const alreadyListed = new Set([...uncountedUids.succeeded, ...uncountedUids.failed]);
+  const completedIndexes = parseIndexes(status.completedIndexes, job.spec?.completions);
   const counts = { succeeded: status.succeeded ?? 0, failed: status.failed ?? 0 };
   const ignored: Stored<Pod>[] = [];
-  const next: Record<"succeeded" | "failed", string[]> = { succeeded: [], failed: [] };
-  for (const kind of ["succeeded", "failed"] as const)
-    for (const uid of lists[kind])
-      if (tracked.has(uid)) next[kind].push(uid);
-      else counts[kind] += 1;
+  const nextUncounted: Record<"succeeded" | "failed", string[]> = { succeeded: [], failed: [] };
+  for (const outcome of ["succeeded", "failed"] as const)
+    for (const uid of uncountedUids[outcome])
+      if (tracked.has(uid)) nextUncounted[outcome].push(uid);
+      else counts[outcome] += 1;
   for (const [uid, pod] of tracked) {
-    const kind = podOutcome(pod, job);
-    if (!kind || listed.has(uid)) continue;
+    const outcome = podOutcome(pod, job);
+    if (!outcome || alreadyListed.has(uid)) continue;
     if (isIgnored(pod, job)) ignored.push(pod);
-    else next[kind].push(uid);
-    if (kind === "succeeded") indexes.add(indexOf(pod) ?? 0);
+    else nextUncounted[outcome].push(uid);
+    if (outcome === "succeeded") completedIndexes.add(indexOf(pod) ?? 0);
   }
-  const release = [...ignored, ...[...next.succeeded, ...next.failed].flatMap((uid) => tracked.get(uid) ?? [])];
+  const release = [
+    ...ignored,
+    ...[...nextUncounted.succeeded, ...nextUncounted.failed].flatMap((uid) => tracked.get(uid) ?? []),
+  ];
   const failed = pods.filter((pod) => podOutcome(pod, job) === "failed");
-  const lost = countsByIndex(job) ? formatIndexes(failedIndexes(job, failed)) : undefined;
-  if (isIndexed(job)) counts.succeeded = indexes.size - next.succeeded.length;
+  const failedIndexesText = countsByIndex(job) ? formatIndexes(failedIndexes(job, failed)) : undefined;
+  if (isIndexed(job)) counts.succeeded = completedIndexes.size - nextUncounted.succeeded.length;
   return {
     counted: {
       succeeded: counts.succeeded,
       failed: counts.failed,
       uncountedTerminatedPods: {
-        ...(next.succeeded.length > 0 && { succeeded: next.succeeded }),
-        ...(next.failed.length > 0 && { failed: next.failed }),
+        ...(nextUncounted.succeeded.length > 0 && { succeeded: nextUncounted.succeeded }),
+        ...(nextUncounted.failed.length > 0 && { failed: nextUncounted.failed }),
       },
-      ...(isIndexed(job) && indexes.size > 0 && { completedIndexes: formatIndexes(indexes) }),
-      ...(lost !== undefined && { failedIndexes: lost }),
+      ...(isIndexed(job) && completedIndexes.size > 0 && { completedIndexes: formatIndexes(completedIndexes) }),
+      ...(failedIndexesText !== undefined && { failedIndexes: failedIndexesText }),
     },
     release,
     isSettled: release.length === 0,

@@ -6,7 +6,7 @@ import { toleratesAll } from "./taints.ts";
 import type { NodeView } from "./view.ts";
 
 /** Whether the node counts towards the skew, according to nodeAffinityPolicy and nodeTaintsPolicy. */
-const counts = (
+const isNodeIncluded = (
   { nodeAffinityPolicy, nodeTaintsPolicy }: TopologySpreadConstraint,
   pod: Pod,
   { node }: NodeView,
@@ -17,13 +17,13 @@ const counts = (
 type Counts = ReadonlyMap<string, number>;
 
 /** A cache, since a scheduling decision needs the same counts for every node. */
-const counted = new WeakMap<readonly NodeView[], WeakMap<TopologySpreadConstraint, Counts>>();
+const countsCache = new WeakMap<readonly NodeView[], WeakMap<TopologySpreadConstraint, Counts>>();
 
 function countsOf(constraint: TopologySpreadConstraint, pod: Pod, nodes: readonly NodeView[]): Counts {
-  const known = counted.get(nodes) ?? new WeakMap<TopologySpreadConstraint, Counts>();
-  counted.set(nodes, known);
-  const counts = known.get(constraint) ?? countByDomain(constraint, pod, nodes);
-  known.set(constraint, counts);
+  const countsByConstraint = countsCache.get(nodes) ?? new WeakMap<TopologySpreadConstraint, Counts>();
+  countsCache.set(nodes, countsByConstraint);
+  const counts = countsByConstraint.get(constraint) ?? countByDomain(constraint, pod, nodes);
+  countsByConstraint.set(constraint, counts);
   return counts;
 }
 
@@ -32,7 +32,7 @@ function countByDomain(constraint: TopologySpreadConstraint, pod: Pod, nodes: re
   const byDomain = new Map<string, number>();
   for (const nodeView of nodes) {
     const domain = nodeView.node.metadata?.labels?.[topologyKey];
-    if (domain === undefined || !counts(constraint, pod, nodeView)) continue;
+    if (domain === undefined || !isNodeIncluded(constraint, pod, nodeView)) continue;
     const matching = nodeView.pods.filter(
       ({ metadata }) =>
         metadata?.namespace === pod.metadata?.namespace &&
@@ -58,8 +58,8 @@ export function breaksSpread(pod: Pod, nodes: readonly NodeView[], nodeView: Nod
     if (domain === undefined) return true;
     const byDomain = countsOf(constraint, pod, nodes);
     const fewest = byDomain.size < minDomains ? 0 : Math.min(...byDomain.values());
-    const own = selects(labelSelector, pod.metadata?.labels) ? 1 : 0;
-    return (byDomain.get(domain) ?? 0) + own - fewest > maxSkew;
+    const selfMatch = selects(labelSelector, pod.metadata?.labels) ? 1 : 0;
+    return (byDomain.get(domain) ?? 0) + selfMatch - fewest > maxSkew;
   });
 }
 

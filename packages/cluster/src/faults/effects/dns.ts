@@ -50,9 +50,9 @@ export function staleAnswers(
 
 const MAX_CACHED_REPLIES = 10_000;
 const rcodeOf = (reply: Buffer): number => reply.readUInt8(3) & 0xf;
-const answersIn = (reply: Buffer): number => reply.readUInt16BE(6);
+const answerCountOf = (reply: Buffer): number => reply.readUInt16BE(6);
 const isNegative = (reply: Buffer): boolean =>
-  rcodeOf(reply) === rcodes.nxDomain || (rcodeOf(reply) === rcodes.noError && answersIn(reply) === 0);
+  rcodeOf(reply) === rcodes.nxDomain || (rcodeOf(reply) === rcodes.noError && answerCountOf(reply) === 0);
 
 interface CachedReply {
   readonly reply: Buffer;
@@ -64,14 +64,14 @@ export function cacheNegatives(
   target: DnsTarget & { readonly ttlMs: number },
   environment: FaultEnvironment,
 ): ActiveFault {
-  const remembered = new Map<string, CachedReply>();
+  const negativeCache = new Map<string, CachedReply>();
   return addRule(target, environment, async (query, answer) => {
-    const key = `${query.asker} ${query.question.type} ${canonical(query.question.name)}`;
-    const known = remembered.get(key);
-    if (known !== undefined && known.untilMs > environment.clock.now()) return withId(known.reply, query.id);
+    const key = `${query.clientAddress} ${query.question.type} ${canonical(query.question.name)}`;
+    const cached = negativeCache.get(key);
+    if (cached !== undefined && cached.untilMs > environment.clock.now()) return withId(cached.reply, query.id);
     const reply = await answer();
-    if (reply && isNegative(reply) && remembered.size < MAX_CACHED_REPLIES)
-      remembered.set(key, { reply, untilMs: environment.clock.now() + target.ttlMs });
+    if (reply && isNegative(reply) && negativeCache.size < MAX_CACHED_REPLIES)
+      negativeCache.set(key, { reply, untilMs: environment.clock.now() + target.ttlMs });
     return reply;
   });
 }
@@ -97,9 +97,9 @@ function addRule(
   apply: DnsFaultRule["apply"],
 ): ActiveFault & { undo(): void } {
   requireIdentifiableClients(target, environment);
-  const isAsker = ({ asker }: DnsQuery): boolean =>
-    !targetsPods(target) || podsOf(environment.registry, target).some(({ status }) => status?.podIP === asker);
-  const undo = environment.dns.add({ matches: (query) => isAsker(query) && matchesNames(query, target.names), apply });
+  const isTarget = ({ clientAddress }: DnsQuery): boolean =>
+    !targetsPods(target) || podsOf(environment.registry, target).some(({ status }) => status?.podIP === clientAddress);
+  const undo = environment.dns.add({ matches: (query) => isTarget(query) && matchesNames(query, target.names), apply });
   return {
     affected: podsOf(environment.registry, target).map(qualifiedNameOf),
     undo,

@@ -47,7 +47,7 @@ const freshFolders = [
   "mnt",
   "media",
 ];
-const sharedFolders = ["tmp", "var/tmp"];
+const worldWritableFolders = ["tmp", "var/tmp"];
 const freshLinks = {
   "var/run": "/run",
   "dev/fd": "/proc/self/fd",
@@ -63,8 +63,8 @@ export const SHIM_PATH = "/dev/init";
 export function writeTemplate(folder: string, entries: readonly Entry[]): void {
   rmSync(folder, { recursive: true, force: true });
   const make = (path: string) => mkdirSync(join(folder, path), { recursive: true });
-  for (const path of [...freshFolders, ...sharedFolders]) make(`root/${path}`);
-  for (const path of sharedFolders) chmodSync(join(folder, "root", path), 0o1777);
+  for (const path of [...freshFolders, ...worldWritableFolders]) make(`root/${path}`);
+  for (const path of worldWritableFolders) chmodSync(join(folder, "root", path), 0o1777);
   for (const device of devices) writeFileSync(join(folder, "root/dev", device), "");
   writeFileSync(join(folder, "root", SHIM_PATH), SHIM_SCRIPT);
   for (const [path, target] of Object.entries(freshLinks)) symlinkSync(target, join(folder, "root", path));
@@ -89,16 +89,16 @@ export function planRoot(spec: ContainerSpec, options: RootOptions): RootPlan {
  */
 function allMounts({ hostDirs, mounts }: ContainerSpec): Mount[] {
   const depth = ({ mountPath }: Mount): number => mountPath.split("/").filter(Boolean).length;
-  const shown = hostDirs
+  const hostDirMounts = hostDirs
     .filter((path) => isHidden(path) || mounts.some(({ mountPath }) => isWithin(path, mountPath)))
     .map((path) => ({ hostPath: path, mountPath: path, isReadOnly: true, isFile: false }));
-  return [...shown, ...mounts].sort((a, b) => depth(a) - depth(b));
+  return [...hostDirMounts, ...mounts].sort((a, b) => depth(a) - depth(b));
 }
 
 class RootBuilder {
   readonly #options: RootOptions;
   readonly #isReadOnly: boolean;
-  readonly #lines: string[] = [];
+  readonly #fstabLines: string[] = [];
   readonly #folders = new Set<string>();
   readonly #files: string[] = [];
   /**
@@ -114,29 +114,34 @@ class RootBuilder {
 
   mountHostTree(): void {
     const { stage, inUserNamespace, entries } = this.#options;
-    this.#line(`${stage}/root`, "/", "none", "bind");
+    this.#addFstabLine(`${stage}/root`, "/", "none", "bind");
     const flags = `${inUserNamespace ? ",userxattr" : ""}${this.#isReadOnly ? ",ro" : ""}`;
     for (const { type, path } of entries) {
-      if (type === "bind") this.#line(path, path, "none", "rbind");
+      if (type === "bind") this.#addFstabLine(path, path, "none", "rbind");
       if (type !== "overlay") continue;
-      const [upper, work] = [layer(`${stage}/upper${path}`), layer(`${stage}/work${path}`)];
-      this.#line("overlay", path, "overlay", `lowerdir=${layer(path)},upperdir=${upper},workdir=${work}${flags}`);
+      const [upper, work] = [escapeLayer(`${stage}/upper${path}`), escapeLayer(`${stage}/work${path}`)];
+      this.#addFstabLine(
+        "overlay",
+        path,
+        "overlay",
+        `lowerdir=${escapeLayer(path)},upperdir=${upper},workdir=${work}${flags}`,
+      );
     }
   }
 
   mountSystemFolders(): void {
-    if (this.#options.hasPidNamespace) this.#line("proc", "/proc", "proc", "defaults");
-    else this.#line("/proc", "/proc", "none", "rbind");
-    this.#line("/sys", "/sys", "none", "rbind");
-    this.#line("/dev/pts", "/dev/pts", "none", "rbind");
-    this.#line("tmpfs", "/dev/shm", "tmpfs", "mode=1777");
-    for (const device of devices) this.#line(`/dev/${device}`, `/dev/${device}`, "none", "bind");
+    if (this.#options.hasPidNamespace) this.#addFstabLine("proc", "/proc", "proc", "defaults");
+    else this.#addFstabLine("/proc", "/proc", "none", "rbind");
+    this.#addFstabLine("/sys", "/sys", "none", "rbind");
+    this.#addFstabLine("/dev/pts", "/dev/pts", "none", "rbind");
+    this.#addFstabLine("tmpfs", "/dev/shm", "tmpfs", "mode=1777");
+    for (const device of devices) this.#addFstabLine(`/dev/${device}`, `/dev/${device}`, "none", "bind");
   }
 
   mount({ hostPath, mountPath, isReadOnly, isFile }: Mount): void {
     const target = resolveInRoot(mountPath);
     this.#makeMountPoint(target, isFile);
-    this.#line(hostPath, target, "none", isReadOnly ? "bind,ro" : "bind");
+    this.#addFstabLine(hostPath, target, "none", isReadOnly ? "bind,ro" : "bind");
     this.#hostPathByMount.set(target, isReadOnly ? "" : hostPath);
   }
 
@@ -145,10 +150,10 @@ class RootBuilder {
    * layer, or in the tmpfs.
    */
   #makeMountPoint(target: string, isFile: boolean): void {
-    const cover = [...this.#hostPathByMount.keys()].filter((path) => isWithin(target, path)).at(-1);
-    if (cover !== undefined) {
-      const inside = this.#hostPathByMount.get(cover);
-      if (inside) makeOnHost(join(inside, target.slice(cover.length)), isFile);
+    const enclosingMount = [...this.#hostPathByMount.keys()].filter((path) => isWithin(target, path)).at(-1);
+    if (enclosingMount !== undefined) {
+      const enclosingHostPath = this.#hostPathByMount.get(enclosingMount);
+      if (enclosingHostPath) makeOnHost(join(enclosingHostPath, target.slice(enclosingMount.length)), isFile);
       return;
     }
     const isOverlaid = this.#options.entries.some(({ type, path }) => type === "overlay" && isWithin(target, path));
@@ -157,13 +162,13 @@ class RootBuilder {
     if (isFile) this.#files.push(path);
   }
 
-  #line(source: string, target: string, type: string, options: string): void {
+  #addFstabLine(source: string, target: string, type: string, options: string): void {
     const path = `${this.#options.stage}/root${target === "/" ? "" : target}`;
-    this.#lines.push(`${[source, path, type, options].map(escapeField).join(" ")} 0 0\n`);
+    this.#fstabLines.push(`${[source, path, type, options].map(escapeField).join(" ")} 0 0\n`);
   }
 
   plan(): RootPlan {
-    return { fstab: this.#lines.join(""), folders: [...this.#folders], files: this.#files };
+    return { fstab: this.#fstabLines.join(""), folders: [...this.#folders], files: this.#files };
   }
 }
 
@@ -180,4 +185,4 @@ const escapeField = (field: string): string =>
   field.replace(/[\s\\]/g, (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, "0")}`);
 
 /** Overlay options are separated by commas and colons. */
-const layer = (path: string): string => path.replace(/[\\:,]/g, "\\$&");
+const escapeLayer = (path: string): string => path.replace(/[\\:,]/g, "\\$&");

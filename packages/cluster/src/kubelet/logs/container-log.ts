@@ -35,7 +35,7 @@ export class ContainerLog {
   #times: LogTimes;
   #oldTimes: LogTimes | undefined;
   #watcher: FSWatcher | undefined;
-  #pending: (() => void) | undefined;
+  #cancelSample: (() => void) | undefined;
   #lastSampleAt = 0;
   readonly #waiting = new Set<() => void>();
   #changes = 0;
@@ -71,7 +71,7 @@ export class ContainerLog {
   /** Must be called when nothing more will be written. */
   close(): void {
     if (this.#isClosed) return;
-    this.#pending?.();
+    this.#cancelSample?.();
     this.#sampleSize();
     this.#isClosed = true;
     this.#watcher?.close();
@@ -124,12 +124,12 @@ export class ContainerLog {
   }
 
   #onFileChange(): void {
-    if (this.#isClosed || this.#pending !== undefined) return;
+    if (this.#isClosed || this.#cancelSample !== undefined) return;
     const waitMs = this.#lastSampleAt + SAMPLE_EVERY_MS - this.#clock.now();
     if (waitMs <= 0) this.#sampleSize();
     else {
-      this.#pending = this.#clock.after(waitMs, () => {
-        this.#pending = undefined;
+      this.#cancelSample = this.#clock.after(waitMs, () => {
+        this.#cancelSample = undefined;
         this.#sampleSize();
       });
     }

@@ -10,7 +10,7 @@ export type Action =
   | { readonly type: "stop"; readonly name: string; readonly graceMs: number; readonly reason: StopReason }
   | { readonly type: "probe"; readonly name: string; readonly kind: ProbeKind }
   /** Show the back-off (CrashLoopBackOff, ImagePullBackOff) in the container's status. */
-  | { readonly type: "announce"; readonly name: string }
+  | { readonly type: "showBackoff"; readonly name: string }
   | { readonly type: "fail"; readonly reason: string; readonly message: string }
   /** All processes have ended and the object is marked as deleted: free the pod's resources and remove the object. */
   | { readonly type: "remove" };
@@ -55,14 +55,14 @@ class ActionPlan {
 /** Whether nothing remains to run: all main containers have ended or an init container has failed, with no restart. */
 export function isComplete(pod: Pod, state: PodState): boolean {
   const all = containersOf(pod).map(({ kind, container }) => ({ kind, current: state.containers[container.name] }));
-  if (all.some(({ kind, current }) => kind === "init" && isOver(pod, current) && current?.ended?.exitCode !== 0))
+  if (all.some(({ kind, current }) => kind === "init" && isFinished(pod, current) && current?.ended?.exitCode !== 0))
     return true;
   const mains = all.filter(({ kind }) => kind === "main");
-  return mains.length > 0 && mains.every(({ current }) => isOver(pod, current));
+  return mains.length > 0 && mains.every(({ current }) => isFinished(pod, current));
 }
 
 /** Whether the container has ended and will not be restarted. */
-const isOver = (pod: Pod, state: ContainerState | undefined): boolean =>
+const isFinished = (pod: Pod, state: ContainerState | undefined): boolean =>
   state?.phase === "terminated" && !mayRestart(pod, state);
 
 function mayRestart(pod: Pod, state: ContainerState): boolean {
@@ -71,11 +71,11 @@ function mayRestart(pod: Pod, state: ContainerState): boolean {
   if (state.kind === "ephemeral") return false;
   if (state.kind === "sidecar") return true;
   if (state.kind === "init" && succeeded) return false;
-  const own = containersOf(pod).find(({ container }) => container.name === state.name)?.container as
+  const containerPolicy = containersOf(pod).find(({ container }) => container.name === state.name)?.container as
     | ContainerRestartPolicy
     | undefined;
-  if (own?.restartPolicyRules?.some(({ exitCodes }) => isIn(exitCodes, exitCode))) return true;
-  const policy = own?.restartPolicy ?? pod.spec?.restartPolicy ?? "Always";
+  if (containerPolicy?.restartPolicyRules?.some(({ exitCodes }) => isIn(exitCodes, exitCode))) return true;
+  const policy = containerPolicy?.restartPolicy ?? pod.spec?.restartPolicy ?? "Always";
   return policy === "Always" || (policy === "OnFailure" && !succeeded) || (state.kind === "init" && policy !== "Never");
 }
 
@@ -149,7 +149,7 @@ const mainContainerHasStarted = (pod: Pod, state: PodState): boolean =>
 function advanceContainer(pod: Pod, container: Container, state: ContainerState, plan: ActionPlan): void {
   if (state.phase === "running") advanceRunning(pod, container, state, plan);
   else if (state.phase === "waiting" || (state.phase === "terminated" && mayRestart(pod, state))) {
-    if (state.announceAt !== undefined) plan.doAt(state.announceAt, { type: "announce", name: state.name });
+    if (state.showBackoffAt !== undefined) plan.doAt(state.showBackoffAt, { type: "showBackoff", name: state.name });
     plan.doAt(state.retryAt ?? 0, { type: "start", name: state.name });
   }
 }
@@ -170,6 +170,6 @@ function advanceRunning(pod: Pod, container: Container, state: ContainerState, p
 
 function graceOfContainer(pod: Pod, container: Container, cause: StopReason): number {
   const probe = cause === "liveness" ? container.livenessProbe : container.startupProbe;
-  const own = cause === "postStart" ? undefined : probe?.terminationGracePeriodSeconds;
-  return (own ?? pod.spec?.terminationGracePeriodSeconds ?? 30) * 1000;
+  const probeGraceSeconds = cause === "postStart" ? undefined : probe?.terminationGracePeriodSeconds;
+  return (probeGraceSeconds ?? pod.spec?.terminationGracePeriodSeconds ?? 30) * 1000;
 }

@@ -56,7 +56,7 @@ const events: { readonly [T in LifecycleEvent["type"]]?: EventRecordsOf<Extract<
       ? [unhealthy]
       : [unhealthy, normal("Killing", `Container ${name} failed ${killReason} probe, will be restarted`, name)];
   },
-  announced: ({ name }, after, pod) =>
+  backoffShown: ({ name }, after, pod) =>
     after.containers[name]?.waiting?.reason === "ImagePullBackOff"
       ? [
           normal("BackOff", `Back-off pulling image "${imageOf(pod, name)}"`, name),

@@ -39,7 +39,7 @@ export type LifecycleEvent =
       readonly ok: boolean;
       readonly output: string;
     }
-  | { readonly type: "announced"; readonly name: string }
+  | { readonly type: "backoffShown"; readonly name: string }
   /** A ConfigMap, Secret or claim has changed, so a failed mount or start is retried at once. */
   | { readonly type: "sourceChanged" }
   | { readonly type: "deleted"; readonly graceMs: number }
@@ -66,9 +66,9 @@ const reducers: { readonly [T in LifecycleEvent["type"]]: Reducer<Extract<Lifecy
     return { ...state, sandbox: "none", prepareBackoff, prepareRetryAt: now + prepareBackoff.delayMs };
   },
   starting: (state, { name }) =>
-    change(state, name, () => ({ phase: "starting", retryAt: undefined, announceAt: undefined })),
+    changeContainer(state, name, () => ({ phase: "starting", retryAt: undefined, showBackoffAt: undefined })),
   started: (state, { name, containerID, at }, { pod, now }) =>
-    change(state, name, (before) => ({
+    changeContainer(state, name, (before) => ({
       phase: "running",
       waiting: undefined,
       attempt: before.attempt + 1,
@@ -76,49 +76,50 @@ const reducers: { readonly [T in LifecycleEvent["type"]]: Reducer<Extract<Lifecy
       startedAt: at ?? now,
       last: before.ended ?? before.last,
       ended: undefined,
-      pull: undefined,
+      startBackoff: undefined,
       killReason: undefined,
       probes: initialProbes(containerNamed(pod, name), now),
     })),
   startFailed: (state, { name, reason, message }, { now, timing }) =>
-    change(state, name, (before) => {
-      const pull = nextBackoff(before.pull ?? noBackoff, timing);
+    changeContainer(state, name, (before) => {
+      const startBackoff = nextBackoff(before.startBackoff ?? noBackoff, timing);
       return {
         phase: before.ended ? "terminated" : "waiting",
         waiting: { reason, message },
-        pull,
-        retryAt: now + pull.delayMs,
-        announceAt: reason === "ErrImagePull" ? now + announceDelay(pull.delayMs, timing) : undefined,
+        startBackoff,
+        retryAt: now + startBackoff.delayMs,
+        showBackoffAt: reason === "ErrImagePull" ? now + showBackoffDelayMs(startBackoff.delayMs, timing) : undefined,
       };
     }),
-  hookFailed: (state, { name }) => change(state, name, () => ({ killReason: "postStart" })),
+  hookFailed: (state, { name }) => changeContainer(state, name, () => ({ killReason: "postStart" })),
   exited: (state, { name, exitCode, reason, message, containerID }, { now, timing }) =>
-    change(state, name, (running) => {
+    changeContainer(state, name, (running) => {
       const before: ContainerState = containerID === undefined ? running : endedBeforeStart(running, containerID, now);
-      const crash = afterExit(before.crash, now - (before.startedAt ?? now), timing);
+      const restartBackoff = afterExit(before.restartBackoff, now - (before.startedAt ?? now), timing);
       return {
         ...before,
         phase: "terminated",
         ended: terminationOf(before, exitCode, reason, message, now),
-        crash,
-        retryAt: now + crash.delayMs,
-        announceAt: crash.delayMs > 0 ? now + announceDelay(crash.delayMs, timing) : undefined,
+        restartBackoff,
+        retryAt: now + restartBackoff.delayMs,
+        showBackoffAt:
+          restartBackoff.delayMs > 0 ? now + showBackoffDelayMs(restartBackoff.delayMs, timing) : undefined,
         killReason: undefined,
         probes: {},
       };
     }),
-  stopping: (state, { name }) => change(state, name, () => ({ phase: "stopping" })),
+  stopping: (state, { name }) => changeContainer(state, name, () => ({ phase: "stopping" })),
   probing: (state, { name, kind }) => changeProbe(state, name, kind, (probe) => ({ ...probe, inFlight: true })),
   probed: (state, { name, kind, ok }, { pod, now }) => {
     const probe = probeOf(containerNamed(pod, name), kind);
     if (probe === undefined) return state;
     const after = changeProbe(state, name, kind, (before) => afterProbe(kind, probe, before, ok, now));
-    const counted = after.containers[name]?.probes[kind];
-    if (ok || counted === undefined || kind === "readiness" || !isFatal(kind, probe, counted)) return after;
-    return change(after, name, () => ({ killReason: kind }));
+    const probeState = after.containers[name]?.probes[kind];
+    if (ok || probeState === undefined || kind === "readiness" || !isFatal(kind, probe, probeState)) return after;
+    return changeContainer(after, name, () => ({ killReason: kind }));
   },
-  announced: (state, { name }, { pod }) =>
-    change(state, name, (before) => ({ waiting: backoffWaitingState(before, pod), announceAt: undefined })),
+  backoffShown: (state, { name }, { pod }) =>
+    changeContainer(state, name, (before) => ({ waiting: backoffWaitingState(before, pod), showBackoffAt: undefined })),
   sourceChanged: (state) => ({
     ...state,
     prepareRetryAt: undefined,
@@ -148,7 +149,7 @@ export function reduce(state: PodState, event: LifecycleEvent, context: ReducerC
   return reducer(state, event, context);
 }
 
-function change(
+function changeContainer(
   state: PodState,
   name: string,
   patch: (before: ContainerState) => Partial<{ -readonly [K in keyof ContainerState]: ContainerState[K] | undefined }>,
@@ -160,12 +161,12 @@ function change(
 }
 
 const changeProbe = (state: PodState, name: string, kind: ProbeKind, patch: (before: ProbeState) => ProbeState) =>
-  change(state, name, ({ probes }) => {
+  changeContainer(state, name, ({ probes }) => {
     const before = probes[kind];
     return before === undefined ? {} : { probes: { ...probes, [kind]: patch(before) } };
   });
 
-const announceDelay = (delayMs: number, { announceMs }: KubeletTiming) => Math.min(announceMs, delayMs / 10);
+const showBackoffDelayMs = (delayMs: number, { announceMs }: KubeletTiming) => Math.min(announceMs, delayMs / 10);
 
 /** A run that ended before its program started. It counts like any other run. */
 const endedBeforeStart = (before: ContainerState, containerID: string, now: number): ContainerState => {
@@ -196,7 +197,7 @@ function backoffWaitingState(state: ContainerState, pod: Pod): { reason: string;
     return { reason: "ImagePullBackOff", message };
   }
   const { name = "", namespace = "", uid = "" } = pod.metadata ?? {};
-  const delay = formatDelay(state.crash?.delayMs ?? 0);
+  const delay = formatDelay(state.restartBackoff?.delayMs ?? 0);
   const message = `back-off ${delay} restarting failed container=${state.name} pod=${name}_${namespace}(${uid})`;
   return { reason: "CrashLoopBackOff", message };
 }

@@ -67,7 +67,7 @@ export class PodWorker {
     this.runtime.reclaim(saved.pod.podIP);
     const runs = saved.runs.map((record) => this.runtime.adopt(record));
     this.#state = restoreState(this.#pod, saved.pod, runs, this.#host.timing, clock.now());
-    for (const running of this.runtime.containers.values()) this.#watch(running);
+    for (const running of this.runtime.containers.values()) this.#watchExit(running);
   }
 
   begin(): void {
@@ -168,10 +168,10 @@ export class PodWorker {
     if (wakeAt !== Number.POSITIVE_INFINITY) {
       this.#cancelWake = clock.after(Math.max(0, wakeAt - clock.now()), () => this.#step());
     }
-    this.#report();
+    this.#reportStatus();
   }
 
-  #report(): void {
+  #reportStatus(): void {
     const { pod, state } = this.#reported ?? {};
     if (pod === this.#pod && state !== undefined && haveSameStatus(state, this.#state)) return;
     this.#reported = { pod: this.#pod, state: this.#state };
@@ -190,7 +190,7 @@ export class PodWorker {
     start: ({ name }) => this.#track(this.#start(name)),
     stop: ({ name, graceMs }) => this.#stop(name, graceMs),
     probe: ({ name, kind }) => this.#probe(name, kind),
-    announce: ({ name }) => this.#dispatch({ type: "announced", name }),
+    showBackoff: ({ name }) => this.#dispatch({ type: "backoffShown", name }),
     fail: ({ reason, message }) => this.#dispatch({ type: "failed", reason, message }),
     remove: () => this.#remove(),
   };
@@ -200,9 +200,9 @@ export class PodWorker {
     this.#areVolumesStale = false;
     try {
       const wanted = this.#state.podIP ?? this.#pod.status?.podIP;
-      this.#refreshAt(await this.runtime.prepare(this.#pod, this.#state.startedAt, wanted));
+      this.#scheduleRefresh(await this.runtime.prepare(this.#pod, this.#state.startedAt, wanted));
       this.#dispatch({ type: "prepared", podIP: this.runtime.podIP });
-      if (this.#areVolumesStale) this.#refresh();
+      if (this.#areVolumesStale) this.#refreshVolumes();
     } catch (error) {
       this.#dispatch({ type: "prepareFailed", message: messageOf(error) });
     }
@@ -227,7 +227,7 @@ export class PodWorker {
       if (this.#isStopping) return await this.#endAtOnce(running);
       this.#apply({ type: "started", name, containerID: running.containerID });
       if (hookFailure !== undefined) this.#apply({ type: "hookFailed", name, message: hookFailure });
-      this.#watch(running);
+      this.#watchExit(running);
       this.#step();
     } catch (error) {
       this.#startFailed(name, error);
@@ -263,7 +263,7 @@ export class PodWorker {
   }
 
   /** Reports when the container ends. */
-  #watch(running: RunningContainer): void {
+  #watchExit(running: RunningContainer): void {
     const { name } = running;
     const reported = running.ended.then(({ exitCode, reason }) => {
       const { terminationMessagePolicy } = containerNamed(this.#pod, name);
@@ -283,12 +283,12 @@ export class PodWorker {
   async #probe(name: string, kind: "startup" | "liveness" | "readiness"): Promise<void> {
     const container = containerNamed(this.#pod, name);
     const probe = probeOf(container, kind);
-    const run = this.#state.containers[name]?.containerID;
+    const probedContainerID = this.#state.containers[name]?.containerID;
     this.#apply({ type: "probing", name, kind });
     if (probe === undefined) return;
     const { ok, output } = await runProbe(probe, this.runtime.target(container));
     // Ignore the result of a probe that belongs to an earlier run.
-    if (this.#state.containers[name]?.containerID !== run) return;
+    if (this.#state.containers[name]?.containerID !== probedContainerID) return;
     this.#dispatch({ type: "probed", name, kind, ok, output });
   }
 
@@ -315,29 +315,29 @@ export class PodWorker {
   }
 
   #volumesChanged(): void {
-    if (this.#state.sandbox === "ready") this.#refresh();
+    if (this.#state.sandbox === "ready") this.#refreshVolumes();
     else this.#areVolumesStale = true;
   }
 
   /** Refreshes one after the other, since two at once would disturb each other's files. */
-  #refresh(): void {
+  #refreshVolumes(): void {
     this.#refreshing = this.#track(this.#refreshing.then(() => this.#refreshOnce()));
   }
 
   async #refreshOnce(): Promise<void> {
     if (this.#isStopping) return;
     try {
-      this.#refreshAt(await this.runtime.refreshVolumes(this.#pod));
+      this.#scheduleRefresh(await this.runtime.refreshVolumes(this.#pod));
     } catch {
-      this.#refreshAt(this.#host.options.clock.now() + REFRESH_RETRY_MS);
+      this.#scheduleRefresh(this.#host.options.clock.now() + REFRESH_RETRY_MS);
     }
   }
 
-  #refreshAt(at: number): void {
+  #scheduleRefresh(at: number): void {
     this.#cancelRefresh?.();
     if (at === Number.POSITIVE_INFINITY || this.#isStopping) return;
     const { clock } = this.#host.options;
-    this.#cancelRefresh = clock.after(Math.max(0, at - clock.now()), () => this.#refresh());
+    this.#cancelRefresh = clock.after(Math.max(0, at - clock.now()), () => this.#refreshVolumes());
   }
 }
 

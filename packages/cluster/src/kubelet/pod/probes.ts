@@ -20,7 +20,7 @@ const initialProbe = (kind: ProbeKind, probe: Probe, now: number): ProbeState =>
   passed: kind === "liveness",
   successes: 0,
   failures: 0,
-  eager: 0,
+  eagerAttempts: 0,
 });
 
 /** Whether a probe should run now: the startup probe until it passes, the others only after that. */
@@ -53,20 +53,20 @@ export function afterProbe(
     passed,
     successes,
     failures,
-    eager: Number.POSITIVE_INFINITY,
+    eagerAttempts: Number.POSITIVE_INFINITY,
   };
 }
 
-const isEager = (kind: ProbeKind, probe: Probe, { eager, passed }: ProbeState): boolean =>
-  kind !== "liveness" && !passed && eagerDelay(eager) < periodMs(probe);
+const isEager = (kind: ProbeKind, probe: Probe, { eagerAttempts, passed }: ProbeState): boolean =>
+  kind !== "liveness" && !passed && eagerDelay(eagerAttempts) < periodMs(probe);
 
-const eagerDelay = (eager: number) => FIRST_EAGER_MS * 2 ** eager;
+const eagerDelay = (eagerAttempts: number) => FIRST_EAGER_MS * 2 ** eagerAttempts;
 
 const retryEagerly = (probe: Probe, state: ProbeState, now: number): ProbeState => ({
   ...state,
   inFlight: false,
-  eager: state.eager + 1,
-  nextAt: now + Math.min(eagerDelay(state.eager), periodMs(probe)),
+  eagerAttempts: state.eagerAttempts + 1,
+  nextAt: now + Math.min(eagerDelay(state.eagerAttempts), periodMs(probe)),
 });
 
 /** Whether the container must be ended because of the last result. */

@@ -50,13 +50,13 @@ export function restoreState(
 const restoredRun = ({ record, ended }: FoundRun, timing: BackoffTiming, now: number): Partial<ContainerState> => {
   const { containerID, attempt, startedAt } = record;
   if (ended === undefined) return { phase: "running", attempt, containerID, startedAt };
-  const crash = afterExit(undefined, ended.at - startedAt, timing);
+  const restartBackoff = afterExit(undefined, ended.at - startedAt, timing);
   return {
     phase: "terminated",
     attempt,
     containerID,
     startedAt,
-    crash,
+    restartBackoff,
     retryAt: now,
     ended: terminationOf(record, ended),
   };

@@ -37,7 +37,7 @@ export interface ProbeState {
   readonly successes: number;
   readonly failures: number;
   /** The number of quick attempts during the first period. Their failures don't count. */
-  readonly eager: number;
+  readonly eagerAttempts: number;
 }
 
 export interface ContainerState {
@@ -50,12 +50,13 @@ export interface ContainerState {
   readonly startedAt?: number;
   readonly ended?: Termination;
   readonly last?: Termination;
-  /** The back-off of restarts; undefined until the container first ends. `pull` is that of failed starts. */
-  readonly crash?: Backoff;
-  readonly pull?: Backoff;
+  /** Undefined until the container first ends. */
+  readonly restartBackoff?: Backoff;
+  /** The back-off of failed starts, such as a failed image pull. */
+  readonly startBackoff?: Backoff;
   readonly retryAt?: number;
   /** When the status will show the back-off. Undefined once it does. */
-  readonly announceAt?: number;
+  readonly showBackoffAt?: number;
   readonly probes: Readonly<Partial<Record<ProbeKind, ProbeState>>>;
   /** Why the container must be ended although the pod continues. */
   readonly killReason?: "liveness" | "startup" | "postStart";

@@ -55,15 +55,15 @@ export type StartResult =
 /** Starts the process and waits for the shim's handshake. */
 export async function spawnContainer(launch: Launch, options: SpawnOptions): Promise<StartResult> {
   const log = openSync(options.log, "a", 0o640);
-  const record = openSync(options.exitRecord, "w", 0o640);
+  const exitRecord = openSync(options.exitRecord, "w", 0o640);
   try {
     const { file, args, env, cwd } = launch;
     const stdin = options.hasStdin ? "pipe" : "ignore";
-    const child = spawn(file, args, { env, cwd, detached: true, stdio: [stdin, log, log, "pipe", record] });
+    const child = spawn(file, args, { env, cwd, detached: true, stdio: [stdin, log, log, "pipe", exitRecord] });
     return await handshake(child, options);
   } finally {
     closeSync(log);
-    closeSync(record);
+    closeSync(exitRecord);
   }
 }
 
@@ -72,7 +72,7 @@ async function handshake(child: ChildProcess, options: SpawnOptions): Promise<St
   const exit = exitOf(child);
   const cancel = clock.after(limitMs, () => child.pid !== undefined && signal(-child.pid, "SIGKILL"));
   const channel = child.stdio[3] as Duplex;
-  const output = await readAll(channel, child);
+  const output = await readHandshake(channel, child);
   cancel();
   if (child.pid === undefined || !isHandshakeOk(output)) {
     if (child.pid !== undefined) await exit.then(() => killAllProcesses(containerID));
@@ -96,7 +96,7 @@ const isHandshakeOk = (output: string): boolean => output === "ok\n" || output.e
 
 const MAX_HANDSHAKE_BYTES = 64 * 1024;
 
-function readAll(stream: Readable, child: ChildProcess): Promise<string> {
+function readHandshake(stream: Readable, child: ChildProcess): Promise<string> {
   return new Promise((resolve) => {
     let text = "";
     stream.setEncoding("utf8");
@@ -155,23 +155,23 @@ function containerProcess(
   // If there is a PID namespace, the kernel ends all its processes together with the first one. Otherwise, search for
   // processes that outlive the shim or left its group.
   // unshare(1) waits for the shim as its child.
-  const below = programNameOf(identity.pid) === "unshare" ? treeOf(identity.pid)[1] : undefined;
-  const first = below && identityOf(below.pid);
+  const shimStat = programNameOf(identity.pid) === "unshare" ? treeOf(identity.pid)[1] : undefined;
+  const namespacedShim = shimStat && identityOf(shimStat.pid);
   const kill = (): void => signalGroup(identity, "SIGKILL");
   const ending = new AbortController();
   return {
     identity,
     ended: ending.signal,
-    exit: exit.then(async (how) => {
+    exit: exit.then(async (result) => {
       ending.abort();
       kill();
       // unshare(1) can end before the namespace does. Wait for the namespace too, since ports and files must be free
       // when the exit is reported.
-      await (first === undefined ? killAllProcesses(containerID) : endOf(first, clock));
-      return how;
+      await (namespacedShim === undefined ? killAllProcesses(containerID) : waitForEnd(namespacedShim, clock));
+      return result;
     }),
     terminate: (hasTty) => {
-      const shim = first ?? identity;
+      const shim = namespacedShim ?? identity;
       if (!isAlive(shim)) return;
       signal(hasTty ? -foregroundGroup(identity.pid) : shim.pid, "SIGTERM");
     },
@@ -183,7 +183,7 @@ function containerProcess(
 const END_LIMIT_MS = 2000;
 const END_POLL_MS = 5;
 
-function endOf(process: ProcessIdentity, clock: Clock): Promise<void> {
+function waitForEnd(process: ProcessIdentity, clock: Clock): Promise<void> {
   return new Promise((resolve) => {
     const check = (waitedMs: number): void => {
       if (waitedMs >= END_LIMIT_MS || !isAlive(process)) resolve();

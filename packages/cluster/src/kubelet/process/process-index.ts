@@ -16,15 +16,15 @@ interface KnownProcess {
   /** Distinguishes a container's process from a later one with the same pid. */
   readonly startTicks: string | undefined;
   /** Whether two refreshes saw it outside any container. A new process may still exec a container's program. */
-  readonly isSettled: boolean;
+  readonly isConfirmedOutside: boolean;
 }
 
 type Processes = Pick<typeof proc, "allPids" | "containerIdOf" | "newestPid" | "pidsBelow" | "statOf">;
 
 export class ContainerProcessIndex {
   readonly #processes: Processes;
-  #known = new Map<number, KnownProcess>();
-  #newest: number | undefined;
+  #byPid = new Map<number, KnownProcess>();
+  #newestPid: number | undefined;
 
   constructor(processes: Processes = proc) {
     this.#processes = processes;
@@ -34,11 +34,13 @@ export class ContainerProcessIndex {
   refresh(): boolean {
     const { allPids, newestPid } = this.#processes;
     const newest = newestPid();
-    const isSettled = [...this.#known.values()].every((each) => each.isSettled || each.containerID !== undefined);
-    if (newest !== undefined && newest === this.#newest && isSettled) return false;
-    this.#newest = newest;
-    const before = this.#known;
-    this.#known = new Map(
+    const isAllClassified = [...this.#byPid.values()].every(
+      (each) => each.isConfirmedOutside || each.containerID !== undefined,
+    );
+    if (newest !== undefined && newest === this.#newestPid && isAllClassified) return false;
+    this.#newestPid = newest;
+    const before = this.#byPid;
+    this.#byPid = new Map(
       allPids().map((pid) => {
         const old = before.get(pid);
         return [
@@ -52,20 +54,20 @@ export class ContainerProcessIndex {
     return true;
   }
 
-  #isUnchanged(pid: number, { containerID, startTicks, isSettled }: KnownProcess): boolean {
-    return containerID === undefined ? isSettled : this.#processes.statOf(pid)?.startTicks === startTicks;
+  #isUnchanged(pid: number, { containerID, startTicks, isConfirmedOutside }: KnownProcess): boolean {
+    return containerID === undefined ? isConfirmedOutside : this.#processes.statOf(pid)?.startTicks === startTicks;
   }
 
-  #inspect(pid: number, isSettled: boolean): KnownProcess {
+  #inspect(pid: number, isConfirmedOutside: boolean): KnownProcess {
     const containerID = this.#processes.containerIdOf(pid);
     const startTicks = containerID === undefined ? undefined : this.#processes.statOf(pid)?.startTicks;
-    return { containerID, startTicks, isSettled };
+    return { containerID, startTicks, isConfirmedOutside };
   }
 
   /** The pids of the container, as of the last refresh. */
-  of({ containerID, process }: TrackedContainer): number[] {
-    const bare = proc.bareID(containerID);
-    const marked = [...this.#known].flatMap(([pid, owner]) => (owner.containerID === bare ? [pid] : []));
-    return [...new Set([...this.#processes.pidsBelow(process.identity.pid), ...marked])];
+  pidsOf({ containerID, process }: TrackedContainer): number[] {
+    const bareID = proc.bareID(containerID);
+    const pidsWithVariable = [...this.#byPid].flatMap(([pid, owner]) => (owner.containerID === bareID ? [pid] : []));
+    return [...new Set([...this.#processes.pidsBelow(process.identity.pid), ...pidsWithVariable])];
   }
 }

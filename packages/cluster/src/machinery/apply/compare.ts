@@ -12,40 +12,40 @@ export interface Difference {
 }
 
 /** The fields that an applied configuration names. A map that has fields is not a member itself; a list item is. */
-export const fieldsOf = (value: unknown, schema: MergeSchema): FieldSet => describe(value, schema, false);
+export const fieldsOf = (value: unknown, schema: MergeSchema): FieldSet => fieldSetOf(value, schema, false);
 
 /** Every object of a kind has these parts, so no write counts as adding them. */
-const structs = new Set(["metadata", "spec", "status", "template", "strategy", "updateStrategy", "jobTemplate"]);
+const fixedStructs = new Set(["metadata", "spec", "status", "template", "strategy", "updateStrategy", "jobTemplate"]);
 
 /**
- * With `includesContainers`, a map that has fields counts as a field itself. Adding or removing a value affects the maps
+ * With `includesParents`, a map that has fields counts as a field itself. Adding or removing a value affects the maps
  * in it too, whereas an applied configuration owns only the leaves that it names.
  */
-function describe(value: unknown, schema: MergeSchema, includesContainers: boolean): FieldSet {
+function fieldSetOf(value: unknown, schema: MergeSchema, includesParents: boolean): FieldSet {
   const children: Record<string, FieldSet> = {};
   if (isObject(value) && !schema.isAtomic)
     for (const key in value)
       if (value[key] !== undefined)
-        children[fieldElement(key)] = describeField(value[key], fieldOf(schema, key), key, includesContainers);
+        children[fieldElement(key)] = fieldSetOfField(value[key], fieldOf(schema, key), key, includesParents);
   if (Array.isArray(value) && isAssociative(schema.list))
-    describeItems(value, schema.list, children, includesContainers);
-  return node(includesContainers, children) ?? noFields;
+    addItemFieldSets(value, schema.list, children, includesParents);
+  return node(includesParents, children) ?? noFields;
 }
 
-function describeField(value: unknown, schema: MergeSchema, key: string, includesContainers: boolean): FieldSet {
-  if (!includesContainers || !structs.has(key) || !isObject(value)) return describe(value, schema, includesContainers);
-  const { ".": _, ...rest } = describe(value, schema, true);
+function fieldSetOfField(value: unknown, schema: MergeSchema, key: string, includesParents: boolean): FieldSet {
+  if (!includesParents || !fixedStructs.has(key) || !isObject(value)) return fieldSetOf(value, schema, includesParents);
+  const { ".": _, ...rest } = fieldSetOf(value, schema, true);
   return rest;
 }
 
-function describeItems(
+function addItemFieldSets(
   items: readonly unknown[],
   list: ListMergeSchema,
   children: Record<string, FieldSet>,
-  includesContainers: boolean,
+  includesParents: boolean,
 ): void {
   for (const item of items) {
-    const { ".": _, ...inner } = list.isSet ? noFields : describe(item, list.item ?? {}, includesContainers);
+    const { ".": _, ...inner } = list.isSet ? noFields : fieldSetOf(item, list.item ?? {}, includesParents);
     children[itemElement(list, item)] = node(true, inner) as FieldSet;
   }
 }
@@ -64,8 +64,8 @@ export function differenceOf(before: JsonObject, after: JsonObject, schema: Merg
 
 function compareValues(before: unknown, after: unknown, schema: MergeSchema, key = ""): PartialDifference {
   if (before === after) return {};
-  if (before === undefined) return { added: describeField(after, schema, key, true) };
-  if (after === undefined) return { removed: describeField(before, schema, key, true) };
+  if (before === undefined) return { added: fieldSetOfField(after, schema, key, true) };
+  if (after === undefined) return { removed: fieldSetOfField(before, schema, key, true) };
   if (isObject(before) && isObject(after) && !schema.isAtomic) return compareMaps(before, after, schema);
   if (Array.isArray(before) && Array.isArray(after) && isAssociative(schema.list))
     return compareLists(before, after, schema.list);

@@ -23,7 +23,7 @@ export interface UpdateSource {
 }
 
 /**
- * Sets the draft's managedFields according to how `asked` differs from `old`. `asked` is the draft without what the
+ * Sets the draft's managedFields according to how `requested` differs from `old`. `requested` is the draft without what the
  * server itself adds, such as a pod's tolerations: as in Kubernetes, nobody owns that.
  */
 export function trackUpdate(
@@ -31,20 +31,20 @@ export function trackUpdate(
   old: ApiObject | undefined,
   draft: ApiObject,
   author: UpdateSource,
-  asked = draft,
+  requested = draft,
 ): void {
   const { manager, subresource, now } = author;
   const { added, modified, removed } = differenceOf(
     old ? ownableFields(resource, old, subresource) : {},
-    ownableFields(resource, asked, subresource),
+    ownableFields(resource, requested, subresource),
     resource.mergeSchema,
   );
   const owner = ownerOf(manager, "Update", apiVersionOf(resource), subresource);
   const before = startingEntries(old, draft);
   const written = union(added, modified);
-  const own = subtract(union(fieldsOwnedBy(before, owner), written), removed);
+  const ownedFields = subtract(union(fieldsOwnedBy(before, owner), written), removed);
   const others = takeFromOthers(before, owner, union(modified, removed));
-  setEntries(draft, withFields(others, owner, own, timestamp(now)));
+  setEntries(draft, withFields(others, owner, ownedFields, timestamp(now)));
 }
 
 /** A writer may send managedFields itself, as kubectl does to hand fields over. `[{}]` clears them. */

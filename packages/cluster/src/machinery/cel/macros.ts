@@ -1,6 +1,7 @@
 /**
  * CEL's loops with two variables, such as `labels.all(name, value, name != value)`, and its macros for optional values.
- * For a list, the first variable is the index.
+ * For a list, the first variable is the index. A macro gets its arguments as syntax trees. The library calls its
+ * `typeCheck` first, which creates a scope for each variable; `evaluate` then reuses those scopes for every item.
  */
 import { type Environment, Optional } from "@marcbachmann/cel-js";
 import { charge } from "./budget.ts";
@@ -8,10 +9,10 @@ import { keysCost } from "./costs.ts";
 import { isSame } from "./equal.ts";
 import { ITERATION_COST } from "./meter.ts";
 
-interface Context {
-  forkWithVariable(name: string, type: unknown): Context;
-  reuse(parent: Context): Context;
-  setIterValue(value: unknown, evaluator: Evaluator): Context;
+interface Scope {
+  forkWithVariable(name: string, type: unknown): Scope;
+  reuse(parent: Scope): Scope;
+  setIterValue(value: unknown, evaluator: Evaluator): Scope;
 }
 
 interface Type {
@@ -21,58 +22,58 @@ interface Type {
 }
 
 interface Checker {
-  check(node: unknown, context: Context): Type;
+  check(node: unknown, scope: Scope): Type;
   getType(name: string): Type;
 }
 
 interface Evaluator {
-  run(node: unknown, context: Context): unknown;
+  run(node: unknown, scope: Scope): unknown;
 }
 
 /** What the CEL library gives to a macro while it parses the call. */
-interface Call {
+interface MacroCall {
   readonly args: readonly { readonly op: string; readonly args: unknown }[];
   readonly receiver: unknown;
 }
 
-function nameOf(node: Call["args"][number] | undefined): string {
+function variableNameOf(node: MacroCall["args"][number] | undefined): string {
   if (node?.op === "id" && typeof node.args === "string") return node.args;
   throw new SyntaxError("argument must be a simple name");
 }
 
-/** Evaluates an argument of the macro for one item. */
-type EvaluateArgument = (argument: number) => unknown;
-/** Runs the loop's body for each item, until `visit` returns true. */
-type ForEachItem = (visit: (call: EvaluateArgument, key: unknown) => boolean | undefined) => void;
+/** Evaluates a body for the current item. The bodies are the macro's arguments after the two variable names. */
+type EvaluateBody = (bodyIndex: number) => unknown;
+/** Calls `onItem` for each item of the list or map, until it returns true. */
+type ForEachItem = (onItem: (evaluateBody: EvaluateBody, key: unknown) => boolean | undefined) => void;
+type ComputeResult = (forEachItem: ForEachItem, bodyCount: number) => unknown;
 
-/** `bodies` are the arguments after the two names. */
-const loop = (returned: string, run: (each: ForEachItem, bodies: number) => unknown) => (call: Call) => {
-  const [first, second, ...bodies] = call.args;
-  const names = [nameOf(first), nameOf(second)] as const;
-  let keys: Context;
-  let values: Context;
+const loopMacro = (resultType: string, computeResult: ComputeResult) => (call: MacroCall) => {
+  const [keyVariable, valueVariable, ...bodies] = call.args;
+  const [keyName, valueName] = [variableNameOf(keyVariable), variableNameOf(valueVariable)];
+  let keyScope: Scope;
+  let valueScope: Scope;
   return {
     receiver: call.receiver,
     bodies,
-    typeCheck(checker: Checker, _: unknown, context: Context): Type {
-      const { kind, keyType, valueType } = checker.check(call.receiver, context);
+    typeCheck(checker: Checker, _: unknown, scope: Scope): Type {
+      const { kind, keyType, valueType } = checker.check(call.receiver, scope);
       const dyn = checker.getType("dyn");
-      keys = context.forkWithVariable(names[0], kind === "list" ? checker.getType("int") : (keyType ?? dyn));
-      values = keys.forkWithVariable(names[1], valueType ?? dyn);
-      for (const body of bodies) checker.check(body, values);
-      return checker.getType(returned);
+      keyScope = scope.forkWithVariable(keyName, kind === "list" ? checker.getType("int") : (keyType ?? dyn));
+      valueScope = keyScope.forkWithVariable(valueName, valueType ?? dyn);
+      for (const body of bodies) checker.check(body, valueScope);
+      return checker.getType(resultType);
     },
-    evaluate(evaluator: Evaluator, _: unknown, context: Context): unknown {
-      const items = entriesOf(evaluator.run(call.receiver, context));
-      const visitAll: ForEachItem = (visit) => {
+    evaluate(evaluator: Evaluator, _: unknown, scope: Scope): unknown {
+      const items = entriesOf(evaluator.run(call.receiver, scope));
+      const forEachItem: ForEachItem = (onItem) => {
         for (const [key, value] of items) {
           charge(ITERATION_COST);
-          const outer = keys.reuse(context).setIterValue(key, evaluator);
-          const inner = values.reuse(outer).setIterValue(value, evaluator);
-          if (visit((argument) => evaluator.run(bodies[argument], inner), key) === true) return;
+          const withKey = keyScope.reuse(scope).setIterValue(key, evaluator);
+          const withKeyAndValue = valueScope.reuse(withKey).setIterValue(value, evaluator);
+          if (onItem((bodyIndex) => evaluator.run(bodies[bodyIndex], withKeyAndValue), key) === true) return;
         }
       };
-      return run(visitAll, bodies.length);
+      return computeResult(forEachItem, bodies.length);
     },
   };
 };
@@ -87,13 +88,13 @@ function* entriesOf(items: unknown): Generator<readonly [unknown, unknown]> {
   } else throw new TypeError("only a list or a map can be gone through");
 }
 
-/** Whether `isWanted` holds for some item. An error only counts if no other item decides. */
-function some(each: ForEachItem, isWanted: (call: EvaluateArgument) => boolean): boolean {
+/** Whether `predicate` holds for some item. An error only counts if no other item decides. */
+function someItem(forEachItem: ForEachItem, predicate: (evaluateBody: EvaluateBody) => boolean): boolean {
   let failure: { readonly error: unknown } | undefined;
   let isFound = false;
-  each((call) => {
+  forEachItem((evaluateBody) => {
     try {
-      isFound = isWanted(call);
+      isFound = predicate(evaluateBody);
     } catch (error) {
       failure ??= { error };
     }
@@ -103,77 +104,84 @@ function some(each: ForEachItem, isWanted: (call: EvaluateArgument) => boolean):
   return isFound;
 }
 
-const isOne = (each: ForEachItem): boolean => {
+const existsOne = (forEachItem: ForEachItem): boolean => {
   let count = 0;
-  each((call) => {
-    count += Number(call(0) === true);
+  forEachItem((evaluateBody) => {
+    count += Number(evaluateBody(0) === true);
     return undefined;
   });
   return count === 1;
 };
 
-/** With two bodies, the first one decides whether the item is taken. */
-const transform = <T>(each: ForEachItem, bodies: number, take: (value: unknown, key: unknown) => T): void =>
-  each((call, key) => {
-    if (bodies === 1 || call(0) === true) take(call(bodies - 1), key);
+/** With two bodies, the first is a filter. The last body computes the value to collect. */
+const forEachTransformed = <T>(
+  forEachItem: ForEachItem,
+  bodyCount: number,
+  collect: (value: unknown, key: unknown) => T,
+): void =>
+  forEachItem((evaluateBody, key) => {
+    if (bodyCount === 1 || evaluateBody(0) === true) collect(evaluateBody(bodyCount - 1), key);
     return undefined;
   });
 
-function toList(each: ForEachItem, bodies: number): unknown[] {
+function transformList(forEachItem: ForEachItem, bodyCount: number): unknown[] {
   const list: unknown[] = [];
-  transform(each, bodies, (value) => list.push(value));
+  forEachTransformed(forEachItem, bodyCount, (value) => list.push(value));
   return list;
 }
 
-function toMap(each: ForEachItem, bodies: number): object {
+function transformMap(forEachItem: ForEachItem, bodyCount: number): object {
   const entries: [string, unknown][] = [];
-  transform(each, bodies, (value, key) => entries.push([String(key), value]));
+  forEachTransformed(forEachItem, bodyCount, (value, key) => entries.push([String(key), value]));
   return Object.fromEntries(entries);
 }
 
 /** Each item becomes a map with one entry. */
-function mergeMaps(each: ForEachItem, bodies: number): object {
+function transformMapEntry(forEachItem: ForEachItem, bodyCount: number): object {
   const entries = new Map<string, unknown>();
-  transform(each, bodies, (value) => {
-    for (const [key, inner] of entriesOf(value)) {
+  forEachTransformed(forEachItem, bodyCount, (value) => {
+    for (const [key, entryValue] of entriesOf(value)) {
       charge(1);
       if (entries.has(String(key))) throw new TypeError(`insert failed: key '${key}' already exists`);
-      entries.set(String(key), inner);
+      entries.set(String(key), entryValue);
     }
   });
   return Object.fromEntries(entries);
 }
 
+const all = (forEachItem: ForEachItem) => !someItem(forEachItem, (evaluateBody) => evaluateBody(0) === false);
+const exists = (forEachItem: ForEachItem) => someItem(forEachItem, (evaluateBody) => evaluateBody(0) === true);
+
 const loops = [
-  ["all", 1, "bool", (each: ForEachItem) => !some(each, (call) => call(0) === false)],
-  ["exists", 1, "bool", (each: ForEachItem) => some(each, (call) => call(0) === true)],
-  ["exists_one", 1, "bool", isOne],
-  ["existsOne", 1, "bool", isOne],
-  ["transformList", 1, "list<dyn>", toList],
-  ["transformList", 2, "list<dyn>", toList],
-  ["transformMap", 1, "map<dyn, dyn>", toMap],
-  ["transformMap", 2, "map<dyn, dyn>", toMap],
-  ["transformMapEntry", 1, "map<dyn, dyn>", mergeMaps],
-  ["transformMapEntry", 2, "map<dyn, dyn>", mergeMaps],
-] as const;
+  { name: "all", bodyCounts: [1], resultType: "bool", computeResult: all },
+  { name: "exists", bodyCounts: [1], resultType: "bool", computeResult: exists },
+  { name: "exists_one", bodyCounts: [1], resultType: "bool", computeResult: existsOne },
+  { name: "existsOne", bodyCounts: [1], resultType: "bool", computeResult: existsOne },
+  { name: "transformList", bodyCounts: [1, 2], resultType: "list<dyn>", computeResult: transformList },
+  { name: "transformMap", bodyCounts: [1, 2], resultType: "map<dyn, dyn>", computeResult: transformMap },
+  { name: "transformMapEntry", bodyCounts: [1, 2], resultType: "map<dyn, dyn>", computeResult: transformMapEntry },
+];
 
 /** `optMap` and `optFlatMap`: the body runs with the value, if there is one. */
-const mapOptional = (wrap: (value: unknown) => unknown) => (call: Call) => {
-  const [first, body] = call.args;
-  const name = nameOf(first);
-  let inner: Context;
+const mapOptional = (wrap: (value: unknown) => unknown) => (call: MacroCall) => {
+  const [variable, body] = call.args;
+  const name = variableNameOf(variable);
+  let valueScope: Scope;
   return {
     receiver: call.receiver,
     body,
-    typeCheck(checker: Checker, _: unknown, context: Context): Type {
-      inner = context.forkWithVariable(name, checker.check(call.receiver, context).valueType ?? checker.getType("dyn"));
-      checker.check(body, inner);
+    typeCheck(checker: Checker, _: unknown, scope: Scope): Type {
+      valueScope = scope.forkWithVariable(
+        name,
+        checker.check(call.receiver, scope).valueType ?? checker.getType("dyn"),
+      );
+      checker.check(body, valueScope);
       return checker.getType("optional");
     },
-    evaluate(evaluator: Evaluator, _: unknown, context: Context): unknown {
-      const optional = evaluator.run(call.receiver, context) as Optional;
+    evaluate(evaluator: Evaluator, _: unknown, scope: Scope): unknown {
+      const optional = evaluator.run(call.receiver, scope) as Optional;
       if (!optional.hasValue()) return optional;
-      return wrap(evaluator.run(body, inner.reuse(context).setIterValue(optional.value(), evaluator)));
+      return wrap(evaluator.run(body, valueScope.reuse(scope).setIterValue(optional.value(), evaluator)));
     },
   };
 };
@@ -184,10 +192,11 @@ function isZero(value: unknown): boolean {
 }
 
 export function addMacros(environment: Environment): Environment {
-  for (const [name, bodies, returned, run] of loops) {
-    const parameters = Array.from({ length: bodies + 2 }, () => "ast").join(", ");
-    environment.registerFunction(`list.${name}(${parameters}): ${returned}`, loop(returned, run));
-  }
+  for (const { name, bodyCounts, resultType, computeResult } of loops)
+    for (const bodyCount of bodyCounts) {
+      const parameters = Array.from({ length: bodyCount + 2 }, () => "ast").join(", ");
+      environment.registerFunction(`list.${name}(${parameters}): ${resultType}`, loopMacro(resultType, computeResult));
+    }
   return environment
     .registerOperator("optional<dyn> == optional<dyn>", (a: Optional, b: Optional) =>
       a.hasValue() && b.hasValue() ? isSame(a.value(), b.value()) : a.hasValue() === b.hasValue(),

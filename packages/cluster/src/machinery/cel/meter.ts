@@ -10,6 +10,7 @@ import { replacements } from "./replacements.ts";
 
 // These functions take named arguments rather than `...args`: expressions spend most of their time here.
 type Evaluate = (this: unknown, evaluator: unknown, node: unknown, context: unknown) => unknown;
+/** Implements an operator, whose operands are `a` and `b`, or a function, whose arguments are the list `a`. */
 type Handle = (a: unknown, b?: unknown, c?: unknown, d?: unknown) => unknown;
 
 /** A node of the library's syntax tree, after type checking. */
@@ -31,27 +32,27 @@ export const ITERATION_COST = 3;
 /** Makes every node of the tree charge its cost. */
 export function addMeter(root: unknown): void {
   const seen = new Set<unknown>();
-  const waiting = [root];
-  while (waiting.length > 0) {
-    const value = waiting.pop();
+  const stack = [root];
+  while (stack.length > 0) {
+    const value = stack.pop();
     if (typeof value !== "object" || value === null || seen.has(value)) continue;
     seen.add(value);
-    if (Array.isArray(value)) for (const item of value) waiting.push(item);
+    if (Array.isArray(value)) for (const item of value) stack.push(item);
     else if (isNode(value)) {
       meterNode(value);
-      waiting.push(value.args, value.meta.alternate, value.meta.macro);
-    } else if (Object.getPrototypeOf(value) === Object.prototype) waiting.push(...partsOf(value));
+      stack.push(value.args, value.meta.alternate, value.meta.macro);
+    } else if (Object.getPrototypeOf(value) === Object.prototype) stack.push(...childNodesOf(value));
   }
 }
 
 /** The nodes of a macro or of a loop. Each step of a loop is charged as an iteration. */
-function partsOf(value: object): unknown[] {
+function childNodesOf(value: object): unknown[] {
   if ("iterVarName" in value && "step" in value && "iterable" in value) {
     chargeOnEvaluate(value.step as Node, ITERATION_COST);
     chargeForKeys(value.iterable as Node);
   }
   return Object.values(value).filter(
-    (part) => typeof part === "object" && part !== null && (Array.isArray(part) || isNode(part)),
+    (child) => typeof child === "object" && child !== null && (Array.isArray(child) || isNode(child)),
   );
 }
 
@@ -71,16 +72,16 @@ function meterNode(node: Node): void {
 
 function chargeOnEvaluate(node: Node, cost: number): void {
   const { evaluate } = node.meta;
-  node.setMeta("evaluate", function (this: unknown, evaluator: unknown, inner: unknown, context: unknown) {
+  node.setMeta("evaluate", function (this: unknown, evaluator: unknown, evaluatedNode: unknown, context: unknown) {
     charge(cost);
-    return evaluate.call(this, evaluator, inner, context);
+    return evaluate.call(this, evaluator, evaluatedNode, context);
   });
 }
 
 function chargeForKeys(node: Node): void {
   const { evaluate } = node.meta;
-  node.setMeta("evaluate", function (this: unknown, evaluator: unknown, inner: unknown, context: unknown) {
-    const value = evaluate.call(this, evaluator, inner, context);
+  node.setMeta("evaluate", function (this: unknown, evaluator: unknown, evaluatedNode: unknown, context: unknown) {
+    const value = evaluate.call(this, evaluator, evaluatedNode, context);
     charge(keysCost(value));
     return value;
   });
@@ -88,10 +89,10 @@ function chargeForKeys(node: Node): void {
 
 function meteredCall(name: string, handle: Handle): Handle {
   const costOf = Object.hasOwn(callCosts, name) ? callCosts[name] : undefined;
-  const replaced = Object.hasOwn(replacements, name) ? replacements[name] : undefined;
+  const replacement = Object.hasOwn(replacements, name) ? replacements[name] : undefined;
   return (values, b, c, d) => {
     const args = values as unknown[];
     charge(costOf?.(args) ?? 1);
-    return replaced?.(args) ?? handle(values, b, c, d);
+    return replacement?.(args) ?? handle(values, b, c, d);
   };
 }

@@ -14,18 +14,21 @@ const any: FieldSchema = { type: "any" };
 /** Each problem is described as cel-go does, with its place in the expression. Throws if the expression is invalid. */
 export function undefinedFields(expression: string, variables: VariableTypes): string[] {
   const problems: string[] = [];
-  const report = (offset: number, what: string) => void problems.push(`ERROR: ${located(expression, offset)(what)}`);
+  const report = (offset: number, message: string) =>
+    void problems.push(`ERROR: ${messageAt(expression, offset)(message)}`);
   typeOf(compile(expression).ast, variables, report);
   return problems;
 }
 
-type ReportField = (offset: number, what: string) => void;
+type ReportField = (offset: number, message: string) => void;
 
 function typeOf(node: ASTNode, variables: VariableTypes, report: ReportField): FieldSchema {
   if (node.op === "id") return Object.hasOwn(variables, node.args) ? (variables[node.args] as FieldSchema) : any;
   if (node.op === "." || node.op === ".?") {
     const [inner, name] = node.args;
-    return fieldOf(typeOf(inner, variables, report), name, (what) => report(node.input.indexOf(".", inner.end), what));
+    return fieldOf(typeOf(inner, variables, report), name, (message) =>
+      report(node.input.indexOf(".", inner.end), message),
+    );
   }
   if (node.op === "[]" || node.op === "[?]") {
     const [inner, key] = node.args;
@@ -37,21 +40,23 @@ function typeOf(node: ASTNode, variables: VariableTypes, report: ReportField): F
   return any;
 }
 
-const loops = ["all", "exists", "exists_one", "filter", "map"];
+const loopMacros = ["all", "exists", "exists_one", "filter", "map"];
 
 /** The first argument of a loop names the variable for the items. Loops with two variables are not checked. */
 function typeOfCall(node: ASTNode & { op: "rcall" }, variables: VariableTypes, report: ReportField): FieldSchema {
   const [name, receiver, args] = node.args;
-  const list = typeOf(receiver, variables, report);
-  const [item] = args;
-  const hasTwo = name !== "map" && args.length > 2;
-  const isLoop = loops.includes(name) && item?.op === "id" && !hasTwo;
-  const inner = isLoop ? { ...variables, [item.args as string]: list.type === "array" ? list.items : any } : variables;
-  for (const part of isLoop ? args.slice(1) : args) typeOf(part, inner, report);
-  return name === "filter" ? list : any;
+  const receiverType = typeOf(receiver, variables, report);
+  const [loopVariable] = args;
+  const hasTwoVariables = name !== "map" && args.length > 2;
+  const isLoop = loopMacros.includes(name) && loopVariable?.op === "id" && !hasTwoVariables;
+  const scope = isLoop
+    ? { ...variables, [loopVariable.args as string]: receiverType.type === "array" ? receiverType.items : any }
+    : variables;
+  for (const argument of isLoop ? args.slice(1) : args) typeOf(argument, scope, report);
+  return name === "filter" ? receiverType : any;
 }
 
-function fieldOf(schema: FieldSchema, name: string, report: (what: string) => void): FieldSchema {
+function fieldOf(schema: FieldSchema, name: string, report: (message: string) => void): FieldSchema {
   if (schema.type === "map") return schema.values;
   if (schema.type !== "struct") return any;
   const field = schema.field(name);
@@ -69,9 +74,10 @@ const nodesIn = (args: unknown): ASTNode[] =>
   isNode(args) ? [args] : Array.isArray(args) ? args.flatMap(nodesIn) : [];
 
 /** Shows the line of the expression, with a caret below the position. */
-const located = (expression: string, offset: number) => {
+const messageAt = (expression: string, offset: number) => {
   const before = expression.slice(0, offset).split("\n");
   const column = before.at(-1)?.length ?? 0;
   const line = expression.split("\n")[before.length - 1];
-  return (what: string) => `<input>:${before.length}:${column + 1}: ${what}\n | ${line}\n | ${".".repeat(column)}^`;
+  return (message: string) =>
+    `<input>:${before.length}:${column + 1}: ${message}\n | ${line}\n | ${".".repeat(column)}^`;
 };

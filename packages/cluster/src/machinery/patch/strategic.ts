@@ -51,9 +51,9 @@ function mergeValue(old: unknown, value: unknown, schema: MergeSchema): unknown 
   if (isObject(value)) return mergeMap(isObject(old) ? old : {}, value, schema);
   if (!Array.isArray(value)) return value;
   const { list } = schema;
-  const present = Array.isArray(old) ? old : [];
-  if (list?.mergeKey) return mergeItems(present, value, list.mergeKey, list);
-  if (list?.isSet) return arrange([...present, ...value.filter(isOutside(present))], present, value);
+  const liveItems = Array.isArray(old) ? old : [];
+  if (list?.mergeKey) return mergeItems(liveItems, value, list.mergeKey, list);
+  if (list?.isSet) return sortMerged([...liveItems, ...value.filter(isNotIn(liveItems))], liveItems, value);
   return withoutDirectives(value);
 }
 
@@ -67,27 +67,27 @@ const withoutDirectives = (list: readonly unknown[]) =>
  * Returns a function that tests whether a value is missing from the list. Text and numbers, the usual items, are looked
  * up in a set.
  */
-function isOutside(list: readonly unknown[]): (value: unknown) => boolean {
-  const known = new Set(list);
-  const others = list.filter((item) => typeof item === "object");
-  return (value) => !known.has(value) && !others.some((item) => jsonEqual(item, value));
+function isNotIn(list: readonly unknown[]): (value: unknown) => boolean {
+  const items = new Set(list);
+  const objectItems = list.filter((item) => typeof item === "object");
+  return (value) => !items.has(value) && !objectItems.some((item) => jsonEqual(item, value));
 }
 
 function mergeItems(
-  present: readonly unknown[],
+  liveItems: readonly unknown[],
   patch: readonly unknown[],
   key: string,
   list: ListMergeSchema,
 ): unknown[] {
   const changes = patch.map((item) => requireObject(item, key));
   const isReplacement = changes.some((item) => item[DIRECTIVE] === "replace");
-  const result = new KeyedList(isReplacement ? [] : present, key);
+  const result = new KeyedList(isReplacement ? [] : liveItems, key);
   for (const change of changes) {
     if (change[DIRECTIVE] === "replace" && change[key] === undefined) continue;
     mergeItem(result, change, key, list.item ?? {});
   }
-  const named = changes.filter((item) => item[DIRECTIVE] !== "delete");
-  return arrange(result.items, isReplacement ? [] : present, named, key);
+  const keptChanges = changes.filter((item) => item[DIRECTIVE] !== "delete");
+  return sortMerged(result.items, isReplacement ? [] : liveItems, keptChanges, key);
 }
 
 /** A list that finds its items by key without a search. */
@@ -126,11 +126,11 @@ function requireObject(item: unknown, key: string): JsonObject {
 }
 
 function mergeItem(list: KeyedList, change: JsonObject, key: string, schema: MergeSchema): void {
-  const wanted = change[key];
-  if (wanted === undefined)
+  const keyValue = change[key];
+  if (keyValue === undefined)
     throw badPatch(`map: ${JSON.stringify(change)} does not contain declared merge key: ${key}`);
   const isGone = change[DIRECTIVE] === "delete";
-  list.set(wanted, isGone ? undefined : mergeMap(list.get(wanted) ?? {}, without(change, DIRECTIVE), schema));
+  list.set(keyValue, isGone ? undefined : mergeMap(list.get(keyValue) ?? {}, without(change, DIRECTIVE), schema));
 }
 
 function without(map: JsonObject, key: string): JsonObject {
@@ -142,35 +142,45 @@ function without(map: JsonObject, key: string): JsonObject {
 function retain(target: JsonObject, kept: unknown): void {
   if (kept === undefined) return;
   if (!Array.isArray(kept)) throw badPatch(`${RETAIN_KEYS} is not a list`);
-  for (const key of Object.keys(target).filter(isOutside(kept))) delete target[key];
+  for (const key of Object.keys(target).filter(isNotIn(kept))) delete target[key];
 }
 
 function removeValues(target: JsonObject, field: string, values: unknown): void {
   const list = target[field];
-  if (Array.isArray(list) && Array.isArray(values)) target[field] = list.filter(isOutside(values));
+  if (Array.isArray(list) && Array.isArray(values)) target[field] = list.filter(isNotIn(values));
 }
 
 /** A `$setElementOrder` directive lists all items that its author knows of. */
 function reorder(target: JsonObject, before: JsonObject, field: string, order: unknown, schema: MergeSchema): void {
   const list = target[field];
   if (!Array.isArray(order) || !Array.isArray(list)) return;
-  const present = before[field];
-  target[field] = arrange(list, Array.isArray(present) ? present : [], order, fieldOf(schema, field).list?.mergeKey);
+  const liveItems = before[field];
+  target[field] = sortMerged(
+    list,
+    Array.isArray(liveItems) ? liveItems : [],
+    order,
+    fieldOf(schema, field).list?.mergeKey,
+  );
 }
 
 /**
  * Puts a merged list into Kubernetes' order. The items in `order` follow it. The others keep their place among those that
- * were `present` before, so they come after new items.
+ * were in `liveItems` before, so they come after new items.
  */
-function arrange(list: unknown[], present: readonly unknown[], order: readonly unknown[], key?: string): unknown[] {
+function sortMerged(
+  list: unknown[],
+  liveItems: readonly unknown[],
+  order: readonly unknown[],
+  key?: string,
+): unknown[] {
   const identity = (item: unknown) => JSON.stringify(key && isObject(item) ? item[key] : item);
-  const rank = firstIndexes(order.map(identity));
-  const known = list
-    .filter((item) => rank.has(identity(item)))
-    .sort((a, b) => rank.get(identity(a))! - rank.get(identity(b))!);
-  const others = list.filter((item) => !rank.has(identity(item)));
-  const index = firstIndexes(present.map(identity));
-  return interleave(others, known, (item) => index.get(identity(item)) ?? -1);
+  const indexesInOrder = firstIndexes(order.map(identity));
+  const ordered = list
+    .filter((item) => indexesInOrder.has(identity(item)))
+    .sort((a, b) => indexesInOrder.get(identity(a))! - indexesInOrder.get(identity(b))!);
+  const others = list.filter((item) => !indexesInOrder.has(identity(item)));
+  const formerIndexes = firstIndexes(liveItems.map(identity));
+  return interleave(others, ordered, (item) => formerIndexes.get(identity(item)) ?? -1);
 }
 
 /** If several items have the same key, such as two ports 53, the first one counts. */

@@ -65,7 +65,7 @@ export function admitNamespace(namespace: ApiObject, context: WriteContext, old?
   if (!old || policyOf("enforce", old).name === name) return;
   const called = namespace.metadata?.name ?? "";
   const groups = new Map<string, string[]>();
-  for (const { metadata, spec } of context.present("pods", called).slice(0, MAX_PODS_NAMED)) {
+  for (const { metadata, spec } of context.listLatest("pods", called).slice(0, MAX_PODS_NAMED)) {
     const reasons = violationsOf(spec, level).map(({ reason }) => reason);
     if (reasons.length === 0) continue;
     const key = reasons.join(", ");

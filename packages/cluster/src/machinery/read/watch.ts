@@ -32,26 +32,26 @@ export function startWatch(
 ): () => void {
   const filter = filterOf(resource, options);
   // Custom resources may have to be converted first. All others are delivered at once.
-  const run = inOrder((error) => listener({ type: "ERROR", error: asStatus(error) }));
+  const enqueue = inOrder((error) => listener({ type: "ERROR", error: asStatus(error) }));
   const deliver = (change: ObjectChange) =>
-    run(() => {
-      const seen = resource.isCustom ? inVersion(versions, resource, change) : change;
-      const message = filter ? view(seen, filter) : seen;
+    enqueue(() => {
+      const converted = resource.isCustom ? convertedChange(versions, resource, change) : change;
+      const message = filter ? filteredChange(converted, filter) : converted;
       if (message) listener({ type: message.type, object: message.object });
     });
   const backlog = missedChanges(storage, resource, options);
   if (backlog) backlog.forEach(deliver);
   else {
-    const present = storage.collection(resource.key).list(options.namespace);
+    const currentObjects = storage.collection(resource.key).list(options.namespace);
     const version = storage.version;
-    run(() => sendInitialEvents(versions.all(resource, present), version, options, filter, listener));
+    enqueue(() => sendInitialEvents(versions.all(resource, currentObjects), version, options, filter, listener));
   }
   const unlisten = storage.listen(resource.key, deliver);
   const bookmark = () => {
     const resourceVersion = String(storage.version); // the changes that follow may have to wait for a conversion
-    run(() => listener({ type: "BOOKMARK", resourceVersion }));
+    enqueue(() => listener({ type: "BOOKMARK", resourceVersion }));
   };
-  const stopBookmarks = options.allowBookmarks ? repeat(clock, bookmark) : () => {};
+  const stopBookmarks = options.allowBookmarks ? scheduleBookmarks(clock, bookmark) : () => {};
   return () => {
     unlisten();
     stopBookmarks();
@@ -61,7 +61,7 @@ export function startWatch(
 const asStatus = (error: Error): StatusError =>
   error instanceof StatusError ? error : new StatusError("InternalError", error.message, undefined, { cause: error });
 
-const inVersion = (
+const convertedChange = (
   versions: VersionConverter,
   resource: ResourceInfo,
   { object, previous, ...rest }: ObjectChange,
@@ -84,7 +84,7 @@ function missedChanges(
   if (sendInitialEvents) return undefined;
   const history = storage.history(resource.key);
   const changes = history.since(version);
-  if (!changes) throw new StatusError("Expired", `too old resource version: ${version} (${history.floor})`);
+  if (!changes) throw new StatusError("Expired", `too old resource version: ${version} (${history.oldestVersion})`);
   return changes;
 }
 
@@ -103,19 +103,19 @@ function sendInitialEvents(
 /**
  * The change as seen through a selector: an object that starts to match is ADDED, one that stops matching is DELETED.
  */
-function view(change: ObjectChange, filter: Filter): Pick<ObjectChange, "type" | "object"> | undefined {
+function filteredChange(change: ObjectChange, filter: Filter): Pick<ObjectChange, "type" | "object"> | undefined {
   const { type, object, previous } = change;
-  const isSeen = type !== "DELETED" && filter(object);
-  const wasSeen = previous !== undefined && filter(previous);
-  if (isSeen) return { type: wasSeen ? "MODIFIED" : "ADDED", object };
-  if (!wasSeen) return undefined;
+  const isMatch = type !== "DELETED" && filter(object);
+  const wasMatch = previous !== undefined && filter(previous);
+  if (isMatch) return { type: wasMatch ? "MODIFIED" : "ADDED", object };
+  if (!wasMatch) return undefined;
   if (type === "DELETED") return { type, object };
   const { resourceVersion } = object.metadata;
   return { type: "DELETED", object: { ...previous, metadata: { ...previous.metadata, resourceVersion } } };
 }
 
 /** From time to time, a watcher without changes is told the current version, so that it can resume from there. */
-function repeat(clock: Clock, bookmark: () => void): () => void {
+function scheduleBookmarks(clock: Clock, bookmark: () => void): () => void {
   let cancel = () => {};
   const schedule = () => {
     cancel = clock.after(BOOKMARK_INTERVAL_MS, () => {

@@ -16,7 +16,7 @@ export interface WriteContext {
   /** The object, including writes that are not durable yet. */
   latest(resource: ResourceKey, namespace: string, name: string): StoredObject | undefined;
   /** The objects of a namespace, including writes that are not durable yet. */
-  present(resource: ResourceKey, namespace: string): readonly StoredObject[];
+  listLatest(resource: ResourceKey, namespace: string): readonly StoredObject[];
   /** The committed objects of a resource in all namespaces. */
   list(resource: ResourceKey): readonly StoredObject[];
   readonly plan: AddressPlan;

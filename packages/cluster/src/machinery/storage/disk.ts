@@ -35,7 +35,7 @@ const LOG_RESERVE_BYTES = 1 << 20;
 const LOW_SPACE_LOG_BYTES = 256 << 10;
 /** How much more is reserved than a snapshot takes now, since the state grows. */
 const SPARE_BYTES = 2 * LOW_SPACE_LOG_BYTES;
-/** If the disk is still full after this many checks, waiting changes are refused. */
+/** If the disk is still full after this many polls, waiting changes are refused. */
 const MAX_POLLS = 6;
 /** The size of the first and the last line of a snapshot. */
 const HEAD_BYTES = 200;
@@ -50,16 +50,16 @@ export class DiskJournal implements Journal {
   readonly #space: DiskSpaceTracker;
   readonly #pollTimer: NodeJS.Timeout;
   readonly #path: string;
-  readonly #minBytes: number;
+  readonly #minLogBytes: number;
   #storage: Storage | undefined;
   /** The version of a record minus its index in the log. */
-  #offset = 0;
+  #versionOffset = 0;
   #loggedBytes = 0;
   #snapshotSize = 0;
   /** The running task that writes a snapshot or reserves room for one. */
   #snapshotTask: Promise<void> | undefined;
   #hasWarned = false;
-  #checksWhileFull = 0;
+  #pollsWhileFull = 0;
   /**
    * The latest rollback of changes that waited for disk space. An append that sees this promise replaced while it waits
    * was rolled back, and is refused.
@@ -69,9 +69,9 @@ export class DiskJournal implements Journal {
   private constructor(wal: Wal, space: DiskSpaceTracker, { dir, snapshotBytes, pollMs }: DiskOptions) {
     this.#wal = wal;
     this.#space = space;
-    this.#pollTimer = setInterval(() => inBackground(() => this.#check()), pollMs).unref();
+    this.#pollTimer = setInterval(() => inBackground(() => this.#pollDiskSpace()), pollMs).unref();
     this.#path = join(dir, "snapshot");
-    this.#minBytes = snapshotBytes;
+    this.#minLogBytes = snapshotBytes;
   }
 
   static async open(options: DiskOptions): Promise<DiskJournal> {
@@ -95,17 +95,18 @@ export class DiskJournal implements Journal {
     throw this.#space.refusal();
   }
 
-  async #check(): Promise<void> {
+  async #pollDiskSpace(): Promise<void> {
     const storage = this.#storage;
-    if (!this.#space.isFull) this.#checksWhileFull = 0;
+    if (!this.#space.isFull) this.#pollsWhileFull = 0;
     // Don't count while a snapshot is being written: it may free room.
-    else if (storage && !this.#snapshotTask && ++this.#checksWhileFull > MAX_POLLS) this.#rollBack(storage);
+    else if (storage && !this.#snapshotTask && ++this.#pollsWhileFull > MAX_POLLS) this.#rollBack(storage);
     // A snapshot that is being written would be counted twice: the space it already takes, and the space it needs.
     if (this.#snapshotTask || !storage) return;
     await this.#space.check().catch(() => {});
     if (this.#snapshotTask) return;
     if (this.#space.isLow && this.#wal.sizeBytes > LOW_SPACE_LOG_BYTES) this.#startSnapshot();
-    else if (this.#space.isFull || Math.abs(this.#space.surplusBytes - SPARE_BYTES) > SPARE_BYTES / 2) this.#reserve();
+    else if (this.#space.isFull || Math.abs(this.#space.surplusBytes - SPARE_BYTES) > SPARE_BYTES / 2)
+      this.#startReserving();
   }
 
   /**
@@ -114,19 +115,19 @@ export class DiskJournal implements Journal {
    * so they are removed with it.
    */
   #rollBack(storage: Storage): void {
-    this.#checksWhileFull = 0;
-    this.#lastRollback = this.#wal.truncateAfter(storage.version - this.#offset);
+    this.#pollsWhileFull = 0;
+    this.#lastRollback = this.#wal.truncateAfter(storage.version - this.#versionOffset);
     this.#lastRollback.catch(() => {});
     storage.rollBack();
-    this.#space.stateBytes = sizeOf(storage);
+    this.#space.stateBytes = snapshotSizeOf(storage);
   }
 
   /** Reserves room for a snapshot of the current state. */
-  #reserve(): void {
+  #startReserving(): void {
     // If there is no snapshot yet, write one now: the next one can then be written over the file that this one
     // replaces.
     if (this.#snapshotSize === 0) this.#startSnapshot();
-    else this.#run(this.#reserveRoom());
+    else this.#setSnapshotTask(this.#reserveRoom());
   }
 
   async #reserveRoom(): Promise<void> {
@@ -153,10 +154,10 @@ export class DiskJournal implements Journal {
       for (const bytes of records) this.#replay(storage, bytes);
       index += records.length;
     }
-    this.#offset = storage.version - this.#wal.lastIndex;
+    this.#versionOffset = storage.version - this.#wal.lastIndex;
     this.#snapshotSize = await sizeOfFile(this.#path);
     this.#space.reservedBytes = await sizeOfFile(`${this.#path}.new`);
-    this.#space.stateBytes = sizeOf(storage);
+    this.#space.stateBytes = snapshotSizeOf(storage);
     this.#storage = storage;
   }
 
@@ -189,7 +190,7 @@ export class DiskJournal implements Journal {
   /** How many bytes must be logged before a snapshot is worthwhile. */
   get #snapshotThreshold(): number {
     if (this.#space.isLow) return LOW_SPACE_LOG_BYTES;
-    return Math.max(Math.min(this.#minBytes, this.#space.eighthOfDiskBytes), LOG_TO_SNAPSHOT * this.#snapshotSize);
+    return Math.max(Math.min(this.#minLogBytes, this.#space.eighthOfDiskBytes), LOG_TO_SNAPSHOT * this.#snapshotSize);
   }
 
   #startSnapshot(): void {
@@ -200,11 +201,11 @@ export class DiskJournal implements Journal {
       },
       (error: Error) => this.#warn(error),
     );
-    this.#run(taken);
+    this.#setSnapshotTask(taken);
   }
 
   /** Only one task at a time may use the snapshot's files. */
-  #run(task: Promise<void>): void {
+  #setSnapshotTask(task: Promise<void>): void {
     this.#snapshotTask = task
       .catch(() => {})
       .finally(() => {
@@ -233,8 +234,8 @@ export class DiskJournal implements Journal {
     // Begin a new segment: only whole segments can be dropped, and never the newest.
     await this.#wal.roll();
     const { version } = storage;
-    this.#snapshotSize = await writeSnapshot(this.#path, version, capture(storage));
-    await this.#wal.dropBefore(version - this.#offset + 1);
+    this.#snapshotSize = await writeSnapshot(this.#path, version, captureEntries(storage));
+    await this.#wal.dropBefore(version - this.#versionOffset + 1);
     await this.#reserveRoom();
   }
 
@@ -253,10 +254,10 @@ const sizeOfFile = (path: string): Promise<number> =>
   );
 
 /** The approximate size of a snapshot. */
-const sizeOf = (storage: Storage): number =>
-  [...capture(storage)].reduce((sum, { resource, json }) => sum + entryBytes(resource, json), HEAD_BYTES);
+const snapshotSizeOf = (storage: Storage): number =>
+  [...captureEntries(storage)].reduce((sum, { resource, json }) => sum + entryBytes(resource, json), HEAD_BYTES);
 
-function capture(storage: Storage): Iterable<SnapshotEntry> {
+function captureEntries(storage: Storage): Iterable<SnapshotEntry> {
   const lists = storage.resources().map((resource) => ({ resource, items: storage.collection(resource).list() }));
   return entriesOf(storage, lists);
 }

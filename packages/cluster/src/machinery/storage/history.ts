@@ -7,20 +7,20 @@ const versionOf = (change: ObjectChange): number => Number(change.object.metadat
 
 /**
  * The latest changes of one resource. Watchers that resume need them, and so do pages that show an older version.
- * Invariant: every change with a version above `floor` is here, in order.
+ * Invariant: every change with a version above `oldestVersion` is here, in order.
  */
 export class History {
   readonly #limit: number;
   #changes: ObjectChange[] = [];
   #oldestVersion: number;
 
-  constructor(limit: number, floor: number) {
+  constructor(limit: number, oldestVersion: number) {
     this.#limit = limit;
-    this.#oldestVersion = floor;
+    this.#oldestVersion = oldestVersion;
   }
 
   /** The oldest version from which a watch can resume. */
-  get floor(): number {
+  get oldestVersion(): number {
     return this.#oldestVersion;
   }
 

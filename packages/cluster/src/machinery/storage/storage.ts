@@ -87,7 +87,7 @@ export class Storage {
   }
 
   /** All objects of a namespace, as the next writer must see them. */
-  present(resource: string, namespace: string): readonly StoredObject[] {
+  listLatest(resource: string, namespace: string): readonly StoredObject[] {
     const committed = this.collection(resource).list(namespace);
     const prefix = pendingKey(resource, namespace, "");
     const uncommitted = [...this.#pending].filter(([key]) => key.startsWith(prefix));

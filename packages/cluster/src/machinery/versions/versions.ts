@@ -33,10 +33,10 @@ export class VersionConverter {
   /** Returns `items` itself if none of them looks different. */
   all(resource: ResourceInfo, items: readonly StoredObject[]): readonly StoredObject[] {
     if (!resource.isCustom) return items;
-    const found = items.map((item) => this.#views.get(item)?.get(resource) ?? this.#read(resource, item));
-    const missing = items.filter((_, index) => found[index] === undefined);
+    const views = items.map((item) => this.#views.get(item)?.get(resource) ?? this.#read(resource, item));
+    const missing = items.filter((_, index) => views[index] === undefined);
     if (missing.length > 0) throw new ConversionNeededError(() => this.#convert(resource, missing));
-    return found.every((item, index) => item === items[index]) ? items : (found as StoredObject[]);
+    return views.every((item, index) => item === items[index]) ? items : (views as StoredObject[]);
   }
 
   /** Whether the object is still stored in another version than its definition names. */
@@ -65,20 +65,20 @@ export class VersionConverter {
   /** Undefined if a webhook is needed. */
   #read(resource: ResourceInfo, item: StoredObject): StoredObject | undefined {
     if (resource.converter && item.apiVersion !== apiVersionOf(resource)) return undefined;
-    return this.#remember(resource, item, item);
+    return this.#cacheView(resource, item, item);
   }
 
   async #convert(resource: ResourceInfo, items: readonly StoredObject[]): Promise<void> {
     const converted = await convertByWebhook(this.#storage, resource, items);
-    for (const [index, item] of items.entries()) this.#remember(resource, item, converted[index] as StoredObject);
+    for (const [index, item] of items.entries()) this.#cacheView(resource, item, converted[index] as StoredObject);
   }
 
-  #remember(resource: ResourceInfo, item: StoredObject, inVersion: StoredObject): StoredObject {
+  #cacheView(resource: ResourceInfo, item: StoredObject, inVersion: StoredObject): StoredObject {
     const draft = { ...jsonClone<ApiObject>(inVersion), apiVersion: apiVersionOf(resource) };
     resource.strategy.defaults?.(draft);
-    const seen = jsonEqual(draft, item) ? item : (deepFreeze(draft) as StoredObject);
-    const known = this.#views.get(item) ?? new WeakMap<ResourceInfo, StoredObject>();
-    this.#views.set(item, known.set(resource, seen));
-    return seen;
+    const view = jsonEqual(draft, item) ? item : (deepFreeze(draft) as StoredObject);
+    const viewsByResource = this.#views.get(item) ?? new WeakMap<ResourceInfo, StoredObject>();
+    this.#views.set(item, viewsByResource.set(resource, view));
+    return view;
   }
 }

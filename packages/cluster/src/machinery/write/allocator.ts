@@ -55,7 +55,7 @@ export class ServiceAllocator {
   }
 
   /** Frees the addresses and ports that `before` held and `after` no longer holds. */
-  settle(owner: string, before: ApiObject, after: ApiObject | undefined): void {
+  releaseUnused(owner: string, before: ApiObject, after: ApiObject | undefined): void {
     const old = allocationsOf(before);
     const kept = after ? allocationsOf(after) : { addresses: [], ports: [] };
     release(this.#addresses, owner, old.addresses, kept.addresses);

@@ -11,7 +11,7 @@ import type { ApiObject } from "../types.ts";
 export function checkBounds(resource: ResourceInfo, object: ApiObject, context: WriteContext): void {
   const { namespace = "", name = "" } = object.metadata ?? {};
   if (!resource.namespaced) return;
-  const errors = context.present("limitranges", namespace).flatMap((range) => limitErrors(resource, object, range));
+  const errors = context.listLatest("limitranges", namespace).flatMap((range) => limitErrors(resource, object, range));
   if (errors.length > 0)
     throw forbiddenObject(resource, name, errors.length === 1 ? (errors[0] as string) : `[${errors.join(", ")}]`);
   checkQuotas(resource, object, context);
@@ -21,8 +21,8 @@ export function checkBounds(resource: ResourceInfo, object: ApiObject, context: 
 export function checkQuotas(resource: ResourceInfo, object: ApiObject, context: WriteContext, old?: ApiObject): void {
   const { namespace = "", name = "" } = object.metadata ?? {};
   if (!resource.namespaced) return;
-  const list = withoutOverdue((key) => context.present(key, namespace), context.now);
-  for (const quota of context.present("resourcequotas", namespace)) {
+  const list = withoutOverdue((key) => context.listLatest(key, namespace), context.now);
+  for (const quota of context.listLatest("resourcequotas", namespace)) {
     const refusal = quotaViolationOf(quota, resource.key, object, list, old);
     if (refusal !== undefined) throw forbiddenObject(resource, name, refusal);
   }

@@ -73,7 +73,7 @@ export class ObjectWriter {
     this.#clock = clock;
     this.#plan = plan;
     this.#allocator = new ServiceAllocator(plan);
-    this.#followServices();
+    this.#loadServiceAllocations();
   }
 
   /** The caller must not use `body` afterwards. */
@@ -84,13 +84,13 @@ export class ObjectWriter {
     options: WriteRequestOptions,
   ): Promise<WriteResult> {
     const transaction = this.#begin(options);
-    return this.#guard(transaction, async () => {
+    return this.#abortOnError(transaction, async () => {
       const named = withIdentity(resource, namespace, body);
       this.#readFields(resource, named, options, transaction.context);
       applyDefaults(resource, named);
-      const asked = jsonClone<ApiObject>(named);
+      const requested = jsonClone<ApiObject>(named);
       const draft = this.#composeNew(resource, named, transaction.context);
-      this.#track(resource, undefined, draft, options, asked);
+      this.#trackManagedFields(resource, undefined, draft, options, requested);
       const object = await this.#store(resource, draft, options, transaction);
       return { object, created: true, warnings: transaction.warnings };
     });
@@ -142,12 +142,12 @@ export class ObjectWriter {
   ): Promise<WriteResult> {
     const old = this.#require(resource, namespace, name);
     const transaction = this.#begin(options);
-    return this.#guard(transaction, async () => {
+    return this.#abortOnError(transaction, async () => {
       const named = withIdentity(resource, namespace, change(old));
       this.#readFields(resource, named, options, transaction.context);
-      const draft = this.#composeNext(resource, old, named, options, transaction.context);
-      this.#track(resource, old, draft, options);
-      const object = await this.#storeNext(resource, old, draft, options, transaction);
+      const draft = this.#composeUpdate(resource, old, named, options, transaction.context);
+      this.#trackManagedFields(resource, old, draft, options);
+      const object = await this.#storeUpdate(resource, old, draft, options, transaction);
       return { object, created: false, warnings: transaction.warnings };
     });
   }
@@ -181,7 +181,7 @@ export class ObjectWriter {
     this.#checkNamespace(resource, draft);
     applyStrategy(resource, draft, context);
     checkBounds(resource, draft, context);
-    this.#checkFree(resource, draft);
+    this.#ensureNameIsFree(resource, draft);
     return draft;
   }
 
@@ -201,7 +201,7 @@ export class ObjectWriter {
   }
 
   /** If a generated name is taken, generates another. */
-  #checkFree(resource: ResourceInfo, { metadata }: Draft): void {
+  #ensureNameIsFree(resource: ResourceInfo, { metadata }: Draft): void {
     const isTaken = () => this.#storage.latest(resource.key, metadata.namespace ?? "", metadata.name!) !== undefined;
     for (let tries = 1; isTaken(); tries++) {
       if (!metadata.generateName || tries > MAX_NAME_TRIES) throw alreadyExists(resource, metadata.name!);
@@ -209,7 +209,7 @@ export class ObjectWriter {
     }
   }
 
-  #composeNext(
+  #composeUpdate(
     resource: ResourceInfo,
     old: StoredObject,
     body: Draft,
@@ -253,20 +253,20 @@ export class ObjectWriter {
     return draft;
   }
 
-  #track(
+  #trackManagedFields(
     resource: ResourceInfo,
     old: StoredObject | undefined,
     draft: Draft,
     options: WriteRequestOptions,
-    asked?: ApiObject,
+    requested?: ApiObject,
   ): void {
     const { fieldManager: manager, subresource, isApplied } = options;
     // As in Kubernetes, nobody owns the fields that a binding sets.
     if (!isApplied && subresource !== "binding")
-      trackUpdate(resource, old, draft, { manager, subresource, now: this.#clock.now() }, asked);
+      trackUpdate(resource, old, draft, { manager, subresource, now: this.#clock.now() }, requested);
   }
 
-  async #storeNext(
+  async #storeUpdate(
     resource: ResourceInfo,
     old: StoredObject,
     draft: Draft,
@@ -279,7 +279,7 @@ export class ObjectWriter {
     }
     if (isReadyForRemoval(resource, draft) && !options.dryRun) return this.#drop(resource, draft as StoredObject);
     const object = await this.#store(resource, draft, options, transaction);
-    if (resource.key === "services" && !options.dryRun) this.#allocator.settle(old.metadata.uid, old, object);
+    if (resource.key === "services" && !options.dryRun) this.#allocator.releaseUnused(old.metadata.uid, old, object);
     return object;
   }
 
@@ -297,17 +297,17 @@ export class ObjectWriter {
   /** While a webhook converts the object, others may write. The draft is then stale, and the write is retried. */
   #put(resource: ResourceInfo, draft: Unversioned): Promise<StoredObject> {
     const { namespace = "", name } = draft.metadata;
-    const basis = this.#storage.latest(resource.key, namespace, name);
+    const objectBefore = this.#storage.latest(resource.key, namespace, name);
     return this.#versions.put(resource, draft, () => {
-      if (basis === undefined) this.#checkNamespace(resource, draft);
-      if (this.#storage.latest(resource.key, namespace, name) === basis) return;
-      throw basis ? new ConversionNeededError(async () => undefined) : alreadyExists(resource, name);
+      if (objectBefore === undefined) this.#checkNamespace(resource, draft);
+      if (this.#storage.latest(resource.key, namespace, name) === objectBefore) return;
+      throw objectBefore ? new ConversionNeededError(async () => undefined) : alreadyExists(resource, name);
     });
   }
 
   async #drop(resource: ResourceInfo, object: StoredObject): Promise<StoredObject> {
     const gone = await this.#storage.drop(resource.key, object);
-    if (resource.key === "services") this.#allocator.settle(object.metadata.uid, object, undefined);
+    if (resource.key === "services") this.#allocator.releaseUnused(object.metadata.uid, object, undefined);
     return gone;
   }
 
@@ -316,7 +316,7 @@ export class ObjectWriter {
     const allocations = this.#allocator.begin();
     const context: WriteContext = {
       latest: (resource, namespace, name) => this.#storage.latest(resource, namespace, name),
-      present: (resource, namespace) => this.#storage.present(resource, namespace),
+      listLatest: (resource, namespace) => this.#storage.listLatest(resource, namespace),
       list: (resource) => this.#storage.collection(resource).list(),
       plan: this.#plan,
       now: this.#clock.now(),
@@ -327,7 +327,7 @@ export class ObjectWriter {
     return { context, warnings, abort: () => allocations.release() };
   }
 
-  async #guard<T>(transaction: Transaction, write: () => Promise<T>): Promise<T> {
+  async #abortOnError<T>(transaction: Transaction, write: () => Promise<T>): Promise<T> {
     try {
       return await write();
     } catch (error) {
@@ -336,7 +336,7 @@ export class ObjectWriter {
     }
   }
 
-  #followServices(): void {
+  #loadServiceAllocations(): void {
     for (const service of this.#storage.collection("services").list())
       this.#allocator.adopt(service.metadata.uid, service);
   }

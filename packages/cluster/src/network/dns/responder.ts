@@ -9,14 +9,10 @@ import type { Zone } from "./zone.ts";
 
 export type Transport = "udp" | "tcp";
 
-/**
- * Takes an encoded query and returns the encoded answer, or undefined if there should be none. `asker`
- * is the client's address.
- */
-export type Responder = (bytes: Buffer, transport: Transport, asker: string) => Promise<Buffer | undefined>;
+/** Takes an encoded query and returns the encoded answer, or undefined if there should be none. */
+export type Responder = (bytes: Buffer, transport: Transport, clientAddress: string) => Promise<Buffer | undefined>;
 
-/** A valid query and the client's address. */
-export type DnsQuery = Query & { readonly question: Question; readonly asker: string };
+export type DnsQuery = Query & { readonly question: Question; readonly clientAddress: string };
 
 /**
  * Can change how a query is answered. `answer` returns the normal answer, or that of another zone instead of the
@@ -30,9 +26,9 @@ export type DnsIntercept = (
 /** A responder that never rejects: if `respond` fails, it logs the error and answers SERVFAIL. */
 export const withServFail =
   (respond: Responder): Responder =>
-  async (bytes, transport, asker) => {
+  async (bytes, transport, clientAddress) => {
     try {
-      return await respond(bytes, transport, asker);
+      return await respond(bytes, transport, clientAddress);
     } catch (error) {
       reportError(error);
       const query = readQuery(bytes);
@@ -48,12 +44,12 @@ export function createInterceptedResponder(
   cache?: AnswerCache,
 ): Responder {
   const respond = createResponder(authority, forwarder, cache);
-  return (bytes, transport, asker) => {
+  return (bytes, transport, clientAddress) => {
     const query = readQuery(bytes);
-    if (query?.question === undefined) return respond(bytes, transport, asker);
+    if (query?.question === undefined) return respond(bytes, transport, clientAddress);
     const answer = (zone?: Zone) =>
-      (zone ? createResponder({ ...authority, zone }, forwarder) : respond)(bytes, transport, asker);
-    return intercept({ ...query, question: query.question, asker }, answer);
+      (zone ? createResponder({ ...authority, zone }, forwarder) : respond)(bytes, transport, clientAddress);
+    return intercept({ ...query, question: query.question, clientAddress }, answer);
   };
 }
 

@@ -47,7 +47,7 @@ export function policyPod({ metadata, spec, status }: Pod, address = status?.pod
   return { namespace: metadata?.namespace ?? "", address, labels: metadata?.labels ?? {}, ports };
 }
 
-type Compiled = { -readonly [D in Direction]?: number[] } & { faults?: FaultPolicy[] };
+type MutablePodPolicy = { -readonly [D in Direction]?: number[] } & { faults?: FaultPolicy[] };
 
 /** Whether a fault has created the policy, to separate pods. */
 const isFault = ({ metadata }: NetworkPolicy): boolean =>
@@ -56,28 +56,28 @@ const isFault = ({ metadata }: NetworkPolicy): boolean =>
 
 export function compilePolicies({ policies, pods, namespaces }: PolicyInputs): Pick<PolicyTable, "rules" | "pods"> {
   const rules: PolicyRule[] = [];
-  const compiled: Record<string, Compiled> = {};
+  const policiesByAddress: Record<string, MutablePodPolicy> = {};
   const scope = { pods, labels: new Map(namespaces.map(({ metadata }) => [metadata?.name, metadata?.labels ?? {}])) };
   for (const policy of policies)
     for (const direction of directionsOf(policy)) {
-      const selected = select(policy, pods);
+      const selected = selectedPods(policy, pods);
       const resets = policy.metadata?.annotations?.[RESET_ANNOTATION] === "true" && ({ resets: true } as const);
-      const shared = new Map<PolicyRule, number>();
+      const ruleIndexes = new Map<PolicyRule, number>();
       const indexOf = (rule: PolicyRule): number => {
-        const index = shared.get(rule) ?? rules.push(rule) - 1;
-        shared.set(rule, index);
+        const index = ruleIndexes.get(rule) ?? rules.push(rule) - 1;
+        ruleIndexes.set(rule, index);
         return index;
       };
       const rulesFor = direction === "ingress" ? ingressRules(policy, scope) : egressRules(policy, scope);
       for (const pod of selected) {
-        compiled[pod.address] ??= {};
-        const all = compiled[pod.address] as Compiled;
+        policiesByAddress[pod.address] ??= {};
+        const podPolicy = policiesByAddress[pod.address] as MutablePodPolicy;
         const indices = rulesFor(pod).map(indexOf);
-        if (isFault(policy)) all.faults = [...(all.faults ?? []), { [direction]: indices, ...resets }];
-        else all[direction] = [...(all[direction] ?? []), ...indices];
+        if (isFault(policy)) podPolicy.faults = [...(podPolicy.faults ?? []), { [direction]: indices, ...resets }];
+        else podPolicy[direction] = [...(podPolicy[direction] ?? []), ...indices];
       }
     }
-  return { rules, pods: compiled satisfies Record<string, PodPolicy> };
+  return { rules, pods: policiesByAddress satisfies Record<string, PodPolicy> };
 }
 
 /** If there are no policyTypes, the policy applies to ingress, and also to egress if it has egress rules. */
@@ -86,7 +86,7 @@ function directionsOf({ spec }: NetworkPolicy): Direction[] {
   return (["ingress", "egress"] as const).filter((direction) => types.some((type) => type.toLowerCase() === direction));
 }
 
-function select({ metadata, spec }: NetworkPolicy, pods: readonly PolicyPod[]): PolicyPod[] {
+function selectedPods({ metadata, spec }: NetworkPolicy, pods: readonly PolicyPod[]): PolicyPod[] {
   const selector = selectorOf(spec?.podSelector ?? {});
   return pods.filter(({ namespace, labels }) => namespace === metadata?.namespace && matchesSelector(selector, labels));
 }
@@ -105,7 +105,7 @@ type RulesFor = (pod: PolicyPod) => readonly PolicyRule[];
 
 function ingressRules({ metadata, spec }: NetworkPolicy, scope: Scope): RulesFor {
   const rules = (spec?.ingress ?? []).map(({ from, ports }): RulesFor => {
-    const peers = peersOf(from, metadata?.namespace ?? "", scope);
+    const peers = ruleForPeers(from, metadata?.namespace ?? "", scope);
     if (!ports?.length) return () => [peers];
     if (ports.some(isNamed)) return (pod) => [{ ...peers, ports: ports.flatMap((port) => rangesOf(port, pod.ports)) }];
     const rule = { ...peers, ports: ports.flatMap((port) => rangesOf(port, [])) };
@@ -116,19 +116,23 @@ function ingressRules({ metadata, spec }: NetworkPolicy, scope: Scope): RulesFor
 
 function egressRules({ metadata, spec }: NetworkPolicy, scope: Scope): RulesFor {
   const rules = (spec?.egress ?? []).flatMap(({ to, ports }): PolicyRule[] => {
-    const peers = peersOf(to, metadata?.namespace ?? "", scope);
+    const peers = ruleForPeers(to, metadata?.namespace ?? "", scope);
     if (!ports?.length) return [peers];
     const numbered = ports.filter((port) => !isNamed(port)).flatMap((port) => rangesOf(port, []));
     return [
       ...(numbered.length > 0 ? [{ ...peers, ports: numbered }] : []),
-      ...namedPorts(peers, ports.filter(isNamed), scope.pods),
+      ...namedPortRules(peers, ports.filter(isNamed), scope.pods),
     ];
   });
   return () => rules;
 }
 
 /** The number of a named port can differ for each destination pod. */
-const namedPorts = (peers: PolicyRule, named: readonly NetworkPolicyPort[], pods: readonly PolicyPod[]): PolicyRule[] =>
+const namedPortRules = (
+  peers: PolicyRule,
+  named: readonly NetworkPolicyPort[],
+  pods: readonly PolicyPod[],
+): PolicyRule[] =>
   (named.length === 0 ? [] : pods)
     .filter(({ address }) => matchesPeer(peers, address))
     .map(({ address, ports }) => ({ addresses: [address], ports: named.flatMap((port) => rangesOf(port, ports)) }))
@@ -145,7 +149,7 @@ function rangesOf({ port, endPort, protocol = "TCP" }: NetworkPolicyPort, named:
 }
 
 /** An absent or empty list of peers allows everybody. */
-function peersOf(
+function ruleForPeers(
   peers: readonly NetworkPolicyPeer[] | undefined,
   namespace: string,
   { pods, labels }: Scope,
@@ -154,20 +158,21 @@ function peersOf(
   const blocks = peers.flatMap(({ ipBlock }) =>
     ipBlock ? [{ cidr: ipBlock.cidr, except: ipBlock.except ?? [] }] : [],
   );
-  const selects = peers.filter(({ ipBlock }) => !ipBlock).map((peer) => selectorOfPeer(peer, namespace, labels));
-  const addresses = pods.filter((pod) => selects.some((select) => select(pod))).map(({ address }) => address);
+  const podFilters = peers.filter(({ ipBlock }) => !ipBlock).map((peer) => podFilterOfPeer(peer, namespace, labels));
+  const addresses = pods.filter((pod) => podFilters.some((matches) => matches(pod))).map(({ address }) => address);
   return { addresses, blocks };
 }
 
 /** Without a namespaceSelector, a podSelector only applies to the policy's own namespace. */
-function selectorOfPeer(
+function podFilterOfPeer(
   { podSelector, namespaceSelector }: NetworkPolicyPeer,
-  own: string,
-  labels: Scope["labels"],
+  policyNamespace: string,
+  labelsByNamespace: Scope["labels"],
 ): (pod: PolicyPod) => boolean {
-  const podLabels = selectorOf(podSelector ?? {});
-  const namespaceLabels = namespaceSelector && selectorOf(namespaceSelector);
+  const podRequirements = selectorOf(podSelector ?? {});
+  const namespaceRequirements = namespaceSelector && selectorOf(namespaceSelector);
   return (pod) =>
-    (namespaceLabels ? matchesSelector(namespaceLabels, labels.get(pod.namespace)) : pod.namespace === own) &&
-    matchesSelector(podLabels, pod.labels);
+    (namespaceRequirements
+      ? matchesSelector(namespaceRequirements, labelsByNamespace.get(pod.namespace))
+      : pod.namespace === policyNamespace) && matchesSelector(podRequirements, pod.labels);
 }

@@ -76,30 +76,33 @@ export interface Flow {
 }
 
 /**
- * Whether the policies of both `own` and the peer allow the connection. A Service's address is allowed if at least one
+ * Whether the policies of both `podAddress` and the peer allow the connection. A Service's address is allowed if at least one
  * of its endpoints is. The proxy then chooses the endpoint, so that endpoint checks again whether the client may
  * connect.
  */
-export const permits = (table: PolicyTable, own: string, flow: Flow): boolean =>
-  allows(table, own, flow, (pod) => [pod, ...(pod.faults ?? [])]);
+export const permits = (table: PolicyTable, podAddress: string, flow: Flow): boolean =>
+  allows(table, podAddress, flow, (pod) => [pod, ...(pod.faults ?? [])]);
 
 /** Whether the connection is forbidden by a partition with `reset`, so that it is reset instead of stalled. */
-export const resets = (table: PolicyTable, own: string, flow: Flow): boolean =>
-  !allows(table, own, flow, ({ faults = [] }) => faults.filter((fault) => fault.resets));
+export const resets = (table: PolicyTable, podAddress: string, flow: Flow): boolean =>
+  !allows(table, podAddress, flow, ({ faults = [] }) => faults.filter((fault) => fault.resets));
 
 /** Selects which of a pod's policies must allow the connection. */
 type PolicyFilter = (pod: PodPolicy) => readonly FaultPolicy[];
 
-function allows(table: PolicyTable, own: string, flow: Flow, choose: PolicyFilter): boolean {
+function allows(table: PolicyTable, podAddress: string, flow: Flow, policiesOf: PolicyFilter): boolean {
   const { peer, direction } = flow;
   if (table.nodeAddresses?.includes(peer)) return true;
-  const passes = (from: string, to: string): boolean =>
-    choose(table.pods[to] ?? {}).every(({ ingress }) => anyRuleAllows(table, ingress, flow, from)) &&
-    choose(table.pods[from] ?? {}).every(({ egress }) => anyRuleAllows(table, egress, flow, to));
-  if (direction === "ingress") return passes(peer, own);
+  const bothSidesAllow = (from: string, to: string): boolean =>
+    policiesOf(table.pods[to] ?? {}).every(({ ingress }) => anyRuleAllows(table, ingress, flow, from)) &&
+    policiesOf(table.pods[from] ?? {}).every(({ egress }) => anyRuleAllows(table, egress, flow, to));
+  if (direction === "ingress") return bothSidesAllow(peer, podAddress);
   const endpoints = table.services?.[`${peer}:${flow.port}`];
-  if (endpoints === undefined) return passes(own, peer);
-  return endpoints.length === 0 || endpoints.some((endpoint) => allows(table, own, toEndpoint(flow, endpoint), choose));
+  if (endpoints === undefined) return bothSidesAllow(podAddress, peer);
+  return (
+    endpoints.length === 0 ||
+    endpoints.some((endpoint) => allows(table, podAddress, toEndpoint(flow, endpoint), policiesOf))
+  );
 }
 
 /** Whether one of the rules allows `peer` and the port. If there is no list of rules, everything is allowed. */

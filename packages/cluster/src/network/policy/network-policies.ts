@@ -44,26 +44,27 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
   const file = join(dir, "policies.json");
   const slices = new SliceIndex(() => markDirty());
   /** The addresses of pods that are about to start, by uid. Used until the pod's status contains the address. */
-  const starting = new Map<string | undefined, string>();
-  let cancel: (() => void) | undefined;
+  const startingAddresses = new Map<string | undefined, string>();
+  let cancelRefresh: (() => void) | undefined;
   /** The uids of all pods that were considered when the file was written, whether or not a policy selects them. */
-  let covered: ReadonlySet<string | undefined> = new Set();
-  const addressOf = ({ metadata, status }: Pod): string | undefined => status?.podIP ?? starting.get(metadata?.uid);
+  let writtenPodUids: ReadonlySet<string | undefined> = new Set();
+  const addressOf = ({ metadata, status }: Pod): string | undefined =>
+    status?.podIP ?? startingAddresses.get(metadata?.uid);
   const refresh = (): void => {
-    cancel?.();
-    cancel = undefined;
+    cancelRefresh?.();
+    cancelRefresh = undefined;
     const table = policyTable(registry, slices, addressOf);
-    covered = new Set(registry.list("pods").flatMap((pod) => (addressOf(pod) ? [pod.metadata.uid] : [])));
+    writtenPodUids = new Set(registry.list("pods").flatMap((pod) => (addressOf(pod) ? [pod.metadata.uid] : [])));
     files.replaceAll(new Map(table ? [[file, JSON.stringify(table)]] : []));
   };
   // Without policies there is nothing to write.
   const markDirty = (): void => {
     if (registry.list(POLICIES_RESOURCE).length === 0) return;
-    cancel ??= clock.after(DEBOUNCE_MS + DEBOUNCE_MS_PER_POD * registry.list("pods").length, refresh);
+    cancelRefresh ??= clock.after(DEBOUNCE_MS + DEBOUNCE_MS_PER_POD * registry.list("pods").length, refresh);
   };
   const stops = [
     registry.subscribe("pods", (change) => {
-      if (change.type === "DELETED") starting.delete(change.object.metadata.uid);
+      if (change.type === "DELETED") startingAddresses.delete(change.object.metadata.uid);
       if (hasChanged(change, (pod) => policyPod(pod))) markDirty();
     }),
     registry.subscribe("namespaces", (change) => hasChanged(change, ({ metadata }) => metadata?.labels) && markDirty()),
@@ -75,24 +76,25 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
     registry.subscribe("endpointslices.discovery.k8s.io", (change) => slices.apply(change)),
     registry.subscribe(POLICIES_RESOURCE, () => {
       // Changed policies take effect at once, which matters for network partitions.
-      cancel?.();
-      cancel = clock.after(0, refresh);
+      cancelRefresh?.();
+      cancelRefresh = clock.after(0, refresh);
     }),
   ];
   refresh();
   return {
     fileFor(pod, address) {
-      starting.set(pod.metadata?.uid, address);
-      const own = policyPod(pod, address);
+      startingAddresses.set(pod.metadata?.uid, address);
+      const startingPod = policyPod(pod, address);
       const policies = registry.list(POLICIES_RESOURCE);
       // An isolated pod must not start before its rules are written. For other pods, the next regular update is early
       // enough: it only tells their peers.
-      const isIsolated = own && address in compilePolicies({ policies, pods: [own], namespaces: [] }).pods;
-      if (isIsolated && !covered.has(pod.metadata?.uid)) refresh();
+      const isIsolated =
+        startingPod && address in compilePolicies({ policies, pods: [startingPod], namespaces: [] }).pods;
+      if (isIsolated && !writtenPodUids.has(pod.metadata?.uid)) refresh();
       return file;
     },
     stop() {
-      cancel?.();
+      cancelRefresh?.();
       for (const stop of stops) stop();
       files.replaceAll(new Map());
     },

@@ -5,14 +5,20 @@ import type { Address } from "../socket-address.ts";
 import type { PolicyGuard } from "./guard.ts";
 import { UdpConntrack } from "./udp-conntrack.ts";
 
+/** Positions in the arguments of a handle's `send`. A connected socket passes neither. */
+const [SEND_PORT, SEND_ADDRESS] = [3, 4];
+
 export function patchUdp(podIp: string, guard: PolicyGuard): void {
   const prototype = udpPrototype();
   const conntrack = new UdpConntrack(guard);
   const connected = new WeakMap<UdpHandle, Address>();
   patchBind(prototype, podIp);
   const { connect, connect6, send, send6, recvStart } = prototype;
-  const isSent = (handle: UdpHandle, args: readonly unknown[]): boolean => {
-    const peer = typeof args[4] === "string" ? { address: args[4], port: Number(args[3]) } : connected.get(handle);
+  const maySend = (handle: UdpHandle, args: readonly unknown[]): boolean => {
+    const peer =
+      typeof args[SEND_ADDRESS] === "string"
+        ? { address: args[SEND_ADDRESS], port: Number(args[SEND_PORT]) }
+        : connected.get(handle);
     return !peer || conntrack.permits(handle, "egress", peer, peer.port);
   };
   Object.assign(prototype, {
@@ -25,12 +31,12 @@ export function patchUdp(podIp: string, guard: PolicyGuard): void {
       return target === podIp ? connect.call(this, target, port) : connect6.call(this, address, port);
     },
     send(this: UdpHandle, ...args: unknown[]): number {
-      const changed = withTarget(args, podIp);
-      return isSent(this, changed) ? send.apply(this, changed) : pretendSent(changed);
+      const sendArgs = withPodAddress(args, podIp);
+      return maySend(this, sendArgs) ? send.apply(this, sendArgs) : pretendSent(sendArgs);
     },
     send6(this: UdpHandle, ...args: unknown[]): number {
-      const changed = withTarget(args, podIp);
-      return changed === args ? send6.apply(this, args) : send.apply(this, changed);
+      const sendArgs = withPodAddress(args, podIp);
+      return sendArgs === args ? send6.apply(this, args) : send.apply(this, sendArgs);
     },
     recvStart(this: UdpHandle): number {
       const deliver = this.onmessage;
@@ -45,8 +51,8 @@ export function patchUdp(podIp: string, guard: PolicyGuard): void {
   });
 }
 
-function withTarget(args: unknown[], podIp: string): unknown[] {
-  const address = args[4];
+function withPodAddress(args: unknown[], podIp: string): unknown[] {
+  const address = args[SEND_ADDRESS];
   const own = typeof address === "string" ? ownAddress(address, podIp) : undefined;
-  return own ? args.with(4, own) : args;
+  return own ? args.with(SEND_ADDRESS, own) : args;
 }

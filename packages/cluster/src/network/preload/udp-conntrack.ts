@@ -19,27 +19,27 @@ interface Peer {
 export class UdpConntrack {
   readonly #guard: PolicyGuard;
   /** For each socket, its peers (`address:port`) and when the last datagram was sent to them or received from them. */
-  #known = new WeakMap<object, Map<string, number>>();
+  #peersBySocket = new WeakMap<object, Map<string, number>>();
 
   constructor(guard: PolicyGuard) {
     this.#guard = guard;
     // When the policy changes, every peer must be checked again.
     guard.onChange(() => {
-      this.#known = new WeakMap();
+      this.#peersBySocket = new WeakMap();
     });
   }
 
   /** `port` is the destination port: the peer's for egress, the socket's own for ingress. */
   permits(socket: object, direction: Direction, peer: Peer, port: number): boolean {
     const key = `${peer.address}:${peer.port}`;
-    const known = this.#known.get(socket) ?? new Map<string, number>();
+    const lastActiveMsByPeer = this.#peersBySocket.get(socket) ?? new Map<string, number>();
     const now = performance.now();
-    const isAnswer = (known.get(key) ?? Number.NEGATIVE_INFINITY) > now - IDLE_TIMEOUT_MS;
+    const isAnswer = (lastActiveMsByPeer.get(key) ?? Number.NEGATIVE_INFINITY) > now - IDLE_TIMEOUT_MS;
     if (!isAnswer && !this.#guard.permits({ direction, peer: peer.address, port, protocol: "UDP" })) return false;
-    known.delete(key);
-    this.#known.set(socket, known.set(key, now));
-    const [oldest] = known.keys();
-    if (known.size > MAX_PEERS && oldest !== undefined) known.delete(oldest);
+    lastActiveMsByPeer.delete(key);
+    this.#peersBySocket.set(socket, lastActiveMsByPeer.set(key, now));
+    const [oldest] = lastActiveMsByPeer.keys();
+    if (lastActiveMsByPeer.size > MAX_PEERS && oldest !== undefined) lastActiveMsByPeer.delete(oldest);
     return true;
   }
 }

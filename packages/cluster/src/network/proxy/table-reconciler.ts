@@ -29,16 +29,16 @@ export class TableReconciler {
   }
 
   /** Returns the unsubscribe function. */
-  follow(registry: Pick<Registry, "subscribe">, alsoServices: (change: Change<Service>) => void): () => void {
+  follow(registry: Pick<Registry, "subscribe">, alsoNotify: (change: Change<Service>) => void): () => void {
     const stops = [
-      registry.subscribe("nodes", (change) => this.#node(change)),
-      registry.subscribe("pods", (change) => this.#pod(change)),
+      registry.subscribe("nodes", (change) => this.#onNodeChange(change)),
+      registry.subscribe("pods", (change) => this.#onPodChange(change)),
       registry.subscribe("endpointslices.discovery.k8s.io", (change: Change<EndpointSlice>) =>
         this.#slices.apply(change),
       ),
       registry.subscribe("services", (change) => {
-        this.#service(change);
-        alsoServices(change);
+        this.#onServiceChange(change);
+        alsoNotify(change);
       }),
     ];
     return () => {
@@ -65,32 +65,32 @@ export class TableReconciler {
 
   #rowsOf(key: string): ProxyRow[] {
     const service = this.#services.get(key);
-    const placed = [...this.#nodeAddresses].flatMap(([node, addresses]) =>
+    const addressNodePairs = [...this.#nodeAddresses].flatMap(([node, addresses]) =>
       addresses.map((each) => [each, node] as const),
     );
     const context = {
-      nodeAddresses: new Map(placed),
+      nodeAddresses: new Map(addressNodePairs),
       nodeOfPod: this.#nodeOfPod,
       loopbackLoadBalancer: this.#loopbackLoadBalancer,
     };
     return service ? serviceRows(service, this.#slices.of(key), context) : [];
   }
 
-  #service({ type, object }: Change<Service>): void {
+  #onServiceChange({ type, object }: Change<Service>): void {
     const key = `${object.metadata.namespace}/${object.metadata.name}`;
     if (type === "DELETED") this.#services.delete(key);
     else this.#services.set(key, object);
     this.#markDirty(key);
   }
 
-  #node({ type, object }: Change<Node>): void {
+  #onNodeChange({ type, object }: Change<Node>): void {
     const addresses = type === "DELETED" ? [] : loopbackAddresses(object);
     if (isDeepStrictEqual(addresses, this.#nodeAddresses.get(object.metadata.name) ?? [])) return;
     this.#nodeAddresses.set(object.metadata.name, addresses);
     for (const key of this.#services.keys()) this.#markDirty(key);
   }
 
-  #pod({ type, object: { spec, status }, previous }: Change<Pod>): void {
+  #onPodChange({ type, object: { spec, status }, previous }: Change<Pod>): void {
     const { nodeName } = spec ?? {};
     const podIP = status?.podIP ?? previous?.status?.podIP;
     const node = type === "DELETED" ? undefined : nodeName;

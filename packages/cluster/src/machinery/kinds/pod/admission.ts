@@ -16,7 +16,7 @@ export function admitPod(pod: ApiObject, context: WriteContext, old?: ApiObject)
     return;
   }
   admitServiceAccount(pod, context);
-  for (const range of context.present("limitranges", pod.metadata?.namespace ?? "")) applyLimitDefaults(pod, range);
+  for (const range of context.listLatest("limitranges", pod.metadata?.namespace ?? "")) applyLimitDefaults(pod, range);
   resolvePriority(pod, context);
   admitRuntimeClass(pod, context);
   admitPodSecurity(pod, context);

@@ -13,20 +13,20 @@ interface Operation {
   readonly name: string;
   readonly on: DiskFault["on"];
   /** The index of the argument that is the descriptor or path. */
-  readonly at?: number;
+  readonly fileArgument?: number;
   /** The name of the method on a FileHandle, if there is one. */
-  readonly ofHandle?: string;
+  readonly handleMethod?: string;
 }
 
 const operations: readonly Operation[] = [
-  { name: "write", on: "write", ofHandle: "write" },
-  { name: "writev", on: "write", ofHandle: "writev" },
-  { name: "writeFile", on: "write", ofHandle: "writeFile" },
-  { name: "appendFile", on: "write", ofHandle: "appendFile" },
-  { name: "copyFile", on: "write", at: 1 },
+  { name: "write", on: "write", handleMethod: "write" },
+  { name: "writev", on: "write", handleMethod: "writev" },
+  { name: "writeFile", on: "write", handleMethod: "writeFile" },
+  { name: "appendFile", on: "write", handleMethod: "appendFile" },
+  { name: "copyFile", on: "write", fileArgument: 1 },
   { name: "mkdir", on: "write" },
-  { name: "fsync", on: "sync", ofHandle: "sync" },
-  { name: "fdatasync", on: "sync", ofHandle: "datasync" },
+  { name: "fsync", on: "sync", handleMethod: "sync" },
+  { name: "fdatasync", on: "sync", handleMethod: "datasync" },
 ];
 
 type Faults = () => readonly DiskFault[] | undefined;
@@ -40,10 +40,10 @@ export function wrapDisk(faults: Faults): void {
   });
   const findFault = faultFinder(faults, files);
   for (const operation of operations) {
-    const { name, at = 0 } = operation;
-    wrap(fs, name, (original) => withCallback(original, (args) => findFault(operation, args[at])));
-    wrap(fs, `${name}Sync`, (original) => synchronous(original, (args) => findFault(operation, args[at])));
-    wrap(fs.promises, name, (original) => withPromise(original, (_, args) => findFault(operation, args[at])));
+    const { name, fileArgument = 0 } = operation;
+    wrap(fs, name, (original) => withCallback(original, (args) => findFault(operation, args[fileArgument])));
+    wrap(fs, `${name}Sync`, (original) => synchronous(original, (args) => findFault(operation, args[fileArgument])));
+    wrap(fs.promises, name, (original) => withPromise(original, (_, args) => findFault(operation, args[fileArgument])));
   }
   // With `flush`, these sync an internal FileHandle. Open one first, so that its prototype is already wrapped.
   for (const name of ["writeFile", "appendFile"])
@@ -52,16 +52,16 @@ export function wrapDisk(faults: Faults): void {
       return original(...args);
     });
   wrapFreeSpace((path) => {
-    const present = faults();
-    return present !== undefined && diskFaultEffect(present, "write", files.pathOf(path)).code === "ENOSPC";
+    const activeFaults = faults();
+    return activeFaults !== undefined && diskFaultEffect(activeFaults, "write", files.pathOf(path)).code === "ENOSPC";
   });
 }
 
 function wrapHandle(prototype: object, findFault: FindFault): void {
   for (const operation of operations) {
-    const { ofHandle } = operation;
-    if (ofHandle === undefined) continue;
-    wrap(prototype, ofHandle, (original) =>
+    const { handleMethod } = operation;
+    if (handleMethod === undefined) continue;
+    wrap(prototype, handleMethod, (original) =>
       withPromise(original, (handle) => findFault(operation, (handle as { readonly fd: number }).fd)),
     );
   }
@@ -69,7 +69,7 @@ function wrapHandle(prototype: object, findFault: FindFault): void {
 
 /** A full volume shows no free blocks. Only this tells programs that write through native add-ons. */
 function wrapFreeSpace(isFull: (path: unknown) => boolean): void {
-  const shown = (path: unknown, stats: unknown): unknown => {
+  const statsToReport = (path: unknown, stats: unknown): unknown => {
     if (!stats || !isFull(path)) return stats;
     const none = typeof (stats as { bfree: unknown }).bfree === "bigint" ? 0n : 0;
     return Object.assign(stats, { bfree: none, bavail: none });
@@ -79,19 +79,21 @@ function wrapFreeSpace(isFull: (path: unknown) => boolean): void {
     "statfsSync",
     (statfs) =>
       (...args) =>
-        shown(args[0], statfs(...args)),
+        statsToReport(args[0], statfs(...args)),
   );
   wrap(
     fs.promises,
     "statfs",
     (statfs) =>
       async (...args) =>
-        shown(args[0], await statfs(...args)),
+        statsToReport(args[0], await statfs(...args)),
   );
   wrap(fs, "statfs", (statfs) => (...args) => {
     const callback = args.at(-1);
     if (typeof callback !== "function") return statfs(...args);
-    return statfs(...args.slice(0, -1), (error: unknown, stats: unknown) => callback(error, shown(args[0], stats)));
+    return statfs(...args.slice(0, -1), (error: unknown, stats: unknown) =>
+      callback(error, statsToReport(args[0], stats)),
+    );
   });
 }
 
@@ -107,13 +109,14 @@ type FindFault = (operation: Operation, file: unknown) => FaultEffect | undefine
 
 function faultFinder(faults: Faults, files: OpenFiles): FindFault {
   return ({ name, on }, file) => {
-    const present = faults();
-    if (present === undefined || file === STDOUT || file === STDERR) return undefined;
+    const activeFaults = faults();
+    if (activeFaults === undefined || file === STDOUT || file === STDERR) return undefined;
     const path = files.pathOf(file);
-    const own = diskFaultEffect(present, on, path);
-    const sync = on === "write" && files.syncsOnWrite(file) ? diskFaultEffect(present, "sync", path) : undefined;
-    const delayMs = own.delayMs + (sync?.delayMs ?? 0);
-    const code = own.code ?? sync?.code;
+    const ownEffect = diskFaultEffect(activeFaults, on, path);
+    const syncEffect =
+      on === "write" && files.syncsOnWrite(file) ? diskFaultEffect(activeFaults, "sync", path) : undefined;
+    const delayMs = ownEffect.delayMs + (syncEffect?.delayMs ?? 0);
+    const code = ownEffect.code ?? syncEffect?.code;
     if (delayMs === 0 && code === undefined) return undefined;
     return { delayMs, error: code === undefined ? undefined : systemError(name, code) };
   };
