@@ -112,7 +112,7 @@ describe("rows whose length changes in place", () => {
       const position = log.positionOf(key, hash);
       const changed = position < 0 ? undefined : log.splice(position, from, to, added.length);
       if (changed) changed.bytes.set(added, changed.start + from);
-      else log.resizable(key, next.length, hash).set(next);
+      else log.allocateResizable(key, next.length, hash).set(next);
       wanted.set(name, next);
       expect(log.storedAt(log.positionOf(key, hash), 1)?.equals(next)).toBe(true);
     }

@@ -123,7 +123,7 @@ describe("the shard layout follows the settings", () => {
     ["database 3", { whyNotData: () => "database 3 has keys" }],
     ["MIN_IN_SYNC is 4", { minInSync: 4 }],
     ["REPLICATION_ENABLED", { isReplicated: false }],
-  ])("except while it reports what blocks it: %s", (reason, inputs) => {
+  ])("but stays unchanged while sharding is blocked, and reports the reason: %s", (reason, inputs) => {
     expect(next(inputs)).toEqual({ layout: undefined, waitsFor: expect.stringContaining(reason) });
   });
 

@@ -318,18 +318,21 @@ it.each([
 });
 
 it.each([
-  ["parts", [["hset", "key", ...count(2000, "f")]]],
-  ["fields that expire", ["hset key f 1", "hexpire key 1000 fields 1 f"].map((line) => line.split(" "))],
-])("a shard's SET reads the old row only once there is a key with %s, and then cleans up", async (_, commands) => {
-  await using shard = await startShard(0);
-  const read = vi.spyOn(LmdbTable.prototype, "getHeader");
-  await shard.client.call("SET", "new", "1");
-  expect(read).not.toHaveBeenCalled();
-  read.mockRestore();
-  await shard.client.callAll([...commands, ["SET", "key", "1"]]);
-  await shard.sweep();
-  expect([shard.store.countExpiringHashes(0), firstCollectionFrom(shard.store.ownership.space.parts, 1)]).toEqual([
-    0,
-    undefined,
-  ]);
-});
+  ["a large collection", [["hset", "key", ...count(2000, "f")]]],
+  ["a hash with field TTLs", ["hset key f 1", "hexpire key 1000 fields 1 f"].map((line) => line.split(" "))],
+])(
+  "SET skips reading the old value until the shard has %s; overwriting such a key frees its leftover data",
+  async (_, commands) => {
+    await using shard = await startShard(0);
+    const read = vi.spyOn(LmdbTable.prototype, "getHeader");
+    await shard.client.call("SET", "new", "1");
+    expect(read).not.toHaveBeenCalled();
+    read.mockRestore();
+    await shard.client.callAll([...commands, ["SET", "key", "1"]]);
+    await shard.sweep();
+    expect([shard.store.countExpiringHashes(0), firstCollectionFrom(shard.store.ownership.space.parts, 1)]).toEqual([
+      0,
+      undefined,
+    ]);
+  },
+);

@@ -71,7 +71,7 @@ const statusOf = (shard: number, record: ShardRecord | undefined): ShardStatus =
 const joined = (shard: number): ShardRecord =>
   applyChange(undefined, { type: "join", storeId: "store", shard, incarnation: `${shard}` }) as ShardRecord;
 
-it("a slot freeze times out after MAX_FROZEN_MS, even if the target keeps storing batches", () => {
+it("a slot migration gives up after blocking writes for MAX_FROZEN_MS, even if the target makes progress", () => {
   const begun = applyChange(joined(0), { type: "begin", id: "m", version: 1, count: 10, to: 1, target: "1" });
   const endless = { isCaughtUp: true, isDrained: false, isBehind: false, isTooLarge: false, keys: 0 };
   let target = joined(1);

@@ -5,7 +5,7 @@
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
 import { KvStoreError } from "../errors.ts";
 import { type Span, spanOf } from "../store/bytes.ts";
-import { firstIndex, itemsIn, runOf } from "../store/collections/runs.ts";
+import { decodeRun, encodeRun, firstIndex } from "../store/collections/runs.ts";
 import type { RangeQuery, ReadablePartsTable, Row } from "../store/keyspace.ts";
 import { valueIn } from "../store/value.ts";
 
@@ -86,7 +86,7 @@ export class Spool implements ReadablePartsTable, Disposable {
     const [offset, length] = block.extent ?? [0, 0];
     const bytes = Buffer.allocUnsafe(length);
     for (let at = 0; at < length; ) at += readSync(this.#file as number, bytes, at, length - at, offset + at);
-    const items = itemsIn(bytes);
+    const items = decodeRun(bytes);
     block.rows = Array.from({ length: items.length / 2 }, (_, i) => ({
       key: items[2 * i] as Buffer,
       stored: items[2 * i + 1] as Buffer,
@@ -99,7 +99,7 @@ export class Spool implements ReadablePartsTable, Disposable {
   #makeRoom(): void {
     if (this.#memoryBytes < MEMORY_BYTES) return;
     for (const block of this.#inMemory) {
-      block.extent ??= this.#write(runOf((block.rows ?? []).flatMap(({ key, stored }) => [key, stored])));
+      block.extent ??= this.#write(encodeRun((block.rows ?? []).flatMap(({ key, stored }) => [key, stored])));
       block.rows = undefined;
     }
     [this.#inMemory, this.#memoryBytes] = [[], 0];

@@ -38,7 +38,7 @@ const MAX_PAUSE_MS = 10;
 const THROTTLE_PENDING_BYTES = 16 * 1024 * 1024;
 const MAX_BATCHES_IN_FLIGHT = 1;
 /** The maximum size of the queue. Further writes are refused. */
-const MAX_WAITING_BYTES = 128 * 1024 * 1024;
+const MAX_QUEUED_BYTES = 128 * 1024 * 1024;
 
 /** The estimated size of a plan's writes. Most scripts write less; a batch ends early if they write more. */
 const PLAN_BYTES = 1024;
@@ -65,17 +65,16 @@ export class Proposer {
   readonly #limits: WorkLimits;
   readonly #longWrites: Pick<LongWrites, "prepareEntry" | "runIn">;
   readonly #blockedClients: BlockedClients | undefined;
-  #waiting: QueuedWrite[] = [];
-  #waitingBytes = 0;
+  #queue: QueuedWrite[] = [];
+  #queuedBytes = 0;
   #deferredBytes = 0;
   #pendingLong: QueuedLongWrite | undefined;
   #hasLongWrite = false;
   #batchesInFlight = 0;
   #batchInFlight: readonly PlannedWrite[] = [];
   #isScheduled = false;
-  #startedAt = 0;
+  #batchStartedAt = 0;
   readonly #commitDelay = new GroupCommitDelay();
-  /** Runs while the next batch waits for more writes. */
   #commitDelayTimer: NodeJS.Timeout | undefined;
 
   constructor(
@@ -105,31 +104,31 @@ export class Proposer {
     let sizeBytes = 0;
     if (typeof operations === "function") sizeBytes = PLAN_BYTES;
     else for (const operation of operations) sizeBytes += operationSize(operation);
-    const heldBytes = this.#waitingBytes + this.#deferredBytes;
-    if (heldBytes > 0 && heldBytes + sizeBytes > MAX_WAITING_BYTES) {
-      proposal.failed(new LeaseLogError("overloaded", `${this.#waiting.length} clients' writes are waiting already`));
+    const backlogBytes = this.#queuedBytes + this.#deferredBytes;
+    if (backlogBytes > 0 && backlogBytes + sizeBytes > MAX_QUEUED_BYTES) {
+      proposal.failed(new LeaseLogError("overloaded", `${this.#queue.length} clients' writes are waiting already`));
       return;
     }
-    const waiting = { operations, sizeBytes, proposal };
+    const queued = { operations, sizeBytes, proposal };
     const hasManyArgs = typeof operations !== "function" && operations.some(this.#hasManyArgs);
-    if (hasManyArgs && this.#store.use.pendingBytes > THROTTLE_PENDING_BYTES) void this.#enqueueAfterFlush(waiting);
-    else this.#enqueue(waiting);
+    if (hasManyArgs && this.#store.use.pendingBytes > THROTTLE_PENDING_BYTES) void this.#enqueueAfterFlush(queued);
+    else this.#enqueue(queued);
   }
 
   readonly #hasManyArgs = (operation: Operation): boolean => hasManyArguments(operation, this.#limits);
 
-  #enqueue(waiting: QueuedWrite): void {
-    this.#waiting.push(waiting);
-    this.#waitingBytes += waiting.sizeBytes;
+  #enqueue(queued: QueuedWrite): void {
+    this.#queue.push(queued);
+    this.#queuedBytes += queued.sizeBytes;
     this.#schedule();
   }
 
   /** Lets other writes go first. If writes with many arguments filled the store's buffer, all would wait for LMDB. */
-  async #enqueueAfterFlush(waiting: QueuedWrite): Promise<void> {
-    this.#deferredBytes += waiting.sizeBytes;
+  async #enqueueAfterFlush(queued: QueuedWrite): Promise<void> {
+    this.#deferredBytes += queued.sizeBytes;
     await this.#store.flush().catch(() => {});
-    this.#deferredBytes -= waiting.sizeBytes;
-    this.#enqueue(waiting);
+    this.#deferredBytes -= queued.sizeBytes;
+    this.#enqueue(queued);
   }
 
   /** Runs the plan as the next batch, alone. Only call this from a plan's `failed`, so that at most one is pending. */
@@ -138,12 +137,11 @@ export class Proposer {
     this.#schedule();
   }
 
-  /** Fails all proposals that wait for a batch. */
   refuseWaiting(reason: unknown): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    this.#waitingBytes = 0;
-    for (const { proposal } of waiting) proposal.failed(reason);
+    const queued = this.#queue;
+    this.#queue = [];
+    this.#queuedBytes = 0;
+    for (const { proposal } of queued) proposal.failed(reason);
   }
 
   #schedule(): void {
@@ -157,12 +155,12 @@ export class Proposer {
 
   /** Begins the next batch, unless it has room and waits for more writes. */
   #sendWhenReady(): void {
-    if (this.#batchesInFlight >= MAX_BATCHES_IN_FLIGHT || this.#waiting.length === 0) {
+    if (this.#batchesInFlight >= MAX_BATCHES_IN_FLIGHT || this.#queue.length === 0) {
       this.#send();
       return;
     }
-    const isFull = this.#pendingLong !== undefined || this.#waitingBytes >= MAX_ENTRY_BYTES;
-    const leftMs = isFull ? 0 : this.#commitDelay.leftMs(this.#waiting.length, performance.now());
+    const isFull = this.#pendingLong !== undefined || this.#queuedBytes >= MAX_ENTRY_BYTES;
+    const leftMs = isFull ? 0 : this.#commitDelay.leftMs(this.#queue.length, performance.now());
     if (leftMs > 0) {
       this.#commitDelayTimer ??= setTimeout(() => this.#endCommitDelay(false), leftMs);
       return;
@@ -189,7 +187,7 @@ export class Proposer {
   }
 
   #send(): void {
-    while ((this.#waiting.length > 0 || this.#pendingLong) && this.#batchesInFlight < MAX_BATCHES_IN_FLIGHT) {
+    while ((this.#queue.length > 0 || this.#pendingLong) && this.#batchesInFlight < MAX_BATCHES_IN_FLIGHT) {
       const priority = this.#pendingLong ? undefined : this.takePriorityWrite?.();
       const taken = this.#pendingLong || priority?.needsOwnBatch ? [] : this.#takeBatch();
       const batch = withoutDelayed(priority ? [priority, ...taken] : taken, (item) => this.#enqueue(item));
@@ -208,7 +206,7 @@ export class Proposer {
     else this.#sendLongWrite({ operations: [work], proposal }, now, proposal.respVersion ?? "values");
   }
 
-  #sendLongWrite({ operations, proposal }: PlannedWrite, now: number, answers: ReplyMode): void {
+  #sendLongWrite({ operations, proposal }: PlannedWrite, now: number, replyMode: ReplyMode): void {
     const marked: PlannedWrite = {
       operations: [LONG_MARK, ...operations],
       proposal: {
@@ -218,14 +216,14 @@ export class Proposer {
       },
     };
     this.#batchInFlight = [marked];
-    this.#startedAt = performance.now();
+    this.#batchStartedAt = performance.now();
     this.#hasLongWrite = true;
-    const done = this.#longWrites.prepareEntry(now, marked.operations, answers);
-    this.#await(this.#batchInFlight, done.then(this.#propose));
+    const done = this.#longWrites.prepareEntry(now, marked.operations, replyMode);
+    this.#settleWhenDone(this.#batchInFlight, done.then(this.#append));
   }
 
   #sendLongPlan(plan: LongPlan, proposal: Proposal, now: number): void {
-    const dryRun = this.#dryRun(now);
+    const dryRun = this.#newDryRun(now);
     const run: Offload["run"] = (operation, version) => this.#longWrites.runIn(dryRun, operation, version);
     plan(dryRun.space, now, { isLong: (operation) => dryRun.isLong(operation), run }).then(
       (operations) => {
@@ -233,7 +231,7 @@ export class Proposer {
         const batch: PlannedWrite[] = [{ operations, proposal }];
         dryRun.begin();
         if (this.#blockedClients?.serve(dryRun.space, now, batch) === false) this.#blockedClients.serveLater();
-        this.#commit(batch, now);
+        this.#proposeBatch(batch, now);
       },
       (error: unknown) => this.#failed([{ operations: [], proposal }], error),
     );
@@ -243,17 +241,17 @@ export class Proposer {
   #takeBatch(): readonly QueuedWrite[] {
     const maxOperations = this.#maxOperations;
     let [count, operations, sizeBytes] = [0, 0, 0];
-    for (const item of this.#waiting) {
+    for (const item of this.#queue) {
       operations += typeof item.operations === "function" ? 1 : item.operations.length;
       sizeBytes += item.sizeBytes;
       if (count > 0 && (operations > maxOperations || sizeBytes > MAX_ENTRY_BYTES)) break;
       count++;
-      this.#waitingBytes -= item.sizeBytes;
+      this.#queuedBytes -= item.sizeBytes;
       if (item.proposal.endsBatch) break;
     }
-    if (count < this.#waiting.length) return this.#waiting.splice(0, count);
-    const all = this.#waiting;
-    this.#waiting = [];
+    if (count < this.#queue.length) return this.#queue.splice(0, count);
+    const all = this.#queue;
+    this.#queue = [];
     return all;
   }
 
@@ -261,30 +259,31 @@ export class Proposer {
     return Math.min(MAX_ENTRY_OPERATIONS, this.#store.maxOperations);
   }
 
-  #sendOrdinary(waiting: readonly QueuedWrite[]): void {
-    const last = this.#isCheap(waiting) ? waiting.findLastIndex(this.#needsDryRun) : waiting.length - 1;
+  #sendOrdinary(queued: readonly QueuedWrite[]): void {
+    const lastToDryRun = this.#isCheap(queued) ? queued.findLastIndex(this.#needsDryRun) : queued.length - 1;
     const now = this.#now();
-    const [batch, peakBytes] = last < 0 ? [waiting as readonly PlannedWrite[], 0] : this.#plan(waiting, last, now);
+    const [batch, peakBytes] =
+      lastToDryRun < 0 ? [queued as readonly PlannedWrite[], 0] : this.#dryRunBatch(queued, lastToDryRun, now);
     reportGarbage(peakBytes);
     this.#batchesInFlight++;
-    this.#commit(batch, now);
+    this.#proposeBatch(batch, now);
   }
 
-  #commit(batch: readonly PlannedWrite[], now: number): void {
+  #proposeBatch(batch: readonly PlannedWrite[], now: number): void {
     const operations: Operation[] = [];
     // `flatMap` takes fifteen times as long.
     for (const item of batch) for (const operation of item.operations) operations.push(operation);
     this.#batchInFlight = batch;
-    this.#startedAt = performance.now();
+    this.#batchStartedAt = performance.now();
     // If the plans only read, the replies are valid if this member is still the primary.
     const done =
-      operations.length === 0 ? this.#log.readBarrier().then(() => []) : this.#propose(encodeEntry(now, operations));
-    this.#await(batch, done);
+      operations.length === 0 ? this.#log.readBarrier().then(() => []) : this.#append(encodeEntry(now, operations));
+    this.#settleWhenDone(batch, done);
   }
 
-  readonly #propose = (entry: Buffer): Promise<unknown> => this.#log.propose(entry, { isGathered: true });
+  readonly #append = (entry: Buffer): Promise<unknown> => this.#log.propose(entry, { isGathered: true });
 
-  #await(batch: readonly PlannedWrite[], done: Promise<unknown>): void {
+  #settleWhenDone(batch: readonly PlannedWrite[], done: Promise<unknown>): void {
     done.then(
       (replies) => this.#acknowledged(batch, replies as readonly Reply[]),
       (error: unknown) => this.#failed(batch, error),
@@ -298,39 +297,39 @@ export class Proposer {
     this.#blockedClients?.mayUnblock(operations) === true;
 
   /** Whether the estimated cost of all operations is low enough to skip the dry run. A plan's cost is unknown. */
-  #isCheap(waiting: readonly QueuedWrite[]): boolean {
+  #isCheap(queued: readonly QueuedWrite[]): boolean {
     const estimate = new CostEstimate(this.#store.reader(), this.#limits.maxBytes * ENTRY_SHARE);
-    for (const { operations } of waiting) {
+    for (const { operations } of queued) {
       if (typeof operations === "function") return false;
       for (const operation of operations) if (this.#hasManyArgs(operation) || !estimate.add(operation)) return false;
     }
     return true;
   }
 
-  #plan(
-    waiting: readonly QueuedWrite[],
-    last: number,
+  #dryRunBatch(
+    queued: readonly QueuedWrite[],
+    lastToDryRun: number,
     now: number,
   ): [batch: readonly PlannedWrite[], peakBytes: number] {
-    const dryRun = this.#dryRun(now);
+    const dryRun = this.#newDryRun(now);
     const defer = (work: Operation, proposal: Proposal): void => {
       this.#pendingLong = { work, proposal };
     };
     const planning = { dryRun, blockedClients: this.#blockedClients, now, maxOperations: this.#maxOperations, defer };
-    const { batch, rest } = planBatch(waiting, last, planning);
+    const { batch, rest } = planBatch(queued, lastToDryRun, planning);
     if (rest.length > 0) this.#requeue(rest);
     return [batch, dryRun.peakBytes];
   }
 
-  #dryRun(now: number): DryRun {
+  #newDryRun(now: number): DryRun {
     const dryRun = new DryRun(this.#store, this.#query, this.#limits, now);
     dryRun.space.onChange = this.#blockedClients?.touched;
     return dryRun;
   }
 
-  #requeue(waiting: readonly QueuedWrite[]): void {
-    this.#waiting = [...waiting, ...this.#waiting];
-    for (const { sizeBytes } of waiting) this.#waitingBytes += sizeBytes;
+  #requeue(queued: readonly QueuedWrite[]): void {
+    this.#queue = [...queued, ...this.#queue];
+    for (const { sizeBytes } of queued) this.#queuedBytes += sizeBytes;
   }
 
   #acknowledged(batch: readonly PlannedWrite[], replies: readonly Reply[]): void {
@@ -351,7 +350,7 @@ export class Proposer {
 
   /** How many clients are writing. Read this before they are answered, because some then write again at once. */
   get #writerCount(): number {
-    return this.#batchInFlight.length + this.#waiting.length;
+    return this.#batchInFlight.length + this.#queue.length;
   }
 
   /**
@@ -360,24 +359,24 @@ export class Proposer {
    * share of the batch, so fewer and larger batches are faster (bench/results/kvstore.md).
    */
   #endBatch(writers: number): void {
-    this.#commitDelay.ended(writers, this.#startedAt, performance.now());
+    this.#commitDelay.ended(writers, this.#batchStartedAt, performance.now());
     this.#batchInFlight = [];
     this.#store.freezeClock();
     if (this.#hasLongWrite && this.#blockedClients?.hasReadyKeys()) this.#requeue([SERVE_BLOCKED_CLIENTS]);
     this.#hasLongWrite = false;
-    setImmediate(() => setImmediate(() => this.#nextBatch()));
+    setImmediate(() => setImmediate(() => this.#throttleNextBatch()));
   }
 
   /** Backpressure from LMDB: the fuller the store's write buffer, the longer the delay. If it is full, wait. */
-  #nextBatch(): void {
+  #throttleNextBatch(): void {
     const { fill } = this.#store;
-    if (fill >= 1) setTimeout(() => this.#nextBatch(), MAX_PAUSE_MS).unref();
+    if (fill >= 1) setTimeout(() => this.#throttleNextBatch(), MAX_PAUSE_MS).unref();
     else if (fill > THROTTLE_FILL)
-      setTimeout(() => this.#release(), (MAX_PAUSE_MS * (fill - THROTTLE_FILL)) / (1 - THROTTLE_FILL)).unref();
-    else this.#release();
+      setTimeout(() => this.#allowNextBatch(), (MAX_PAUSE_MS * (fill - THROTTLE_FILL)) / (1 - THROTTLE_FILL)).unref();
+    else this.#allowNextBatch();
   }
 
-  #release(): void {
+  #allowNextBatch(): void {
     this.#batchesInFlight--;
     this.#sendWhenReady();
   }

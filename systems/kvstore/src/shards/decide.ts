@@ -36,6 +36,6 @@ export function targetStep(
  * Whether shard 0, which has no record yet, may claim all slots as a new store: no shard reports a record, and all of
  * `others` have reported during this primary's `term`. Otherwise it has lost its data, and others own slots.
  */
-export const isFirst = (statuses: StatusTable, others: readonly number[], term: string): boolean =>
+export const mayClaimAllSlots = (statuses: StatusTable, others: readonly number[], term: string): boolean =>
   statuses.all().every(({ record }) => record === undefined) &&
   others.every((shard) => statuses.of(shard)?.heardTerm === term);

@@ -3,7 +3,7 @@
  * simulator runs the same code. Its durable state is the shard's replicated "record" (record.ts, which also describes a
  * move's stages); what is here is lost in a failover, and the next primary aborts a copy that it has not begun.
  */
-import { isFirst, sourceStep, targetStep } from "./decide.ts";
+import { mayClaimAllSlots, sourceStep, targetStep } from "./decide.ts";
 import { planMoves } from "./plan.ts";
 import {
   applyChange,
@@ -67,25 +67,24 @@ const MAX_RETRY_MS = 300_000;
 const MAX_RECORDED_PAUSES = 16;
 const CONFLICTING_CHANGE = "a flush, a restore, or a change of a frozen slot, a user or a library came in between";
 
-type Step = { readonly change: RecordChange; readonly rows?: Uint8Array | undefined } | undefined;
+type PendingCommit = { readonly change: RecordChange; readonly rows?: Uint8Array | undefined } | undefined;
 
-const stepOf = (change: RecordChange | undefined): Step => change && { change };
+const commitOf = (change: RecordChange | undefined): PendingCommit => change && { change };
 
 export class SlotMover {
   readonly #ports: MoverPorts;
   #isCommitting = false;
   #isStopped = false;
-  #announced = { summary: "", at: Number.NEGATIVE_INFINITY };
+  #lastBroadcast = { summary: "", at: Number.NEGATIVE_INFINITY };
   #moveCount = 0;
   #order: MoveOrder | undefined;
   #sender: MoveSender | undefined;
   #frozenAt: number | undefined;
-  #maxSlots = SLOTS;
+  #maxSlotsPerMove = SLOTS;
   #failure: string | undefined;
   #retry = { at: Number.NEGATIVE_INFINITY, delayMs: RETRY_MS };
   #pausesMs: readonly number[] = [];
-  /** Received batches that are not logged yet. */
-  #batches: { readonly change: RecordChange & { type: "stage" }; readonly rows: Uint8Array | undefined }[] = [];
+  #receivedBatches: { readonly change: RecordChange & { type: "stage" }; readonly rows: Uint8Array | undefined }[] = [];
   #lastBatchAt: number;
   #sweep: { readonly next: LeftoverScan; version: number } | undefined;
 
@@ -103,16 +102,16 @@ export class SlotMover {
   receive(message: Message, rows?: Uint8Array): void {
     if (message.type === "order") this.#order = message;
     if (message.type === "stage")
-      this.#batches = [...this.#batches, { change: message, rows }].slice(-MAX_PENDING_BATCHES);
+      this.#receivedBatches = [...this.#receivedBatches, { change: message, rows }].slice(-MAX_PENDING_BATCHES);
     this.step();
   }
 
   tick(): void {
     this.step();
     const { shard, statuses } = this.#ports;
-    const [record, wanted] = [this.#ports.record(), this.#ports.wanted()];
-    if (this.#isStopped || shard !== 0 || !record || wanted === undefined) return;
-    for (const order of planMoves(record.storeId, statuses, wanted)) {
+    const [record, wantedShards] = [this.#ports.record(), this.#ports.wanted()];
+    if (this.#isStopped || shard !== 0 || !record || wantedShards === undefined) return;
+    for (const order of planMoves(record.storeId, statuses, wantedShards)) {
       const message = { type: "order", ...order } as const;
       if (order.from === shard) this.receive(message);
       else this.#ports.send(order.from, message);
@@ -126,13 +125,13 @@ export class SlotMover {
     if (this.#sender && this.#sender.move.id !== record?.outgoing?.move.id)
       this.#abort(this.#sender.move, CONFLICTING_CHANGE);
     this.#broadcastStatus(record);
-    const step = this.#isCommitting ? undefined : this.#nextStep(record);
-    if (!step) return;
+    const commit = this.#isCommitting ? undefined : this.#nextCommit(record);
+    if (!commit) return;
     this.#isCommitting = true;
-    this.#ports.commit(step.change, step.rows, (wasApplied) => {
+    this.#ports.commit(commit.change, commit.rows, (wasApplied) => {
       this.#isCommitting = false;
       if (!wasApplied) this.#sweep = undefined;
-      if (step.change.type === "stage") this.#sendStatusTo(step.change.move);
+      if (commit.change.type === "stage") this.#sendStatusTo(commit.change.move);
       // A log that refuses everything must not be asked in a loop, so the next tick tries again.
       if (wasApplied) this.step();
     });
@@ -143,25 +142,25 @@ export class SlotMover {
     this.#endCopy();
   }
 
-  #nextStep(record: ShardRecord | undefined): Step {
+  #nextCommit(record: ShardRecord | undefined): PendingCommit {
     const order = this.#order;
     this.#order = undefined;
-    if (!record) return stepOf(this.#join());
+    if (!record) return commitOf(this.#join());
     const { obstacle, noRoom } = this.#ports.blockers();
     const canReceive = (obstacle ?? noRoom) === undefined;
     const batch = this.#nextBatch(record, canReceive);
     if (batch) return batch;
-    if (record.outgoing) return stepOf(this.#stepAsSource(record.outgoing, obstacle));
-    if (record.incoming) return stepOf(this.#stepAsTarget(record.incoming, canReceive));
+    if (record.outgoing) return commitOf(this.#stepAsSource(record.outgoing, obstacle));
+    if (record.incoming) return commitOf(this.#stepAsTarget(record.incoming, canReceive));
     if (record.hasLeftovers) return this.#continueSweep(record.version);
-    return order && obstacle === undefined ? stepOf(this.#begin(record, order)) : undefined;
+    return order && obstacle === undefined ? commitOf(this.#begin(record, order)) : undefined;
   }
 
   /** Clients' writes come before a copy, but not before the last batches, for which writers on the source wait. */
-  #nextBatch(record: ShardRecord, canReceive: boolean): Step {
+  #nextBatch(record: ShardRecord, canReceive: boolean): PendingCommit {
     const source = record.incoming && this.#ports.statuses.of(record.incoming.move.from)?.record;
     if (source?.outgoing?.stage === "copying" && this.#ports.isBacklogged()) return undefined;
-    for (let batch = this.#batches.shift(); batch; batch = this.#batches.shift()) {
+    for (let batch = this.#receivedBatches.shift(); batch; batch = this.#receivedBatches.shift()) {
       if (canReceive && applyChange(record, batch.change)) {
         this.#lastBatchAt = this.#ports.now();
         return batch;
@@ -176,10 +175,10 @@ export class SlotMover {
     const join = (storeId: string): RecordChange => ({ type: "join", storeId, shard, incarnation: term });
     if (shard === 0) {
       const witnesses = this.#ports.witnesses();
-      return witnesses && isFirst(statuses, witnesses, term) ? join(term) : undefined;
+      return witnesses && mayClaimAllSlots(statuses, witnesses, term) ? join(term) : undefined;
     }
-    const first = statuses.isReachable(0) ? statuses.of(0)?.record : undefined;
-    return first && this.#ports.blockers().obstacle === undefined ? join(first.storeId) : undefined;
+    const shardZero = statuses.isReachable(0) ? statuses.of(0)?.record : undefined;
+    return shardZero && this.#ports.blockers().obstacle === undefined ? join(shardZero.storeId) : undefined;
   }
 
   #begin({ storeId, version }: ShardRecord, order: MoveOrder): RecordChange | undefined {
@@ -187,7 +186,7 @@ export class SlotMover {
     if (order.version !== version || target?.storeId !== storeId || this.#ports.now() < this.#retry.at)
       return undefined;
     this.#moveCount++;
-    const count = Math.min(order.count, this.#maxSlots);
+    const count = Math.min(order.count, this.#maxSlotsPerMove);
     return { type: "begin", version, count, id: this.#moveId, to: order.to, target: target.incarnation };
   }
 
@@ -199,27 +198,27 @@ export class SlotMover {
   #stepAsSource(outgoing: OutgoingMove, obstacle: string | undefined): RecordChange | undefined {
     const { move, stage } = outgoing;
     const target = this.#ports.statuses.of(move.to);
-    const decided = sourceStep(outgoing, target?.record);
-    if (decided?.type === "finish") this.#succeeded(move);
-    if (stage === "released") return decided;
+    const change = sourceStep(outgoing, target?.record);
+    if (change?.type === "finish") this.#succeeded(move);
+    if (stage === "released") return change;
     if (move.id !== this.#moveId) return this.#abort(move, "the move was interrupted");
     if (obstacle !== undefined) return this.#abort(move, obstacle);
-    if (decided) return decided;
+    if (change) return change;
     this.#sender ??= this.#startCopy(move, target);
     if (this.#sender.copy.isTooLarge && countSlots(move.slots) > 1)
       return this.#retryWithHalf(move, "its slots have too many large collections for one move");
-    const verdict = this.#sender.step(stage, target, this.#ports.now());
-    if (verdict.kind === "abort") return this.#abort(move, verdict.reason, verdict.isLasting);
-    if (verdict.kind === "overrun") return this.#retryWithHalf(move, "its slots changed too much for a short freeze");
-    if (verdict.kind === "wait") return undefined;
+    const decision = this.#sender.step(stage, target, this.#ports.now());
+    if (decision.kind === "abort") return this.#abort(move, decision.reason, decision.isPersistent);
+    if (decision.kind === "overrun") return this.#retryWithHalf(move, "its slots changed too much for a short freeze");
+    if (decision.kind === "wait") return undefined;
     this.#frozenAt = this.#ports.now();
     return { type: "freeze", id: move.id };
   }
 
   #startCopy(move: Move, target: ShardStatus | undefined): MoveSender {
-    const isNew = target?.record !== undefined && ownClaims(target.record).length === 0;
+    const isNewShard = target?.record !== undefined && ownClaims(target.record).length === 0;
     this.#ports.report("begun", move);
-    const copy = this.#ports.startCopy(move.slots, isNew);
+    const copy = this.#ports.startCopy(move.slots, isNewShard);
     return new MoveSender(move, copy, (message, rows) => this.#ports.send(move.to, message, rows));
   }
 
@@ -229,11 +228,11 @@ export class SlotMover {
     this.#frozenAt = undefined;
   }
 
-  #abort(move: Move, reason: string, isLasting = false): RecordChange {
+  #abort(move: Move, reason: string, isPersistent = false): RecordChange {
     // Its id is never used for a copy again, even if the log refuses this step.
     if (move.id === this.#moveId) this.#moveCount++;
     this.#endCopy();
-    const delayMs = isLasting ? Math.min(4 * this.#retry.delayMs, MAX_RETRY_MS) : RETRY_MS;
+    const delayMs = isPersistent ? Math.min(4 * this.#retry.delayMs, MAX_RETRY_MS) : RETRY_MS;
     this.#retry = { at: this.#ports.now() + delayMs, delayMs };
     this.#failure = reason;
     this.#ports.report("aborted", move, reason);
@@ -241,8 +240,8 @@ export class SlotMover {
   }
 
   #retryWithHalf(move: Move, why: string): RecordChange {
-    this.#maxSlots = Math.ceil(countSlots(move.slots) / 2);
-    return this.#abort(move, `${why}, so it moves ${this.#maxSlots} at a time`, this.#maxSlots === 1);
+    this.#maxSlotsPerMove = Math.ceil(countSlots(move.slots) / 2);
+    return this.#abort(move, `${why}, so it moves ${this.#maxSlotsPerMove} at a time`, this.#maxSlotsPerMove === 1);
   }
 
   #succeeded(move: Move): void {
@@ -255,14 +254,14 @@ export class SlotMover {
   }
 
   #stepAsTarget(incoming: IncomingMove, canReceive: boolean): RecordChange | undefined {
-    const decided = targetStep(incoming, this.#ports.statuses.of(incoming.move.from)?.record);
-    if (decided || incoming.isSealed) return decided;
+    const change = targetStep(incoming, this.#ports.statuses.of(incoming.move.from)?.record);
+    if (change || incoming.isSealed) return change;
     const isSilent = this.#ports.now() - this.#lastBatchAt > IMPORT_TIMEOUT_MS;
     return isSilent || !canReceive ? { type: "withdraw", id: incoming.move.id } : undefined;
   }
 
   /** Starts again after any other change of the record, and after a slice that was not logged. */
-  #continueSweep(version: number): Step {
+  #continueSweep(version: number): PendingCommit {
     if (this.#sweep?.version !== version) this.#sweep = { next: this.#ports.startSweep(), version };
     const { keys, isLast } = this.#sweep.next();
     this.#sweep.version++;
@@ -276,13 +275,13 @@ export class SlotMover {
   /** Tells all members at once of each step, but not of each batch. */
   #broadcastStatus(record: ShardRecord | undefined): void {
     const { outgoing, incoming, hasLeftovers } = record ?? {};
-    const heard = record ? "" : this.#ports.statuses.of(0)?.term;
-    const summary = `${outgoing?.move.id} ${outgoing?.stage} ${incoming?.move.id} ${hasLeftovers} ${heard}`;
+    const heardTerm = record ? "" : this.#ports.statuses.of(0)?.term;
+    const summary = `${outgoing?.move.id} ${outgoing?.stage} ${incoming?.move.id} ${hasLeftovers} ${heardTerm}`;
     const now = this.#ports.now();
     const isOwnStatusStale = this.#ports.statuses.of(this.#ports.shard)?.record?.version !== record?.version;
-    const isDue = summary !== this.#announced.summary || now - this.#announced.at >= STATUS_EVERY_MS;
+    const isDue = summary !== this.#lastBroadcast.summary || now - this.#lastBroadcast.at >= STATUS_EVERY_MS;
     if (!isDue && !(isOwnStatusStale && !incoming && !hasLeftovers)) return;
-    this.#announced = { summary, at: now };
+    this.#lastBroadcast = { summary, at: now };
     this.#ports.broadcast(this.#statusMessage());
   }
 

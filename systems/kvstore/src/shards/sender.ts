@@ -25,8 +25,8 @@ export type SendDecision =
   | { readonly kind: "wait" | "freeze" }
   /** The slots change faster than a freeze can catch up with. */
   | { readonly kind: "overrun" }
-  /** `isLasting`: another attempt would probably end in the same way. */
-  | { readonly kind: "abort"; readonly reason: string; readonly isLasting: boolean };
+  /** `isPersistent`: another attempt would probably end in the same way. */
+  | { readonly kind: "abort"; readonly reason: string; readonly isPersistent: boolean };
 
 interface Batch {
   readonly message: Message & { readonly type: "stage" };
@@ -47,12 +47,12 @@ export class MoveSender {
   readonly copy: RowSource;
   readonly #send: (message: Message, rows: Uint8Array) => void;
   /** The batches that the target is not known to have stored, the oldest first. */
-  #pending: readonly Batch[] = [];
-  #sent = 0;
+  #unacked: readonly Batch[] = [];
+  #sentBatches = 0;
   /** When the target last stored a batch, or got one while none was pending. */
   #progressAt = 0;
   #resendAt = 0;
-  #frozen: { readonly at: number; readonly sent: number } | undefined;
+  #frozen: { readonly at: number; readonly sentBatches: number } | undefined;
 
   constructor(move: Move, copy: RowSource, send: (message: Message, rows: Uint8Array) => void) {
     this.move = move;
@@ -63,22 +63,22 @@ export class MoveSender {
   step(stage: OutgoingMove["stage"], target: ShardStatus | undefined, now: number): SendDecision {
     const { move } = this;
     const incoming = target?.record?.incoming;
-    const stored = incoming?.move.id === move.id ? incoming.batches : 0;
-    const sent = this.#sent;
-    const abort = (why: string, isLasting = false): SendDecision => ({
+    const storedBatches = incoming?.move.id === move.id ? incoming.batches : 0;
+    const sentBatches = this.#sentBatches;
+    const abort = (why: string, isPersistent = false): SendDecision => ({
       kind: "abort",
       reason: `shard ${move.to} ${why}`,
-      isLasting,
+      isPersistent,
     });
     const refusal = target?.obstacle ?? target?.noRoom;
     if (refusal !== undefined) return abort(`takes no slots: ${refusal}`, target?.noRoom !== undefined);
-    if (stored < sent - this.#pending.length) return abort("has dropped the keys that it was sent");
-    if (stored === 0 && target?.record && isBusy(target.record)) return abort("was busy with another move");
-    if (stage === "frozen") this.#frozen ??= { at: now, sent };
+    if (storedBatches < sentBatches - this.#unacked.length) return abort("has dropped the keys that it was sent");
+    if (storedBatches === 0 && target?.record && isBusy(target.record)) return abort("was busy with another move");
+    if (stage === "frozen") this.#frozen ??= { at: now, sentBatches };
     if (this.#frozen && now - this.#frozen.at > MAX_FROZEN_MS)
-      return stored > this.#frozen.sent + 1 ? { kind: "overrun" } : abort("did not answer");
-    if (this.#pending.length === 0 || stored > sent - this.#pending.length) {
-      this.#pending = this.#pending.filter(({ message }) => message.batch >= stored);
+      return storedBatches > this.#frozen.sentBatches + 1 ? { kind: "overrun" } : abort("did not answer");
+    if (this.#unacked.length === 0 || storedBatches > sentBatches - this.#unacked.length) {
+      this.#unacked = this.#unacked.filter(({ message }) => message.batch >= storedBatches);
       [this.#progressAt, this.#resendAt] = [now, now + RESEND_MS];
     }
     if (now - this.#progressAt > BATCH_TIMEOUT_MS) return abort("did not answer");
@@ -87,14 +87,14 @@ export class MoveSender {
   }
 
   #sendBatches(isFrozen: boolean): SendDecision {
-    while (this.#pending.length < MAX_PENDING_BATCHES && !this.#pending.at(-1)?.message.isLast) {
+    while (this.#unacked.length < MAX_PENDING_BATCHES && !this.#unacked.at(-1)?.message.isLast) {
       // Writers should not have to wait for batches from before the freeze.
-      if (!isFrozen && this.#sent > 0 && this.copy.isCaughtUp)
-        return this.#pending.length > 0 ? WAIT : { kind: "freeze" };
+      if (!isFrozen && this.#sentBatches > 0 && this.copy.isCaughtUp)
+        return this.#unacked.length > 0 ? WAIT : { kind: "freeze" };
       const rows = this.copy.next(isFrozen);
       const isLast = isFrozen && this.copy.isDrained;
-      const message = { type: "stage", move: this.move, batch: this.#sent++, isLast } as const;
-      this.#pending = [...this.#pending, { message, rows }];
+      const message = { type: "stage", move: this.move, batch: this.#sentBatches++, isLast } as const;
+      this.#unacked = [...this.#unacked, { message, rows }];
       this.#send(message, rows);
     }
     return WAIT;
@@ -102,6 +102,6 @@ export class MoveSender {
 
   #resend(now: number): void {
     this.#resendAt = now + RESEND_MS;
-    for (const { message, rows } of this.#pending) this.#send(message, rows);
+    for (const { message, rows } of this.#unacked) this.#send(message, rows);
   }
 }

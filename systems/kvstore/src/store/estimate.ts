@@ -52,9 +52,10 @@ const EDIT_BOUNDS: ReadonlyMap<string, CostBound> = new Map([
   ["xadd", "trimming"],
 ]);
 
-const BY_CODE: (CostBound | undefined)[] = [];
-for (const [name, bound] of Object.entries(OPERATION_BOUNDS)) BY_CODE[OPERATIONS[name as OperationName].code] = bound;
-for (const { code } of Object.values(RESTORE_OPERATIONS)) BY_CODE[code] = "request";
+const BOUNDS_BY_CODE: (CostBound | undefined)[] = [];
+for (const [name, bound] of Object.entries(OPERATION_BOUNDS))
+  BOUNDS_BY_CODE[OPERATIONS[name as OperationName].code] = bound;
+for (const { code } of Object.values(RESTORE_OPERATIONS)) BOUNDS_BY_CODE[code] = "request";
 
 /** A collection command with more arguments is slow by their number alone. */
 const MAX_EDIT_ARGUMENTS = 65_536;
@@ -70,7 +71,7 @@ const text = (arg: Buffer | undefined): string => (arg ? wordOf(arg) : "");
 /** For a transaction, ask for each of its operations. */
 export function boundOf({ code, args }: DecodedOperation): CostBound {
   if (code === OPERATIONS.query.code) return text(args[0]) === "get" ? "value" : "dry-run";
-  if (code !== OPERATIONS.edit.code) return BY_CODE[code] ?? "dry-run";
+  if (code !== OPERATIONS.edit.code) return BOUNDS_BY_CODE[code] ?? "dry-run";
   return args.length > MAX_EDIT_ARGUMENTS ? "dry-run" : (EDIT_BOUNDS.get(text(args[0])) ?? "dry-run");
 }
 
@@ -94,13 +95,12 @@ export class CostEstimate {
   /** An upper bound on the length of the strings that the operations so far have written. */
   #longestStringBytes = 0;
   /** Bytes added by single-member edits. They are not tracked by key, so they count for every collection. */
-  #addedToAny = 0;
-  /** Bytes added by the other edits, by database and key. */
-  #added: Map<string, number> | undefined;
+  #addedBytesToAnyKey = 0;
+  #addedBytesByKey: Map<string, number> | undefined;
   /** The items that are left to take, by database and end of the list, then by key. */
-  readonly #items: Map<string, Iterator<Buffer>>[] = [];
+  readonly #popCursors: Map<string, Iterator<Buffer>>[] = [];
   /** How many entries of a stream are not counted as trimmed yet, by database, then by key. */
-  readonly #untrimmed: Map<string, number>[] = [];
+  readonly #untrimmedEntries: Map<string, number>[] = [];
 
   constructor(space: ReadableDatabase, maxBytes: number) {
     this.#space = space;
@@ -126,14 +126,14 @@ export class CostEstimate {
     if (code === OPERATIONS.transaction.code)
       for (const inner of args.slice(1)) this.#add(decodeOperation(inner), space);
     else if (code === RESTORE_OPERATIONS.perform.code) this.#addStaged(args.slice(2).map(decodeOperation));
-    else this.#leftBytes -= OPERATION_BYTES + this.#bytesOf(space, operation);
+    else this.#leftBytes -= OPERATION_BYTES + this.#costOf(space, operation);
   }
 
   #addStaged(operations: readonly DecodedOperation[]): void {
     if (!operations.every(isBoundedByRequest)) this.#leftBytes = -1;
   }
 
-  #bytesOf(space: ReadableDatabase, operation: DecodedOperation): number {
+  #costOf(space: ReadableDatabase, operation: DecodedOperation): number {
     const { code, args } = operation;
     switch (boundOf(operation)) {
       case "request":
@@ -161,28 +161,30 @@ export class CostEstimate {
     let bytes = 0;
     for (let i = 2; i < args.length; i++) bytes += 2 + (args[i] as Buffer).length;
     if (args.length <= ONE_MEMBER_ARGUMENTS) {
-      this.#addedToAny += bytes;
+      this.#addedBytesToAnyKey += bytes;
       return 0;
     }
     const key = args[1] as Buffer;
     const id = `${space.index} ${text(key)}`;
-    this.#added ??= new Map();
-    const added = (this.#added.get(id) ?? 0) + bytes;
-    this.#added.set(id, added);
-    return (args.length - 2) * Math.min(MAX_PACKED_BYTES, (space.get(key)?.length ?? 0) + added + this.#addedToAny);
+    this.#addedBytesByKey ??= new Map();
+    const added = (this.#addedBytesByKey.get(id) ?? 0) + bytes;
+    this.#addedBytesByKey.set(id, added);
+    return (
+      (args.length - 2) * Math.min(MAX_PACKED_BYTES, (space.get(key)?.length ?? 0) + added + this.#addedBytesToAnyKey)
+    );
   }
 
   #valueCost(space: ReadableDatabase, { code, args }: DecodedOperation): number {
-    const isNamed = code === OPERATIONS.edit.code || code === OPERATIONS.query.code;
+    const hasCommandName = code === OPERATIONS.edit.code || code === OPERATIONS.query.code;
     if (code === OPERATIONS.putIf.code) this.#trackStringLength(args[1]?.length ?? 0);
     if (code === OPERATIONS.append.code) this.#longestStringBytes += args[1]?.length ?? 0;
     if (code === OPERATIONS.setBit.code) this.#trackStringLength(Number(text(args[1])) / 8);
     if (code === OPERATIONS.overwrite.code) this.#trackStringLength(Number(text(args[1])) + (args[2]?.length ?? 0));
-    return this.#longestStringBytes + (space.get(args[isNamed ? 1 : 0] as Buffer)?.length ?? 0);
+    return this.#longestStringBytes + (space.get(args[hasCommandName ? 1 : 0] as Buffer)?.length ?? 0);
   }
 
   #popCost(space: ReadableDatabase, isReverse: boolean, key: Buffer, count: number): number {
-    const byKey = mapAt(this.#items, 2 * space.index + (isReverse ? 1 : 0));
+    const byKey = mapAt(this.#popCursors, 2 * space.index + (isReverse ? 1 : 0));
     let items = byKey.get(text(key));
     if (!items) {
       const list = readList(space, key);
@@ -190,7 +192,7 @@ export class CostEstimate {
       byKey.set(text(key), items);
     }
     let bytes = 0;
-    for (let taken = 0; taken < count && bytes <= this.#leftBytes; taken++) {
+    for (let popped = 0; popped < count && bytes <= this.#leftBytes; popped++) {
       const next = items.next();
       if (next.done) break;
       bytes += OBJECT_BYTES + next.value.length;
@@ -201,7 +203,7 @@ export class CostEstimate {
   #trimCost(space: ReadableDatabase, key: Buffer, words: readonly Buffer[]): number {
     const { trimming } = trimmingIn(words, true);
     if (!trimming) return 0;
-    const byKey = mapAt(this.#untrimmed, space.index);
+    const byKey = mapAt(this.#untrimmedEntries, space.index);
     const before = byKey.get(text(key)) ?? readStream(space, key)?.size ?? 0;
     const after = Math.min(before, trimming.length ?? 0);
     byKey.set(text(key), after);

@@ -53,11 +53,11 @@ export class Layer implements LowerLayer {
   }
 
   get size(): number {
-    return this.#sum().size;
+    return this.#countKeys().size;
   }
 
   get expiring(): number {
-    return this.#sum().expiring;
+    return this.#countKeys().expiring;
   }
 
   get(key: Uint8Array, hash = hashOf(key), skipped = 0): Buffer | undefined {
@@ -114,28 +114,28 @@ export class Layer implements LowerLayer {
 
   /**
    * Expired keys that were just deleted stay first in the lower layer's index until the next flush. So the overlay
-   * remembers where their tombstones end (`hiddenUntil`): skipping them again for each log entry would be slow.
+   * remembers where their tombstones end (`shadowedUntil`): skipping them again for each log entry would be slow.
    */
   *expiringBefore(time: number, after?: ExpiringKey): Generator<ExpiringKey> {
     const { overlay } = this;
     const changed = overlay.expiringBefore(time);
     let next = changed.next().value;
     while (after && next && !isBefore(after, next)) next = changed.next().value;
-    const hidden = overlay.hiddenUntil;
-    let isGapless = !after || (hidden !== undefined && !isBefore(hidden, after));
-    for (const row of overlay.hidesLower ? [] : this.#lower.expiringBefore(time, isGapless ? hidden : after)) {
+    const { shadowedUntil } = overlay;
+    let isShadowed = !after || (shadowedUntil !== undefined && !isBefore(shadowedUntil, after));
+    for (const row of overlay.hidesLower ? [] : this.#lower.expiringBefore(time, isShadowed ? shadowedUntil : after)) {
       if (overlay.positionOf(row.key, hashOf(row.key)) >= 0) {
-        if (isGapless) overlay.hiddenUntil = row;
+        if (isShadowed) overlay.shadowedUntil = row;
         continue;
       }
-      isGapless = false;
+      isShadowed = false;
       for (; next && isBefore(next, row); next = changed.next().value) yield next;
       yield row;
     }
     for (; next; next = changed.next().value) yield next;
   }
 
-  #sum(): { readonly size: number; readonly expiring: number } {
+  #countKeys(): { readonly size: number; readonly expiring: number } {
     const { size, expiring } = this.overlay.countDelta((key) => this.#lower.peek(key));
     if (this.overlay.hidesLower) return { size, expiring };
     return { size: size + this.#lower.size, expiring: expiring + this.#lower.expiring };

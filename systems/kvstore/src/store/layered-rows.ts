@@ -167,7 +167,7 @@ export class LayeredRows implements PartsTable, KeyRows {
     const changed = position < 0 ? undefined : overlay.splice(position, from, to, length);
     if (changed) return changed;
     const before = this.#layer.get(key, hash, TAG_BYTES) ?? EMPTY;
-    const writable = overlay.resizable(key, before.length - (to - from) + length, hash);
+    const writable = overlay.allocateResizable(key, before.length - (to - from) + length, hash);
     before.copy(writable, 0, 0, from);
     before.copy(writable, from + length, to);
     return spanOf(writable);

@@ -311,7 +311,7 @@ export class LmdbStore implements Store {
   readonly #runOperation = (operation: DecodedOperation): Reply =>
     this.#stagedRestore.run(operation) ?? runOperation(this.#space, operation, this.#query);
 
-  get #state(): Omit<AppliedState, "step"> {
+  get #state(): Omit<AppliedState, "sequence"> {
     const features = featuresOf(this.#space, this.#stagedSpace, this.staged !== undefined);
     this.hasHadDatabases ||= this.#space.hasDatabases || this.#stagedSpace.hasDatabases;
     this.hasHadShardsFormat ||= features === "shards";

@@ -69,7 +69,6 @@ interface Thread {
 
 type WriteCallback = (failure: KvStoreError | undefined) => void;
 
-/** The writers that have a write under way. */
 const writing = new Set<LmdbWriter>();
 
 /**
@@ -115,10 +114,10 @@ export class LmdbWriter {
     this.#done = done;
     if (writing.size === 0) process.prependListener("exit", finishAll);
     writing.add(this);
-    const parts = "changes" in task ? task.changes.flatMap(({ rows }) => [...rows.parts, rows.positions]) : [];
+    const arrays = "changes" in task ? task.changes.flatMap(({ rows }) => [...rows.parts, rows.positions]) : [];
     this.#thread.port.postMessage(
       task satisfies Task,
-      parts.map(({ buffer }) => buffer),
+      arrays.map(({ buffer }) => buffer),
     );
   }
 

@@ -1,4 +1,7 @@
-/** The memtable: the latest change of each key that is not yet in LMDB. "Beneath" it are older memtables and LMDB. */
+/**
+ * The memtable: the latest change of each key that is not yet in LMDB. "Beneath" it are older memtables and LMDB.
+ * Writes only append to a hashed log (row-log.ts); the keys are sorted lazily, as Latin-1 text, when a scan needs them.
+ */
 import type { Span } from "./bytes.ts";
 import { ExpiryHeap, type HeapEntry } from "./expiry-heap.ts";
 import { hashOf } from "./key-hash.ts";
@@ -36,14 +39,13 @@ export const buffersOf = (...images: readonly OverlayImage[]): ArrayBuffer[] =>
 
 export class Overlay {
   /** In expiry order, all keys beneath up to this one are shadowed by changes here, so scans can start after it. */
-  hiddenUntil: ExpiringKey | undefined;
+  shadowedUntil: ExpiringKey | undefined;
   #rows = new RowLog();
   /** What was beneath changed keys, as far as it was looked up, by the key as text. */
-  #before = new Map<string, Presence>();
+  #beneath = new Map<string, Presence>();
   #expiryHeap: ExpiryHeap = this.#newExpiryHeap();
   /** The changed keys as text in order, once they were needed. */
   #sorted: SortedIds | undefined;
-  /** Changed keys that are not in `#sorted` yet. */
   #unsorted: string[] = [];
   #expiring = 0;
   #hidesLower = false;
@@ -86,14 +88,14 @@ export class Overlay {
    * `peek` returns what was beneath.
    */
   countDelta(peek: (key: Uint8Array) => Presence): { readonly size: number; readonly expiring: number } {
-    chargeSteps(this.#rows.count / 2 + PEEK_STEPS * (this.#hidesLower ? 0 : this.#rows.count - this.#before.size));
+    chargeSteps(this.#rows.count / 2 + PEEK_STEPS * (this.#hidesLower ? 0 : this.#rows.count - this.#beneath.size));
     let [size, expiring] = [0, this.#expiring];
     for (const position of this.#rows.positions()) {
-      const before = this.#beforeOf(position, peek);
+      const lower = this.#lowerPresenceAt(position, peek);
       if (this.#rows.isPresentAt(position)) size++;
-      if (before === "absent") continue;
+      if (lower === "absent") continue;
       size--;
-      if (before.expiresAt !== undefined) expiring--;
+      if (lower.expiresAt !== undefined) expiring--;
     }
     return { size, expiring };
   }
@@ -120,16 +122,16 @@ export class Overlay {
     const rows = this.#rows;
     const sorted = image.count * RESORT_RATIO > rows.count ? undefined : this.#sorted;
     [this.#sorted, this.#unsorted] = [sorted, sorted ? this.#unsorted : []];
-    const due: HeapEntry[] = [];
-    const onRow = (position: number, replaced: number): void => {
-      if (replaced < 0 && sorted) this.#unsorted.push(rows.idAt(position));
-      if (replaced >= 0 && this.#expiring > 0 && expiryOf(rows.storedAt(replaced)) !== undefined) this.#expiring--;
+    const newExpiries: HeapEntry[] = [];
+    const onRow = (position: number, replacedAt: number): void => {
+      if (replacedAt < 0 && sorted) this.#unsorted.push(rows.keyTextAt(position));
+      if (replacedAt >= 0 && this.#expiring > 0 && expiryOf(rows.storedAt(replacedAt)) !== undefined) this.#expiring--;
       const expiresAt = image.expiring > 0 ? expiryOf(rows.storedAt(position)) : undefined;
-      if (expiresAt !== undefined) due.push({ id: rows.idAt(position), expiresAt });
+      if (expiresAt !== undefined) newExpiries.push({ id: rows.keyTextAt(position), expiresAt });
     };
     rows.absorb(image, sorted || this.#expiring + image.expiring > 0 ? onRow : undefined);
     this.#expiring += image.expiring;
-    for (const position of due) this.#expiryHeap.add(position, this.#expiring);
+    for (const expiry of newExpiries) this.#expiryHeap.add(expiry, this.#expiring);
   }
 
   /** Where the key's change is, for `storedAt`; -1 if it has none. `hash` is the key's hash. */
@@ -157,7 +159,7 @@ export class Overlay {
     if (expiresAt === undefined) return;
     this.#expiring++;
     // INCR and others keep the expiry, which is there already.
-    if (expiresAt !== oldExpiresAt) this.#expiryHeap.add({ id: idOf(key), expiresAt }, this.#expiring);
+    if (expiresAt !== oldExpiresAt) this.#expiryHeap.add({ id: keyTextOf(key), expiresAt }, this.#expiring);
   }
 
   /**
@@ -167,18 +169,18 @@ export class Overlay {
   allocate(key: Uint8Array, length: number, hash: number): Buffer {
     chargeChange(key.length + length);
     const { count } = this.#rows;
-    const room = this.#rows.allocate(key, length, hash);
+    const valueBuffer = this.#rows.allocate(key, length, hash);
     this.#trackNewKey(key, count);
-    return room;
+    return valueBuffer;
   }
 
   /** Like `allocate`, for a string that `splice` will change often. */
-  resizable(key: Uint8Array, length: number, hash: number): Buffer {
+  allocateResizable(key: Uint8Array, length: number, hash: number): Buffer {
     chargeChange(key.length + length);
     const { count } = this.#rows;
-    const room = this.#rows.resizable(key, length, hash);
+    const valueBuffer = this.#rows.allocateResizable(key, length, hash);
     this.#trackNewKey(key, count);
-    return room;
+    return valueBuffer;
   }
 
   /** Changes the string at `position` as `RowLog.splice` does. */
@@ -189,7 +191,7 @@ export class Overlay {
   /** Removes everything, including what lies beneath. */
   clear(): void {
     this.#rows = new RowLog();
-    this.#before = new Map();
+    this.#beneath = new Map();
     this.#expiryHeap = this.#newExpiryHeap();
     this.#sorted = undefined;
     this.#unsorted = [];
@@ -197,24 +199,23 @@ export class Overlay {
     this.#hidesLower = true;
   }
 
-  /** Changes in the order of their keys. */
   *within({ start, afterStart, end, includeEnd = true, isReverse }: RangeQuery = {}): Generator<ChangedRow> {
-    const [first, last] = [start && idOf(start), end && idOf(end)];
-    for (const id of isReverse ? this.#inOrder().downwards(last) : this.#inOrder().upwards(first)) {
-      if (isReverse ? first !== undefined && id < first : last !== undefined && id > last) return;
-      if ((afterStart && id === first) || (!includeEnd && id === last)) continue;
-      const key = keyOf(id);
+    const [first, last] = [start && keyTextOf(start), end && keyTextOf(end)];
+    for (const keyText of isReverse ? this.#sortKeys().downwards(last) : this.#sortKeys().upwards(first)) {
+      if (isReverse ? first !== undefined && keyText < first : last !== undefined && keyText > last) return;
+      if ((afterStart && keyText === first) || (!includeEnd && keyText === last)) continue;
+      const key = keyFromText(keyText);
       yield { key, stored: this.#storedOf(key) };
     }
   }
 
   /** Keys that expire before `time`, the earliest first, and those with equal expiry in key order. */
   *expiringBefore(time: number): Generator<ExpiringKey> {
-    for (const { id, expiresAt } of this.#expiryHeap.before(time)) yield { key: keyOf(id), expiresAt };
+    for (const { id, expiresAt } of this.#expiryHeap.before(time)) yield { key: keyFromText(id), expiresAt };
   }
 
   #trackNewKey(key: Uint8Array, countBefore: number): void {
-    if (this.#sorted && this.#rows.count > countBefore) this.#unsorted.push(idOf(key));
+    if (this.#sorted && this.#rows.count > countBefore) this.#unsorted.push(keyTextOf(key));
   }
 
   #storedOf(key: Uint8Array, hash = hashOf(key)): Buffer | undefined {
@@ -222,34 +223,35 @@ export class Overlay {
     return position < 0 ? undefined : this.#rows.storedAt(position);
   }
 
-  #beforeOf(position: number, peek: (key: Uint8Array) => Presence): Presence {
+  #lowerPresenceAt(position: number, peek: (key: Uint8Array) => Presence): Presence {
     if (this.#hidesLower) return "absent";
-    const id = this.#rows.idAt(position);
-    let before = this.#before.get(id);
-    if (before === undefined) {
-      before = peek(keyOf(id));
-      this.#before.set(id, before);
+    const keyText = this.#rows.keyTextAt(position);
+    let lower = this.#beneath.get(keyText);
+    if (lower === undefined) {
+      lower = peek(keyFromText(keyText));
+      this.#beneath.set(keyText, lower);
     }
-    return before;
+    return lower;
   }
 
   #newExpiryHeap(): ExpiryHeap {
-    return new ExpiryHeap((id, expiresAt) => expiryOf(this.#storedOf(keyOf(id))) === expiresAt);
+    return new ExpiryHeap((keyText, expiresAt) => expiryOf(this.#storedOf(keyFromText(keyText))) === expiresAt);
   }
 
   /**
    * Latin-1 strings sort as their bytes do. A few new keys are inserted one by one. Many are sorted behind the others,
    * which `sort` finds in order and only merges with them.
    */
-  #inOrder(): SortedIds {
+  #sortKeys(): SortedIds {
     const rows = this.#rows;
     const areManyNew = this.#unsorted.length * RESORT_RATIO > rows.count;
     // Charged first, so that a command moves to another thread before it sorts the rows of a bulk write.
     const isLongSort = (!this.#sorted || areManyNew) && rows.count > MAX_FREE_SORT_ROWS;
     if (isLongSort && !this.#isScratch) chargeSteps(SORT_STEPS * rows.count);
-    if (!this.#sorted) this.#sorted = new SortedIds(Array.from(rows.positions(), (position) => rows.idAt(position)));
+    if (!this.#sorted)
+      this.#sorted = new SortedIds(Array.from(rows.positions(), (position) => rows.keyTextAt(position)));
     else if (areManyNew) this.#sorted = new SortedIds([...this.#sorted.upwards(), ...this.#unsorted]);
-    else for (const id of this.#unsorted) this.#sorted.add(id);
+    else for (const keyText of this.#unsorted) this.#sorted.add(keyText);
     this.#unsorted = [];
     return this.#sorted;
   }
@@ -263,6 +265,6 @@ function chargeChange(bytes: number): void {
 
 const expiryOf = (stored: Uint8Array | undefined): number | undefined => stored && firstExpiryIn(stored as Buffer);
 
-const keyOf = (id: string): Buffer => Buffer.from(id, "latin1");
+const keyFromText = (keyText: string): Buffer => Buffer.from(keyText, "latin1");
 
-const idOf = (key: Uint8Array): string => (key as Buffer).toString("latin1");
+const keyTextOf = (key: Uint8Array): string => (key as Buffer).toString("latin1");

@@ -69,7 +69,7 @@ export class RowCache {
   /** Takes over the rows that were just written to LMDB, including removals. They replace older cached rows. */
   adopt(written: RowLog): void {
     if (written.sizeBytes > this.#maxBytes) this.clear();
-    else if (written.count < MIN_ADOPTED_ROWS) written.each((key, stored, hash) => this.#add(key, stored, hash));
+    else if (written.count < MIN_ADOPTED_ROWS) written.forEachRow((key, stored, hash) => this.#add(key, stored, hash));
     else this.#pushLog(written);
   }
 

@@ -1,11 +1,11 @@
 /**
  * Encodes and decodes the rows of a RowLog (row-log.ts), the append-only in-memory log of recent writes. Other threads
- * read the same bytes. The rows lie back to back in buffers ("parts") of up to `PART_BYTES`:
+ * read the same bytes. The rows lie back to back in chunks of up to `CHUNK_BYTES`:
  *
  *     key length (varint) | value size (varint) | key | stored value
  *
- * The value size is the value's length plus 1, or 0 for a tombstone (a deleted key). A row's position is its part's
- * index times `PART_BYTES`, plus its offset (`at`) in the part. A row longer than a part gets a part of its own.
+ * The value size is the value's length plus 1, or 0 for a tombstone (a deleted key). A row's position is its chunk's
+ * index times `CHUNK_BYTES`, plus its offset (`at`) in the chunk. A row longer than a chunk gets a chunk of its own.
  *
  * A resizable row reserves `RESIZABLE_BYTES`, so that its value can grow in place. It is recognized by its value size,
  * which is padded to three bytes that end in 0. No ordinary varint ends that way.
@@ -13,10 +13,10 @@
 import { type Span, varintAt, varintEnd } from "./bytes.ts";
 import { Views } from "./views.ts";
 
-export const PART_BITS = 18;
-export const PART_BYTES = 1 << PART_BITS;
+export const CHUNK_BITS = 18;
+export const CHUNK_BYTES = 1 << CHUNK_BITS;
 
-export interface Part<Bytes extends Uint8Array = Buffer<ArrayBuffer>> {
+export interface Chunk<Bytes extends Uint8Array = Buffer<ArrayBuffer>> {
   readonly bytes: Bytes;
   usedBytes: number;
   /** Bytes of rows that were replaced. */
@@ -25,14 +25,15 @@ export interface Part<Bytes extends Uint8Array = Buffer<ArrayBuffer>> {
 
 /** A RowLog's buffers, for another thread. The log must have no keys dropped by `RowLog.forget`. */
 export interface RowImage {
-  readonly parts: readonly Part<Uint8Array<ArrayBuffer>>[];
+  /** The chunks. */
+  readonly parts: readonly Chunk<Uint8Array<ArrayBuffer>>[];
   /** The hash table, two numbers per slot: the key's hash, then its newest row's position plus 1 (0: a free slot). */
   readonly table: Int32Array<ArrayBuffer>;
   readonly count: number;
 }
 
-export const copyOfImage = ({ parts, table, count }: RowImage): RowImage => ({
-  parts: parts.map((part) => ({ ...part, bytes: new Uint8Array(part.bytes.subarray(0, part.usedBytes)) })),
+export const copyOfImage = ({ parts: chunks, table, count }: RowImage): RowImage => ({
+  parts: chunks.map((chunk) => ({ ...chunk, bytes: new Uint8Array(chunk.bytes.subarray(0, chunk.usedBytes)) })),
   table: table.slice(),
   count,
 });
@@ -48,6 +49,7 @@ export const isResizableAt = (bytes: Buffer, valueSizeAt: number): boolean =>
 
 /** The copy for the thread that writes to LMDB. */
 export interface RowCopy {
+  /** The chunks. */
   readonly parts: readonly Uint8Array<ArrayBuffer>[];
   readonly positions: Int32Array<ArrayBuffer>;
 }
@@ -59,35 +61,34 @@ export interface ChangedRow {
 }
 
 /** The newest row of each key, in key order. The rows are views of the copy. */
-export function* newestRows({ parts, positions }: RowCopy): Generator<ChangedRow> {
-  const views = parts.map((part) => new Views(part));
+export function* newestRows({ parts: chunks, positions }: RowCopy): Generator<ChangedRow> {
+  const views = chunks.map((chunk) => new Views(chunk));
   for (const position of inKeyOrder(views, positions)) {
-    const part = views[position >>> PART_BITS] as Views;
-    const at = position & (PART_BYTES - 1);
-    const valueSizeAt = varintEnd(part.bytes, at);
-    const keyAt = varintEnd(part.bytes, valueSizeAt);
-    const keyLength = varintAt(part.bytes, at);
-    const valueSize = varintAt(part.bytes, valueSizeAt);
-    const stored = valueSize === 0 ? undefined : part.of(keyAt + keyLength, valueSize - 1);
-    yield { key: part.of(keyAt, keyLength), stored };
+    const chunk = views[position >>> CHUNK_BITS] as Views;
+    const at = position & (CHUNK_BYTES - 1);
+    const valueSizeAt = varintEnd(chunk.bytes, at);
+    const keyAt = varintEnd(chunk.bytes, valueSizeAt);
+    const keyLength = varintAt(chunk.bytes, at);
+    const valueSize = varintAt(chunk.bytes, valueSizeAt);
+    const stored = valueSize === 0 ? undefined : chunk.of(keyAt + keyLength, valueSize - 1);
+    yield { key: chunk.of(keyAt, keyLength), stored };
   }
 }
 
-function inKeyOrder(parts: readonly Views[], positions: Int32Array): Int32Array {
-  const partOf = (position: number): Buffer => (parts[position >>> PART_BITS] as Views).bytes;
+function inKeyOrder(chunks: readonly Views[], positions: Int32Array): Int32Array {
+  const chunkOf = (position: number): Buffer => (chunks[position >>> CHUNK_BITS] as Views).bytes;
   const writeOrder = positions.toSorted();
   const followsPrevious = (position: number, i: number): boolean => {
     const previous = writeOrder[i - 1] as number;
-    return isBefore(partOf(previous), previous & (PART_BYTES - 1), partOf(position), position & (PART_BYTES - 1));
+    return isBefore(chunkOf(previous), previous & (CHUNK_BYTES - 1), chunkOf(position), position & (CHUNK_BYTES - 1));
   };
   // Slot migrations and restores already write their rows in key order.
   if (writeOrder.every((position, i) => i === 0 || followsPrevious(position, i))) return writeOrder;
-  const keys = Array.from(writeOrder, (position) => keyTextIn(partOf(position), position & (PART_BYTES - 1)));
+  const keys = Array.from(writeOrder, (position) => keyTextIn(chunkOf(position), position & (CHUNK_BYTES - 1)));
   const indexes = keys.map((_, index) => index).sort((a, b) => ((keys[a] as string) < (keys[b] as string) ? -1 : 1));
   return writeOrder.map((_, i) => writeOrder[indexes[i] as number] as number);
 }
 
-/** Whether the key of the first row sorts before that of the second. */
 function isBefore(first: Buffer, firstAt: number, second: Buffer, secondAt: number): boolean {
   const firstLength = varintAt(first, firstAt);
   const secondLength = varintAt(second, secondAt);
@@ -101,11 +102,11 @@ function isBefore(first: Buffer, firstAt: number, second: Buffer, secondAt: numb
 }
 
 /** The keys of all rows, as views, in no order. */
-export function* keysIn({ parts, table }: RowImage): Generator<Buffer> {
-  const buffers = parts.map(({ bytes }) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+export function* keysIn({ parts: chunks, table }: RowImage): Generator<Buffer> {
+  const buffers = chunks.map(({ bytes }) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
   for (let at = 1; at < table.length; at += 2) {
     const position = (table[at] as number) - 1;
-    if (position >= 0) yield keyIn(buffers[position >>> PART_BITS] as Buffer, position & (PART_BYTES - 1));
+    if (position >= 0) yield keyIn(buffers[position >>> CHUNK_BITS] as Buffer, position & (CHUNK_BYTES - 1));
   }
 }
 

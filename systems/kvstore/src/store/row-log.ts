@@ -1,17 +1,18 @@
 /**
  * An append-only log of key-value rows in memory, with a hash table that finds the newest row of each key. Neither a
  * row nor its key is an object: for a hundred thousand rows, the garbage collector sees only a few buffers, and a
- * lookup creates no string. The rows are in a list of buffers ("parts"); row-format.ts describes their bytes.
+ * lookup creates no string. The rows lie back to back in chunks (row-format.ts has their bytes). A row's `position`
+ * packs its chunk's index (the high bits) and its offset in that chunk (the low `CHUNK_BITS`) into one integer.
  */
 import { copyInto } from "../buffers.ts";
 import { type Span, varintAt, varintEnd, varintSize, writeVarint } from "./bytes.ts";
 import {
+  CHUNK_BITS,
+  CHUNK_BYTES,
+  type Chunk,
   isResizableAt,
   keyIn,
   keyTextIn,
-  PART_BITS,
-  PART_BYTES,
-  type Part,
   type RowCopy,
   type RowImage,
   storedValueIn,
@@ -21,7 +22,7 @@ import {
 import { NO_EXPIRY_TAG } from "./value.ts";
 
 /** Small, since most logs hold only a few rows. */
-const FIRST_PART_BYTES = 4096;
+const FIRST_CHUNK_BYTES = 4096;
 const FIRST_SLOTS = 64;
 /** As much as a leaf of a B-tree may hold (collections/runs.ts). */
 const RESIZABLE_BYTES = 2048;
@@ -29,25 +30,21 @@ const PADDED_SIZE_BYTES = 3;
 /** A slot whose key was dropped by `forget`. It can't become free, since linear probing would stop there. */
 const DELETED_SLOT = -1;
 
-/** The placeholder for a freed part. */
-const NO_PART: Part = { bytes: Buffer.alloc(0), usedBytes: 0, staleBytes: 0 };
+const FREED_CHUNK: Chunk = { bytes: Buffer.alloc(0), usedBytes: 0, staleBytes: 0 };
 
 export class RowLog {
-  readonly #parts: Part[] = [];
-  /** The index of the part to which rows are appended. */
-  #activePart = 0;
-  /** The indexes of freed parts, for reuse. */
-  readonly #freeParts: number[] = [];
+  readonly #chunks: Chunk[] = [];
+  #activeChunk = 0;
+  readonly #freeChunks: number[] = [];
   /**
    * A hash table with open addressing. Each slot is a pair: the key's hash, and the position of its newest row plus 1, or
    * 0 if the slot is free.
    */
-  #table = new Int32Array(0);
+  #hashTable = new Int32Array(0);
   /** Slots that are not free, including deleted ones. */
   #usedSlots = 0;
   #count = 0;
   #sizeBytes = 0;
-  /** Bytes of rows that were replaced and are still there. */
   #staleBytes = 0;
 
   get count(): number {
@@ -61,7 +58,7 @@ export class RowLog {
 
   /** Where the newest row of the key is; -1 if there is none. `hash` is the key's hash from key-hash.ts. */
   positionOf(key: Uint8Array, hash: number): number {
-    return this.#count === 0 ? -1 : (this.#table[this.#slotOf(key, hash) + 1] as number) - 1;
+    return this.#count === 0 ? -1 : (this.#hashTable[this.#slotOf(key, hash) + 1] as number) - 1;
   }
 
   /** Copies the row into the log. An undefined value is logged as a removal. */
@@ -81,7 +78,7 @@ export class RowLog {
   }
 
   /** Like `allocate`, for a string that `splice` will change often. */
-  resizable(key: Uint8Array, length: number, hash: number): Buffer {
+  allocateResizable(key: Uint8Array, length: number, hash: number): Buffer {
     if (length > RESIZABLE_BYTES) return this.allocate(key, length, hash);
     const { bytes, usedBytes } = this.#appendRow(key, length + 2, hash, true);
     const start = usedBytes - RESIZABLE_BYTES;
@@ -94,189 +91,189 @@ export class RowLog {
    * the string is, and those bytes must be filled at once; undefined, with nothing changed, if the row has no room.
    */
   splice(position: number, from: number, to: number, length: number): Span | undefined {
-    const { bytes } = this.#parts[position >>> PART_BITS] as Part;
-    const at = position & (PART_BYTES - 1);
+    const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
+    const at = position & (CHUNK_BYTES - 1);
     const valueSizeAt = varintEnd(bytes, at);
     if (!isResizableAt(bytes, valueSizeAt)) return undefined;
-    const before = varintAt(bytes, valueSizeAt) - 2;
-    const after = before - (to - from) + length;
-    if (after > RESIZABLE_BYTES) return undefined;
+    const oldLength = varintAt(bytes, valueSizeAt) - 2;
+    const newLength = oldLength - (to - from) + length;
+    if (newLength > RESIZABLE_BYTES) return undefined;
     const start = valueSizeAt + PADDED_SIZE_BYTES + varintAt(bytes, at) + 1;
-    if (to - from !== length) bytes.copyWithin(start + from + length, start + to, start + before);
-    writePaddedSize(bytes, after + 2, valueSizeAt);
-    return { bytes, start, end: start + after };
+    if (to - from !== length) bytes.copyWithin(start + from + length, start + to, start + oldLength);
+    writePaddedSize(bytes, newLength + 2, valueSizeAt);
+    return { bytes, start, end: start + newLength };
   }
 
   /** Drops the key from the hash table. Unlike `set` without a value, this leaves no tombstone. */
   forget(key: Uint8Array, hash: number): void {
     if (this.#count === 0) return;
     const slot = this.#slotOf(key, hash);
-    if (this.#table[slot + 1] === 0) return;
-    this.#table[slot + 1] = DELETED_SLOT;
+    if (this.#hashTable[slot + 1] === 0) return;
+    this.#hashTable[slot + 1] = DELETED_SLOT;
     this.#count--;
   }
 
   /** A view of the stored value without its first `skipped` bytes; undefined for a removal. */
   storedAt(position: number, skipped = 0): Buffer | undefined {
-    const { bytes } = this.#parts[position >>> PART_BITS] as Part;
-    return storedValueIn(bytes, position & (PART_BYTES - 1), skipped);
+    const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
+    return storedValueIn(bytes, position & (CHUNK_BYTES - 1), skipped);
   }
 
   /** Where the stored value is, without its first `skipped` bytes; undefined for a removal. */
   spanAt(position: number, skipped = 0): Span | undefined {
-    const { bytes } = this.#parts[position >>> PART_BITS] as Part;
-    return valueSpanIn(bytes, position & (PART_BYTES - 1), skipped);
+    const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
+    return valueSpanIn(bytes, position & (CHUNK_BYTES - 1), skipped);
   }
 
   isPresentAt(position: number): boolean {
-    const { bytes } = this.#parts[position >>> PART_BITS] as Part;
-    return bytes[varintEnd(bytes, position & (PART_BYTES - 1))] !== 0;
+    const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
+    return bytes[varintEnd(bytes, position & (CHUNK_BYTES - 1))] !== 0;
   }
 
   /** The key as text, which sorts as its bytes do. */
-  idAt(position: number): string {
-    return keyTextIn((this.#parts[position >>> PART_BITS] as Part).bytes, position & (PART_BYTES - 1));
+  keyTextAt(position: number): string {
+    return keyTextIn((this.#chunks[position >>> CHUNK_BITS] as Chunk).bytes, position & (CHUNK_BYTES - 1));
   }
 
   /** The positions of the newest row of each key, in no particular order. */
   positions(): Int32Array<ArrayBuffer> {
     const positions = new Int32Array(this.#count);
     let next = 0;
-    for (let slot = 1; slot < this.#table.length; slot += 2) {
-      const position = this.#table[slot] as number;
+    for (let slot = 1; slot < this.#hashTable.length; slot += 2) {
+      const position = this.#hashTable[slot] as number;
       if (position > 0) positions[next++] = position - 1;
     }
     return positions;
   }
 
-  /** Passes the newest row of each key to `take`, in no particular order; `stored` is undefined for a removal. */
-  each(take: (key: Buffer, stored: Buffer | undefined, hash: number) => void): void {
-    for (let slot = 0; slot < this.#table.length; slot += 2) {
-      const position = (this.#table[slot + 1] as number) - 1;
+  /** Passes the newest row of each key to `onRow`, in no particular order; `stored` is undefined for a removal. */
+  forEachRow(onRow: (key: Buffer, stored: Buffer | undefined, hash: number) => void): void {
+    for (let slot = 0; slot < this.#hashTable.length; slot += 2) {
+      const position = (this.#hashTable[slot + 1] as number) - 1;
       if (position < 0) continue;
-      const { bytes } = this.#parts[position >>> PART_BITS] as Part;
-      take(keyIn(bytes, position & (PART_BYTES - 1)), this.storedAt(position), this.#table[slot] as number);
+      const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
+      onRow(keyIn(bytes, position & (CHUNK_BYTES - 1)), this.storedAt(position), this.#hashTable[slot] as number);
     }
   }
 
   /**
-   * Copies the log for another thread, with a buffer for each part. It may include replaced rows; `positions` says which
-   * rows are the newest.
+   * Copies the log for another thread, with a buffer for each chunk. It may include replaced rows; `positions` says
+   * which rows are the newest.
    */
   copy(): RowCopy {
     if (2 * this.#staleBytes > this.#sizeBytes) return this.#withoutStale().copy();
-    const parts = this.#parts.map(({ bytes, usedBytes }) => {
+    const chunks = this.#chunks.map(({ bytes, usedBytes }) => {
       const copy = Buffer.allocUnsafeSlow(usedBytes);
       bytes.copy(copy, 0, 0, usedBytes);
       return copy;
     });
-    return { parts, positions: this.positions() };
+    return { parts: chunks, positions: this.positions() };
   }
 
   /** The log itself, for another thread. Once its buffers are transferred, it can't be used here any more. */
   get image(): RowImage {
-    return { parts: this.#parts, table: this.#table, count: this.#count };
+    return { parts: this.#chunks, table: this.#hashTable, count: this.#count };
   }
 
   /**
-   * Takes over the buffers of a newer log, without copying any row. If `each` is given, it is called with the position of each
-   * of those rows, and that of the row which it is about to replace, or -1.
+   * Takes over the buffers of a newer log, without copying any row. `onRow` is called with the position of each of
+   * those rows, and that of the row which it is about to replace, or -1.
    */
-  absorb({ parts, table, count }: RowImage, each?: (position: number, replaced: number) => void): void {
-    const isEmpty = this.#parts.length === 0;
-    const numbers = parts.map((part) => (isEmpty || part.usedBytes > 0 ? this.#adopt(part) : -1));
-    if (isEmpty && !each) {
-      [this.#table, this.#usedSlots, this.#count] = [table, count, count];
+  absorb({ parts: chunks, table, count }: RowImage, onRow?: (position: number, replacedAt: number) => void): void {
+    const isEmpty = this.#chunks.length === 0;
+    const chunkIndexes = chunks.map((chunk) => (isEmpty || chunk.usedBytes > 0 ? this.#adopt(chunk) : -1));
+    if (isEmpty && !onRow) {
+      [this.#hashTable, this.#usedSlots, this.#count] = [table, count, count];
       return;
     }
-    if (4 * (this.#usedSlots + count) > this.#table.length) this.#grow(2 * (this.#count + count));
+    if (4 * (this.#usedSlots + count) > this.#hashTable.length) this.#growHashTable(2 * (this.#count + count));
     for (let from = 0; from < table.length; from += 2) {
       if ((table[from + 1] as number) <= 0) continue;
       const hash = table[from] as number;
       const oldPosition = (table[from + 1] as number) - 1;
-      const position = ((numbers[oldPosition >>> PART_BITS] as number) << PART_BITS) + (oldPosition & (PART_BYTES - 1));
+      const position =
+        ((chunkIndexes[oldPosition >>> CHUNK_BITS] as number) << CHUNK_BITS) + (oldPosition & (CHUNK_BYTES - 1));
       const slot = this.#slotOfRow(position, hash);
-      each?.(position, (this.#table[slot + 1] as number) - 1);
+      onRow?.(position, (this.#hashTable[slot + 1] as number) - 1);
       this.#setSlot(slot, hash, position);
     }
   }
 
-  /** Adds another log's part. Returns its index in this log. */
   #adopt({ bytes, usedBytes, staleBytes }: RowImage["parts"][number]): number {
-    const number = this.#freeParts.pop() ?? this.#parts.length;
-    this.#parts[number] = { bytes: Buffer.from(bytes.buffer, 0, bytes.length), usedBytes, staleBytes };
+    const chunkIndex = this.#freeChunks.pop() ?? this.#chunks.length;
+    this.#chunks[chunkIndex] = { bytes: Buffer.from(bytes.buffer, 0, bytes.length), usedBytes, staleBytes };
     this.#sizeBytes += usedBytes;
     this.#staleBytes += staleBytes;
-    return number;
+    return chunkIndex;
   }
 
   #withoutStale(): RowLog {
     const log = new RowLog();
-    this.each((key, stored, hash) => log.set(key, stored, hash));
+    this.forEachRow((key, stored, hash) => log.set(key, stored, hash));
     return log;
   }
 
-  /** Writes a row except for its stored value. Returns the part, whose used bytes end with the row. */
-  #appendRow(key: Uint8Array, valueSize: number, hash: number, isResizable = false): Part {
+  /** Writes a row except for its stored value. Returns the chunk, whose used bytes end with the row. */
+  #appendRow(key: Uint8Array, valueSize: number, hash: number, isResizable = false): Chunk {
     const storedBytes = isResizable ? RESIZABLE_BYTES + 1 : Math.max(0, valueSize - 1);
     const sizeFieldBytes = isResizable ? PADDED_SIZE_BYTES : varintSize(valueSize);
     const length = varintSize(key.length) + sizeFieldBytes + key.length + storedBytes;
-    const part = this.#partFor(length);
-    this.#indexRow(key, hash, (this.#activePart << PART_BITS) + part.usedBytes);
-    const valueSizeAt = writeVarint(part.bytes, key.length, part.usedBytes);
-    if (isResizable) writePaddedSize(part.bytes, valueSize, valueSizeAt);
-    else writeVarint(part.bytes, valueSize, valueSizeAt);
-    copyInto(part.bytes, key, valueSizeAt + sizeFieldBytes);
-    part.usedBytes += length;
+    const chunk = this.#chunkWithRoom(length);
+    this.#indexRow(key, hash, (this.#activeChunk << CHUNK_BITS) + chunk.usedBytes);
+    const valueSizeAt = writeVarint(chunk.bytes, key.length, chunk.usedBytes);
+    if (isResizable) writePaddedSize(chunk.bytes, valueSize, valueSizeAt);
+    else writeVarint(chunk.bytes, valueSize, valueSizeAt);
+    copyInto(chunk.bytes, key, valueSizeAt + sizeFieldBytes);
+    chunk.usedBytes += length;
     this.#sizeBytes += length;
-    return part;
+    return chunk;
   }
 
-  #partFor(length: number): Part {
-    const last = this.#parts[this.#activePart];
+  #chunkWithRoom(length: number): Chunk {
+    const last = this.#chunks[this.#activeChunk];
     if (last && last.usedBytes + length <= last.bytes.length) return last;
-    const partBytes = last ? Math.min(PART_BYTES, 4 * last.bytes.length) : FIRST_PART_BYTES;
-    const part = { bytes: Buffer.allocUnsafeSlow(Math.max(partBytes, length)), usedBytes: 0, staleBytes: 0 };
-    this.#activePart = this.#freeParts.pop() ?? this.#parts.length;
-    this.#parts[this.#activePart] = part;
-    return part;
+    const chunkBytes = last ? Math.min(CHUNK_BYTES, 4 * last.bytes.length) : FIRST_CHUNK_BYTES;
+    const chunk = { bytes: Buffer.allocUnsafeSlow(Math.max(chunkBytes, length)), usedBytes: 0, staleBytes: 0 };
+    this.#activeChunk = this.#freeChunks.pop() ?? this.#chunks.length;
+    this.#chunks[this.#activeChunk] = chunk;
+    return chunk;
   }
 
   #indexRow(key: Uint8Array, hash: number, position: number): void {
-    if (4 * (this.#usedSlots + 1) > this.#table.length) this.#grow(4 * this.#count);
+    if (4 * (this.#usedSlots + 1) > this.#hashTable.length) this.#growHashTable(4 * this.#count);
     this.#setSlot(this.#slotOf(key, hash), hash, position);
   }
 
   #setSlot(slot: number, hash: number, position: number): void {
-    const old = this.#table[slot + 1] as number;
+    const old = this.#hashTable[slot + 1] as number;
     if (old === 0) {
       this.#usedSlots++;
       this.#count++;
-    } else this.#countStale(old - 1);
-    this.#table[slot] = hash;
-    this.#table[slot + 1] = position + 1;
+    } else this.#markStale(old - 1);
+    this.#hashTable[slot] = hash;
+    this.#hashTable[slot + 1] = position + 1;
   }
 
   /**
-   * Drops a part once all of its rows were replaced. Otherwise each change of a bit in a long string would take the
+   * Drops a chunk once all of its rows were replaced. Otherwise each change of a bit in a long string would take the
    * string's length in memory until the next write to LMDB.
    */
-  #countStale(position: number): void {
-    const number = position >>> PART_BITS;
-    const part = this.#parts[number] as Part;
+  #markStale(position: number): void {
+    const chunkIndex = position >>> CHUNK_BITS;
+    const chunk = this.#chunks[chunkIndex] as Chunk;
     const length = this.#lengthAt(position);
-    part.staleBytes += length;
+    chunk.staleBytes += length;
     this.#staleBytes += length;
-    if (part.staleBytes < part.usedBytes || number === this.#activePart) return;
-    this.#parts[number] = NO_PART;
-    this.#freeParts.push(number);
-    this.#staleBytes -= part.usedBytes;
-    this.#sizeBytes -= part.usedBytes;
+    if (chunk.staleBytes < chunk.usedBytes || chunkIndex === this.#activeChunk) return;
+    this.#chunks[chunkIndex] = FREED_CHUNK;
+    this.#freeChunks.push(chunkIndex);
+    this.#staleBytes -= chunk.usedBytes;
+    this.#sizeBytes -= chunk.usedBytes;
   }
 
   #lengthAt(position: number): number {
-    const { bytes } = this.#parts[position >>> PART_BITS] as Part;
-    const at = position & (PART_BYTES - 1);
+    const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
+    const at = position & (CHUNK_BYTES - 1);
     const valueSizeAt = varintEnd(bytes, at);
     const start = varintEnd(bytes, valueSizeAt);
     const storedBytes = isResizableAt(bytes, valueSizeAt)
@@ -287,7 +284,7 @@ export class RowLog {
 
   /** The slot of the key, or the free slot where it would go. */
   #slotOf(key: Uint8Array, hash: number): number {
-    const table = this.#table;
+    const table = this.#hashTable;
     const mask = table.length - 1;
     for (let slot = (hash << 1) & mask; ; slot = (slot + 2) & mask) {
       const position = table[slot + 1] as number;
@@ -297,17 +294,20 @@ export class RowLog {
 
   /** Like `#slotOf`, for the key of the row at `position`. The key is only read if its hash is in the table. */
   #slotOfRow(position: number, hash: number): number {
-    const table = this.#table;
+    const table = this.#hashTable;
     const mask = table.length - 1;
     let slot = (hash << 1) & mask;
     while (table[slot + 1] !== 0 && table[slot] !== hash) slot = (slot + 2) & mask;
     if (table[slot + 1] === 0) return slot;
-    return this.#slotOf(keyIn((this.#parts[position >>> PART_BITS] as Part).bytes, position & (PART_BYTES - 1)), hash);
+    return this.#slotOf(
+      keyIn((this.#chunks[position >>> CHUNK_BITS] as Chunk).bytes, position & (CHUNK_BYTES - 1)),
+      hash,
+    );
   }
 
   #hasKeyAt(position: number, key: Uint8Array): boolean {
-    const { bytes } = this.#parts[position >>> PART_BITS] as Part;
-    const start = position & (PART_BYTES - 1);
+    const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
+    const start = position & (CHUNK_BYTES - 1);
     const { length } = key;
     if (varintAt(bytes, start) !== length) return false;
     const at = varintEnd(bytes, varintEnd(bytes, start));
@@ -316,8 +316,8 @@ export class RowLog {
   }
 
   /** Keeps at most half of the slots taken, so that a lookup needs only a step or two. */
-  #grow(slots: number): void {
-    const old = this.#table;
+  #growHashTable(slots: number): void {
+    const old = this.#hashTable;
     const table = new Int32Array(2 * Math.max(FIRST_SLOTS, 2 ** Math.ceil(Math.log2(slots))));
     for (let from = 0; from < old.length; from += 2) {
       if ((old[from + 1] as number) <= 0) continue;
@@ -326,7 +326,7 @@ export class RowLog {
       table[slot] = old[from] as number;
       table[slot + 1] = old[from + 1] as number;
     }
-    this.#table = table;
+    this.#hashTable = table;
     this.#usedSlots = this.#count;
   }
 }

@@ -1,8 +1,8 @@
 /**
  * Replaces the whole content of the store atomically, for a restore. LMDB holds two sets of tables. The new content is
- * first uploaded ("staged") in numbered batches ("parts"), into the table set that nobody reads; then that table set
- * becomes the live one. Every step is an entry of the log. So all members switch at the same entry, even if some crash
- * meanwhile. The old content is removed later, bit by bit.
+ * first uploaded ("staged") in numbered batches, counted in `staged.parts`, into the table set that nobody reads; then
+ * that table set becomes the live one. Every step is an entry of the log. So all members switch at the same entry, even
+ * if some crash meanwhile. The old content is removed later, bit by bit.
  *
  * A staged restore belongs to one client of one primary. It is abandoned without a trace when that client disconnects (the
  * primary records this in the log), when another staged restore begins, and at the first entry of the next primary.
@@ -34,25 +34,25 @@ type Run = (restore: StagedRestore, id: string, args: Args) => Reply;
 export const RESTORE_OPERATIONS = {
   /** No more arguments. */
   begin: { code: 32, run: (restore, id) => restore.begin(id) },
-  /** Arguments: the part's number, from 0, then keys and stored values in turn. */
-  add: { code: 33, run: (restore, id, [number, ...rows]) => restore.add(id, Number(number), rows) },
+  /** Arguments: the batch's number, from 0, then keys and stored values in turn. */
+  add: { code: 33, run: (restore, id, [batch, ...rows]) => restore.add(id, Number(batch), rows) },
   /**
-   * Appends to a value, which may be longer than a request. Arguments: the part's number, a key of an earlier part, and
+   * Appends to a value, which may be longer than a request. Arguments: the batch's number, a key of an earlier one, and
    * the bytes to append.
    */
-  extend: { code: 34, run: (restore, id, [number, ...row]) => restore.extend(id, Number(number), row) },
-  /** Argument: how many parts there must be. Answers how many keys there are now. */
-  finish: { code: 35, run: (restore, id, [parts]) => restore.finish(id, Number(parts)) },
+  extend: { code: 34, run: (restore, id, [batch, ...row]) => restore.extend(id, Number(batch), row) },
+  /** Argument: how many batches there must be. Answers how many keys there are now. */
+  finish: { code: 35, run: (restore, id, [batches]) => restore.finish(id, Number(batches)) },
   /** No more arguments. */
   drop: { code: 36, run: (restore, id) => restore.drop(id) },
   /** Like `add` and `extend`, for the rows of large collections (collections/parts.ts). */
-  addParts: { code: 37, run: (restore, id, [number, ...rows]) => restore.addParts(id, Number(number), rows) },
-  extendPart: { code: 38, run: (restore, id, [number, ...row]) => restore.extendPart(id, Number(number), row) },
+  addParts: { code: 37, run: (restore, id, [batch, ...rows]) => restore.addParts(id, Number(batch), rows) },
+  extendPart: { code: 38, run: (restore, id, [batch, ...row]) => restore.extendPart(id, Number(batch), row) },
   /**
-   * Runs encoded operations of operations.ts on the content staged so far. Arguments: the part's number, then the
+   * Runs encoded operations of operations.ts on the content staged so far. Arguments: the batch's number, then the
    * operations.
    */
-  perform: { code: 39, run: (restore, id, [number, ...rest]) => restore.perform(id, Number(number), rest) },
+  perform: { code: 39, run: (restore, id, [batch, ...rest]) => restore.perform(id, Number(batch), rest) },
 } as const satisfies Record<string, { readonly code: number; readonly run: Run }>;
 
 const BY_CODE = new Map<number, Run>(Object.values(RESTORE_OPERATIONS).map(({ code, run }) => [code, run]));
@@ -74,10 +74,10 @@ export class StagedRestore {
   #state: StagedRestoreState;
   #epoch = 0;
 
-  /** `live` is the content that everybody reads. After a staged restore it has the content of `next`. */
-  constructor(live: LayeredKeyspace, next: LayeredKeyspace, state: StagedRestoreState) {
+  /** `live` is the content that everybody reads. After a staged restore it has the content of `staging`. */
+  constructor(live: LayeredKeyspace, staging: LayeredKeyspace, state: StagedRestoreState) {
     this.#live = live;
-    this.#staging = next;
+    this.#staging = staging;
     this.#state = state;
   }
 
@@ -108,43 +108,43 @@ export class StagedRestore {
     return OK;
   }
 
-  add(id: string, number: number, rows: Args): Reply {
-    const staged = this.#checkSequence(id, number);
+  add(id: string, batch: number, rows: Args): Reply {
+    const staged = this.#checkSequence(id, batch);
     if (staged instanceof ReplyError) return staged;
     for (let i = 0; i + 1 < rows.length; i += 2) this.#staging.put(rows[i] as Buffer, rows[i + 1] as Buffer);
-    return this.#countPart({ ...staged, keys: staged.keys + rows.length / 2 });
+    return this.#countBatch({ ...staged, keys: staged.keys + rows.length / 2 });
   }
 
-  extend(id: string, number: number, [key, bytes]: Args): Reply {
-    const staged = this.#checkSequence(id, number);
+  extend(id: string, batch: number, [key, bytes]: Args): Reply {
+    const staged = this.#checkSequence(id, batch);
     if (staged instanceof ReplyError) return staged;
     const stored = key && this.#staging.get(key);
     if (!stored || !bytes) return INCOMPLETE;
     if (valueIn(stored).length + bytes.length > MAX_VALUE_BYTES) return TOO_LONG;
     this.#staging.put(key, Buffer.concat([stored, bytes]));
-    return this.#countPart(staged);
+    return this.#countBatch(staged);
   }
 
-  addParts(id: string, number: number, rows: Args): Reply {
-    const staged = this.#checkSequence(id, number);
+  addParts(id: string, batch: number, rows: Args): Reply {
+    const staged = this.#checkSequence(id, batch);
     if (staged instanceof ReplyError) return staged;
     for (let i = 0; i + 1 < rows.length; i += 2)
       if (!isSlotsRow(rows[i] as Buffer)) this.#staging.restorePart(rows[i] as Buffer, rows[i + 1] as Buffer);
-    return this.#countPart(staged);
+    return this.#countBatch(staged);
   }
 
-  extendPart(id: string, number: number, [key, bytes]: Args): Reply {
-    const staged = this.#checkSequence(id, number);
+  extendPart(id: string, batch: number, [key, bytes]: Args): Reply {
+    const staged = this.#checkSequence(id, batch);
     if (staged instanceof ReplyError) return staged;
     const stored = key && this.#staging.parts.get(key);
     if (!stored || !bytes) return INCOMPLETE;
     this.#staging.restorePart(key, Buffer.concat([stored, bytes]));
-    return this.#countPart(staged);
+    return this.#countBatch(staged);
   }
 
   /** Stops at the first error, which also ends the restore. */
-  perform(id: string, number: number, operations: Args): Reply {
-    const staged = this.#checkSequence(id, number);
+  perform(id: string, batch: number, operations: Args): Reply {
+    const staged = this.#checkSequence(id, batch);
     if (staged instanceof ReplyError) return staged;
     const before = this.#staging.count().size;
     // At time 0 no restored key counts as expired before everything is restored.
@@ -153,13 +153,13 @@ export class StagedRestore {
       const reply = runOperation(this.#staging, decodeOperation(operation), NO_QUERIES);
       if (reply instanceof ReplyError) return reply;
     }
-    return this.#countPart({ ...staged, keys: staged.keys + this.#staging.count().size - before });
+    return this.#countBatch({ ...staged, keys: staged.keys + this.#staging.count().size - before });
   }
 
-  finish(id: string, parts: number): Reply {
+  finish(id: string, batchCount: number): Reply {
     const done = this.#state.replaced.find((replaced) => replaced.id === id);
     if (done) return done.keys;
-    const staged = this.#checkSequence(id, parts);
+    const staged = this.#checkSequence(id, batchCount);
     if (staged instanceof ReplyError) return staged;
     const refusal = this.#refusalOfShard();
     if (refusal) return refusal;
@@ -182,13 +182,13 @@ export class StagedRestore {
     return reason === undefined ? undefined : new ReplyError(`ERR this data can't be restored here: ${reason}`);
   }
 
-  #checkSequence(id: string, parts: number): PendingRestore | ReplyError {
+  #checkSequence(id: string, batchCount: number): PendingRestore | ReplyError {
     const { staged } = this.#state;
     if (staged?.id !== id) return GONE;
-    return staged.parts === parts ? staged : INCOMPLETE;
+    return staged.parts === batchCount ? staged : INCOMPLETE;
   }
 
-  #countPart(staged: PendingRestore): Reply {
+  #countBatch(staged: PendingRestore): Reply {
     this.#state = { ...this.#state, staged: { ...staged, parts: staged.parts + 1 } };
     return OK;
   }

@@ -7,7 +7,7 @@
  * was durable before it was applied.
  *
  * Bounds:
- * - A generation is written `delayMs` after its first change, or as soon as it reaches `WRITE_COUNT` or `WRITE_BYTES`,
+ * - A generation is written `delayMs` after its first change, or as soon as it reaches `FLUSH_COUNT` or `FLUSH_BYTES`,
  *   but only after the one before it is done.
  * - `fill` tells how much has accumulated meanwhile; the primary slows its writes by it. At `LIMIT_BYTES`, the thread that
  *   applies entries waits for the writing thread.
@@ -35,8 +35,8 @@ import { Overlay } from "./overlay.ts";
 import type { StagedRestoreState } from "./restore-state.ts";
 import { otherTableSet } from "./staged-restore.ts";
 
-const WRITE_COUNT = 65_536;
-const WRITE_BYTES = 16 * 1024 * 1024;
+const FLUSH_COUNT = 65_536;
+const FLUSH_BYTES = 16 * 1024 * 1024;
 /** `fill` is 1 when this much has accumulated while another generation is being written. */
 const FULL_BYTES = 32 * 1024 * 1024;
 const LIMIT_BYTES = 64 * 1024 * 1024;
@@ -53,7 +53,7 @@ export interface AppliedState {
   /** Given if the changes include a part of the entry after `position`. */
   readonly progress?: EntryProgress | undefined;
   /** The number of the `advance` call with this state. */
-  readonly step: number;
+  readonly sequence: number;
 }
 
 export interface Layers {
@@ -64,42 +64,39 @@ export interface Layers {
   readonly lmdb: LmdbTable;
 }
 
-/** How much one generation may hold. */
 type GenerationLimits = Pick<DiskGuard, "maxChanges" | "maxChangeBytes">;
 
 export class WriteBehind {
   readonly #layers: PerTable<Layers>;
   readonly #writer: LmdbWriter;
   readonly #delayMs: number;
-  readonly #disk: GenerationLimits;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #limits: GenerationLimits;
+  #flushTimer: NodeJS.Timeout | undefined;
   #sweepTimer: NodeJS.Timeout | undefined;
-  /** Whether a generation became due while another write was under way. */
-  #isLate = false;
+  #isFlushOverdue = false;
   /** The state that includes the top layer; undefined when the top layer has no new entries. */
   #topState: AppliedState | undefined;
   /** The state that includes the middle layer; undefined when the middle layer is in LMDB. */
   #middleState: AppliedState | undefined;
-  /** The state of staged restores in LMDB. */
-  #written: StagedRestoreState;
-  #step = 0;
-  #writtenStep = 0;
+  #writtenRestoreState: StagedRestoreState;
+  #appliedSequence = 0;
+  #writtenSequence = 0;
   #problem: KvStoreError | undefined;
   #retryAt = 0;
-  #isBroken = false;
-  #waiting: (() => void)[] = [];
+  #isAbandoned = false;
+  #writeWaiters: (() => void)[] = [];
 
   constructor(
     layers: PerTable<Layers>,
     writer: LmdbWriter,
-    written: StagedRestoreState,
+    restoreState: StagedRestoreState,
     { delayMs, disk }: { readonly delayMs: number; readonly disk: GenerationLimits },
   ) {
     this.#layers = layers;
     this.#writer = writer;
-    this.#written = written;
+    this.#writtenRestoreState = restoreState;
     this.#delayMs = delayMs;
-    this.#disk = disk;
+    this.#limits = disk;
     this.#scheduleSweep();
   }
 
@@ -111,37 +108,36 @@ export class WriteBehind {
   /** How full the room is for changes that must wait for the current write: 0 for empty, 1 for full. */
   get fill(): number {
     if (!this.#middleState) return 0;
-    const { count, sizeBytes } = this.#pendingSize;
-    const { maxChanges, maxChangeBytes } = this.#disk;
+    const { count, sizeBytes } = this.#topSize;
+    const { maxChanges, maxChangeBytes } = this.#limits;
     return Math.min(1, Math.max(sizeBytes / Math.min(FULL_BYTES, 2 * maxChangeBytes), count / (2 * maxChanges)));
   }
 
-  /** Bytes of changes that are not in LMDB yet. */
   get pendingBytes(): number {
-    return this.#pendingSize.sizeBytes + sizeOf(this.#layers.map(({ middle }) => middle)).sizeBytes;
+    return this.#topSize.sizeBytes + sizeOf(this.#layers.map(({ middle }) => middle)).sizeBytes;
   }
 
   /**
    * Call this when the top layers have reached a new entry. Throws the disk's error when memory cannot hold more
    * changes.
    */
-  advance(state: Omit<AppliedState, "step">): void {
-    this.#topState = { ...state, step: ++this.#step };
+  advance(state: Omit<AppliedState, "sequence">): void {
+    this.#topState = { ...state, sequence: ++this.#appliedSequence };
     if (this.#isOverThreshold) this.#flushIfIdle();
-    while (this.#pendingSize.sizeBytes >= LIMIT_BYTES && this.#writer.isBusy) {
+    while (this.#topSize.sizeBytes >= LIMIT_BYTES && this.#writer.isBusy) {
       // A member that replays a long log serves nobody meanwhile, not even its probes.
       this.#writer.raisePriority();
       this.#writer.finish();
     }
-    const isFull = this.#pendingSize.sizeBytes >= LIMIT_BYTES;
+    const isFull = this.#topSize.sizeBytes >= LIMIT_BYTES;
     if (this.#problem && (this.#problem.code !== "disk-full" || isFull)) throw this.#problem;
     this.#scheduleFlush();
   }
 
   /** Writes all changes, and blocks until they are in LMDB. Throws the disk's error. */
-  spill(state: Omit<AppliedState, "step">): void {
-    this.#topState = { ...state, step: ++this.#step };
-    while (this.#writtenStep < this.#step) {
+  spill(state: Omit<AppliedState, "sequence">): void {
+    this.#topState = { ...state, sequence: ++this.#appliedSequence };
+    while (this.#writtenSequence < this.#appliedSequence) {
       if (!this.#writer.isBusy) this.#startFlush();
       this.#writer.finish();
       if (this.#problem) throw this.#problem;
@@ -153,8 +149,8 @@ export class WriteBehind {
    * and then keeps the changes in memory.
    */
   async drain(): Promise<void> {
-    const step = this.#step;
-    while (this.#writtenStep < step && !this.#isBroken) {
+    const sequence = this.#appliedSequence;
+    while (this.#writtenSequence < sequence && !this.#isAbandoned) {
       if (!this.#writer.isBusy) this.#startFlush();
       await this.#nextWriteDone();
       if (this.#problem && !this.#writer.isBusy) throw this.#problem;
@@ -170,7 +166,7 @@ export class WriteBehind {
     while (this.#writer.isBusy) await this.#nextWriteDone();
     this.#clearTimers();
     this.#middleState = undefined;
-    this.#writtenStep = this.#step;
+    this.#writtenSequence = this.#appliedSequence;
     for (const { top, middle } of this.#layers) {
       top.overlay = new Overlay();
       middle.overlay = new Overlay();
@@ -178,8 +174,8 @@ export class WriteBehind {
   }
 
   /** Call this after `discard`, once a restore has filled LMDB. */
-  restored(written: StagedRestoreState): void {
-    this.#written = written;
+  restored(restoreState: StagedRestoreState): void {
+    this.#writtenRestoreState = restoreState;
     this.#scheduleSweep();
   }
 
@@ -187,11 +183,11 @@ export class WriteBehind {
   abandon(): void {
     this.#clearTimers();
     this.#topState = undefined;
-    this.#isBroken = true;
+    this.#isAbandoned = true;
   }
 
   #flushIfIdle(): void {
-    if (this.#writer.isBusy || this.#isBroken) return;
+    if (this.#writer.isBusy || this.#isAbandoned) return;
     if (this.#problem && performance.now() < this.#retryAt) return;
     this.#startFlush();
   }
@@ -229,44 +225,43 @@ export class WriteBehind {
     const { sizeBytes } = sizeOf(this.#layers.map(({ middle }) => middle));
     if (failure) this.#retryAt = performance.now() + RETRY_MS;
     else {
-      this.#writtenStep = this.#middleState?.step ?? this.#writtenStep;
-      this.#written = this.#middleState?.restoreState ?? this.#written;
+      this.#writtenSequence = this.#middleState?.sequence ?? this.#writtenSequence;
+      this.#writtenRestoreState = this.#middleState?.restoreState ?? this.#writtenRestoreState;
       this.#middleState = undefined;
       for (const { middle, lmdb } of this.#layers) {
         lmdb.adopt(middle.overlay);
         middle.overlay = new Overlay();
       }
-      this.#renew();
+      this.#renewTables();
       reportGarbage(sizeBytes);
     }
     this.#afterWrite();
   }
 
   #afterWrite(): void {
-    for (const resolve of this.#waiting.splice(0)) resolve();
-    if (this.#isOverThreshold || this.#isLate) this.#flushIfIdle();
+    for (const resolve of this.#writeWaiters.splice(0)) resolve();
+    if (this.#isOverThreshold || this.#isFlushOverdue) this.#flushIfIdle();
     this.#scheduleFlush();
     this.#scheduleSweep();
   }
 
-  #renew(): void {
+  #renewTables(): void {
     const [keys, otherKeys, parts, otherParts] = this.#layers;
     renew([keys.lmdb, otherKeys.lmdb, parts.lmdb, otherParts.lmdb]);
   }
 
-  get #pendingSize(): Size {
+  get #topSize(): Size {
     return sizeOf(this.#layers.map(({ top }) => top));
   }
 
   get #isOverThreshold(): boolean {
-    const { count, sizeBytes } = this.#pendingSize;
-    const { maxChanges, maxChangeBytes } = this.#disk;
-    return count >= Math.min(WRITE_COUNT, maxChanges) || sizeBytes >= Math.min(WRITE_BYTES, maxChangeBytes);
+    const { count, sizeBytes } = this.#topSize;
+    const { maxChanges, maxChangeBytes } = this.#limits;
+    return count >= Math.min(FLUSH_COUNT, maxChanges) || sizeBytes >= Math.min(FLUSH_BYTES, maxChangeBytes);
   }
 
-  /** The table set that is not live but still has rows in LMDB, if any. */
   get #obsoleteTableSet(): TableSet | undefined {
-    const { live, staged } = this.#written;
+    const { live, staged } = this.#writtenRestoreState;
     const tableSet = otherTableSet(live);
     const { size, expiring } = this.#layers[tableSet].lmdb;
     const rows = size + expiring + this.#layers[partsOf(tableSet)].lmdb.size;
@@ -274,7 +269,7 @@ export class WriteBehind {
   }
 
   #scheduleSweep(delayMs = SWEEP_MS): void {
-    if (this.#sweepTimer || this.#isBroken || this.#obsoleteTableSet === undefined) return;
+    if (this.#sweepTimer || this.#isAbandoned || this.#obsoleteTableSet === undefined) return;
     this.#sweepTimer = setTimeout(() => {
       this.#sweepTimer = undefined;
       this.#sweep();
@@ -284,39 +279,39 @@ export class WriteBehind {
   #sweep(): void {
     const sweeps = this.#obsoleteTableSet;
     // If a write is under way, its end calls `#afterWrite`, which schedules the sweep again.
-    if (sweeps === undefined || this.#writer.isBusy || this.#isBroken) return;
+    if (sweeps === undefined || this.#writer.isBusy || this.#isAbandoned) return;
     this.#writer.write({ sweeps }, (failure) => {
-      this.#renew();
+      this.#renewTables();
       if (failure) this.#scheduleSweep(RETRY_MS);
       this.#afterWrite();
     });
   }
 
   #nextWriteDone(): Promise<void> {
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    return new Promise((resolve) => this.#writeWaiters.push(resolve));
   }
 
   #scheduleFlush(): void {
-    if (this.#timer || this.#writer.isBusy || this.#isBroken || !(this.#topState || this.#middleState)) return;
-    this.#timer = setTimeout(
+    if (this.#flushTimer || this.#writer.isBusy || this.#isAbandoned || !(this.#topState || this.#middleState)) return;
+    this.#flushTimer = setTimeout(
       () => {
-        this.#timer = undefined;
+        this.#flushTimer = undefined;
         // A timer may fire a little early by `performance.now`, and nothing else would try again.
         this.#retryAt = 0;
-        this.#isLate = this.#writer.isBusy;
+        this.#isFlushOverdue = this.#writer.isBusy;
         this.#flushIfIdle();
       },
       this.#problem ? RETRY_MS : this.#delayMs,
     );
-    this.#timer.unref();
+    this.#flushTimer.unref();
   }
 
   #clearTimers(): void {
-    clearTimeout(this.#timer);
+    clearTimeout(this.#flushTimer);
     clearTimeout(this.#sweepTimer);
-    this.#timer = undefined;
+    this.#flushTimer = undefined;
     this.#sweepTimer = undefined;
-    this.#isLate = false;
+    this.#isFlushOverdue = false;
   }
 }
 
@@ -334,5 +329,4 @@ function sizeOf(layers: readonly Layer[]): Size {
   return { count, sizeBytes };
 }
 
-/** Whether writing the top layer makes the middle one unnecessary. */
 const isMiddleObsolete = ({ top, middle }: Layers): boolean => top.overlay.hidesLower || middle.overlay.isEmpty;

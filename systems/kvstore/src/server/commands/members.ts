@@ -67,7 +67,7 @@ export const randomOf = (
   run: (space, [key, ...words]) => {
     const { count, withValues } = randomCount(words, valuesOption);
     const members = membersAt(space, key as Buffer, kind);
-    if (count === undefined) return members.any(Math.random())?.[0] ?? null;
+    if (count === undefined) return members.randomMember(Math.random())?.[0] ?? null;
     checkWork(count < 0 ? -count : Math.min(count, members.size));
     const found = pickRandom(members, count, Math.random);
     return withValues

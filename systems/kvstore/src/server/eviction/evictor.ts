@@ -62,8 +62,7 @@ export class Evictor {
   /** Above this size, writes wait. It is `maxmemory`, or higher while the data is still shrinking towards that. */
   #ceilingBytes = Number.POSITIVE_INFINITY;
   #evictionOnlyBatches = 0;
-  /** Whether the last batch found nothing to evict. */
-  #isStuck = false;
+  #foundNoVictim = false;
   /** The store's version for which `isFull` was last decided, and the answer. */
   #isFullCache: readonly [version: number, isFull: boolean] | undefined;
   /** How many operations at the start of the batch under way are evictions. */
@@ -88,7 +87,7 @@ export class Evictor {
     const sources = { accesses: this.accesses, sampler: this.#sampler };
     this.#maxBytes = maxmemory;
     this.#victims = policy && new VictimPool(this.#store, sources, policy, maxmemorySamples);
-    [this.#ceilingBytes, this.#isStuck, this.#isFullCache] = [Number.POSITIVE_INFINITY, false, undefined];
+    [this.#ceilingBytes, this.#foundNoVictim, this.#isFullCache] = [Number.POSITIVE_INFINITY, false, undefined];
   }
 
   stop(): void {
@@ -128,7 +127,7 @@ export class Evictor {
     if (!this.isOverLimit || this.#options.backend.log.refusal()) return false;
     const { version } = this.#store;
     if (this.#isFullCache?.[0] !== version)
-      this.#isFullCache = [version, (this.#victims?.hasNone ?? true) && (this.#isStuck || !this.#hasGarbage)];
+      this.#isFullCache = [version, (this.#victims?.hasNone ?? true) && (this.#foundNoVictim || !this.#hasGarbage)];
     return this.#isFullCache[1];
   }
 
@@ -172,16 +171,16 @@ export class Evictor {
   nextEvictions(): PriorityWrite | undefined {
     const excessBytes = this.usedBytes - this.#maxBytes;
     if (this.isCounting) this.#ceilingBytes = Number.POSITIVE_INFINITY;
-    else if (excessBytes <= 0) [this.#ceilingBytes, this.#isStuck] = [this.#maxBytes, false];
+    else if (excessBytes <= 0) [this.#ceilingBytes, this.#foundNoVictim] = [this.#maxBytes, false];
     if (excessBytes <= 0 || refuseWrite(this.#options.backend, "now")) return undefined;
     const { operations, freedBytes } = this.#planEvictions(excessBytes);
-    const needsOwnBatch = this.#holdsWriters(this.usedBytes - freedBytes);
+    const needsOwnBatch = this.#mustBlockWriters(this.usedBytes - freedBytes);
     if (operations.length === 0) return undefined;
     this.#evictionsInFlight = operations.length;
-    const ended = (isDone: boolean): void => {
+    const onSettled = (isCommitted: boolean): void => {
       this.#evictionsInFlight = 0;
       // Deferred, since the empty proposal of `#requestBatch` is only acknowledged after this one.
-      if (isDone && freedBytes < excessBytes && (!this.#isStuck || this.#store.nextReap() === 0))
+      if (isCommitted && freedBytes < excessBytes && (!this.#foundNoVictim || this.#store.nextReap() === 0))
         queueMicrotask(() => this.#requestBatch());
     };
     const sizeBytes = operations.reduce((sum, one) => sum + operationSize(one), 0);
@@ -189,7 +188,7 @@ export class Evictor {
       operations,
       sizeBytes,
       needsOwnBatch,
-      proposal: { acknowledged: () => ended(true), failed: () => ended(false) },
+      proposal: { acknowledged: () => onSettled(true), failed: () => onSettled(false) },
     };
   }
 
@@ -199,7 +198,7 @@ export class Evictor {
     const evictions = hasLeftovers ? undefined : this.#chooseVictims(excessBytes);
     // An unfinished search for victims needs a batch too, so that writers wait and another batch follows.
     const isSearching = this.#victims?.mayFindMore ?? false;
-    this.#isStuck = hasLeftovers ? this.#isStuck : !evictions && !isSearching;
+    this.#foundNoVictim = hasLeftovers ? this.#foundNoVictim : !evictions && !isSearching;
     this.#isFullCache = undefined;
     return evictions ?? { operations: isSearching || this.#hasGarbage ? [REAP] : [], freedBytes: 0 };
   }
@@ -220,9 +219,9 @@ export class Evictor {
   }
 
   /** Whether clients' writes must stay out of this batch. `remainingBytes` is the data's size after its evictions. */
-  #holdsWriters(remainingBytes: number): boolean {
+  #mustBlockWriters(remainingBytes: number): boolean {
     if (
-      !this.#isStuck &&
+      !this.#foundNoVictim &&
       remainingBytes > this.#ceilingBytes &&
       this.#evictionOnlyBatches++ < MAX_EVICTION_ONLY_BATCHES
     )
@@ -250,9 +249,9 @@ export class Evictor {
     if (!this.isOverLimit || this.#hasRequestedBatch || isPaused() || refuseWrite(backend, "now")) return;
     if (this.isFull && !this.#hasGarbage) return;
     this.#hasRequestedBatch = true;
-    const ended = (): void => {
+    const onSettled = (): void => {
       this.#hasRequestedBatch = false;
     };
-    proposer.propose([], { acknowledged: ended, failed: ended });
+    proposer.propose([], { acknowledged: onSettled, failed: onSettled });
   }
 }

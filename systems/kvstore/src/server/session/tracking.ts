@@ -39,11 +39,10 @@ const CHANNEL = "__redis__:invalidate";
 
 export class Tracking {
   readonly #config: RuntimeConfig;
-  /** Clients that use tracking, by id. */
   readonly #clients = new Map<number, Session>();
   /** For each key, the ids of the clients that have read it. Usually that is only one. */
   readonly #readers = new Map<string, number | Set<number>>();
-  #items = 0;
+  #readerCount = 0;
   /** Messages for the end of the turn: a client and a key that it has read, or null for all keys. */
   #pending: (readonly [Session, string | null])[] = [];
   /** With BCAST: the changed keys to report to each client at the end of the turn. */
@@ -68,7 +67,7 @@ export class Tracking {
 
   /** The number of tracked keys, each counted once for every client that has read it. */
   get items(): number {
-    return this.#items;
+    return this.#readerCount;
   }
 
   get prefixes(): number {
@@ -87,7 +86,7 @@ export class Tracking {
     this.#broadcastKeys.delete(session);
     if (this.isOn) return;
     this.#readers.clear();
-    this.#items = 0;
+    this.#readerCount = 0;
   }
 
   /** Records the keys that these commands have read. Call this at once, before anything else can happen. */
@@ -105,7 +104,7 @@ export class Tracking {
     const mode = session.client.tracking;
     if (!mode || mode.prefixes) return;
     const isTracked = mode.opt === undefined || (mode.opt === "in") === mode.isCachingSet;
-    if (isTracked) for (const key of keysOf(command, args)) this.#remember(session.id, key.toString("latin1"));
+    if (isTracked) for (const key of keysOf(command, args)) this.#addReader(session.id, key.toString("latin1"));
     this.trim();
   }
 
@@ -144,27 +143,27 @@ export class Tracking {
   /** Call this when all keys were removed or replaced. */
   changedAll(): void {
     this.#readers.clear();
-    this.#items = 0;
+    this.#readerCount = 0;
     this.#broadcastKeys.clear();
     this.#pending = [...this.#clients.values()].map((session) => [session, null]);
     if (this.isOn) this.#schedule();
   }
 
-  #remember(client: number, key: string): void {
-    const known = this.#readers.get(key);
-    if (known === client || (known instanceof Set && known.has(client))) return;
-    this.#items++;
-    if (known === undefined) this.#readers.set(key, client);
-    else if (typeof known === "number") this.#readers.set(key, new Set([known, client]));
+  #addReader(client: number, key: string): void {
+    const readers = this.#readers.get(key);
+    if (readers === client || (readers instanceof Set && readers.has(client))) return;
+    this.#readerCount++;
+    if (readers === undefined) this.#readers.set(key, client);
+    else if (typeof readers === "number") this.#readers.set(key, new Set([readers, client]));
     else {
-      known.add(client);
+      readers.add(client);
       // The set still has the ids of clients that are gone.
-      if (known.size > 2 * this.#clients.size) this.#dropDisconnected(known);
+      if (readers.size > 2 * this.#clients.size) this.#dropDisconnected(readers);
     }
   }
 
   #dropDisconnected(readers: Set<number>): void {
-    for (const id of readers) if (!this.#clients.has(id) && readers.delete(id)) this.#items--;
+    for (const id of readers) if (!this.#clients.has(id) && readers.delete(id)) this.#readerCount--;
   }
 
   /** Evicts tracked keys beyond `tracking-table-max-keys`, and sends invalidations for them. */
@@ -178,18 +177,18 @@ export class Tracking {
   }
 
   #notifyReaders(key: string, author: object | undefined): void {
-    const known = this.#readers.get(key);
-    if (known === undefined) return;
-    const ids = known instanceof Set ? known : [known];
+    const readers = this.#readers.get(key);
+    if (readers === undefined) return;
+    const ids = readers instanceof Set ? readers : [readers];
     this.#readers.delete(key);
     for (const id of ids) {
-      this.#items--;
+      this.#readerCount--;
       const session = this.#clients.get(id);
       const mode = session?.client.tracking;
       if (!session || !mode || mode.prefixes) continue;
       if (mode.isNoLoop && session === author) {
         // The client may keep the value that it wrote, but must hear of the next change.
-        this.#remember(id, key);
+        this.#addReader(id, key);
         continue;
       }
       this.#pending.push([session, key]);
@@ -208,13 +207,12 @@ export class Tracking {
     this.#notifyPending();
     for (const [session, keys] of this.#broadcastKeys)
       for (const prefix of [...(session.client.tracking?.prefixes ?? [])].sort()) {
-        const found = [...keys].filter((key) => key.startsWith(prefix));
-        if (found.length > 0) this.#notify(session, found.sort().map(fromLatin1));
+        const matchingKeys = [...keys].filter((key) => key.startsWith(prefix));
+        if (matchingKeys.length > 0) this.#notify(session, matchingKeys.sort().map(fromLatin1));
       }
     this.#broadcastKeys.clear();
   }
 
-  /** Sends the pending messages of one client, or of all. */
   #notifyPending(onlySession?: Session): void {
     if (this.#pending.length === 0) return;
     const due = this.#pending.filter(([session]) => !onlySession || session === onlySession);

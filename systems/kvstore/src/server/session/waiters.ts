@@ -19,11 +19,9 @@ export interface WaitingCall {
   readonly keys: readonly Buffer[];
   /** 0: wait for ever. */
   readonly timeoutMs: number;
-  /** The reply when the time is over. */
   readonly timeoutReply: Reply;
   /** If one client finds nothing at a key, the others that await the same type of value are skipped. */
   readonly awaitedType: string | undefined;
-  /** Whether deleting a key also unblocks the client. */
   readonly wakesOnDelete: boolean;
   /** Runs the command. Returns undefined, without changing anything, if there is still nothing to return. */
   readonly tryServe: (context: ExecutionContext) => CommandResult | undefined;
@@ -31,12 +29,12 @@ export interface WaitingCall {
 
 interface Waiter {
   readonly call: WaitingCall;
-  readonly ids: readonly string[];
+  readonly keyIds: readonly string[];
   readonly done: (reply: Reply) => void;
   /** A pending attempt that was proposed separately, not as part of a writer's batch. */
   attempt: Promise<Reply> | undefined;
   /** Whether the client has popped something and only waits for the commit. */
-  hasTaken: boolean;
+  isServed: boolean;
   /** The reply that ended the waiting while an attempt was under way. The attempt may still succeed. */
   endReply: Reply | undefined;
   isDone: boolean;
@@ -56,7 +54,6 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
   readonly #bySession = new Map<Session, Waiter>();
   /** Keys that have changed in the batch whose dry run is under way. */
   readonly #readyKeys = new Set<string>();
-  /** Keys whose clients will be retried by separate proposals. */
   #keysToRetry = new Set<string>();
 
   get count(): number {
@@ -70,21 +67,20 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
   /** How many keys have a client that waits for their removal too. */
   get removalKeyCount(): number {
     const calls = [...this.#bySession.values()].filter(({ call }) => call.wakesOnDelete);
-    return new Set(calls.flatMap(({ ids }) => ids)).size;
+    return new Set(calls.flatMap(({ keyIds }) => keyIds)).size;
   }
 
   isWaiting(session: Session): boolean {
     return this.#bySession.has(session);
   }
 
-  /** The keys for which the client waits. */
   keysOf(session: Session): readonly Buffer[] {
     return this.#bySession.get(session)?.call.keys ?? [];
   }
 
   wait(call: WaitingCall): Promise<Reply> {
     return new Promise((resolve) => {
-      const ids = [...new Set(call.keys.map((key) => idOf(call.session.database, key)))];
+      const keyIds = [...new Set(call.keys.map((key) => idOf(call.session.database, key)))];
       const timer =
         call.timeoutMs > 0 ? setTimeout(() => this.#end(waiter, call.timeoutReply), call.timeoutMs).unref() : undefined;
       const startedAt = performance.now();
@@ -93,16 +89,16 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
         clearTimeout(timer);
         resolve(reply);
       };
-      const state = { attempt: undefined, hasTaken: false, endReply: undefined, isDone: false };
-      const waiter: Waiter = { call, ids, done, ...state };
+      const state = { attempt: undefined, isServed: false, endReply: undefined, isDone: false };
+      const waiter: Waiter = { call, keyIds, done, ...state };
       this.#bySession.set(call.session, waiter);
       call.session.server.connectionOf(call.session)?.keepReading();
-      for (const id of ids) {
-        const waiting = this.#byKey.get(id);
+      for (const keyId of keyIds) {
+        const waiting = this.#byKey.get(keyId);
         if (waiting) waiting.add(waiter);
-        else this.#byKey.set(id, new Set([waiter]));
+        else this.#byKey.set(keyId, new Set([waiter]));
         // The key may have changed between the first attempt and now.
-        this.#scheduleRetry(id);
+        this.#scheduleRetry(keyId);
       }
     });
   }
@@ -116,7 +112,7 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
   }
 
   touched(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): void {
-    for (const id of this.#idsToWake(database, key, isGone)) this.#readyKeys.add(id);
+    for (const keyId of this.#idsToWake(database, key, isGone)) this.#readyKeys.add(keyId);
   }
 
   hasReadyKeys(): boolean {
@@ -125,14 +121,14 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
 
   serve(space: Keyspace, now: number, batch: PlannedWrite[]): boolean {
     const context: ExecutionContext = { space, now, deadline: performance.now() + SERVE_MS };
-    const max = batch.length + MAX_SERVED_PER_BATCH;
+    const maxBatchLength = batch.length + MAX_SERVED_PER_BATCH;
     // Serving a client may change further keys. They are added to the end of this set while it is walked.
-    for (const id of this.#readyKeys) {
-      this.#readyKeys.delete(id);
+    for (const keyId of this.#readyKeys) {
+      this.#readyKeys.delete(keyId);
       const exhaustedTypes = new Set<string | undefined>();
-      for (const waiter of this.#byKey.get(id) ?? []) {
-        if (batch.length >= max || performance.now() > context.deadline) {
-          this.#scheduleRetry(id);
+      for (const waiter of this.#byKey.get(keyId) ?? []) {
+        if (batch.length >= maxBatchLength || performance.now() > context.deadline) {
+          this.#scheduleRetry(keyId);
           break;
         }
         const { awaitedType, session } = waiter.call;
@@ -148,24 +144,24 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
           ).failed(error);
           return false;
         }
-        const found = outcome;
-        if (found)
+        const result = outcome;
+        if (result)
           batch.push({
-            operations: found.operations,
+            operations: result.operations,
             proposal: proposalOf(
               session,
-              () => found,
+              () => result,
               (reply) => this.#finish(waiter, reply),
             ),
           });
-        else if (mayTake(waiter)) exhaustedTypes.add(awaitedType);
+        else if (canBeServed(waiter)) exhaustedTypes.add(awaitedType);
       }
     }
     return true;
   }
 
   serveLater(): void {
-    for (const id of this.#readyKeys) this.#scheduleRetry(id);
+    for (const keyId of this.#readyKeys) this.#scheduleRetry(keyId);
     this.#readyKeys.clear();
   }
 
@@ -174,7 +170,7 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
    * database has changed; without `database`, all have.
    */
   changed(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): void {
-    for (const id of this.#idsToWake(database, key, isGone)) this.#scheduleRetry(id);
+    for (const keyId of this.#idsToWake(database, key, isGone)) this.#scheduleRetry(keyId);
   }
 
   /** Unblocks a client with `reply`, by default the timeout reply. Returns whether the client was blocked. */
@@ -188,61 +184,60 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
     for (const waiter of [...this.#bySession.values()]) this.#end(waiter, reply);
   }
 
-  /** The ids of the changed keys that have a client to wake. */
   *#idsToWake(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): Generator<string> {
     if (this.#byKey.size === 0) return;
     const start = database === undefined ? "" : idOf(database, key);
-    for (const id of key ? [start] : [...this.#byKey.keys()].filter((other) => other.startsWith(start))) {
-      const waiting = this.#byKey.get(id);
-      if (waiting && (!isGone || [...waiting].some(({ call }) => call.wakesOnDelete))) yield id;
+    for (const keyId of key ? [start] : [...this.#byKey.keys()].filter((other) => other.startsWith(start))) {
+      const waiting = this.#byKey.get(keyId);
+      if (waiting && (!isGone || [...waiting].some(({ call }) => call.wakesOnDelete))) yield keyId;
     }
   }
 
   #tryServe(waiter: Waiter, context: ExecutionContext): CommandResult | undefined {
-    if (!mayTake(waiter)) return undefined;
+    if (!canBeServed(waiter)) return undefined;
     const outcome = waiter.call.tryServe(contextIn(context, waiter.call.session.database));
-    waiter.hasTaken = outcome !== undefined;
+    waiter.isServed = outcome !== undefined;
     return outcome;
   }
 
   /** Tries the clients that wait for this key, once the replies of this turn were sent. */
-  #scheduleRetry(id: string): void {
+  #scheduleRetry(keyId: string): void {
     if (this.#keysToRetry.size === 0)
       setImmediate(() => {
         const changed = this.#keysToRetry;
         this.#keysToRetry = new Set();
         for (const key of changed) void this.#retry(key);
       });
-    this.#keysToRetry.add(id);
+    this.#keysToRetry.add(keyId);
   }
 
-  async #retry(id: string): Promise<void> {
+  async #retry(keyId: string): Promise<void> {
     const exhaustedTypes = new Set<string | undefined>();
-    for (const waiter of [...(this.#byKey.get(id) ?? [])]) {
+    for (const waiter of [...(this.#byKey.get(keyId) ?? [])]) {
       // Another changed key may have caused an attempt already.
       while (waiter.attempt) await waiter.attempt;
-      const { awaitedType, timeoutReply: nothing, session } = waiter.call;
-      if (waiter.isDone || waiter.hasTaken || (awaitedType !== undefined && exhaustedTypes.has(awaitedType))) continue;
+      const { awaitedType, timeoutReply, session } = waiter.call;
+      if (waiter.isDone || waiter.isServed || (awaitedType !== undefined && exhaustedTypes.has(awaitedType))) continue;
       const plan = (_: unknown, __: unknown, context: ExecutionContext): CommandResult =>
-        this.#tryServe(waiter, context) ?? { reply: nothing, operations: [] };
+        this.#tryServe(waiter, context) ?? { reply: timeoutReply, operations: [] };
       waiter.attempt = runPlanned(plan, session, []);
       const reply = await waiter.attempt;
       waiter.attempt = undefined;
       // While a slow script runs, the client goes on waiting.
       const isBusy = reply instanceof ReplyError && reply.message.startsWith("BUSY ");
-      if (reply !== nothing && !isBusy) this.#finish(waiter, reply);
+      if (reply !== timeoutReply && !isBusy) this.#finish(waiter, reply);
       // The client was served in another client's batch, which will send the reply.
-      else if (waiter.hasTaken) continue;
+      else if (waiter.isServed) continue;
       else if (waiter.endReply !== undefined) this.#finish(waiter, waiter.endReply);
       else if (isBusy) {
-        this.#scheduleRetry(id);
+        this.#scheduleRetry(keyId);
         return;
-      } else if (mayTake(waiter)) exhaustedTypes.add(awaitedType);
+      } else if (canBeServed(waiter)) exhaustedTypes.add(awaitedType);
     }
   }
 
   #end(waiter: Waiter, reply: Reply): void {
-    if (waiter.attempt || waiter.hasTaken) waiter.endReply ??= reply;
+    if (waiter.attempt || waiter.isServed) waiter.endReply ??= reply;
     else this.#finish(waiter, reply);
   }
 
@@ -250,16 +245,16 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
     if (waiter.isDone) return;
     waiter.isDone = true;
     this.#bySession.delete(waiter.call.session);
-    for (const id of waiter.ids) {
-      const waiting = this.#byKey.get(id);
+    for (const keyId of waiter.keyIds) {
+      const waiting = this.#byKey.get(keyId);
       waiting?.delete(waiter);
-      if (waiting?.size === 0) this.#byKey.delete(id);
+      if (waiting?.size === 0) this.#byKey.delete(keyId);
     }
     waiter.done(reply);
   }
 }
 
-const mayTake = ({ isDone, hasTaken, endReply, call }: Waiter): boolean =>
-  !isDone && !hasTaken && endReply === undefined && !call.session.hasLeft;
+const canBeServed = ({ isDone, isServed, endReply, call }: Waiter): boolean =>
+  !isDone && !isServed && endReply === undefined && !call.session.hasLeft;
 
 const NOTHING: CommandResult = { reply: null, operations: [] };

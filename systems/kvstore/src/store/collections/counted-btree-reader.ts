@@ -5,19 +5,19 @@
  * stored apart from the children, and changed in place.
  *
  *     NODES   id (48 bit)    a leaf: length-prefixed items (a "run", runs.ts)
- *                            an inner node: children (16 bit) | (id (48 bit) | end of its bound (32 bit))* | bounds
+ *                            an inner node: children (16 bit) | (id (48 bit) | separator end (32 bit))* | separators
  *     COUNTS  id (48 bit)    (count (48 bit))*
  *
- * In a sorted sequence, a child's bound (its separator key) is at most its first item, and greater than every item
- * before it. The first child's bound is never read. Nodes that have become small are not merged. Each has at least one
- * item, so there are never more nodes than items.
+ * In a sorted sequence, a child's separator key is at most its first item, and greater than every item
+ * before it. The first child's separator is never read. Nodes that have become small are not merged. Each has at least
+ * one item, so there are never more nodes than items.
  */
 import { Buffer } from "node:buffer";
 import { copyOf } from "../../buffers.ts";
 import { type Span, setUint48, spanOf, uint32At, uint48At, viewOf } from "../bytes.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
 import type { PartsReader } from "./parts.ts";
-import { compareAt, compareSpan, endOf, firstIndex, itemAt, startOf, startsIn } from "./runs.ts";
+import { compareItemAt, compareSpan, firstIndex, itemAt, itemEnd, itemOffset, itemOffsets } from "./runs.ts";
 
 export const NODES = 1;
 export const COUNTS = 2;
@@ -48,21 +48,21 @@ export function rootBytes({ id, height, lastId }: Root): Buffer {
 export class CountedBTreeReader {
   readonly #parts: PartsReader;
   root: Root;
-  protected items: number;
+  protected itemCount: number;
 
   constructor(parts: PartsReader, root: Root, size: number) {
     this.#parts = parts;
     this.root = root;
-    this.items = size;
+    this.itemCount = size;
   }
 
   get size(): number {
-    return this.items;
+    return this.itemCount;
   }
 
   at(index: number): Buffer {
     const { leaf, first } = this.#leafAt(index);
-    return copyOf(meteredItem(itemAt(leaf.bytes, startOf(leaf.bytes, index - first, leaf.start))));
+    return copyOf(meteredItem(itemAt(leaf.bytes, itemOffset(leaf.bytes, index - first, leaf.start))));
   }
 
   /**
@@ -70,14 +70,14 @@ export class CountedBTreeReader {
    * changed in place, so the items are views of copies, which stay as they are.
    */
   *from(index: number, isReverse = false): Generator<Buffer> {
-    for (let next = index; next >= 0 && next < this.items; ) {
+    for (let next = index; next >= 0 && next < this.itemCount; ) {
       const { leaf, first } = this.#leafAt(next);
       const run = copyOf(viewOf(leaf));
       if (isReverse) {
-        const starts = startsIn(run);
+        const starts = itemOffsets(run);
         for (; next >= first; next--) yield meteredItem(itemAt(run, starts[next - first] as number));
       } else
-        for (let at = startOf(run, next - first); at < run.length; at = endOf(run, at), next++)
+        for (let at = itemOffset(run, next - first); at < run.length; at = itemEnd(run, at), next++)
           yield meteredItem(itemAt(run, at));
     }
   }
@@ -87,13 +87,13 @@ export class CountedBTreeReader {
     let { id, height } = this.root;
     let index = 0;
     for (; height > 0; height--) {
-      const node = this.inner(id);
-      const child = node.childOf(item);
-      index += node.before(child);
-      id = node.idOf(child);
+      const node = this.innerNode(id);
+      const child = node.childForItem(item);
+      index += node.itemsBefore(child);
+      id = node.childId(child);
     }
-    const { bytes, start, end } = this.leaf(id);
-    for (let at = start; at < end && compareAt(bytes, at, item) < 0; at = endOf(bytes, at)) index++;
+    const { bytes, start, end } = this.nodeBytes(id);
+    for (let at = start; at < end && compareItemAt(bytes, at, item) < 0; at = itemEnd(bytes, at)) index++;
     return index;
   }
 
@@ -102,20 +102,20 @@ export class CountedBTreeReader {
     let { id, height } = this.root;
     let first = 0;
     for (; height > 0; height--) {
-      const node = this.inner(id);
-      const { child, before } = node.childAt(index - first);
-      first += before;
-      id = node.idOf(child);
+      const node = this.innerNode(id);
+      const { child, itemsBefore } = node.childForIndex(index - first);
+      first += itemsBefore;
+      id = node.childId(child);
     }
-    return { leaf: this.leaf(id), first };
+    return { leaf: this.nodeBytes(id), first };
   }
 
-  protected leaf(id: number): Span {
+  protected nodeBytes(id: number): Span {
     return this.#parts.find(NODES, id) ?? EMPTY_SPAN;
   }
 
-  protected inner(id: number): InnerNode {
-    return new InnerNode(this.leaf(id), this.#parts.find(COUNTS, id) ?? EMPTY_SPAN);
+  protected innerNode(id: number): InnerNode {
+    return new InnerNode(this.nodeBytes(id), this.#parts.find(COUNTS, id) ?? EMPTY_SPAN);
   }
 }
 
@@ -128,41 +128,38 @@ function meteredItem(item: Buffer): Buffer {
 export interface Child {
   readonly id: number;
   readonly count: number;
-  readonly bound: Buffer;
+  readonly separator: Buffer;
 }
 
-/** An inner node as it is stored. */
 export class InnerNode {
   readonly size: number;
   readonly #bytes: Buffer;
-  /** Where the table of children begins. */
-  readonly #table: number;
+  readonly #childTableOffset: number;
   readonly #counts: Span;
 
   constructor({ bytes, start }: Span, counts: Span) {
     this.#bytes = bytes;
-    this.#table = start + 2;
+    this.#childTableOffset = start + 2;
     this.#counts = counts;
     this.size = (counts.end - counts.start) / ID_BYTES;
   }
 
-  idOf(child: number): number {
-    return uint48At(this.#bytes, this.#table + child * CHILD_BYTES);
+  childId(child: number): number {
+    return uint48At(this.#bytes, this.#childTableOffset + child * CHILD_BYTES);
   }
 
-  countOf(child: number): number {
+  itemsUnder(child: number): number {
     return uint48At(this.#counts.bytes, this.#counts.start + child * ID_BYTES);
   }
 
   /** Changes the count in place. The counts must come from `CollectionParts.findWritable`. */
-  count(child: number, difference: number): void {
-    setUint48(this.#counts.bytes, this.countOf(child) + difference, this.#counts.start + child * ID_BYTES);
+  addToCount(child: number, difference: number): void {
+    setUint48(this.#counts.bytes, this.itemsUnder(child) + difference, this.#counts.start + child * ID_BYTES);
   }
 
-  /** How many items are in the children before this one. */
-  before(child: number): number {
+  itemsBefore(child: number): number {
     let sum = 0;
-    for (let i = 0; i < child; i++) sum += this.countOf(i);
+    for (let i = 0; i < child; i++) sum += this.itemsUnder(i);
     return sum;
   }
 
@@ -170,41 +167,40 @@ export class InnerNode {
    * The child that holds the index, and how many items are before it. The last child also takes the index after its
    * last item.
    */
-  childAt(index: number): { readonly child: number; readonly before: number } {
+  childForIndex(index: number): { readonly child: number; readonly itemsBefore: number } {
     const { bytes, start, end } = this.#counts;
     let child = 0;
-    let before = 0;
+    let itemsBefore = 0;
     for (let at = start; at < end - ID_BYTES; at += ID_BYTES, child++) {
-      const after = before + uint48At(bytes, at);
+      const after = itemsBefore + uint48At(bytes, at);
       if (index < after) break;
-      before = after;
+      itemsBefore = after;
     }
-    return { child, before };
+    return { child, itemsBefore };
   }
 
-  /** The child whose key range includes the item. */
-  childOf(item: Buffer): number {
+  childForItem(item: Buffer): number {
     return firstIndex(this.size - 1, (i) => {
-      const start = this.#boundAt(i + 1);
-      return compareSpan(this.#bytes, start, this.#boundAt(i + 2) - start, item) > 0;
+      const start = this.#separatorOffset(i + 1);
+      return compareSpan(this.#bytes, start, this.#separatorOffset(i + 2) - start, item) > 0;
     });
   }
 
   children(): Child[] {
     return Array.from({ length: this.size }, (_, i) => ({
-      id: this.idOf(i),
-      count: this.countOf(i),
-      bound: this.#boundOf(i),
+      id: this.childId(i),
+      count: this.itemsUnder(i),
+      separator: this.#separatorOf(i),
     }));
   }
 
-  #boundOf(child: number): Buffer {
-    return this.#bytes.subarray(this.#boundAt(child), this.#boundAt(child + 1));
+  #separatorOf(child: number): Buffer {
+    return this.#bytes.subarray(this.#separatorOffset(child), this.#separatorOffset(child + 1));
   }
 
-  /** Where the child's bound begins, which is where the previous child's bound ends. */
-  #boundAt(child: number): number {
-    const end = child === 0 ? 0 : uint32At(this.#bytes, this.#table + child * CHILD_BYTES - 4);
-    return this.#table + this.size * CHILD_BYTES + end;
+  /** Where the child's separator begins, which is where the previous child's separator ends. */
+  #separatorOffset(child: number): number {
+    const end = child === 0 ? 0 : uint32At(this.#bytes, this.#childTableOffset + child * CHILD_BYTES - 4);
+    return this.#childTableOffset + this.size * CHILD_BYTES + end;
   }
 }

@@ -15,7 +15,18 @@ import {
   type Root,
 } from "./counted-btree-reader.ts";
 import type { CollectionParts } from "./parts.ts";
-import { compareAt, endOf, fits, itemsIn, runOf, type Side, spliceRun, splitToFit, startOf, startsIn } from "./runs.ts";
+import {
+  compareItemAt,
+  decodeRun,
+  encodeRun,
+  fitsInNode,
+  itemEnd,
+  itemOffset,
+  itemOffsets,
+  type Side,
+  spliceRun,
+  splitToFit,
+} from "./runs.ts";
 
 const EMPTY_SPAN = spanOf(EMPTY);
 
@@ -26,7 +37,7 @@ const CAPPED_CHILD_BYTES = 512;
 
 interface LeafPath {
   /** The inner nodes from the root down, each with the child that the path takes. Their counts may be changed. */
-  readonly steps: readonly (readonly [node: InnerNode, child: number])[];
+  readonly ancestors: readonly (readonly [node: InnerNode, child: number])[];
   readonly leaf: number;
   readonly count: number;
 }
@@ -48,104 +59,105 @@ export class CountedBTree extends CountedBTreeReader {
    */
   insert(index: number, items: readonly Buffer[]): void {
     const [item] = items;
-    if (!item || (items.length === 1 && this.#changeAt(index, 0, item))) return;
-    this.#grow(this.#change(this.root.id, this.root.height, { index: index, removed: 0, items }));
-    this.items += items.length;
+    if (!item || (items.length === 1 && this.#tryEditInPlaceAt(index, 0, item))) return;
+    this.#setRoot(this.#spliceSubtree(this.root.id, this.root.height, { index, removed: 0, items }));
+    this.itemCount += items.length;
   }
 
   replace(index: number, item: Buffer): void {
-    if (this.#changeAt(index, 1, item)) return;
-    this.#grow(this.#change(this.root.id, this.root.height, { index: index, removed: 1, items: [item] }));
+    if (this.#tryEditInPlaceAt(index, 1, item)) return;
+    this.#setRoot(this.#spliceSubtree(this.root.id, this.root.height, { index, removed: 1, items: [item] }));
   }
 
   remove(index: number, count = 1): void {
-    if (count <= 0 || (count === 1 && this.#changeAt(index, 1))) return;
-    this.#grow(this.#change(this.root.id, this.root.height, { index: index, removed: count, items: [] }));
-    this.items -= count;
-    this.#shrink();
+    if (count <= 0 || (count === 1 && this.#tryEditInPlaceAt(index, 1))) return;
+    this.#setRoot(this.#spliceSubtree(this.root.id, this.root.height, { index, removed: count, items: [] }));
+    this.itemCount -= count;
+    this.#collapseRoot();
   }
 
   /** Inserts an item into a sorted sequence at the index where it belongs. */
   add(item: Buffer): void {
     const path = this.#pathOf(item);
-    const run = this.leaf(path.leaf);
-    if (this.#changeLeafOf(path, run, offsetIn(run, item), 0, item)) return;
-    this.#grow(this.#change(this.root.id, this.root.height, { index: this.rankOf(item), removed: 0, items: [item] }));
-    this.items++;
+    const run = this.nodeBytes(path.leaf);
+    if (this.#tryEditInPlace(path, run, lowerBoundOffset(run, item), 0, item)) return;
+    this.#setRoot(
+      this.#spliceSubtree(this.root.id, this.root.height, { index: this.rankOf(item), removed: 0, items: [item] }),
+    );
+    this.itemCount++;
   }
 
   /** Removes an item from a sorted sequence. The item must exist. */
   delete(item: Buffer): void {
     const path = this.#pathOf(item);
-    const run = this.leaf(path.leaf);
-    if (!this.#changeLeafOf(path, run, offsetIn(run, item), 1)) this.remove(this.rankOf(item));
+    const run = this.nodeBytes(path.leaf);
+    if (!this.#tryEditInPlace(path, run, lowerBoundOffset(run, item), 1)) this.remove(this.rankOf(item));
   }
 
   /**
    * Tries to make the change in one leaf, which is enough in nearly all cases. Returns false, with nothing changed,
    * when it is not.
    */
-  #changeAt(index: number, removed: 0 | 1, item?: Buffer): boolean {
+  #tryEditInPlaceAt(index: number, removed: 0 | 1, item?: Buffer): boolean {
     if (this.#isSorted && removed === 0) return false;
-    const steps: [InnerNode, number][] = [];
+    const ancestors: [InnerNode, number][] = [];
     let { id, height } = this.root;
-    let [left, count] = [index, this.items];
+    let [left, count] = [index, this.itemCount];
     for (; height > 0; height--) {
       const node = this.#writableInner(id);
       // Lists grow and shrink at their ends. For the last child, subtract instead of adding up all counts before it.
-      const last = { child: node.size - 1, before: count - node.countOf(node.size - 1) };
-      const { child, before } = left >= last.before ? last : node.childAt(left);
-      steps.push([node, child]);
-      left -= before;
-      count = node.countOf(child);
-      id = node.idOf(child);
+      const last = { child: node.size - 1, itemsBefore: count - node.itemsUnder(node.size - 1) };
+      const { child, itemsBefore } = left >= last.itemsBefore ? last : node.childForIndex(left);
+      ancestors.push([node, child]);
+      left -= itemsBefore;
+      count = node.itemsUnder(child);
+      id = node.childId(child);
     }
-    const run = this.leaf(id);
-    const at = left === count ? run.end : startOf(run.bytes, left, run.start);
-    return this.#changeLeafOf({ steps, leaf: id, count }, run, at, removed, item);
+    const run = this.nodeBytes(id);
+    const at = left === count ? run.end : itemOffset(run.bytes, left, run.start);
+    return this.#tryEditInPlace({ ancestors, leaf: id, count }, run, at, removed, item);
   }
 
-  /** The path to the leaf whose key range includes the item. */
   #pathOf(item: Buffer): LeafPath {
-    const steps: [InnerNode, number][] = [];
+    const ancestors: [InnerNode, number][] = [];
     let { id, height } = this.root;
-    let count = this.items;
+    let count = this.itemCount;
     for (; height > 0; height--) {
       const node = this.#writableInner(id);
-      const child = node.childOf(item);
-      steps.push([node, child]);
-      count = node.countOf(child);
-      id = node.idOf(child);
+      const child = node.childForItem(item);
+      ancestors.push([node, child]);
+      count = node.itemsUnder(child);
+      id = node.childId(child);
     }
-    return { steps, leaf: id, count };
+    return { ancestors, leaf: id, count };
   }
 
   /** Changes one leaf. `at` is the change's offset in `bytes`. Returns false if the leaf would be empty or overfull. */
-  #changeLeafOf(
-    { steps, leaf, count }: LeafPath,
+  #tryEditInPlace(
+    { ancestors, leaf, count }: LeafPath,
     { bytes, start, end }: Span,
     at: number,
     removed: 0 | 1,
     item?: Buffer,
   ): boolean {
     if (removed > 0 && at >= end) return false;
-    const to = removed > 0 ? endOf(bytes, at) : at;
+    const to = removed > 0 ? itemEnd(bytes, at) : at;
     const added = item ? sizedLength(item) : 0;
     const difference = (item ? 1 : 0) - removed;
-    if (count + difference === 0 || !fits(count + difference, end - start - (to - at) + added)) return false;
+    if (count + difference === 0 || !fitsInNode(count + difference, end - start - (to - at) + added)) return false;
     const changed = this.#parts.splice(NODES, leaf, at - start, to - start, added);
     if (item) writeSized(changed.bytes, item, changed.start + at - start);
-    if (difference !== 0) for (const [node, child] of steps) node.count(child, difference);
-    this.items += difference;
+    if (difference !== 0) for (const [node, child] of ancestors) node.addToCount(child, difference);
+    this.itemCount += difference;
     return true;
   }
 
   #writableInner(id: number): InnerNode {
-    return new InnerNode(this.leaf(id), this.#parts.findWritable(COUNTS, id) ?? EMPTY_SPAN);
+    return new InnerNode(this.nodeBytes(id), this.#parts.findWritable(COUNTS, id) ?? EMPTY_SPAN);
   }
 
   /** Adds levels above the nodes until there is a single root. */
-  #grow(nodes: readonly Child[]): void {
+  #setRoot(nodes: readonly Child[]): void {
     let level = nodes;
     while (level.length > 1) {
       level = this.#writeInner(this.#newId(), level, "end");
@@ -155,49 +167,49 @@ export class CountedBTree extends CountedBTreeReader {
     this.root = { id, height: level.length === 0 ? 0 : this.root.height, lastId: this.root.lastId };
   }
 
-  /** While the root has only one child, makes that child the root. */
-  #shrink(): void {
+  #collapseRoot(): void {
     while (this.root.height > 0) {
       const { id, height, lastId } = this.root;
-      const node = this.inner(id);
+      const node = this.innerNode(id);
       if (node.size > 1) return;
       this.#deleteInner(id);
-      this.root = { id: node.idOf(0), height: height - 1, lastId };
+      this.root = { id: node.childId(0), height: height - 1, lastId };
     }
   }
 
-  /** Returns the nodes that replace this one: the node itself, several, or none. The first one keeps the old bound. */
-  #change(id: number, height: number, change: Change): Child[] {
-    if (height === 0) return this.#changeLeaf(id, change);
-    const node = this.inner(id);
+  /** Returns the nodes that replace this one: the node itself, several, or none. The first keeps the old separator. */
+  #spliceSubtree(id: number, height: number, change: Change): Child[] {
+    if (height === 0) return this.#spliceLeaf(id, change);
+    const node = this.innerNode(id);
     const { index, removed, items } = change;
-    const child = removed === 0 && this.#isSorted ? node.childOf(items[0] as Buffer) : node.childAt(index).child;
-    const first = node.before(child);
-    if (index + removed > first + node.countOf(child)) return this.#removeAcross(id, height, node, change);
-    const nodes = this.#change(node.idOf(child), height - 1, { ...change, index: index - first });
+    const child =
+      removed === 0 && this.#isSorted ? node.childForItem(items[0] as Buffer) : node.childForIndex(index).child;
+    const first = node.itemsBefore(child);
+    if (index + removed > first + node.itemsUnder(child)) return this.#removeAcross(id, height, node, change);
+    const nodes = this.#spliceSubtree(node.childId(child), height - 1, { ...change, index: index - first });
     if (nodes.length === 1) {
       const difference = items.length - removed;
-      const count = node.before(node.size) + difference;
-      this.#writableInner(id).count(child, difference);
-      return [{ id, count, bound: EMPTY }];
+      const count = node.itemsBefore(node.size) + difference;
+      this.#writableInner(id).addToCount(child, difference);
+      return [{ id, count, separator: EMPTY }];
     }
     const children = node.children();
-    children.splice(child, 1, ...withBound(nodes, children[child] as Child));
+    children.splice(child, 1, ...withSeparator(nodes, children[child] as Child));
     return this.#writeInner(id, children, sideOf(child, node.size));
   }
 
-  #changeLeaf(id: number, { index, removed, items }: Change): Child[] {
-    const run = viewOf(this.leaf(id));
-    const starts = startsIn(run);
+  #spliceLeaf(id: number, { index, removed, items }: Change): Child[] {
+    const run = viewOf(this.nodeBytes(id));
+    const starts = itemOffsets(run);
     const size = starts.length - 1 - removed + items.length;
     if (size === 0) {
       this.#parts.remove(NODES, id);
       return [];
     }
     const next = spliceRun(run, starts[index] as number, starts[index + removed] as number, items);
-    if (!fits(size, next.length)) return this.#writeLeaves(id, itemsIn(next), sideOf(index, starts.length));
+    if (!fitsInNode(size, next.length)) return this.#writeLeaves(id, decodeRun(next), sideOf(index, starts.length));
     this.#parts.put(NODES, id, next);
-    return [{ id, count: size, bound: EMPTY }];
+    return [{ id, count: size, separator: EMPTY }];
   }
 
   /**
@@ -213,8 +225,8 @@ export class CountedBTree extends CountedBTreeReader {
       if (to - from === child.count) this.#deleteSubtree(child.id, height - 1);
       else if (from === to) children.push(child);
       else {
-        const nodes = this.#change(child.id, height - 1, { index: from, removed: to - from, items: [] });
-        children.push(...withBound(nodes, child));
+        const nodes = this.#spliceSubtree(child.id, height - 1, { index: from, removed: to - from, items: [] });
+        children.push(...withSeparator(nodes, child));
       }
       first += child.count;
     }
@@ -225,10 +237,10 @@ export class CountedBTree extends CountedBTreeReader {
     let last: Buffer | undefined;
     return splitToFit(items, (item) => item.length + 1, side).map((piece) => {
       const nodeId = last ? this.#newId() : id;
-      const bound = last && this.#isSorted ? boundBetween(last, piece[0] as Buffer) : EMPTY;
+      const separator = last && this.#isSorted ? separatorBetween(last, piece[0] as Buffer) : EMPTY;
       last = piece.at(-1);
-      this.#parts.put(NODES, nodeId, runOf(piece));
-      return { id: nodeId, count: piece.length, bound };
+      this.#parts.put(NODES, nodeId, encodeRun(piece));
+      return { id: nodeId, count: piece.length, separator };
     });
   }
 
@@ -238,32 +250,33 @@ export class CountedBTree extends CountedBTreeReader {
       return [];
     }
     const maxBytes = this.#maxChildBytes(children);
-    const bytesOf = ({ bound }: Child): number => Math.min(maxBytes, CHILD_BYTES + bound.length);
+    const bytesOf = ({ separator }: Child): number => Math.min(maxBytes, CHILD_BYTES + separator.length);
     const size = children.reduce((sum, child) => sum + bytesOf(child), 0);
-    const parts = fits(children.length, size) ? [children] : splitToFit(children, bytesOf, side);
-    return parts.map((part, i) => {
+    const groups = fitsInNode(children.length, size) ? [children] : splitToFit(children, bytesOf, side);
+    return groups.map((siblings, i) => {
       const nodeId = i === 0 ? id : this.#newId();
-      this.#parts.put(NODES, nodeId, innerBytes(part));
-      const counts = this.#parts.allocate(COUNTS, nodeId, part.length * ID_BYTES);
-      for (const [child, { count }] of part.entries()) setUint48(counts, count, child * ID_BYTES);
-      return { id: nodeId, count: part.reduce((sum, { count }) => sum + count, 0), bound: part[0]?.bound ?? EMPTY };
+      this.#parts.put(NODES, nodeId, encodeInnerNode(siblings));
+      const counts = this.#parts.allocate(COUNTS, nodeId, siblings.length * ID_BYTES);
+      for (const [child, { count }] of siblings.entries()) setUint48(counts, count, child * ID_BYTES);
+      const count = siblings.reduce((sum, child) => sum + child.count, 0);
+      return { id: nodeId, count, separator: siblings[0]?.separator ?? EMPTY };
     });
   }
 
   /**
    * The cap on the size that one child counts for when a node is split. Items with a long common prefix have long
-   * separator keys (bounds), and with only one child per node the tree would grow taller without end. Other trees get
+   * separator keys, and with only one child per node the tree would grow taller without end. Other trees get
    * no cap: WATCH compares roots, so all versions must give them the same shape.
    */
   #maxChildBytes(children: readonly Child[]): number {
-    const hasHugeBound = children.some(({ bound }) => !fits(2, 2 * CHILD_BYTES + bound.length));
-    return hasHugeBound || this.root.height >= TALL_HEIGHT ? CAPPED_CHILD_BYTES : Number.POSITIVE_INFINITY;
+    const hasHugeSeparator = children.some(({ separator }) => !fitsInNode(2, 2 * CHILD_BYTES + separator.length));
+    return hasHugeSeparator || this.root.height >= TALL_HEIGHT ? CAPPED_CHILD_BYTES : Number.POSITIVE_INFINITY;
   }
 
   #deleteSubtree(id: number, height: number): void {
     if (height > 0) {
-      const node = this.inner(id);
-      for (let i = 0; i < node.size; i++) this.#deleteSubtree(node.idOf(i), height - 1);
+      const node = this.innerNode(id);
+      for (let i = 0; i < node.size; i++) this.#deleteSubtree(node.childId(i), height - 1);
       this.#deleteInner(id);
     } else this.#parts.remove(NODES, id);
   }
@@ -287,32 +300,33 @@ interface Change {
 }
 
 /** Where the first item begins that is not less than `item`. */
-function offsetIn({ bytes, start, end }: Span, item: Buffer): number {
+function lowerBoundOffset({ bytes, start, end }: Span, item: Buffer): number {
   let at = start;
-  while (at < end && compareAt(bytes, at, item) < 0) at = endOf(bytes, at);
+  while (at < end && compareItemAt(bytes, at, item) < 0) at = itemEnd(bytes, at);
   return at;
 }
 
-const withBound = ([first, ...others]: readonly Child[], { bound }: Child): Child[] =>
-  first ? [{ ...first, bound }, ...others] : [];
+const withSeparator = ([first, ...others]: readonly Child[], { separator }: Child): Child[] =>
+  first ? [{ ...first, separator }, ...others] : [];
 
-const sideOf = (index: number, ends: number): Side => (index >= ends - 1 ? "end" : index === 0 ? "start" : "middle");
+const sideOf = (index: number, positions: number): Side =>
+  index >= positions - 1 ? "end" : index === 0 ? "start" : "middle";
 
 /** The shortest separator key that is greater than `last` and at most `first`. */
-function boundBetween(last: Buffer, first: Buffer): Buffer {
-  let same = 0;
-  while (same < last.length && last[same] === first[same]) same++;
-  return first.subarray(0, same + 1);
+function separatorBetween(last: Buffer, first: Buffer): Buffer {
+  let commonBytes = 0;
+  while (commonBytes < last.length && last[commonBytes] === first[commonBytes]) commonBytes++;
+  return first.subarray(0, commonBytes + 1);
 }
 
-function innerBytes(children: readonly Child[]): Buffer {
+function encodeInnerNode(children: readonly Child[]): Buffer {
   const table = Buffer.allocUnsafe(2 + children.length * CHILD_BYTES);
   table.writeUInt16BE(children.length, 0);
   let end = 0;
-  for (const [i, { id, bound }] of children.entries()) {
-    end += bound.length;
+  for (const [i, { id, separator }] of children.entries()) {
+    end += separator.length;
     setUint48(table, id, 2 + i * CHILD_BYTES);
     table.writeUInt32BE(end, 2 + i * CHILD_BYTES + ID_BYTES);
   }
-  return Buffer.concat([table, ...children.map(({ bound }) => bound)]);
+  return Buffer.concat([table, ...children.map(({ separator }) => separator)]);
 }

@@ -6,7 +6,7 @@ import { expiredKeys, packedTimeAt, packedTimes, unpackedExpiry } from "./fields
 import { type Head, headAt, isPacked } from "./head.ts";
 import { indexIn, type Member, membersIn, type ReadableMembers } from "./members.ts";
 import { PartsReader } from "./parts.ts";
-import { startOf } from "./runs.ts";
+import { itemOffset } from "./runs.ts";
 
 /** The maximum number of expired fields that `length` subtracts. */
 const MAX_EXPIRED_SCAN = 1000;
@@ -32,7 +32,7 @@ export class HashReader implements ReadableMembers {
     this.#hasExpired = isDue && !isPacked(head);
     if (isDue && isPacked(head)) {
       const expired = packedTimes(head.typeMeta as Buffer).filter((time) => time <= space.now).length;
-      this.#fields = membersIn(space, { run: head.run.subarray(startOf(head.run, 2 * expired)) });
+      this.#fields = membersIn(space, { run: head.run.subarray(itemOffset(head.run, 2 * expired)) });
     } else this.#fields = membersIn(space, head);
   }
 
@@ -68,8 +68,8 @@ export class HashReader implements ReadableMembers {
     return this.#hasExpired ? { ...page, members: page.members.filter(([field]) => this.#isLive(field)) } : page;
   }
 
-  any(random: number): Member | undefined {
-    if (!this.#hasExpired) return this.#fields.any(random);
+  randomMember(random: number): Member | undefined {
+    if (!this.#hasExpired) return this.#fields.randomMember(random);
     const position = random * CURSORS;
     // A hash that can be read has a field that has not expired, so the second walk finds one.
     for (let cursor of [Math.floor(position), 0])

@@ -14,7 +14,7 @@ import { KvStoreError, WRONG_TYPE } from "../../errors.ts";
 import { setUint48, sizedLength, uint48At, writeSized } from "../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { collectionAt, collectionOf, expiryIn, type FieldTimes, fieldTimesIn, isCollection } from "../value.ts";
-import { endOf, itemAt } from "./runs.ts";
+import { itemAt, itemEnd } from "./runs.ts";
 
 /** These numbers are stored in every row and must never change. */
 const KINDS = { hash: 1, set: 2, zset: 3, list: 4, stream: 5 } as const;
@@ -117,7 +117,7 @@ export function decode(stored: Buffer): Head {
   const fieldTimes = fieldTimesIn(stored);
   if (stored[at + 1] === PACKED_WITH_META)
     return {
-      run: stored.subarray(endOf(stored, at + RUN_OFFSET)),
+      run: stored.subarray(itemEnd(stored, at + RUN_OFFSET)),
       typeMeta: itemAt(stored, at + RUN_OFFSET),
       fieldTimes,
     };

@@ -9,7 +9,7 @@ import { CountedBTree } from "./counted-btree.ts";
 import { CountedBTreeReader, rootBytes, rootIn } from "./counted-btree-reader.ts";
 import { headAt, headIn, isPacked, putHead, type UnpackedHead } from "./head.ts";
 import { CollectionParts, newCollection, PartsReader } from "./parts.ts";
-import { countIn, endOf, itemAt, itemsIn, spliceRun, startOf } from "./runs.ts";
+import { countItems, decodeRun, itemAt, itemEnd, itemOffset, spliceRun } from "./runs.ts";
 
 /** At this size, rewriting the row costs as much as changing a tree. The threshold changes no list's content. */
 const MAX_PACKED_BYTES = 2048;
@@ -30,17 +30,17 @@ class PackedItems implements ReadableItems {
   }
 
   get size(): number {
-    return countIn(this.#run);
+    return countItems(this.#run);
   }
 
   at(index: number): Buffer {
-    return itemAt(this.#run, startOf(this.#run, index));
+    return itemAt(this.#run, itemOffset(this.#run, index));
   }
 
   *from(index: number, isReverse = false): Generator<Buffer> {
     const run = this.#run;
-    if (isReverse) yield* itemsIn(run.subarray(0, startOf(run, index + 1))).reverse();
-    else for (let at = startOf(run, index); at < run.length; at = endOf(run, at)) yield itemAt(run, at);
+    if (isReverse) yield* decodeRun(run.subarray(0, itemOffset(run, index + 1))).reverse();
+    else for (let at = itemOffset(run, index); at < run.length; at = itemEnd(run, at)) yield itemAt(run, at);
   }
 }
 
@@ -55,7 +55,7 @@ export function readList(space: ReadableKeyspace, key: Uint8Array): ReadableItem
 export class List implements ReadableItems {
   readonly #space: Keyspace;
   readonly #key: Uint8Array;
-  #before: Buffer | undefined;
+  #storedRow: Buffer | undefined;
   readonly #head: UnpackedHead | undefined;
   #packed: Buffer = EMPTY;
   #unpacked: { readonly id: number; readonly tree: CountedBTree } | undefined;
@@ -63,8 +63,8 @@ export class List implements ReadableItems {
   constructor(space: Keyspace, key: Uint8Array) {
     this.#space = space;
     this.#key = key;
-    this.#before = space.get(key);
-    const head = headIn(this.#before, "list") ?? { run: EMPTY };
+    this.#storedRow = space.get(key);
+    const head = headIn(this.#storedRow, "list") ?? { run: EMPTY };
     if (isPacked(head)) this.#packed = head.run;
     else {
       this.#head = head;
@@ -74,7 +74,7 @@ export class List implements ReadableItems {
   }
 
   get size(): number {
-    return this.#unpacked?.tree.size ?? countIn(this.#packed);
+    return this.#unpacked?.tree.size ?? countItems(this.#packed);
   }
 
   at(index: number): Buffer {
@@ -105,9 +105,9 @@ export class List implements ReadableItems {
   }
 
   save(): void {
-    putHead(this.#space, this.#key, "list", this.#currentHead(), this.#before);
+    putHead(this.#space, this.#key, "list", this.#currentHead(), this.#storedRow);
     // The list may be changed and saved again.
-    this.#before = undefined;
+    this.#storedRow = undefined;
   }
 
   #currentHead(): Parameters<typeof putHead>[3] {
@@ -118,13 +118,13 @@ export class List implements ReadableItems {
   }
 
   #repack(index: number, removed: number, items: readonly Buffer[]): void {
-    const from = startOf(this.#packed, index);
-    const to = from + startOf(this.#packed.subarray(from), removed);
+    const from = itemOffset(this.#packed, index);
+    const to = from + itemOffset(this.#packed.subarray(from), removed);
     this.#packed = spliceRun(this.#packed, from, to, items);
     if (this.#packed.length <= MAX_PACKED_BYTES || items.length === 0) return;
     const parts = newCollection(this.#space.parts);
     const tree = new CountedBTree(parts, undefined, 0, false);
-    tree.insert(0, itemsIn(this.#packed));
+    tree.insert(0, decodeRun(this.#packed));
     this.#unpacked = { id: parts.id, tree };
     this.#packed = EMPTY;
   }

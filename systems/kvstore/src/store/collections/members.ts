@@ -5,7 +5,7 @@
  * its cursor, and a random checksum leads to a random member.
  *
  *     checksum (32 bit) | 0 | member              value
- *     checksum (32 bit) | 1 | SHA-256             (length | member) | value: a name above `LONG_BYTES`
+ *     checksum (32 bit) | 1 | SHA-256             (length | member) | value: a name above `MAX_SHORT_NAME_BYTES`
  */
 import { createHash } from "node:crypto";
 import { copyInto, EMPTY } from "../../buffers.ts";
@@ -16,17 +16,20 @@ import { checksum } from "../row-checksum.ts";
 import type { FieldTimes } from "../value.ts";
 import { type CollectionType, type Head, headAt, headIn, isPacked, putHead } from "./head.ts";
 import { CollectionParts, newCollection, type Part, PartsReader, PREFIX_BYTES } from "./parts.ts";
-import { countIn, endOf, isItemAt, itemAt, itemsIn, spliceRun, startOf } from "./runs.ts";
+import { countItems, decodeRun, isItemAt, itemAt, itemEnd, itemOffset, spliceRun } from "./runs.ts";
 
 /** The table of parts that holds the members. Each data type may define further tables. */
 export const MEMBERS = 0;
-const LONG_BYTES = 1024;
+const MAX_SHORT_NAME_BYTES = 1024;
 /** Earlier versions could store a longer name with the checksum 0. Such a member stays where it is. */
 const MAX_ALWAYS_CHECKSUMMED_BYTES = 200;
-const SHORT = 0;
-const LONG = 1;
-const CHECKSUMS = 2 ** 32;
-/** How many adjacent members `any` chooses from, after it has picked a random checksum. */
+const SHORT_NAME = 0;
+const LONG_NAME = 1;
+/** Offsets in a member's key, after the checksum. */
+const FORM_OFFSET = 4;
+const NAME_OFFSET = 5;
+const CHECKSUM_RANGE = 2 ** 32;
+/** How many adjacent members `randomMember` chooses from, after it has picked a random checksum. */
 const RANDOM_WINDOW = 8;
 /** For the work limit (meter.ts): searching this many packed members costs one step. */
 const MEMBERS_PER_STEP = 64;
@@ -42,9 +45,9 @@ export interface PackingLimits {
   /** The longest name or value. */
   readonly bytes: number;
   /** Where a new member goes in the run. Default: at the end. */
-  rankOf?(run: Buffer, name: Buffer, value: Buffer): number;
+  insertionOffset?(run: Buffer, name: Buffer, value: Buffer): number;
   /** Rearranges the run after this member was removed. Default: the run stays as it is. */
-  without?(run: Buffer, name: Uint8Array): Buffer;
+  afterRemoval?(run: Buffer, name: Uint8Array): Buffer;
 }
 
 export interface ReadableMembers {
@@ -55,7 +58,7 @@ export interface ReadableMembers {
   /** About `count` members from a cursor on. The cursor is 0 at the start, and 0 again after the last page. */
   page(cursor: number, count: number): { readonly next: number; readonly members: readonly Member[] };
   /** A random member; `random` is at least 0 and less than 1. Undefined if there are no members. */
-  any(random: number): Member | undefined;
+  randomMember(random: number): Member | undefined;
 }
 
 const NO_MEMBERS: ReadableMembers = {
@@ -63,7 +66,7 @@ const NO_MEMBERS: ReadableMembers = {
   get: () => undefined,
   all: () => [],
   page: () => ({ next: 0, members: [] }),
-  any: () => undefined,
+  randomMember: () => undefined,
 };
 
 /** For a hash, this includes expired fields; hash-reader.ts leaves them out. */
@@ -85,7 +88,7 @@ export class Members implements ReadableMembers {
   readonly #key: Uint8Array;
   readonly #kind: CollectionType;
   readonly #limits: PackingLimits;
-  #before: Buffer | undefined;
+  #storedRow: Buffer | undefined;
   #packed: Buffer | undefined;
   #unpacked: CollectionParts | undefined;
   #size: number;
@@ -97,12 +100,12 @@ export class Members implements ReadableMembers {
     this.#key = key;
     this.#kind = kind;
     this.#limits = limits;
-    this.#before = space.get(key);
-    const head: Head = headIn(this.#before, kind) ?? { run: EMPTY };
+    this.#storedRow = space.get(key);
+    const head: Head = headIn(this.#storedRow, kind) ?? { run: EMPTY };
     this.head = head;
     if (isPacked(head)) this.#packed = head.run;
     else this.#unpacked = new CollectionParts(space.parts, head.id);
-    this.#size = isPacked(head) ? countIn(head.run) / 2 : head.size;
+    this.#size = isPacked(head) ? countItems(head.run) / 2 : head.size;
   }
 
   get size(): number {
@@ -127,7 +130,7 @@ export class Members implements ReadableMembers {
   get(name: Uint8Array): Buffer | undefined {
     if (!this.#packed) return readMember(this.#unpacked as CollectionParts, name, this.#partKeyOf(name));
     chargeSteps(this.#size / MEMBERS_PER_STEP);
-    return valueIn(this.#packed, name);
+    return packedValueOf(this.#packed, name);
   }
 
   all(): Iterable<Member> {
@@ -138,14 +141,14 @@ export class Members implements ReadableMembers {
     return this.#reader.page(cursor, count);
   }
 
-  any(random: number): Member | undefined {
-    return this.#reader.any(random);
+  randomMember(random: number): Member | undefined {
+    return this.#reader.randomMember(random);
   }
 
   /** Returns whether the member is new. Pass `isNew` if you have looked it up already. */
   set(name: Buffer, value: Buffer, isNew = this.get(name) === undefined): boolean {
     if (isNew) this.#size++;
-    if (this.#packed && !this.#fits(name, value)) this.#unpack();
+    if (this.#packed && !this.#canStayPacked(name, value)) this.#unpack();
     if (this.#packed) this.#packed = this.#repacked(this.#packed, [name, value], isNew);
     else putMember(this.#unpacked as CollectionParts, this.#partKeyOf(name), name, value);
     return isNew;
@@ -156,8 +159,8 @@ export class Members implements ReadableMembers {
     if (!exists) return false;
     this.#size--;
     if (this.#packed) {
-      const run = without(this.#packed, name);
-      this.#packed = this.#limits.without?.(run, name) ?? run;
+      const run = withoutMember(this.#packed, name);
+      this.#packed = this.#limits.afterRemoval?.(run, name) ?? run;
     } else this.#unpacked?.removeBy(this.#partKeyOf(name));
     return true;
   }
@@ -171,9 +174,9 @@ export class Members implements ReadableMembers {
   /** Moves a packed member, so that `index` others come before it. */
   reorder(name: Buffer, index: number): void {
     const run = this.#packed as Buffer;
-    const others = without(run, name);
-    const at = startOf(others, 2 * index);
-    this.#packed = spliceRun(others, at, at, [name, valueIn(run, name) as Buffer]);
+    const others = withoutMember(run, name);
+    const at = itemOffset(others, 2 * index);
+    this.#packed = spliceRun(others, at, at, [name, packedValueOf(run, name) as Buffer]);
   }
 
   /** Writes the key's row. A packed collection stores `typeMeta` only together with `fieldTimes`. */
@@ -184,9 +187,9 @@ export class Members implements ReadableMembers {
       const changes = (isPacked(this.head) ? 0 : this.head.changes) + 1;
       head = { id: this.#unpacked.id, size: this.#size, changes, typeMeta, fieldTimes };
     }
-    putHead(this.#space, this.#key, this.#kind, this.#size > 0 ? head : undefined, this.#before);
+    putHead(this.#space, this.#key, this.#kind, this.#size > 0 ? head : undefined, this.#storedRow);
     // The members may be changed and saved again.
-    this.#before = undefined;
+    this.#storedRow = undefined;
   }
 
   get #reader(): ReadableMembers {
@@ -195,20 +198,20 @@ export class Members implements ReadableMembers {
       : new UnpackedMembers(this.#unpacked as CollectionParts, this.#size);
   }
 
-  /** A changed member keeps its place unless `rankOf` moves it. */
+  /** A changed member keeps its place unless `insertionOffset` moves it. */
   #repacked(run: Buffer, [name, value]: Member, isNew: boolean): Buffer {
-    const { rankOf } = this.#limits;
+    const { insertionOffset } = this.#limits;
     if (!isNew) {
-      const at = endOf(run, pairOffset(run, name));
+      const at = itemEnd(run, pairOffset(run, name));
       if (isItemAt(run, at, value)) return run;
-      if (!rankOf) return spliceRun(run, at, endOf(run, at), [value]);
+      if (!insertionOffset) return spliceRun(run, at, itemEnd(run, at), [value]);
     }
-    const others = isNew ? run : without(run, name);
-    const at = rankOf ? rankOf(others, name, value) : others.length;
+    const others = isNew ? run : withoutMember(run, name);
+    const at = insertionOffset ? insertionOffset(others, name, value) : others.length;
     return spliceRun(others, at, at, [name, value]);
   }
 
-  #fits(name: Buffer, value: Buffer): boolean {
+  #canStayPacked(name: Buffer, value: Buffer): boolean {
     const { members, bytes } = this.#limits;
     return this.#size <= members && name.length <= bytes && value.length <= bytes;
   }
@@ -234,11 +237,11 @@ class PackedMembers implements ReadableMembers {
   }
 
   get size(): number {
-    return countIn(this.#run) / 2;
+    return countItems(this.#run) / 2;
   }
 
   get(name: Uint8Array): Buffer | undefined {
-    return valueIn(this.#run, name);
+    return packedValueOf(this.#run, name);
   }
 
   all(): Iterable<Member> {
@@ -249,7 +252,7 @@ class PackedMembers implements ReadableMembers {
     return { next: 0, members: pairsIn(this.#run) };
   }
 
-  any(random: number): Member | undefined {
+  randomMember(random: number): Member | undefined {
     const pairs = pairsIn(this.#run);
     return pairs[Math.floor(random * pairs.length)];
   }
@@ -275,14 +278,14 @@ class UnpackedMembers implements ReadableMembers {
   /** The cursor is the last checksum plus one. Members with the same checksum are returned together. */
   page(cursor: number, count: number): ReturnType<ReadableMembers["page"]> {
     const members: Member[] = [];
-    let [last, sizeBytes] = [-1, 0];
+    let [lastChecksum, sizeBytes] = [-1, 0];
     for (const part of this.#unpacked.range(MEMBERS, { start: checksumBytes(cursor) })) {
       const checksum = part.key.readUInt32BE(0);
-      if ((members.length >= count || sizeBytes >= MAX_PAGE_BYTES) && checksum !== last)
-        return { next: last + 1, members };
+      if ((members.length >= count || sizeBytes >= MAX_PAGE_BYTES) && checksum !== lastChecksum)
+        return { next: lastChecksum + 1, members };
       members.push(memberOf(part));
       sizeBytes += part.value.length;
-      last = checksum;
+      lastChecksum = checksum;
     }
     return { next: 0, members };
   }
@@ -291,34 +294,34 @@ class UnpackedMembers implements ReadableMembers {
    * The gaps between checksums differ, so always taking the member after a random checksum would favour some members.
    * Therefore a second random choice picks one of the members that follow.
    */
-  any(random: number): Member | undefined {
-    const point = random * CHECKSUMS;
-    let left = Math.floor((point % 1) * Math.min(RANDOM_WINDOW, this.size));
+  randomMember(random: number): Member | undefined {
+    const point = random * CHECKSUM_RANGE;
+    let toSkip = Math.floor((point % 1) * Math.min(RANDOM_WINDOW, this.size));
     for (const from of [{ start: checksumBytes(Math.floor(point)) }, {}])
-      for (const part of this.#unpacked.range(MEMBERS, { ...from, limit: left + 1 }))
-        if (left-- === 0) return memberOf(part);
+      for (const part of this.#unpacked.range(MEMBERS, { ...from, limit: toSkip + 1 }))
+        if (toSkip-- === 0) return memberOf(part);
     return undefined;
   }
 }
 
 /** Where the member's pair begins in a run; -1 if it is not there. */
 function pairOffset(run: Buffer, name: Uint8Array): number {
-  for (let at = 0; at < run.length; at = endOf(run, endOf(run, at))) if (isItemAt(run, at, name)) return at;
+  for (let at = 0; at < run.length; at = itemEnd(run, itemEnd(run, at))) if (isItemAt(run, at, name)) return at;
   return -1;
 }
 
-function valueIn(run: Buffer, name: Uint8Array): Buffer | undefined {
+function packedValueOf(run: Buffer, name: Uint8Array): Buffer | undefined {
   const at = pairOffset(run, name);
-  return at < 0 ? undefined : itemAt(run, endOf(run, at));
+  return at < 0 ? undefined : itemAt(run, itemEnd(run, at));
 }
 
-function without(run: Buffer, name: Uint8Array): Buffer {
+function withoutMember(run: Buffer, name: Uint8Array): Buffer {
   const at = pairOffset(run, name);
-  return spliceRun(run, at, endOf(run, endOf(run, at)), []);
+  return spliceRun(run, at, itemEnd(run, itemEnd(run, at)), []);
 }
 
 export function pairsIn(run: Buffer): Member[] {
-  const items = itemsIn(run);
+  const items = decodeRun(run);
   const pairs: Member[] = [];
   for (let i = 0; i + 1 < items.length; i += 2) pairs.push([items[i] as Buffer, items[i + 1] as Buffer]);
   return pairs;
@@ -326,22 +329,22 @@ export function pairsIn(run: Buffer): Member[] {
 
 function checksumBytes(value: number): Buffer {
   const bytes = Buffer.allocUnsafe(4);
-  setUint32(bytes, value % CHECKSUMS, 0);
+  setUint32(bytes, value % CHECKSUM_RANGE, 0);
   return bytes;
 }
 
 function partKeyOf(parts: PartsReader, name: Uint8Array): Buffer {
-  const isLong = name.length > LONG_BYTES;
-  const rest = isLong ? createHash("sha256").update(name).digest() : name;
-  const key = parts.keyFor(MEMBERS, 5 + rest.length);
-  const at = key.length - rest.length;
-  key[at - 1] = isLong ? LONG : SHORT;
-  copyInto(key, rest, at);
+  const isLong = name.length > MAX_SHORT_NAME_BYTES;
+  const nameOrDigest = isLong ? createHash("sha256").update(name).digest() : name;
+  const key = parts.keyFor(MEMBERS, NAME_OFFSET + nameOrDigest.length);
+  const at = key.length - nameOrDigest.length;
+  key[at - 1] = isLong ? LONG_NAME : SHORT_NAME;
+  copyInto(key, nameOrDigest, at);
   if (name.length > MAX_ALWAYS_CHECKSUMMED_BYTES) {
-    setUint32(key, 0, at - 5);
+    setUint32(key, 0, at - NAME_OFFSET);
     if (parts.getBy(key)) return key;
   }
-  setUint32(key, checksum(name, EMPTY), at - 5);
+  setUint32(key, checksum(name, EMPTY), at - NAME_OFFSET);
   return key;
 }
 
@@ -352,24 +355,24 @@ export const memberIdOf = (parts: PartsReader, name: Uint8Array): Buffer =>
 /** How many members come before this one in a run; -1 if it is not there. */
 export function indexIn(run: Buffer, name: Uint8Array): number {
   const at = pairOffset(run, name);
-  return at < 0 ? at : countIn(run.subarray(0, at)) / 2;
+  return at < 0 ? at : countItems(run.subarray(0, at)) / 2;
 }
 
 function readMember(parts: PartsReader, name: Uint8Array, partKey = partKeyOf(parts, name)): Buffer | undefined {
   const value = parts.getBy(partKey);
-  return value && name.length > LONG_BYTES ? value.subarray(sizedLength(name)) : value;
+  return value && name.length > MAX_SHORT_NAME_BYTES ? value.subarray(sizedLength(name)) : value;
 }
 
 function putMember(parts: CollectionParts, key: Buffer, name: Buffer, value: Buffer): void {
-  if (name.length <= LONG_BYTES) copyInto(parts.allocateBy(key, value.length), value, 0);
+  if (name.length <= MAX_SHORT_NAME_BYTES) copyInto(parts.allocateBy(key, value.length), value, 0);
   else {
-    const room = parts.allocateBy(key, sizedLength(name) + value.length);
-    room.set(value, writeSized(room, name, 0));
+    const valueBuffer = parts.allocateBy(key, sizedLength(name) + value.length);
+    valueBuffer.set(value, writeSized(valueBuffer, name, 0));
   }
 }
 
 function memberOf({ key, value }: Part): Member {
-  if (key[4] === SHORT) return [key.subarray(5), value];
+  if (key[FORM_OFFSET] === SHORT_NAME) return [key.subarray(NAME_OFFSET), value];
   const reader = new ByteReader(value);
   const name = reader.sized();
   return [name, value.subarray(sizedLength(name))];

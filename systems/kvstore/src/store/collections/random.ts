@@ -30,7 +30,7 @@ export function pickRandom(members: ReadableMembers, count: number, random: Rand
   if (count >= members.size) return [...members.all()];
   const isMany = Math.abs(count) * READ_ALL_RATIO > members.size;
   if (count < 0)
-    return pickWithRepeats(-count, isMany ? picker([...members.all()], random) : () => members.any(random()));
+    return pickWithRepeats(-count, isMany ? picker([...members.all()], random) : () => members.randomMember(random()));
   return isMany ? pickByShuffle([...members.all()], count, random) : pickDistinct(members, count, random);
 }
 
@@ -51,7 +51,7 @@ function pickByShuffle(list: Member[], count: number, random: RandomSource): Mem
 function pickDistinct(members: ReadableMembers, count: number, random: RandomSource): Member[] {
   const found = new Map<string, Member>();
   while (found.size < count) {
-    const member = members.any(random()) as Member;
+    const member = members.randomMember(random()) as Member;
     found.set(member[0].toString("latin1"), member);
   }
   return [...found.values()];

@@ -13,7 +13,7 @@ const MAX_ENTRIES = 64;
 const MAX_BYTES = 2048;
 
 /** A single entry may have any length. */
-export const fits = (entries: number, bytes: number): boolean =>
+export const fitsInNode = (entries: number, bytes: number): boolean =>
   entries <= 1 || (entries <= MAX_ENTRIES && bytes <= MAX_BYTES);
 
 /** Where entries were added; the next ones are expected there too. */
@@ -28,28 +28,29 @@ export function splitToFit<T>(entries: readonly T[], bytesOf: (entry: T) => numb
     return splitToFit([...entries].reverse(), bytesOf, "end")
       .map((piece) => piece.reverse())
       .reverse();
-  const total = entries.reduce((sum, entry) => sum + bytesOf(entry), 0);
-  const parts = side === "end" ? 1 : Math.max(2, Math.ceil(entries.length / MAX_ENTRIES), Math.ceil(total / MAX_BYTES));
-  const max = side === "end" ? MAX_ENTRIES : Math.ceil(entries.length / parts);
-  const maxBytes = side === "end" ? MAX_BYTES : Math.ceil(total / parts);
+  const totalBytes = entries.reduce((sum, entry) => sum + bytesOf(entry), 0);
+  const pieceCount =
+    side === "end" ? 1 : Math.max(2, Math.ceil(entries.length / MAX_ENTRIES), Math.ceil(totalBytes / MAX_BYTES));
+  const maxEntries = side === "end" ? MAX_ENTRIES : Math.ceil(entries.length / pieceCount);
+  const maxBytes = side === "end" ? MAX_BYTES : Math.ceil(totalBytes / pieceCount);
   const pieces: T[][] = [];
-  let room = 0;
+  let leftBytes = 0;
   for (const entry of entries) {
     const piece = pieces.at(-1);
     const bytes = bytesOf(entry);
-    if (piece && piece.length < max && bytes <= room) piece.push(entry);
+    if (piece && piece.length < maxEntries && bytes <= leftBytes) piece.push(entry);
     else {
       pieces.push([entry]);
-      room = maxBytes;
+      leftBytes = maxBytes;
     }
-    room -= bytes;
+    leftBytes -= bytes;
   }
   return pieces;
 }
 
 const runBytes = (items: readonly Uint8Array[]): number => items.reduce((size, item) => size + sizedLength(item), 0);
 
-export const runOf = (items: readonly Uint8Array[]): Buffer => spliceRun(EMPTY, 0, 0, items);
+export const encodeRun = (items: readonly Uint8Array[]): Buffer => spliceRun(EMPTY, 0, 0, items);
 
 /** The run with its bytes `from` (inclusive) to `to` (exclusive) replaced by the items. */
 export function spliceRun(run: Buffer, from: number, to: number, items: readonly Uint8Array[]): Buffer {
@@ -63,46 +64,44 @@ export function spliceRun(run: Buffer, from: number, to: number, items: readonly
   return next;
 }
 
-/** Where the item that begins at `start` ends, and the next one begins. */
-export const endOf = (run: Buffer, start: number): number => varintEnd(run, start) + varintAt(run, start);
+export const itemEnd = (run: Buffer, start: number): number => varintEnd(run, start) + varintAt(run, start);
 
-/** A view of the item that begins at `start`. */
 export function itemAt(run: Buffer, start: number): Buffer {
   const from = varintEnd(run, start);
   return run.subarray(from, from + varintAt(run, start));
 }
 
 /** Where the item at this index begins, counted from the item that begins at `start`. */
-export function startOf(run: Buffer, index: number, start = 0): number {
+export function itemOffset(run: Buffer, index: number, start = 0): number {
   let at = start;
-  for (let left = index; left > 0; left--) at = endOf(run, at);
+  for (let left = index; left > 0; left--) at = itemEnd(run, at);
   return at;
 }
 
 /** Where each item begins and, as the last entry, where the last item ends. */
-export function startsIn(run: Buffer): number[] {
+export function itemOffsets(run: Buffer): number[] {
   const starts: number[] = [];
-  for (let at = 0; at < run.length; at = endOf(run, at)) starts.push(at);
+  for (let at = 0; at < run.length; at = itemEnd(run, at)) starts.push(at);
   starts.push(run.length);
   return starts;
 }
 
-export function countIn(run: Buffer): number {
+export function countItems(run: Buffer): number {
   let count = 0;
-  for (let at = 0; at < run.length; at = endOf(run, at)) count++;
+  for (let at = 0; at < run.length; at = itemEnd(run, at)) count++;
   return count;
 }
 
-export function itemsIn(run: Buffer): Buffer[] {
+export function decodeRun(run: Buffer): Buffer[] {
   const items: Buffer[] = [];
-  for (let at = 0; at < run.length; at = endOf(run, at)) items.push(itemAt(run, at));
+  for (let at = 0; at < run.length; at = itemEnd(run, at)) items.push(itemAt(run, at));
   chargeSteps(items.length / 8);
   chargeMemory((items.length * OBJECT_BYTES) / 2);
   return items;
 }
 
 /** Compares the item that begins at `start` with `other`: negative when the item sorts first. */
-export const compareAt = (run: Buffer, start: number, other: Uint8Array): number =>
+export const compareItemAt = (run: Buffer, start: number, other: Uint8Array): number =>
   compareSpan(run, varintEnd(run, start), varintAt(run, start), other);
 
 /**

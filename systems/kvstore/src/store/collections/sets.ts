@@ -10,21 +10,21 @@ import { collectBounded } from "./bounds.ts";
 import { compareIntegers, isInteger } from "./integers.ts";
 import { Members, type PackingLimits, readMembers } from "./members.ts";
 import { pickRandom, randomSourceFrom } from "./random.ts";
-import { endOf, itemAt, itemsIn, runOf } from "./runs.ts";
+import { decodeRun, encodeRun, itemAt, itemEnd } from "./runs.ts";
 import { difference, intersection, union } from "./set-algebra.ts";
 
 /** A packed set of integers is kept in numeric order, as in Redis. */
 const LIMITS: PackingLimits = {
   members: 512,
   bytes: 64,
-  rankOf: (run, name) => (isInteger(name) ? insertionPointOfInteger(run, name) : run.length),
-  without: (run, name) => (isInteger(name as Buffer) ? run : sortedIfIntegers(run)),
+  insertionOffset: (run, name) => (isInteger(name) ? insertionPointOfInteger(run, name) : run.length),
+  afterRemoval: (run, name) => (isInteger(name as Buffer) ? run : sortedIfIntegers(run)),
 };
 
 /** Returns the position in numeric order or, if the set has non-integer members, the end. */
 function insertionPointOfInteger(run: Buffer, name: Buffer): number {
   let index = run.length;
-  for (let at = 0; at < run.length; at = endOf(run, endOf(run, at))) {
+  for (let at = 0; at < run.length; at = itemEnd(run, itemEnd(run, at))) {
     const other = itemAt(run, at);
     if (!isInteger(other)) return run.length;
     if (index === run.length && compareIntegers(other, name) > 0) index = at;
@@ -35,8 +35,8 @@ function insertionPointOfInteger(run: Buffer, name: Buffer): number {
 /** Sorts the set numerically once its last non-integer member is gone. */
 function sortedIfIntegers(run: Buffer): Buffer {
   if (run.length > 0 && !isInteger(itemAt(run, 0))) return run;
-  const names = itemsIn(run).filter((_, i) => i % 2 === 0);
-  return names.every(isInteger) ? runOf(names.sort(compareIntegers).flatMap((name) => [name, EMPTY])) : run;
+  const names = decodeRun(run).filter((_, i) => i % 2 === 0);
+  return names.every(isInteger) ? encodeRun(names.sort(compareIntegers).flatMap((name) => [name, EMPTY])) : run;
 }
 
 const openSet = (space: Keyspace, key: Buffer): Members => new Members(space, key, "set", LIMITS);

@@ -14,10 +14,10 @@ import { headAt, isPacked } from "./head.ts";
 import type { ReadableItems } from "./list.ts";
 import { type Member, Members, type PackingLimits, pairsIn } from "./members.ts";
 import { PartsReader } from "./parts.ts";
-import { compareAt, countIn, endOf, itemAt, startOf } from "./runs.ts";
+import { compareItemAt, countItems, itemAt, itemEnd, itemOffset } from "./runs.ts";
 import { SCORE_BYTES, scoreIn, writeScore } from "./scores.ts";
 
-const LIMITS: PackingLimits = { members: 128, bytes: 64, rankOf };
+const LIMITS: PackingLimits = { members: 128, bytes: 64, insertionOffset };
 
 export interface ScoredMember {
   readonly name: Buffer;
@@ -42,10 +42,10 @@ export const nameIn = (item: Buffer): Buffer => item.subarray(SCORE_BYTES);
 export const scoredIn = (item: Buffer): ScoredMember => ({ name: nameIn(item), score: scoreIn(item) });
 
 /** The offset at which this member belongs. Packed members are stored in order. */
-function rankOf(run: Buffer, name: Buffer, score: Buffer): number {
+function insertionOffset(run: Buffer, name: Buffer, score: Buffer): number {
   let at = 0;
-  while (at < run.length && (compareAt(run, endOf(run, at), score) || compareAt(run, at, name)) < 0)
-    at = endOf(run, endOf(run, at));
+  while (at < run.length && (compareItemAt(run, itemEnd(run, at), score) || compareItemAt(run, at, name)) < 0)
+    at = itemEnd(run, itemEnd(run, at));
   return at;
 }
 
@@ -57,26 +57,26 @@ class PackedSortedSet implements ReadableSortedSet {
   }
 
   get size(): number {
-    return countIn(this.#run) / 2;
+    return countItems(this.#run) / 2;
   }
 
   at(index: number): Buffer {
-    const at = startOf(this.#run, 2 * index);
-    return itemOfMember([itemAt(this.#run, at), itemAt(this.#run, endOf(this.#run, at))]);
+    const at = itemOffset(this.#run, 2 * index);
+    return itemOfMember([itemAt(this.#run, at), itemAt(this.#run, itemEnd(this.#run, at))]);
   }
 
   *from(index: number, isReverse = false): Generator<Buffer> {
     const run = this.#run;
     if (isReverse)
-      for (const pair of pairsIn(run.subarray(0, startOf(run, 2 * index + 2))).reverse()) yield itemOfMember(pair);
+      for (const pair of pairsIn(run.subarray(0, itemOffset(run, 2 * index + 2))).reverse()) yield itemOfMember(pair);
     else
-      for (let at = startOf(run, 2 * index); at < run.length; at = endOf(run, endOf(run, at)))
-        yield itemOfMember([itemAt(run, at), itemAt(run, endOf(run, at))]);
+      for (let at = itemOffset(run, 2 * index); at < run.length; at = itemEnd(run, itemEnd(run, at)))
+        yield itemOfMember([itemAt(run, at), itemAt(run, itemEnd(run, at))]);
   }
 
   rankOf(item: Buffer): number {
-    const at = rankOf(this.#run, item.subarray(SCORE_BYTES), item.subarray(0, SCORE_BYTES));
-    return countIn(this.#run.subarray(0, at)) / 2;
+    const at = insertionOffset(this.#run, item.subarray(SCORE_BYTES), item.subarray(0, SCORE_BYTES));
+    return countItems(this.#run.subarray(0, at)) / 2;
   }
 }
 

@@ -18,12 +18,11 @@ import { BatchWriter, ITEMS } from "./batch.ts";
 /** A slice of the scan ends after this many rows or bytes, including those of other slots. */
 export const SLICE_ROWS = 8192;
 export const SLICE_BYTES = 4 * 1024 * 1024;
-/** Above this many changed rows, sending them alternates with the scan. */
-const MANY_CHANGES = 16_384;
-/** Above this many, writers wait. */
-const MAX_CHANGES = 131_072;
-/** Writes are blocked ("frozen") once at most `FEW_CHANGES` are left, or after `MAX_CATCH_UPS` batches. */
-const FEW_CHANGES = 1024;
+/** Above this many dirty rows, sending them alternates with the scan. */
+const INTERLEAVE_DIRTY_ROWS = 16_384;
+const THROTTLE_DIRTY_ROWS = 131_072;
+/** Writes are blocked ("frozen") once at most `FREEZE_DIRTY_ROWS` are left, or after `MAX_CATCH_UPS` batches. */
+const FREEZE_DIRTY_ROWS = 1024;
 const MAX_CATCH_UPS = 128;
 /** A batch that scans a new large collection counts only this much towards `MAX_CATCH_UPS`, to put off the freeze. */
 const SCAN_BATCH_WEIGHT = 1 / 64;
@@ -33,50 +32,48 @@ const METADATA_ORDER: readonly MetadataKind[] = ["users", "libraries", "scripts"
 
 /** A large collection whose main row ("head") was sent. Keys are Latin-1 text, which sorts as their bytes do. */
 interface Collection {
-  readonly name: string;
+  readonly keyText: string;
   readonly id: number;
-  /** The last part that was walked; undefined once all were. */
+  /** The last part that was scanned; undefined once all were. */
   cursor: string | undefined;
-  changed: Set<string> | undefined;
+  dirtyParts: Set<string> | undefined;
 }
 
 export class SlotCopy implements RowSource {
   keys = 0;
   readonly #ownership: SlotOwnership;
-  readonly #slots: Uint8Array;
+  readonly #migratingSlots: Uint8Array;
   readonly #writer = new BatchWriter();
-  /** The last key that was walked. */
   #cursor: Buffer | undefined;
   #isScanDone = false;
   /** The key at the cursor, while its collection is not sent entirely. */
-  #unfinished: string | undefined;
+  #partialKey: string | undefined;
   readonly #dirtyKeys = new Set<string>();
-  #dirtyParts = 0;
+  #dirtyPartCount = 0;
   #catchUps = 0;
-  /** Whether the last batch left no change behind, and whether it ended within the walk of a collection. */
-  #last = { hadAll: false, wasWalking: false };
-  readonly #byName = new Map<string, Collection>();
-  readonly #byId = new Map<number, Collection>();
+  #lastBatch = { sentAllDirty: false, endedInCollection: false };
+  readonly #collectionsByKey = new Map<string, Collection>();
+  readonly #collectionsById = new Map<number, Collection>();
   /** The versions of the metadata that was sent. Undefined if none is sent, or after the last check at the freeze. */
   #sentVersions: Map<MetadataKind, string | undefined> | undefined;
 
   /** One copy may run on a store at a time. `withMetadata`: the target gets the users, libraries and scripts too. */
   constructor(ownership: SlotOwnership, slots: SlotRanges, withMetadata: boolean) {
     this.#ownership = ownership;
-    this.#slots = slotTable(slots);
+    this.#migratingSlots = slotTable(slots);
     ownership.keys.onWrite = (key) => this.#markKeyDirty(key);
     ownership.space.parts.onWrite = (key) => this.#markPartDirty(key as Buffer);
     this.#sentVersions = withMetadata ? new Map() : undefined;
     this.#sendMetadata();
   }
 
-  get #backlog(): number {
-    return this.#dirtyKeys.size + this.#dirtyParts;
+  get #dirtyRows(): number {
+    return this.#dirtyKeys.size + this.#dirtyPartCount;
   }
 
   get isCaughtUp(): boolean {
     if (!this.#isScanDone || !this.#writer.isEmpty) return false;
-    return (this.#last.hadAll && this.#backlog <= FEW_CHANGES) || this.#catchUps >= MAX_CATCH_UPS;
+    return (this.#lastBatch.sentAllDirty && this.#dirtyRows <= FREEZE_DIRTY_ROWS) || this.#catchUps >= MAX_CATCH_UPS;
   }
 
   get isDrained(): boolean {
@@ -84,11 +81,11 @@ export class SlotCopy implements RowSource {
   }
 
   get isBehind(): boolean {
-    return this.#backlog > MAX_CHANGES;
+    return this.#dirtyRows > THROTTLE_DIRTY_ROWS;
   }
 
   get isTooLarge(): boolean {
-    return this.#byName.size > MAX_COLLECTIONS;
+    return this.#collectionsByKey.size > MAX_COLLECTIONS;
   }
 
   next(isFrozen: boolean): Uint8Array {
@@ -96,15 +93,15 @@ export class SlotCopy implements RowSource {
       this.#sendMetadata();
       this.#sentVersions = undefined;
     }
-    this.#last.wasWalking = false;
+    this.#lastBatch.endedInCollection = false;
     if (this.#isScanDone) {
-      this.#sendChanged(1);
-      this.#catchUps += this.#last.wasWalking ? SCAN_BATCH_WEIGHT : 1;
+      this.#sendDirty(1);
+      this.#catchUps += this.#lastBatch.endedInCollection ? SCAN_BATCH_WEIGHT : 1;
     } else {
-      if (this.#backlog > MANY_CHANGES) this.#sendChanged(0.5);
+      if (this.#dirtyRows > INTERLEAVE_DIRTY_ROWS) this.#sendDirty(0.5);
       this.#scanSlice();
     }
-    this.#last.hadAll = this.#dirtyKeys.size === 0;
+    this.#lastBatch.sentAllDirty = this.#dirtyKeys.size === 0;
     return this.#writer.take();
   }
 
@@ -114,32 +111,32 @@ export class SlotCopy implements RowSource {
   }
 
   #markKeyDirty(key: Uint8Array): void {
-    if (this.#slots[slotOf(key)] === 0) return;
+    if (this.#migratingSlots[slotOf(key)] === 0) return;
     if (this.#isScanDone || (this.#cursor && Buffer.compare(key, this.#cursor) <= 0)) this.#dirtyKeys.add(latin1(key));
   }
 
   /** Not every change of a part changes its head too. */
   #markPartDirty(key: Buffer): void {
-    const collection = this.#byId.get(collectionIdOf(key));
+    const collection = this.#collectionsById.get(collectionIdOf(key));
     if (!collection) return;
-    const text = latin1(key);
-    if (collection.cursor !== undefined && text > collection.cursor) return;
-    collection.changed ??= new Set();
-    if (!collection.changed.has(text)) this.#dirtyParts++;
-    collection.changed.add(text);
-    this.#dirtyKeys.add(collection.name);
+    const partKeyText = latin1(key);
+    if (collection.cursor !== undefined && partKeyText > collection.cursor) return;
+    collection.dirtyParts ??= new Set();
+    if (!collection.dirtyParts.has(partKeyText)) this.#dirtyPartCount++;
+    collection.dirtyParts.add(partKeyText);
+    this.#dirtyKeys.add(collection.keyText);
   }
 
   #scanSlice(): void {
-    if (this.#unfinished !== undefined && !this.#sendAgain(this.#unfinished, 1)) return;
-    this.#unfinished = undefined;
+    if (this.#partialKey !== undefined && !this.#resendKey(this.#partialKey, 1)) return;
+    this.#partialKey = undefined;
     if (this.#writer.fill >= 1) return;
     let [rows, sizeBytes] = [0, 0];
     const from = this.#cursor && { start: this.#cursor, afterStart: true };
     for (const { key, stored } of this.#ownership.keys.rows({ ...from, reusesBuffers: true })) {
-      if (this.#slots[slotOf(key)] === 1) this.#sendFirst(key, stored);
+      if (this.#migratingSlots[slotOf(key)] === 1) this.#sendScannedKey(key, stored);
       sizeBytes += stored.length;
-      if (this.#writer.fill >= 1 || ++rows >= SLICE_ROWS || sizeBytes > SLICE_BYTES || this.#unfinished !== undefined) {
+      if (this.#writer.fill >= 1 || ++rows >= SLICE_ROWS || sizeBytes > SLICE_BYTES || this.#partialKey !== undefined) {
         this.#cursor = Buffer.from(key);
         expectGarbage();
         return;
@@ -148,48 +145,48 @@ export class SlotCopy implements RowSource {
     this.#isScanDone = true;
   }
 
-  #sendFirst(key: Buffer, stored: Buffer): void {
+  #sendScannedKey(key: Buffer, stored: Buffer): void {
     this.keys++;
     if (collectionIdIn(stored) === undefined) this.#writer.add(ITEMS.newKey, key, stored);
-    else if (!this.#send(latin1(key), Buffer.from(key), stored, 1)) this.#unfinished = latin1(key);
+    else if (!this.#sendKey(latin1(key), Buffer.from(key), stored, 1)) this.#partialKey = latin1(key);
   }
 
-  #sendChanged(maxFill: number): void {
-    for (const name of this.#dirtyKeys) {
+  #sendDirty(maxFill: number): void {
+    for (const keyText of this.#dirtyKeys) {
       if (this.#writer.fill >= maxFill) return;
-      this.#dirtyKeys.delete(name);
-      if (!this.#sendAgain(name, maxFill)) this.#dirtyKeys.add(name);
+      this.#dirtyKeys.delete(keyText);
+      if (!this.#resendKey(keyText, maxFill)) this.#dirtyKeys.add(keyText);
     }
   }
 
-  #sendAgain(name: string, maxFill: number): boolean {
+  #resendKey(keyText: string, maxFill: number): boolean {
     if (this.#writer.fill >= maxFill) return false;
-    const key = fromLatin1(name);
-    return this.#send(name, key, this.#ownership.keys.get(key), maxFill);
+    const key = fromLatin1(keyText);
+    return this.#sendKey(keyText, key, this.#ownership.keys.get(key), maxFill);
   }
 
   /** Returns whether all that the target lacks of this key has fitted. */
-  #send(name: string, key: Buffer, stored: Buffer | undefined, maxFill: number): boolean {
+  #sendKey(keyText: string, key: Buffer, stored: Buffer | undefined, maxFill: number): boolean {
     const id = stored && collectionIdIn(stored);
-    const sent = this.#byName.get(name);
-    // If the collection was sent under another name meanwhile, the changes since were tracked under that name.
-    const isKnown = sent !== undefined && sent.id === id && this.#byId.get(id) === sent;
-    if (sent && !isKnown) this.#untrackCollection(sent);
-    this.#writer.add(!stored ? ITEMS.removeKey : isKnown ? ITEMS.head : ITEMS.key, key, stored);
-    return id === undefined || this.#sendParts(isKnown ? sent : this.#trackCollection(name, id), key, maxFill);
+    const tracked = this.#collectionsByKey.get(keyText);
+    // If the collection was sent under another key meanwhile, the changes since were tracked under that key.
+    const isTracked = tracked !== undefined && tracked.id === id && this.#collectionsById.get(id) === tracked;
+    if (tracked && !isTracked) this.#untrackCollection(tracked);
+    this.#writer.add(!stored ? ITEMS.removeKey : isTracked ? ITEMS.head : ITEMS.key, key, stored);
+    return id === undefined || this.#sendParts(isTracked ? tracked : this.#trackCollection(keyText, id), key, maxFill);
   }
 
-  #trackCollection(name: string, id: number): Collection {
-    const collection = { name, id, cursor: latin1(uint48Bytes(id)), changed: undefined };
-    this.#byName.set(name, collection);
-    this.#byId.set(id, collection);
+  #trackCollection(keyText: string, id: number): Collection {
+    const collection = { keyText, id, cursor: latin1(uint48Bytes(id)), dirtyParts: undefined };
+    this.#collectionsByKey.set(keyText, collection);
+    this.#collectionsById.set(id, collection);
     return collection;
   }
 
   #untrackCollection(collection: Collection): void {
-    this.#dirtyParts -= collection.changed?.size ?? 0;
-    this.#byName.delete(collection.name);
-    if (this.#byId.get(collection.id) === collection) this.#byId.delete(collection.id);
+    this.#dirtyPartCount -= collection.dirtyParts?.size ?? 0;
+    this.#collectionsByKey.delete(collection.keyText);
+    if (this.#collectionsById.get(collection.id) === collection) this.#collectionsById.delete(collection.id);
   }
 
   #sendParts(collection: Collection, owner: Buffer, maxFill: number): boolean {
@@ -197,23 +194,23 @@ export class SlotCopy implements RowSource {
     const writer = this.#writer;
     const add = (key: Buffer, stored: Buffer | undefined): void =>
       writer.add(stored ? ITEMS.part : ITEMS.removePart, key.subarray(ID_BYTES), stored, owner);
-    // While the walk goes on, changes take at most half of the room, or it might never end.
-    const changesFill = collection.cursor === undefined ? maxFill : (writer.fill + maxFill) / 2;
-    for (const text of collection.changed ?? []) {
-      if (writer.fill >= changesFill) break;
-      collection.changed?.delete(text);
-      this.#dirtyParts--;
-      add(fromLatin1(text), parts.get(fromLatin1(text)));
+    // While the scan goes on, dirty rows take at most half of the room, or it might never end.
+    const maxDirtyFill = collection.cursor === undefined ? maxFill : (writer.fill + maxFill) / 2;
+    for (const partKeyText of collection.dirtyParts ?? []) {
+      if (writer.fill >= maxDirtyFill) break;
+      collection.dirtyParts?.delete(partKeyText);
+      this.#dirtyPartCount--;
+      add(fromLatin1(partKeyText), parts.get(fromLatin1(partKeyText)));
     }
-    if (collection.changed?.size === 0) collection.changed = undefined;
-    else if (collection.changed) this.#dirtyKeys.add(collection.name);
+    if (collection.dirtyParts?.size === 0) collection.dirtyParts = undefined;
+    else if (collection.dirtyParts) this.#dirtyKeys.add(collection.keyText);
     if (collection.cursor === undefined) return true;
     const span = { start: fromLatin1(collection.cursor), afterStart: true, end: uint48Bytes(collection.id + 1) };
     for (const { key, stored } of parts.rows({ ...span, includeEnd: false })) {
       add(key, stored);
       if (writer.fill < maxFill) continue;
       collection.cursor = latin1(key);
-      this.#last.wasWalking = true;
+      this.#lastBatch.endedInCollection = true;
       return false;
     }
     collection.cursor = undefined;

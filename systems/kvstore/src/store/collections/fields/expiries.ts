@@ -16,7 +16,7 @@ import type { ReadablePartsTable } from "../../keyspace.ts";
 import { type Head, isPacked } from "../head.ts";
 import { indexIn, type Members, memberIdOf, pairsIn } from "../members.ts";
 import { type CollectionParts, PartsReader } from "../parts.ts";
-import { itemsIn, runOf } from "../runs.ts";
+import { decodeRun, encodeRun } from "../runs.ts";
 
 const BY_FIELD = 1;
 const BY_TIME = 2;
@@ -54,7 +54,7 @@ export const unpackedExpiry = (parts: PartsReader, field: Uint8Array): number | 
 
 /** The keys in BY_TIME of the fields that expire by `now`. */
 export function* expiredKeys(parts: PartsReader, typeMeta: Buffer, now: number, limit: number): Generator<Buffer> {
-  const start = itemsIn(typeMeta)[1] as Buffer;
+  const start = decodeRun(typeMeta)[1] as Buffer;
   const span = { start, end: uint48Bytes(now + 1), includeEnd: false, limit, keysOnly: true };
   for (const { key } of parts.range(BY_TIME, span)) yield key;
 }
@@ -127,7 +127,7 @@ class UnpackedExpiries implements Expiries {
   constructor(fields: Members, typeMeta: Buffer) {
     this.#fields = fields;
     this.#parts = fields.parts as CollectionParts;
-    const [count, first, last] = itemsIn(typeMeta);
+    const [count, first, last] = decodeRun(typeMeta);
     this.#count = count ? uint48At(count, 0) : 0;
     this.#first = first;
     this.#last = last;
@@ -163,7 +163,7 @@ class UnpackedExpiries implements Expiries {
   summary(): ExpirySummary | undefined {
     if (this.#count === 0) return undefined;
     const [first, last] = [this.#keyAtEnd(false), this.#keyAtEnd(true)];
-    const typeMeta = runOf([uint48Bytes(this.#count), first, last]);
+    const typeMeta = encodeRun([uint48Bytes(this.#count), first, last]);
     return { count: this.#count, earliest: uint48At(first, 0), latest: uint48At(last, 0), typeMeta };
   }
 

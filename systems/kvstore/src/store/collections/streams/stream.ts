@@ -7,7 +7,7 @@ import { setUint48, uint48At } from "../../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../../keyspace.ts";
 import { headAt, isPacked, putHead, type UnpackedHead } from "../head.ts";
 import { CollectionParts, newCollection, type Part, PartsReader } from "../parts.ts";
-import { itemsIn, runOf } from "../runs.ts";
+import { decodeRun, encodeRun } from "../runs.ts";
 import { ID_BYTES, type Id, idBytes, idIn, writeId } from "./ids.ts";
 
 /** The table of entries; groups.ts defines those of groups. */
@@ -52,7 +52,7 @@ export class StreamReader {
 
   get(id: Id): StreamEntry | undefined {
     const value = this.parts.get(ENTRIES, idBytes(id));
-    return value && { id, fields: itemsIn(value) };
+    return value && { id, fields: decodeRun(value) };
   }
 
   /** The id of the first entry; 0 if there is none. */
@@ -73,7 +73,7 @@ export class StreamReader {
   }
 }
 
-const entryOf = ({ key, value }: Part): StreamEntry => ({ id: idIn(key), fields: itemsIn(value) });
+const entryOf = ({ key, value }: Part): StreamEntry => ({ id: idIn(key), fields: decodeRun(value) });
 
 export const EMPTY_META: StreamMeta = { lastId: 0n, maxDeletedId: 0n, added: 0, firstId: 0n };
 
@@ -138,7 +138,7 @@ export class Stream {
   }
 
   append(id: Id, fields: readonly Buffer[]): void {
-    this.parts.put(ENTRIES, idBytes(id), runOf(fields));
+    this.parts.put(ENTRIES, idBytes(id), encodeRun(fields));
     this.size++;
     const { maxDeletedId, added, firstId } = this.meta;
     this.meta = { lastId: id, maxDeletedId, added: added + 1, firstId };
