@@ -22,7 +22,7 @@ export class SlowCallQueue {
   }
 
   /** Returns or throws what `run` does, or a promise of it if it has to wait. */
-  take(run: () => unknown, isGone = () => false): unknown {
+  schedule(run: () => unknown, isGone = () => false): unknown {
     if (this.#turnEnd === undefined) {
       this.#turnEnd = this.#now() + TURN_MS;
       setImmediate(() => this.#runNext());

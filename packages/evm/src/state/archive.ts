@@ -5,8 +5,8 @@
  * finds versions by state root and by block hash.
  */
 import type { Bytes, Hash } from "../types.ts";
-import type { UndoRow } from "./history.ts";
 import { hexOf, type RowKey, type RowReader } from "./rows.ts";
+import type { UndoRow } from "./undo-data.ts";
 import { decodeVersions, encodeVersions } from "./version-codec.ts";
 import type { RowStorage, RowWriter, Version } from "./versions.ts";
 
@@ -55,7 +55,7 @@ export function setArchived(writer: RowWriter, version: Version, isKept: boolean
     writer.setIndexed(key, version.sequence, isKept);
 }
 
-export function setReplacedIndexed(
+export function setUndoDataIndexed(
   writer: RowWriter,
   sequence: number,
   rows: readonly UndoRow[],
@@ -70,10 +70,10 @@ export function pruneArchive(writer: RowWriter, archive: Archive, newest: number
   let { oldest } = archive;
   for (let rows = 0; oldest < end && rows < MAX_ROWS; ) {
     setArchived(writer, archivedVersion(writer, oldest++), false);
-    const replaced = writer.allReplaced(oldest);
-    setReplacedIndexed(writer, oldest, replaced, false);
-    writer.forgetReplaced(oldest);
-    rows += replaced.length;
+    const undoData = writer.getUndoData(oldest);
+    setUndoDataIndexed(writer, oldest, undoData, false);
+    writer.deleteUndoData(oldest);
+    rows += undoData.length;
   }
   return { ...archive, oldest };
 }

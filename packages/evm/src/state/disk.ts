@@ -11,10 +11,10 @@ import { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
 import type { WriteQueue } from "../lmdb/write-queue.ts";
 import type { Bytes } from "../types.ts";
 import type { Archive } from "./archive.ts";
-import { bucketOf, findRow, packRows, unpackRows } from "./history.ts";
 import { MAX_KEY_BYTES, readRowKey, writeRowKey } from "./keys.ts";
 import { RowCache } from "./row-cache.ts";
 import { isPermanent, type RowKey } from "./rows.ts";
+import { bucketOf, findRow, packRows, unpackRows } from "./undo-data.ts";
 import { decodeArchive, decodeVersions, encodeVersions } from "./version-codec.ts";
 import type { RowStorage, RowWriter, Version } from "./versions.ts";
 
@@ -22,7 +22,7 @@ type ReadTransaction = ReturnType<RootDatabase["useReadTransaction"]>;
 type Table = Database<Bytes, string | Buffer>;
 interface View {
   readonly transaction: ReadTransaction;
-  kept?: VersionsRow;
+  versionsRow?: VersionsRow;
 }
 /** The row that lists the retained versions (see versions.ts). */
 interface VersionsRow {
@@ -45,7 +45,7 @@ const SHARED_OPTIONS = { encoding: "binary", cache: false } as const;
 const writeKey: typeof writeRowKey = (key, target, start) =>
   key.length === 0 ? start : writeRowKey(key, target, start);
 const ROWS = { ...SHARED_OPTIONS, keyEncoder: { writeKey, readKey: readRowKey } } as const;
-const HISTORY = { ...SHARED_OPTIONS, keyEncoding: "binary" } as const;
+const BINARY_KEYS = { ...SHARED_OPTIONS, keyEncoding: "binary" } as const;
 const VERSIONS_KEY: RowKey = "w";
 /** The number of rows per generation of the cache, which takes about 10 MB. */
 const CACHED_ROWS = 1 << 14;
@@ -74,30 +74,30 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
     noSync: isTemporary,
   });
   const rows = env.openDB<Bytes, RowKey>({ ...ROWS, name: "rows" });
-  const history = env.openDB<Bytes, Buffer>({ ...HISTORY, name: "history" });
-  const index = env.openDB<Bytes, Buffer>({ ...HISTORY, name: "index" });
+  const undoTable = env.openDB<Bytes, Buffer>({ ...BINARY_KEYS, name: "history" });
+  const index = env.openDB<Bytes, Buffer>({ ...BINARY_KEYS, name: "index" });
   const cache = new RowCache(CACHED_ROWS);
   let view: View | undefined;
   let cachedVersions: VersionsRow = { encoded: EMPTY, versions: [] };
   let openBatches = 0;
 
-  const release = (): void => {
+  const releaseView = (): void => {
     view?.transaction.done();
     view = undefined;
   };
-  const writeBehind = queue && new WriteBehind(env, { queue, dir, isTemporary, onWritten: release });
-  const current = (): View => {
+  const writeBehind = queue && new WriteBehind(env, { queue, dir, isTemporary, onWritten: releaseView });
+  const currentView = (): View => {
     if (!view) {
       env.resetReadTxn();
       view = { transaction: env.useReadTransaction() };
-      if (!isFrozen && !manualRefresh) setImmediate(release);
+      if (!isFrozen && !manualRefresh) setImmediate(releaseView);
     }
     return view;
   };
   const read = (table: Table, key: string | Buffer): Bytes | undefined => {
     const changed = writeBehind?.find(table, key);
     if (changed) return changed.value;
-    const row = (table.getBinary as unknown as GetBinary).call(table, key, current());
+    const row = (table.getBinary as unknown as GetBinary).call(table, key, currentView());
     return row && new Uint8Array(row.buffer, row.byteOffset, row.length);
   };
   const readRow = (key: RowKey) => read(rows, key);
@@ -111,17 +111,17 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
     cachedVersions = { encoded, versions: decodeVersions(encoded), archive: decodeArchive(encoded) };
     return cachedVersions;
   };
-  const kept = (): VersionsRow => {
-    const view = current();
-    view.kept ??= decodeVersionsRow(read(rows, VERSIONS_KEY) ?? EMPTY);
-    return view.kept;
+  const versionsRow = (): VersionsRow => {
+    const view = currentView();
+    view.versionsRow ??= decodeVersionsRow(read(rows, VERSIONS_KEY) ?? EMPTY);
+    return view.versionsRow;
   };
 
   const nextIndexed = (key: RowKey, from: number): number | undefined => {
     const range = { start: indexKey(key, from), end: indexKey(key, MAX_SEQUENCE) };
     // Unlike `getBinary`, a range prefers the transaction that it is given to the one that is writing.
     const isWriting = openBatches > 0 && !writeBehind;
-    const stored = index.getRange(isWriting ? range : { ...range, transaction: current().transaction });
+    const stored = index.getRange(isWriting ? range : { ...range, transaction: currentView().transaction });
     const isInRange = (other: Buffer) => other.compare(range.start) >= 0 && other.compare(range.end) < 0;
     const [next] = writeBehind?.range(index, stored, isInRange) ?? stored;
     return next?.key.readUIntBE(next.key.length - 6, 6);
@@ -132,9 +132,9 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
     else void (row ? table.putSync(key, scratchCopy(row)) : table.removeSync(key));
   };
   const clear = (table: Table): void => (writeBehind ? writeBehind.clear(table) : table.clearSync());
-  const replacedBy = (sequence: number) => {
-    const stored = history.getRange(rangeOf(sequence));
-    return Array.from(writeBehind?.range(history, stored, (key) => key.readUIntBE(0, 6) === sequence) ?? stored);
+  const undoBuckets = (sequence: number) => {
+    const stored = undoTable.getRange(undoBucketRange(sequence));
+    return Array.from(writeBehind?.range(undoTable, stored, (key) => key.readUIntBE(0, 6) === sequence) ?? stored);
   };
 
   const writer: RowWriter = {
@@ -143,22 +143,22 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
       if (!isPermanent(key)) cache.set(key, row);
       write(rows, key, row);
     },
-    putReplaced: (sequence, all) => {
-      for (const [bucket, packed] of packRows(all)) write(history, historyKey(sequence, bucket), packed);
+    putUndoData: (sequence, undoData) => {
+      for (const [bucket, packed] of packRows(undoData)) write(undoTable, undoBucketKey(sequence, bucket), packed);
     },
-    allReplaced: (sequence) => replacedBy(sequence).flatMap(({ value }) => [...unpackRows(value)]),
-    forgetReplaced: (sequence) => {
+    getUndoData: (sequence) => undoBuckets(sequence).flatMap(({ value }) => [...unpackRows(value)]),
+    deleteUndoData: (sequence) => {
       const keys = writeBehind
-        ? replacedBy(sequence).map(({ key }) => key)
-        : Array.from(history.getKeys(rangeOf(sequence)));
-      for (const key of keys) write(history, key, undefined);
+        ? undoBuckets(sequence).map(({ key }) => key)
+        : Array.from(undoTable.getKeys(undoBucketRange(sequence)));
+      for (const key of keys) write(undoTable, key, undefined);
     },
     setVersions: (versions, archive) => write(rows, VERSIONS_KEY, encodeVersions(versions, archive)),
     setIndexed: (key, sequence, isIndexed) => write(index, indexKey(key, sequence), isIndexed ? EMPTY : undefined),
     clearIndex: () => clear(index),
     clear: () => {
       cache.clear();
-      for (const table of [rows, history, index]) clear(table);
+      for (const table of [rows, undoTable, index]) clear(table);
     },
   };
 
@@ -177,30 +177,30 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
       throw asDiskError(error, dir);
     } finally {
       openBatches--;
-      release();
+      releaseView();
     }
   };
 
   return {
     get versions() {
-      return kept().versions;
+      return versionsRow().versions;
     },
     get archive() {
-      return kept().archive;
+      return versionsRow().archive;
     },
     nextIndexed,
     get,
-    replaced: (sequence, key) => {
-      const bucket = read(history, historyKey(sequence, bucketOf(key)));
+    undoRow: (sequence, key) => {
+      const bucket = read(undoTable, undoBucketKey(sequence, bucketOf(key)));
       return bucket && findRow(bucket, key);
     },
     transact: (change) => batch(() => change(writer)),
     batch,
-    refresh: release,
+    refresh: releaseView,
     flush: async () => void (await (queue?.flush() ?? env.flushed)),
     close: async () => {
       await queue?.settled();
-      release();
+      releaseView();
       await env.close();
     },
   };
@@ -217,13 +217,16 @@ function indexKey(key: RowKey, sequence: number): Buffer {
   return bytes.subarray(0, bytes.writeUIntBE(sequence, end, 6));
 }
 
-function historyKey(sequence: number, bucket: number): Buffer {
+function undoBucketKey(sequence: number, bucket: number): Buffer {
   const key = Buffer.allocUnsafe(7);
   key[key.writeUIntBE(sequence, 0, 6)] = bucket;
   return key;
 }
 
-const rangeOf = (sequence: number) => ({ start: historyKey(sequence, 0), end: historyKey(sequence + 1, 0) });
+const undoBucketRange = (sequence: number) => ({
+  start: undoBucketKey(sequence, 0),
+  end: undoBucketKey(sequence + 1, 0),
+});
 
 /** Only LMDB's errors have numeric codes. All others come from the caller's function and stay as they are. */
 function asDiskError(error: unknown, dir: string): unknown {

@@ -7,76 +7,76 @@ import type { RowStorage, RowWriter, Version } from "./versions.ts";
 
 export function openMemory(): RowStorage {
   let rows = new Map<RowKey, Bytes>();
-  let replaced = new Map<number, Map<RowKey, Bytes>>();
+  let undoData = new Map<number, Map<RowKey, Bytes>>();
   let versions: readonly Version[] = [];
   let archive: Archive | undefined;
   /** Sequence numbers in ascending order. Long histories belong on a disk, so plain lists are enough here. */
   let index = new Map<RowKey, readonly number[]>();
-  /** Functions that undo the changes of the current transaction. Undefined between transactions. */
-  let undo: (() => void)[] | undefined;
+  /** Functions that roll back the current transaction. Undefined between transactions. */
+  let rollbackSteps: (() => void)[] | undefined;
 
   const writer: RowWriter = {
     get: (key) => rows.get(key),
     put(key, row) {
       const old = rows.get(key);
-      undo?.push(() => void (old ? rows.set(key, old) : rows.delete(key)));
+      rollbackSteps?.push(() => void (old ? rows.set(key, old) : rows.delete(key)));
       row ? rows.set(key, row) : rows.delete(key);
     },
-    putReplaced(sequence, rows) {
-      undo?.push(() => void replaced.delete(sequence));
-      replaced.set(sequence, new Map(rows.map(([key, row]) => [key, row ?? EMPTY])));
+    putUndoData(sequence, rows) {
+      rollbackSteps?.push(() => void undoData.delete(sequence));
+      undoData.set(sequence, new Map(rows.map(([key, row]) => [key, row ?? EMPTY])));
     },
-    allReplaced: (sequence) =>
-      [...(replaced.get(sequence) ?? [])].map(([key, row]) => [key, row.length ? row : undefined]),
-    forgetReplaced(sequence) {
-      const old = replaced.get(sequence);
-      undo?.push(() => void (old && replaced.set(sequence, old)));
-      replaced.delete(sequence);
+    getUndoData: (sequence) =>
+      [...(undoData.get(sequence) ?? [])].map(([key, row]) => [key, row.length ? row : undefined]),
+    deleteUndoData(sequence) {
+      const old = undoData.get(sequence);
+      rollbackSteps?.push(() => void (old && undoData.set(sequence, old)));
+      undoData.delete(sequence);
     },
     setVersions(...next) {
       const old = { versions, archive };
-      undo?.push(() => {
+      rollbackSteps?.push(() => {
         ({ versions, archive } = old);
       });
       [versions, archive] = next;
     },
     setIndexed(key, sequence, isIndexed) {
       const old = index.get(key) ?? [];
-      undo?.push(() => void index.set(key, old));
+      rollbackSteps?.push(() => void index.set(key, old));
       const next = isIndexed ? [...old, sequence] : old.filter((other) => other !== sequence);
       next.length > 0 ? index.set(key, next) : index.delete(key);
     },
     clearIndex() {
       const old = index;
-      undo?.push(() => {
+      rollbackSteps?.push(() => {
         index = old;
       });
       index = new Map();
     },
     clear() {
-      const old = { rows, replaced };
-      undo?.push(() => {
-        ({ rows, replaced } = old);
+      const old = { rows, undoData };
+      rollbackSteps?.push(() => {
+        ({ rows, undoData } = old);
       });
-      [rows, replaced] = [new Map(), new Map()];
+      [rows, undoData] = [new Map(), new Map()];
       writer.setVersions([]);
       writer.clearIndex();
     },
   };
 
   const batch = <T>(change: () => T): T => {
-    const outer = undo;
-    const own: (() => void)[] = [];
-    undo = own;
+    const outerSteps = rollbackSteps;
+    const steps: (() => void)[] = [];
+    rollbackSteps = steps;
     try {
       const result = change();
-      if (outer) for (const back of own) outer.push(back);
+      if (outerSteps) for (const step of steps) outerSteps.push(step);
       return result;
     } catch (error) {
-      for (const back of own.reverse()) back();
+      for (const step of steps.reverse()) step();
       throw error;
     } finally {
-      undo = outer;
+      rollbackSteps = outerSteps;
     }
   };
 
@@ -89,7 +89,7 @@ export function openMemory(): RowStorage {
     },
     nextIndexed: (key, from) => index.get(key)?.find((sequence) => sequence >= from),
     get: (key) => rows.get(key),
-    replaced: (sequence, key) => replaced.get(sequence)?.get(key),
+    undoRow: (sequence, key) => undoData.get(sequence)?.get(key),
     transact: (change) => batch(() => change(writer)),
     batch,
     refresh: () => {},

@@ -20,17 +20,25 @@ export const hexOf = (bytes: Bytes): string => toText(bytes, "hex");
 /** Tries and rows use the hashes of addresses and slots. */
 export const hashedHex = keccakHex;
 
-export const accountKey = (account: string): RowKey => `a${account}`;
-export const slotKey = (account: string, slot: string): RowKey => `s${account}${slot}`;
-export const codeKey = (hash: string): RowKey => `c${hash}`;
+/** The first letters of keys. They are stored. */
+export const ACCOUNT_PREFIX = "a";
+export const SLOT_PREFIX = "s";
+export const ACCOUNT_NODE_PREFIX = "n";
+export const SLOT_NODE_PREFIX = "t";
+const CODE_PREFIX = "c";
+const PREIMAGE_PREFIX = "p";
+
+export const accountKey = (account: string): RowKey => ACCOUNT_PREFIX + account;
+export const slotKey = (account: string, slot: string): RowKey => SLOT_PREFIX + account + slot;
+export const codeKey = (hash: string): RowKey => CODE_PREFIX + hash;
 /** The key of the address or slot that has this hash. */
-export const preimageKey = (hash: string): RowKey => `p${hash}`;
+export const preimageKey = (hash: string): RowKey => PREIMAGE_PREFIX + hash;
 /** Code and preimages are identified by their hashes, so they are correct in every state and are never removed. */
-export const isPermanent = (key: RowKey): boolean => key.startsWith("c") || key.startsWith("p");
+export const isPermanent = (key: RowKey): boolean => key.startsWith(CODE_PREFIX) || key.startsWith(PREIMAGE_PREFIX);
 /** The key of a node in the account trie. */
-export const accountNodeKey = (path: string): RowKey => `n${path}`;
+export const accountNodeKey = (path: string): RowKey => ACCOUNT_NODE_PREFIX + path;
 /** The key of a node in the trie of an account's slots. */
-export const slotNodeKey = (account: string, path: string): RowKey => `t${account}${path}`;
+export const slotNodeKey = (account: string, path: string): RowKey => SLOT_NODE_PREFIX + account + path;
 
 /** A state with further changes on top. They are not written to the state below. */
 export class Overlay implements RowReader {

@@ -14,10 +14,10 @@ import {
   endArchive,
   pruneArchive,
   setArchived,
-  setReplacedIndexed,
+  setUndoDataIndexed,
 } from "./archive.ts";
-import type { UndoRow } from "./history.ts";
 import { isPermanent, type RowKey, type RowReader, type Rows } from "./rows.ts";
+import type { UndoRow } from "./undo-data.ts";
 
 export interface BlockId {
   readonly number: bigint;
@@ -41,8 +41,8 @@ export interface RowStorage extends RowReader {
   readonly archive: Archive | undefined;
   /** Returns the lowest sequence number, at least `from`, that the archive's index has for this key. */
   nextIndexed(key: RowKey, from: number): number | undefined;
-  /** Returns the row that a block replaced. Empty if the block added the row, and undefined if it did not change it. */
-  replaced(sequence: number, key: RowKey): Bytes | undefined;
+  /** Looks a row up in a version's undo data. Empty if its block added the row, undefined if it did not change it. */
+  undoRow(sequence: number, key: RowKey): Bytes | undefined;
   /** Applies all changes, or none if `change` throws. */
   transact(change: (writer: RowWriter) => void): void;
   /** Runs several transactions as one. */
@@ -57,9 +57,9 @@ export interface RowStorage extends RowReader {
 export interface RowWriter {
   get(key: RowKey): Bytes | undefined;
   put(key: RowKey, row: Bytes | undefined): void;
-  putReplaced(sequence: number, rows: readonly UndoRow[]): void;
-  allReplaced(sequence: number): readonly UndoRow[];
-  forgetReplaced(sequence: number): void;
+  putUndoData(sequence: number, rows: readonly UndoRow[]): void;
+  getUndoData(sequence: number): readonly UndoRow[];
+  deleteUndoData(sequence: number): void;
   setVersions(versions: readonly Version[], archive?: Archive): void;
   setIndexed(key: RowKey, sequence: number, isIndexed: boolean): void;
   clearIndex(): void;
@@ -84,33 +84,33 @@ export function versionAt(backend: RowStorage, sequence: number): Version | unde
 
 /** Returns the rows of a version. Throws `unknown-state` once the version is no longer kept. */
 export function viewOf(backend: RowStorage, version: Version): RowReader {
-  let checked: readonly Version[] | undefined;
+  let checkedVersions: readonly Version[] | undefined;
   return {
     get(key) {
       const { versions } = backend;
-      if (versions !== checked) {
+      if (versions !== checkedVersions) {
         const kept = versionAt(backend, version.sequence);
         if (!kept || !areEqual(kept.root, version.root)) throw notKept(version);
-        checked = versions;
+        checkedVersions = versions;
       }
       const newest = (versions.at(-1) as Version).sequence;
-      const row = version.sequence < newest ? replacedAfter(backend, key, version.sequence, newest) : undefined;
+      const row = version.sequence < newest ? firstUndoRowAfter(backend, key, version.sequence, newest) : undefined;
       if (row) return row.length ? row : undefined;
       return backend.get(key);
     },
   };
 }
 
-/** Returns what `RowStorage.replaced` does for the first version after `sequence` that has changed the row. */
-function replacedAfter(backend: RowStorage, key: RowKey, sequence: number, newest: number): Bytes | undefined {
+/** Returns the `undoRow` of the first version after `sequence` that has changed the row. */
+function firstUndoRowAfter(backend: RowStorage, key: RowKey, sequence: number, newest: number): Bytes | undefined {
   const lastUnindexed = backend.archive?.indexedAfter ?? newest;
   let next = sequence + 1;
   for (; next <= lastUnindexed; next++) {
-    const row = backend.replaced(next, key);
+    const row = backend.undoRow(next, key);
     if (row) return row;
   }
   const indexed = next <= newest ? backend.nextIndexed(key, next) : undefined;
-  return indexed === undefined ? undefined : backend.replaced(indexed, key);
+  return indexed === undefined ? undefined : backend.undoRow(indexed, key);
 }
 
 const notKept = ({ block }: Version): EvmError =>
@@ -126,19 +126,19 @@ export function append(
   { rows, root, block, history }: { rows: Rows; root: Hash; block: BlockId; history: number },
 ): Version {
   const version: Version = { sequence: parent ? parent.sequence + 1 : 0, block, root };
-  const inOrder = [...rows].sort(([a], [b]) => (a < b ? -1 : 1));
+  const sortedRows = [...rows].sort(([a], [b]) => (a < b ? -1 : 1));
   backend.transact((writer) => {
-    const { versions, archive: old } = parent ? undoAfter(writer, backend, parent) : NOTHING_KEPT;
+    const { versions, archive: oldArchive } = parent ? undoAfter(writer, backend, parent) : NOTHING_KEPT;
     // Remove what an interrupted restore may have left behind.
     if (!parent) writer.clear();
-    const changed = parent ? inOrder.filter(([key]) => !isPermanent(key)) : [];
-    const replaced = changed.map(([key]): UndoRow => [key, writer.get(key)]);
-    if (parent) writer.putReplaced(version.sequence, replaced);
-    for (const [key, row] of inOrder) writer.put(key, row);
-    const archive = old ?? (history > MAX_UNINDEXED ? beginArchive(writer, versions, history) : undefined);
+    const changed = parent ? sortedRows.filter(([key]) => !isPermanent(key)) : [];
+    const undoData = changed.map(([key]): UndoRow => [key, writer.get(key)]);
+    if (parent) writer.putUndoData(version.sequence, undoData);
+    for (const [key, row] of sortedRows) writer.put(key, row);
+    const archive = oldArchive ?? (history > MAX_UNINDEXED ? beginArchive(writer, versions, history) : undefined);
     if (!archive) return keepRecent(writer, [...versions, version], history);
     setArchived(writer, version, true);
-    setReplacedIndexed(writer, version.sequence, replaced, true);
+    setUndoDataIndexed(writer, version.sequence, undoData, true);
     keepArchive(writer, [...versions, version], pruneArchive(writer, { ...archive, history }, version.sequence));
   });
   return version;
@@ -147,7 +147,7 @@ export function append(
 function keepRecent(writer: RowWriter, versions: Version[], history: number): void {
   while (versions.length > history + 1) {
     versions.shift();
-    writer.forgetReplaced((versions[0] as Version).sequence);
+    writer.deleteUndoData((versions[0] as Version).sequence);
   }
   writer.setVersions(versions);
 }
@@ -177,11 +177,11 @@ const NOTHING_KEPT: KeptVersions = { versions: [], archive: undefined };
 /** Restores the rows that the blocks after `last` replaced, newest first. Returns what remains. */
 function undoAfter(writer: RowWriter, { versions, archive }: KeptVersions, last: Version): KeptVersions {
   for (let { sequence } = versions.at(-1) as Version; sequence > last.sequence; sequence--) {
-    const replaced = writer.allReplaced(sequence);
-    for (const [key, row] of replaced) writer.put(key, row);
-    writer.forgetReplaced(sequence);
+    const undoData = writer.getUndoData(sequence);
+    for (const [key, row] of undoData) writer.put(key, row);
+    writer.deleteUndoData(sequence);
     if (!archive) continue;
-    setReplacedIndexed(writer, sequence, replaced, false);
+    setUndoDataIndexed(writer, sequence, undoData, false);
     setArchived(writer, archivedVersion(writer, sequence), false);
   }
   return {

@@ -2,7 +2,9 @@
  * A contract as the translator (the JIT from EVM bytecode to WebAssembly) needs it: its code, the fork's rules for each
  * opcode, and where the interpreter has been.
  */
+
 import type { Bytes } from "../types.ts";
+import { EVM } from "./opcodes.ts";
 
 /** How many values an instruction takes from the stack, and its fixed gas price. */
 export interface Rule {
@@ -21,20 +23,24 @@ export interface Contract {
 
 /** Instructions that push nothing on the stack: copies, stores, jumps and logs. */
 const WITHOUT_RESULT = new Set([
-  ...[0x37, 0x39, 0x3c, 0x3e, 0x50, 0x52, 0x53, 0x55, 0x56, 0x57, 0x5b, 0x5d, 0x5e],
-  ...[0xa0, 0xa1, 0xa2, 0xa3, 0xa4],
+  ...[EVM.CALLDATACOPY, EVM.CODECOPY, EVM.EXTCODECOPY, EVM.RETURNDATACOPY, EVM.MCOPY],
+  ...[EVM.MSTORE, EVM.MSTORE8, EVM.SSTORE, EVM.TSTORE],
+  ...[EVM.POP, EVM.JUMP, EVM.JUMPI, EVM.JUMPDEST],
+  ...[EVM.LOG0, EVM.LOG1, EVM.LOG2, EVM.LOG3, EVM.LOG4],
 ]);
 export const pushesNothing = (opcode: number): boolean => WITHOUT_RESULT.has(opcode);
 
+export const isDup = (opcode: number): boolean => opcode >= EVM.DUP1 && opcode <= EVM.DUP16;
+export const isSwap = (opcode: number): boolean => opcode >= EVM.SWAP1 && opcode <= EVM.SWAP16;
+
 /** Returns by how much the stack grows. */
 export function changeOf(opcode: number, { takes }: Rule): number {
-  const isDuplicate = opcode >> 4 === 8;
-  const isSwap = opcode >> 4 === 9;
-  if (isDuplicate) return 1;
-  return isSwap ? 0 : (pushesNothing(opcode) ? 0 : 1) - takes;
+  if (isDup(opcode)) return 1;
+  return isSwap(opcode) ? 0 : (pushesNothing(opcode) ? 0 : 1) - takes;
 }
 
-export const sizeOf = (opcode: number): number => (opcode >= 0x60 && opcode < 0x80 ? opcode - 0x5e : 1);
+export const sizeOf = (opcode: number): number =>
+  opcode >= EVM.PUSH1 && opcode <= EVM.PUSH32 ? 1 + opcode - EVM.PUSH0 : 1;
 
 /** Returns the value that the PUSH at this position pushes. Bytes beyond the end of the code are 0. */
 export function pushedAt(code: Bytes, at: number): bigint {

@@ -3,10 +3,12 @@
  * through jumps with a known target, and at conditional jumps along the path that was taken before. So code that
  * Solidity spreads over many small functions becomes one sequence of WebAssembly, with the stack in locals.
  */
+
 import { type Contract, changeOf, type Rule, sizeOf } from "./contract.ts";
 import { Emitter, isKnown, type Limbs, local } from "./emitter.ts";
 import { InstructionWriter } from "./instructions.ts";
 import { type CoreLayout, indexOf, jumpAnywhere } from "./layout.ts";
+import { EVM } from "./opcodes.ts";
 import { MAX_GROWTH, Stack } from "./stack.ts";
 import { op, type } from "./wasm.ts";
 import { isEqual, knownValue, limbsOf } from "./words.ts";
@@ -27,9 +29,21 @@ export interface FunctionOptions {
  * gas, or can fail for reasons other than too little gas. Within a group, running out of gas may safely be detected
  * early, because a failed frame has no effects.
  */
-const gasBoundaries = new Set([0x3e, 0x55, 0x56, 0x57, 0x5a, 0x5d, 0xa0, 0xa1, 0xa2, 0xa3, 0xa4]);
-const callOpcodes = new Set([0xf0, 0xf1, 0xf2, 0xf4, 0xf5, 0xfa]);
-const haltOpcodes = new Set([0x00, 0xf3, 0xfd, 0xff]);
+const gasBoundaries = new Set([
+  EVM.RETURNDATACOPY,
+  EVM.SSTORE,
+  EVM.JUMP,
+  EVM.JUMPI,
+  EVM.GAS,
+  EVM.TSTORE,
+  EVM.LOG0,
+  EVM.LOG1,
+  EVM.LOG2,
+  EVM.LOG3,
+  EVM.LOG4,
+]);
+const callOpcodes = new Set([EVM.CREATE, EVM.CALL, EVM.CALLCODE, EVM.DELEGATECALL, EVM.CREATE2, EVM.STATICCALL]);
+const haltOpcodes = new Set([EVM.STOP, EVM.RETURN, EVM.REVERT, EVM.SELFDESTRUCT]);
 
 const STACK_BYTES = 1024 * 32;
 const MAX_STACK_INPUTS = 512;
@@ -60,12 +74,12 @@ export class FunctionWriter {
   }
 
   write(): Uint8Array {
-    const checks = this.#writePrologue();
+    const patchOffsets = this.#writePrologue();
     for (let at: number | undefined = this.#entry; at !== undefined; ) at = this.#writeInstruction(at);
     this.#patchGasCharge();
     const { needed, growth } = this.#stack;
-    this.#emit.writer.fill(checks.needed, needed * 32);
-    this.#emit.writer.fill(checks.max, STACK_BYTES - (needed + growth) * 32);
+    this.#emit.writer.fill(patchOffsets.needed, needed * 32);
+    this.#emit.writer.fill(patchOffsets.max, STACK_BYTES - (needed + growth) * 32);
     const loop = this.#hasLoop ? [op.loop, type.void] : [];
     const halt = [op.get, local.frame, op.call, indexOf.halt, op.return];
     const end = this.#hasLoop ? [op.end, op.unreachable, op.end] : [op.end];
@@ -109,7 +123,7 @@ export class FunctionWriter {
     const { code, rules } = this.#contract;
     const opcode = code[at] ?? 0;
     const rule = rules[opcode];
-    if (opcode === 0x5b && this.#visited.has(at)) return this.#endFunctionAt(at);
+    if (opcode === EVM.JUMPDEST && this.#visited.has(at)) return this.#endFunctionAt(at);
     const stack = this.#stack;
     const isFull =
       stack.top + 2 > MAX_GROWTH ||
@@ -119,15 +133,15 @@ export class FunctionWriter {
     if (!rule) return this.#endFunctionAt(at);
     if (isFull && this.size > 0) return this.#endFunctionAt(at, true);
     this.size++;
-    if (opcode === 0x5b) this.#visited.add(at);
+    if (opcode === EVM.JUMPDEST) this.#visited.add(at);
     this.#chargeGas(rule);
     stack.prepare(rule.takes, changeOf(opcode, rule));
     if (gasBoundaries.has(opcode)) this.#patchGasCharge();
     const next = at + sizeOf(opcode);
-    if (opcode === 0x56) return this.#jump();
-    if (opcode === 0x57) return this.#jumpIf(next);
+    if (opcode === EVM.JUMP) return this.#jump();
+    if (opcode === EVM.JUMPI) return this.#jumpIf(next);
     if (callOpcodes.has(opcode) || haltOpcodes.has(opcode)) return this.#writeCallOrHalt(opcode, rule, next);
-    if (opcode === 0x5a) this.#instructions.pushGas();
+    if (opcode === EVM.GAS) this.#instructions.pushGas();
     else this.#instructions.write({ code, at, opcode, takes: rule.takes });
     return next;
   }
@@ -153,7 +167,7 @@ export class FunctionWriter {
     const target = this.#stack.pop();
     const known = knownValue(target);
     if (known === undefined || !this.#isJumpable(known)) {
-      this.#stack.ready();
+      this.#stack.loadUnspilled();
       this.#jumpDynamic(target);
       return undefined;
     }
@@ -172,7 +186,7 @@ export class FunctionWriter {
     const condition = this.#stack.pop();
     const known = knownValue(target);
     const to = known !== undefined && this.#isJumpable(known) ? Number(known) : undefined;
-    this.#stack.ready();
+    this.#stack.loadUnspilled();
     const isZero = isEqual(emit, condition, limbsOf(0n));
     if (isZero === true) return next;
     if (isZero === false) {
@@ -195,15 +209,15 @@ export class FunctionWriter {
     const emit = this.#emit;
     const stack = this.#stack;
     this.#patchGasCharge();
-    const isFinal = haltOpcodes.has(opcode);
+    const isHalt = haltOpcodes.has(opcode);
     // A frame that ends does not need the rest of its stack.
-    const from = isFinal ? stack.top - takes + 1 : Number.NEGATIVE_INFINITY;
-    stack.ready(from);
-    stack.write(from);
+    const from = isHalt ? stack.top - takes + 1 : Number.NEGATIVE_INFINITY;
+    stack.loadUnspilled(from);
+    stack.emitSpills(from);
     this.#pushState();
     emit.i32(opcode);
-    if (!isFinal) emit.i32(next);
-    emit.code(op.call, isFinal ? indexOf.finish : indexOf.departAt, op.return);
+    if (!isHalt) emit.i32(next);
+    emit.code(op.call, isHalt ? indexOf.finish : indexOf.departAt, op.return);
     return undefined;
   }
 
@@ -215,7 +229,7 @@ export class FunctionWriter {
 
   #endFunctionAt(at: number, isNeeded = false): undefined {
     this.#patchGasCharge();
-    this.#stack.ready();
+    this.#stack.loadUnspilled();
     this.#continueAt(at, 0, isNeeded);
     return undefined;
   }
@@ -226,7 +240,7 @@ export class FunctionWriter {
    */
   #continueAt(at: number, depth: number, isNeeded = false): void {
     const emit = this.#emit;
-    this.#stack.write();
+    this.#stack.emitSpills();
     if (at === this.#entry) {
       this.#hasLoop = true;
       this.#stack.pushPointer();
@@ -248,7 +262,7 @@ export class FunctionWriter {
   /** Jumps to a target that is known only at run time, or that is not valid. */
   #jumpDynamic([low, ...upper]: Limbs): void {
     const emit = this.#emit;
-    this.#stack.write();
+    this.#stack.emitSpills();
     this.#pushState();
     const unknown = upper.filter((limb) => limb !== 0n);
     const isFar = unknown.some(isKnown) || (isKnown(low) && low >= 1n << 31n);

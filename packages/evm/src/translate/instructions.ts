@@ -1,7 +1,9 @@
 /** Translates EVM instructions without control flow to WebAssembly. */
-import { pushedAt, pushesNothing } from "./contract.ts";
+
+import { isDup, isSwap, pushedAt, pushesNothing } from "./contract.ts";
 import { type Emitter, isKnown, type Limb, type Limbs, local } from "./emitter.ts";
 import { type CoreLayout, indexOf } from "./layout.ts";
+import { EVM } from "./opcodes.ts";
 import { type Stack, Word } from "./stack.ts";
 import { op, type } from "./wasm.ts";
 import * as words from "./words.ts";
@@ -35,13 +37,14 @@ export class InstructionWriter {
 
   write({ code, at, opcode, takes }: InstructionContext): void {
     const { stack } = this;
-    if (opcode >= 0x5f && opcode < 0x80) this.#push(words.limbsOf(pushedAt(code, at)));
-    else if (opcode >> 4 === 8) stack.push(stack.at(opcode - 0x80));
-    else if (opcode >> 4 === 9) stack.swap(opcode - 0x8f);
-    else if (opcode === 0x50) stack.drop(1);
-    else if (opcode === 0x38) this.#push(words.limbsOf(BigInt(code.length)));
-    else if (opcode === 0x58) this.#push(words.limbsOf(BigInt(at)));
-    else if (opcode !== 0x5b && !this.#compute(opcode) && !this.#read(opcode)) this.#callInterpreter(opcode, takes);
+    if (opcode >= EVM.PUSH0 && opcode <= EVM.PUSH32) this.#push(words.limbsOf(pushedAt(code, at)));
+    else if (isDup(opcode)) stack.push(stack.at(opcode - EVM.DUP1));
+    else if (isSwap(opcode)) stack.swap(opcode - EVM.SWAP1 + 1);
+    else if (opcode === EVM.POP) stack.drop(1);
+    else if (opcode === EVM.CODESIZE) this.#push(words.limbsOf(BigInt(code.length)));
+    else if (opcode === EVM.PC) this.#push(words.limbsOf(BigInt(at)));
+    else if (opcode !== EVM.JUMPDEST && !this.#compute(opcode) && !this.#read(opcode))
+      this.#callInterpreter(opcode, takes);
   }
 
   #push(limbs: Limbs): void {
@@ -55,8 +58,8 @@ export class InstructionWriter {
     const binary = binaries.get(opcode);
     if (unary) this.#push(unary(emit, stack.pop()));
     else if (binary) this.#push(binary(emit, stack.pop(), stack.pop()));
-    else if (opcode === 0x1b || opcode === 0x1c) return this.#shift(opcode);
-    else if (opcode === 0x02 || opcode === 0x04 || opcode === 0x06) this.#multiplyOrDivide(opcode);
+    else if (opcode === EVM.SHL || opcode === EVM.SHR) return this.#shift(opcode);
+    else if (opcode === EVM.MUL || opcode === EVM.DIV || opcode === EVM.MOD) this.#multiplyOrDivide(opcode);
     else return false;
     return true;
   }
@@ -64,12 +67,12 @@ export class InstructionWriter {
   #shift(opcode: number): boolean {
     const { emit, stack } = this;
     const known = stack.at(0).limbs;
-    const by = known && words.knownValue(known);
-    if (by === undefined) return false;
+    const shiftBits = known && words.knownValue(known);
+    if (shiftBits === undefined) return false;
     stack.drop(1);
     const value = stack.pop();
-    const shift = opcode === 0x1b ? words.shiftLeft : words.shiftRight;
-    this.#push(by > 255n ? words.limbsOf(0n) : shift(emit, value, Number(by)));
+    const shift = opcode === EVM.SHL ? words.shiftLeft : words.shiftRight;
+    this.#push(shiftBits > 255n ? words.limbsOf(0n) : shift(emit, value, Number(shiftBits)));
     return true;
   }
 
@@ -78,11 +81,11 @@ export class InstructionWriter {
     const { emit, stack } = this;
     const [a, b] = [stack.load(stack.at(0)), stack.load(stack.at(1))];
     const upper = [...a.slice(1), ...b.slice(1)].filter((limb) => limb !== 0n);
-    const divisor = opcode === 0x02 ? 1n : b[0];
+    const divisor = opcode === EVM.MUL ? 1n : b[0];
     const alwaysFits = upper.length === 0 && isKnown(divisor) && divisor !== 0n;
     if (alwaysFits || !upper.some(isKnown)) {
       const result = alwaysFits
-        ? shortResult(emit, opcode, a[0], b[0])
+        ? compute64Bit(emit, opcode, a[0], b[0])
         : this.#branchOnOperandSize(opcode, a, b, { upper, divisor });
       stack.drop(2);
       this.#push(result);
@@ -94,14 +97,14 @@ export class InstructionWriter {
     const { emit, stack } = this;
     stack.invalidate(2);
     const result = [emit.allocate(), emit.allocate(), emit.allocate(), emit.allocate()] as const;
-    this.#pushIsShort(size);
+    this.#pushFits64Bits(size);
     emit.code(op.if, type.void);
-    for (const [index, limb] of shortResult(emit, opcode, a, b).entries()) {
+    for (const [index, limb] of compute64Bit(emit, opcode, a, b).entries()) {
       emit.push(limb);
       emit.set(result[index] as number);
     }
     emit.code(op.else);
-    stack.write(stack.top - 1);
+    stack.emitSpills(stack.top - 1);
     this.#callPerform(opcode);
     emit.code(op.drop);
     for (const [index, limb] of result.entries()) {
@@ -113,7 +116,7 @@ export class InstructionWriter {
   }
 
   /** Pushes whether all limbs are 0 and the divisor is not. */
-  #pushIsShort({ upper, divisor }: Fits64Bits): void {
+  #pushFits64Bits({ upper, divisor }: Fits64Bits): void {
     const { emit } = this;
     for (const [index, limb] of upper.entries()) {
       emit.push(limb);
@@ -131,24 +134,24 @@ export class InstructionWriter {
   #read(opcode: number): boolean {
     const layout = this.#layout;
     const sizes = new Map([
-      [0x36, layout.frameInputSize],
-      [0x3d, layout.frameReturnedSize],
-      [0x59, layout.frameMemorySize],
+      [EVM.CALLDATASIZE, layout.frameInputSize],
+      [EVM.RETURNDATASIZE, layout.frameReturnedSize],
+      [EVM.MSIZE, layout.frameMemorySize],
     ]);
     const size = sizes.get(opcode);
     if (size !== undefined) {
       this.emit.get(local.frame);
       this.emit.loadI32AsI64(size);
       this.#push([this.emit.keep(), 0n, 0n, 0n]);
-    } else if (opcode === 0x30) this.#readWord(layout.addressIn, layout.frameAccount);
-    else if (opcode === 0x47) this.#readWord(layout.balanceIn, layout.frameAccount);
-    else if (opcode === 0x33) this.#readWord(layout.frameCallerAt);
-    else if (opcode === 0x34) this.#readWord(layout.frameValueAt);
+    } else if (opcode === EVM.ADDRESS) this.#readWord(layout.addressIn, layout.frameAccount);
+    else if (opcode === EVM.SELFBALANCE) this.#readWord(layout.balanceIn, layout.frameAccount);
+    else if (opcode === EVM.CALLER) this.#readWord(layout.frameCallerAt);
+    else if (opcode === EVM.CALLVALUE) this.#readWord(layout.frameValueAt);
     else if (isEnvironment(opcode)) {
-      this.emit.i32(layout.environmentAt + (opcode - 0x30) * 32);
+      this.emit.i32(layout.environmentAt + (opcode - EVM.ADDRESS) * 32);
       this.#pushWordAt(0);
-    } else if (opcode === 0x51) this.#loadMemory();
-    else if (opcode === 0x52) this.#storeMemory();
+    } else if (opcode === EVM.MLOAD) this.#loadMemory();
+    else if (opcode === EVM.MSTORE) this.#storeMemory();
     else return false;
     return true;
   }
@@ -219,7 +222,7 @@ export class InstructionWriter {
       return Number(known);
     }
     const [low, ...upper] = target;
-    const pushBeyond = () => {
+    const pushHighBits = () => {
       emit.push(low);
       emit.i64(32n);
       emit.code(op.i64Shr);
@@ -229,7 +232,7 @@ export class InstructionWriter {
         emit.code(op.i64Or);
       }
     };
-    pushBeyond();
+    pushHighBits();
     emit.i64(0n);
     emit.code(op.i64Ne);
     emit.push(low);
@@ -242,7 +245,7 @@ export class InstructionWriter {
       // Like the interpreter, use 2^40 for all offsets that no amount of gas could pay for.
       emit.push(low);
       emit.i64(1n << 40n);
-      pushBeyond();
+      pushHighBits();
       emit.code(op.i64Eqz, op.select);
     });
     emit.push(low);
@@ -305,31 +308,42 @@ type Unary = (emit: Emitter, a: Limbs) => Limbs;
 type Binary = (emit: Emitter, a: Limbs, b: Limbs) => Limbs;
 
 const unaries = new Map<number, Unary>([
-  [0x15, (emit, a) => words.wordOf(emit, words.isEqual(emit, a, words.limbsOf(0n)))],
-  [0x19, words.not],
+  [EVM.ISZERO, (emit, a) => words.wordOf(emit, words.isEqual(emit, a, words.limbsOf(0n)))],
+  [EVM.NOT, words.not],
 ]);
 
 const binaries = new Map<number, Binary>([
-  [0x01, words.add],
-  [0x03, words.subtract],
-  [0x10, (emit, a, b) => words.wordOf(emit, words.isLess(emit, a, b))],
-  [0x11, (emit, a, b) => words.wordOf(emit, words.isLess(emit, b, a))],
-  [0x12, (emit, a, b) => words.wordOf(emit, words.isLess(emit, a, b, true))],
-  [0x13, (emit, a, b) => words.wordOf(emit, words.isLess(emit, b, a, true))],
-  [0x14, (emit, a, b) => words.wordOf(emit, words.isEqual(emit, a, b))],
-  [0x16, words.and],
-  [0x17, words.or],
-  [0x18, words.xor],
+  [EVM.ADD, words.add],
+  [EVM.SUB, words.subtract],
+  [EVM.LT, (emit, a, b) => words.wordOf(emit, words.isLess(emit, a, b))],
+  [EVM.GT, (emit, a, b) => words.wordOf(emit, words.isLess(emit, b, a))],
+  [EVM.SLT, (emit, a, b) => words.wordOf(emit, words.isLess(emit, a, b, true))],
+  [EVM.SGT, (emit, a, b) => words.wordOf(emit, words.isLess(emit, b, a, true))],
+  [EVM.EQ, (emit, a, b) => words.wordOf(emit, words.isEqual(emit, a, b))],
+  [EVM.AND, words.and],
+  [EVM.OR, words.or],
+  [EVM.XOR, words.xor],
 ]);
 
-const environment = new Set([0x32, 0x3a, 0x41, 0x42, 0x43, 0x44, 0x45, 0x46, 0x48, 0x4a]);
+const environment = new Set([
+  EVM.ORIGIN,
+  EVM.GASPRICE,
+  EVM.COINBASE,
+  EVM.TIMESTAMP,
+  EVM.NUMBER,
+  EVM.DIFFICULTY,
+  EVM.GASLIMIT,
+  EVM.CHAINID,
+  EVM.BASEFEE,
+  EVM.BLOBBASEFEE,
+]);
 const isEnvironment = (opcode: number): boolean => environment.has(opcode);
 
 /** Calculates with 64-bit operands. The divisor must not be 0. */
-function shortResult(emit: Emitter, opcode: number, a: Limb, b: Limb): Limbs {
-  if (opcode === 0x02) return [...words.multiply(emit, a, b), 0n, 0n];
+function compute64Bit(emit: Emitter, opcode: number, a: Limb, b: Limb): Limbs {
+  if (opcode === EVM.MUL) return [...words.multiply(emit, a, b), 0n, 0n];
   emit.push(a);
   emit.push(b);
-  emit.code(opcode === 0x04 ? op.i64Div : op.i64Rem);
+  emit.code(opcode === EVM.DIV ? op.i64Div : op.i64Rem);
   return [emit.keep(), 0n, 0n, 0n];
 }

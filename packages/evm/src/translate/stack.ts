@@ -28,7 +28,7 @@ export class Stack {
   growth = 0;
   readonly #words = new Map<number, Word>();
   /** The word that each position's memory slot is known to hold. */
-  readonly #inMemory = new Map<number, Word>();
+  readonly #wordInSlot = new Map<number, Word>();
 
   constructor(emit: Emitter) {
     this.#emit = emit;
@@ -54,7 +54,7 @@ export class Stack {
     if (!word) {
       word = new Word();
       this.#words.set(index, word);
-      this.#inMemory.set(index, word);
+      this.#wordInSlot.set(index, word);
     }
     return word;
   }
@@ -101,13 +101,13 @@ export class Stack {
   }
 
   #slotOf(word: Word): number {
-    for (const [index, held] of this.#inMemory) if (held === word) return index;
+    for (const [index, slotWord] of this.#wordInSlot) if (slotWord === word) return index;
     throw new RangeError("a word of the stack was lost");
   }
 
   /** Writes the top `count` words to their memory slots, for an instruction that reads and changes them there. */
   spill(count: number): void {
-    this.#write(this.top - count + 1);
+    this.#spillFrom(this.top - count + 1);
     this.invalidate(count);
   }
 
@@ -115,7 +115,7 @@ export class Stack {
   invalidate(count: number): void {
     for (let index = this.top; index > this.top - count; index--) {
       this.#saveBeforeOverwrite(index);
-      this.#inMemory.delete(index);
+      this.#wordInSlot.delete(index);
     }
   }
 
@@ -123,21 +123,21 @@ export class Stack {
   pushSpilled(): void {
     const word = new Word();
     this.push(word);
-    this.#inMemory.set(this.top, word);
+    this.#wordInSlot.set(this.top, word);
   }
 
-  /** Loads into locals the words that `write` will need. Call it before a branch in which only one side writes. */
-  ready(from = Number.NEGATIVE_INFINITY): void {
-    for (const [index, word] of this.#words) if (index >= from && this.#inMemory.get(index) !== word) this.load(word);
+  /** Loads into locals the words that `emitSpills` will need. Call it before a branch in which only one side writes. */
+  loadUnspilled(from = Number.NEGATIVE_INFINITY): void {
+    for (const [index, word] of this.#words) if (index >= from && this.#wordInSlot.get(index) !== word) this.load(word);
   }
 
   /**
-   * Spills all words to their memory slots. Does not update `#inMemory`, because the other side of a branch continues
+   * Spills all words to their memory slots. Does not update `#wordInSlot`, because the other side of a branch continues
    * without these writes.
    */
-  write(from = Number.NEGATIVE_INFINITY): void {
+  emitSpills(from = Number.NEGATIVE_INFINITY): void {
     for (const [slot, word] of this.#words) {
-      if (slot < from || this.#inMemory.get(slot) === word) continue;
+      if (slot < from || this.#wordInSlot.get(slot) === word) continue;
       for (const [index, limb] of (word.limbs as Limbs).entries()) {
         this.#emit.get(local.base);
         this.#emit.push(limb);
@@ -146,19 +146,19 @@ export class Stack {
     }
   }
 
-  #write(from: number): void {
-    this.ready(from);
+  #spillFrom(from: number): void {
+    this.loadUnspilled(from);
     for (const [index, word] of this.#words)
-      if (index >= from && this.#inMemory.get(index) !== word) this.#saveBeforeOverwrite(index);
-    this.write(from);
-    for (const [index, word] of this.#words) if (index >= from) this.#inMemory.set(index, word);
+      if (index >= from && this.#wordInSlot.get(index) !== word) this.#saveBeforeOverwrite(index);
+    this.emitSpills(from);
+    for (const [index, word] of this.#words) if (index >= from) this.#wordInSlot.set(index, word);
   }
 
   /** Reads a word into locals if only this memory slot contains it and another position still needs it. */
   #saveBeforeOverwrite(slot: number): void {
-    const held = this.#inMemory.get(slot);
-    if (!held || held.limbs) return;
-    for (const [index, word] of this.#words) if (word === held && index !== slot) return void this.load(held);
+    const slotWord = this.#wordInSlot.get(slot);
+    if (!slotWord || slotWord.limbs) return;
+    for (const [index, word] of this.#words) if (word === slotWord && index !== slot) return void this.load(slotWord);
   }
 
   /** Pushes the address of the top value on WebAssembly's stack. */

@@ -19,12 +19,12 @@ interface WasmGlobal {
 }
 
 const { memory, leaf, branch, ...globals } = instantiateModule("nodes.wasm") as Nodes;
-const bytes = Buffer.from(memory.buffer);
+const wasmMemory = Buffer.from(memory.buffer);
 const keyAt = globals.keyAt.value;
 const valueAt = globals.valueAt.value;
 const rowAt = globals.rowAt.value;
 const othersAt = globals.othersAt.value;
-const children = new Uint32Array(memory.buffer, globals.childrenAt.value, 16);
+const childPointers = new Uint32Array(memory.buffer, globals.childrenAt.value, 16);
 
 /** The start of the scratch area for references. Each must stay there until its parent branch is hashed. */
 export const firstReference = globals.referencesAt.value;
@@ -41,30 +41,34 @@ export function hashLeaf(to: number, key: string, depth: number, value: Bytes): 
       "malformed",
       `A state has no values of ${value.length} bytes, only of up to ${MAX_VALUE_BYTES}.`,
     );
-  bytes.write(key, keyAt, "hex");
-  bytes.set(value, valueAt);
+  wasmMemory.write(key, keyAt, "hex");
+  wasmMemory.set(value, valueAt);
   leaf(to, depth, value.length);
-  return new StoredNode(bytes, to, true);
+  return new StoredNode(wasmMemory, to, true);
 }
 
 /** Writes a branch's reference to `to`. Its children must be hashed already. Also returns its row (subtree.ts). */
-export function hashBranch(to: number, { path, children: nodes }: Branch): { node: StoredNode; row: Bytes } {
-  let other: Buffer | undefined;
-  let otherAt = othersAt;
-  let next = othersAt;
+export function hashBranch(to: number, { path, children: childNodes }: Branch): { node: StoredNode; row: Bytes } {
+  let copiedRow: Buffer | undefined;
+  let copiedRowAt = othersAt;
+  let freeAt = othersAt;
   for (let digit = 0; digit < 16; digit++) {
-    const child = nodes[digit] as StoredNode | undefined;
-    if (child && child.bytes !== bytes && child.bytes !== other) {
-      other = child.bytes;
-      otherAt = next;
-      bytes.set(other, otherAt);
-      next += other.length;
+    const child = childNodes[digit] as StoredNode | undefined;
+    // An unchanged child still lies in the row that it was read from. Copy that row once for all its children.
+    if (child && child.bytes !== wasmMemory && child.bytes !== copiedRow) {
+      copiedRow = child.bytes;
+      copiedRowAt = freeAt;
+      wasmMemory.set(copiedRow, copiedRowAt);
+      freeAt += copiedRow.length;
     }
-    children[digit] = child ? 2 * (child.at + (child.bytes === bytes ? 0 : otherAt)) + (child.isLeaf ? 1 : 0) : 0;
+    // The child's address, shifted left by one bit that says whether it is a leaf. 0 stands for no child.
+    childPointers[digit] = child
+      ? 2 * (child.at + (child.bytes === wasmMemory ? 0 : copiedRowAt)) + (child.isLeaf ? 1 : 0)
+      : 0;
   }
-  if (path) bytes.write(path, rowAt + 1, "latin1");
+  if (path) wasmMemory.write(path, rowAt + 1, "latin1");
   const size = branch(to, path.length);
   const row = Buffer.allocUnsafe(size);
-  bytes.copy(row, 0, rowAt, rowAt + size);
-  return { node: new StoredNode(bytes, to, false), row };
+  wasmMemory.copy(row, 0, rowAt, rowAt + size);
+  return { node: new StoredNode(wasmMemory, to, false), row };
 }

@@ -11,16 +11,16 @@ import { digitAt, NO_NODE, referenceTo, rootFrom } from "./node.ts";
 import { prove } from "./read.ts";
 import type { TrieRows } from "./subtree.ts";
 
-/** Throws `malformed` if the proof does not show that the part is complete and correct. `part` must contain the key. */
+/** Throws `malformed` unless the proof shows that `partialTrie`, which must have the key, is complete and correct. */
 export function verifyRangeProof(
-  part: TrieRows,
-  partRoot: Hash,
+  partialTrie: TrieRows,
+  partialRoot: Hash,
   key: string,
   proof: readonly Bytes[],
   root: Hash,
 ): void {
-  const actual = pathTo(key, prove(part, key), partRoot);
-  const proven = pathTo(key, proof, root);
+  const actual = commitmentsUpTo(key, prove(partialTrie, key), partialRoot);
+  const proven = commitmentsUpTo(key, proof, root);
   if (actual.length !== proven.length || actual.some((item, index) => compare(item, proven[index] as Bytes) !== 0))
     throw new EvmError("malformed", "These entries are not those of the state that was asked for.");
 }
@@ -32,7 +32,7 @@ const wrongProof = (): EvmError =>
  * Returns the leaf's value and, for each branch on the path that has children to the left of it, the depth and their
  * references.
  */
-function pathTo(key: string, proof: readonly Bytes[], root: Hash): readonly Bytes[] {
+function commitmentsUpTo(key: string, proof: readonly Bytes[], root: Hash): readonly Bytes[] {
   const leftHashes: Bytes[] = [];
   const nodes = [...proof];
   let node = nodes.shift();

@@ -32,7 +32,7 @@ interface Trie {
 /** `changes` must be ordered by key, and each key may occur only once. */
 export function updateTrie(rows: TrieRows, changes: readonly Change[]): TrieUpdate {
   const trie: Trie = { rows, nodes: new Map() };
-  const top = change(trie, takeRow(trie, ""), "", changes);
+  const top = applyChanges(trie, takeRow(trie, ""), "", changes);
   if (!top) return { root: EMPTY_ROOT, nodes: trie.nodes };
   const hashed = hashSubtree(trie, top, "", firstReference);
   if (hashed.isLeaf) trie.nodes.set("", encodeRow(hashed));
@@ -47,7 +47,7 @@ function takeRow({ rows, nodes }: Trie, path: string): Branch | StoredNode | und
   return decodeRow(row);
 }
 
-function change(
+function applyChanges(
   trie: Trie,
   subtree: Subtree | undefined,
   path: string,
@@ -55,21 +55,21 @@ function change(
 ): Subtree | undefined {
   if (changes.length === 0) return subtree;
   const node = subtree?.kind === "stored" && !subtree.isLeaf ? takeRow(trie, path) : subtree;
-  if (node?.kind !== "branch") return buildSubtree(withLeaf(node, changes), path.length) ?? undefined;
+  if (node?.kind !== "branch") return buildSubtree(mergeLeaves(node, changes), path.length) ?? undefined;
   const branch = splitExtension(node, path.length, changes);
-  const stem = path + branch.path;
+  const branchPath = path + branch.path;
   for (let start = 0; start < changes.length; ) {
     const [key] = changes[start] as Change;
-    const end = endOfGroup(changes, start, stem.length);
+    const end = endOfGroup(changes, start, branchPath.length);
     // Changes outside of this branch can only be removals of keys that do not exist.
-    if (key.startsWith(stem)) {
-      const digit = digitAt(key, stem.length);
+    if (key.startsWith(branchPath)) {
+      const digit = digitAt(key, branchPath.length);
       const child = branch.children[digit];
-      branch.children[digit] = change(trie, child, stem + DIGITS[digit], changes.slice(start, end));
+      branch.children[digit] = applyChanges(trie, child, branchPath + DIGITS[digit], changes.slice(start, end));
     }
     start = end;
   }
-  return collapse(trie, branch, stem);
+  return collapse(trie, branch, branchPath);
 }
 
 /** Returns the end of the group of changes that share their first `depth` + 1 digits, beginning at `start`. */
@@ -91,7 +91,7 @@ function splitExtension(branch: Branch, depth: number, changes: readonly Change[
 }
 
 /** Returns the leaves that exist after the changes, in order. */
-function withLeaf(old: Leaf | StoredNode | undefined, changes: readonly Change[]): readonly (Leaf | StoredNode)[] {
+function mergeLeaves(old: Leaf | StoredNode | undefined, changes: readonly Change[]): readonly (Leaf | StoredNode)[] {
   const leaves: (Leaf | StoredNode)[] = [];
   const oldKey = old?.key;
   let isOldPlaced = old === undefined;
@@ -107,47 +107,49 @@ function withLeaf(old: Leaf | StoredNode | undefined, changes: readonly Change[]
 }
 
 /** The reference of a leaf is only valid at one depth, so it must be calculated again. */
-const moved = (leaf: Leaf | StoredNode): Leaf => (leaf.kind === "leaf" ? leaf : { kind: "leaf", key: leaf.key });
+const withoutReference = (leaf: Leaf | StoredNode): Leaf =>
+  leaf.kind === "leaf" ? leaf : { kind: "leaf", key: leaf.key };
 
 /** Builds the subtree for sorted leaves that share their first `depth` digits. */
 function buildSubtree(leaves: readonly (Leaf | StoredNode)[], depth: number): Subtree | undefined {
   const [first] = leaves;
   if (!first || leaves.length === 1) return first;
   const firstKey = first.key;
-  const fork = depth + sharedLength(firstKey, depth, (leaves.at(-1) as Leaf).key, depth);
+  const branchDepth = depth + sharedLength(firstKey, depth, (leaves.at(-1) as Leaf).key, depth);
   const groups = Array.from({ length: 16 }, (): Leaf[] => []);
-  for (const leaf of leaves) (groups[digitAt(leaf.key, fork)] as Leaf[]).push(moved(leaf));
-  const children = groups.map((group) => buildSubtree(group, fork + 1));
-  return { kind: "branch", path: firstKey.slice(depth, fork), children };
+  for (const leaf of leaves) (groups[digitAt(leaf.key, branchDepth)] as Leaf[]).push(withoutReference(leaf));
+  const children = groups.map((group) => buildSubtree(group, branchDepth + 1));
+  return { kind: "branch", path: firstKey.slice(depth, branchDepth), children };
 }
 
 /** A branch needs at least two children. If only one is left, it replaces the branch. */
-function collapse(trie: Trie, branch: Branch, stem: string): Subtree | undefined {
+function collapse(trie: Trie, branch: Branch, branchPath: string): Subtree | undefined {
   const children = branch.children.filter((child) => child !== undefined);
-  const [only] = children;
-  if (!only || children.length > 1) return only && branch;
-  if (only.kind === "leaf" || (only.kind === "stored" && only.isLeaf)) return moved(only);
-  const digit = DIGITS[branch.children.indexOf(only)] as string;
-  const lower = only.kind === "branch" ? only : (takeRow(trie, stem + digit) as Branch);
-  return { ...lower, path: branch.path + digit + lower.path };
+  const [onlyChild] = children;
+  if (!onlyChild || children.length > 1) return onlyChild && branch;
+  if (onlyChild.kind === "leaf" || (onlyChild.kind === "stored" && onlyChild.isLeaf))
+    return withoutReference(onlyChild);
+  const digit = DIGITS[branch.children.indexOf(onlyChild)] as string;
+  const childBranch = onlyChild.kind === "branch" ? onlyChild : (takeRow(trie, branchPath + digit) as Branch);
+  return { ...childBranch, path: branch.path + digit + childBranch.path };
 }
 
-/** Hashes the changed nodes of a subtree, bottom up. `free` is the first free address of the scratch area. */
-function hashSubtree(trie: Trie, subtree: Subtree, nodePath: string, free: number): StoredNode {
+/** Hashes the changed nodes of a subtree, bottom up. `scratchAt` is the first free address of the scratch area. */
+function hashSubtree(trie: Trie, subtree: Subtree, nodePath: string, scratchAt: number): StoredNode {
   if (subtree.kind === "stored") return subtree;
   if (subtree.kind === "leaf") {
     const { key, value = trie.rows.leaf(key) } = subtree;
-    return hashLeaf(free, key, nodePath.length, value);
+    return hashLeaf(scratchAt, key, nodePath.length, value);
   }
   const { path, children } = subtree;
-  let next = free;
+  let next = scratchAt;
   for (let digit = 0; digit < 16; digit++) {
     const child = children[digit];
     if (!child || child.kind === "stored") continue;
     children[digit] = hashSubtree(trie, child, nodePath + path + DIGITS[digit], next);
     next += REFERENCE_BYTES;
   }
-  const { node, row } = hashBranch(free, subtree);
+  const { node, row } = hashBranch(scratchAt, subtree);
   trie.nodes.set(nodePath, row);
   return node;
 }

@@ -6,7 +6,17 @@
  */
 import { asRlpBytes, decodeRlp } from "../rlp/decode.ts";
 import { decodeAccountRow, encodeAccountRow } from "../state/account.ts";
-import { accountNodeKey, type RowKey, type RowReader, slotNodeKey } from "../state/rows.ts";
+import {
+  ACCOUNT_NODE_PREFIX,
+  ACCOUNT_PREFIX,
+  accountKey,
+  accountNodeKey,
+  type RowKey,
+  type RowReader,
+  SLOT_NODE_PREFIX,
+  SLOT_PREFIX,
+  slotNodeKey,
+} from "../state/rows.ts";
 import { DIGITS, digitAt } from "../trie/node.ts";
 import { decodeRow, type StoredNode, type TrieRows } from "../trie/subtree.ts";
 import type { Bytes, Hash } from "../types.ts";
@@ -22,8 +32,8 @@ const KEY_DIGITS = 64;
 
 export class TrieStateReader implements RowReader {
   readonly #tries: StateTries;
-  readonly #slots = new Map<string, TrieRows | undefined>();
-  readonly #known = new Map<RowKey, Bytes | undefined>();
+  readonly #slotTries = new Map<string, TrieRows | undefined>();
+  readonly #rowCache = new Map<RowKey, Bytes | undefined>();
 
   constructor(tries: StateTries) {
     this.#tries = tries;
@@ -31,48 +41,48 @@ export class TrieStateReader implements RowReader {
 
   /** Does not find code, because the tries do not contain it. */
   get(key: RowKey): Bytes | undefined {
-    const known = this.#known.get(key);
-    if (known || this.#known.has(key)) return known;
-    const row = this.#find(key[0] as string, key.slice(1));
-    this.#known.set(key, row);
+    const cached = this.#rowCache.get(key);
+    if (cached || this.#rowCache.has(key)) return cached;
+    const row = this.#readRow(key[0] as string, key.slice(1));
+    this.#rowCache.set(key, row);
     return row;
   }
 
-  #find(kind: string, name: string): Bytes | undefined {
-    if (kind === "n") return this.#tries.accounts.node(name);
-    if (kind === "a") {
-      const value = this.#valueIn(this.#tries.accounts, accountNodeKey, name);
+  #readRow(prefix: string, suffix: string): Bytes | undefined {
+    if (prefix === ACCOUNT_NODE_PREFIX) return this.#tries.accounts.node(suffix);
+    if (prefix === ACCOUNT_PREFIX) {
+      const value = this.#walkToValue(this.#tries.accounts, accountNodeKey, suffix);
       return value && encodeAccountRow(decodeAccountRow(value));
     }
-    if (kind !== "s" && kind !== "t") return undefined;
-    const [account, rest] = [name.slice(0, KEY_DIGITS), name.slice(KEY_DIGITS)];
-    const slots = this.#slotsOf(account);
-    if (!slots || kind === "t") return slots?.node(rest);
-    const value = this.#valueIn(slots, (path) => slotNodeKey(account, path), rest);
+    if (prefix !== SLOT_PREFIX && prefix !== SLOT_NODE_PREFIX) return undefined;
+    const [account, slotOrPath] = [suffix.slice(0, KEY_DIGITS), suffix.slice(KEY_DIGITS)];
+    const slotTrie = this.#slotTrieOf(account);
+    if (!slotTrie || prefix === SLOT_NODE_PREFIX) return slotTrie?.node(slotOrPath);
+    const value = this.#walkToValue(slotTrie, (path) => slotNodeKey(account, path), slotOrPath);
     return value && asRlpBytes(decodeRlp(value));
   }
 
-  #slotsOf(account: string): TrieRows | undefined {
-    if (!this.#slots.has(account)) {
-      const row = this.get(`a${account}`);
-      this.#slots.set(account, row && this.#tries.slots(account, decodeAccountRow(row).storageRoot));
+  #slotTrieOf(account: string): TrieRows | undefined {
+    if (!this.#slotTries.has(account)) {
+      const row = this.get(accountKey(account));
+      this.#slotTries.set(account, row && this.#tries.slots(account, decodeAccountRow(row).storageRoot));
     }
-    return this.#slots.get(account);
+    return this.#slotTries.get(account);
   }
 
-  /** Returns undefined if the trie shows that the key does not exist. */
-  #valueIn(trie: TrieRows, rowKey: (path: string) => RowKey, key: string): Bytes | undefined {
+  /** Walks from the root along the key's digits. Returns undefined if the trie shows that the key does not exist. */
+  #walkToValue(trie: TrieRows, nodeKeyAt: (path: string) => RowKey, key: string): Bytes | undefined {
     for (let path = ""; ; ) {
-      const row = this.get(rowKey(path));
+      const row = this.get(nodeKeyAt(path));
       if (!row) return undefined;
       const node = decodeRow(row);
       let leaf = node.kind === "stored" ? node : undefined;
       if (node.kind === "branch") {
-        const stem = path + node.path;
-        const digit = digitAt(key, stem.length);
-        const child = key.startsWith(stem) ? (node.children[digit] as StoredNode | undefined) : undefined;
+        const branchPath = path + node.path;
+        const digit = digitAt(key, branchPath.length);
+        const child = key.startsWith(branchPath) ? (node.children[digit] as StoredNode | undefined) : undefined;
         if (!child) return undefined;
-        path = stem + DIGITS[digit];
+        path = branchPath + DIGITS[digit];
         leaf = child.isLeaf ? child : undefined;
       }
       if (!leaf) continue;

@@ -16,10 +16,10 @@ function setUp() {
 
 it("slow methods yield to the event loop between calls, and keep their order", async () => {
   const { turns, done, slow } = setUp();
-  expect(turns.take(() => "quick")).toBe("quick");
-  expect(turns.take(slow("first"))).toBe("first");
-  const rest = ["second", "third"].map((name) => turns.take(slow(name)));
-  const failed = turns.take(() => {
+  expect(turns.schedule(() => "quick")).toBe("quick");
+  expect(turns.schedule(slow("first"))).toBe("first");
+  const rest = ["second", "third"].map((name) => turns.schedule(slow(name)));
+  const failed = turns.schedule(() => {
     throw new RangeError("it failed");
   });
   expect(done).toEqual(["first"]);
@@ -28,15 +28,15 @@ it("slow methods yield to the event loop between calls, and keep their order", a
   expect(await Promise.all(rest)).toEqual(["second", "third"]);
   await expect(failed).rejects.toThrow("it failed");
   await turn();
-  expect(turns.take(() => "quick")).toBe("quick");
+  expect(turns.schedule(() => "quick")).toBe("quick");
 });
 
 it("queued calls of disconnected clients are skipped", async () => {
   const { turns, done, slow } = setUp();
-  turns.take(slow("first"));
-  const left = [turns.take(slow("second"), () => true), turns.take(slow("third"), () => true)];
+  turns.schedule(slow("first"));
+  const left = [turns.schedule(slow("second"), () => true), turns.schedule(slow("third"), () => true)];
   const refused = Promise.allSettled(left);
-  const last = turns.take(slow("last"));
+  const last = turns.schedule(slow("last"));
   await turn();
   expect(done).toEqual(["first", "last"]);
   expect((await refused).map(({ status }) => status)).toEqual(["rejected", "rejected"]);

@@ -96,7 +96,7 @@ describe.each(["in memory", "on disk", "behind a queue"])("an archive %s", (wher
       grow(store, 1);
       expectFrom(store, oldest);
     }
-    expect([backend.archive, backend.replaced(40, "n"), backend.nextIndexed("n", 0)]).toEqual([
+    expect([backend.archive, backend.undoRow(40, "n"), backend.nextIndexed("n", 0)]).toEqual([
       undefined,
       undefined,
       undefined,

@@ -20,16 +20,18 @@ const TOLERANCE = 0.015;
 export function estimateGas(
   caller: CallExecutor,
   base: BlockState,
-  given: CallArguments,
+  args: CallArguments,
   settings: CallSettings = {},
 ): bigint {
-  const call = caller.prepare(base, given, { deadline: caller.deadline(), ...settings });
-  const highest = highestGas(caller, base, given, settings, call);
-  if (isTransfer(base, call, settings) && highest >= TRANSFER_GAS && attempt(call, TRANSFER_GAS)) return TRANSFER_GAS;
-  const first = attemptOnce(call, highest);
-  if (first === undefined || first.error === "out of gas") throw failed(`gas required exceeds allowance (${highest})`);
-  outputOf(first);
-  return bisect(call, first, highest);
+  const call = caller.prepare(base, args, { deadline: caller.deadline(), ...settings });
+  const highest = highestGas(caller, base, args, settings, call);
+  if (isTransfer(base, call, settings) && highest >= TRANSFER_GAS && succeedsWith(call, TRANSFER_GAS))
+    return TRANSFER_GAS;
+  const firstResult = runWithGas(call, highest);
+  if (firstResult === undefined || firstResult.error === "out of gas")
+    throw failed(`gas required exceeds allowance (${highest})`);
+  outputOf(firstResult);
+  return bisect(call, firstResult, highest);
 }
 
 function bisect(call: PreparedCall, { gasUsed, gasRefunded }: TransactionResult, highest: bigint): bigint {
@@ -37,23 +39,23 @@ function bisect(call: PreparedCall, { gasUsed, gasRefunded }: TransactionResult,
   // Most calls need the gas they used before refunds, plus a 64th for each nested call.
   const likely = ((gasUsed + gasRefunded + CALL_STIPEND) * 64n) / 63n;
   if (likely < enough) {
-    if (attempt(call, likely)) enough = likely;
+    if (succeedsWith(call, likely)) enough = likely;
     else tooLittle = likely;
   }
   while (tooLittle + 1n < enough && Number(enough - tooLittle) / Number(enough) >= TOLERANCE) {
     const middle = (tooLittle + enough) / 2n;
     // The result is usually much closer to the lower bound than to a block's gas limit.
     const next = middle > tooLittle * 2n ? tooLittle * 2n : middle;
-    if (attempt(call, next)) enough = next;
+    if (succeedsWith(call, next)) enough = next;
     else tooLittle = next;
   }
   return enough;
 }
 
-const attempt = (call: PreparedCall, gas: bigint): boolean => attemptOnce(call, gas)?.status === 1;
+const succeedsWith = (call: PreparedCall, gas: bigint): boolean => runWithGas(call, gas)?.status === 1;
 
 /** Returns undefined if the gas is too little to start the transaction. */
-function attemptOnce(call: PreparedCall, gas: bigint): TransactionResult | undefined {
+function runWithGas(call: PreparedCall, gas: bigint): TransactionResult | undefined {
   try {
     return call.run(gas);
   } catch (error) {
@@ -76,19 +78,19 @@ function isTransfer(base: BlockState, { message }: PreparedCall, { state }: Call
 function highestGas(
   caller: CallExecutor,
   base: BlockState,
-  given: CallArguments,
+  args: CallArguments,
   settings: CallSettings,
   call: PreparedCall,
 ): bigint {
   const { block, rules, message } = call;
-  let highest = given.gas !== undefined && given.gas >= TRANSFER_GAS ? given.gas : block.gasLimit;
+  let highest = args.gas !== undefined && args.gas >= TRANSFER_GAS ? args.gas : block.gasLimit;
   if (rules.isOsaka && highest > MAX_TRANSACTION_GAS) highest = MAX_TRANSACTION_GAS;
-  const { maxFeePerGas } = feesOf(given, block.baseFee);
+  const { maxFeePerGas } = feesOf(args, block.baseFee);
   if (maxFeePerGas > 0n) {
     const balance = layerOverrides(base.state, settings.state).account(message.from)?.balance ?? 0n;
     const value = message.value ?? 0n;
     if (value > 0n && value >= balance) throw failed("insufficient funds for transfer");
-    const blobs = BigInt(given.blobVersionedHashes?.length ?? 0) * GAS_PER_BLOB * (given.maxFeePerBlobGas ?? 0n);
+    const blobs = BigInt(args.blobVersionedHashes?.length ?? 0) * GAS_PER_BLOB * (args.maxFeePerBlobGas ?? 0n);
     if (blobs > 0n && blobs >= balance - value) throw failed("insufficient funds for gas * price + value");
     const payable = (balance - value - blobs) / maxFeePerGas;
     if (payable < highest) highest = payable;

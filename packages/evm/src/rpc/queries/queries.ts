@@ -39,7 +39,7 @@ export class Queries {
       this.#context.backend.refresh?.();
       return answer;
     };
-    return this.#slowCalls.take(() => {
+    return this.#slowCalls.schedule(() => {
       try {
         const result = callMethod(this.#context, undefined, method, params);
         return result instanceof Promise ? result.catch(retryOnThread) : result;
