@@ -62,7 +62,7 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
     withdrawals,
     payouts: [...paid.filter((payout) => !isLost(payout)), ...settled],
     returns: [],
-    held: ethereumSide.held,
+    held: ethereumSide.tbtcBalance,
     circulating: totals.supply - (later.withdrawn - totals.withdrawn),
     unbacked: totals.supply - (totals.minted - totals.withdrawn),
   });

@@ -36,15 +36,15 @@ export class EthereumSide {
   readonly #options: EthereumSideOptions;
   readonly #block: number;
   readonly head: BlockHead;
-  /** The contract's tBTC balance, and the sequence number of its newest deposit. */
-  readonly held: bigint;
+  readonly tbtcBalance: bigint;
+  /** The sequence number of the contract's newest deposit. */
   readonly sequence: bigint;
 
-  private constructor(options: EthereumSideOptions, head: BlockHead, held: bigint, sequence: bigint) {
+  private constructor(options: EthereumSideOptions, head: BlockHead, tbtcBalance: bigint, sequence: bigint) {
     this.#options = options;
     this.#block = head.number;
     this.head = head;
-    this.held = held;
+    this.tbtcBalance = tbtcBalance;
     this.sequence = sequence;
   }
 
@@ -53,14 +53,14 @@ export class EthereumSide {
     const { node, identity, signal } = options;
     return retrying(options, async () => {
       const head = await finalHead(options);
-      const held = await readTokenBalance(node, identity, head.number, signal);
+      const tbtcBalance = await readTokenBalance(node, identity, head.number, signal);
       const sequence = await readSequence(node, identity.bridge, head.number, signal);
       if (sequence < minted && (await isLagging(options, minted)))
         throw new MezoError(
           "unreachable",
           `The Ethereum node lags behind: it has ${sequence} final deposits, and ${minted} were minted. Try again, or use another node.`,
         );
-      return new EthereumSide(options, head, held, sequence);
+      return new EthereumSide(options, head, tbtcBalance, sequence);
     });
   }
 
@@ -72,8 +72,8 @@ export class EthereumSide {
       ranges,
       bridge: identity.bridge,
       sequence: this.sequence,
-      floor: 0,
-      top: this.#block,
+      lowestBlock: 0,
+      highestBlock: this.#block,
     });
     const found: LockedEvent[] = [];
     // Only finding a lock resets the retry count: a restarted search gets many empty answers before it fails again.
@@ -93,7 +93,7 @@ export class EthereumSide {
     const found: Entry[] = [];
     let top = this.#block;
     const readBack = async (): Promise<void> => {
-      const { from, answer } = await retrying(this.#options, () => ranges.back(0, top, this.#options.signal));
+      const { from, answer } = await retrying(this.#options, () => ranges.readBackwards(0, top, this.#options.signal));
       for (const log of answer as readonly PayoutLog[]) {
         const payout = payoutOf(log, byId);
         unseen.delete(payout.id);
@@ -106,7 +106,9 @@ export class EthereumSide {
     // The node may have dropped the block's state by now. So ask a newer one, and leave out what was paid since.
     const { number: newer } = await retrying(this.#options, () => finalHead(this.#options));
     for (let to = newer; to > this.#block; ) {
-      const since = await retrying(this.#options, () => ranges.back(this.#block + 1, to, this.#options.signal));
+      const since = await retrying(this.#options, () =>
+        ranges.readBackwards(this.#block + 1, to, this.#options.signal),
+      );
       for (const log of since.answer as readonly PayoutLog[]) unseen.delete(payoutOf(log, byId).id);
       to = since.from - 1;
     }
@@ -157,8 +159,11 @@ interface PayoutLog {
 /** The log has only the hash of the recipient. */
 function payoutOf({ topics: [, sequence, hash], data }: PayoutLog, withdrawals: ReadonlyMap<string, Entry>): Entry {
   const id = String(BigInt(sequence));
-  const meant = withdrawals.get(id)?.to;
-  const to = meant && toHex(keccak256(fromHex(meant))) === hash ? meant : `the address with the hash ${hash}`;
+  const expectedRecipient = withdrawals.get(id)?.to;
+  const to =
+    expectedRecipient && toHex(keccak256(fromHex(expectedRecipient))) === hash
+      ? expectedRecipient
+      : `the address with the hash ${hash}`;
   return { id, to, amount: BigInt(data.slice(0, 66)) };
 }
 

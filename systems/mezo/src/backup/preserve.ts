@@ -8,7 +8,7 @@ import type { ConfigMap, Secret } from "kubernetes-types/core/v1.js";
 import { settledOf } from "../bridge/settled.ts";
 import { withValue } from "../toml/edit.ts";
 import { flatKeys } from "../toml/parse.ts";
-import { list } from "../toml/rows.ts";
+import { list } from "../toml/spec.ts";
 
 const APP = "app.toml";
 const SETTLED = "bridge.settled-withdrawals";

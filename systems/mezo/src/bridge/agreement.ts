@@ -20,13 +20,13 @@ export interface Votes {
 }
 
 /**
- * Returns the locks after number `tip` that both groups confirm, in order, up to the first that one group does not
- * confirm. `isPrivileged` tells whether the validator with this public key has the bridge privilege. If no validator
- * has it, nothing is minted. If all have it, they are the only group.
+ * Returns the locks after number `lastMinted` that both groups confirm, in order, up to the first that one group does
+ * not confirm. `isPrivileged` tells whether the validator with this public key has the bridge privilege. If no
+ * validator has it, nothing is minted. If all have it, they are the only group.
  */
 export function agreedLocks(
   { voters, extensions }: Votes,
-  tip: bigint,
+  lastMinted: bigint,
   isPrivileged: (publicKey: string) => boolean,
 ): readonly Lock[] {
   const groups = [true, false].map((privileged) =>
@@ -39,7 +39,7 @@ export function agreedLocks(
 
   const agreed: Lock[] = [];
   while (agreed.length < MAX_LOCKS) {
-    const sequence = tip + BigInt(agreed.length + 1);
+    const sequence = lastMinted + BigInt(agreed.length + 1);
     const votes = voters.map(({ publicKey }) => seenBy(publicKey, sequence));
     const isConfirmed = (lock: Lock): boolean =>
       groups.every((group) => hasTwoThirds(group, ({ publicKey }) => isSame(seenBy(publicKey, sequence), lock)));

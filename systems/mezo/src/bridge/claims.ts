@@ -22,8 +22,8 @@ export class PayoutClaim {
   unpaidAt = 0;
   /** Whether the search for the payout's log has begun. Most logs are found at once. */
   isLogSearchStarted = false;
-  /** Set if the last dry run of the payout failed: the block, and the contract's tBTC balance then. */
-  refused: { readonly block: number; readonly held: bigint } | undefined;
+  /** Set if the last dry run of the payout failed: the block, and the contract's balance then. */
+  refused: { readonly block: number; readonly tbtcBalance: bigint } | undefined;
 
   constructor(withdrawal: Withdrawal, now: number) {
     this.withdrawal = withdrawal;
@@ -40,7 +40,7 @@ export class PayoutClaim {
     return this.latest === UNPAID && !this.isSettled;
   }
 
-  countOf({ accounts }: Signers): number {
+  signatureCount({ accounts }: Signers): number {
     return accounts.filter((account) => this.signatures.has(account)).length;
   }
 
@@ -80,13 +80,13 @@ export function progressOf(claim: PayoutClaim, { signers, sentIn, problem }: Pay
     if (final !== UNPAID && claim.unpaidAt === 0) return UNKNOWN;
     return { state: "sent", waitsFor: "the payout of its number to be final on Ethereum" };
   }
-  const count = claim.countOf(signers);
+  const count = claim.signatureCount(signers);
   if (count < signers.threshold)
     return { state: "waiting", waitsFor: `signatures of validators: it has ${count} of ${signers.threshold}` };
   if (refused) {
     const waitsFor =
-      refused.held < withdrawal.amount
-        ? `more tBTC in the bridge's contract, which has ${btc(refused.held)}`
+      refused.tbtcBalance < withdrawal.amount
+        ? `more tBTC in the bridge's contract, which has ${btc(refused.tbtcBalance)}`
         : "the token to allow the transfer to its recipient";
     return { state: "stuck", waitsFor };
   }
@@ -107,7 +107,7 @@ export function nextBatch(claims: Iterable<PayoutClaim>, signers: Signers, block
   const size = Math.min(MAX_BATCH, MAX_BATCH_BYTES / (BYTES_WITHOUT_SIGNATURES + 65 * signers.threshold));
   const triedAt = ({ refused }: PayoutClaim): number => refused?.block ?? -RETRY_BLOCKS;
   return [...claims]
-    .filter((claim) => claim.isOpen && claim.countOf(signers) >= signers.threshold)
+    .filter((claim) => claim.isOpen && claim.signatureCount(signers) >= signers.threshold)
     .filter((claim) => block >= triedAt(claim) + RETRY_BLOCKS)
     .sort((a, b) => triedAt(a) - triedAt(b) || Number(a.withdrawal.sequence - b.withdrawal.sequence))
     .slice(0, size);

@@ -49,7 +49,7 @@ export const depositsOf = (follower: LockFollower): DepositSource => ({
     return {
       identity,
       sequence: String(final.sequence),
-      held: String(final.held),
+      held: String(final.tbtcBalance),
       deposits: notReady ? [] : events.range(first, undefined, limit).map((event) => depositOf(event, true)),
       confirming: confirming.length,
       problem: failure ?? notReady,
@@ -76,11 +76,11 @@ function depositOf({ sequence, recipient, amount, block, transaction, time }: Lo
   return { id: String(sequence), to: `0x${recipient}`, amount: String(amount), block, isFinal, transaction, time };
 }
 
-/** `tip` is the sequence number of the last minted deposit. `waitsFor` says why a final deposit is not minted yet. */
-export function transferOf(deposit: Deposit, tip: bigint, waitsFor: string): Transfer {
+/** `lastMinted` is a sequence number. `waitsFor` says why a final deposit is not minted yet. */
+export function transferOf(deposit: Deposit, lastMinted: bigint, waitsFor: string): Transfer {
   const { id, to, amount, block, isFinal, transaction, time } = deposit;
   const progress: Pick<Transfer, "state" | "waitsFor"> =
-    BigInt(id) <= tip
+    BigInt(id) <= lastMinted
       ? { state: "credited" }
       : isFinal
         ? { state: "waiting", waitsFor }

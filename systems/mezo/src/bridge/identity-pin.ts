@@ -39,9 +39,9 @@ export class IdentityPin {
 
   /**
    * Rejects with MezoError `config` if this is not the chain's Ethereum, and `unreachable` if it only lags. `sequence`
-   * is the sequence number of the contract's newest final deposit, and `tip` that of the last minted one.
+   * is the sequence number of the contract's newest final deposit, and `lastMinted` that of the last minted one.
    */
-  async check(found: EthereumIdentity, sequence: bigint, tip: bigint): Promise<void> {
+  async check(found: EthereumIdentity, sequence: bigint, lastMinted: bigint): Promise<void> {
     const { record, named, isUsed } = this.#options;
     await this.load();
     const recorded = this.#recorded;
@@ -58,10 +58,10 @@ export class IdentityPin {
         "config",
         `The sidecar's Ethereum is not the one that the genesis names: ${unnamed}. ${ADVICE}.`,
       );
-    if (sequence < tip)
+    if (sequence < lastMinted)
       throw new MezoError(
         isKnown ? "unreachable" : "config",
-        `This chain has minted ${tip} deposits, and the sidecar's contract has only ${sequence} final ones. Its Ethereum node lags behind, or is not this chain's.`,
+        `This chain has minted ${lastMinted} deposits, and the sidecar's contract has only ${sequence} final ones. Its Ethereum node lags behind, or is not this chain's.`,
       );
     if (isKnown) return;
     await record?.write(found);

@@ -32,12 +32,11 @@ export interface FinalState {
   readonly block: number;
   /** The sequence number of its newest lock. */
   readonly sequence: bigint;
-  /** Its tBTC balance. */
-  readonly held: bigint;
+  readonly tbtcBalance: bigint;
 }
 
 /** The number of Ethereum blocks in about 30 days. Older ones are read only if somebody needs them. */
-const LOOK_BACK = 220_000;
+const LOOK_BACK_BLOCKS = 220_000;
 const MAX_LOOK_BACK_FAILURES = 10;
 const MAX_PAUSE_MS = 60_000;
 /** Maximum number of requests per search in one step, so that no search starves the others. */
@@ -53,9 +52,9 @@ export class LockFollower {
   #identityMismatch: string | undefined;
   #final: FinalState | undefined;
   /** The first finalized state that was read. Locks up to it are "older", and later ones "newer". */
-  #start: FinalState | undefined;
-  #newer: { readonly search: LockSearch; readonly found: LockedEvent[] } | undefined;
-  #older: LockSearch | undefined;
+  #firstFinal: FinalState | undefined;
+  #newerSearch: { readonly search: LockSearch; readonly found: LockedEvent[] } | undefined;
+  #olderSearch: LockSearch | undefined;
   #confirming: readonly LockedEvent[] = [];
   #failure: string | undefined = "nothing read yet";
   #staleness: string | undefined;
@@ -63,8 +62,8 @@ export class LockFollower {
    * The lowest sequence numbers, below all known locks, that a validator needs and that a user has looked up. The first
    * is cleared at each step: validators ask every second, and stop once they have caught up from their peers.
    */
-  #needed: bigint | undefined;
-  #lookedUp: bigint | undefined;
+  #neededByValidator: bigint | undefined;
+  #requestedByUser: bigint | undefined;
   /** Why the search for older locks has failed. Reported only to callers that need such locks. */
   #olderFailure: string | undefined;
   #lookBackFailures = 0;
@@ -114,14 +113,14 @@ export class LockFollower {
    */
   notReady(first?: bigint): string | undefined {
     if (!this.#final) return this.#failure;
-    if (first === undefined || first >= this.#oldest) return undefined;
-    if (this.#needed === undefined || first < this.#needed) this.#needed = first;
-    return this.#olderFailure ?? `the locks before number ${this.#oldest} are still being read`;
+    if (first === undefined || first >= this.#oldestSequence) return undefined;
+    if (this.#neededByValidator === undefined || first < this.#neededByValidator) this.#neededByValidator = first;
+    return this.#olderFailure ?? `the locks before number ${this.#oldestSequence} are still being read`;
   }
 
   /** Requests an older lock for a user's query. It is no failure if the node has deleted its log. */
   requestOlder(sequence: bigint): void {
-    if (sequence < (this.#lookedUp ?? this.#oldest)) this.#lookedUp = sequence;
+    if (sequence < (this.#requestedByUser ?? this.#oldestSequence)) this.#requestedByUser = sequence;
   }
 
   /**
@@ -135,7 +134,7 @@ export class LockFollower {
     while (!signal.aborted) {
       try {
         await this.step(signal);
-        pauseMs = this.#newer || (this.#needed !== undefined && !this.#olderFailure) ? 0 : pollMs;
+        pauseMs = this.#newerSearch || (this.#neededByValidator !== undefined && !this.#olderFailure) ? 0 : pollMs;
       } catch (error) {
         if (signal.aborted) return;
         if (codeOf(error) === "config") throw error;
@@ -156,7 +155,7 @@ export class LockFollower {
       if (head) await this.#readFinal(identity, head.number, signal);
       await this.#readNewer(signal);
       await this.#readOlder(signal).catch((error: unknown) => {
-        this.#lookedUp = undefined;
+        this.#requestedByUser = undefined;
         this.#lookBackFailures++;
         this.#olderFailure = messageOf(error);
       });
@@ -170,12 +169,12 @@ export class LockFollower {
   }
 
   /** The sequence number of the oldest known lock or, if there is none, of the first one to come. */
-  get #oldest(): bigint {
-    return this.events.first?.sequence ?? (this.#start?.sequence ?? 0n) + 1n;
+  get #oldestSequence(): bigint {
+    return this.events.first?.sequence ?? (this.#firstFinal?.sequence ?? 0n) + 1n;
   }
 
-  get #newest(): bigint {
-    return this.events.last?.sequence ?? this.#start?.sequence ?? 0n;
+  get #newestSequence(): bigint {
+    return this.events.last?.sequence ?? this.#firstFinal?.sequence ?? 0n;
   }
 
   /** Checks the node's chain in every step, because the node behind a URL can change unnoticed. */
@@ -206,40 +205,41 @@ export class LockFollower {
     const before = this.#final?.sequence ?? 0n;
     if (sequence < before)
       throw new MezoError("invalid", `The Ethereum node counts ${sequence} final locks, after it counted ${before}.`);
-    const held = await readTokenBalance(node, identity, block, signal);
+    const tbtcBalance = await readTokenBalance(node, identity, block, signal);
     await this.#identify(signal);
-    this.#final = { block, sequence, held };
-    this.#start ??= this.#final;
+    this.#final = { block, sequence, tbtcBalance };
+    this.#firstFinal ??= this.#final;
   }
 
   async #readNewer(signal: AbortSignal): Promise<void> {
     for (let requests = 0; requests < MAX_REQUESTS; requests++) {
-      if (!this.#final || this.#final.sequence <= this.#newest) return;
+      if (!this.#final || this.#final.sequence <= this.#newestSequence) return;
       const { sequence, block } = this.#final;
-      this.#newer ??= { search: this.#search(sequence, this.events.last?.block ?? 0, block), found: [] };
-      const { search, found } = this.#newer;
-      for (const event of await this.#next(search, this.#newest + 1n, signal)) found.push(event);
-      if (search.nextSequence > this.#newest) continue;
-      this.#newer = undefined;
+      this.#newerSearch ??= { search: this.#createSearch(sequence, this.events.last?.block ?? 0, block), found: [] };
+      const { search, found } = this.#newerSearch;
+      for (const event of await this.#nextVerifiedLocks(search, this.#newestSequence + 1n, signal)) found.push(event);
+      if (search.nextSequence > this.#newestSequence) continue;
+      this.#newerSearch = undefined;
       const events = this.events.add(found);
-      this.#options.logger.info("locked in the bridge", { events, last: String(this.#newest), block });
+      this.#options.logger.info("locked in the bridge", { events, last: String(this.#newestSequence), block });
     }
   }
 
   async #readOlder(signal: AbortSignal): Promise<void> {
-    const needed = this.#needed;
-    this.#needed = undefined;
+    const needed = this.#neededByValidator;
+    this.#neededByValidator = undefined;
     for (let requests = 0; requests < MAX_REQUESTS; requests++) {
-      if (this.#lookedUp !== undefined && this.#lookedUp >= this.#oldest) this.#lookedUp = undefined;
-      const isAsked = (needed !== undefined && needed < this.#oldest) || this.#lookedUp !== undefined;
-      if (!this.#start || this.#oldest === 1n || !(isAsked || this.#isLookingBack(this.#start))) {
+      if (this.#requestedByUser !== undefined && this.#requestedByUser >= this.#oldestSequence)
+        this.#requestedByUser = undefined;
+      const isAsked = (needed !== undefined && needed < this.#oldestSequence) || this.#requestedByUser !== undefined;
+      if (!this.#firstFinal || this.#oldestSequence === 1n || !(isAsked || this.#isLookingBack(this.#firstFinal))) {
         this.#olderFailure = undefined;
         return;
       }
-      const top = this.events.first?.block ?? this.#start.block;
-      if (this.#older?.nextSequence !== this.#oldest - 1n)
-        this.#older = this.#search(this.#oldest - 1n, 0, top, this.#olderRanges);
-      const found = await this.#next(this.#older, 1n, signal);
+      const highestBlock = this.events.first?.block ?? this.#firstFinal.block;
+      if (this.#olderSearch?.nextSequence !== this.#oldestSequence - 1n)
+        this.#olderSearch = this.#createSearch(this.#oldestSequence - 1n, 0, highestBlock, this.#olderRanges);
+      const found = await this.#nextVerifiedLocks(this.#olderSearch, 1n, signal);
       if (found.length === 0) continue;
       this.events.addOlder(found);
       this.#olderFailure = undefined;
@@ -248,20 +248,24 @@ export class LockFollower {
 
   /** Whether the initial scan of the last 30 days is still running. It also ends once old locks were evicted. */
   #isLookingBack(start: FinalState): boolean {
-    const { nextSequence, cursor } = this.#older ?? { nextSequence: start.sequence, cursor: start.block };
+    const { nextSequence, cursor } = this.#olderSearch ?? { nextSequence: start.sequence, cursor: start.block };
     const isWorking = this.#lookBackFailures < MAX_LOOK_BACK_FAILURES;
-    return isWorking && nextSequence === this.#oldest - 1n && cursor >= start.block - LOOK_BACK;
+    return isWorking && nextSequence === this.#oldestSequence - 1n && cursor >= start.block - LOOK_BACK_BLOCKS;
   }
 
   /** Logs don't say which chain they are from. So they count only if the node is still the right one afterwards. */
-  async #next(search: LockSearch, lowest: bigint, signal: AbortSignal): Promise<readonly LockedEvent[]> {
-    const found = await search.next(lowest, signal);
+  async #nextVerifiedLocks(
+    search: LockSearch,
+    lowestSequence: bigint,
+    signal: AbortSignal,
+  ): Promise<readonly LockedEvent[]> {
+    const found = await search.next(lowestSequence, signal);
     try {
       if (found.length > 0) await this.#identify(signal);
       return found;
     } catch (error) {
-      if (search === this.#older) this.#older = undefined;
-      else this.#newer = undefined;
+      if (search === this.#olderSearch) this.#olderSearch = undefined;
+      else this.#newerSearch = undefined;
       throw error;
     }
   }
@@ -271,14 +275,14 @@ export class LockFollower {
     const head = await readHead(node, "latest", signal);
     if (!head || !this.#final) return;
     const { sequence, block } = this.#final;
-    const search = this.#search(await readSequence(node, bridge, head.number, signal), block + 1, head.number);
+    const search = this.#createSearch(await readSequence(node, bridge, head.number, signal), block + 1, head.number);
     let found: readonly LockedEvent[] = [];
     for (let requests = 0; requests < MAX_REQUESTS && search.nextSequence > sequence; requests++)
       found = found.concat(await search.next(sequence + 1n, signal));
     this.#confirming = found.toReversed();
   }
 
-  #search(sequence: bigint, floor: number, top: number, ranges = this.#ranges): LockSearch {
-    return new LockSearch({ ranges, bridge: this.#options.bridge, sequence, floor, top });
+  #createSearch(sequence: bigint, lowestBlock: number, highestBlock: number, ranges = this.#ranges): LockSearch {
+    return new LockSearch({ ranges, bridge: this.#options.bridge, sequence, lowestBlock, highestBlock });
   }
 }

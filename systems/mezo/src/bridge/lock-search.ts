@@ -17,21 +17,22 @@ export interface SearchOptions {
   /** The number of the newest lock to find. */
   readonly sequence: bigint;
   /** The range of blocks to search, inclusive. */
-  readonly floor: number;
-  readonly top: number;
+  readonly lowestBlock: number;
+  readonly highestBlock: number;
 }
 
 export class LockSearch {
   readonly #options: SearchOptions;
   #nextSequence: bigint;
-  #top: number;
+  /** Where a pass that has missed `nextSequence` starts again: the block of the last lock found. */
+  #restartBlock: number;
   #cursor: number;
-  #depth = FIRST_DEPTH;
+  #maxDepth = FIRST_DEPTH;
 
   constructor(options: SearchOptions) {
     this.#options = options;
     this.#nextSequence = options.sequence;
-    this.#top = this.#cursor = options.top;
+    this.#restartBlock = this.#cursor = options.highestBlock;
   }
 
   /** The sequence number of the newest lock that was not found yet. */
@@ -45,34 +46,34 @@ export class LockSearch {
   }
 
   /**
-   * Makes one request. Resolves with the next locks, newest first, without a gap and not below sequence number
-   * `lowest`. Rejects with MezoError `invalid` if the node has omitted `nextSequence`; the next call looks for it
-   * again.
+   * Makes one request. Resolves with the next locks, newest first, without a gap and not below
+   * `lowestSequence`. Rejects with MezoError `invalid` if the node has omitted `nextSequence`; the next call looks
+   * for it again.
    */
-  async next(lowest: bigint, signal: AbortSignal): Promise<readonly LockedEvent[]> {
-    const { ranges, bridge, floor } = this.#options;
+  async next(lowestSequence: bigint, signal: AbortSignal): Promise<readonly LockedEvent[]> {
+    const { ranges, bridge, lowestBlock } = this.#options;
     const to = this.#cursor;
-    const { from, answer } = await ranges.back(Math.min(floor, to), to, signal);
-    const older = lockedEvents(answer, bridge, from, to).filter(({ sequence }) => sequence <= this.#nextSequence);
-    const byNumber = new Map(older.map((event) => [event.sequence, event]));
+    const { from, answer } = await ranges.readBackwards(Math.min(lowestBlock, to), to, signal);
+    const remaining = lockedEvents(answer, bridge, from, to).filter(({ sequence }) => sequence <= this.#nextSequence);
+    const bySequence = new Map(remaining.map((event) => [event.sequence, event]));
     const found: LockedEvent[] = [];
     for (
-      let event = byNumber.get(this.#nextSequence);
-      event && event.sequence >= lowest;
-      event = byNumber.get(this.#nextSequence)
+      let event = bySequence.get(this.#nextSequence);
+      event && event.sequence >= lowestSequence;
+      event = bySequence.get(this.#nextSequence)
     ) {
       found.push(event);
       this.#nextSequence--;
-      this.#top = event.block;
-      this.#depth = FIRST_DEPTH;
+      this.#restartBlock = event.block;
+      this.#maxDepth = FIRST_DEPTH;
     }
-    const isPassed = from <= floor || older.length > found.length;
-    const isTooDeep = this.#top - from >= this.#depth && found.length === 0;
-    if (isTooDeep) this.#depth *= 4;
-    this.#cursor = isPassed || isTooDeep ? this.#top : from - 1;
-    if (!isPassed || found.length > 0) return found;
+    const hasPassedNextLock = from <= lowestBlock || remaining.length > found.length;
+    const isTooDeep = this.#restartBlock - from >= this.#maxDepth && found.length === 0;
+    if (isTooDeep) this.#maxDepth *= 4;
+    this.#cursor = hasPassedNextLock || isTooDeep ? this.#restartBlock : from - 1;
+    if (!hasPassedNextLock || found.length > 0) return found;
     // Some providers silently truncate a long answer.
-    if (older.length > 0) ranges.shrink(to + 1 - from);
+    if (remaining.length > 0) ranges.shrink(to + 1 - from);
     throw new MezoError(
       "invalid",
       `The Ethereum node left out lock ${this.#nextSequence}, which the contract has counted. It lags behind, or has deleted old logs. If this lasts, use another node.`,

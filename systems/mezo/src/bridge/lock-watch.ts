@@ -16,7 +16,7 @@ export interface LockWatchOptions {
   /** Default: any Ethereum is accepted. */
   readonly identityPin?: Pick<IdentityPin, "load" | "check">;
   /** Returns the sequence number of the last lock that the chain has minted. */
-  readonly tip: () => bigint;
+  readonly lastMinted: () => bigint;
   readonly logger: BftLogger;
   readonly pollMs?: number;
   /** Called after each answer that contains locks. */
@@ -31,7 +31,7 @@ const POLL_MS = 1000;
 
 export class LockWatch {
   readonly #options: LockWatchOptions;
-  #known: readonly Lock[] = [];
+  #prefetched: readonly Lock[] = [];
   #report: DepositReport | undefined;
   #failure: string | undefined = "the sidecar has not answered yet";
 
@@ -54,16 +54,16 @@ export class LockWatch {
     await this.#checkedReport(0);
   }
 
-  /** Returns the known locks after number `tip`, at most as many as a vote may contain. */
-  after(tip: bigint): readonly Lock[] {
-    const first = this.#known.findIndex(({ sequence }) => sequence === tip + 1n);
-    return first < 0 ? [] : this.#known.slice(first, first + MAX_LOCKS);
+  /** Returns the known locks after number `lastMinted`, at most as many as a vote may contain. */
+  after(lastMinted: bigint): readonly Lock[] {
+    const first = this.#prefetched.findIndex(({ sequence }) => sequence === lastMinted + 1n);
+    return first < 0 ? [] : this.#prefetched.slice(first, first + MAX_LOCKS);
   }
 
   /** The number of locks that are known but not minted yet. At most 100, because no more are requested. */
   get pending(): number {
-    const tip = this.#options.tip();
-    return this.#known.filter(({ sequence }) => sequence > tip).length;
+    const lastMinted = this.#options.lastMinted();
+    return this.#prefetched.filter(({ sequence }) => sequence > lastMinted).length;
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -76,13 +76,15 @@ export class LockWatch {
 
   /** Asks the sidecar once. If no answer comes, the known locks stay. */
   async ask(): Promise<void> {
-    const { sidecar, tip, logger, onLocks } = this.#options;
+    const { sidecar, lastMinted, logger, onLocks } = this.#options;
     const before = this.#failure;
     try {
       this.#report = await this.#checkedReport(PREFETCHED_LOCKS);
-      this.#known = this.#report ? locksIn(this.#report) : await sidecar.locksFrom(tip() + 1n, PREFETCHED_LOCKS);
+      this.#prefetched = this.#report
+        ? locksIn(this.#report)
+        : await sidecar.locksFrom(lastMinted() + 1n, PREFETCHED_LOCKS);
       this.#failure = undefined;
-      if (this.#known.length > 0) onLocks?.();
+      if (this.#prefetched.length > 0) onLocks?.();
       if (before !== undefined) logger.info({}, "the Ethereum sidecar answers");
     } catch (error) {
       this.#failure = messageOf(error);
@@ -102,9 +104,9 @@ export class LockWatch {
   async #checkedReport(limit: number): Promise<DepositReport | undefined> {
     const { sidecar, identityPin } = this.#options;
     await identityPin?.load();
-    const tip = this.#options.tip();
-    const report = await sidecar.report?.(tip + 1n, limit);
-    if (report) await identityPin?.check(report.identity, BigInt(report.sequence), tip);
+    const lastMinted = this.#options.lastMinted();
+    const report = await sidecar.report?.(lastMinted + 1n, limit);
+    if (report) await identityPin?.check(report.identity, BigInt(report.sequence), lastMinted);
     return report;
   }
 }

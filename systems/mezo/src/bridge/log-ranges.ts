@@ -23,8 +23,8 @@ export class LogRanges {
   readonly #node: EthereumNode;
   readonly #filter: LogFilter;
   readonly #batchSize: number;
-  #blocks = MAX_BLOCKS;
-  #answers = 0;
+  #rangeSize = MAX_BLOCKS;
+  #successes = 0;
   #rateLimits = 0;
 
   /** `batchSize` is the number of blocks to try after a larger range was refused. */
@@ -35,16 +35,21 @@ export class LogRanges {
   }
 
   /**
-   * Reads from block `to` back towards block `floor`, as far as one request goes. Resolves with the first block that it
+   * Reads from block `to` back towards `lowestBlock`, as far as one request goes. Resolves with the first block that it
    * covers, and the unchecked answer. Rejects if the node does not answer, or refuses even a single block.
    */
-  async back(floor: number, to: number, signal: AbortSignal): Promise<{ from: number; answer: unknown }> {
+  async readBackwards(
+    lowestBlock: number,
+    to: number,
+    signal: AbortSignal,
+  ): Promise<{ from: number; answer: unknown }> {
     for (;;) {
-      const from = Math.max(floor, to + 1 - this.#blocks);
+      const from = Math.max(lowestBlock, to + 1 - this.#rangeSize);
       try {
         const range = { fromBlock: toQuantity(from), toBlock: toQuantity(to) };
         const answer = await this.#node.request("eth_getLogs", [{ ...this.#filter, ...range }], signal);
-        if (++this.#answers % ANSWERS_BEFORE_GROWING === 0) this.#blocks = Math.min(this.#blocks * 2, MAX_BLOCKS);
+        if (++this.#successes % ANSWERS_BEFORE_GROWING === 0)
+          this.#rangeSize = Math.min(this.#rangeSize * 2, MAX_BLOCKS);
         this.#rateLimits = 0;
         return { from, answer };
       } catch (error) {
@@ -57,7 +62,7 @@ export class LogRanges {
 
   /** Halves the range after a request for this many blocks has failed, or its answer was truncated. */
   shrink(blocks: number): void {
-    this.#blocks = Math.min(this.#batchSize, Math.ceil(blocks / 2));
-    this.#answers = 0;
+    this.#rangeSize = Math.min(this.#batchSize, Math.ceil(blocks / 2));
+    this.#successes = 0;
   }
 }

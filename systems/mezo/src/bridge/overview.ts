@@ -8,10 +8,10 @@ import { Shortfall } from "./shortfall.ts";
 /** The bridge on the validators' chain, in its newest block. */
 export interface BridgeChainState {
   /** The sequence number of the last minted deposit. */
-  readonly tip: bigint;
+  readonly lastMinted: bigint;
   readonly minted: bigint;
   readonly withdrawn: bigint;
-  readonly isInPaused: boolean;
+  readonly areDepositsPaused: boolean;
   /** The number of validators with the bridge privilege, and without it. */
   readonly privileged: number;
   readonly others: number;
@@ -40,7 +40,7 @@ export class BridgeOverview {
   readonly #options: OverviewOptions;
   readonly #shortfall = new Shortfall();
   /** When this node first saw the next pending deposit. Used if the Ethereum node reports no block times. */
-  #seen: { readonly id: string; readonly time: number } | undefined;
+  #firstSeen: { readonly id: string; readonly time: number } | undefined;
 
   constructor(options: OverviewOptions) {
     this.#options = options;
@@ -49,31 +49,33 @@ export class BridgeOverview {
   /** Call this after each poll of the sidecar. */
   update(): void {
     const { chain, locks, withdrawals, isBehind, now = Date.now } = this.#options;
-    const { tip, minted, withdrawn } = chain();
-    const pending = this.#pending(tip);
+    const { lastMinted, minted, withdrawn } = chain();
+    const pending = this.#pending(lastMinted);
     const [next] = pending;
-    if (next?.id !== this.#seen?.id) this.#seen = next && { id: next.id, time: Math.floor(now() / 1000) };
+    if (next?.id !== this.#firstSeen?.id) this.#firstSeen = next && { id: next.id, time: Math.floor(now() / 1000) };
     const { report, failure } = locks;
     if (!report || failure !== undefined || report.problem !== undefined || isBehind?.()) this.#shortfall.reset();
-    else if (tip <= BigInt(report.sequence)) {
+    else if (lastMinted <= BigInt(report.sequence)) {
       const bridged = pending.reduce((sum, { amount }) => sum + BigInt(amount), minted - withdrawn);
-      const isComplete = withdrawals.isChecked && tip + BigInt(pending.length) === BigInt(report.sequence);
+      const isComplete = withdrawals.isChecked && lastMinted + BigInt(pending.length) === BigInt(report.sequence);
       this.#shortfall.observe({ held: BigInt(report.held), bridged, owed: withdrawals.owed, isComplete }, now());
     }
   }
 
   health(): BridgeHealth {
     const { chain, locks, withdrawals } = this.#options;
-    const facts = chain();
+    const chainState = chain();
     const { report, failure } = locks;
-    const [next] = this.#pending(facts.tip);
-    const deposit = next && this.transferOf({ ...next, time: next.time ?? this.#seen?.time });
+    const [next] = this.#pending(chainState.lastMinted);
+    const deposit = next && this.transferOf({ ...next, time: next.time ?? this.#firstSeen?.time });
     const [oldest] = [deposit ?? [], withdrawals.oldest ?? []].flat().sort((a, b) => timeOf(a) - timeOf(b));
-    const deposits = report ? Math.max(0, Number(BigInt(report.sequence) - facts.tip) + report.confirming) : 0;
+    const deposits = report
+      ? Math.max(0, Number(BigInt(report.sequence) - chainState.lastMinted) + report.confirming)
+      : 0;
     const shortfall = this.#shortfall.amount;
     const problems = [
       failure ?? (report ? report.problem : NO_REPORTS),
-      next && depositProblem(facts),
+      next && depositProblem(chainState),
       ...withdrawals.problems,
     ];
     return {
@@ -85,26 +87,26 @@ export class BridgeOverview {
   }
 
   transferOf(deposit: Deposit): Transfer {
-    const facts = this.#options.chain();
-    return transferOf(deposit, facts.tip, depositWaitsFor(facts));
+    const chainState = this.#options.chain();
+    return transferOf(deposit, chainState.lastMinted, depositWaitsFor(chainState));
   }
 
-  #pending(tip: bigint): readonly Deposit[] {
-    return this.#options.locks.report?.deposits.filter(({ id }) => BigInt(id) > tip) ?? [];
+  #pending(lastMinted: bigint): readonly Deposit[] {
+    return this.#options.locks.report?.deposits.filter(({ id }) => BigInt(id) > lastMinted) ?? [];
   }
 }
 
 const timeOf = ({ since }: Transfer): number => (since ? Date.parse(since) : Number.MAX_SAFE_INTEGER);
 const quorumOf = (count: number): string => `${thresholdOf(count)} of the ${count}`;
 
-function depositWaitsFor({ isInPaused, privileged, others }: BridgeChainState): string {
-  if (isInPaused) return "the pool's owner to end the lockdown";
+function depositWaitsFor({ areDepositsPaused, privileged, others }: BridgeChainState): string {
+  if (areDepositsPaused) return "the pool's owner to end the lockdown";
   if (privileged === 0) return "a validator with the bridge privilege";
   if (others === 0) return `the votes of ${quorumOf(privileged)} validators`;
   return `the votes of ${quorumOf(privileged)} validators with the bridge privilege, and of ${quorumOf(others)} without it`;
 }
 
-function depositProblem({ isInPaused, privileged }: BridgeChainState): string | undefined {
-  if (isInPaused) return "Deposits are paused. The pool's owner ends that with setBridgeLockdown.";
+function depositProblem({ areDepositsPaused, privileged }: BridgeChainState): string | undefined {
+  if (areDepositsPaused) return "Deposits are paused. The pool's owner ends that with setBridgeLockdown.";
   return privileged === 0 ? "No validator may confirm deposits. Run: mezod poa add-bridge OPERATOR" : undefined;
 }

@@ -20,8 +20,7 @@ export const PAID_TO_SOMEBODY = 1n;
 
 export interface ContractState {
   readonly payoutContract: PayoutContract;
-  /** The contract's tBTC balance. */
-  readonly held: bigint;
+  readonly tbtcBalance: bigint;
   readonly signers: Signers;
   /** For each requested sequence number: one of the constants above, or the hash of the paid recipient and amount. */
   readonly payouts: readonly bigint[];
@@ -55,16 +54,23 @@ export interface TransactionTerms extends Fees {
 export interface PayoutChain {
   /** Undefined if there is no such block yet. */
   block(tag: "latest" | "finalized"): Promise<Block | undefined>;
-  /** Takes at most `PAGE_SIZE` sequence numbers. `accounts` are candidate signers. Undefined before the deployment. */
-  read(block: number, numbers: readonly bigint[], accounts: readonly string[]): Promise<ContractState | undefined>;
-  /** Returns fingerprints by number, from block `to` back towards `floor`, as far as one request goes. */
-  logs(floor: number, to: number): Promise<{ readonly from: number; readonly payouts: ReadonlyMap<bigint, bigint> }>;
+  /** Takes at most `PAGE_SIZE` sequence numbers. Undefined before the deployment. */
+  readContractState(
+    block: number,
+    sequenceNumbers: readonly bigint[],
+    candidateSigners: readonly string[],
+  ): Promise<ContractState | undefined>;
+  /** Returns fingerprints by sequence number, from `to` back towards `lowestBlock`, as far as one request goes. */
+  logs(
+    lowestBlock: number,
+    to: number,
+  ): Promise<{ readonly from: number; readonly payouts: ReadonlyMap<bigint, bigint> }>;
   /** Simulates the payouts in order, and returns for each whether it would succeed. */
   dryRun(block: number, payouts: readonly Signed<Withdrawal>[]): Promise<readonly boolean[]>;
   /** Undefined if the sidecar has no account for fees. */
   account(block: number): Promise<FeeAccount | undefined>;
-  tip(): Promise<bigint>;
-  gas(job: PayoutJob): Promise<bigint>;
+  suggestedPriorityFee(): Promise<bigint>;
+  estimateGas(job: PayoutJob): Promise<bigint>;
   /** Resolves with the actual nonce, which differs from the given one only if others share the account. */
   send(job: PayoutJob, terms: TransactionTerms): Promise<{ readonly nonce: number; readonly hash: string }>;
 }

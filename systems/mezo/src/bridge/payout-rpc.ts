@@ -1,4 +1,10 @@
-/** Reads the bridge's payouts and sends its transactions over Ethereum's JSON-RPC. */
+/**
+ * Reads the bridge's payouts and sends its transactions over Ethereum's JSON-RPC.
+ *
+ * Reads and batches run as the constructors of helper contracts (contracts/BridgeReader.sol and PayoutBatch.sol): a
+ * call or transaction without `to` carries the helper's bytecode and arguments. So one request reads or pays many
+ * withdrawals, and no helper has to be deployed first.
+ */
 import { type Address, concat, fromHex, signTransaction, toHex, toQuantity } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
@@ -32,7 +38,16 @@ export interface PayoutRpcOptions {
 }
 
 /** What contracts/BridgeReader.sol returns. */
-const STATE = [uint256, address, uint256, uint256, uint256, uint256, array(address), array(uint256)] as const;
+const READER_RESULT_TYPES = [
+  uint256,
+  address,
+  uint256,
+  uint256,
+  uint256,
+  uint256,
+  array(address),
+  array(uint256),
+] as const;
 
 function integerOf(value: unknown): bigint {
   if (typeof value === "string" && /^0x[0-9a-f]{1,64}$/i.test(value)) return BigInt(value);
@@ -45,16 +60,16 @@ interface Log {
 }
 
 /** Some providers silently truncate a long answer. One with this many logs may be truncated. */
-const MIN_CUT_LOGS = 1_000;
+const TRUNCATION_THRESHOLD = 1_000;
 
 export class PayoutRpc implements PayoutChain {
   readonly #options: PayoutRpcOptions;
   readonly #contract: ReturnType<typeof bitcoinBridge>;
-  readonly #logs: LogRanges;
-  /** Both are known after the first `read`. */
+  readonly #logRanges: LogRanges;
+  /** Both are known after the first `readContractState`. */
   #chainId = 0n;
   #token: Address = new Uint8Array(20);
-  #from: string | undefined;
+  #feeAddress: string | undefined;
   /** The nonce of the last transaction that was sent from an account of the node. */
   #lastNonce = -1;
 
@@ -62,8 +77,8 @@ export class PayoutRpc implements PayoutChain {
     const { node, bridge, batchSize = 1000 } = options;
     this.#options = options;
     this.#contract = bitcoinBridge(bridge);
-    this.#logs = new LogRanges(node, { address: bridge, topics: [ASSETS_UNLOCK_CONFIRMED] }, batchSize);
-    this.#from = options.account && toHex(options.account.address);
+    this.#logRanges = new LogRanges(node, { address: bridge, topics: [ASSETS_UNLOCK_CONFIRMED] }, batchSize);
+    this.#feeAddress = options.account && toHex(options.account.address);
   }
 
   async block(tag: "latest" | "finalized"): Promise<Block | undefined> {
@@ -71,65 +86,78 @@ export class PayoutRpc implements PayoutChain {
     return block ? { number: quantityOf(block.number), baseFee: integerOf(block.baseFeePerGas) } : undefined;
   }
 
-  async read(block: number, numbers: readonly bigint[], accounts: readonly string[]) {
+  async readContractState(block: number, sequenceNumbers: readonly bigint[], candidateSigners: readonly string[]) {
     const bridge = this.#contract.address;
-    const candidates = accounts.map((account) => fromHex(account));
-    const values = encodeValues([address, array(uint256), array(address)], [bridge, numbers, candidates]);
-    const answer = await this.#call(BridgeReader.bytecode + toHex(values).slice(2), block);
+    const candidates = candidateSigners.map((account) => fromHex(account));
+    const values = encodeValues([address, array(uint256), array(address)], [bridge, sequenceNumbers, candidates]);
+    const answer = await this.#runConstructor(BridgeReader.bytecode + toHex(values).slice(2), block);
     if (answer.length === 0) return undefined;
-    const [chainId, token, mezoChainId, held, threshold, asOf, found, payouts] = decodeValues(STATE, answer);
+    const [chainId, token, mezoChainId, tbtcBalance, threshold, lastHandoverTime, signerAddresses, payouts] =
+      decodeValues(READER_RESULT_TYPES, answer);
     [this.#chainId, this.#token] = [chainId, token];
-    const signers = found.filter((account) => account.some(Boolean)).map((account) => toHex(account));
+    // The reader returns the zero address in place of a candidate that is not a signer.
+    const signers = signerAddresses.filter((account) => account.some(Boolean)).map((account) => toHex(account));
     return {
       payoutContract: { chainId, token, bridge, mezoChainId: mezoChainId || undefined },
-      held,
-      signers: { accounts: signers.sort(), threshold: Number(threshold), asOf },
+      tbtcBalance,
+      signers: { accounts: signers.sort(), threshold: Number(threshold), asOf: lastHandoverTime },
       payouts,
     } satisfies ContractState;
   }
 
-  async logs(floor: number, to: number): ReturnType<PayoutChain["logs"]> {
-    const { from, answer } = await this.#logs.back(floor, to, this.#options.signal);
+  async logs(lowestBlock: number, to: number): ReturnType<PayoutChain["logs"]> {
+    const { from, answer } = await this.#logRanges.readBackwards(lowestBlock, to, this.#options.signal);
     if (!Array.isArray(answer)) throw new MezoError("invalid", "The Ethereum node did not answer with logs.");
-    if (answer.length >= MIN_CUT_LOGS && from < to) {
-      this.#logs.shrink(to + 1 - from);
-      return this.logs(floor, to);
+    if (answer.length >= TRUNCATION_THRESHOLD && from < to) {
+      this.#logRanges.shrink(to + 1 - from);
+      return this.logs(lowestBlock, to);
     }
-    const payouts = answer.map(({ topics: [, number, recipientHash = ""], data }: Log) => {
+    const payouts = answer.map(({ topics: [, sequence, recipientHash = ""], data }: Log) => {
       const amount = integerOf(data.slice(0, 66));
-      return [integerOf(number), fingerprintOf(fromHex(recipientHash, 32), amount)] as const;
+      return [integerOf(sequence), fingerprintOf(fromHex(recipientHash, 32), amount)] as const;
     });
     return { from, payouts: new Map(payouts) };
   }
 
   async dryRun(block: number, payouts: readonly Signed<Withdrawal>[]): Promise<readonly boolean[]> {
-    return decodeValues([array(bool)] as const, await this.#call(this.#batch(payouts, true), block))[0];
+    return decodeValues(
+      [array(bool)] as const,
+      await this.#runConstructor(this.#batchInitCode(payouts, true), block),
+    )[0];
   }
 
   async account(block: number): Promise<FeeAccount | undefined> {
-    this.#from ??= await this.#nodeAccount();
-    if (this.#from === undefined) return undefined;
+    this.#feeAddress ??= await this.#nodeAccount();
+    if (this.#feeAddress === undefined) return undefined;
     const [count, balance] = await Promise.all([
-      this.#request("eth_getTransactionCount", this.#from, toQuantity(block)),
-      this.#request("eth_getBalance", this.#from, toQuantity(block)),
+      this.#request("eth_getTransactionCount", this.#feeAddress, toQuantity(block)),
+      this.#request("eth_getBalance", this.#feeAddress, toQuantity(block)),
     ]);
-    return { address: this.#from, nonce: Math.max(quantityOf(count), this.#lastNonce), balance: integerOf(balance) };
+    return {
+      address: this.#feeAddress,
+      nonce: Math.max(quantityOf(count), this.#lastNonce),
+      balance: integerOf(balance),
+    };
   }
 
-  async tip(): Promise<bigint> {
+  async suggestedPriorityFee(): Promise<bigint> {
     return integerOf(await this.#request("eth_maxPriorityFeePerGas"));
   }
 
-  async gas(job: PayoutJob): Promise<bigint> {
+  async estimateGas(job: PayoutJob): Promise<bigint> {
     // Not on the pending state: that has the transaction which this one is to replace.
-    const estimate = await this.#request("eth_estimateGas", { from: this.#from, ...this.#callOf(job) }, "latest");
+    const estimate = await this.#request(
+      "eth_estimateGas",
+      { from: this.#feeAddress, ...this.#transactionFor(job) },
+      "latest",
+    );
     return (integerOf(estimate) * 12n) / 10n;
   }
 
   async send(job: PayoutJob, terms: TransactionTerms) {
     const { account } = this.#options;
     if (!account) return this.#sendByNode(job, terms);
-    const { to, data } = this.#callOf(job);
+    const { to, data } = this.#transactionFor(job);
     const fields = {
       type: 2,
       chainId: this.#chainId,
@@ -150,12 +178,12 @@ export class PayoutRpc implements PayoutChain {
   /** Others use the node's account too, and their transactions must not be replaced. So the node chooses new nonces. */
   async #sendByNode(job: PayoutJob, { nonce, gas, maxFee, tip }: TransactionTerms) {
     const fees = { gas: toQuantity(gas), maxFeePerGas: toQuantity(maxFee), maxPriorityFeePerGas: toQuantity(tip) };
-    const own = nonce === this.#lastNonce && { nonce: toQuantity(nonce) };
+    const replacedNonce = nonce === this.#lastNonce && { nonce: toQuantity(nonce) };
     const hash = await this.#request("eth_sendTransaction", {
-      from: this.#from,
-      ...this.#callOf(job),
+      from: this.#feeAddress,
+      ...this.#transactionFor(job),
       ...fees,
-      ...own,
+      ...replacedNonce,
     });
     const sent = (await this.#request("eth_getTransactionByHash", hash)) as { readonly nonce?: unknown } | null;
     this.#lastNonce = quantityOf(sent?.nonce);
@@ -169,7 +197,7 @@ export class PayoutRpc implements PayoutChain {
     return Array.isArray(accounts) && typeof accounts[0] === "string" ? accounts[0] : undefined;
   }
 
-  #callOf(job: PayoutJob): { readonly to?: string; readonly data: string } {
+  #transactionFor(job: PayoutJob): { readonly to?: string; readonly data: string } {
     const to = this.#options.bridge;
     if ("handover" in job) {
       const { accounts, asOf, signatures } = job.handover;
@@ -177,25 +205,28 @@ export class PayoutRpc implements PayoutChain {
       return { to, data: inputOf(this.#contract, "handOver", values) };
     }
     const [first, second] = job.payouts;
-    return first && !second ? { to, data: this.#payout(first) } : { data: this.#batch(job.payouts, false) };
+    return first && !second
+      ? { to, data: this.#payoutCalldata(first) }
+      : { data: this.#batchInitCode(job.payouts, false) };
   }
 
-  #payout(payout: Signed<Withdrawal>): string {
+  #payoutCalldata(payout: Signed<Withdrawal>): string {
     const values = [entryOf(payout, this.#token), concat(...payout.signatures)];
     return inputOf(this.#contract, "attestBridgeOutWithSignatures", values);
   }
 
-  #batch(payouts: readonly Signed<Withdrawal>[], isDryRun: boolean): string {
-    const numbers = payouts.map(({ sequence }) => sequence);
-    const calls = payouts.map((payout) => fromHex(this.#payout(payout)));
+  #batchInitCode(payouts: readonly Signed<Withdrawal>[], isDryRun: boolean): string {
+    const sequenceNumbers = payouts.map(({ sequence }) => sequence);
+    const calls = payouts.map((payout) => fromHex(this.#payoutCalldata(payout)));
     const types = [address, array(uint256), array(bytes), bool] as const;
     return (
-      PayoutBatch.bytecode + toHex(encodeValues(types, [this.#contract.address, numbers, calls, isDryRun])).slice(2)
+      PayoutBatch.bytecode +
+      toHex(encodeValues(types, [this.#contract.address, sequenceNumbers, calls, isDryRun])).slice(2)
     );
   }
 
   /** Runs a constructor without deploying anything, and returns its answer. */
-  async #call(data: string, block: number): Promise<Uint8Array> {
+  async #runConstructor(data: string, block: number): Promise<Uint8Array> {
     return fromHex(String(await this.#request("eth_call", { data }, toQuantity(block))));
   }
 

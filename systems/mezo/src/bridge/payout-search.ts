@@ -11,7 +11,7 @@ import type { PayoutChain } from "./payout-chain.ts";
 export interface PayoutQuery {
   readonly sequence: bigint;
   /** No earlier block has the payout. */
-  readonly floor: number;
+  readonly lowestBlock: number;
 }
 
 interface Search extends PayoutQuery {
@@ -26,7 +26,7 @@ interface Search extends PayoutQuery {
 const MAX_REQUESTS = 20;
 const MAX_ROUND_MS = 3_000;
 /** About 100 MB. */
-const MAX_FOUND = 1_000_000;
+const MAX_FINGERPRINTS = 1_000_000;
 const FIRST_PAUSE_MS = 10_000;
 const MAX_PAUSE_MS = 3_600_000;
 /** The delay after a request timed out. A timeout blocks its round for 30 s, so most rounds must skip the search. */
@@ -35,8 +35,8 @@ const RETRY_MS = 60_000;
 export class PayoutSearch {
   readonly #chain: Pick<PayoutChain, "logs">;
   readonly #now: () => number;
-  /** Payout hashes by sequence number, even if not requested yet: after a restart, validators ask page by page. */
-  readonly #found = new Map<bigint, bigint>();
+  /** By sequence number, even if not requested yet: after a restart, validators ask page by page. */
+  readonly #fingerprints = new Map<bigint, bigint>();
   #searches = new Map<bigint, Search>();
 
   constructor(chain: Pick<PayoutChain, "logs">, now: () => number) {
@@ -45,42 +45,44 @@ export class PayoutSearch {
   }
 
   fingerprintOf(sequence: bigint): bigint | undefined {
-    return this.#found.get(sequence);
+    return this.#fingerprints.get(sequence);
   }
 
   /**
-   * Runs the searches, within the limits above. All `queries` were paid by block `final`. Never rejects: no payout
+   * Runs the searches, within the limits above. All `queries` were paid by `finalBlock`. Never rejects: no payout
    * depends on it.
    */
-  async step(queries: readonly PayoutQuery[], final: number): Promise<void> {
-    if (this.#found.size > MAX_FOUND) this.#found.clear();
-    const searchOf = (one: PayoutQuery): Search =>
-      this.#searches.get(one.sequence) ?? { ...one, pauseMs: FIRST_PAUSE_MS, resumeAt: this.#now() };
-    this.#searches = new Map(queries.map((one) => [one.sequence, searchOf(one)]));
+  async step(queries: readonly PayoutQuery[], finalBlock: number): Promise<void> {
+    if (this.#fingerprints.size > MAX_FINGERPRINTS) this.#fingerprints.clear();
+    const searchOf = (query: PayoutQuery): Search =>
+      this.#searches.get(query.sequence) ?? { ...query, pauseMs: FIRST_PAUSE_MS, resumeAt: this.#now() };
+    this.#searches = new Map(queries.map((query) => [query.sequence, searchOf(query)]));
     const end = this.#now() + MAX_ROUND_MS;
     for (let request = 0; request < MAX_REQUESTS && this.#now() < end; request++) {
       const now = this.#now();
-      const due = [...this.#searches.values()].filter((one) => one.resumeAt <= now && !this.#found.has(one.sequence));
+      const due = [...this.#searches.values()].filter(
+        ({ resumeAt, sequence }) => resumeAt <= now && !this.#fingerprints.has(sequence),
+      );
       if (due.length === 0) return;
-      await this.#request(due, final);
+      await this.#request(due, finalBlock);
     }
   }
 
-  async #request(due: readonly Search[], final: number): Promise<void> {
-    const to = due.reduce((newest, { cursor = final }) => Math.max(newest, cursor), 0);
-    const next = due.filter(({ cursor = final }) => cursor === to);
-    const lowest = next.reduce((low, { floor }) => Math.min(low, floor), to);
+  async #request(due: readonly Search[], finalBlock: number): Promise<void> {
+    const to = due.reduce((newest, { cursor = finalBlock }) => Math.max(newest, cursor), 0);
+    const newestSearches = due.filter(({ cursor = finalBlock }) => cursor === to);
+    const lowestBlock = newestSearches.reduce((low, search) => Math.min(low, search.lowestBlock), to);
     try {
-      const { from, payouts } = await this.#chain.logs(lowest, to);
-      for (const [sequence, fingerprint] of payouts) this.#found.set(sequence, fingerprint);
+      const { from, payouts } = await this.#chain.logs(lowestBlock, to);
+      for (const [sequence, fingerprint] of payouts) this.#fingerprints.set(sequence, fingerprint);
       for (const search of due) {
-        if ((search.cursor ?? final) < from) continue;
-        if (from > search.floor) search.cursor = from - 1;
+        if ((search.cursor ?? finalBlock) < from) continue;
+        if (from > search.lowestBlock) search.cursor = from - 1;
         else this.#endPass(search);
       }
     } catch (error) {
       if (codeOf(error) === "unreachable") for (const search of due) search.resumeAt = this.#now() + RETRY_MS;
-      else for (const search of next) this.#endPass(search);
+      else for (const search of newestSearches) this.#endPass(search);
     }
   }
 

@@ -62,7 +62,7 @@ export class PayoutSender {
   async #send(job: PayoutJob, { number, baseFee }: Block, account: FeeAccount): Promise<string | undefined> {
     if (baseFee > this.#ceiling) return this.#tooExpensive(baseFee);
     if (account.balance === 0n) return lacksEther(account);
-    const [gas, tip] = await Promise.all([this.#chain.gas(job), this.#chain.tip()]);
+    const [gas, tip] = await Promise.all([this.#chain.estimateGas(job), this.#chain.suggestedPriorityFee()]);
     const ceiling = min(this.#ceiling, account.balance / gas);
     if (baseFee > ceiling) return lacksEther(account);
     const [old, market] = [this.#attempt, { baseFee, tip }];

@@ -76,7 +76,7 @@ export class Payouts {
     this.#scheme = options.scheme ?? ecdsa;
     this.#now = options.now ?? (() => performance.now());
     this.#sender = new PayoutSender(this.#chain, maxFee, logger);
-    this.#search = new PayoutSearch({ logs: (floor, to) => this.#logs(floor, to) }, this.#now);
+    this.#search = new PayoutSearch({ logs: (lowestBlock, to) => this.#verifiedLogs(lowestBlock, to) }, this.#now);
     this.#startedAt = this.#now();
   }
 
@@ -113,8 +113,8 @@ export class Payouts {
       return claim ? this.#statusOf(claim, signer) : UNKNOWN;
     });
     void this.#startRound();
-    const isExamined = validators.every((account) => this.#candidates.get(account) !== false);
-    const signers = isExamined ? { signers: state?.signers, finalSigners: this.#finalSigners } : {};
+    const areCandidatesChecked = validators.every((account) => this.#candidates.get(account) !== false);
+    const signers = areCandidatesChecked ? { signers: state?.signers, finalSigners: this.#finalSigners } : {};
     return { statuses, ...signers, ...this.#signerLiveness(), problems: this.problems };
   }
 
@@ -127,8 +127,8 @@ export class Payouts {
     await this.contract();
     const signer = this.#signerOf(withdrawal, signature);
     if (signer !== undefined) this.#addCandidates([signer]);
-    const isInDoubt = signer !== undefined && this.#candidates.get(signer) === false;
-    if (!isInDoubt && !this.#state?.signers.accounts.includes(signer ?? ""))
+    const isUnchecked = signer !== undefined && this.#candidates.get(signer) === false;
+    if (!isUnchecked && !this.#state?.signers.accounts.includes(signer ?? ""))
       throw new MezoError("invalid", `The bridge's contract knows no validator ${signer ?? "with this signature"}.`);
     const claim = this.#claimOf(withdrawal);
     if (claim) this.#addSignature(claim, signer, signature);
@@ -145,10 +145,10 @@ export class Payouts {
   }
 
   #claimOf(withdrawal: Withdrawal): PayoutClaim | undefined {
-    const name = `${withdrawal.sequence} ${toHex(withdrawal.recipient)} ${withdrawal.amount}`;
-    if (!this.#claims.has(name) && this.#claims.size < MAX_CLAIMS)
-      this.#claims.set(name, new PayoutClaim(withdrawal, this.#now()));
-    const claim = this.#claims.get(name);
+    const key = `${withdrawal.sequence} ${toHex(withdrawal.recipient)} ${withdrawal.amount}`;
+    if (!this.#claims.has(key) && this.#claims.size < MAX_CLAIMS)
+      this.#claims.set(key, new PayoutClaim(withdrawal, this.#now()));
+    const claim = this.#claims.get(key);
     if (claim) claim.askedAt = this.#now();
     return claim;
   }
@@ -190,8 +190,8 @@ export class Payouts {
     const { active, silent } = this.#signerLiveness();
     if (active.length >= signers.threshold) return undefined;
     for (const claim of this.#claims.values())
-      if (claim.isOpen && now - claim.firstAskedAt > SIGNING_MS && claim.countOf(signers) < signers.threshold)
-        return `Only ${claim.countOf(signers)} of the contract's signers sign withdrawals, and it needs ${signers.threshold}. Not heard from: ${silent.join(", ")}. ${advice}`;
+      if (claim.isOpen && now - claim.firstAskedAt > SIGNING_MS && claim.signatureCount(signers) < signers.threshold)
+        return `Only ${claim.signatureCount(signers)} of the contract's signers sign withdrawals, and it needs ${signers.threshold}. Not heard from: ${silent.join(", ")}. ${advice}`;
     return undefined;
   }
 
@@ -206,20 +206,20 @@ export class Payouts {
       if (problems.length > before)
         this.#options.logger.warn("withdrawals can't be paid", { reason: problems.join(" ") });
     };
-    this.#round = this.#step().then(
+    this.#round = this.#runRound().then(
       () => end(undefined),
       (error: unknown) => end(messageOf(error)),
     );
     return this.#round;
   }
 
-  async #step(): Promise<void> {
+  async #runRound(): Promise<void> {
     const [block, final] = await Promise.all([this.#chain.block("latest"), this.#chain.block("finalized")]);
     if (!block) throw new MezoError("invalid", "The Ethereum node has no block.");
-    for (const [name, { askedAt }] of this.#claims) if (this.#now() - askedAt > CLAIM_TTL_MS) this.#claims.delete(name);
+    for (const [key, { askedAt }] of this.#claims) if (this.#now() - askedAt > CLAIM_TTL_MS) this.#claims.delete(key);
     const claims = [...this.#claims.values()].filter(({ isSettled }) => !isSettled);
     const candidates = [...this.#candidates.keys()];
-    const state = await this.#read(block.number, claims, candidates, (claim, payout) => {
+    const state = await this.#readClaims(block.number, claims, candidates, (claim, payout) => {
       claim.latest = payout;
       if (payout === UNPAID && final) claim.unpaidAt = Math.min(final.number, block.number);
     });
@@ -235,7 +235,7 @@ export class Payouts {
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
 
-  async #read(
+  async #readClaims(
     block: number,
     claims: readonly PayoutClaim[],
     candidates: readonly string[],
@@ -243,8 +243,8 @@ export class Payouts {
   ): Promise<ContractState | undefined> {
     let state: ContractState | undefined;
     for (const page of pagesOf(claims)) {
-      const numbers = page.map(({ withdrawal }) => withdrawal.sequence);
-      state = await this.#chain.read(block, numbers, candidates);
+      const sequenceNumbers = page.map(({ withdrawal }) => withdrawal.sequence);
+      state = await this.#chain.readContractState(block, sequenceNumbers, candidates);
       if (state) this.#requireSameContract(state.payoutContract);
       for (const [index, claim] of page.entries()) onPayout(claim, state?.payouts[index] ?? UNPAID);
     }
@@ -253,10 +253,10 @@ export class Payouts {
 
   #requireSameContract({ chainId, mezoChainId, token }: PayoutContract): void {
     const known = this.#state?.payoutContract;
-    const isOwn = known
+    const isSameContract = known
       ? known.chainId === chainId && known.mezoChainId === mezoChainId && areEqual(known.token, token)
       : !this.#options.chainId || this.#options.chainId() === Number(chainId);
-    if (!isOwn)
+    if (!isSameContract)
       throw new MezoError(
         "config",
         `The Ethereum node shows a contract on chain ${chainId}, which is not known to be this bridge's. Nothing is paid there.`,
@@ -266,28 +266,31 @@ export class Payouts {
   /** Finds out which payouts are final, and whom they have paid. */
   async #checkFinality(final: number, claims: readonly PayoutClaim[], candidates: readonly string[]): Promise<void> {
     const mined = claims.filter(({ latest }) => latest !== UNPAID);
-    const state = await this.#read(final, mined, candidates, (claim, payout) => {
+    const state = await this.#readClaims(final, mined, candidates, (claim, payout) => {
       claim.final = payout;
     });
     [this.#finalBlock, this.#finalSigners] = [final, state?.signers];
-    const unnamed = [...this.#claims.values()].filter((claim) => claim.final === PAID_TO_SOMEBODY);
-    const queries = unnamed.map(({ withdrawal, unpaidAt }) => ({ sequence: withdrawal.sequence, floor: unpaidAt }));
+    const withUnknownRecipient = [...this.#claims.values()].filter((claim) => claim.final === PAID_TO_SOMEBODY);
+    const queries = withUnknownRecipient.map(({ withdrawal, unpaidAt }) => ({
+      sequence: withdrawal.sequence,
+      lowestBlock: unpaidAt,
+    }));
     await this.#search.step(queries, final);
-    for (const claim of unnamed) {
+    for (const claim of withUnknownRecipient) {
       claim.final = this.#search.fingerprintOf(claim.withdrawal.sequence) ?? claim.final;
       claim.isLogSearchStarted = true;
     }
   }
 
   /** Logs don't say which chain they are from, so check the contract's identity afterwards. */
-  async #logs(floor: number, to: number): ReturnType<PayoutChain["logs"]> {
-    const found = await this.#chain.logs(floor, to);
-    if (found.payouts.size > 0) await this.#read(this.#finalBlock, [], [], () => {});
-    return found;
+  async #verifiedLogs(lowestBlock: number, to: number): ReturnType<PayoutChain["logs"]> {
+    const logs = await this.#chain.logs(lowestBlock, to);
+    if (logs.payouts.size > 0) await this.#readClaims(this.#finalBlock, [], [], () => {});
+    return logs;
   }
 
   /** A change of signers (handover) goes first: those who sign it may be about to leave. */
-  async #nextJob(block: number, { signers, held }: ContractState): Promise<PayoutJob | undefined> {
+  async #nextJob(block: number, { signers, tbtcBalance }: ContractState): Promise<PayoutJob | undefined> {
     const handover = this.#handovers.ready(signers);
     if (handover) return { handover };
     for (let run = 0; run < MAX_DRY_RUNS; run++) {
@@ -295,7 +298,8 @@ export class Payouts {
       if (batch.length === 0) break;
       const payouts = batch.map((claim) => claim.signedBy(signers));
       const wouldPay = await this.#chain.dryRun(block, payouts);
-      for (const [index, claim] of batch.entries()) claim.refused = wouldPay[index] ? undefined : { block, held };
+      for (const [index, claim] of batch.entries())
+        claim.refused = wouldPay[index] ? undefined : { block, tbtcBalance };
       if (wouldPay.includes(true)) return { payouts: payouts.filter((_, index) => wouldPay[index]) };
     }
     return undefined;

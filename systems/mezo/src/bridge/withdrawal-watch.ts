@@ -57,7 +57,7 @@ export class WithdrawalWatch {
   /** Why the sidecar's contract is not this chain's. Cleared when the sidecar reports the right contract. */
   #mismatch: string | undefined;
   /** Whether an older sidecar has reported a payout. It checks only the sequence number, not the recipient. */
-  #hasTrustedNumbers = false;
+  #hasUnverifiedRecipients = false;
   #failures: readonly string[] = [];
   #reportedAt = 0;
   #isBusy = false;
@@ -165,13 +165,13 @@ export class WithdrawalWatch {
   /** Resolves with the failures. */
   async #exchange(): Promise<readonly string[]> {
     const { sidecar, accounts = [] } = this.#options;
-    const payoutContract = this.#accept(await sidecar.payer());
+    const payoutContract = this.#verifyContract(await sidecar.payer());
     const validatorSet = this.#options.validatorSet?.();
     const isCurrent = validatorSet !== undefined && this.#now() - Number(validatorSet.time) * 1000 < MAX_BLOCK_AGE_MS;
     const proposed = isCurrent ? this.signers.propose(validatorSet) : undefined;
     // Contract version 1 can only be asked about given accounts. Include ours, which may be a former validator's.
     const validators = [...new Set([...(validatorSet?.validators ?? []), ...accounts])];
-    const senders = this.#keys(validatorSet).map((key) => {
+    const senders = this.#signingKeys(validatorSet).map((key) => {
       const handover = key &&
         proposed && { ...proposed, signature: this.#scheme.sign(handoverDigest(proposed, payoutContract), key) };
       return { key, common: { signer: key && this.#scheme.accountOf(key), validators, handover } };
@@ -181,7 +181,7 @@ export class WithdrawalWatch {
     const toSign = new Set(unsigned.slice(0, Math.ceil(MAX_SIGNATURES / senders.length)));
     let problems: readonly string[] = [];
     for (const page of pagesOf(due)) {
-      const report = await this.#ask(
+      const report = await this.#sendRequests(
         senders.map(({ key, common }) => ({
           ...common,
           withdrawals: page.map((entry) => ({
@@ -196,8 +196,8 @@ export class WithdrawalWatch {
       [problems, this.#reportedAt] = [report.problems, this.#now()];
     }
     // The sidecar was upgraded and now checks recipients, so recheck what the older one reported as paid.
-    if (this.#hasTrustedNumbers) this.#open.reset();
-    this.#hasTrustedNumbers = false;
+    if (this.#hasUnverifiedRecipients) this.#open.reset();
+    this.#hasUnverifiedRecipients = false;
     const isMoving = due.some(({ status }) => status.state !== "stuck" && !status.isSpent);
     this.#isBusy = proposed !== undefined || (isMoving && problems.length === 0);
     const tooFew = validatorSet && this.signers.problem(validatorSet);
@@ -205,15 +205,15 @@ export class WithdrawalWatch {
   }
 
   /** Returns the keys to sign with. At least one entry, because a node without a key polls the sidecar too. */
-  #keys(validatorSet: ValidatorSetView | undefined): readonly (Bytes | undefined)[] {
+  #signingKeys(validatorSet: ValidatorSetView | undefined): readonly (Bytes | undefined)[] {
     const { accounts = [], privateKey } = this.#options;
     const signers = [...(this.signers.signers?.accounts ?? []), ...(validatorSet?.privileged ?? [])];
-    const own = [...new Set(signers)].filter((account) => accounts.includes(account));
-    return own.length > 0 ? own.map((account) => privateKey(account)) : [privateKey()];
+    const ownSigners = [...new Set(signers)].filter((account) => accounts.includes(account));
+    return ownSigners.length > 0 ? ownSigners.map((account) => privateKey(account)) : [privateKey()];
   }
 
   /** Sends one request per key. Resolves with the last report, with `needsSignature` set if it was set for any key. */
-  async #ask(requests: readonly PayoutsRequest[]): Promise<PayoutsReport | undefined> {
+  async #sendRequests(requests: readonly PayoutsRequest[]): Promise<PayoutsReport | undefined> {
     let last: PayoutsReport | undefined;
     for (const request of requests) {
       const report = await this.#options.sidecar.payouts?.(request);
@@ -227,12 +227,14 @@ export class WithdrawalWatch {
   }
 
   #tokenMismatch(token: string): string | undefined {
-    const named = toHex(this.#options.withdrawals().token);
-    return token === named ? undefined : `The sidecar's contract pays in ${token}, and the genesis names ${named}.`;
+    const genesisToken = toHex(this.#options.withdrawals().token);
+    return token === genesisToken
+      ? undefined
+      : `The sidecar's contract pays in ${token}, and the genesis names ${genesisToken}.`;
   }
 
   /** Throws MezoError `config` if the contract belongs to another chain. */
-  #accept(payoutContract: PayoutContract): PayoutContract {
+  #verifyContract(payoutContract: PayoutContract): PayoutContract {
     const chainId = this.#options.validatorSet?.().chainId;
     const otherToken = this.#tokenMismatch(toHex(payoutContract.token));
     if (otherToken) throw new MezoError("config", otherToken);
@@ -241,17 +243,18 @@ export class WithdrawalWatch {
         "config",
         `The sidecar's contract is for chain ${payoutContract.mezoChainId}, and this is ${chainId}.`,
       );
-    const own = this.#options.ethereum?.();
-    const named = {
+    const recorded = this.#options.ethereum?.();
+    const reported = {
       chainId: Number(payoutContract.chainId),
       ...(payoutContract.bridge && { bridge: toHex(payoutContract.bridge) }),
     };
-    const difference = own && differenceOf(own, { ...own, ...named });
+    const difference = recorded && differenceOf(recorded, { ...recorded, ...reported });
     if (difference) throw new MezoError("config", `The sidecar that pays has another Ethereum: ${difference}.`);
-    const known = this.#payoutContract;
-    const isOtherContract = known?.bridge && payoutContract.bridge && !areEqual(known.bridge, payoutContract.bridge);
+    const previous = this.#payoutContract;
+    const isOtherContract =
+      previous?.bridge && payoutContract.bridge && !areEqual(previous.bridge, payoutContract.bridge);
     // What one contract has paid says nothing about another.
-    if (isOtherContract || (known && known.chainId !== payoutContract.chainId)) this.#open.reset();
+    if (isOtherContract || (previous && previous.chainId !== payoutContract.chainId)) this.#open.reset();
     [this.#payoutContract, this.#mismatch] = [payoutContract, undefined];
     return payoutContract;
   }
@@ -274,7 +277,7 @@ export class WithdrawalWatch {
     for (const entry of [...due.slice(start), ...due.slice(0, start)].slice(0, MAX_SIGNATURES)) {
       this.#resumeAt = entry.index + 1n;
       const isPaid = await this.#options.sidecar.attest(entry.withdrawal, this.#sign(entry, payoutContract, key));
-      this.#hasTrustedNumbers ||= isPaid;
+      this.#hasUnverifiedRecipients ||= isPaid;
       this.#open.setStatus(entry, isPaid ? PAID : SIGNED);
     }
     return [];

@@ -2,7 +2,7 @@
 import { MezoError } from "../errors.ts";
 import { FILE_NAMES, FILES } from "../toml/keys.ts";
 import { knownSpec } from "../toml/read.ts";
-import { refusal, type TomlValue } from "../toml/rows.ts";
+import { refusal, type TomlValue } from "../toml/spec.ts";
 import { tomlOf } from "../toml/write.ts";
 
 /** Throws MezoError `missing` with the key's default, or `config` with the most similar known key. */

@@ -9,7 +9,7 @@ import { consensusKey, consensusKeyBech32, operatorBech32 } from "../keys/bech32
 import { type Ed25519Key, keyFromMnemonic, loadOrCreateNodeKey, loadOrCreateValidatorKey } from "../keys/node-keys.ts";
 import { withValue } from "../toml/edit.ts";
 import { FILE_NAMES, type FileName } from "../toml/keys.ts";
-import type { TomlValue } from "../toml/rows.ts";
+import type { TomlValue } from "../toml/spec.ts";
 import { fileText } from "../toml/write.ts";
 import { evmChainId } from "./chain-id.ts";
 import { withValidators } from "./change.ts";

@@ -2,6 +2,9 @@
  * The consensus application, like an ABCI app. Its payloads are whole EVM blocks. A validator executes each block
  * before it votes, so a block with wrong roots gets no votes, and every node has the state that the block's header
  * names.
+ *
+ * The bridge rides on consensus: validators put the deposits that they see on Ethereum into their vote extensions, and
+ * the next block must begin with a system call that mints those on which the votes agree (see minting.ts).
  */
 import { createHash } from "node:crypto";
 import type { Application, BftLogger, BlockContext, CommitContext, CommitResult, ProposalContext } from "@coracle/bft";
@@ -24,12 +27,11 @@ import {
 import type { Votes } from "../bridge/agreement.ts";
 import { decodeExtension } from "../bridge/extension.ts";
 import { MezoError } from "../errors.ts";
-import { beginsWithCall, surplusOf, systemCallAfter } from "./minting.ts";
+import { beginsWithSystemCall, surplusOf, systemCallAfter } from "./minting.ts";
 import { changesOf, operatorOf } from "./validators.ts";
 
 /**
- * Room for the parts of a block that are not from the pool: the header, the lists' prefixes, and the bridge's
- * transaction.
+ * Room for the parts of a block that are not from the pool: the header, the lists' prefixes, and the system call.
  */
 const RESERVED_BYTES = 4096;
 
@@ -92,12 +94,12 @@ export class EvmApplication implements Application {
 
   async prepareProposal(context: ProposalContext & { readonly maxBytes: number }): Promise<Uint8Array> {
     const { node, publicKey } = this.#options;
-    const systemCall = this.#systemCall(context);
+    const systemCall = this.#requiredSystemCall(context);
     const template = { ...this.#fixedHeaderFields(context.time, publicKey), ...(systemCall && { systemCall }) };
     const build = (maxBytes: number): Uint8Array | undefined => {
       const candidate = node.build({ ...template, maxBytes });
       const payload = encodeBlock(candidate.block);
-      return this.#remember(payload, candidate).surplus > 0n ? undefined : payload;
+      return this.#cacheExecuted(payload, candidate).surplus > 0n ? undefined : payload;
     };
     // No validator accepts a block that creates coins out of nothing. So try again without the pool's transactions: the
     // chain continues, and the log shows why they wait.
@@ -114,9 +116,9 @@ export class EvmApplication implements Application {
       const { candidate, surplus } = this.#execute(payload);
       const reason =
         headerMismatch(candidate.block, this.#fixedHeaderFields(context.time, context.proposer)) ??
-        (beginsWithCall(candidate.block.transactions, this.#systemCall(context))
+        (beginsWithSystemCall(candidate.block.transactions, this.#requiredSystemCall(context))
           ? undefined
-          : "it does not begin with the locks that two thirds of the validators have seen, or with the new revision") ??
+          : "it does not begin with the system call that mints the deposits that two thirds of the validators have seen, or records the new revision") ??
         (surplus > 0n ? `it makes ${surplus} abtc out of nothing` : undefined);
       return reason === undefined ? { accept: true } : { accept: false, reason };
     } catch (error) {
@@ -139,8 +141,8 @@ export class EvmApplication implements Application {
     { height, evidence, validators }: Pick<CommitContext, "height" | "evidence" | "validators">,
   ): Promise<CommitResult> {
     const chain = this.#chain;
-    const executed = this.#executed.get(hashOf(payload));
-    const block = executed?.candidate.block ?? blockOf(payload);
+    const executed = this.#executed.get(payloadKey(payload));
+    const block = executed?.candidate.block ?? decodePayload(payload);
     const { header } = block;
     const hash = hashHeader(header);
     if (header.number !== height)
@@ -148,10 +150,10 @@ export class EvmApplication implements Application {
         "invalid",
         `Block ${header.number} was agreed on at height ${height}. Is the genesis file the right one?`,
       );
-    const before = chain.reader.state(header.parentHash);
+    const parentState = chain.reader.state(header.parentHash);
     // After a crash, the last block may already be on the chain.
     if (!areEqual(chain.headHash, hash)) {
-      const { candidate, surplus } = executed ?? this.#remember(payload, chain.check(block));
+      const { candidate, surplus } = executed ?? this.#cacheExecuted(payload, chain.check(block));
       this.#surplus += surplus;
       chain.add(candidate);
     }
@@ -159,7 +161,7 @@ export class EvmApplication implements Application {
     for (const { first } of evidence) this.#logDoubleVote(first);
     this.#executed.clear();
     this.#senders.clear();
-    return { appHash: hash, validatorUpdates: changesOf(validators, before, chain.state) };
+    return { appHash: hash, validatorUpdates: changesOf(validators, parentState, chain.state) };
   }
 
   /** Handles a transaction that another node has received. */
@@ -179,23 +181,23 @@ export class EvmApplication implements Application {
     );
   }
 
-  #systemCall(votes: Votes): SystemCall | undefined {
+  #requiredSystemCall(votes: Votes): SystemCall | undefined {
     return systemCallAfter(this.#chain.state, votes, BigInt(this.#options.revision ?? 1));
   }
 
   #execute(payload: Uint8Array): ExecutedCandidate {
-    const known = this.#executed.get(hashOf(payload));
-    if (known) return known;
-    const candidate = this.#chain.check(blockOf(payload));
+    const cached = this.#executed.get(payloadKey(payload));
+    if (cached) return cached;
+    const candidate = this.#chain.check(decodePayload(payload));
     for (const { hash, sender } of candidate.block.transactions)
       if (!this.#options.node.pool.get(hash)) this.#senders.set(toHex(hash), sender);
-    return this.#remember(payload, candidate);
+    return this.#cacheExecuted(payload, candidate);
   }
 
-  #remember(payload: Uint8Array, candidate: Candidate): ExecutedCandidate {
+  #cacheExecuted(payload: Uint8Array, candidate: Candidate): ExecutedCandidate {
     const surplus = surplusOf(this.#chain.state, candidate);
     const executed = { candidate, surplus };
-    this.#executed.set(hashOf(payload), executed);
+    this.#executed.set(payloadKey(payload), executed);
     if (surplus !== 0n)
       this.#options.logger?.warn(
         { height: Number(candidate.block.header.number), surplus: String(surplus) },
@@ -218,10 +220,10 @@ export class EvmApplication implements Application {
   }
 }
 
-const hashOf = (payload: Uint8Array): string => createHash("sha256").update(payload).digest("hex");
+const payloadKey = (payload: Uint8Array): string => createHash("sha256").update(payload).digest("hex");
 
 /** Decodes from a plain array, because each of the many slices of a Buffer takes several times as long. */
-const blockOf = ({ buffer, byteOffset, length }: Uint8Array): Block =>
+const decodePayload = ({ buffer, byteOffset, length }: Uint8Array): Block =>
   decodeBlock(new Uint8Array(buffer, byteOffset, length));
 
 /** Returns what is wrong with the fields that the proposer can't choose, or undefined. */

@@ -63,12 +63,12 @@ export class Bridge {
     const { chain, sidecar = noSidecar, accounts = [], logger = silent, pollMs, onLocks } = options;
     this.#chain = chain;
     const polling = { logger, ...(pollMs !== undefined && { pollMs }) };
-    const tip = () => bridgeAfter(chain.state).lastDeposit.number;
+    const lastMinted = () => bridgeAfter(chain.state).lastDeposit.number;
     this.#depositStart = options.depositStart ?? 0n;
     this.#settled = [...(options.settled ?? [])];
     this.#identityPin = identityPinOf(options);
     const onAsked = () => this.#overview.update();
-    this.#locks = new LockWatch({ sidecar, identityPin: this.#identityPin, tip, onLocks, onAsked, ...polling });
+    this.#locks = new LockWatch({ sidecar, identityPin: this.#identityPin, lastMinted, onLocks, onAsked, ...polling });
     this.#withdrawals = new WithdrawalWatch({
       sidecar: guardSidecar(sidecar, () => this.#locks.requireOwnEthereum()),
       ...withdrawalSources(chain, accounts),

@@ -47,10 +47,10 @@ export function bridgeChainStateAfter(state: StateReader): BridgeChainState {
   const validatorPool = validatorPoolAfter(state);
   const privileged = validatorPool.privileged(BRIDGE_PRIVILEGE).size;
   return {
-    tip: lastDeposit.number,
+    lastMinted: lastDeposit.number,
     minted: minted.number,
     withdrawn: withdrawn.number,
-    isInPaused: depositsPaused.number === 1n,
+    areDepositsPaused: depositsPaused.number === 1n,
     privileged,
     others: validatorPool.validators.size - privileged,
   };
@@ -67,18 +67,18 @@ export function systemCallAfter(state: StateReader, votes: Votes, revision: bigi
     return { to: assetsBridge, data: revisionInput(revision), gasLimit: GAS_LIMIT };
   if (bridge.depositsPaused.number) return undefined;
   const keys = new Set(bridgeValidators(state).map(({ publicKey }) => publicKey));
-  const locks = agreedLocks(votes, bridge.lastDeposit.number, (publicKey) => keys.has(publicKey));
-  if (locks.length === 0) return undefined;
-  return { to: assetsBridge, data: mintingInput(locks, bridge.sourceToken.address), gasLimit: GAS_LIMIT };
+  const deposits = agreedLocks(votes, bridge.lastDeposit.number, (publicKey) => keys.has(publicKey));
+  if (deposits.length === 0) return undefined;
+  return { to: assetsBridge, data: mintingInput(deposits, bridge.sourceToken.address), gasLimit: GAS_LIMIT };
 }
 
-/** Whether the block begins with the required call, or with no system transaction if none is required. */
-export function beginsWithCall([first]: readonly Transaction[], call: SystemCall | undefined): boolean {
-  if (!first?.isSystem || !call) return !first?.isSystem && !call;
+/** Whether the block begins with the required system call, or with none if none is required. */
+export function beginsWithSystemCall([first]: readonly Transaction[], systemCall: SystemCall | undefined): boolean {
+  if (!first?.isSystem || !systemCall) return !first?.isSystem && !systemCall;
   return (
-    areEqual(first.to ?? new Uint8Array(), call.to) &&
-    areEqual(first.data, call.data) &&
-    first.gasLimit === call.gasLimit
+    areEqual(first.to ?? new Uint8Array(), systemCall.to) &&
+    areEqual(first.data, systemCall.data) &&
+    first.gasLimit === systemCall.gasLimit
   );
 }
 

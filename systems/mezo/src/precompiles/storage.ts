@@ -117,29 +117,32 @@ export class Blob {
   }
 
   get bytes(): Bytes {
-    const size = Number(this.#part(0).number);
-    const parts = Array.from({ length: Math.ceil(size / WORD) }, (_, index) => this.#part(index + 1).bytes);
+    const size = Number(this.#wordAt(0).number);
+    const parts = Array.from({ length: Math.ceil(size / WORD) }, (_, index) => this.#wordAt(index + 1).bytes);
     return concat(...parts).slice(0, size);
   }
 
   /** An empty value clears all slots. */
   set bytes(value: Bytes) {
-    const before = Number(this.#part(0).number);
-    this.#part(0).number = BigInt(value.length);
+    const before = Number(this.#wordAt(0).number);
+    this.#wordAt(0).number = BigInt(value.length);
     for (let at = 0; at < Math.max(before, value.length); at += WORD) {
       const part = new Uint8Array(WORD);
       part.set(value.subarray(at, at + WORD));
-      this.#part(at / WORD + 1).bytes = part;
+      this.#wordAt(at / WORD + 1).bytes = part;
     }
   }
 
-  #part(index: number): Word {
+  #wordAt(index: number): Word {
     const [name, ...keys] = this.#keys;
     return new Word(this.#slots, name, ...keys, toWord(index));
   }
 }
 
-/** A set of words, such as addresses. Each operation uses the same small number of slots, however large the set is. */
+/**
+ * A set of words, such as addresses, like OpenZeppelin's EnumerableSet: an array whose position 0 holds the size, and a
+ * mapping from each word to its position. So adding and removing use a few slots, however large the set is.
+ */
 export class WordSet {
   readonly #slots: Slots;
   readonly #name: string;
@@ -156,7 +159,7 @@ export class WordSet {
   }
 
   has(word: Bytes): boolean {
-    return !isEmpty(this.#slotIn(word).bytes);
+    return !isEmpty(this.#positionOf(word).bytes);
   }
 
   /** Returns false if the word was already in the set. */
@@ -164,39 +167,39 @@ export class WordSet {
     if (this.has(word)) return false;
     const size = this.size + 1;
     this.#size.number = BigInt(size);
-    this.#item(size).bytes = word;
-    this.#slotIn(word).number = BigInt(size);
+    this.#itemAt(size).bytes = word;
+    this.#positionOf(word).number = BigInt(size);
     return true;
   }
 
   /** Removes a word and moves the last one to its place. Returns false if the word was not in the set. */
   remove(word: Bytes): boolean {
-    const slot = Number(this.#slotIn(word).number);
-    if (slot === 0) return false;
+    const position = Number(this.#positionOf(word).number);
+    if (position === 0) return false;
     const { size } = this;
-    const last = this.#item(size).bytes;
-    this.#item(slot).bytes = last;
-    this.#slotIn(last).number = BigInt(slot);
-    this.#item(size).number = 0n;
-    this.#slotIn(word).number = 0n;
+    const last = this.#itemAt(size).bytes;
+    this.#itemAt(position).bytes = last;
+    this.#positionOf(last).number = BigInt(position);
+    this.#itemAt(size).number = 0n;
+    this.#positionOf(word).number = 0n;
     this.#size.number = BigInt(size - 1);
     return true;
   }
 
   /** Returns all words. Their order has no meaning. */
   all(): readonly Hash[] {
-    return Array.from({ length: this.size }, (_, index) => this.#item(index + 1).bytes);
+    return Array.from({ length: this.size }, (_, index) => this.#itemAt(index + 1).bytes);
   }
 
   get #size(): Word {
-    return this.#item(0);
+    return this.#itemAt(0);
   }
 
-  #item(slot: number): Word {
-    return new Word(this.#slots, `${this.#name} at`, ...this.#keys, toWord(slot));
+  #itemAt(position: number): Word {
+    return new Word(this.#slots, `${this.#name} at`, ...this.#keys, toWord(position));
   }
 
-  #slotIn(word: Bytes): Word {
+  #positionOf(word: Bytes): Word {
     return new Word(this.#slots, `${this.#name} place`, ...this.#keys, word);
   }
 }

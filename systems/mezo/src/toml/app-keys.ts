@@ -1,5 +1,5 @@
 /** The keys of app.toml: the application, its interfaces and its limits. */
-import { choice, commaList, decimal, duration, flag, integer, list, text, unused } from "./rows.ts";
+import { choice, commaList, decimal, duration, flag, integer, list, text, unused } from "./spec.ts";
 
 const STORE = "Its store is another one here.";
 const REST = "The REST interface of the Cosmos SDK is not offered.";

@@ -1,5 +1,5 @@
 /** The keys of client.toml: defaults for commands on this machine. */
-import { flag, text, unused } from "./rows.ts";
+import { flag, text, unused } from "./spec.ts";
 
 const GRPC = "Commands ask by the node's own interface.";
 

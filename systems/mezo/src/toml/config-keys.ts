@@ -1,5 +1,5 @@
 /** The keys of config.toml: consensus and the network of validators. */
-import { commaList, duration, flag, integer, list, text, unused } from "./rows.ts";
+import { commaList, duration, flag, integer, list, text, unused } from "./spec.ts";
 
 const ONE_PROCESS = "Application and consensus are one process.";
 const STORE = "Its store is another one here.";

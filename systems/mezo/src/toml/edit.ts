@@ -1,8 +1,8 @@
 /** Changes single values in the text of a TOML file. Comments, order and spacing are kept. */
 import { MezoError } from "../errors.ts";
 import { flatKeys } from "./parse.ts";
-import type { TomlValue } from "./rows.ts";
 import { scan } from "./scan.ts";
+import type { TomlValue } from "./spec.ts";
 import { tomlOf } from "./write.ts";
 
 /**

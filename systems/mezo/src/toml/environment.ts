@@ -4,7 +4,7 @@
  */
 
 import { allSpecs, suggestion } from "./keys.ts";
-import { refusal, type SettingSpec, type TomlValue } from "./rows.ts";
+import { refusal, type SettingSpec, type TomlValue } from "./spec.ts";
 
 const PREFIX = "MEZOD_";
 

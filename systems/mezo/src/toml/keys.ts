@@ -6,7 +6,7 @@ import { editDistance } from "@coracle/base/cli";
 import { APP_KEYS } from "./app-keys.ts";
 import { CLIENT_KEYS } from "./client-keys.ts";
 import { CONFIG_KEYS } from "./config-keys.ts";
-import type { SettingSpec, SettingSpecs, ValuesOf } from "./rows.ts";
+import type { SettingSpec, SettingSpecs, ValuesOf } from "./spec.ts";
 
 export const FILES = { "app.toml": APP_KEYS, "client.toml": CLIENT_KEYS, "config.toml": CONFIG_KEYS } as const;
 export type FileName = keyof typeof FILES;

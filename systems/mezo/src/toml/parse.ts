@@ -1,7 +1,7 @@
 /** Parses a TOML file into flat keys. */
 import { parse } from "smol-toml";
 import { MezoError, messageOf } from "../errors.ts";
-import type { TomlValue } from "./rows.ts";
+import type { TomlValue } from "./spec.ts";
 
 /** Mezod's files have some 20 KB. */
 const MAX_BYTES = 1024 * 1024;

@@ -9,7 +9,7 @@ import { codeOf, listMistakes, MezoError } from "../errors.ts";
 import { environmentValues } from "./environment.ts";
 import { allSpecs, FILE_NAMES, FILES, type FileName, type Settings, specOf, suggestion } from "./keys.ts";
 import { flatKeys } from "./parse.ts";
-import { refusal, type SettingSpec, type TomlValue } from "./rows.ts";
+import { refusal, type SettingSpec, type TomlValue } from "./spec.ts";
 
 export interface ReadSettings {
   readonly settings: Settings;

@@ -1,7 +1,7 @@
 /** Writes app.toml, client.toml and config.toml with their defaults and a comment for every key. */
 
 import { FILES, type FileName } from "./keys.ts";
-import type { SettingSpec, TomlValue } from "./rows.ts";
+import type { SettingSpec, TomlValue } from "./spec.ts";
 
 /** Formats a value as TOML. Strings can be written as JSON, because TOML reads all JSON strings. */
 export function tomlOf(value: TomlValue): string {

@@ -28,7 +28,7 @@ function votes(sent) {
   return { voters, extensions };
 }
 const isPrivileged = (publicKey) => publicKey.startsWith("p");
-const agreed = (tip, sent) => numbers(agreedLocks(votes(sent), BigInt(tip), isPrivileged));
+const agreed = (lastMinted, sent) => numbers(agreedLocks(votes(sent), BigInt(lastMinted), isPrivileged));
 
 describe("deposits are minted", () => {
   const three = locks(4, 6);

@@ -5,7 +5,7 @@ const lock = (sequence) => ({ sequence: BigInt(sequence), recipient: new Uint8Ar
 const numbers = (found) => found.map(({ sequence }) => Number(sequence));
 
 it("a validator prefetches the next ten deposits, and keeps them while the sidecar is unavailable", async () => {
-  const chain = { tip: 3n };
+  const chain = { lastMinted: 3n };
   const told = [];
   const logger = {
     warn: ({ reason }) => told.push(reason),
@@ -15,7 +15,7 @@ it("a validator prefetches the next ten deposits, and keeps them while the sidec
     locksFrom: async (first, max) =>
       Array.from({ length: 30 }, (_, index) => lock(Number(first) + index)).slice(0, max),
   };
-  const watch = new LockWatch({ sidecar, tip: () => chain.tip, logger });
+  const watch = new LockWatch({ sidecar, lastMinted: () => chain.lastMinted, logger });
   expect(watch.after(3n)).toEqual([]);
   expect(watch.failure).toContain("has not answered");
   await watch.ask();
@@ -30,7 +30,7 @@ it("a validator prefetches the next ten deposits, and keeps them while the sidec
   expect(watch.failure).toBe("no answer");
   // Each change is reported once.
   expect(told).toEqual(["the Ethereum sidecar answers", "no answer"]);
-  chain.tip = 28n;
+  chain.lastMinted = 28n;
   expect(numbers(watch.after(28n))).toEqual([29, 30, 31, 32, 33]);
   expect(watch.pending).toBe(5);
   expect(watch.after(33n)).toEqual([]);

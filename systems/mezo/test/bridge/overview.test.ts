@@ -12,7 +12,7 @@ const deposit = (id: number, more = {}) => ({
 
 /** Three deposits of 10 were minted, and a withdrawal of 5 was paid. */
 function bridge() {
-  const chain = { tip: 3n, minted: 30n, withdrawn: 5n, isInPaused: false, privileged: 5, others: 0 };
+  const chain = { lastMinted: 3n, minted: 30n, withdrawn: 5n, areDepositsPaused: false, privileged: 5, others: 0 };
   const report = { sequence: "3", held: "25", deposits: [], confirming: 0, problem: undefined };
   const locks = { report, failure: undefined };
   const withdrawals = { waiting: 0, oldest: undefined, owed: 0n, isChecked: true, problems: [] };
@@ -41,7 +41,7 @@ it("bridge health names the oldest pending transfer, and what it waits for", () 
   const waitsFor = "the votes of 4 of the 5 validators with the bridge privilege, and of 1 of the 1 without it";
   expect(after(60)).toMatchObject({ waiting: 3, oldest: { id: "4", since: "1970-01-01T00:00:02.000Z", waitsFor } });
   Object.assign(withdrawals, { waiting: 1, oldest: { id: "2", since: "1970-01-01T00:00:01.000Z" } });
-  chain.isInPaused = true;
+  chain.areDepositsPaused = true;
   expect(after(1)).toMatchObject({ waiting: 4, oldest: { id: "2" }, problems: [expect.stringContaining("paused")] });
   const states = [deposit(3), deposit(4), deposit(5, { isFinal: false })].map((one) => overview.transferOf(one).state);
   expect(states).toEqual(["credited", "waiting", "confirming"]);

@@ -6,7 +6,8 @@ import { PayoutSender } from "../../src/bridge/payout-sender.ts";
 import { MezoError } from "../../src/errors.ts";
 
 const word = (number: number) => `0x${number.toString(16).padStart(64, "0")}`;
-const sought = (count: number) => Array.from({ length: count }, (_, at) => ({ sequence: BigInt(at + 1), floor: 0 }));
+const sought = (count: number) =>
+  Array.from({ length: count }, (_, at) => ({ sequence: BigInt(at + 1), lowestBlock: 0 }));
 
 it("a search for old logs delays a round of payouts by at most one slow request", async () => {
   let now = 0;
@@ -35,8 +36,8 @@ it("a gas price that the provider refuses as too high is lowered when the base f
   const taken: bigint[] = [];
   const chain = {
     account: async () => ({ address: "", nonce: 0, balance: 10n ** 30n }),
-    gas: async () => 1n,
-    tip: async () => 1n,
+    estimateGas: async () => 1n,
+    suggestedPriorityFee: async () => 1n,
     send: async (_, { maxFee }) => {
       if (maxFee > 210n) throw new MezoError("invalid", "tx fee (1.20 ether) exceeds the configured cap (1.00 ether)");
       taken.push(maxFee);

@@ -76,16 +76,16 @@ export function startValidator(
   /** A sidecar of the first release calls a withdrawal paid if its number is. */
   const heard = { isFromOldSidecar: false };
   const now = () => world.nowMs;
-  const tip = () => BigInt(world.mezo.credits.length);
+  const lastMinted = () => BigInt(world.mezo.credits.length);
   const pool = () => ({ ...world.mezo, chainId: MEZO_ID, time: BigInt(world.nowMs / 1000) });
   const locks: LockWatch = new LockWatch({
     sidecar: { locksFrom: async () => [], report: (...range) => world.sidecar.deposits.report(...range) },
     identityPin: new IdentityPin({
       record,
       named: () => ({ chainId: Number(ETHEREUM_ID), token: TOKEN }),
-      isUsed: () => tip() > 0n,
+      isUsed: () => lastMinted() > 0n,
     }),
-    tip,
+    lastMinted,
     logger,
     onAsked: () => overview.update(),
   });
@@ -119,7 +119,13 @@ export function startValidator(
   const chain = () => {
     const { credits, withdrawals, validators, privileged } = world.mezo;
     const groups = { privileged: privileged.length, others: validators.length - privileged.length };
-    return { tip: tip(), minted: sumOf(credits), withdrawn: sumOf(withdrawals), isInPaused: false, ...groups };
+    return {
+      lastMinted: lastMinted(),
+      minted: sumOf(credits),
+      withdrawn: sumOf(withdrawals),
+      areDepositsPaused: false,
+      ...groups,
+    };
   };
   const overview = new BridgeOverview({ chain, locks, withdrawals: watch, now });
   return { locks, watch, overview, pool, heard, loops: [loopOf(() => locks.ask()), loopOf(() => watch.poll())] };

@@ -117,18 +117,18 @@ export class Provider implements EthereumNode, PayoutChain {
 
   block = (tag: string) => this.#answer((view) => stateAt(view, tag));
 
-  read: PayoutChain["read"] = (block, numbers, accounts) =>
+  readContractState: PayoutChain["readContractState"] = (block, numbers, accounts) =>
     this.#answer((view) => {
       const [{ payoutContract }, { held, signers, payouts }] = [view.ethereum, stateAt(view, block)];
       const isFirst = payoutContract.mezoChainId === undefined;
       const paid = new Map(payouts.map((one) => [one.sequence, isFirst ? PAID_TO_SOMEBODY : one.fingerprint]));
       const known = signers.accounts.filter((account) => !isFirst || accounts.includes(account));
       const found = numbers.map((number) => paid.get(number) ?? UNPAID);
-      return { payoutContract, held, signers: { ...signers, accounts: known }, payouts: found };
+      return { payoutContract, tbtcBalance: held, signers: { ...signers, accounts: known }, payouts: found };
     }, true);
 
-  async logs(floor: number, to: number) {
-    const { from, answer } = await this.#ranges.back(floor, to, undefined as never);
+  async logs(lowestBlock: number, to: number) {
+    const { from, answer } = await this.#ranges.readBackwards(lowestBlock, to, undefined as never);
     return { from, payouts: new Map((answer as State["payouts"]).map((one) => [one.sequence, one.fingerprint])) };
   }
 
@@ -149,9 +149,9 @@ export class Provider implements EthereumNode, PayoutChain {
     });
 
   /** The suggestion is often too low. */
-  tip = () => this.#answer(() => 10n ** 9n);
+  suggestedPriorityFee = () => this.#answer(() => 10n ** 9n);
 
-  gas = (job: PayoutJob) =>
+  estimateGas = (job: PayoutJob) =>
     this.#answer((view) => (view.ethereum.run(stateAt(view, "latest"), job) ? 100_000n : refuse("execution reverted")));
 
   /** The rules are geth's. */

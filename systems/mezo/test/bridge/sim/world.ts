@@ -213,12 +213,14 @@ export class MezoWorld implements BridgeWorld, Surroundings {
 
   #mint(running: readonly (readonly [string, Validator])[]): void {
     const { validators, privileged, credits } = this.mezo;
-    const tip = BigInt(credits.length);
+    const lastMinted = BigInt(credits.length);
     const voterOf = (publicKey: string) => ({ publicKey, power: 1 });
     const extensions = running
       .filter(([account]) => validators.includes(account))
-      .map(([account, { locks }]) => ({ validator: voterOf(account), data: encodeExtension(locks.after(tip)) }));
-    const agreed = agreedLocks({ voters: validators.map(voterOf), extensions }, tip, (key) => privileged.includes(key));
+      .map(([account, { locks }]) => ({ validator: voterOf(account), data: encodeExtension(locks.after(lastMinted)) }));
+    const agreed = agreedLocks({ voters: validators.map(voterOf), extensions }, lastMinted, (key) =>
+      privileged.includes(key),
+    );
     this.mezo = { ...this.mezo, credits: [...credits, ...agreed] };
   }
 

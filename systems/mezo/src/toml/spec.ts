@@ -20,14 +20,14 @@ export interface SettingSpec<T> {
 export type SettingSpecs = Readonly<Record<string, SettingSpec<unknown>>>;
 
 /** The values that programs read, by key. */
-export type ValuesOf<R extends SettingSpecs> = {
-  readonly [K in keyof R]: R[K] extends SettingSpec<infer T> ? T : never;
+export type ValuesOf<Specs extends SettingSpecs> = {
+  readonly [K in keyof Specs]: Specs[K] extends SettingSpec<infer T> ? T : never;
 };
 
-type Kind<T> = Pick<SettingSpec<T>, "expected" | "read" | "fromText">;
+type SettingType<T> = Pick<SettingSpec<T>, "expected" | "read" | "fromText">;
 
-const kind =
-  <T>(type: Kind<T>) =>
+const specBuilder =
+  <T>(type: SettingType<T>) =>
   (value: TomlValue, about: string): SettingSpec<T> => ({ ...type, default: value, about, isUsed: true });
 
 const numberOf = (value: TomlValue): number | undefined => {
@@ -44,21 +44,21 @@ const safeInteger = (value: TomlValue): number | undefined => {
 const booleanOf = (word: string): boolean | undefined =>
   word === "true" ? true : word === "false" ? false : undefined;
 
-export const text = kind<string>({
+export const text = specBuilder<string>({
   expected: "a text",
   read: (value) => (typeof value === "string" ? value : undefined),
-  fromText: (given) => given,
+  fromText: (input) => input,
 });
 
 export const choice = (words: readonly string[]) =>
-  kind<string>({
+  specBuilder<string>({
     expected: `one of ${words.join(", ")}`,
     read: (value) => words.find((word) => word === value),
-    fromText: (given) => given,
+    fromText: (input) => input,
   });
 
 /** A whole number, at least -1. For some keys -1 means "none" or "no limit", as in mezod. */
-export const integer = kind<number>({
+export const integer = specBuilder<number>({
   expected: "a whole number",
   read: (value) => {
     const number = safeInteger(value);
@@ -67,7 +67,7 @@ export const integer = kind<number>({
   fromText: safeInteger,
 });
 
-export const decimal = kind<number>({
+export const decimal = specBuilder<number>({
   expected: "a number, not below 0",
   read: (value) => {
     const number = numberOf(value);
@@ -76,28 +76,28 @@ export const decimal = kind<number>({
   fromText: numberOf,
 });
 
-export const flag = kind<boolean>({
+export const flag = specBuilder<boolean>({
   expected: "true or false",
   read: (value) => (typeof value === "string" ? booleanOf(value) : typeof value === "boolean" ? value : undefined),
-  fromText: (given) => booleanOf(given.toLowerCase()),
+  fromText: (input) => booleanOf(input.toLowerCase()),
 });
 
 /** A duration, which programs read in milliseconds. */
-export const duration = kind<number>({
+export const duration = specBuilder<number>({
   expected: 'a duration such as "500ms", "5s" or "2m0s"',
   read: (value) => (typeof value === "string" ? millisecondsOf(value) : undefined),
-  fromText: (given) => (millisecondsOf(given) === undefined ? undefined : given),
+  fromText: (input) => (millisecondsOf(input) === undefined ? undefined : input),
 });
 
 const isText = (value: TomlValue): value is string => typeof value === "string";
-const itemsOf = (given: string): readonly string[] =>
-  given
+const itemsOf = (input: string): readonly string[] =>
+  input
     .replace(/^\[(.*)\]$/s, "$1")
     .split(",")
     .map((item) => item.trim().replace(/^(["'])(.*)\1$/, "$2"))
     .filter((item) => item !== "");
 
-export const list = kind<readonly string[]>({
+export const list = specBuilder<readonly string[]>({
   expected: 'a list of texts such as ["a", "b"]',
   // Like mezod, also accept a single string with commas as a list (`api = "eth,net,web3"`).
   read: (value) => (isText(value) ? itemsOf(value) : Array.isArray(value) && value.every(isText) ? value : undefined),
@@ -107,7 +107,7 @@ export const list = kind<readonly string[]>({
 /** A list that is written as a single string with commas, as most lists are in mezod's templates. */
 export const commaList = (value: string, about: string): SettingSpec<readonly string[]> => ({
   ...list(value, about),
-  fromText: (given) => itemsOf(given).join(","),
+  fromText: (input) => itemsOf(input).join(","),
 });
 
 /** A key that is accepted but has no effect. Its description should say what replaces it here, or that nothing does. */
@@ -124,10 +124,10 @@ const unitsMs: Readonly<Record<string, number>> = {
 };
 
 /** Parses Go's format for durations: "1h2m3.5s". Only 0 needs no unit. */
-function millisecondsOf(given: string): number | undefined {
-  if (given === "0") return 0;
-  if (given.length > 50 || !/^(\d+(\.\d+)?(ns|us|µs|ms|s|m|h))+$/.test(given)) return undefined;
-  const parts = [...given.matchAll(/(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h)/g)];
+function millisecondsOf(input: string): number | undefined {
+  if (input === "0") return 0;
+  if (input.length > 50 || !/^(\d+(\.\d+)?(ns|us|µs|ms|s|m|h))+$/.test(input)) return undefined;
+  const parts = [...input.matchAll(/(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h)/g)];
   return parts.reduce((sum, [, digits, unit]) => sum + Number(digits) * (unitsMs[unit ?? ""] ?? 0), 0);
 }
 
