@@ -73,7 +73,7 @@ describe.each(["in memory", "on disk", "behind a queue"])("an archive %s", (wher
     grow(store, 1, paying(0, 1n));
     for (let balance = 1n; balance < 60n; balance++) grow(store, 1, paying(1, balance));
     grow(store, 1, paying(0, 2n));
-    const spies = [vi.spyOn(backend, "replaced"), vi.spyOn(backend, "nextIndexed")];
+    const spies = [vi.spyOn(backend, "undoRow"), vi.spyOn(backend, "nextIndexed")];
     for (const { root } of [chain[0], chain.at(-2)]) {
       const reader = store.reader(root);
       for (const spy of spies) spy.mockClear();
