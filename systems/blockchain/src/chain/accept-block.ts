@@ -18,7 +18,7 @@ export interface BlockAcceptorDependencies {
   readonly activation: ChainActivator;
   readonly disk: DiskWatch;
   readonly rules: Rules;
-  readonly ahead: Lookahead;
+  readonly lookahead: Lookahead;
   readonly maxSideHeaders: number;
   readonly maxHeadersAhead: number;
   /** Whether the node waits for a UTXO snapshot. Headers may then run further ahead than `maxHeadersAhead`. */
@@ -63,7 +63,7 @@ export class BlockAcceptor {
   }
 
   async block(block: Block, { requested = true, moreFollow }: AddOptions): Promise<BlockResult> {
-    const { tree, ahead, store, disk, activation } = this.#deps;
+    const { tree, lookahead, store, disk, activation } = this.#deps;
     const added = new Map<string, readonly [Entry, BlockHeader]>();
     const entry = this.#acceptHeader(block.header, added);
     if (!(entry instanceof Entry)) return entry;
@@ -74,7 +74,7 @@ export class BlockAcceptor {
     }
     if (!(await disk.hasRoom(4 * blockTotalSize(block)))) return diskFull();
     const parent = entry.parent as Entry;
-    const verdict = ahead.checkBlock(block, parent);
+    const verdict = lookahead.checkBlock(block, parent);
     const limitRejection = await this.#add([...added.values()]);
     if (verdict) {
       if (!limitRejection && marksHashInvalid(verdict)) await activation.fail(entry);
@@ -88,7 +88,7 @@ export class BlockAcceptor {
       return toRejection(invalid);
     }
     // The block will be read from disk again when it is connected, so this copy is no longer needed.
-    ahead.forget(block);
+    lookahead.forget(block);
     await store.database.write([...blockRows(entry, block)], { durable: false });
     tree.blockStored(entry, block.transactions.length);
     await activation.run();
@@ -138,8 +138,8 @@ export class BlockAcceptor {
   async #makeRoom(parent: Entry, last: Entry, count: number): Promise<Rejection | undefined> {
     const { tree, store, maxSideHeaders, maxHeadersAhead, awaitsSnapshot } = this.#deps;
     if (last.work > tree.best.work) {
-      const ahead = last.height - tree.fork(parent).height;
-      const isNear = ahead <= maxHeadersAhead || (awaitsSnapshot() && ahead <= limits.headers);
+      const headersAhead = last.height - tree.fork(parent).height;
+      const isNear = headersAhead <= maxHeadersAhead || (awaitsSnapshot() && headersAhead <= limits.headers);
       return isNear
         ? undefined
         : refuse("refused", "too-far-ahead", "more headers ahead of their blocks than this node keeps");

@@ -20,7 +20,7 @@ export interface ActivationDependencies {
   readonly tree: HeaderTree;
   readonly store: ChainStore;
   readonly tipWriter: TipWriter;
-  readonly ahead: Lookahead;
+  readonly lookahead: Lookahead;
   readonly followers: Followers;
   readonly disk: DiskWatch;
   readonly logger: Logger;
@@ -148,19 +148,19 @@ export class ChainActivator {
 
   /** Reads the next stored block while the current one is being connected, so that its checks can start early too. */
   async #readAhead(entry: Entry | undefined): Promise<void> {
-    const { ahead, store } = this.#deps;
+    const { lookahead, store } = this.#deps;
     // Ignore errors here: they are reported when the block is connected.
     const block = entry && (await store.block(entry).catch(() => undefined));
     if (!block) return;
-    await ahead.precompute(block);
+    await lookahead.precompute(block);
     this.#prefetched = { entry, block };
-    ahead.expect(block);
+    lookahead.expect(block);
   }
 
   #takePrefetched(): { readonly entry: Entry; readonly block: Block } | undefined {
     const read = this.#prefetched;
     this.#prefetched = undefined;
-    if (read) this.#deps.ahead.forget(read.block);
+    if (read) this.#deps.lookahead.forget(read.block);
     return read;
   }
 

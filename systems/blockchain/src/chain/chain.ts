@@ -41,7 +41,7 @@ export class NodeChain implements api.Chain {
   readonly #database: WriteBehind;
   readonly #coins: CoinSet;
   readonly #disk: DiskWatch;
-  readonly #ahead: Lookahead;
+  readonly #lookahead: Lookahead;
   readonly #tipWriter: TipWriter;
   readonly #activation: ChainActivator;
   readonly #acceptor: BlockAcceptor;
@@ -90,8 +90,8 @@ export class NodeChain implements api.Chain {
     const validatedHeight = () => this.snapshot.backgroundValidation?.checked.height ?? Number.POSITIVE_INFINITY;
     this.#pruner.hold({ neededFrom: () => validatedHeight() + 1 });
     const nowSeconds = (): number => Math.floor(clock.wallMs() / 1000);
-    this.#ahead = new Lookahead({ coins: this.#coins, rules, nowSeconds });
-    const shared = { tree, store: this.#store, rules, ahead: this.#ahead, followers: this.#followers };
+    this.#lookahead = new Lookahead({ coins: this.#coins, rules, nowSeconds });
+    const shared = { tree, store: this.#store, rules, lookahead: this.#lookahead, followers: this.#followers };
     this.#tipWriter = new TipWriter({ ...shared, coins: this.#coins, indexes, events: this.#events });
     const hooks = { settled: this.#settled, refused: this.#refused };
     const writing = { tipWriter: this.#tipWriter, disk: this.#disk };
@@ -196,7 +196,7 @@ export class NodeChain implements api.Chain {
   async addBlock(block: Block, options: api.AddOptions = {}): Promise<api.BlockResult> {
     if (this.snapshot.isAwaited) return refuse("refused", "awaits-snapshot", "this new node waits for its snapshot");
     // Compute the ids now, while threads may be checking the block before. The block keeps its place in the queue.
-    const hashed = this.#ahead.precompute(block).then(() => this.#ahead.expect(block));
+    const hashed = this.#lookahead.precompute(block).then(() => this.#lookahead.expect(block));
     try {
       return await this.#change(() => hashed.then(() => this.#acceptor.block(block, options)));
     } catch (error) {
@@ -204,7 +204,7 @@ export class NodeChain implements api.Chain {
       return refuse("refused", "disk-full", error.message);
     } finally {
       await hashed;
-      this.#ahead.forget(block);
+      this.#lookahead.forget(block);
       this.snapshot.resumeValidation();
     }
   }
@@ -215,7 +215,7 @@ export class NodeChain implements api.Chain {
 
   testBlock(block: Block): Promise<{ readonly ok: true } | api.Rejection> {
     return this.#change(async () => {
-      await this.#ahead.precompute(block);
+      await this.#lookahead.precompute(block);
       const { tip } = this.#tree;
       if (!block.header.previous.equals(tip.hash)) return refuse("refused", "inconclusive-not-best-prevblk");
       const verdict = this.#options.rules.checkBlock(block, tip);

@@ -42,7 +42,7 @@ const ignore = (): void => undefined;
 export class Lookahead {
   readonly #deps: LookaheadDependencies;
   /** Blocks that will be connected soon, by their parents' hashes. The chain's limit on waiting changes bounds them. */
-  readonly #waiting = new Map<string, Block>();
+  readonly #expectedByParent = new Map<string, Block>();
   #current: ConnectingBlock | undefined;
   #prevalidated: Prevalidated | undefined;
 
@@ -58,19 +58,19 @@ export class Lookahead {
   /** Announces a block that will be connected soon. Call `forget` afterwards. */
   expect(block: Block): void {
     const parent = hashKey(block.header.previous);
-    if (this.#waiting.has(parent)) return;
-    this.#waiting.set(parent, block);
-    if (this.#current?.entry.key === parent) this.#prefetch(this.#current, block);
+    if (this.#expectedByParent.has(parent)) return;
+    this.#expectedByParent.set(parent, block);
+    if (this.#current?.entry.key === parent) this.#prevalidate(this.#current, block);
   }
 
   forget(block: Block): void {
     const parent = hashKey(block.header.previous);
-    if (this.#waiting.get(parent) === block) this.#waiting.delete(parent);
+    if (this.#expectedByParent.get(parent) === block) this.#expectedByParent.delete(parent);
   }
 
   /** Whether a child of the entry will be connected soon. */
-  isFollowed({ key }: Entry): boolean {
-    return this.#waiting.has(key);
+  expectsChildOf({ key }: Entry): boolean {
+    return this.#expectedByParent.has(key);
   }
 
   /**
@@ -80,8 +80,8 @@ export class Lookahead {
   begin(entry: Entry, changes: CoinChanges): void {
     this.#current = { entry, changes };
     this.#prevalidated = undefined;
-    const block = this.#waiting.get(entry.key);
-    if (block) this.#prefetch(this.#current, block);
+    const block = this.#expectedByParent.get(entry.key);
+    if (block) this.#prevalidate(this.#current, block);
   }
 
   /** Resolves when the coins for the next block have been read. Don't change the coins before. */
@@ -92,8 +92,8 @@ export class Lookahead {
 
   /** The result of `Rules.checkBlock`, reusing an earlier one. */
   checkBlock(block: Block, parent: Entry): Verdict {
-    const found = this.#prevalidatedFor(block, parent);
-    return found ? found.verdict : this.#deps.rules.checkBlock(block, parent);
+    const prevalidated = this.#prevalidatedFor(block, parent);
+    return prevalidated ? prevalidated.verdict : this.#deps.rules.checkBlock(block, parent);
   }
 
   /** The result of `validateBlock`, reusing an earlier one. `parent` must be the tip. */
@@ -105,7 +105,7 @@ export class Lookahead {
     return this.#prevalidated?.block === block && this.#prevalidated.parent === parent ? this.#prevalidated : undefined;
   }
 
-  #prefetch({ entry: parent, changes }: ConnectingBlock, block: Block): void {
+  #prevalidate({ entry: parent, changes }: ConnectingBlock, block: Block): void {
     const { rules, nowSeconds } = this.#deps;
     // Do no work for a block whose header has no valid proof of work.
     if (rules.checkHeader(block.header, parent, nowSeconds())) return;

@@ -36,7 +36,7 @@ import type { AddOptions, ChainEvent, Coin } from "./types.ts";
  * Blocks this far below the best header are buffered instead of synced: the node is catching up, and can download again
  * what a crash or a power cut loses.
  */
-const FRESH_BLOCKS = 6;
+const NEAR_BEST_BLOCKS = 6;
 /** While catching up, every 200th block is durable. At most this many are lost. */
 const DURABLE_EVERY = 200;
 
@@ -44,7 +44,7 @@ export interface TipWriterDependencies {
   readonly tree: HeaderTree;
   readonly store: ChainStore;
   readonly coins: CoinSet;
-  readonly ahead: Lookahead;
+  readonly lookahead: Lookahead;
   readonly followers: Followers;
   readonly indexes: IndexOptions;
   readonly events: Listeners<readonly [ChainEvent]>;
@@ -79,31 +79,31 @@ export class TipWriter {
    * Returns why the block is invalid.
    */
   async connect(entry: Entry, block: Block, { isStored, moreFollow }: ConnectOptions): Promise<Verdict> {
-    const { tree, ahead } = this.#deps;
+    const { tree, lookahead } = this.#deps;
     const parent = entry.parent as Entry;
-    const [began, slicer] = [performance.now(), new TimeSlicer()];
-    const validated = await ahead.validateBlock(block, parent);
+    const [startMs, slicer] = [performance.now(), new TimeSlicer()];
+    const validated = await lookahead.validateBlock(block, parent);
     if ("reason" in validated) return validated;
-    const { spent, changes, verdict: checking } = validated;
+    const { spent, changes, verdict: scriptCheck } = validated;
     // Prevents an unhandled rejection: the promise is awaited only below, after yields to the event loop.
-    checking.catch(() => undefined);
+    scriptCheck.catch(() => undefined);
     if (slicer.isOver) await slicer.next();
-    ahead.begin(entry, changes);
+    lookahead.begin(entry, changes);
     if (slicer.isOver) await slicer.next();
     const rows = [await undoRow(entry, spent), tipRow(entry)];
     if (slicer.isOver) await slicer.next();
     if (!isStored) rows.push(...blockRows(entry, block));
     const move: TipMove = { direction: "connect", entry, block, spent, changes, rows, moreFollow };
     // Prepare the rows while threads check the scripts. An error in preparing them counts only if the block is valid.
-    const [checked, prepared] = await Promise.allSettled([checking, this.#operations(move)]);
-    await ahead.end();
-    const verdict = outcomeOf(checked);
+    const [scriptResult, prepared] = await Promise.allSettled([scriptCheck, this.#operations(move)]);
+    await lookahead.end();
+    const verdict = outcomeOf(scriptResult);
     if (verdict) return verdict;
-    const done = (): void => {
+    const updateTree = (): void => {
       if (!isStored) tree.blockStored(entry, block.transactions.length);
       tree.setTip(entry);
     };
-    await this.#move(move, outcomeOf(prepared), done, performance.now() - began);
+    await this.#move(move, outcomeOf(prepared), updateTree, performance.now() - startMs);
     return undefined;
   }
 
@@ -126,11 +126,11 @@ export class TipWriter {
 
   /** How a block on the tip `parent` would change the coins, or why it is invalid. */
   async verify(block: Block, parent: Entry): Promise<ConnectResult | Rejection> {
-    const validated = await this.#deps.ahead.validateBlock(block, parent);
+    const validated = await this.#deps.lookahead.validateBlock(block, parent);
     return "reason" in validated ? validated : ((await validated.verdict) ?? validated);
   }
 
-  async #move(move: TipMove, operations: readonly Operation[], done: () => void, verifyMs = 0): Promise<void> {
+  async #move(move: TipMove, operations: readonly Operation[], updateTree: () => void, verifyMs = 0): Promise<void> {
     const { coins, store, events, followers } = this.#deps;
     const { direction, entry, block, spent, changes } = move;
     const kind = direction === "connect" ? "connected" : "disconnected";
@@ -138,7 +138,7 @@ export class TipWriter {
     await followers.prepare(event);
     const write = () => store.database.write(operations, this.#writeOptions(move));
     await coins.commit(changes, write, () => {
-      done();
+      updateTree();
       events.notify(event);
     });
   }
@@ -158,11 +158,11 @@ export class TipWriter {
 
   /** A block near the best header is synced to disk, unless its child is already here: one sync then covers both. */
   #writeOptions({ direction, entry, moreFollow }: TipMove): WriteOptions {
-    const { tree, ahead } = this.#deps;
-    const isFresh = entry.height > tree.best.height - FRESH_BLOCKS;
-    const canWait = moreFollow ?? !isFresh;
-    const isFollowed = moreFollow ?? (canWait || (direction === "connect" && ahead.isFollowed(entry)));
-    return { durable: !isFollowed || entry.height % DURABLE_EVERY === 0, canWait };
+    const { tree, lookahead } = this.#deps;
+    const isNearBest = entry.height > tree.best.height - NEAR_BEST_BLOCKS;
+    const canWait = moreFollow ?? !isNearBest;
+    const canSkipSync = moreFollow ?? (canWait || (direction === "connect" && lookahead.expectsChildOf(entry)));
+    return { durable: !canSkipSync || entry.height % DURABLE_EVERY === 0, canWait };
   }
 }
 

@@ -30,9 +30,9 @@ type ScriptContext = "top" | "sh" | "wsh";
 export function inferDescriptor(
   script: Buffer,
   prefixes: AddressPrefixes,
-  known: SolvingProvider = emptyProvider,
+  provider: SolvingProvider = emptyProvider,
 ): string {
-  return withChecksum(inferText(script, "top", known) ?? plainText(script, prefixes));
+  return withChecksum(inferText(script, "top", provider) ?? plainText(script, prefixes));
 }
 
 /** What can be said of any script: its address, or its bytes. */
@@ -41,42 +41,44 @@ function plainText(script: Buffer, prefixes: AddressPrefixes): string {
   return destination ? `addr(${formatAddress(destination, prefixes)})` : `raw(${script.toString("hex")})`;
 }
 
-function inferText(script: Buffer, context: ScriptContext, known: SolvingProvider): string | undefined {
+function inferText(script: Buffer, context: ScriptContext, provider: SolvingProvider): string | undefined {
   const destination = destinationOf(script);
-  if (destination) return inferDestination(destination, context, known);
+  if (destination) return inferDestination(destination, context, provider);
   const { required, keys = [] } = keysOf(script) ?? {};
-  const texts = keys.map((key) => keyText(key, context, known));
-  if (texts.length === 0 && context === "wsh") return inferMiniscript(script, known);
+  const texts = keys.map((key) => keyText(key, context, provider));
+  if (texts.length === 0 && context === "wsh") return inferMiniscript(script, provider);
   if (texts.length === 0 || texts.includes(undefined)) return undefined;
   return required === undefined ? `pk(${texts[0]})` : `multi(${[required, ...texts].join()})`;
 }
 
-function inferMiniscript(script: Buffer, known: SolvingProvider): string | undefined {
+function inferMiniscript(script: Buffer, provider: SolvingProvider): string | undefined {
   const keyOf = (key: Buffer | undefined): KeyExpression | undefined => {
-    const text = keyText(key, "wsh", known);
+    const text = keyText(key, "wsh", provider);
     return key && text ? literalKey(key, text) : undefined;
   };
   const node = decodeMiniscript(script, {
     isTapscript: false,
     key: keyOf,
-    keyWithHash: (hash) => keyOf(known.publicKey(hash)),
+    keyWithHash: (hash) => keyOf(provider.publicKey(hash)),
   });
   return node && sanityError(node) === undefined ? miniscriptText(node, "public") : undefined;
 }
 
-function inferDestination(to: Destination, context: ScriptContext, known: SolvingProvider): string | undefined {
+function inferDestination(to: Destination, context: ScriptContext, provider: SolvingProvider): string | undefined {
   switch (to.kind) {
     case "pubkeyhash":
-      return call("pkh", keyText(known.publicKey(to.hash), context, known));
+      return call("pkh", keyText(provider.publicKey(to.hash), context, provider));
     case "witness_v0_keyhash":
-      return context === "wsh" ? undefined : call("wpkh", keyText(known.publicKey(to.program), "wsh", known));
+      return context === "wsh" ? undefined : call("wpkh", keyText(provider.publicKey(to.program), "wsh", provider));
     case "scripthash":
-      return context === "top" ? call("sh", innerText(known.script(to.hash), "sh", known)) : undefined;
+      return context === "top" ? call("sh", innerText(provider.script(to.hash), "sh", provider)) : undefined;
     case "witness_v0_scripthash":
-      return context === "wsh" ? undefined : call("wsh", innerText(known.script(ripemd160(to.program)), "wsh", known));
+      return context === "wsh"
+        ? undefined
+        : call("wsh", innerText(provider.script(ripemd160(to.program)), "wsh", provider));
     case "witness_v1_taproot":
       return context === "top" && isXOnlyPoint(to.program)
-        ? call("rawtr", originText(known.origin(to.program)) + to.program.toString("hex"))
+        ? call("rawtr", originText(provider.origin(to.program)) + to.program.toString("hex"))
         : undefined;
     default:
       return undefined;
@@ -85,13 +87,13 @@ function inferDestination(to: Destination, context: ScriptContext, known: Solvin
 
 const call = (name: string, inner: string | undefined): string | undefined => inner && `${name}(${inner})`;
 
-const innerText = (script: Buffer | undefined, context: ScriptContext, known: SolvingProvider): string | undefined =>
-  script && inferText(script, context, known);
+const innerText = (script: Buffer | undefined, context: ScriptContext, provider: SolvingProvider): string | undefined =>
+  script && inferText(script, context, provider);
 
 /** Undefined for a key that descriptors don't take at this place, such as an uncompressed one in segwit. */
-function keyText(key: Buffer | undefined, context: ScriptContext, known: SolvingProvider): string | undefined {
+function keyText(key: Buffer | undefined, context: ScriptContext, provider: SolvingProvider): string | undefined {
   if (key === undefined || !isPlain(key) || (context === "wsh" && key.length !== 33)) return undefined;
-  return originText(known.origin(key)) + key.toString("hex");
+  return originText(provider.origin(key)) + key.toString("hex");
 }
 
 /** Whether a key is compressed or uncompressed. The old hybrid form is neither. */

@@ -28,7 +28,7 @@ export interface BlockUpdatesDependencies {
 }
 
 /** A transaction's id and the outputs that it spends, as keys of maps. */
-interface Keys {
+interface TransactionKeys {
   readonly key: string;
   readonly spends: readonly string[];
 }
@@ -38,15 +38,15 @@ interface Returning {
   /** Staged in the graph, parents first. */
   readonly entries: readonly PoolEntry[];
   /** The coinbase, and what the pool does not take. */
-  readonly lost: readonly Transaction[];
+  readonly dropped: readonly Transaction[];
 }
 
 export class BlockUpdates {
   readonly #deps: BlockUpdatesDependencies;
-  #connecting: { readonly block: Block; readonly keys: readonly Keys[] } | undefined;
+  #connecting: { readonly block: Block; readonly keys: readonly TransactionKeys[] } | undefined;
   #disconnecting: (Returning & { readonly block: Block }) | undefined;
   /** Connected blocks that the fee estimator has yet to count. */
-  readonly #uncounted: { readonly height: number; readonly keys: readonly Keys[] }[] = [];
+  readonly #uncounted: { readonly height: number; readonly keys: readonly TransactionKeys[] }[] = [];
 
   constructor(deps: BlockUpdatesDependencies) {
     this.#deps = deps;
@@ -78,13 +78,13 @@ export class BlockUpdates {
   disconnected(event: ChainEvent): void {
     const { graph, deltas, notify } = this.#deps;
     const prepared = this.#disconnecting?.block === event.block ? this.#disconnecting : undefined;
-    const { entries, lost } = prepared ?? runToEnd(this.#stage(event));
-    for (const tx of lost) this.#withdrawSpenders(outputKeysOf(tx), "reorganisation");
+    const { entries, dropped } = prepared ?? runToEnd(this.#stage(event));
+    for (const tx of dropped) this.#withdrawSpenders(outputKeysOf(tx), "reorganisation");
     graph.unlinkWithdrawn();
     graph.publishStaged();
     for (const entry of entries) {
-      const missed = (deltas.get(entry.key) ?? 0) - entry.feeDelta;
-      if (missed !== 0) graph.prioritise(entry, missed);
+      const unappliedDelta = (deltas.get(entry.key) ?? 0) - entry.feeDelta;
+      if (unappliedDelta !== 0) graph.prioritise(entry, unappliedDelta);
       notify({ kind: "added", entry, isReturning: true });
     }
   }
@@ -130,29 +130,29 @@ export class BlockUpdates {
    */
   *#stage({ block, spent, height }: TipChange): Steps<Returning> {
     this.#deps.graph.discardStaged();
-    const own = new PoolGraph();
-    const admission = new Admission({ ...this.#deps.admission, graph: own });
+    const blockGraph = new PoolGraph();
+    const admission = new Admission({ ...this.#deps.admission, graph: blockGraph });
     const entries: PoolEntry[] = [];
-    const lost: Transaction[] = [];
+    const dropped: Transaction[] = [];
     for (const [position, tx] of block.transactions.entries()) {
       const coins = spent[position] ?? [];
       const hasInputs =
-        position > 0 && tx.inputs.every(({ prevout }, i) => coins[i]!.height < height || own.get(prevout.hash));
+        position > 0 && tx.inputs.every(({ prevout }, i) => coins[i]!.height < height || blockGraph.get(prevout.hash));
       const entry = hasInputs ? admission.entryOf(tx, coins, { returningFrom: height }) : undefined;
-      if (!entry || "ok" in entry || admission.chainFault(entry)) lost.push(tx);
+      if (!entry || "ok" in entry || admission.chainFault(entry)) dropped.push(tx);
       else {
-        own.add(entry);
+        blockGraph.add(entry);
         entries.push(entry);
       }
       yield;
     }
     yield* eachSteps(entries, (entry) => this.#deps.graph.stage(entry));
-    return { entries, lost };
+    return { entries, dropped };
   }
 }
 
-function* keysOf({ transactions }: Block): Steps<Keys[]> {
-  const all: Keys[] = [];
+function* keysOf({ transactions }: Block): Steps<TransactionKeys[]> {
+  const all: TransactionKeys[] = [];
   yield* eachSteps(transactions, (tx) => {
     all.push({ key: hashKey(txid(tx)), spends: tx.inputs.map(({ prevout }) => outPointKey(prevout)) });
   });

@@ -19,7 +19,7 @@ type ChangingFields =
   | "foundSelf"
   | "schedule";
 
-const MAX_REFUSED = 50_000;
+const MAX_RECENT_REJECTS = 50_000;
 const MAX_SENDERS = 1000;
 
 export const fixedState = (options: ResolvedNetworkOptions, timing: NetworkTiming): Omit<NetState, ChangingFields> => ({
@@ -32,7 +32,7 @@ export const fixedState = (options: ResolvedNetworkOptions, timing: NetworkTimin
   downloads: new BlockDownloads(timing.downloads),
   requests: new TransactionRequests(),
   latestBlock: new LatestBlock(),
-  refused: new BoundedSet(MAX_REFUSED),
+  recentRejects: new BoundedSet(MAX_RECENT_REJECTS),
   processing: new Set(),
   senders: new BoundedMap(MAX_SENDERS),
   compactCache: { latest: undefined },

@@ -26,7 +26,7 @@ export interface NetState {
   readonly requests: TransactionRequests;
   readonly latestBlock: LatestBlock;
   /** Keys of transactions that were refused since the tip last changed, so that they aren't fetched again. */
-  readonly refused: BoundedSet<string>;
+  readonly recentRejects: BoundedSet<string>;
   /** Keys of blocks that have arrived and are being checked. */
   readonly processing: Set<string>;
   /** Which peer sent a block, by the block's key. The block may turn out invalid only when a better one follows. */

@@ -370,7 +370,7 @@ export class PeerNetwork implements Network {
   }
 
   #onTip(tip: ChainEntry): void {
-    this.#state.refused.clear();
+    this.#state.recentRejects.clear();
     this.#progress.update(this.#syncView(), this.#options.clock.now());
     const isSilent = this.isSyncing || tip.work < this.#options.minimumWork;
     if (!isSilent) for (const peer of this.#peers()) if (peer.isReady) announceTip(this.#state, peer, tip);

@@ -18,7 +18,11 @@ import type { Command, InventoryItem, Message, VersionBody } from "./wire/types.
 const KNOWN_INVENTORY = 50_000;
 const COMPACT_REMEMBERED = 100;
 /** The first version of the protocol with messages that this node sends unasked. */
-const KNOWN_SINCE: { readonly [C in Command]?: number } = { sendheaders: 70012, feefilter: 70013, sendcmpct: 70014 };
+const MIN_PROTOCOL_VERSION: { readonly [C in Command]?: number } = {
+  sendheaders: 70012,
+  feefilter: 70013,
+  sendcmpct: 70014,
+};
 
 export interface PeerOptions {
   readonly id: number;
@@ -68,7 +72,7 @@ export class Peer {
   /** A compact block for which some transactions were requested. One at a time. */
   rebuilding: { readonly entry: ChainEntry; readonly reconstruction: Reconstruction } | undefined;
   /** The compact block from this peer whose transactions are being looked for in the mempool. */
-  matching: ChainEntry | undefined;
+  matchingCompactBlock: ChainEntry | undefined;
   /** Keys of the blocks for which a compact block from this peer was tried. Each is tried only once. */
   readonly compactTried = new BoundedSet<string>(COMPACT_REMEMBERED);
   hasSentAddresses = false;
@@ -93,7 +97,7 @@ export class Peer {
   /** Whether it was asked again from our tip on, after it had nothing after our best header. */
   wasAskedFromTip = false;
   /** The last header that was announced to the peer. */
-  announced: ChainEntry | undefined;
+  bestHeaderSent: ChainEntry | undefined;
   /**
    * The last block in a full answer to `getblocks`. When the peer fetches it, our tip is announced, so that it asks for
    * the rest.
@@ -102,7 +106,7 @@ export class Peer {
   /** How many blocks from this peer have arrived and are being checked. */
   blocksProcessing = 0;
   /** Resolves when the last of them is checked. The chain checks them in their order. */
-  checking: Promise<void> | undefined;
+  lastBlockCheck: Promise<void> | undefined;
   ping: { readonly nonce: bigint; readonly sinceMs: number } | undefined;
   lastPingMs = 0;
   pingMs: number | undefined;
@@ -115,7 +119,7 @@ export class Peer {
   #lastSentAt = 0;
   readonly sentByType = new MessageCounts();
   readonly receivedByType = new MessageCounts();
-  readonly known = new BoundedSet<string>(KNOWN_INVENTORY);
+  readonly knownInventory = new BoundedSet<string>(KNOWN_INVENTORY);
   /** Transactions to announce with the next batch. */
   readonly outbox = new Map<string, InventoryItem>();
 
@@ -162,7 +166,7 @@ export class Peer {
 
   /** Leaves out what the peer's version of the protocol does not know. */
   send(message: Message): void {
-    if ((this.version?.version ?? 0) >= (KNOWN_SINCE[message.command] ?? 0))
+    if ((this.version?.version ?? 0) >= (MIN_PROTOCOL_VERSION[message.command] ?? 0))
       this.sendRaw(message.command, encodePayload(message));
   }
 
@@ -196,7 +200,7 @@ export class Peer {
   /** Drops headers that the chain has forgotten. They would keep all their ancestors in memory. */
   forget(isGone: (entry: ChainEntry) => boolean): void {
     if (this.best && isGone(this.best)) this.best = undefined;
-    if (this.announced && isGone(this.announced)) this.announced = undefined;
+    if (this.bestHeaderSent && isGone(this.bestHeaderSent)) this.bestHeaderSent = undefined;
     if (this.rebuilding && isGone(this.rebuilding.entry)) this.rebuilding = undefined;
   }
 

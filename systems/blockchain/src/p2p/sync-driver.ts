@@ -32,15 +32,16 @@ export function fetchFrom(net: NetState, { key, hash }: ChainEntry, id: number):
   return undefined;
 }
 
-/** Takes blocks away from peers that are late, so that others are asked. Disconnects peers that are late too often. */
+/** Takes blocks away from stalled peers, so that others are asked. Disconnects peers that stall too often. */
 export function handleStalledPeers(net: NetState): void {
   for (const peer of net.peers.values()) if (isBusy(peer)) net.downloads.extendTimeout(peer.id, net.clock.now());
-  for (const { peer: id, keys, shouldDisconnect } of net.downloads.late(net.clock.now())) {
+  for (const { peer: id, keys, shouldDisconnect } of net.downloads.releaseTimedOut(net.clock.now())) {
     const peer = net.peers.get(id);
     if (peer === undefined) continue;
     net.logger.info("blocks are late", { peer: peer.address, blocks: keys.length });
     // Keep the peer if it is the only one.
-    if (shouldDisconnect && hasOther(net, peer)) net.disconnect(peer, "it does not send the blocks that it announced");
+    if (shouldDisconnect && hasOtherReadyPeer(net, peer))
+      net.disconnect(peer, "it does not send the blocks that it announced");
   }
 }
 
@@ -69,11 +70,11 @@ function fetchHeaders(net: NetState): void {
     else if (step.kind === "ask") requestHeaders(net, peer);
     // Never disconnect an inbound peer for this: it takes no outbound slot, and some implementations do not answer
     // while they fetch the chain, perhaps from us.
-    else if (!peer.isInbound && hasOther(net, peer)) net.disconnect(peer, "it does not answer getheaders");
+    else if (!peer.isInbound && hasOtherReadyPeer(net, peer)) net.disconnect(peer, "it does not answer getheaders");
   }
 }
 
-const hasOther = (net: NetState, { id }: Peer): boolean =>
+const hasOtherReadyPeer = (net: NetState, { id }: Peer): boolean =>
   [...net.peers.values()].some((other) => other.id !== id && other.isReady);
 
 /**
@@ -83,19 +84,19 @@ const hasOther = (net: NetState, { id }: Peer): boolean =>
 function fetchBlocks(net: NetState): void {
   // Blocks that can't be stored would be fetched again and again.
   if (net.chain.state.kind !== "running") return;
-  const ready = [...net.peers.values()].filter((peer) => isAhead(net, peer));
-  if (!ready.some(({ id }) => net.downloads.hasFreeSlots(id))) return;
-  const targets = new Set(ready.map(({ best }) => best as ChainEntry).sort((a, b) => (a.work > b.work ? -1 : 1)));
-  const matching = new Set(ready.map((peer) => peer.matching));
+  const peersAhead = [...net.peers.values()].filter((peer) => isAhead(net, peer));
+  if (!peersAhead.some(({ id }) => net.downloads.hasFreeSlots(id))) return;
+  const targets = new Set(peersAhead.map(({ best }) => best as ChainEntry).sort((a, b) => (a.work > b.work ? -1 : 1)));
+  const beingRebuilt = new Set(peersAhead.map((peer) => peer.matchingCompactBlock));
   for (const target of targets) {
     const entries = new Map<string, ChainEntry>();
     for (const entry of net.chain.missing(DOWNLOAD_WINDOW, target))
-      if (!net.processing.has(entry.key) && !matching.has(entry)) entries.set(entry.key, entry);
+      if (!net.processing.has(entry.key) && !beingRebuilt.has(entry)) entries.set(entry.key, entry);
     const wanted = [...entries.values()].map(({ key, height }): WantedBlock => ({ key, height }));
-    const sources = ready.map(
-      (peer): BlockSource => ({ peer: peer.id, has: ({ key }) => has(net, peer, entries.get(key)) }),
+    const sources = peersAhead.map(
+      (peer): BlockSource => ({ peer: peer.id, has: ({ key }) => peerHasBlock(net, peer, entries.get(key)) }),
     );
-    request(net, net.downloads.plan(wanted, sources, net.clock.now()), entries);
+    sendBlockRequests(net, net.downloads.plan(wanted, sources, net.clock.now()), entries);
     requestFromIdlePeer(net, wanted[0], sources);
   }
 }
@@ -109,17 +110,17 @@ function requestFromIdlePeer(net: NetState, next: WantedBlock | undefined, sourc
     next &&
     net.processing.size === 0 &&
     sources.some(isIdle) &&
-    net.downloads.releaseStalled(next.key, net.clock.now())
+    net.downloads.releaseContested(next.key, net.clock.now())
   )
     net.schedule();
 }
 
-function has(net: NetState, peer: Peer, entry: ChainEntry | undefined): boolean {
+function peerHasBlock(net: NetState, peer: Peer, entry: ChainEntry | undefined): boolean {
   if (entry === undefined || peer.best === undefined || isTooOldFor(peer, entry)) return false;
   return net.chain.ancestor(peer.best, entry.height) === entry;
 }
 
-function request(
+function sendBlockRequests(
   net: NetState,
   plan: ReadonlyMap<number, readonly WantedBlock[]>,
   entries: ReadonlyMap<string, ChainEntry>,

@@ -40,7 +40,7 @@ export type Analysis =
 const dummySignatures: SignatureCreator = {
   ecdsa: () => Buffer.alloc(71),
   schnorr: () => Buffer.alloc(64),
-  times: { checkLockTime: () => true, checkSequence: () => true },
+  lockTimeChecker: { checkLockTime: () => true, checkSequence: () => true },
 };
 
 export function* analyzePsbt(psbt: Psbt): Steps<Analysis> {
@@ -70,7 +70,7 @@ function analyzeInput(psbt: Psbt, index: number): InputAnalysis {
   const solved = solveInput(psbt, index, new KeyStore(), () => noSignatures);
   if (!solved) return { hasUtxo: false, isFinal: false, next: "updater", missing: undefined };
   if (solved.isComplete) return { hasUtxo: true, isFinal: false, next: "finalizer", missing: undefined };
-  const { missing } = solved.found;
+  const { missing } = solved.sigData;
   const lacksOnlySignatures =
     missing.signatures.length > 0 && missing.publicKeys.length === 0 && !missing.redeemScript && !missing.witnessScript;
   return { hasUtxo: true, isFinal: false, next: lacksOnlySignatures ? "signer" : "updater", missing };

@@ -6,7 +6,7 @@ import type { SignatureData } from "./signature-data.ts";
 /** Makes signatures of one input. Returns undefined for keys that it doesn't have. */
 export interface SignatureCreator {
   /** Replaces the checks of the transaction's lock times. */
-  readonly times?: LockTimeChecker;
+  readonly lockTimeChecker?: LockTimeChecker;
   ecdsa(publicKey: Buffer, scriptCode: Buffer, isWitness: boolean): Buffer | undefined;
   /** For the key path, `key` is the internal key, and `root` that of its scripts. `leafHash` names the script path. */
   schnorr(key: Buffer, path: { readonly root?: Buffer | undefined; readonly leafHash?: Buffer }): Buffer | undefined;
@@ -21,14 +21,14 @@ export interface LockTimeChecker {
 export interface SigningContext {
   readonly store: KeyStore;
   readonly creator: SignatureCreator;
-  readonly found: SignatureData;
+  readonly sigData: SignatureData;
   /** Without it, scripts with timelocks are not solved. */
-  readonly times?: LockTimeChecker | undefined;
+  readonly lockTimeChecker?: LockTimeChecker | undefined;
 }
 
-export const satisfierOf = ({ found, times }: SigningContext, sign: Satisfier["sign"]): Satisfier => ({
+export const satisfierOf = ({ sigData, lockTimeChecker }: SigningContext, sign: Satisfier["sign"]): Satisfier => ({
   sign,
-  preimage: (kind, hash) => found.preimages.get(`${kind} ${hash.toString("hex")}`),
-  isAfter: (lockTime) => times?.checkLockTime(lockTime) ?? false,
-  isOlder: (sequence) => times?.checkSequence(sequence) ?? false,
+  preimage: (kind, hash) => sigData.preimages.get(`${kind} ${hash.toString("hex")}`),
+  isAfter: (lockTime) => lockTimeChecker?.checkLockTime(lockTime) ?? false,
+  isOlder: (sequence) => lockTimeChecker?.checkSequence(sequence) ?? false,
 });

@@ -19,28 +19,28 @@ export function isInputValid(
   return verifyScript({ script, witness, spent }, standardFlags, new TransactionChecker(spending, index)) === undefined;
 }
 
-/** Adds the scripts of an input and its valid signatures of a multisig script to `found`. */
-export function addExistingSignatures(spending: SpendContext, index: number, found: SignatureData): void {
+/** Adds the scripts of an input and its valid signatures of a multisig script to `sigData`. */
+export function addExistingSignatures(spending: SpendContext, index: number, sigData: SignatureData): void {
   const input = spending.tx.inputs[index] as TxInput;
   let stack = pushesOf(input.script);
   let script = (spending.spent[index] as TxOutput).script;
   if (destinationOf(script)?.kind === "scripthash" && stack.at(-1)?.length) {
     script = stack.at(-1) as Buffer;
-    found.redeemScript ??= script;
+    sigData.redeemScript ??= script;
     stack = stack.slice(0, -1);
   }
   const isWitness = destinationOf(script)?.kind === "witness_v0_scripthash" && input.witness.length > 0;
   if (isWitness) {
     script = input.witness.at(-1) as Buffer;
-    found.witnessScript ??= script;
+    sigData.witnessScript ??= script;
     stack = input.witness.slice(0, -1);
   }
-  const wanted = keysOf(script);
-  if (wanted?.required === undefined) return;
+  const scriptKeys = keysOf(script);
+  if (scriptKeys?.required === undefined) return;
   const checker = new TransactionChecker(spending, index);
   for (const signature of stack) {
-    const publicKey = wanted.keys.find((key) => checker.checkEcdsa(signature, key, script, isWitness));
-    if (publicKey) found.signatures.set(publicKey.toString("hex"), { publicKey, signature });
+    const publicKey = scriptKeys.keys.find((key) => checker.checkEcdsa(signature, key, script, isWitness));
+    if (publicKey) sigData.signatures.set(publicKey.toString("hex"), { publicKey, signature });
   }
 }
 

@@ -28,30 +28,30 @@ function originBytes({ fingerprint, path }: KeyOrigin): Buffer {
 }
 
 /** Reads what inputs and outputs have in common. */
-function readShared(map: FieldMap, field: SharedFields, found: SignatureData): void {
-  found.redeemScript = map.get(field.redeemScript);
-  found.witnessScript = map.get(field.witnessScript);
-  found.taproot.internalKey = map.get(field.tapInternalKey);
+function readShared(map: FieldMap, field: SharedFields, sigData: SignatureData): void {
+  sigData.redeemScript = map.get(field.redeemScript);
+  sigData.witnessScript = map.get(field.witnessScript);
+  sigData.taproot.internalKey = map.get(field.tapInternalKey);
   for (const { keyData: publicKey, value } of map.all(field.derivation))
-    found.keys.set(publicKey.toString("hex"), { ...readOrigin(new ByteReader(value)), publicKey });
+    sigData.keys.set(publicKey.toString("hex"), { ...readOrigin(new ByteReader(value)), publicKey });
   for (const { keyData: publicKey, value } of map.all(field.tapDerivation)) {
     const reader = new ByteReader(value);
     const leafHashes = reader.list(32, () => Buffer.from(reader.hash()));
-    found.taproot.keys.set(publicKey.toString("hex"), { ...readOrigin(reader), publicKey, leafHashes });
+    sigData.taproot.keys.set(publicKey.toString("hex"), { ...readOrigin(reader), publicKey, leafHashes });
   }
 }
 
 /** Adds what was found. Fields that are there already stay as they are. */
-function withShared(map: FieldMap, field: SharedFields, found: SignatureData): FieldMap {
+function withShared(map: FieldMap, field: SharedFields, sigData: SignatureData): FieldMap {
   let all = map;
   const add = (type: number, value: Buffer | undefined, keyData?: Buffer): void => {
     if (value && !all.get(type, keyData)) all = all.with(type, value, keyData);
   };
-  add(field.redeemScript, found.redeemScript);
-  add(field.witnessScript, found.witnessScript);
-  add(field.tapInternalKey, found.taproot.internalKey);
-  for (const { publicKey, ...origin } of found.keys.values()) add(field.derivation, originBytes(origin), publicKey);
-  for (const { publicKey, leafHashes, ...origin } of found.taproot.keys.values()) {
+  add(field.redeemScript, sigData.redeemScript);
+  add(field.witnessScript, sigData.witnessScript);
+  add(field.tapInternalKey, sigData.taproot.internalKey);
+  for (const { publicKey, ...origin } of sigData.keys.values()) add(field.derivation, originBytes(origin), publicKey);
+  for (const { publicKey, leafHashes, ...origin } of sigData.taproot.keys.values()) {
     const writer = new ByteWriter();
     writer.list(leafHashes, (hash) => writer.bytes(hash));
     all = all.with(field.tapDerivation, writer.bytes(originBytes(origin)).take(), publicKey);
@@ -60,14 +60,14 @@ function withShared(map: FieldMap, field: SharedFields, found: SignatureData): F
 }
 
 export function readInput(map: FieldMap): SignatureData {
-  const found = new SignatureData();
-  readShared(map, inputField, found);
+  const sigData = new SignatureData();
+  readShared(map, inputField, sigData);
   for (const { keyData: publicKey, value: signature } of map.all(inputField.partialSignature))
-    found.signatures.set(publicKey.toString("hex"), { publicKey, signature });
+    sigData.signatures.set(publicKey.toString("hex"), { publicKey, signature });
   for (const [name, type] of preimageFields)
     for (const { keyData, value } of map.all(type))
-      found.preimages.set(`${name.replace("_preimages", "")} ${keyData.toString("hex")}`, value);
-  const { taproot } = found;
+      sigData.preimages.set(`${name.replace("_preimages", "")} ${keyData.toString("hex")}`, value);
+  const { taproot } = sigData;
   taproot.keySignature = map.get(inputField.tapKeySignature);
   taproot.merkleRoot = map.get(inputField.tapMerkleRoot);
   for (const { keyData, value } of map.all(inputField.tapScriptSignature))
@@ -76,14 +76,14 @@ export function readInput(map: FieldMap): SignatureData {
     const leaf = { script: value.subarray(0, -1), leafVersion: value.at(-1) as number, controlBlock };
     taproot.leaves.set(controlBlock.toString("hex"), leaf);
   }
-  return found;
+  return sigData;
 }
 
-export function withInputSignatureData(map: FieldMap, found: SignatureData): FieldMap {
-  let all = withShared(map, inputField, found);
-  for (const { publicKey, signature } of found.signatures.values())
+export function withInputSignatureData(map: FieldMap, sigData: SignatureData): FieldMap {
+  let all = withShared(map, inputField, sigData);
+  for (const { publicKey, signature } of sigData.signatures.values())
     all = all.with(inputField.partialSignature, signature, publicKey);
-  const { keySignature, merkleRoot, signatures, leaves } = found.taproot;
+  const { keySignature, merkleRoot, signatures, leaves } = sigData.taproot;
   if (keySignature) all = all.with(inputField.tapKeySignature, keySignature);
   if (merkleRoot) all = all.with(inputField.tapMerkleRoot, merkleRoot);
   for (const [name, signature] of signatures)
@@ -94,17 +94,17 @@ export function withInputSignatureData(map: FieldMap, found: SignatureData): Fie
 }
 
 export function readOutput(map: FieldMap): SignatureData {
-  const found = new SignatureData();
-  readShared(map, outputField, found);
-  return found;
+  const sigData = new SignatureData();
+  readShared(map, outputField, sigData);
+  return sigData;
 }
 
 export function withOutputSignatureData(
   map: FieldMap,
-  found: SignatureData,
+  sigData: SignatureData,
   taproot: TaprootOutput | undefined,
 ): FieldMap {
-  const all = withShared(map, outputField, found);
+  const all = withShared(map, outputField, sigData);
   if (!taproot || taproot.leaves.length === 0) return all;
   const writer = new ByteWriter();
   for (const { depth, script } of taproot.leaves) writer.u8(depth).u8(TAPSCRIPT_LEAF_VERSION).varBytes(script);

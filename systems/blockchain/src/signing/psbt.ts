@@ -26,7 +26,7 @@ import type { SignatureData } from "./signature-data.ts";
 import { type InputToSign, noSignatures, signatureCreator } from "./signatures.ts";
 import { type Solution, solve } from "./solver.ts";
 
-const unknown: TxOutput = { value: 0, script: Buffer.alloc(0) };
+const unknownOutput: TxOutput = { value: 0, script: Buffer.alloc(0) };
 
 interface PsbtSpendContext {
   readonly spending: SpendContext;
@@ -38,20 +38,20 @@ const spendings = new WeakMap<Psbt, PsbtSpendContext>();
 
 /** The transaction with the outputs that it spends, as far as the PSBT has them. */
 function spendingOf(psbt: Psbt): PsbtSpendContext {
-  const before = spendings.get(psbt);
-  if (before) return before;
+  const cached = spendings.get(psbt);
+  if (cached) return cached;
   const spent = psbt.inputs.map((_, index) => spentOutput(psbt, index));
   const spending = new SpendContext(
     psbt.transaction,
-    spent.map((output) => output ?? unknown),
+    spent.map((output) => output ?? unknownOutput),
   );
-  const found = { spending, hasAllSpent: !spent.includes(undefined) };
-  spendings.set(psbt, found);
-  return found;
+  const context = { spending, hasAllSpent: !spent.includes(undefined) };
+  spendings.set(psbt, context);
+  return context;
 }
 
 export interface SolvedInput {
-  readonly found: SignatureData;
+  readonly sigData: SignatureData;
   readonly unlocking: Solution;
   /** Whether the input really unlocks its output. */
   readonly isComplete: boolean;
@@ -67,13 +67,13 @@ export function solveInput(
   const output = spentOutput(psbt, index);
   if (!output) return undefined;
   const { spending, hasAllSpent } = spendingOf(psbt);
-  const found = readInput(psbt.inputs[index]!);
+  const sigData = readInput(psbt.inputs[index]!);
   const creator = creatorOf(spending, hasAllSpent);
-  const times = creator.times ?? new TransactionChecker(spending, index);
-  const unlocking = solve({ store, creator, found, times }, output.script);
+  const lockTimeChecker = creator.lockTimeChecker ?? new TransactionChecker(spending, index);
+  const unlocking = solve({ store, creator, sigData, lockTimeChecker }, output.script);
   // Without the previous transaction, only a witness proves which amount is spent.
-  const isProven = found.isWitness || psbt.inputs[index]!.get(inputField.nonWitnessUtxo) !== undefined;
-  return { found, unlocking, isComplete: unlocking.isSolved && isProven && isInputValid(spending, index, unlocking) };
+  const isProven = sigData.isWitness || psbt.inputs[index]!.get(inputField.nonWitnessUtxo) !== undefined;
+  return { sigData, unlocking, isComplete: unlocking.isSolved && isProven && isInputValid(spending, index, unlocking) };
 }
 
 /** Whether a final input unlocks its output. */
@@ -124,13 +124,13 @@ export async function withSpentOutputs(psbt: Psbt, store: KeyStore, lookups: Loo
 export function* signPsbt(psbt: Psbt, store: KeyStore, options: SigningOptions): Steps<Psbt> {
   const inputs = yield* mapSteps(psbt.inputs, (map, index) => processInput(psbt, map, index, store, options));
   const outputs = yield* mapSteps(psbt.outputs, (map, index) => {
-    const found = readOutput(map);
+    const sigData = readOutput(map);
     const { script } = psbt.transaction.outputs[index]!;
-    solve({ store, creator: noSignatures, found }, script);
+    solve({ store, creator: noSignatures, sigData }, script);
     const to = destinationOf(script);
     return withOutputSignatureData(
       map,
-      found,
+      sigData,
       to?.kind === "witness_v1_taproot" ? store.taproot(to.program) : undefined,
     );
   });
@@ -139,9 +139,9 @@ export function* signPsbt(psbt: Psbt, store: KeyStore, options: SigningOptions):
 
 /** Finalizes every input that can be, without any further keys or scripts. `complete` if all inputs are final. */
 export function* finalizePsbt(psbt: Psbt): Steps<{ readonly psbt: Psbt; readonly complete: boolean }> {
-  const nothing = new KeyStore();
+  const emptyStore = new KeyStore();
   const inputs = yield* mapSteps(psbt.inputs, (map, index) =>
-    processInput(psbt, map, index, nothing, { finalize: true }),
+    processInput(psbt, map, index, emptyStore, { finalize: true }),
   );
   return { psbt: { ...psbt, inputs }, complete: inputs.every(isFinal) };
 }
@@ -177,19 +177,20 @@ function processInput(
   map: FieldMap,
   index: number,
   store: KeyStore,
-  { hashType: wanted, finalize, ecdsa }: SigningOptions,
+  { hashType: requestedHashType, finalize, ecdsa }: SigningOptions,
 ): FieldMap {
   if (isFinal(map)) return map;
   // Taproot tells the two apart, and both sign everything.
-  const hashType = wanted === sigHash.default && sighashTypeOf(map) === sigHash.all ? sigHash.all : wanted;
+  const hashType =
+    requestedHashType === sigHash.default && sighashTypeOf(map) === sigHash.all ? sigHash.all : requestedHashType;
   const solved = solveInput(psbt, index, store, (spending, hasAllSpent) =>
     hashType === undefined ? noSignatures : signatureCreator(store, { spending, index, hashType, hasAllSpent, ecdsa }),
   );
-  if (!solved || (!solved.found.isWitness && !map.get(inputField.nonWitnessUtxo))) return map;
-  const { found, unlocking, isComplete } = solved;
-  const updated = isComplete && finalize ? finalMap(map, unlocking) : withInputSignatureData(map, found);
+  if (!solved || (!solved.sigData.isWitness && !map.get(inputField.nonWitnessUtxo))) return map;
+  const { sigData, unlocking, isComplete } = solved;
+  const updated = isComplete && finalize ? finalMap(map, unlocking) : withInputSignatureData(map, sigData);
   const output = spentOutput(psbt, index) as TxOutput;
-  return found.isWitness ? updated.with(inputField.witnessUtxo, outputBytes(output)) : updated;
+  return sigData.isWitness ? updated.with(inputField.witnessUtxo, outputBytes(output)) : updated;
 }
 
 /** Taproot signatures cover all spent outputs. If there are no others, the previous transactions are not needed. */

@@ -47,9 +47,9 @@ export function signatureCreator(store: KeyStore, input: InputToSign): Signature
       const tapscript = leafHash && { leafHash, separator: NO_SEPARATOR };
       const hash = taprootSignatureHash(spending, { index, hashType, tapscript });
       if (!hash) return undefined;
-      const own = root ? tweakPrivateKey(privateKey, root) : privateKey;
-      const signature = Buffer.from(signSchnorr(hash, own, AUXILIARY));
-      if (own !== privateKey) own.fill(0);
+      const signingKey = root ? tweakPrivateKey(privateKey, root) : privateKey;
+      const signature = Buffer.from(signSchnorr(hash, signingKey, AUXILIARY));
+      if (signingKey !== privateKey) signingKey.fill(0);
       return hashType === sigHash.default ? signature : Buffer.concat([signature, Buffer.of(hashType)]);
     },
   };

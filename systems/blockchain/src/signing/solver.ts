@@ -1,7 +1,7 @@
 /**
- * Finds out how to spend an output: which scripts and keys it needs, and which signatures unlock it. Notes everything
- * on the way, so that a partial solution helps the next signer. The steps are those of Bitcoin Core's
- * `ProduceSignature`.
+ * Finds out how to spend an output: which scripts and keys it needs, and which signatures unlock it. Records what it
+ * finds and what is missing in `context.sigData`, so that a partial solution helps the next signer. The steps are those
+ * of Bitcoin Core's `ProduceSignature`.
  */
 import { isPoint } from "tiny-secp256k1";
 import { type Destination, destinationOf, pubKeyHashScript } from "../address/scripts.ts";
@@ -27,51 +27,51 @@ interface Stack {
 }
 
 const unsolved: Stack = { items: [], isSolved: false };
-const nothing = Buffer.alloc(0);
+const emptyBytes = Buffer.alloc(0);
 
 export function solve(context: SigningContext, script: Buffer): Solution {
-  const to = destinationOf(script);
-  if (to?.kind !== "scripthash") return solveProgram(context, script, []);
-  const redeem = scriptWith(context, to.hash);
+  const destination = destinationOf(script);
+  if (destination?.kind !== "scripthash") return solveProgram(context, script, []);
+  const redeem = scriptByHash(context, destination.hash);
   if (!redeem) {
-    context.found.missing.redeemScript = to.hash;
-    return { script: nothing, witness: [], isSolved: false };
+    context.sigData.missing.redeemScript = destination.hash;
+    return { script: emptyBytes, witness: [], isSolved: false };
   }
-  context.found.redeemScript = redeem;
+  context.sigData.redeemScript = redeem;
   return solveProgram(context, redeem, [redeem]);
 }
 
 /** `wrapping` is the redeem script, if there is one. It is pushed last. */
 function solveProgram(context: SigningContext, script: Buffer, wrapping: readonly Buffer[]): Solution {
-  const to = destinationOf(script);
-  const witness = to && solveWitness(context, to, wrapping.length > 0);
+  const destination = destinationOf(script);
+  const witness = destination && solveWitness(context, destination, wrapping.length > 0);
   const { items, isSolved } = witness ?? solveScript(context, script, false);
   if (!witness) return { script: pushAll([...items, ...wrapping]), witness: [], isSolved };
   return { script: pushAll(wrapping), witness: items, isSolved };
 }
 
 /** Undefined if the output needs no witness. */
-function solveWitness(context: SigningContext, to: Destination, isWrapped: boolean): Stack | undefined {
-  const { found } = context;
-  switch (to.kind) {
+function solveWitness(context: SigningContext, destination: Destination, isWrapped: boolean): Stack | undefined {
+  const { sigData } = context;
+  switch (destination.kind) {
     case "witness_v0_keyhash":
-      found.isWitness = true;
-      return solveScript(context, pubKeyHashScript(to.program), true);
+      sigData.isWitness = true;
+      return solveScript(context, pubKeyHashScript(destination.program), true);
     case "witness_v0_scripthash": {
-      const script = scriptWith(context, ripemd160(to.program));
+      const script = scriptByHash(context, ripemd160(destination.program));
       if (!script) {
-        found.missing.witnessScript = to.program;
+        sigData.missing.witnessScript = destination.program;
         return unsolved;
       }
-      found.isWitness = true;
-      found.witnessScript = script;
+      sigData.isWitness = true;
+      sigData.witnessScript = script;
       const plain = solveScript(context, script, true);
       const { items, isSolved } = plain.isSolved || plain.items.length > 0 ? plain : solveMiniscript(context, script);
       return { items: [...items, script], isSolved };
     }
     case "witness_v1_taproot": {
-      found.isWitness = !isWrapped;
-      const items = isWrapped ? undefined : solveTaproot(context, to.program);
+      sigData.isWitness = !isWrapped;
+      const items = isWrapped ? undefined : solveTaproot(context, destination.program);
       return { items: items ?? [], isSolved: items !== undefined };
     }
     case "witness_unknown":
@@ -81,27 +81,30 @@ function solveWitness(context: SigningContext, to: Destination, isWrapped: boole
   }
 }
 
-const scriptWith = ({ store, found }: SigningContext, hash: Buffer): Buffer | undefined =>
+const scriptByHash = ({ store, sigData }: SigningContext, hash: Buffer): Buffer | undefined =>
   store.script(hash) ??
-  [found.redeemScript, found.witnessScript].find((script) => script && hash160(script).equals(hash));
+  [sigData.redeemScript, sigData.witnessScript].find((script) => script && hash160(script).equals(hash));
 
 /** Solves scripts with keys that they name openly or by one hash. */
 function solveScript(context: SigningContext, script: Buffer, isWitness: boolean): Stack {
-  const to = destinationOf(script);
-  if (to?.kind === "pubkeyhash") {
-    const key = keyWith(context, to.hash);
+  const destination = destinationOf(script);
+  if (destination?.kind === "pubkeyhash") {
+    const key = publicKeyByHash(context, destination.hash);
     const signature = key && signatureOf(context, key, script, isWitness);
     return signature ? { items: [signature, key], isSolved: true } : unsolved;
   }
-  const wanted = to ? undefined : keysOf(script);
-  if (!wanted) return unsolved;
+  const scriptKeys = destination ? undefined : keysOf(script);
+  if (!scriptKeys) return unsolved;
   // Sign with all keys, even if fewer are needed: in a PSBT, others choose among the signatures.
-  const signatures = wanted.keys.flatMap((key) => signatureOf(context, key, script, isWitness) ?? []);
-  if (wanted.required === undefined) return { items: signatures, isSolved: signatures.length === 1 };
-  const used = signatures.slice(0, wanted.required);
-  const isSolved = used.length === wanted.required;
+  const signatures = scriptKeys.keys.flatMap((key) => signatureOf(context, key, script, isWitness) ?? []);
+  if (scriptKeys.required === undefined) return { items: signatures, isSolved: signatures.length === 1 };
+  const used = signatures.slice(0, scriptKeys.required);
+  const isSolved = used.length === scriptKeys.required;
   // OP_CHECKMULTISIG removes one item too many from the stack. Empty items stand for missing signatures.
-  return { items: [nothing, ...used, ...Array<Buffer>(wanted.required - used.length).fill(nothing)], isSolved };
+  return {
+    items: [emptyBytes, ...used, ...Array<Buffer>(scriptKeys.required - used.length).fill(emptyBytes)],
+    isSolved,
+  };
 }
 
 function solveMiniscript(context: SigningContext, script: Buffer): Stack {
@@ -109,7 +112,7 @@ function solveMiniscript(context: SigningContext, script: Buffer): Stack {
     isTapscript: false,
     key: (bytes) => (isPoint(bytes) ? literalKey(bytes) : undefined),
     keyWithHash(hash) {
-      const key = keyWith(context, hash);
+      const key = publicKeyByHash(context, hash);
       return key?.length === 33 ? literalKey(key) : undefined;
     },
   });
@@ -122,22 +125,22 @@ function solveMiniscript(context: SigningContext, script: Buffer): Stack {
   return items ? { items, isSolved: true } : unsolved;
 }
 
-function keyWith({ store, found }: SigningContext, hash: Buffer): Buffer | undefined {
-  const known = [...found.signatures.values(), ...found.keys.values()].map(({ publicKey }) => publicKey);
+function publicKeyByHash({ store, sigData }: SigningContext, hash: Buffer): Buffer | undefined {
+  const known = [...sigData.signatures.values(), ...sigData.keys.values()].map(({ publicKey }) => publicKey);
   const key = known.find((each) => hash160(each).equals(hash)) ?? store.publicKey(hash);
-  if (!key) found.missing.publicKeys.push(hash);
+  if (!key) sigData.missing.publicKeys.push(hash);
   return key;
 }
 
-function signatureOf({ store, creator, found }: SigningContext, key: Buffer, script: Buffer, isWitness: boolean) {
-  const name = key.toString("hex");
-  const known = found.signatures.get(name);
+function signatureOf({ store, creator, sigData }: SigningContext, key: Buffer, script: Buffer, isWitness: boolean) {
+  const keyHex = key.toString("hex");
+  const known = sigData.signatures.get(keyHex);
   if (known) return known.signature;
   const origin = store.origin(key);
-  if (origin && !found.keys.has(name)) found.keys.set(name, { ...origin, publicKey: key });
+  if (origin && !sigData.keys.has(keyHex)) sigData.keys.set(keyHex, { ...origin, publicKey: key });
   const signature = creator.ecdsa(key, script, isWitness);
-  if (signature) found.signatures.set(name, { publicKey: key, signature });
-  else found.missing.signatures.push(hash160(key));
+  if (signature) sigData.signatures.set(keyHex, { publicKey: key, signature });
+  else sigData.missing.signatures.push(hash160(key));
   return signature;
 }
 

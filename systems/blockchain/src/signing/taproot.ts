@@ -11,8 +11,8 @@ import type { TapLeaf, TaprootSignatureData } from "./signature-data.ts";
 
 /** The witness, or undefined if signatures are missing. */
 export function solveTaproot(context: SigningContext, outputKey: Buffer): readonly Buffer[] | undefined {
-  const { store, creator, found } = context;
-  const { taproot } = found;
+  const { store, creator, sigData } = context;
+  const { taproot } = sigData;
   const known = store.taproot(outputKey);
   if (known) recordTaprootOutput(taproot, known);
   if (taproot.internalKey) recordKeyOrigin(context, taproot.internalKey);
@@ -40,14 +40,14 @@ function recordTaprootOutput(taproot: TaprootSignatureData, { internalKey, merkl
 }
 
 /** Notes where a key comes from, and the leaf that contains it. */
-function recordKeyOrigin({ store, found }: SigningContext, publicKey: Buffer, leafHash?: Buffer): void {
+function recordKeyOrigin({ store, sigData }: SigningContext, publicKey: Buffer, leafHash?: Buffer): void {
   const origin = store.origin(publicKey);
   if (!origin) return;
   const name = publicKey.toString("hex");
-  const before = found.taproot.keys.get(name)?.leafHashes ?? [];
+  const before = sigData.taproot.keys.get(name)?.leafHashes ?? [];
   const isNew = leafHash !== undefined && !before.some((hash) => hash.equals(leafHash));
   const leafHashes = isNew ? [...before, leafHash].sort(Buffer.compare) : before;
-  found.taproot.keys.set(name, { ...origin, publicKey, leafHashes });
+  sigData.taproot.keys.set(name, { ...origin, publicKey, leafHashes });
 }
 
 function solveLeaf(context: SigningContext, script: Buffer): readonly Buffer[] | undefined {
@@ -55,27 +55,27 @@ function solveLeaf(context: SigningContext, script: Buffer): readonly Buffer[] |
     isTapscript: true,
     key: (bytes) => literalKey(bytes),
     keyWithHash(hash) {
-      const key = tapKeyWith(context, hash);
+      const key = tapKeyByHash(context, hash);
       return key && literalKey(key);
     },
   });
   if (!node) return undefined;
-  const { found, creator } = context;
+  const { sigData, creator } = context;
   const leafHash = tapLeafHash(TAPSCRIPT_LEAF_VERSION, script);
   const sign = (key: Buffer): Buffer | undefined => {
     recordKeyOrigin(context, key, leafHash);
     const name = key.toString("hex") + leafHash.toString("hex");
-    const signature = found.taproot.signatures.get(name) ?? creator.schnorr(key, { leafHash });
-    if (signature) found.taproot.signatures.set(name, signature);
+    const signature = sigData.taproot.signatures.get(name) ?? creator.schnorr(key, { leafHash });
+    if (signature) sigData.taproot.signatures.set(name, signature);
     return signature;
   };
   return satisfy(node, satisfierOf(context, sign));
 }
 
 /** The 32 bytes of the key with this hash. */
-function tapKeyWith(context: SigningContext, hash: Buffer): Buffer | undefined {
-  const known = [...context.found.taproot.keys.values()].find(({ publicKey }) => hash160(publicKey).equals(hash));
+function tapKeyByHash(context: SigningContext, hash: Buffer): Buffer | undefined {
+  const known = [...context.sigData.taproot.keys.values()].find(({ publicKey }) => hash160(publicKey).equals(hash));
   const key = known?.publicKey ?? context.store.publicKey(hash);
-  if (!key) context.found.missing.publicKeys.push(hash);
+  if (!key) context.sigData.missing.publicKeys.push(hash);
   return key?.length === 33 ? xOnly(key) : key;
 }

@@ -24,7 +24,7 @@ export interface SignResult {
   readonly errors: readonly { readonly index: number; readonly error: string }[];
 }
 
-const unknown: TxOutput = { value: 0, script: Buffer.alloc(0) };
+const unknownOutput: TxOutput = { value: 0, script: Buffer.alloc(0) };
 
 /**
  * Signs what the store has keys for. Keeps valid signatures that are there already. A witness signs the value of what
@@ -36,20 +36,20 @@ export function* signTransaction(
   store: KeyStore,
   hashType: number,
 ): Steps<SignResult> {
-  const known = yield* mapSteps(tx.inputs, ({ prevout }) => spentBy(prevout));
+  const spentOutputs = yield* mapSteps(tx.inputs, ({ prevout }) => spentBy(prevout));
   const spending = new SpendContext(
     tx,
-    known.map((output) => (output ? { script: output.script, value: output.value ?? 0 } : unknown)),
+    spentOutputs.map((output) => (output ? { script: output.script, value: output.value ?? 0 } : unknownOutput)),
   );
-  const hasAllSpent = known.every((output) => output?.value !== undefined);
+  const hasAllSpent = spentOutputs.every((output) => output?.value !== undefined);
   const inputs = yield* mapSteps(tx.inputs, (input, index) => {
-    const output = known[index];
+    const output = spentOutputs[index];
     if (!output || isInputValid(spending, index)) return input;
-    const found = new SignatureData();
-    addExistingSignatures(spending, index, found);
+    const sigData = new SignatureData();
+    addExistingSignatures(spending, index, sigData);
     const creator = signatureCreator(store, { spending, index, hashType, hasAllSpent });
     const { script, witness } = solve(
-      { store, creator, found, times: new TransactionChecker(spending, index) },
+      { store, creator, sigData, lockTimeChecker: new TransactionChecker(spending, index) },
       output.script,
     );
     return { ...input, script, witness };
@@ -57,7 +57,7 @@ export function* signTransaction(
   const transaction = { ...tx, inputs };
   const signed = new SpendContext(transaction, spending.spent);
   const errors = yield* mapSteps(inputs, (_, index) => {
-    const error = known[index] ? errorOf(signed, index) : "Input not found or already spent";
+    const error = spentOutputs[index] ? errorOf(signed, index) : "Input not found or already spent";
     return error === undefined ? [] : [{ index, error }];
   });
   return { transaction, errors: errors.flat() };
@@ -79,16 +79,16 @@ export function* combineTransactions(
   spent: readonly TxOutput[],
 ): Steps<Transaction> {
   const [first] = copies;
-  const spendings = copies.map((tx) => new SpendContext(tx, spent));
+  const copyContexts = copies.map((tx) => new SpendContext(tx, spent));
   const inputs = yield* mapSteps(first.inputs, (input, index): TxInput => {
-    const having = spendings.filter(({ tx }) => tx.inputs.length > index);
-    const complete = having.find((spending) => isInputValid(spending, index));
+    const copiesWithInput = copyContexts.filter(({ tx }) => tx.inputs.length > index);
+    const complete = copiesWithInput.find((spending) => isInputValid(spending, index));
     if (complete) return withScripts(input, complete.tx.inputs[index] as TxInput);
-    const found = new SignatureData();
-    for (const spending of having) addExistingSignatures(spending, index, found);
-    const times = new TransactionChecker(new SpendContext(first, spent), index);
-    const parts = { store: new KeyStore(), creator: noSignatures, found, times };
-    return withScripts(input, solve(parts, (spent[index] as TxOutput).script));
+    const sigData = new SignatureData();
+    for (const spending of copiesWithInput) addExistingSignatures(spending, index, sigData);
+    const lockTimeChecker = new TransactionChecker(new SpendContext(first, spent), index);
+    const context = { store: new KeyStore(), creator: noSignatures, sigData, lockTimeChecker };
+    return withScripts(input, solve(context, (spent[index] as TxOutput).script));
   });
   return { ...first, inputs };
 }

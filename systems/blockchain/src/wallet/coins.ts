@@ -20,7 +20,7 @@ export function* coinsOf(view: CoinView): Steps<Coin[]> {
   const { txStore, chainInfo } = view;
   const trust = new TrustCache(txStore, chainInfo);
   const reused = reusedScripts(txStore);
-  const all = yield* mapSteps(txStore.openCoins(), (coin) => {
+  const all = yield* mapSteps(txStore.unspentCoins(), (coin) => {
     const status = coinStatusOf(txStore, coin, chainInfo, trust);
     if (status === "spent" || status === "none") return undefined;
     return coinOf(view, coin, status === "confirmed" || status === "change", isReused(reused, coin));

@@ -54,7 +54,7 @@ export class TxStoreSync {
   #txStore: TxStore;
   #height: number;
   #queued: QueuedEvent[] | undefined;
-  readonly #stops: (() => void)[] = [];
+  readonly #unsubscribers: (() => void)[] = [];
   #stopped = false;
   #ready = false;
   #scan: Scan | undefined;
@@ -91,16 +91,16 @@ export class TxStoreSync {
   }
 
   /** Starts to follow the chain. Resolves once the history has been read, for each script from its birthday on. */
-  async start(remembered: readonly UnconfirmedRecord[], notes: ReadonlyMap<string, TxNote>): Promise<void> {
+  async start(unconfirmedRecords: readonly UnconfirmedRecord[], notes: ReadonlyMap<string, TxNote>): Promise<void> {
     this.#queued = [];
-    this.#stops.push(
+    this.#unsubscribers.push(
       this.#options.chain.subscribe((event) => this.#onEvent({ of: "chain", event: essentialFields(event) })),
       this.#options.pool.subscribe((event) => this.#onEvent({ of: "pool", event })),
     );
     const { chain, keyPool } = this.#options;
     const stop = chain.beforeBlock?.((block) => this.#txStore.screen(block, () => keyPool.version));
-    if (stop) this.#stops.push(stop);
-    await this.#scanAll({ first: Number.POSITIVE_INFINITY }, remembered, notes);
+    if (stop) this.#unsubscribers.push(stop);
+    await this.#scanAll({ first: Number.POSITIVE_INFINITY }, unconfirmedRecords, notes);
   }
 
   /**
@@ -137,18 +137,18 @@ export class TxStoreSync {
 
   stop(): void {
     this.#stopped = true;
-    for (const stop of this.#stops.splice(0)) stop();
+    for (const stop of this.#unsubscribers.splice(0)) stop();
   }
 
   async #scanAll(
-    from: HeightRange,
-    remembered: readonly UnconfirmedRecord[],
+    range: HeightRange,
+    unconfirmedRecords: readonly UnconfirmedRecord[],
     notes: ReadonlyMap<string, TxNote>,
   ): Promise<void> {
     this.#aborted = false;
     this.#discardedKeys.clear();
     try {
-      for (let attempt = 1; !(await this.#scanOnce(from, remembered, notes)); attempt++)
+      for (let attempt = 1; !(await this.#scanOnce(range, unconfirmedRecords, notes)); attempt++)
         if (attempt === MAX_SCANS)
           throw new WalletError("scanning", "The chain changes faster than it can be looked through; try again later.");
     } finally {
@@ -159,24 +159,24 @@ export class TxStoreSync {
 
   /** Returns false if too many events came meanwhile. */
   async #scanOnce(
-    from: HeightRange,
-    remembered: readonly UnconfirmedRecord[],
+    range: HeightRange,
+    unconfirmedRecords: readonly UnconfirmedRecord[],
     notes: ReadonlyMap<string, TxNote>,
   ): Promise<boolean> {
     this.#queued = [];
     const { height } = this.#options.chain.tip();
-    const [found, txStore] = [await this.#collect(from), this.#newTxStore()];
-    await inSlices(replayAll(txStore, found));
+    const [history, txStore] = [await this.#readHistory(range), this.#newTxStore()];
+    await inSlices(replayAll(txStore, history));
     const { chain, keyPool } = this.#options;
-    const unconfirmed = remembered.map(({ transaction }) => transaction);
+    const unconfirmed = unconfirmedRecords.map(({ transaction }) => transaction);
     const conflicts = await conflictsOf(chain, (script) => keyPool.ownerOf(script) !== undefined, unconfirmed);
     if (this.#stopped) return true;
     if (this.#queued.length > MAX_QUEUED) return false;
 
-    for (const { transaction, ...facts } of remembered)
+    for (const { transaction, ...facts } of unconfirmedRecords)
       if (!this.#discardedKeys.has(hashKey(txid(transaction)))) txStore.restore(transaction, facts);
     for (const confirmed of conflicts) txStore.replay(confirmed);
-    addPool(txStore, this.#options.pool);
+    addMempoolTransactions(txStore, this.#options.pool);
     for (const [key, note] of notes) {
       const wtx = txStore.wtx(key);
       if (wtx) txStore.note(wtx, note);
@@ -195,31 +195,31 @@ export class TxStoreSync {
    * All transactions that the index has for our scripts, in the order of the chain. A transaction can make the key pool
    * add scripts, which are then looked up too.
    */
-  async #collect(from: HeightRange): Promise<ConfirmedTransaction[]> {
+  async #readHistory(range: HeightRange): Promise<ConfirmedTransaction[]> {
     const { chain, keyPool, now } = this.#options;
     const sinceMs = this.#scan?.sinceMs ?? now();
-    const found = new Map<string, ConfirmedTransaction>();
+    const history = new Map<string, ConfirmedTransaction>();
     const slicer = new TimeSlicer();
-    let done = 0;
+    let scannedScripts = 0;
     for (const branch of keyPool.branches) {
-      const first = await this.#firstOf(branch, from);
+      const first = await this.#scanStartHeight(branch, range);
       for (const owned of branch.scripts) {
-        this.#scan = { sinceMs, progress: done++ / keyPool.size };
+        this.#scan = { sinceMs, progress: scannedScripts++ / keyPool.size };
         if (slicer.isOver) await slicer.next();
         await chain.requireHistory(owned.script, first);
         for await (const confirmed of chain.historyOf(owned.script, first)) {
           if (this.#stopped) return [];
           keyPool.markUsed(owned);
-          found.set(`${confirmed.height}/${confirmed.index}/${confirmed.blockHash.toString("hex")}`, confirmed);
+          history.set(`${confirmed.height}/${confirmed.index}/${confirmed.blockHash.toString("hex")}`, confirmed);
         }
         this.#throwIfAborted();
       }
     }
-    return inSlices(sortSteps([...found.values()], (a, b) => a.height - b.height || a.index - b.index));
+    return inSlices(sortSteps([...history.values()], (a, b) => a.height - b.height || a.index - b.index));
   }
 
   /** The height from which to read the history of a descriptor. */
-  async #firstOf({ scripts, birthday }: Branch, { first, last }: HeightRange): Promise<number> {
+  async #scanStartHeight({ scripts, birthday }: Branch, { first, last }: HeightRange): Promise<number> {
     if (last === undefined || first >= birthday) return Math.min(first, birthday);
     const { chain } = this.#options;
     for (const { script } of scripts) {
@@ -282,7 +282,7 @@ function* replayAll(txStore: TxStore, history: ConfirmedTransaction[]): Steps<vo
  * After a reorganisation, the mempool lists children before their parents. A payment without change is known as ours
  * only once its parent is, so it takes a second pass.
  */
-function addPool(txStore: TxStore, pool: WalletPool): void {
+function addMempoolTransactions(txStore: TxStore, pool: WalletPool): void {
   const before = txStore.size;
   for (const transaction of pool.transactions()) txStore.poolAdded(transaction);
   if (txStore.size > before) for (const transaction of pool.transactions()) txStore.poolAdded(transaction);

@@ -243,10 +243,10 @@ export class ChainWallets implements Wallets {
     const { network, gapLimit = GAP_LIMIT } = this.#config;
     const keychain = await Keychain.load(record, this.#keychainOptions());
     const keyPool = new KeyPool();
-    for (const branch of accountBranches(record, network, gapLimit)) await keyPool.addSlowly(branch);
+    for (const branch of accountBranches(record, network, gapLimit)) await keyPool.addInSlices(branch);
     const withKeys = (text: string): string | undefined => (keychain.isOpen ? keychain.imported(text) : undefined);
     for (const one of record.descriptors ?? [])
-      await keyPool.addSlowly(importedBranch(one, network, withKeys, this.#config.gapLimit));
+      await keyPool.addInSlices(importedBranch(one, network, withKeys, this.#config.gapLimit));
     const wallet = new ChainWallet({
       config: this.#config,
       record,

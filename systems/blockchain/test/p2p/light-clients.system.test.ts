@@ -52,7 +52,7 @@ it("a peer gets notfound for a transaction not yet announced to it, to hide its 
   const entry = { tx, txid: txid(tx), wtxid: wtxid(tx), fee: 1000, vsize: 100 };
   const sent: string[] = [];
   const peer = {
-    ...{ isReady: true, wantsWtxids: true, feeFilter: 0, known: new Set(), outbox: new Map() },
+    ...{ isReady: true, wantsWtxids: true, feeFilter: 0, knownInventory: new Set(), outbox: new Map() },
     permissions: new Set(),
     transport: { drained: async () => undefined },
     send: ({ command }: { readonly command: string }) => sent.push(command),

@@ -87,19 +87,19 @@ describe("block downloads", () => {
     const downloads = new BlockDownloads(timing);
     downloads.plan(wanted.slice(0, 2), [all(1)], 0);
     downloads.received("b0", 1, 90);
-    expect(downloads.late(150)).toEqual([]);
-    expect(downloads.late(190)).toEqual([{ peer: 1, keys: ["b1"], shouldDisconnect: false }]);
+    expect(downloads.releaseTimedOut(150)).toEqual([]);
+    expect(downloads.releaseTimedOut(190)).toEqual([{ peer: 1, keys: ["b1"], shouldDisconnect: false }]);
     expect([...downloads.plan(wanted.slice(1, 2), [all(1), all(2)], 200).keys()]).toEqual([2]);
     downloads.remove(2);
     downloads.plan(wanted.slice(1, 2), [all(1)], 300);
-    expect(downloads.late(400)).toEqual([{ peer: 1, keys: ["b1"], shouldDisconnect: true }]);
+    expect(downloads.releaseTimedOut(400)).toEqual([{ peer: 1, keys: ["b1"], shouldDisconnect: true }]);
   });
 
   it("never count a peer as late that has no request pending", () => {
     const downloads = new BlockDownloads(timing);
     downloads.plan(wanted.slice(0, 1), [all(1)], 0);
     downloads.received("b0", 1, 10);
-    expect(downloads.late(1_000_000)).toEqual([]);
+    expect(downloads.releaseTimedOut(1_000_000)).toEqual([]);
   });
 });
 

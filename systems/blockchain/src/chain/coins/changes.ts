@@ -21,11 +21,11 @@ const SMALL_TRANSACTION = 16;
 
 /** The coins that a block spends but does not create itself, as keys of `outPointKey`. */
 export function* neededCoins(block: Block): Steps<string[]> {
-  const own = new Set<string>();
-  yield* eachSteps(block.transactions, (tx) => own.add(hashKey(txid(tx))));
+  const blockTxids = new Set<string>();
+  yield* eachSteps(block.transactions, (tx) => blockTxids.add(hashKey(txid(tx))));
   const needed: string[] = [];
   yield* eachSteps(block.transactions.slice(1), (tx) => {
-    for (const { prevout } of tx.inputs) if (!own.has(hashKey(prevout.hash))) needed.push(outPointKey(prevout));
+    for (const { prevout } of tx.inputs) if (!blockTxids.has(hashKey(prevout.hash))) needed.push(outPointKey(prevout));
   });
   return needed;
 }
@@ -54,20 +54,20 @@ export interface ConnectResult {
 }
 
 /**
- * How connecting the block at `height` changes the coins, or the first outpoint that cannot be spent. `known` are the
- * coins from before the block.
+ * How connecting the block at `height` changes the coins, or the first outpoint that cannot be spent. `coinsBefore` are
+ * the coins from before the block.
  */
 export function* connectChanges(
   block: Block,
   height: number,
-  known: ReadonlyMap<string, Coin>,
+  coinsBefore: ReadonlyMap<string, Coin>,
 ): Steps<ConnectResult | { readonly missing: OutPoint }> {
   const changes: CoinChanges = new Map();
   const spent: Coin[][] = [];
   for (const [i, tx] of block.transactions.entries()) {
     const coins: Coin[] = [];
     for (const { prevout } of i === 0 ? [] : tx.inputs) {
-      const coin = spend(changes, known, outPointKey(prevout));
+      const coin = spend(changes, coinsBefore, outPointKey(prevout));
       if (!coin) return { missing: prevout };
       coins.push(coin);
     }
@@ -90,9 +90,9 @@ function create(changes: CoinChanges, tx: Transaction, height: number, isCoinbas
   }
 }
 
-function spend(changes: CoinChanges, known: ReadonlyMap<string, Coin>, key: string): Coin | undefined {
+function spend(changes: CoinChanges, coinsBefore: ReadonlyMap<string, Coin>, key: string): Coin | undefined {
   const change = changes.get(key);
-  const coin = change ? change.after : known.get(key);
+  const coin = change ? change.after : coinsBefore.get(key);
   if (!coin) return undefined;
   // A coin that is created and spent in the same block is never written to disk.
   if (change && !change.before) changes.delete(key);

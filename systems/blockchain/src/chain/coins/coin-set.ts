@@ -23,9 +23,9 @@ export class CoinSet {
   readonly #maxBytes: number;
   readonly #table: Buffer;
   /** In order of insertion: the oldest coins are dropped first when the cache is full. */
-  readonly #recent = new Map<string, Coin>();
+  readonly #cache = new Map<string, Coin>();
   /** Keep one iterator: each new one would have to skip all deleted entries again. */
-  #oldest = this.#recent.keys();
+  #oldest = this.#cache.keys();
   #sizeBytes = 0;
   #pendingChanges: ReadonlyMap<string, CoinChange> | undefined;
 
@@ -36,7 +36,7 @@ export class CoinSet {
   }
 
   get cachedCount(): number {
-    return this.#recent.size;
+    return this.#cache.size;
   }
 
   get cachedBytes(): number {
@@ -45,12 +45,12 @@ export class CoinSet {
 
   get(outpoint: OutPoint): Coin | undefined {
     const key = outPointKey(outpoint);
-    const held = this.#pendingChanges?.get(key);
-    if (held) return held.before;
-    const recent = this.#recent.get(key);
-    if (recent) return recent;
+    const pendingChange = this.#pendingChanges?.get(key);
+    if (pendingChange) return pendingChange.before;
+    const cached = this.#cache.get(key);
+    if (cached) return cached;
     const stored = this.#database.getSync(coinKey(key, this.#table));
-    return stored && this.#keep(key, decodeCoin(stored));
+    return stored && this.#addToCache(key, decodeCoin(stored));
   }
 
   /**
@@ -58,59 +58,63 @@ export class CoinSet {
    * be called while a batch is being written.
    */
   async load(keys: readonly string[]): Promise<Map<string, Coin>> {
-    const found = new Map<string, Coin>();
+    const coins = new Map<string, Coin>();
     const missing: string[] = [];
     for (const key of keys) {
-      const recent = this.#recent.get(key);
-      if (recent) found.set(key, recent);
+      const cached = this.#cache.get(key);
+      if (cached) coins.set(key, cached);
       else missing.push(key);
     }
-    if (missing.length === 0) return found;
+    if (missing.length === 0) return coins;
     const stored = await getManyInSlices(this.#database, missing, (key) => coinKey(key, this.#table));
-    await inSlices(eachSteps(stored, (bytes, i) => bytes && found.set(missing[i]!, decodeCoin(bytes))));
-    return found;
+    await inSlices(eachSteps(stored, (bytes, i) => bytes && coins.set(missing[i]!, decodeCoin(bytes))));
+    return coins;
   }
 
   /**
-   * Writes a batch that contains `operationsOf(changes)`. `done` moves the tip; readers see the new coins and the new
+   * Writes a batch that contains `operationsOf(changes)`. Then calls `moveTip`; readers see the new coins and the new
    * tip at the same moment.
    */
-  async commit(changes: ReadonlyMap<string, CoinChange>, write: () => Promise<void>, done: () => void): Promise<void> {
+  async commit(
+    changes: ReadonlyMap<string, CoinChange>,
+    write: () => Promise<void>,
+    moveTip: () => void,
+  ): Promise<void> {
     this.#pendingChanges = changes;
     try {
       await inSlices(eachSteps(changes, ([key, { after }]) => this.#replace(key, after)));
       await write();
     } catch (error) {
-      for (const key of changes.keys()) this.#drop(key);
+      for (const key of changes.keys()) this.#evict(key);
       throw error;
     } finally {
       this.#pendingChanges = undefined;
     }
-    done();
+    moveTip();
   }
 
   #replace(key: string, coin: Coin | undefined): void {
-    this.#drop(key);
-    if (coin) this.#keep(key, coin);
+    this.#evict(key);
+    if (coin) this.#addToCache(key, coin);
   }
 
-  #keep(key: string, coin: Coin): Coin {
-    this.#recent.set(key, coin);
+  #addToCache(key: string, coin: Coin): Coin {
+    this.#cache.set(key, coin);
     this.#sizeBytes += COIN_OVERHEAD_BYTES + coin.script.length;
-    while (this.#sizeBytes > this.#maxBytes) this.#dropOldest();
+    while (this.#sizeBytes > this.#maxBytes) this.#evictOldest();
     return coin;
   }
 
-  #dropOldest(): void {
+  #evictOldest(): void {
     const next = this.#oldest.next();
-    if (next.done) this.#oldest = this.#recent.keys();
-    else this.#drop(next.value);
+    if (next.done) this.#oldest = this.#cache.keys();
+    else this.#evict(next.value);
   }
 
-  #drop(key: string): void {
-    const coin = this.#recent.get(key);
+  #evict(key: string): void {
+    const coin = this.#cache.get(key);
     if (!coin) return;
-    this.#recent.delete(key);
+    this.#cache.delete(key);
     this.#sizeBytes -= COIN_OVERHEAD_BYTES + coin.script.length;
   }
 }

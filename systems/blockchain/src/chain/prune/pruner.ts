@@ -31,16 +31,17 @@ const COMPACTED_PARTS = 16;
 export class Pruner {
   readonly #deps: PrunerDependencies;
   readonly #holders = new Set<BlockHolder>();
-  #last = 0;
+  #lastPrunedHeight = 0;
 
   constructor(deps: PrunerDependencies) {
     this.#deps = deps;
-    for (let at = deps.tree.at(1); at && isPruned(at); at = deps.tree.at(at.height + 1)) this.#last = at.height;
+    for (let at = deps.tree.at(1); at && isPruned(at); at = deps.tree.at(at.height + 1))
+      this.#lastPrunedHeight = at.height;
   }
 
   /** The height of the last pruned block. 0 if none is pruned: genesis always stays. */
   get last(): number {
-    return this.#last;
+    return this.#lastPrunedHeight;
   }
 
   hold(holder: BlockHolder): () => void {
@@ -54,7 +55,7 @@ export class Pruner {
    */
   async next(upTo: number): Promise<number | undefined> {
     const { tree, store, formatRow } = this.#deps;
-    const height = this.#last + 1;
+    const height = this.#lastPrunedHeight + 1;
     const holders = [...this.#holders];
     const end = Math.min(upTo, tree.tip.height - BLOCKS_TO_KEEP, ...holders.map((each) => each.neededFrom() - 1));
     if (height > end) return undefined;
@@ -78,7 +79,7 @@ export class Pruner {
       for (const entry of pruned) entry.hasBlock = true;
       throw error;
     }
-    this.#last = height;
+    this.#lastPrunedHeight = height;
     return freed;
   }
 }

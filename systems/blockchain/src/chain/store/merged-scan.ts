@@ -18,27 +18,27 @@ export function mergedScan(
 }
 
 async function* merge(rows: Rows, changes: readonly Operation[], order: number, limit: number): Rows {
-  let [next, left] = [0, limit];
+  let [changeIndex, remaining] = [0, limit];
   for await (const batch of rows) {
     const merged: [key: Buffer, value: Buffer][] = [];
     for (const [key, value] of batch) {
-      let distance = -1;
-      for (; next < changes.length; next++) {
-        const change = changes[next] as Operation;
-        distance = order * Buffer.compare(change.key, key);
-        if (distance > 0) break;
+      let comparison = -1;
+      for (; changeIndex < changes.length; changeIndex++) {
+        const change = changes[changeIndex] as Operation;
+        comparison = order * Buffer.compare(change.key, key);
+        if (comparison > 0) break;
         if (change.type === "put") merged.push([change.key, change.value]);
-        if (distance === 0) break;
+        if (comparison === 0) break;
       }
-      if (distance === 0) next++;
+      if (comparison === 0) changeIndex++;
       else merged.push([key, value]);
     }
-    if (merged.length > 0) yield merged.slice(0, left);
-    left -= merged.length;
-    if (left <= 0) return;
+    if (merged.length > 0) yield merged.slice(0, remaining);
+    remaining -= merged.length;
+    if (remaining <= 0) return;
   }
   const rest = changes
-    .slice(next)
+    .slice(changeIndex)
     .flatMap((change) => (change.type === "put" ? [[change.key, change.value] as const] : []));
-  if (rest.length > 0) yield rest.slice(0, left);
+  if (rest.length > 0) yield rest.slice(0, remaining);
 }

@@ -40,7 +40,7 @@ export function decodeMiniscript(script: Buffer, reader: ScriptReader): Miniscri
   if (!operations) return undefined;
   try {
     const decoder = new Decoder(operations.reverse(), reader);
-    const node = decoder.any();
+    const node = decoder.expression();
     return decoder.isAtEnd && has(node.properties, "B") ? node : undefined;
   } catch (error) {
     if (error instanceof NotMiniscriptError || error instanceof TooLargeError) return undefined;
@@ -48,13 +48,13 @@ export function decodeMiniscript(script: Buffer, reader: ScriptReader): Miniscri
   }
 }
 
-const VERIFYING = new Map<number, number>([
+const WITHOUT_VERIFY = new Map<number, number>([
   [op.OP_CHECKSIGVERIFY, op.OP_CHECKSIG],
   [op.OP_CHECKMULTISIGVERIFY, op.OP_CHECKMULTISIG],
   [op.OP_EQUALVERIFY, op.OP_EQUAL],
   [op.OP_NUMEQUALVERIFY, op.OP_NUMEQUAL],
 ]);
-const VERIFIABLE = new Set<number>(VERIFYING.values());
+const HAS_VERIFY_FORM = new Set<number>(WITHOUT_VERIFY.values());
 
 /** Splits each …VERIFY opcode into two. Undefined if the script is not minimally encoded. */
 function operationsOf(script: Buffer): Operation[] | undefined {
@@ -63,9 +63,9 @@ function operationsOf(script: Buffer): Operation[] | undefined {
   while (!cursor.atEnd) {
     if (!cursor.next()) return undefined;
     const { code, data } = cursor;
-    const plain = VERIFYING.get(code);
+    const plain = WITHOUT_VERIFY.get(code);
     if (data && !isMinimalPush(code, data)) return undefined;
-    if (code === op.OP_VERIFY && VERIFIABLE.has(operations.at(-1)?.code ?? 0)) return undefined;
+    if (code === op.OP_VERIFY && HAS_VERIFY_FORM.has(operations.at(-1)?.code ?? 0)) return undefined;
     if (plain !== undefined) operations.push({ code: plain, data: undefined }, { code: op.OP_VERIFY, data: undefined });
     else if (code >= op.OP_1 && code <= op.OP_16) operations.push({ code, data: Buffer.of(code - op.OP_1 + 1) });
     else operations.push({ code, data });
@@ -76,7 +76,7 @@ function operationsOf(script: Buffer): Operation[] | undefined {
 /** Opcodes that no expression ends with. */
 const DELIMITERS: ReadonlySet<number> = new Set([op.OP_IF, op.OP_ELSE, op.OP_NOTIF, op.OP_TOALTSTACK, op.OP_SWAP]);
 
-const HASHING = new Map<number, "sha256" | "hash256" | "ripemd160" | "hash160">([
+const HASH_FRAGMENTS = new Map<number, "sha256" | "hash256" | "ripemd160" | "hash160">([
   [op.OP_SHA256, "sha256"],
   [op.OP_HASH256, "hash256"],
   [op.OP_RIPEMD160, "ripemd160"],
@@ -99,24 +99,24 @@ class Decoder {
     return this.#at >= this.#operations.length;
   }
 
-  any(): Miniscript {
-    const all = [this.#single()];
-    while (!this.isAtEnd && !DELIMITERS.has(this.#peek(0).code)) all.push(this.#single());
+  expression(): Miniscript {
+    const all = [this.#singleExpression()];
+    while (!this.isAtEnd && !DELIMITERS.has(this.#peek(0).code)) all.push(this.#singleExpression());
     return all.reduceRight((first, next) => this.#make({ fragment: "and_v", subs: [first, next] }));
   }
 
   /** Any expression but `and_v()`. */
-  #single(): Miniscript {
+  #singleExpression(): Miniscript {
     if (++this.#depth > MAX_DEPTH) throw new NotMiniscriptError();
     const node =
-      this.#constant() ?? this.#key() ?? this.#time() ?? this.#hash() ?? this.#multisig() ?? this.#compound();
+      this.#constant() ?? this.#key() ?? this.#timelock() ?? this.#hash() ?? this.#multisig() ?? this.#compound();
     this.#depth--;
     return node;
   }
 
   #constant(): Miniscript | undefined {
-    if (this.#take(op.OP_1)) return this.#make({ fragment: "1" });
-    return this.#take(op.OP_0) ? this.#make({ fragment: "0" }) : undefined;
+    if (this.#consume(op.OP_1)) return this.#make({ fragment: "1" });
+    return this.#consume(op.OP_0) ? this.#make({ fragment: "0" }) : undefined;
   }
 
   #key(): Miniscript | undefined {
@@ -126,96 +126,97 @@ class Decoder {
       return this.#make({ fragment: "pk_k", keys: [requireKey(this.#reader.key(data))] });
     }
     const hash = this.#peek(2).data;
-    if (hash?.length !== 20 || !this.#take(op.OP_VERIFY, op.OP_EQUAL, undefined, op.OP_HASH160, op.OP_DUP))
+    if (hash?.length !== 20 || !this.#consume(op.OP_VERIFY, op.OP_EQUAL, undefined, op.OP_HASH160, op.OP_DUP))
       return undefined;
     return this.#make({ fragment: "pk_h", keys: [requireKey(this.#reader.keyWithHash(hash))] });
   }
 
-  #time(): Miniscript | undefined {
-    const number = this.#number(1);
+  #timelock(): Miniscript | undefined {
+    const number = this.#peekNumber(1);
     if (number === undefined || number < 1) return undefined;
-    if (this.#take(op.OP_CHECKSEQUENCEVERIFY, undefined)) return this.#make({ fragment: "older", number });
-    return this.#take(op.OP_CHECKLOCKTIMEVERIFY, undefined) ? this.#make({ fragment: "after", number }) : undefined;
+    if (this.#consume(op.OP_CHECKSEQUENCEVERIFY, undefined)) return this.#make({ fragment: "older", number });
+    return this.#consume(op.OP_CHECKLOCKTIMEVERIFY, undefined) ? this.#make({ fragment: "after", number }) : undefined;
   }
 
   #hash(): Miniscript | undefined {
     const hash = this.#peek(1).data;
     const { code } = this.#peek(2);
-    const fragment = HASHING.get(code);
+    const fragment = HASH_FRAGMENTS.get(code);
     const bytes = fragment === "sha256" || fragment === "hash256" ? 32 : 20;
-    if (!fragment || hash?.length !== bytes || this.#number(5) !== 32) return undefined;
-    if (!this.#take(op.OP_EQUAL, undefined, code, op.OP_VERIFY, op.OP_EQUAL, undefined, op.OP_SIZE)) return undefined;
+    if (!fragment || hash?.length !== bytes || this.#peekNumber(5) !== 32) return undefined;
+    if (!this.#consume(op.OP_EQUAL, undefined, code, op.OP_VERIFY, op.OP_EQUAL, undefined, op.OP_SIZE))
+      return undefined;
     return this.#make({ fragment, hash });
   }
 
   #multisig(): Miniscript | undefined {
     const { isTapscript } = this.#reader;
-    if (!this.#take(isTapscript ? op.OP_NUMEQUAL : op.OP_CHECKMULTISIG)) return undefined;
-    const first = this.#takeNumber();
+    if (!this.#consume(isTapscript ? op.OP_NUMEQUAL : op.OP_CHECKMULTISIG)) return undefined;
+    const first = this.#consumeNumber();
     const keys: KeyExpression[] = [];
     for (let isLast = false; !isLast; ) {
       if (isTapscript) {
-        isLast = this.#take(op.OP_CHECKSIG);
-        if (!isLast && !this.#take(op.OP_CHECKSIGADD)) throw new NotMiniscriptError();
+        isLast = this.#consume(op.OP_CHECKSIG);
+        if (!isLast && !this.#consume(op.OP_CHECKSIGADD)) throw new NotMiniscriptError();
       } else isLast = keys.length + 1 >= first;
       const { data } = this.#peek(0);
       if (data?.length !== (isTapscript ? 32 : 33)) throw new NotMiniscriptError();
       keys.push(requireKey(this.#reader.key(data)));
       this.#at++;
     }
-    const number = isTapscript ? first : this.#takeNumber();
+    const number = isTapscript ? first : this.#consumeNumber();
     if (number < 1 || number > keys.length || keys.length > (isTapscript ? 999 : 20)) throw new NotMiniscriptError();
     return this.#make({ fragment: isTapscript ? "multi_a" : "multi", number, keys: keys.reverse() });
   }
 
   #compound(): Miniscript {
-    if (this.#take(op.OP_CHECKSIG)) return this.#make({ fragment: "c", subs: [this.#single()] });
-    if (this.#take(op.OP_VERIFY)) return this.#make({ fragment: "v", subs: [this.#single()] });
-    if (this.#take(op.OP_0NOTEQUAL)) return this.#notEqual();
-    if (this.#take(op.OP_EQUAL)) return this.#threshold();
-    if (this.#take(op.OP_ENDIF)) return this.#condition();
-    const fragment = this.#take(op.OP_BOOLAND) ? "and_b" : this.#take(op.OP_BOOLOR) ? "or_b" : undefined;
+    if (this.#consume(op.OP_CHECKSIG)) return this.#make({ fragment: "c", subs: [this.#singleExpression()] });
+    if (this.#consume(op.OP_VERIFY)) return this.#make({ fragment: "v", subs: [this.#singleExpression()] });
+    if (this.#consume(op.OP_0NOTEQUAL)) return this.#zeroNotEqual();
+    if (this.#consume(op.OP_EQUAL)) return this.#threshold();
+    if (this.#consume(op.OP_ENDIF)) return this.#condition();
+    const fragment = this.#consume(op.OP_BOOLAND) ? "and_b" : this.#consume(op.OP_BOOLOR) ? "or_b" : undefined;
     if (!fragment) throw new NotMiniscriptError();
     const second = this.#wrapped();
-    return this.#make({ fragment, subs: [this.#single(), second] });
+    return this.#make({ fragment, subs: [this.#singleExpression(), second] });
   }
 
-  #notEqual(): Miniscript {
+  #zeroNotEqual(): Miniscript {
     let number = 1;
-    while (this.#take(op.OP_0NOTEQUAL)) number++;
-    return this.#make({ fragment: "n", subs: [this.#single()], number });
+    while (this.#consume(op.OP_0NOTEQUAL)) number++;
+    return this.#make({ fragment: "n", subs: [this.#singleExpression()], number });
   }
 
   #threshold(): Miniscript {
-    const number = this.#takeNumber();
+    const number = this.#consumeNumber();
     const subs: Miniscript[] = [];
-    while (this.#take(op.OP_ADD)) subs.push(this.#wrapped());
-    subs.push(this.#single());
+    while (this.#consume(op.OP_ADD)) subs.push(this.#wrapped());
+    subs.push(this.#singleExpression());
     if (number < 1 || number > subs.length) throw new NotMiniscriptError();
     return this.#make({ fragment: "thresh", number, subs: subs.reverse() });
   }
 
   /** An expression of type W, which is wrapped in `a:` or `s:`. */
   #wrapped(): Miniscript {
-    const fragment = this.#take(op.OP_FROMALTSTACK) ? "a" : "s";
-    const inner = this.any();
-    if (!this.#take(fragment === "a" ? op.OP_TOALTSTACK : op.OP_SWAP)) throw new NotMiniscriptError();
+    const fragment = this.#consume(op.OP_FROMALTSTACK) ? "a" : "s";
+    const inner = this.expression();
+    if (!this.#consume(fragment === "a" ? op.OP_TOALTSTACK : op.OP_SWAP)) throw new NotMiniscriptError();
     return this.#make({ fragment, subs: [inner] });
   }
 
   #condition(): Miniscript {
-    const last = this.any();
-    if (this.#take(op.OP_ELSE)) {
-      const other = this.any();
-      if (this.#take(op.OP_IF)) return this.#make({ fragment: "or_i", subs: [other, last] });
-      if (!this.#take(op.OP_NOTIF)) throw new NotMiniscriptError();
-      return this.#make({ fragment: "andor", subs: [this.#single(), last, other] });
+    const last = this.expression();
+    if (this.#consume(op.OP_ELSE)) {
+      const other = this.expression();
+      if (this.#consume(op.OP_IF)) return this.#make({ fragment: "or_i", subs: [other, last] });
+      if (!this.#consume(op.OP_NOTIF)) throw new NotMiniscriptError();
+      return this.#make({ fragment: "andor", subs: [this.#singleExpression(), last, other] });
     }
-    if (this.#take(op.OP_IF, op.OP_DUP)) return this.#make({ fragment: "d", subs: [last] });
-    if (this.#take(op.OP_IF, op.OP_0NOTEQUAL, op.OP_SIZE)) return this.#make({ fragment: "j", subs: [last] });
-    if (!this.#take(op.OP_NOTIF)) throw new NotMiniscriptError();
-    const fragment = this.#take(op.OP_IFDUP) ? "or_d" : "or_c";
-    return this.#make({ fragment, subs: [this.#single(), last] });
+    if (this.#consume(op.OP_IF, op.OP_DUP)) return this.#make({ fragment: "d", subs: [last] });
+    if (this.#consume(op.OP_IF, op.OP_0NOTEQUAL, op.OP_SIZE)) return this.#make({ fragment: "j", subs: [last] });
+    if (!this.#consume(op.OP_NOTIF)) throw new NotMiniscriptError();
+    const fragment = this.#consume(op.OP_IFDUP) ? "or_d" : "or_c";
+    return this.#make({ fragment, subs: [this.#singleExpression(), last] });
   }
 
   #make(parts: Omit<MiniscriptFields, "isTapscript">): Miniscript {
@@ -230,19 +231,19 @@ class Decoder {
   }
 
   /** Consumes these opcodes if they are next. Undefined matches any opcode. */
-  #take(...codes: readonly (number | undefined)[]): boolean {
+  #consume(...codes: readonly (number | undefined)[]): boolean {
     const isNext = codes.every((code, ahead) => code === undefined || this.#peek(ahead).code === code);
     if (isNext) this.#at += codes.length;
     return isNext;
   }
 
-  #number(ahead: number): number | undefined {
+  #peekNumber(ahead: number): number | undefined {
     const { data } = this.#peek(ahead);
     return data && data.length <= 4 && isMinimalNumber(data) ? decodeNumber(data) : undefined;
   }
 
-  #takeNumber(): number {
-    const number = this.#number(0);
+  #consumeNumber(): number {
+    const number = this.#peekNumber(0);
     if (number === undefined) throw new NotMiniscriptError();
     this.#at++;
     return number;

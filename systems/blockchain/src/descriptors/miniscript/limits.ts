@@ -1,9 +1,14 @@
-/** How many operations and stack items it takes to satisfy a Miniscript expression, at most. */
+/**
+ * How many operations and stack items it takes to satisfy a Miniscript expression, at most.
+ *
+ * The formulas are the same for every kind of cost, so they are written once, over a `CostAlgebra`: `join` is the cost
+ * of one step after another, `max` that of the worse of two alternatives, and undefined means impossible.
+ */
 import type { Fragment } from "./fragments.ts";
 import { has, type Properties } from "./properties.ts";
 
 /** `items` are those that it takes from the stack, and `peak` the most that are there at once. */
-interface Stack {
+interface StackUse {
   readonly items: number;
   readonly peak: number;
 }
@@ -15,11 +20,11 @@ export interface SatisfactionCosts<T> {
 }
 
 export interface Costs {
-  /** Operations that run in any case. */
+  /** Operations that count whichever branch runs. */
   readonly fixed: number;
   /** Further ones: the keys of OP_CHECKMULTISIG. */
   readonly keys: SatisfactionCosts<number>;
-  readonly stack: SatisfactionCosts<Stack>;
+  readonly stack: SatisfactionCosts<StackUse>;
 }
 
 interface CostInputs {
@@ -29,26 +34,26 @@ interface CostInputs {
   readonly keys: number;
 }
 
-interface Algebra<T> {
+interface CostAlgebra<T> {
   readonly none: T;
   join(a: T, b: T): T;
   max(a: T, b: T): T;
 }
 
-export const counts: Algebra<number> = { none: 0, join: (a, b) => a + b, max: Math.max };
-const stacks: Algebra<Stack> = {
+export const countAlgebra: CostAlgebra<number> = { none: 0, join: (a, b) => a + b, max: Math.max };
+const stackAlgebra: CostAlgebra<StackUse> = {
   none: { items: 0, peak: 0 },
   join: (a, b) => ({ items: a.items + b.items, peak: Math.max(b.peak, b.items + a.peak) }),
   max: (a, b) => ({ items: Math.max(a.items, b.items), peak: Math.max(a.peak, b.peak) }),
 };
 
-const push: Stack = { items: -1, peak: 0 };
-const keep: Stack = { items: 0, peak: 0 };
-/** An operation that takes one more item than it leaves. */
-const take: Stack = { items: 1, peak: 1 };
-const takeBoth: Stack = { items: 2, peak: 2 };
+const push: StackUse = { items: -1, peak: 0 };
+const noChange: StackUse = { items: 0, peak: 0 };
+/** An operation that pops one more item than it pushes. */
+const popOne: StackUse = { items: 1, peak: 1 };
+const popTwo: StackUse = { items: 2, peak: 2 };
 
-function all<T>({ join, none }: Algebra<T>, ...parts: readonly (T | undefined)[]): T | undefined {
+function sequence<T>({ join, none }: CostAlgebra<T>, ...parts: readonly (T | undefined)[]): T | undefined {
   let sum = none;
   for (const part of parts) {
     if (part === undefined) return undefined;
@@ -57,119 +62,138 @@ function all<T>({ join, none }: Algebra<T>, ...parts: readonly (T | undefined)[]
   return sum;
 }
 
-function either<T>({ max }: Algebra<T>, a: T | undefined, b: T | undefined): T | undefined {
+function worseOf<T>({ max }: CostAlgebra<T>, a: T | undefined, b: T | undefined): T | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   return max(a, b);
 }
 
-/** What an expression with parts costs. `test` and `end` are the costs of its own operations. */
+/**
+ * What an and/or fragment costs. Its own opcodes cost `opIf` (OP_IF, OP_NOTIF), `opBool` (OP_BOOLAND, OP_BOOLOR), and
+ * `ifDupTrue` or `ifDupFalse` (OP_IFDUP).
+ */
 export function combinedCosts<T>(
-  algebra: Algebra<T>,
-  name: Fragment,
+  algebra: CostAlgebra<T>,
+  fragment: Fragment,
   [x, y, z]: readonly SatisfactionCosts<T>[],
-  { test, end, kept, dropped }: { readonly test: T; readonly end: T; readonly kept: T; readonly dropped: T },
+  {
+    opIf,
+    opBool,
+    ifDupTrue,
+    ifDupFalse,
+  }: { readonly opIf: T; readonly opBool: T; readonly ifDupTrue: T; readonly ifDupFalse: T },
 ): SatisfactionCosts<T> | undefined {
-  const sum = (...parts: readonly (T | undefined)[]) => all(algebra, ...parts);
-  const or = (a: T | undefined, b: T | undefined) => either(algebra, a, b);
-  switch (name) {
+  const sum = (...parts: readonly (T | undefined)[]) => sequence(algebra, ...parts);
+  const or = (a: T | undefined, b: T | undefined) => worseOf(algebra, a, b);
+  switch (fragment) {
     case "and_v":
       return { satisfy: sum(x?.satisfy, y?.satisfy), dissatisfy: undefined };
     case "and_b":
-      return { satisfy: sum(x?.satisfy, y?.satisfy, end), dissatisfy: sum(x?.dissatisfy, y?.dissatisfy, end) };
+      return { satisfy: sum(x?.satisfy, y?.satisfy, opBool), dissatisfy: sum(x?.dissatisfy, y?.dissatisfy, opBool) };
     case "or_b":
       return {
-        satisfy: sum(or(sum(x?.satisfy, y?.dissatisfy), sum(x?.dissatisfy, y?.satisfy)), end),
-        dissatisfy: sum(x?.dissatisfy, y?.dissatisfy, end),
+        satisfy: sum(or(sum(x?.satisfy, y?.dissatisfy), sum(x?.dissatisfy, y?.satisfy)), opBool),
+        dissatisfy: sum(x?.dissatisfy, y?.dissatisfy, opBool),
       };
     case "or_c":
-      return { satisfy: or(sum(x?.satisfy, test), sum(x?.dissatisfy, test, y?.satisfy)), dissatisfy: undefined };
+      return { satisfy: or(sum(x?.satisfy, opIf), sum(x?.dissatisfy, opIf, y?.satisfy)), dissatisfy: undefined };
     case "or_d":
       return {
-        satisfy: or(sum(x?.satisfy, kept, test), sum(x?.dissatisfy, dropped, test, y?.satisfy)),
-        dissatisfy: sum(x?.dissatisfy, dropped, test, y?.dissatisfy),
+        satisfy: or(sum(x?.satisfy, ifDupTrue, opIf), sum(x?.dissatisfy, ifDupFalse, opIf, y?.satisfy)),
+        dissatisfy: sum(x?.dissatisfy, ifDupFalse, opIf, y?.dissatisfy),
       };
     case "or_i":
       return {
-        satisfy: sum(test, or(x?.satisfy, y?.satisfy)),
-        dissatisfy: sum(test, or(x?.dissatisfy, y?.dissatisfy)),
+        satisfy: sum(opIf, or(x?.satisfy, y?.satisfy)),
+        dissatisfy: sum(opIf, or(x?.dissatisfy, y?.dissatisfy)),
       };
     case "andor":
       return {
-        satisfy: or(sum(x?.satisfy, test, y?.satisfy), sum(x?.dissatisfy, test, z?.satisfy)),
-        dissatisfy: sum(x?.dissatisfy, test, z?.dissatisfy),
+        satisfy: or(sum(x?.satisfy, opIf, y?.satisfy), sum(x?.dissatisfy, opIf, z?.satisfy)),
+        dissatisfy: sum(x?.dissatisfy, opIf, z?.dissatisfy),
       };
     default:
       return undefined;
   }
 }
 
-export function threshold<T>(
-  algebra: Algebra<T>,
+export function thresholdCosts<T>(
+  algebra: CostAlgebra<T>,
   subs: readonly SatisfactionCosts<T>[],
   needed: number,
-  add: T,
-  end: T,
+  opAdd: T,
+  finalComparison: T,
 ): SatisfactionCosts<T> {
   // The costs of satisfying 0, 1, 2... of the parts so far.
   let costs: readonly (T | undefined)[] = [algebra.none];
   for (const [at, { satisfy, dissatisfy }] of subs.entries()) {
-    const own = at === 0 ? algebra.none : add;
+    const addCost = at === 0 ? algebra.none : opAdd;
     costs = Array.from({ length: costs.length + 1 }, (_, count) =>
-      all(
+      sequence(
         algebra,
-        either(
+        worseOf(
           algebra,
-          count < costs.length ? all(algebra, costs[count], dissatisfy) : undefined,
-          count > 0 ? all(algebra, costs[count - 1], satisfy) : undefined,
+          count < costs.length ? sequence(algebra, costs[count], dissatisfy) : undefined,
+          count > 0 ? sequence(algebra, costs[count - 1], satisfy) : undefined,
         ),
-        own,
+        addCost,
       ),
     );
   }
-  return { satisfy: all(algebra, costs[needed], end), dissatisfy: all(algebra, costs[0], end) };
+  return {
+    satisfy: sequence(algebra, costs[needed], finalComparison),
+    dissatisfy: sequence(algebra, costs[0], finalComparison),
+  };
 }
 
-const FIXED: Readonly<Record<Fragment, number>> = {
+const FIXED_OPS: Readonly<Record<Fragment, number>> = {
   ...{ "0": 0, "1": 0, pk_k: 0, pk_h: 3, older: 1, after: 1, sha256: 4, hash256: 4, ripemd160: 4, hash160: 4 },
   ...{ and_v: 0, and_b: 1, or_b: 1, or_d: 3, or_c: 2, or_i: 3, andor: 3, multi: 1, multi_a: 1, thresh: 0 },
   ...{ s: 1, c: 1, n: 0, a: 2, d: 3, j: 4, v: 0 },
 };
 
-export function costsOf(name: Fragment, parts: CostInputs): Costs {
+export function costsOf(fragment: Fragment, parts: CostInputs): Costs {
   const { subs, properties, number, keys } = parts;
-  const needsVerify = name === "v" && has(properties[0] ?? 0, "x");
-  const own = { multi_a: keys, thresh: subs.length, n: number, v: needsVerify ? 1 : 0 }[name as string] ?? 0;
+  const needsVerify = fragment === "v" && has(properties[0] ?? 0, "x");
+  const extraOps = { multi_a: keys, thresh: subs.length, n: number, v: needsVerify ? 1 : 0 }[fragment as string] ?? 0;
   return {
-    fixed: subs.reduce((sum, { fixed }) => sum + fixed, FIXED[name] + own),
-    keys: keyCosts(name, parts),
+    fixed: subs.reduce((sum, { fixed }) => sum + fixed, FIXED_OPS[fragment] + extraOps),
+    keys: keyCosts(fragment, parts),
     stack:
       combinedCosts(
-        stacks,
-        name,
+        stackAlgebra,
+        fragment,
         subs.map(({ stack }) => stack),
-        { test: take, end: take, kept: push, dropped: keep },
-      ) ?? stackCosts(name, subs, number, keys),
+        { opIf: popOne, opBool: popOne, ifDupTrue: push, ifDupFalse: noChange },
+      ) ?? stackCosts(fragment, subs, number, keys),
   };
 }
 
-function keyCosts(name: Fragment, { subs, number, keys }: CostInputs): SatisfactionCosts<number> {
+function keyCosts(fragment: Fragment, { subs, number, keys }: CostInputs): SatisfactionCosts<number> {
   const inner = subs.map((sub) => sub.keys);
-  const found = combinedCosts(counts, name, inner, { test: 0, end: 0, kept: 0, dropped: 0 });
-  if (found) return found;
-  if (name === "thresh") return threshold(counts, inner, number, 0, 0);
-  if (name === "multi") return { satisfy: keys, dissatisfy: keys };
-  if (name === "0") return { satisfy: undefined, dissatisfy: 0 };
-  if (name === "d" || name === "j") return { satisfy: inner[0]?.satisfy, dissatisfy: 0 };
-  if (name === "v") return { satisfy: inner[0]?.satisfy, dissatisfy: undefined };
+  const combined = combinedCosts(countAlgebra, fragment, inner, { opIf: 0, opBool: 0, ifDupTrue: 0, ifDupFalse: 0 });
+  if (combined) return combined;
+  if (fragment === "thresh") return thresholdCosts(countAlgebra, inner, number, 0, 0);
+  if (fragment === "multi") return { satisfy: keys, dissatisfy: keys };
+  if (fragment === "0") return { satisfy: undefined, dissatisfy: 0 };
+  if (fragment === "d" || fragment === "j") return { satisfy: inner[0]?.satisfy, dissatisfy: 0 };
+  if (fragment === "v") return { satisfy: inner[0]?.satisfy, dissatisfy: undefined };
   if (inner[0]) return inner[0];
-  return { satisfy: 0, dissatisfy: name === "pk_k" || name === "pk_h" || name === "multi_a" ? 0 : undefined };
+  return {
+    satisfy: 0,
+    dissatisfy: fragment === "pk_k" || fragment === "pk_h" || fragment === "multi_a" ? 0 : undefined,
+  };
 }
 
-function stackCosts(name: Fragment, subs: readonly Costs[], number: number, keys: number): SatisfactionCosts<Stack> {
-  const sum = (...parts: readonly (Stack | undefined)[]) => all(stacks, ...parts);
-  const both = (stack: Stack | undefined): SatisfactionCosts<Stack> => ({ satisfy: stack, dissatisfy: stack });
+function stackCosts(
+  fragment: Fragment,
+  subs: readonly Costs[],
+  number: number,
+  keys: number,
+): SatisfactionCosts<StackUse> {
+  const sum = (...parts: readonly (StackUse | undefined)[]) => sequence(stackAlgebra, ...parts);
+  const both = (stack: StackUse | undefined): SatisfactionCosts<StackUse> => ({ satisfy: stack, dissatisfy: stack });
   const { satisfy, dissatisfy } = subs[0]?.stack ?? both(undefined);
-  switch (name) {
+  switch (fragment) {
     case "0":
       return { satisfy: undefined, dissatisfy: push };
     case "1":
@@ -179,31 +203,31 @@ function stackCosts(name: Fragment, subs: readonly Costs[], number: number, keys
     case "pk_k":
       return both(push);
     case "pk_h":
-      return both(sum(push, push, takeBoth));
+      return both(sum(push, push, popTwo));
     case "multi":
       return both({ items: number, peak: number + keys + 2 });
     case "multi_a":
       return both({ items: keys - 1, peak: keys });
     case "c":
-      return { satisfy: sum(satisfy, take), dissatisfy: sum(dissatisfy, take) };
+      return { satisfy: sum(satisfy, popOne), dissatisfy: sum(dissatisfy, popOne) };
     case "v":
-      return { satisfy: sum(satisfy, take), dissatisfy: undefined };
+      return { satisfy: sum(satisfy, popOne), dissatisfy: undefined };
     case "d":
     case "j":
-      return { satisfy: sum(push, take, satisfy), dissatisfy: sum(push, take) };
+      return { satisfy: sum(push, popOne, satisfy), dissatisfy: sum(push, popOne) };
     case "thresh":
-      return threshold(
-        stacks,
+      return thresholdCosts(
+        stackAlgebra,
         subs.map(({ stack }) => stack),
         number,
-        take,
-        sum(push, take) as Stack,
+        popOne,
+        sum(push, popOne) as StackUse,
       );
     case "a":
     case "s":
     case "n":
       return { satisfy, dissatisfy };
     default:
-      return { satisfy: sum(push, push, takeBoth, push, take), dissatisfy: undefined };
+      return { satisfy: sum(push, push, popTwo, push, popOne), dissatisfy: undefined };
   }
 }

@@ -9,18 +9,18 @@ import type { Fragment } from "./fragments.ts";
 
 const LETTERS = "BVKWzonduefsmxghijk";
 
-/** A set of letters. */
+/** A set of letters, as a bit mask: bit i stands for `LETTERS[i]`. */
 export type Properties = number;
 
-const known = new Map<string, Properties>();
+const maskCache = new Map<string, Properties>();
 
 /** The set of these letters. */
 function set(letters: string): Properties {
-  const found = known.get(letters);
-  if (found !== undefined) return found;
-  const made = [...letters].reduce((all, letter) => all | (1 << LETTERS.indexOf(letter)), 0);
-  known.set(letters, made);
-  return made;
+  const cached = maskCache.get(letters);
+  if (cached !== undefined) return cached;
+  const mask = [...letters].reduce((all, letter) => all | (1 << LETTERS.indexOf(letter)), 0);
+  maskCache.set(letters, mask);
+  return mask;
 }
 
 export const has = (all: Properties, letters: string): boolean => (all & set(letters)) === set(letters);
@@ -34,8 +34,8 @@ const when = (condition: boolean, letters: Properties | string): Properties => {
 const hasNoTimelockMix = (x: Properties, y: Properties): boolean =>
   !["gh", "hg", "ij", "ji"].some(([one = "", other = ""]) => has(x, one) && has(y, other));
 
-const TIMES = "ghij";
-const TIMES_AND_MIX = "ghijk";
+const TIMELOCKS = "ghij";
+const TIMELOCKS_AND_K = "ghijk";
 const LOCK_TYPE_FLAG = 2 ** 22;
 const LOCK_TIME_THRESHOLD = 500_000_000;
 
@@ -68,45 +68,45 @@ const PROPERTIES: Readonly<Record<Fragment, (given: SubProperties) => Properties
   hash160: hash,
   multi: always("Bnudemsk"),
   multi_a: always("Budemsk"),
-  a: ({ x }) => when(has(x, "B"), "W") | only(x, `${TIMES_AND_MIX}udfems`) | set("x"),
-  s: ({ x }) => when(has(x, "Bo"), "W") | only(x, `${TIMES_AND_MIX}udfemsx`),
-  c: ({ x }) => when(has(x, "K"), "B") | only(x, `${TIMES_AND_MIX}ondfem`) | set("us"),
+  a: ({ x }) => when(has(x, "B"), "W") | only(x, `${TIMELOCKS_AND_K}udfems`) | set("x"),
+  s: ({ x }) => when(has(x, "Bo"), "W") | only(x, `${TIMELOCKS_AND_K}udfemsx`),
+  c: ({ x }) => when(has(x, "K"), "B") | only(x, `${TIMELOCKS_AND_K}ondfem`) | set("us"),
   d: ({ x, isTapscript }) =>
     when(has(x, "Vz"), "B") |
     when(has(x, "z"), "o") |
     when(has(x, "f"), "e") |
-    only(x, `${TIMES_AND_MIX}ms`) |
+    only(x, `${TIMELOCKS_AND_K}ms`) |
     when(isTapscript, "u") |
     set("ndx"),
-  v: ({ x }) => when(has(x, "B"), "V") | only(x, `${TIMES_AND_MIX}zonms`) | set("fx"),
-  j: ({ x }) => when(has(x, "Bn"), "B") | when(has(x, "f"), "e") | only(x, `${TIMES_AND_MIX}oums`) | set("ndx"),
-  n: ({ x }) => only(x, `${TIMES_AND_MIX}Bzondfems`) | set("ux"),
+  v: ({ x }) => when(has(x, "B"), "V") | only(x, `${TIMELOCKS_AND_K}zonms`) | set("fx"),
+  j: ({ x }) => when(has(x, "Bn"), "B") | when(has(x, "f"), "e") | only(x, `${TIMELOCKS_AND_K}oums`) | set("ndx"),
+  n: ({ x }) => only(x, `${TIMELOCKS_AND_K}Bzondfems`) | set("ux"),
   and_v: ({ x, y }) =>
     when(has(x, "V"), only(y, "KVB")) |
-    andOrder(x, y) |
+    andInputProperties(x, y) |
     only(x & y, "dmz") |
     only(x | y, "s") |
     when(has(y, "f") || has(x, "s"), "f") |
     only(y, "ux") |
-    andTimes(x, y),
+    andTimelocks(x, y),
   and_b: ({ x, y }) =>
     when(has(y, "W"), only(x, "B")) |
-    andOrder(x, y) |
+    andInputProperties(x, y) |
     when(has(x & y, "s"), only(x & y, "e")) |
     only(x & y, "dzm") |
     when(has(x & y, "f") || has(x, "sf") || has(y, "sf"), "f") |
     only(x | y, "s") |
     set("ux") |
-    andTimes(x, y),
+    andTimelocks(x, y),
   or_b: ({ x, y }) =>
     when(has(x, "Bd") && has(y, "Wd"), "B") |
     when(has(x | y, "z"), only(x | y, "o")) |
     when(has(x | y, "s") && has(x & y, "e"), only(x & y, "m")) |
     only(x & y, "zse") |
     set("dux") |
-    orTimes(x, y),
-  or_c: ({ x, y }) => when(has(x, "Bdu"), only(y, "V")) | set("fx") | orElse(x, y),
-  or_d: ({ x, y }) => when(has(x, "Bdu"), only(y, "B")) | only(y, "ufde") | set("x") | orElse(x, y),
+    orTimelocks(x, y),
+  or_c: ({ x, y }) => when(has(x, "Bdu"), only(y, "V")) | set("fx") | orCOrDProperties(x, y),
+  or_d: ({ x, y }) => when(has(x, "Bdu"), only(y, "B")) | only(y, "ufde") | set("x") | orCOrDProperties(x, y),
   or_i: ({ x, y }) =>
     only(x & y, "VBKufs") |
     when(has(x & y, "z"), "o") |
@@ -114,7 +114,7 @@ const PROPERTIES: Readonly<Record<Fragment, (given: SubProperties) => Properties
     when(has(x | y, "s"), only(x & y, "m")) |
     only(x | y, "d") |
     set("x") |
-    orTimes(x, y),
+    orTimelocks(x, y),
   andor: ({ x, y, z }) =>
     when(has(x, "Bdu"), only(y & z, "BKV")) |
     only(x & y & z, "z") |
@@ -125,7 +125,7 @@ const PROPERTIES: Readonly<Record<Fragment, (given: SubProperties) => Properties
     when(has(x, "e") && has(x | y | z, "s"), only(x & y & z, "m")) |
     only(z & (x | y), "s") |
     set("x") |
-    only(x | y | z, TIMES) |
+    only(x | y | z, TIMELOCKS) |
     when(has(x & y & z, "k") && hasNoTimelockMix(x, y), "k"),
   thresh: ({ subs, number }) => thresholdProperties(subs, number),
 };
@@ -136,19 +136,19 @@ export function propertiesOf(name: Fragment, parts: PropertyInputs): Properties 
   return PROPERTIES[name]({ ...parts, x, y, z });
 }
 
-const andOrder = (x: Properties, y: Properties): Properties =>
+const andInputProperties = (x: Properties, y: Properties): Properties =>
   only(x, "n") | when(has(x, "z"), only(y, "n")) | when(has(x | y, "z"), only(x | y, "o"));
 
-const andTimes = (x: Properties, y: Properties): Properties =>
-  only(x | y, TIMES) | when(has(x & y, "k") && hasNoTimelockMix(x, y), "k");
+const andTimelocks = (x: Properties, y: Properties): Properties =>
+  only(x | y, TIMELOCKS) | when(has(x & y, "k") && hasNoTimelockMix(x, y), "k");
 
-const orTimes = (x: Properties, y: Properties): Properties => only(x | y, TIMES) | only(x & y, "k");
+const orTimelocks = (x: Properties, y: Properties): Properties => only(x | y, TIMELOCKS) | only(x & y, "k");
 
-const orElse = (x: Properties, y: Properties): Properties =>
+const orCOrDProperties = (x: Properties, y: Properties): Properties =>
   when(has(y, "z"), only(x, "o")) |
   when(has(x, "e") && has(x | y, "s"), only(x & y, "m")) |
   only(x & y, "zs") |
-  orTimes(x, y);
+  orTimelocks(x, y);
 
 function thresholdProperties(subs: readonly Properties[], needed: number): Properties {
   if (!subs.every((sub, at) => has(sub, at === 0 ? "Bdu" : "Wdu"))) return 0;
@@ -156,9 +156,9 @@ function thresholdProperties(subs: readonly Properties[], needed: number): Prope
   const unsigned = subs.length - signed;
   const allE = subs.every((sub) => has(sub, "e"));
   const items = subs.reduce((sum, sub) => sum + (has(sub, "z") ? 0 : has(sub, "o") ? 1 : 2), 0);
-  const times = subs.reduce(
+  const timelocks = subs.reduce(
     (all, sub) =>
-      only(all | sub, TIMES) | when(has(all & sub, "k") && (needed <= 1 || hasNoTimelockMix(all, sub)), "k"),
+      only(all | sub, TIMELOCKS) | when(has(all & sub, "k") && (needed <= 1 || hasNoTimelockMix(all, sub)), "k"),
     set("k"),
   );
   return (
@@ -168,6 +168,6 @@ function thresholdProperties(subs: readonly Properties[], needed: number): Prope
     when(allE && unsigned === 0, "e") |
     when(allE && subs.every((sub) => has(sub, "m")) && unsigned <= needed, "m") |
     when(unsigned < needed, "s") |
-    times
+    timelocks
   );
 }

@@ -1,5 +1,5 @@
 /** How many bytes the witness for a Miniscript expression has at most, each item with its length. */
-import { combinedCosts, counts, type SatisfactionCosts, threshold } from "./limits.ts";
+import { combinedCosts, countAlgebra, type SatisfactionCosts, thresholdCosts } from "./limits.ts";
 import type { Miniscript } from "./node.ts";
 
 /** The same numbers as Bitcoin Core's, which counts one byte more for signatures than most have. */
@@ -28,7 +28,7 @@ export function witnessBytes({ fragment, subs, keys, number, isTapscript }: Mini
     case "hash160":
       return { satisfy: 1 + 32, dissatisfy: undefined };
     case "thresh":
-      return threshold(counts, inner, number, 0, 0);
+      return thresholdCosts(countAlgebra, inner, number, 0, 0);
     case "or_i":
       return { satisfy: larger(x?.satisfy, y?.satisfy), dissatisfy: larger(x?.dissatisfy, y?.dissatisfy) };
     case "v":
@@ -39,7 +39,7 @@ export function witnessBytes({ fragment, subs, keys, number, isTapscript }: Mini
       return { satisfy: x?.satisfy, dissatisfy: 1 };
     default:
       return (
-        combinedCosts(counts, fragment, inner, { test: 0, end: 0, kept: 0, dropped: 0 }) ??
+        combinedCosts(countAlgebra, fragment, inner, { opIf: 0, opBool: 0, ifDupTrue: 0, ifDupFalse: 0 }) ??
         (x as SatisfactionCosts<number>)
       );
   }

@@ -14,7 +14,7 @@ export type BumpFeeOf = (outpoints: readonly OutPoint[]) => number;
 type Entries = ReadonlySet<MempoolEntry>;
 
 /** As in Bitcoin Core, no extra fee is calculated for a cluster of more transactions than this. */
-const MAX_RELATED = 500;
+const MAX_CLUSTER_SIZE = 500;
 
 /**
  * `feeRate` is in satoshis per virtual byte. `spent` are the new transaction's preselected inputs. If the pool has
@@ -28,28 +28,28 @@ export function bumpFee(
   const conflicts = spent.flatMap((outpoint) => mempool.spender(outpoint) ?? []);
   const replaced = new Set(conflicts.flatMap((conflict) => [conflict, ...mempool.descendantsOf(conflict)]));
   /** For each transaction that was looked at, those of its relatives that a miner leaves out. */
-  const leftOut = new Map<MempoolEntry, Entries>();
-  const leftOutWith = (entry: MempoolEntry): Entries => {
-    const known = leftOut.get(entry);
-    if (known) return known;
-    const related = relativesOf(entry, replaced);
-    const left = related.size > MAX_RELATED ? new Set<MempoolEntry>() : withoutMined(related, feeRate);
-    for (const one of related) leftOut.set(one, left);
-    return left;
+  const unminedByEntry = new Map<MempoolEntry, Entries>();
+  const unminedInClusterOf = (entry: MempoolEntry): Entries => {
+    const cached = unminedByEntry.get(entry);
+    if (cached) return cached;
+    const cluster = clusterOf(entry, replaced);
+    const unmined = cluster.size > MAX_CLUSTER_SIZE ? new Set<MempoolEntry>() : withoutMined(cluster, feeRate);
+    for (const one of cluster) unminedByEntry.set(one, unmined);
+    return unmined;
   };
   return (outpoints) => {
     const parents = outpoints.flatMap(({ hash }) => mempool.get(hash) ?? []).filter((entry) => !replaced.has(entry));
-    const lacking = new Set(parents.flatMap((entry) => [...withAncestors(entry, leftOutWith(entry))]));
-    const { vsize, fees } = totalOf(lacking);
+    const unminedAncestors = new Set(parents.flatMap((entry) => [...withAncestors(entry, unminedInClusterOf(entry))]));
+    const { vsize, fees } = totalOf(unminedAncestors);
     return Math.max(0, Math.ceil(vsize * feeRate) - fees);
   };
 }
 
-/** A transaction's cluster: all entries connected to it by parents and children. Stops above `MAX_RELATED`. */
-function relativesOf(root: MempoolEntry, except: Entries): Entries {
+/** A transaction's cluster: all entries connected to it by parents and children. Stops above `MAX_CLUSTER_SIZE`. */
+function clusterOf(root: MempoolEntry, except: Entries): Entries {
   const found = new Set([root]);
   for (const entry of found) {
-    if (found.size > MAX_RELATED) break;
+    if (found.size > MAX_CLUSTER_SIZE) break;
     for (const other of [...entry.parents, ...entry.children]) if (!except.has(other)) found.add(other);
   }
   return found;
@@ -63,24 +63,24 @@ function withAncestors(entry: MempoolEntry, among: Entries): Set<MempoolEntry> {
 }
 
 /** The entries left after a miner has selected every package that pays at least this fee rate, best first. */
-function withoutMined(related: Entries, feeRate: number): Entries {
-  const left = new Map([...related].map((entry) => [entry, withAncestors(entry, related)]));
+function withoutMined(cluster: Entries, feeRate: number): Entries {
+  const unmined = new Map([...cluster].map((entry) => [entry, withAncestors(entry, cluster)]));
   for (;;) {
-    const best = bestOf(left);
-    if (!best || best.fees < Math.ceil(best.vsize * feeRate)) return new Set(left.keys());
+    const best = bestPackage(unmined);
+    if (!best || best.fees < Math.ceil(best.vsize * feeRate)) return new Set(unmined.keys());
     for (const mined of [...best.entries]) {
-      left.delete(mined);
-      for (const entries of left.values()) entries.delete(mined);
+      unmined.delete(mined);
+      for (const entries of unmined.values()) entries.delete(mined);
     }
   }
 }
 
 /** A transaction ranks by its own fee rate, or by that of it and its ancestors together if that is lower. */
-function bestOf(packages: ReadonlyMap<MempoolEntry, Entries>) {
+function bestPackage(packages: ReadonlyMap<MempoolEntry, Entries>) {
   let best: { entries: Entries; vsize: number; fees: number; rank: number } | undefined;
-  for (const [{ modifiedFee, vsize: own }, entries] of packages) {
+  for (const [{ modifiedFee, vsize: ownVsize }, entries] of packages) {
     const { vsize, fees } = totalOf(entries);
-    const rank = Math.min(fees / vsize, modifiedFee / own);
+    const rank = Math.min(fees / vsize, modifiedFee / ownVsize);
     if (!best || rank > best.rank) best = { entries, vsize, fees, rank };
   }
   return best;

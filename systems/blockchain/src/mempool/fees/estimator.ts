@@ -21,9 +21,9 @@ export const MAX_TARGET = 48;
 export const DECAY = 0.9952;
 /** The number of transactions per block, on average, that a range of buckets must have seen to be trusted. */
 const SUFFICIENT_PER_BLOCK = 0.1;
-const SUFFICIENT = SUFFICIENT_PER_BLOCK / (1 - DECAY);
+const SUFFICIENT_TRANSACTIONS = SUFFICIENT_PER_BLOCK / (1 - DECAY);
 /** The maximum number of transactions to track. Others are not counted. */
-const MAX_WATCHED = 200_000;
+const MAX_TRACKED = 200_000;
 
 const BUCKETS: readonly number[] = (() => {
   const rates: number[] = [];
@@ -48,7 +48,7 @@ interface Bucket {
   readonly failed: number[];
 }
 
-const NOTHING: RateRange = { from: 0, to: 0, within: 0, confirmed: 0, waiting: 0, failed: 0 };
+const EMPTY_RANGE: RateRange = { from: 0, to: 0, within: 0, confirmed: 0, waiting: 0, failed: 0 };
 
 const emptyBucket = (): Bucket => ({
   rates: 0,
@@ -66,24 +66,24 @@ export interface EstimatorState {
 export class FeeEstimator {
   readonly #buckets: Bucket[] = BUCKETS.map(emptyBucket);
   /** The buckets that have counts. Only these need to decay, which saves time while syncing thousands of blocks. */
-  readonly #used = new Set<number>();
-  readonly #watched = new Map<string, TrackedTransaction>();
+  readonly #nonEmptyBuckets = new Set<number>();
+  readonly #tracked = new Map<string, TrackedTransaction>();
   #height = 0;
 
   /** A transaction entered the pool while the tip was at `height`. `rate` is in satoshis per 1000 virtual bytes. */
   added(key: string, rate: number, height: number): void {
-    if (this.#watched.size < MAX_WATCHED) this.#watched.set(key, { height, rate, bucket: bucketOf(rate) });
+    if (this.#tracked.size < MAX_TRACKED) this.#tracked.set(key, { height, rate, bucket: bucketOf(rate) });
   }
 
   /** A transaction left the pool without being confirmed. It counts as failed for every target that it outlasted. */
   removed(key: string): void {
-    const tx = this.#watched.get(key);
+    const tx = this.#tracked.get(key);
     if (!tx) return;
-    this.#watched.delete(key);
+    this.#tracked.delete(key);
     const waited = Math.min(this.#height - tx.height, MAX_TARGET);
     if (waited < 1) return;
     increment((this.#buckets[tx.bucket] as Bucket).failed, 1, waited);
-    this.#used.add(tx.bucket);
+    this.#nonEmptyBuckets.add(tx.bucket);
   }
 
   /**
@@ -93,7 +93,7 @@ export class FeeEstimator {
   block(height: number, confirmed: readonly string[]): void {
     if (height <= this.#height) return;
     this.#height = height;
-    for (const i of this.#used) decay(this.#buckets[i] as Bucket);
+    for (const i of this.#nonEmptyBuckets) decay(this.#buckets[i] as Bucket);
     for (const key of confirmed) this.#confirm(key, height);
   }
 
@@ -108,25 +108,25 @@ export class FeeEstimator {
     let best: readonly Bucket[] | undefined;
     let pass: RateRange | undefined;
     let range: Bucket[] = [];
-    let sum = NOTHING;
+    let sum = EMPTY_RANGE;
     for (let i = BUCKETS.length - 1; i >= 0; i--) {
       const bucket = this.#buckets[i] as Bucket;
       range.push(bucket);
       sum = {
         from: BUCKETS[i] as number,
-        to: sum === NOTHING ? (BUCKETS[i + 1] ?? MAX_RATE) : sum.to,
+        to: sum === EMPTY_RANGE ? (BUCKETS[i + 1] ?? MAX_RATE) : sum.to,
         within: sum.within + (bucket.within[target] as number),
         confirmed: sum.confirmed + bucket.confirmed,
         waiting: sum.waiting + (waiting[i] as number),
         failed: sum.failed + (bucket.failed[target] as number),
       };
       const all = sum.confirmed + sum.failed + sum.waiting;
-      if (all < SUFFICIENT) continue;
+      if (all < SUFFICIENT_TRANSACTIONS) continue;
       if (sum.within / all < share) break;
       [best, pass] = [range, sum];
-      [range, sum] = [[], NOTHING];
+      [range, sum] = [[], EMPTY_RANGE];
     }
-    return { rate: best && medianRate(best), pass, fail: sum === NOTHING ? undefined : sum };
+    return { rate: best && medianRate(best), pass, fail: sum === EMPTY_RANGE ? undefined : sum };
   }
 
   save(): EstimatorState {
@@ -146,16 +146,16 @@ export class FeeEstimator {
     for (const [i, bucket] of Object.entries(state.buckets)) {
       if (!this.#buckets[Number(i)] || !isBucket(bucket)) continue;
       this.#buckets[Number(i)] = bucket;
-      this.#used.add(Number(i));
+      this.#nonEmptyBuckets.add(Number(i));
     }
   }
 
   #confirm(key: string, height: number): void {
-    const tx = this.#watched.get(key);
+    const tx = this.#tracked.get(key);
     if (!tx) return;
-    this.#watched.delete(key);
+    this.#tracked.delete(key);
     const bucket = this.#buckets[tx.bucket] as Bucket;
-    this.#used.add(tx.bucket);
+    this.#nonEmptyBuckets.add(tx.bucket);
     bucket.confirmed++;
     bucket.rates += tx.rate;
     increment(bucket.within, Math.max(1, height - tx.height), MAX_TARGET);
@@ -167,7 +167,7 @@ export class FeeEstimator {
    */
   #waiting(target: number): number[] {
     const counts = new Array<number>(BUCKETS.length).fill(0);
-    for (const { height, bucket } of this.#watched.values()) {
+    for (const { height, bucket } of this.#tracked.values()) {
       if (this.#height - height >= target) counts[bucket] = (counts[bucket] as number) + 1;
     }
     return counts;

@@ -36,8 +36,9 @@ export const LAYOUT = {
 } as const;
 
 const NONCES_PER_STEP = 4;
+/** Indexes of the WebAssembly function's locals. */
 const PARAMETERS = { start: 0, count: 1 } as const;
-const STEP = 2;
+const NONCE_OFFSET = 2;
 
 const get = op.getLocal;
 const set = op.setLocal;
@@ -46,11 +47,11 @@ const set = op.setLocal;
 function firstHash(code: number[]): void {
   for (let i = 0; i < 8; i++) push(code, op.splatFrom(LAYOUT.advanced + 4 * i), set(VARIABLES + i));
   for (let i = 0; i < 3; i++) push(code, op.splatFrom(LAYOUT.words + 4 * i), set(MESSAGE + i));
-  push(code, get(PARAMETERS.start), get(STEP), op.i32Add, op.splat, op.lanes(0, 1, 2, 3), op.add);
+  push(code, get(PARAMETERS.start), get(NONCE_OFFSET), op.i32Add, op.splat, op.lanes(0, 1, 2, 3), op.add);
   push(code, op.byteOrder, op.swapBytes, set(MESSAGE + 3));
-  const given = [0, 1, 2, 3].map((i) => ({ local: MESSAGE + i }));
-  const after = rounds(code, [...given, ...padding(12, 640)], 3, 64);
-  for (const [i, local] of after.entries()) {
+  const dataWords = [0, 1, 2, 3].map((i) => ({ local: MESSAGE + i }));
+  const state = rounds(code, [...dataWords, ...padding(12, 640)], 3, 64);
+  for (const [i, local] of state.entries()) {
     push(code, get(local), op.splatFrom(LAYOUT.midstate + 4 * i), op.add, set(MESSAGE + i));
   }
 }
@@ -58,10 +59,10 @@ function firstHash(code: number[]): void {
 /** The second hash, up to the word with the highest 32 bits of the result. Leaves that word on the stack. */
 function secondHash(code: number[]): void {
   for (const [i, word] of INITIAL_STATE.entries()) push(code, splat(word), set(VARIABLES + i));
-  const given = [0, 1, 2, 3, 4, 5, 6, 7].map((i) => ({ local: MESSAGE + i }));
-  const after = rounds(code, [...given, ...padding(8, 256)], 0, 61);
+  const dataWords = [0, 1, 2, 3, 4, 5, 6, 7].map((i) => ({ local: MESSAGE + i }));
+  const state = rounds(code, [...dataWords, ...padding(8, 256)], 0, 61);
   // In the last three rounds, e would only move on to h. So its value is final now.
-  push(code, get(after[4]!), splat(INITIAL_STATE[7]!), op.add, op.byteOrder, op.swapBytes);
+  push(code, get(state[4]!), splat(INITIAL_STATE[7]!), op.add, op.byteOrder, op.swapBytes);
 }
 
 /**
@@ -73,8 +74,17 @@ export function kernelModule(): Uint8Array<ArrayBuffer> {
   push(code, op.loop);
   firstHash(code);
   secondHash(code);
-  push(code, op.splatFrom(LAYOUT.targetTop), op.lessOrEqualUnsigned, op.anyTrue, op.if, get(STEP), op.return, op.end);
-  push(code, get(STEP), op.i32(NONCES_PER_STEP), op.i32Add, set(STEP));
-  push(code, get(STEP), get(PARAMETERS.count), op.i32LessUnsigned, op.branchIf(0), op.end, op.i32(-1));
+  push(
+    code,
+    op.splatFrom(LAYOUT.targetTop),
+    op.lessOrEqualUnsigned,
+    op.anyTrue,
+    op.if,
+    get(NONCE_OFFSET),
+    op.return,
+    op.end,
+  );
+  push(code, get(NONCE_OFFSET), op.i32(NONCES_PER_STEP), op.i32Add, set(NONCE_OFFSET));
+  push(code, get(NONCE_OFFSET), get(PARAMETERS.count), op.i32LessUnsigned, op.branchIf(0), op.end, op.i32(-1));
   return assemble(code, { i32: 1, v128: vectorsBefore(UNUSED) });
 }

@@ -42,34 +42,37 @@ const isHigher = (a: Package, b: Package): boolean => a.fees * b.vsize > b.fees 
 /** If the pool changes between two steps, the selection is valid only if tip and selected entries are still there. */
 export function* selectTransactions(
   pool: Pick<Mempool, "byAncestorRate" | "ancestorsOf" | "descendantsOf">,
-  room: BlockLimits,
+  limits: BlockLimits,
 ): Steps<Selection> {
-  const taken = new Set<MempoolEntry>();
+  const inBlock = new Set<MempoolEntry>();
   const failed = new Set<MempoolEntry>();
   const modified = new Map<MempoolEntry, Package>();
-  const best = new IndexedHeap<Package>(({ fees, vsize }) => fees / vsize);
+  const modifiedHeap = new IndexedHeap<Package>(({ fees, vsize }) => fees / vsize);
   const unmodified = pool.byAncestorRate();
   const total = { fees: 0, weight: 0, sigopCost: 0 };
-  const isCandidate = (entry: MempoolEntry): boolean => !taken.has(entry) && !failed.has(entry);
-  let next = nextUnmodified();
+  const isCandidate = (entry: MempoolEntry): boolean => !inBlock.has(entry) && !failed.has(entry);
+  let bestUnmodified = nextUnmodified();
   let consecutiveFailures = 0;
-  for (; next || best.first; yield) {
-    const chosen = best.first && (!next || isHigher(best.first, next)) ? best.first : (next as Package);
-    if (chosen.fees < feeAt(room.minFeeRate, chosen.vsize)) break;
-    best.remove(chosen);
+  for (; bestUnmodified || modifiedHeap.first; yield) {
+    const chosen =
+      modifiedHeap.first && (!bestUnmodified || isHigher(modifiedHeap.first, bestUnmodified))
+        ? modifiedHeap.first
+        : (bestUnmodified as Package);
+    if (chosen.fees < feeAt(limits.minFeeRate, chosen.vsize)) break;
+    modifiedHeap.remove(chosen);
     modified.delete(chosen.entry);
-    if (chosen === next) next = nextUnmodified();
-    const parts = packageOf(chosen.entry);
-    if (!fits(parts)) {
+    if (chosen === bestUnmodified) bestUnmodified = nextUnmodified();
+    const members = packageOf(chosen.entry);
+    if (!fits(members)) {
       failed.add(chosen.entry);
-      if (++consecutiveFailures > MAX_CONSECUTIVE_FAILURES && total.weight > room.weight - ALMOST_FULL_WEIGHT) break;
+      if (++consecutiveFailures > MAX_CONSECUTIVE_FAILURES && total.weight > limits.weight - ALMOST_FULL_WEIGHT) break;
       continue;
     }
     consecutiveFailures = 0;
-    for (const part of parts) take(part);
-    for (const part of parts) updateDescendantPackages(part);
+    for (const member of members) addToBlock(member);
+    for (const member of members) updateDescendantPackages(member);
   }
-  return { entries: [...taken], ...total };
+  return { entries: [...inBlock], ...total };
 
   function nextUnmodified(): Package | undefined {
     for (let step = unmodified.next(); !step.done; step = unmodified.next()) {
@@ -83,23 +86,23 @@ export function* selectTransactions(
 
   /** The entry and its ancestors that are not in the block yet, parents first. */
   function packageOf(entry: MempoolEntry): MempoolEntry[] {
-    const all = [...pool.ancestorsOf(entry), entry].filter((part) => !taken.has(part));
+    const all = [...pool.ancestorsOf(entry), entry].filter((member) => !inBlock.has(member));
     return all.sort((a, b) => a.ancestors.count - b.ancestors.count);
   }
 
-  function fits(parts: readonly MempoolEntry[]): boolean {
-    const sum = (of: (entry: MempoolEntry) => number): number => parts.reduce((all, part) => all + of(part), 0);
-    if (room.allowsWitness === false && parts.some(({ tx }) => hasWitness(tx))) return false;
+  function fits(members: readonly MempoolEntry[]): boolean {
+    const sum = (of: (entry: MempoolEntry) => number): number => members.reduce((all, member) => all + of(member), 0);
+    if (limits.allowsWitness === false && members.some(({ tx }) => hasWitness(tx))) return false;
     return (
-      total.weight + sum(({ weight }) => weight) <= room.weight &&
-      total.sigopCost + sum(({ sigopCost }) => sigopCost) <= room.sigopCost
+      total.weight + sum(({ weight }) => weight) <= limits.weight &&
+      total.sigopCost + sum(({ sigopCost }) => sigopCost) <= limits.sigopCost
     );
   }
 
-  function take(entry: MempoolEntry): void {
-    taken.add(entry);
-    const known = modified.get(entry);
-    if (known) best.remove(known);
+  function addToBlock(entry: MempoolEntry): void {
+    inBlock.add(entry);
+    const modifiedPackage = modified.get(entry);
+    if (modifiedPackage) modifiedHeap.remove(modifiedPackage);
     modified.delete(entry);
     total.fees += entry.fee;
     total.weight += entry.weight;
@@ -110,14 +113,18 @@ export function* selectTransactions(
   function updateDescendantPackages(entry: MempoolEntry): void {
     for (const child of pool.descendantsOf(entry)) {
       if (!isCandidate(child)) continue;
-      const known = modified.get(child) ?? { entry: child, fees: child.ancestors.fees, vsize: child.ancestors.vsize };
-      known.fees -= entry.modifiedFee;
-      known.vsize -= entry.vsize;
-      if (next?.entry === child) next = nextUnmodified();
-      if (modified.has(child)) best.update(known);
+      const modifiedPackage = modified.get(child) ?? {
+        entry: child,
+        fees: child.ancestors.fees,
+        vsize: child.ancestors.vsize,
+      };
+      modifiedPackage.fees -= entry.modifiedFee;
+      modifiedPackage.vsize -= entry.vsize;
+      if (bestUnmodified?.entry === child) bestUnmodified = nextUnmodified();
+      if (modified.has(child)) modifiedHeap.update(modifiedPackage);
       else {
-        modified.set(child, known);
-        best.add(known);
+        modified.set(child, modifiedPackage);
+        modifiedHeap.add(modifiedPackage);
       }
     }
   }

@@ -25,7 +25,7 @@ export async function processBlock(net: NetState, peer: Peer, block: Block, { is
   const wasRequested = isRebuilt || net.downloads.isRequested(key);
   // A wrong copy from somebody else must not end the request to the peer that was asked.
   if (net.downloads.isRequestedFrom(key, peer.id)) net.downloads.received(key, peer.id, net.clock.now());
-  peer.known.add(key);
+  peer.knownInventory.add(key);
   if (peer.rebuilding?.entry.key === key) peer.rebuilding = undefined;
   if (!wasRequested && hasTooLittleWork(net, [block.header], minWorkOf(net))) {
     net.logger.debug("block without enough work", { hash: hashText(hash), id: peer.id });
@@ -42,7 +42,7 @@ export async function processBlock(net: NetState, peer: Peer, block: Block, { is
     })
     .then((result) => onResult(net, peer, block, result, { wasRequested, isRebuilt }))
     .catch((error: unknown) => net.logger.error("a block could not be taken", { error, reason: messageOf(error) }));
-  peer.checking = added;
+  peer.lastBlockCheck = added;
   if (peer.blocksProcessing >= MAX_PROCESSING_PER_PEER) await added;
   else net.schedule();
 }

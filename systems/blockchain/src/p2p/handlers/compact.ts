@@ -23,7 +23,7 @@ export const onCompactBlock: Handler<CompactBlockBody> = async (net, peer, body)
     return net.logger.debug("compact block without enough work", { id: peer.id });
   const entry = await processHeaders(net, peer, headers, { isCompact: true });
   if (entry === undefined || peer.isClosed) return;
-  peer.known.add(entry.key);
+  peer.knownInventory.add(entry.key);
   if (isWanted(net, entry) && peer.compactTried.add(entry.key)) await rebuild(net, peer, entry, body);
   else net.downloads.refused(entry.key, peer.id);
   net.schedule();
@@ -37,16 +37,16 @@ const isWanted = ({ chain, processing }: NetState, entry: ChainEntry): boolean =
   entry.height <= chain.tip.height + MAX_ABOVE_TIP;
 
 async function rebuild(net: NetState, peer: Peer, entry: ChainEntry, body: CompactBlockBody): Promise<void> {
-  peer.matching = entry;
-  const found = await inSlices(Reconstruction.begin(body, net.mempool.entries()));
-  peer.matching = undefined;
-  if (found === "malformed") return net.punish(peer, "cmpctblock: places that are not its own");
+  peer.matchingCompactBlock = entry;
+  const reconstruction = await inSlices(Reconstruction.begin(body, net.mempool.entries()));
+  peer.matchingCompactBlock = undefined;
+  if (reconstruction === "malformed") return net.punish(peer, "cmpctblock: places that are not its own");
   if (peer.isClosed) return;
-  if (found === "ambiguous" || !isWanted(net, entry)) return net.downloads.refused(entry.key, peer.id);
-  const { missing } = found;
-  if (missing.length === 0) return complete(net, peer, entry, found);
+  if (reconstruction === "ambiguous" || !isWanted(net, entry)) return net.downloads.refused(entry.key, peer.id);
+  const { missing } = reconstruction;
+  if (missing.length === 0) return complete(net, peer, entry, reconstruction);
   if (!net.downloads.claim(entry.key, peer.id, net.clock.now()) && !mayRequestInParallel(net, peer, entry)) return;
-  peer.rebuilding = { entry, reconstruction: found };
+  peer.rebuilding = { entry, reconstruction };
   peer.send({ command: "getblocktxn", hash: entry.hash, indexes: missing });
 }
 

@@ -154,7 +154,7 @@ export function sendPing(net: NetState, peer: Peer): void {
 
 /** The answer also says that everything before the ping is done: programs wait for it after they sent blocks. */
 export const onPing: Handler<NonceBody> = async (_net, peer, { nonce }) => {
-  await peer.checking;
+  await peer.lastBlockCheck;
   peer.send({ command: "pong", nonce });
 };
 

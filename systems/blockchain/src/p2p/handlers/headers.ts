@@ -21,7 +21,7 @@ const MAX_UNCONNECTING_HEADERS = 50;
  * Asks for the headers that the peer has after `from`. The default is the header before our best one. A peer with the
  * same chain then answers with one header instead of none, which shows that it has the blocks up to there.
  */
-export function requestHeaders(net: NetState, peer: Peer, from = beforeOf(net.chain.bestHeader)): void {
+export function requestHeaders(net: NetState, peer: Peer, from = parentOrGenesis(net.chain.bestHeader)): void {
   peer.send({
     command: "getheaders",
     version: PROTOCOL_VERSION,
@@ -30,12 +30,12 @@ export function requestHeaders(net: NetState, peer: Peer, from = beforeOf(net.ch
   });
 }
 
-const beforeOf = (entry: ChainEntry): ChainEntry => entry.parent ?? entry;
+const parentOrGenesis = (entry: ChainEntry): ChainEntry => entry.parent ?? entry;
 
 /**
  * The entries of the active chain after the fork with the locator: at most `max`, and none after the requested stop.
  */
-function following(net: NetState, { locator, stop }: LocatorBody, max: number): ChainEntry[] {
+function entriesAfterLocator(net: NetState, { locator, stop }: LocatorBody, max: number): ChainEntry[] {
   const { chain } = net;
   const entries: ChainEntry[] = [];
   let height = chain.findFork(locator).height + 1;
@@ -64,15 +64,15 @@ export const onGetHeaders: Handler<LocatorBody> = (net, peer, body) => {
   // A peer would only waste its time on a chain with less than the minimum work.
   if (chain.tip.work < net.minimumWork && !peer.permissions.has("download"))
     return peer.send({ command: "headers", headers: [] });
-  const entries = single ? [single] : following(net, body, LIMITS.headers);
+  const entries = single ? [single] : entriesAfterLocator(net, body, LIMITS.headers);
   // The peer will know these headers, so later ones can be announced by header.
   const last = entries.at(-1);
-  if (last && chain.isActive(last)) peer.announced = last;
+  if (last && chain.isActive(last)) peer.bestHeaderSent = last;
   peer.send({ command: "headers", headers: entries.map((entry) => chain.header(entry)) });
 };
 
 export const onGetBlocks: Handler<LocatorBody> = (net, peer, body) => {
-  const entries = following(net, body, LIMITS.blockHashes);
+  const entries = entriesAfterLocator(net, body, LIMITS.blockHashes);
   if (entries[0] && !entries[0].hasBlock) return;
   if (entries.length === 0) return;
   if (entries.length === LIMITS.blockHashes) peer.continueAt = entries.at(-1)?.key;
@@ -102,7 +102,7 @@ function askFromTip(net: NetState, peer: Peer): void {
   const { chain } = net;
   if (peer.best !== undefined || peer.wasAskedFromTip || chain.tip === chain.bestHeader) return;
   peer.wasAskedFromTip = true;
-  requestHeaders(net, peer, beforeOf(chain.tip));
+  requestHeaders(net, peer, parentOrGenesis(chain.tip));
 }
 
 /** Whether the headers connect to no known header. */
@@ -174,7 +174,7 @@ export function onUnconnecting(net: NetState, peer: Peer, weight = 1): void {
 }
 
 /** How long a peer may take for such headers before it is asked again. Bitcoin Core waits as long. */
-const HEADERS_MS = 120_000;
+const HEADERS_TIMEOUT_MS = 120_000;
 
 /**
  * Handles a compact block whose parent isn't known. A peer that mines many blocks at once sends them all before it
@@ -182,7 +182,7 @@ const HEADERS_MS = 120_000;
  */
 export function onUnconnectingCompact(net: NetState, peer: Peer): void {
   const now = net.clock.now();
-  if (now - peer.askedBeforeCompactAt < HEADERS_MS) return;
+  if (now - peer.askedBeforeCompactAt < HEADERS_TIMEOUT_MS) return;
   peer.askedBeforeCompactAt = now;
   requestHeaders(net, peer);
 }
@@ -205,16 +205,16 @@ export function shouldPunish({ isInbound }: Peer, { fault, reason }: Rejection, 
  */
 export function announceTip(net: NetState, peer: Peer, tip: ChainEntry): void {
   // It may have announced the block itself before this node knew the header.
-  if (peer.known.has(tip.key)) peer.learnBest(tip);
+  if (peer.knownInventory.has(tip.key)) peer.learnBest(tip);
   if (peer.best !== undefined && net.chain.ancestor(peer.best, tip.height) === tip) return;
   if (peer.wantsCompact && tip.parent !== undefined && isKnownTo(net, peer, tip.parent)) {
-    peer.announced = tip;
+    peer.bestHeaderSent = tip;
     return void sendCompactBlock(net, peer, tip);
   }
   const headers = peer.wantsHeaders ? unknownHeaders(net, peer, tip) : undefined;
   if (headers === undefined) peer.send({ command: "inv", items: [{ type: INVENTORY.block, hash: tip.hash }] });
   else peer.send({ command: "headers", headers: headers.map((entry) => net.chain.header(entry)) });
-  peer.announced = tip;
+  peer.bestHeaderSent = tip;
 }
 
 const MAX_ANNOUNCED = 8;
@@ -232,5 +232,5 @@ function unknownHeaders(net: NetState, peer: Peer, tip: ChainEntry): readonly Ch
   return undefined;
 }
 
-const isKnownTo = (net: NetState, { best, announced }: Peer, entry: ChainEntry): boolean =>
-  [best, announced].some((known) => known !== undefined && net.chain.ancestor(known, entry.height) === entry);
+const isKnownTo = (net: NetState, { best, bestHeaderSent }: Peer, entry: ChainEntry): boolean =>
+  [best, bestHeaderSent].some((known) => known !== undefined && net.chain.ancestor(known, entry.height) === entry);

@@ -18,7 +18,7 @@ const isBlock = (type: number): boolean => BLOCK_TYPES.has(type);
 export const onInv: Handler<InventoryBody> = (net, peer, { items }) => {
   let newest: InventoryItem | undefined;
   for (const item of items) {
-    peer.known.add(hashKey(item.hash));
+    peer.knownInventory.add(hashKey(item.hash));
     if (isBlock(item.type)) newest = noteBlock(net, peer, item) ?? newest;
     else if (!takesTransactionsFrom(net, peer)) {
       const what = `transaction (${hashText(item.hash)}) inv sent in violation of protocol`;
@@ -45,7 +45,7 @@ function noteTransaction(net: NetState, peer: Peer, { type, hash }: InventoryIte
   const isKnown = isWtxid
     ? net.mempool.getByWtxid(hash) !== undefined || net.mempool.hasOrphan(hash)
     : net.mempool.has(hash);
-  if (isKnown || net.refused.has(key)) return;
+  if (isKnown || net.recentRejects.has(key)) return;
   const plain = ((peer.version?.services ?? 0n) & SERVICES.witness) === 0n ? INVENTORY.transaction : undefined;
   const asked = isWtxid ? INVENTORY.witnessTransactionId : (plain ?? INVENTORY.witnessTransaction);
   net.requests.announced({ key, type: asked, hash: Buffer.from(hash) }, peer.id);
@@ -145,7 +145,7 @@ export function queueTransaction(peer: Peer, entry: Ids & Pick<MempoolEntry, "fe
     return;
   const hash = announcedAs(peer, entry);
   const key = hashKey(hash);
-  if (peer.known.has(key) || peer.known.has(hashKey(txid))) return;
+  if (peer.knownInventory.has(key) || peer.knownInventory.has(hashKey(txid))) return;
   peer.outbox.set(key, { type: peer.wantsWtxids ? INVENTORY.witnessTransactionId : INVENTORY.transaction, hash });
 }
 

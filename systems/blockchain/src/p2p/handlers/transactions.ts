@@ -13,11 +13,11 @@ export const onTransaction: Handler<{ readonly transaction: Transaction }> = asy
   if (!takesTransactionsFrom(net, peer)) return net.disconnect(peer, "transaction sent in violation of protocol");
   const keys = [hashKey(wtxid(transaction)), hashKey(txid(transaction))];
   for (const key of keys) {
-    peer.known.add(key);
+    peer.knownInventory.add(key);
     net.requests.settled(key);
   }
   if (net.isSyncing) return;
-  if (net.mempool.has(txid(transaction)) || net.refused.has(keys[0] as string))
+  if (net.mempool.has(txid(transaction)) || net.recentRejects.has(keys[0] as string))
     return forceRelay(net, peer, transaction);
   const sender: Sender = { id: peer.id, refused: (tx, result) => onRefused(net, peer, tx, result) };
   const result = await net.mempool.submit(transaction, { keepOrphan: false }).catch((error: unknown) => {
@@ -45,9 +45,9 @@ function forceRelay(net: NetState, peer: Peer, tx: Transaction): void {
 function onRefused(net: NetState, peer: Peer, tx: Transaction, result: Refused): void {
   // Remember only the wtxid: with another witness the same transaction may be valid. Without a witness, the wtxid is the
   // id itself, so anybody could keep out a payment by sending it without its witness first.
-  if (!result.lacksWitness) net.refused.add(hashKey(wtxid(tx)));
+  if (!result.lacksWitness) net.recentRejects.add(hashKey(wtxid(tx)));
   // This rejection depends only on the spent outputs. No other witness can cure it, so remember the txid too.
-  if (result.reason === "bad-txns-nonstandard-inputs") net.refused.add(hashKey(txid(tx)));
+  if (result.reason === "bad-txns-nonstandard-inputs") net.recentRejects.add(hashKey(txid(tx)));
   const { reason, detail } = result;
   net.logger.debug("transaction not taken", { ...idsOf(tx), peer: peer.address, id: peer.id, reason, detail });
   if (result.isInvalid) net.punish(peer, `transaction: ${reason}`);
@@ -57,10 +57,10 @@ const idsOf = (tx: Transaction) => ({ txid: hashText(txid(tx)), wtxid: hashText(
 
 /** Keeps a transaction until its parents come. Asks its sender for them, since it most likely has them. */
 function keepOrphan(net: NetState, peer: Peer, tx: Transaction, missing: readonly Buffer[], sender: Sender): void {
-  if (missing.some((hash) => net.refused.has(hashKey(hash)))) {
+  if (missing.some((hash) => net.recentRejects.has(hashKey(hash)))) {
     // It can't be valid without the refused parent.
     net.logger.debug("orphan with refused parents", idsOf(tx));
-    net.refused.add(hashKey(wtxid(tx)));
+    net.recentRejects.add(hashKey(wtxid(tx)));
     return;
   }
   net.mempool.keepOrphan(tx, sender);

@@ -12,16 +12,17 @@ const PAGES = 9;
 /** More hashes than any valid block has transactions. */
 export const MAX_HASHES = Math.floor((PAGES * 65_536) / HASH_BYTES / 8) * 8;
 
-const END = 0;
-const STEP = 2;
-const MIDDLE = UNUSED;
+/** Indexes of the WebAssembly function's locals. */
+const OUTPUT_END = 0;
+const OUTPUT_OFFSET = 2;
+const MIDSTATE = UNUSED;
 const get = op.getLocal;
 const set = op.setLocal;
 const numbered = (first: number, count: number): number[] => Array.from({ length: count }, (_, i) => first + i);
 const locals = (first: number, count: number): Word[] => numbered(first, count).map((local) => ({ local }));
 
 /** A pair has 64 bytes, twice as many as its hash. So its offset is twice that of the result. */
-const pairAddress = [...get(STEP), ...get(STEP), ...op.i32Add];
+const pairAddress = [...get(OUTPUT_OFFSET), ...get(OUTPUT_OFFSET), ...op.i32Add];
 
 function loadPairs(code: number[]): void {
   for (const [i, word] of numbered(MESSAGE, 16).entries()) {
@@ -35,11 +36,11 @@ function loadPairs(code: number[]): void {
 function storeHashes(code: number[], state: readonly number[]): void {
   for (const [i, word] of state.entries()) {
     push(code, get(word), splat(INITIAL_STATE[i]!), op.add, op.byteOrder, op.swapBytes, set(word));
-    for (const lane of LANES) push(code, get(STEP), get(word), op.storeLane(HASH_BYTES * lane + 4 * i, lane));
+    for (const lane of LANES) push(code, get(OUTPUT_OFFSET), get(word), op.storeLane(HASH_BYTES * lane + 4 * i, lane));
   }
 }
 
-const begin = (code: number[]): void => {
+const loadInitialState = (code: number[]): void => {
   for (const [i, word] of INITIAL_STATE.entries()) push(code, splat(word), set(VARIABLES + i));
 };
 
@@ -48,17 +49,17 @@ function pairsModule(): Uint8Array {
   const code: number[] = [];
   push(code, op.loop);
   loadPairs(code);
-  begin(code);
+  loadInitialState(code);
   for (const [i, word] of rounds(code, locals(MESSAGE, 16), 0, 64).entries())
-    push(code, get(word), splat(INITIAL_STATE[i]!), op.add, set(MIDDLE + i));
-  for (let i = 0; i < 8; i++) push(code, get(MIDDLE + i), set(VARIABLES + i));
+    push(code, get(word), splat(INITIAL_STATE[i]!), op.add, set(MIDSTATE + i));
+  for (let i = 0; i < 8; i++) push(code, get(MIDSTATE + i), set(VARIABLES + i));
   for (const [i, word] of rounds(code, padding(16, 512), 0, 64).entries())
-    push(code, get(word), get(MIDDLE + i), op.add, set(MESSAGE + i));
-  begin(code);
+    push(code, get(word), get(MIDSTATE + i), op.add, set(MESSAGE + i));
+  loadInitialState(code);
   storeHashes(code, rounds(code, [...locals(MESSAGE, 8), ...padding(8, 256)], 0, 64));
-  push(code, get(STEP), op.i32(LANES.length * HASH_BYTES), op.i32Add, set(STEP));
-  push(code, get(STEP), get(END), op.i32LessUnsigned, op.branchIf(0), op.end, op.i32(0));
-  return assemble(code, { i32: 1, v128: vectorsBefore(MIDDLE + 8) }, PAGES);
+  push(code, get(OUTPUT_OFFSET), op.i32(LANES.length * HASH_BYTES), op.i32Add, set(OUTPUT_OFFSET));
+  push(code, get(OUTPUT_OFFSET), get(OUTPUT_END), op.i32LessUnsigned, op.branchIf(0), op.end, op.i32(0));
+  return assemble(code, { i32: 1, v128: vectorsBefore(MIDSTATE + 8) }, PAGES);
 }
 
 export interface PairHasher {
@@ -78,10 +79,10 @@ function createHasher(): PairHasher | undefined {
   );
 }
 
-let known: { readonly hasher: PairHasher | undefined } | undefined;
+let cached: { readonly hasher: PairHasher | undefined } | undefined;
 
 /** Compiled when it is first needed. Undefined if this machine has no vector instructions. */
 export function pairHasher(): PairHasher | undefined {
-  known ??= { hasher: createHasher() };
-  return known.hasher;
+  cached ??= { hasher: createHasher() };
+  return cached.hasher;
 }

@@ -40,17 +40,18 @@ function sum(constant: number, parts: readonly (readonly number[])[]): number[] 
   return terms.flatMap((part, i) => (i === 0 ? [...part] : [...part, ...op.add]));
 }
 
-const expansion = [
-  { back: 16, known: (x: number) => x, code: (local: number) => get(local) },
+/** The terms of W[t] = W[t-16] + σ0(W[t-15]) + W[t-7] + σ1(W[t-2]), for a constant word and as code for a local. */
+const scheduleTerms = [
+  { wordsBack: 16, ofConstant: (x: number) => x, code: (local: number) => get(local) },
   {
-    back: 15,
-    known: smallSigma0,
+    wordsBack: 15,
+    ofConstant: smallSigma0,
     code: (local: number) => xored(rotated(local, 7), rotated(local, 18), shifted(local, 3)),
   },
-  { back: 7, known: (x: number) => x, code: (local: number) => get(local) },
+  { wordsBack: 7, ofConstant: (x: number) => x, code: (local: number) => get(local) },
   {
-    back: 2,
-    known: smallSigma1,
+    wordsBack: 2,
+    ofConstant: smallSigma1,
     code: (local: number) => xored(rotated(local, 17), rotated(local, 19), shifted(local, 10)),
   },
 ] as const;
@@ -59,9 +60,9 @@ const expansion = [
 function expand(words: Word[], t: number, code: number[]): Word {
   let constant = 0;
   const parts: number[][] = [];
-  for (const { back, known, code: codeOf } of expansion) {
-    const word = words[t - back]!;
-    if ("constant" in word) constant = (constant + known(word.constant)) | 0;
+  for (const { wordsBack, ofConstant, code: codeOf } of scheduleTerms) {
+    const word = words[t - wordsBack]!;
+    if ("constant" in word) constant = (constant + ofConstant(word.constant)) | 0;
     else parts.push(codeOf(word.local));
   }
   if (parts.length === 0) return { constant };
@@ -81,8 +82,8 @@ export function push(code: number[], ...parts: readonly (readonly number[])[]): 
 export function rounds(code: number[], message: readonly Word[], from: number, to: number): number[] {
   const words = [...message];
   let [a = 0, b = 0, c = 0, d = 0, e = 0, f = 0, g = 0, h = 0] = Array.from({ length: 8 }, (_, i) => VARIABLES + i);
-  let [before, now] = [PREVIOUS_XOR, CURRENT_XOR];
-  push(code, get(b), get(c), op.xor, set(before));
+  let [previousXor, currentXor] = [PREVIOUS_XOR, CURRENT_XOR];
+  push(code, get(b), get(c), op.xor, set(previousXor));
   for (let t = from; t < to; t++) {
     const word = t < 16 ? words[t]! : expand(words, t, code);
     words[t] = word;
@@ -96,11 +97,11 @@ export function rounds(code: number[], message: readonly Word[], from: number, t
     push(code, sum(constant, parts), set(T1));
     push(code, get(d), get(T1), op.add, set(d));
     // maj(a, b, c) = b ^ ((a ^ b) & (b ^ c)). Here b ^ c equals the previous round's a ^ b.
-    push(code, get(a), get(b), op.xor, set(now));
-    push(code, get(now), get(before), op.and, get(b), op.xor);
+    push(code, get(a), get(b), op.xor, set(currentXor));
+    push(code, get(currentXor), get(previousXor), op.and, get(b), op.xor);
     push(code, xored(rotated(a, 2), rotated(a, 13), rotated(a, 22)), op.add, get(T1), op.add, set(h));
     [a, b, c, d, e, f, g, h] = [h, a, b, c, d, e, f, g];
-    [before, now] = [now, before];
+    [previousXor, currentXor] = [currentXor, previousXor];
   }
   return [a, b, c, d, e, f, g, h];
 }

@@ -12,9 +12,9 @@ import { isStrictDer, sigHash } from "../../script/signature-encoding.ts";
 import { RpcError } from "../errors.ts";
 import { LazyText } from "../lazy.ts";
 
-const NAMES: ReadonlyMap<number, string> = new Map(Object.entries(op).map(([name, code]) => [code, name]));
-const SMALL_PUSH = 4;
-/** More than an input or output of a block can have. An opcode takes up to 23 times as much as text. */
+const OPCODE_NAMES: ReadonlyMap<number, string> = new Map(Object.entries(op).map(([name, code]) => [code, name]));
+const MAX_NUMBER_BYTES = 4;
+/** More than a script in a block can have. It bounds the answer: a one-byte opcode becomes up to 23 characters. */
 const MAX_OPERATIONS = 1_000_000;
 /** Longer scripts are shown piece by piece, while the answer is written. */
 const PIECE_BYTES = 10_000;
@@ -26,28 +26,28 @@ const HASH_TYPES: ReadonlyMap<number, string> = new Map(
 );
 
 /** Shows opcodes by name and data in hexadecimal. Data of up to four bytes is shown as a number. */
-export const scriptText = (script: Buffer): string | LazyText => textOf(script, hexOf);
+export const scriptText = (script: Buffer): string | LazyText => disassemble(script, hexOf);
 
 /** For messages: as `scriptText`, but only the beginning of a long script. */
-export const shortScriptText = (script: Buffer): string => wordsAt(new ScriptCursor(script), hexOf).join(" ");
+export const shortScriptText = (script: Buffer): string => disassemblePiece(new ScriptCursor(script), hexOf).join(" ");
 
 export const hexOf = (data: Buffer): string => data.toString("hex");
 
 /** As `scriptText`, for the script of an input: the last byte of a signature is shown as the name of its hash type. */
 export const inputScriptText = (script: Buffer): string | LazyText =>
-  textOf(script, (data) => {
+  disassemble(script, (data) => {
     // Behind OP_RETURN nothing is a signature.
     if (isUnspendable(script)) return data.toString("hex");
     const hashType = isStrictDer(data) ? HASH_TYPES.get(data.at(-1) as number) : undefined;
     return hashType === undefined ? data.toString("hex") : data.toString("hex", 0, data.length - 1) + hashType;
   });
 
-function textOf(script: Buffer, dataText: (data: Buffer) => string): string | LazyText {
+function disassemble(script: Buffer, dataText: (data: Buffer) => string): string | LazyText {
   const cursor = () => new ScriptCursor(script);
-  if (script.length <= PIECE_BYTES) return wordsAt(cursor(), dataText).join(" ");
+  if (script.length <= PIECE_BYTES) return disassemblePiece(cursor(), dataText).join(" ");
   return new LazyText(function* () {
     for (let [at, count] = [cursor(), 0]; !at.atEnd; ) {
-      const words = wordsAt(at, dataText);
+      const words = disassemblePiece(at, dataText);
       yield (count > 0 ? " " : "") + words.join(" ");
       count += words.length;
       if (count > MAX_OPERATIONS)
@@ -57,10 +57,10 @@ function textOf(script: Buffer, dataText: (data: Buffer) => string): string | La
 }
 
 /** The operations that begin in the next piece of the script. */
-function wordsAt(cursor: ScriptCursor, dataText: (data: Buffer) => string): string[] {
+function disassemblePiece(cursor: ScriptCursor, dataText: (data: Buffer) => string): string[] {
   const words: string[] = [];
   for (const end = cursor.offset + PIECE_BYTES; !cursor.atEnd && cursor.offset < end; ) {
-    if (cursor.next()) words.push(word(cursor.code, cursor.data, dataText));
+    if (cursor.next()) words.push(operationText(cursor.code, cursor.data, dataText));
     else {
       words.push("[error]");
       cursor.offset = cursor.script.length;
@@ -82,12 +82,12 @@ const rawDescriptor = (script: Buffer): LazyText =>
     yield `)#${checksum.add(")").finish()}`;
   });
 
-function word(code: number, data: Buffer | undefined, dataText: (data: Buffer) => string): string {
+function operationText(code: number, data: Buffer | undefined, dataText: (data: Buffer) => string): string {
   if (code === op.OP_0) return "0";
   if (code === op.OP_1NEGATE) return "-1";
   if (code >= op.OP_1 && code <= op.OP_16) return String(code - op.OP_1 + 1);
-  if (data === undefined) return code === 0xff ? "OP_INVALIDOPCODE" : (NAMES.get(code) ?? "OP_UNKNOWN");
-  return data.length <= SMALL_PUSH ? String(signedNumber(data)) : dataText(data);
+  if (data === undefined) return code === 0xff ? "OP_INVALIDOPCODE" : (OPCODE_NAMES.get(code) ?? "OP_UNKNOWN");
+  return data.length <= MAX_NUMBER_BYTES ? String(signedNumber(data)) : dataText(data);
 }
 
 /** Reads a little-endian number whose highest bit is the sign. */
@@ -106,12 +106,12 @@ export interface ScriptView {
   readonly type: string;
 }
 
-/** `known` has scripts that this one may commit to. */
-export function scriptView(script: Buffer, prefixes: AddressPrefixes, known?: SolvingProvider): ScriptView {
+/** `provider` has scripts that this one may commit to. */
+export function scriptView(script: Buffer, prefixes: AddressPrefixes, provider?: SolvingProvider): ScriptView {
   const address = addressOfScript(script, prefixes);
   return {
     asm: scriptText(script),
-    desc: script.length > PIECE_BYTES ? rawDescriptor(script) : inferDescriptor(script, prefixes, known),
+    desc: script.length > PIECE_BYTES ? rawDescriptor(script) : inferDescriptor(script, prefixes, provider),
     hex: script.toString("hex"),
     ...(address !== undefined && { address }),
     type: scriptType(script),
@@ -123,9 +123,9 @@ export function scriptType(script: Buffer): string {
   const destination = destinationOf(script);
   if (destination) return destination.kind;
   if (script[0] === op.OP_RETURN) return isPushOnly(script.subarray(1)) ? "nulldata" : "nonstandard";
-  const found = keysOf(script);
-  if (found === undefined) return "nonstandard";
-  return found.required === undefined ? "pubkey" : "multisig";
+  const scriptKeys = keysOf(script);
+  if (scriptKeys === undefined) return "nonstandard";
+  return scriptKeys.required === undefined ? "pubkey" : "multisig";
 }
 
 /** What an address itself tells. Bitcoin Core calls taproot outputs scripts, although they need not have any. */

@@ -4,7 +4,7 @@ import { destinationOf, witnessScript } from "../../address/scripts.ts";
 import { parseDescriptors } from "../../descriptors/descriptor.ts";
 import { DescriptorError } from "../../descriptors/errors.ts";
 import { hash160, sha256 } from "../../primitives/hash.ts";
-import { type Solution, weigh } from "../../wallet/spend/input-weight.ts";
+import { inputWeightFromSolution, type Solution } from "../../wallet/spend/input-weight.ts";
 import type { RpcContext } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param } from "../method.ts";
@@ -26,7 +26,7 @@ export function weightByData(
 ): number | undefined {
   if (!given) return undefined;
   const solution = solve(script, knownBy(given, network));
-  return solution && weigh(solution, script);
+  return solution && inputWeightFromSolution(solution, script);
 }
 
 function knownBy(given: Readonly<Record<string, unknown>>, network: RpcContext["chain"]["network"]): SolvingData {

@@ -90,7 +90,7 @@ async function rollBack(
     const now = keyPool.find(branch.text)!;
     // Keep the higher next index, so that an address handed out meanwhile is not reused.
     const restored =
-      now === branch ? now : await keyPool.addSlowly({ ...branch, next: Math.max(branch.next, now.next) });
+      now === branch ? now : await keyPool.addInSlices({ ...branch, next: Math.max(branch.next, now.next) });
     Object.assign(restored, { isActive, birthday });
   }
   if (keychain.isOpen)
@@ -112,7 +112,7 @@ async function add(
   // The keys come before the descriptor: another change may write the wallet's record at any time, and must not write a
   // descriptor without them.
   if (privateText !== undefined) keychain.adoptImported(keychain.withImported({ [branch.text]: privateText }));
-  const added = await keyPool.addSlowly({ ...branch, next: Math.max(branch.next, known?.next ?? 0) });
+  const added = await keyPool.addInSlices({ ...branch, next: Math.max(branch.next, known?.next ?? 0) });
   if (added.isActive) keyPool.activate(added);
 }
 

@@ -82,9 +82,9 @@ const scriptKey = (script: Buffer): string => script.toString("latin1");
 export class KeyPool {
   readonly #branches: Branch[] = [];
   readonly #byScript = new Map<string, OwnedScript>();
-  readonly #byKey = new Map<string, OwnedScript[]>();
+  readonly #byPublicKey = new Map<string, OwnedScript[]>();
   /** The lengths of all our scripts. Most scripts of a block can be ruled out by length alone. */
-  readonly #lengths = new Set<number>();
+  readonly #scriptLengths = new Set<number>();
   #size = 0;
   #version = 0;
 
@@ -114,9 +114,9 @@ export class KeyPool {
   }
 
   /** As `add`, but yields to the event loop while it derives a long range. */
-  async addSlowly(options: BranchOptions): Promise<Branch> {
+  async addInSlices(options: BranchOptions): Promise<Branch> {
     const branch = emptyBranch(options);
-    await inSlices(this.#deriving(branch, endOf(options)));
+    await inSlices(this.#deriveSteps(branch, endOf(options)));
     this.#put(branch);
     return branch;
   }
@@ -128,17 +128,21 @@ export class KeyPool {
 
   #unindex(branch: Branch): void {
     this.#size -= branch.scripts.length;
-    const lost = branch.scripts.filter(({ script }) => this.#byScript.get(scriptKey(script))?.branch === branch);
-    for (const { script } of lost) this.#byScript.delete(scriptKey(script));
+    const indexedScripts = branch.scripts.filter(
+      ({ script }) => this.#byScript.get(scriptKey(script))?.branch === branch,
+    );
+    for (const { script } of indexedScripts) this.#byScript.delete(scriptKey(script));
     // Other descriptors may have some of the same scripts.
-    for (const { scripts } of lost.length > 0 ? this.#branches : [])
+    for (const { scripts } of indexedScripts.length > 0 ? this.#branches : [])
       for (const owned of scripts)
         if (!this.#byScript.has(scriptKey(owned.script))) this.#byScript.set(scriptKey(owned.script), owned);
-    const single = branch.scripts.flatMap(({ publicKey }) => (publicKey ? xOnly(publicKey).toString("latin1") : []));
-    for (const key of single.length === branch.scripts.length ? single : [...this.#byKey.keys()]) {
-      const others = (this.#byKey.get(key) ?? []).filter((owned) => owned.branch !== branch);
-      if (others.length > 0) this.#byKey.set(key, others);
-      else this.#byKey.delete(key);
+    const singleKeys = branch.scripts.flatMap(({ publicKey }) =>
+      publicKey ? xOnly(publicKey).toString("latin1") : [],
+    );
+    for (const key of singleKeys.length === branch.scripts.length ? singleKeys : [...this.#byPublicKey.keys()]) {
+      const others = (this.#byPublicKey.get(key) ?? []).filter((owned) => owned.branch !== branch);
+      if (others.length > 0) this.#byPublicKey.set(key, others);
+      else this.#byPublicKey.delete(key);
     }
   }
 
@@ -156,10 +160,10 @@ export class KeyPool {
 
   /** The branch from which new addresses of this type come. Imported ones take precedence over accounts. */
   active(type: AddressType, isChange: boolean): Branch | undefined {
-    const fitting = this.#branches.filter(
+    const candidates = this.#branches.filter(
       (branch) => branch.isActive && branch.isChange === isChange && branch.descriptor.outputType === type,
     );
-    return fitting.find(({ account }) => !account) ?? fitting[0];
+    return candidates.find(({ account }) => !account) ?? candidates[0];
   }
 
   /** Has new addresses of this branch's type come from it, and no longer from another imported descriptor. */
@@ -170,12 +174,12 @@ export class KeyPool {
   }
 
   ownerOf(script: Buffer): OwnedScript | undefined {
-    return this.#lengths.has(script.length) ? this.#byScript.get(scriptKey(script)) : undefined;
+    return this.#scriptLengths.has(script.length) ? this.#byScript.get(scriptKey(script)) : undefined;
   }
 
   /** Our scripts that contain a public key. Accepts compressed keys, and the 32-byte keys of taproot. */
   ownersOfKey(publicKey: Buffer): readonly OwnedScript[] {
-    return this.#byKey.get(xOnly(publicKey).toString("latin1")) ?? [];
+    return this.#byPublicKey.get(xOnly(publicKey).toString("latin1")) ?? [];
   }
 
   /**
@@ -212,14 +216,14 @@ export class KeyPool {
     const active = this.#branches.filter(({ isActive }) => isActive);
     this.requireRoom(active.map((branch) => ({ ...branch, lookAhead: count })));
     for (const branch of active) {
-      yield* this.#deriving(branch, branch.next + count);
+      yield* this.#deriveSteps(branch, branch.next + count);
       branch.lookAhead = Math.max(branch.lookAhead, count);
     }
   }
 
   /** As `markUsed`, for an index that may lie far ahead. */
   *skipTo(branch: Branch, next: number): Steps<void> {
-    yield* this.#deriving(branch, next + branch.lookAhead);
+    yield* this.#deriveSteps(branch, next + branch.lookAhead);
     this.markUsed({ branch, index: next - 1 });
   }
 
@@ -259,10 +263,10 @@ export class KeyPool {
    * takes private keys and the wallet is locked.
    */
   #derive(branch: Branch, end: number): void {
-    runToEnd(this.#deriving(branch, end));
+    runToEnd(this.#deriveSteps(branch, end));
   }
 
-  *#deriving(branch: Branch, end: number): Steps<void> {
+  *#deriveSteps(branch: Branch, end: number): Steps<void> {
     const last = branch.descriptor.isRange ? Math.min(end, MAX_END_INDEX) : 1;
     while (branch.end < last) {
       const expansion = branch.descriptor.expand(branch.end);
@@ -274,7 +278,7 @@ export class KeyPool {
         branch.scripts.push(owned);
         this.#size += 1;
         this.#version += 1;
-        this.#lengths.add(script.length);
+        this.#scriptLengths.add(script.length);
         this.#byScript.set(scriptKey(script), owned);
       }
       for (const { publicKey: key } of keys) this.#addKey(xOnly(key).toString("latin1"), branch.scripts.at(-1)!);
@@ -284,9 +288,9 @@ export class KeyPool {
   }
 
   #addKey(key: string, owned: OwnedScript): void {
-    const known = this.#byKey.get(key);
+    const known = this.#byPublicKey.get(key);
     if (known) known.push(owned);
-    else this.#byKey.set(key, [owned]);
+    else this.#byPublicKey.set(key, [owned]);
   }
 }
 

@@ -80,7 +80,7 @@ const LONG_TERM_FEE_RATE = 10;
 /** Throws `insufficient` or `bad-amount`. */
 export function* buildTransaction(options: BuildOptions): Steps<BuiltTransaction> {
   yield* eachSteps(options.payments, checkPayment);
-  const { coins, hasChange } = yield* choose(options);
+  const { coins, hasChange } = yield* chooseCoins(options);
   const withChange = hasChange ? assemble(options, coins, true) : undefined;
   return withChange ?? assemble(options, coins, false) ?? insufficient(options);
 }
@@ -96,19 +96,20 @@ function checkPayment(payment: PaymentOutput): void {
 }
 
 /** Selects the coins, beginning with those that must be spent. */
-function* choose(
+function* chooseCoins(
   options: BuildOptions,
 ): Steps<{ readonly coins: readonly SpendableCoin[]; readonly hasChange: boolean }> {
   const { payments, mustSpend, maySpend, feeRate, changeScript, changeInputWeight } = options;
-  const paid = totalValue(payments);
+  const paymentValue = totalValue(payments);
   const receiversPay = payments.some(({ paysFee }) => paysFee);
   // If the receivers pay the fee, the coins only need to cover the payments.
   const rate = receiversPay ? 0 : feeRate;
-  const ancestorFee = (coins: Group): number => (receiversPay ? 0 : (options.ancestorFee?.(coins) ?? 0));
-  const fixed = fixedWeight(options, false);
-  const minFee = receiversPay ? 0 : (options.minFee?.(virtualSize(fixed)) ?? 0);
-  const given = totalValue(mustSpend);
-  const target = paid + Math.max(feeOf(fixed, rate) + ancestorFee(mustSpend), minFee) - given;
+  const ancestorFee = (coins: CoinGroup): number => (receiversPay ? 0 : (options.ancestorFee?.(coins) ?? 0));
+  const weightBeforeSelection = fixedWeight(options, false);
+  const minFee = receiversPay ? 0 : (options.minFee?.(virtualSize(weightBeforeSelection)) ?? 0);
+  const inputValue = totalValue(mustSpend);
+  const target =
+    paymentValue + Math.max(feeOf(weightBeforeSelection, rate) + ancestorFee(mustSpend), minFee) - inputValue;
   const changeFee = feeOf(outputWeight(changeScript), rate);
   if (mustSpend.length > 0 && target <= 0) return { coins: mustSpend, hasChange: true };
   const goal: SelectionGoal = {
@@ -117,26 +118,29 @@ function* choose(
     changeFee,
     costOfChange: changeFee + feeOf(changeInputWeight, Math.min(rate, LONG_TERM_FEE_RATE)),
     minChange: dustLimit({ script: changeScript }),
-    maxWeight: MAX_STANDARD_WEIGHT - fixed - outputWeight(changeScript),
+    maxWeight: MAX_STANDARD_WEIGHT - weightBeforeSelection - outputWeight(changeScript),
   };
-  function* select(groups: readonly Group[]): Steps<Selection<Group> | undefined> {
+  function* select(groups: readonly CoinGroup[]): Steps<Selection<CoinGroup> | undefined> {
     return yield* selectCoins(yield* mapSteps(groups, (group) => candidateOf(group, ancestorFee(group))), goal);
   }
   const { preferred, all } = options.avoidPartialSpends
-    ? yield* byAddress(maySpend)
+    ? yield* groupByAddress(maySpend)
     : { preferred: [], all: yield* mapSteps(maySpend, (coin) => [coin]) };
   const selection = (preferred.length > 0 && (yield* select(preferred))) || (yield* select(all));
   if (!selection) return insufficient(options);
   const groups = selection.coins.map(({ coin }) => coin);
   const coins = [...mustSpend, ...groups.flat()];
   // The selection counted ancestors once for each group. Shared ancestors are paid only once, which leaves a surplus.
-  const saved = [mustSpend, ...groups].reduce((sum, group) => sum + ancestorFee(group), -ancestorFee(coins));
-  return { coins, hasChange: selection.hasChange || saved > goal.costOfChange };
+  const sharedAncestorSavings = [mustSpend, ...groups].reduce(
+    (sum, group) => sum + ancestorFee(group),
+    -ancestorFee(coins),
+  );
+  return { coins, hasChange: selection.hasChange || sharedAncestorSavings > goal.costOfChange };
 }
 
-type Group = readonly SpendableCoin[];
+type CoinGroup = readonly SpendableCoin[];
 
-const candidateOf = (group: Group, ancestorFee: number): Candidate<Group> => ({
+const candidateOf = (group: CoinGroup, ancestorFee: number): Candidate<CoinGroup> => ({
   coin: group,
   value: group.reduce((sum, { value }) => sum + value, -ancestorFee),
   weight: group.reduce((sum, { weight }) => sum + weight, 0),
@@ -146,29 +150,32 @@ const candidateOf = (group: Group, ancestorFee: number): Candidate<Group> => ({
 const MAX_IN_GROUP = 100;
 
 /** Groups coins by address. `preferred` omits the partial last group of an address that has full ones. */
-function* byAddress(coins: readonly SpendableCoin[]): Steps<{
-  readonly preferred: readonly Group[];
-  readonly all: readonly Group[];
+function* groupByAddress(coins: readonly SpendableCoin[]): Steps<{
+  readonly preferred: readonly CoinGroup[];
+  readonly all: readonly CoinGroup[];
 }> {
   const groups: SpendableCoin[][] = [];
-  const open = new Map<string, SpendableCoin[]>();
+  const lastGroupByAddress = new Map<string, SpendableCoin[]>();
   for (const coin of coins) {
     const address = coin.script.toString("latin1");
-    const group = open.get(address);
+    const group = lastGroupByAddress.get(address);
     if (group && group.length < MAX_IN_GROUP) group.push(coin);
     else {
       const fresh = [coin];
-      open.set(address, fresh);
+      lastGroupByAddress.set(address, fresh);
       groups.push(fresh);
     }
     yield;
   }
-  const full = new Set(
+  const addressesWithFullGroup = new Set(
     groups.filter(({ length }) => length === MAX_IN_GROUP).map(([coin]) => coin!.script.toString("latin1")),
   );
-  const isPartialGroup = (group: Group): boolean =>
-    group.length < MAX_IN_GROUP && full.has(group[0]!.script.toString("latin1"));
-  return { preferred: full.size > 0 ? groups.filter((group) => !isPartialGroup(group)) : [], all: groups };
+  const isPartialGroup = (group: CoinGroup): boolean =>
+    group.length < MAX_IN_GROUP && addressesWithFullGroup.has(group[0]!.script.toString("latin1"));
+  return {
+    preferred: addressesWithFullGroup.size > 0 ? groups.filter((group) => !isPartialGroup(group)) : [],
+    all: groups,
+  };
 }
 
 /** The weight of everything except the selected coins. Assumes the longest form of the counts. */
@@ -188,22 +195,25 @@ function assemble(
   const scripts = [...payments.map(({ script }) => script), ...(hasChange ? [changeScript] : [])];
   const weight = transactionWeight(coins, scripts);
   const vsize = virtualSize(weight);
-  const needed = Math.max(feeOf(weight, feeRate) + (options.ancestorFee?.(coins) ?? 0), options.minFee?.(vsize) ?? 0);
-  const given = totalValue(coins);
+  const requiredFee = Math.max(
+    feeOf(weight, feeRate) + (options.ancestorFee?.(coins) ?? 0),
+    options.minFee?.(vsize) ?? 0,
+  );
+  const inputValue = totalValue(coins);
   // Without change, the miner gets what the coins exceed the payments by. The receivers pay only the rest.
   const outputs = payFee(
     payments,
-    hasChange ? needed : Math.max(0, needed - Math.max(0, given - totalValue(payments))),
+    hasChange ? requiredFee : Math.max(0, requiredFee - Math.max(0, inputValue - totalValue(payments))),
   );
-  const left = given - totalValue(outputs);
-  const change = left - needed;
+  const inputsMinusOutputs = inputValue - totalValue(outputs);
+  const change = inputsMinusOutputs - requiredFee;
   if (change < (hasChange ? dustLimit({ script: changeScript }) : 0)) return undefined;
   const changeIndex = hasChange ? (options.changePosition ?? options.random(outputs.length + 1)) : undefined;
   if (changeIndex !== undefined) outputs.splice(changeIndex, 0, { value: change, script: changeScript });
   return {
     transaction: transactionOf(options, coins, outputs),
     coins,
-    fee: hasChange ? needed : left,
+    fee: hasChange ? requiredFee : inputsMinusOutputs,
     vsize,
     changeIndex,
   };
@@ -211,11 +221,11 @@ function assemble(
 
 /** Subtracts the fee in equal parts from the payments that carry it. The first of them also pays the remainder. */
 function payFee(payments: readonly PaymentOutput[], fee: number): TxOutput[] {
-  const carriers = payments.filter(({ paysFee }) => paysFee).length;
+  const payerCount = payments.filter(({ paysFee }) => paysFee).length;
   const first = payments.findIndex(({ paysFee }) => paysFee);
   return payments.map(({ value, script, paysFee }, at) => {
     if (!paysFee) return { value, script };
-    const output = { value: value - Math.floor(fee / carriers) - (at === first ? fee % carriers : 0), script };
+    const output = { value: value - Math.floor(fee / payerCount) - (at === first ? fee % payerCount : 0), script };
     if (output.value < dustLimit(output))
       throw new WalletError("bad-amount", "The transaction amount is too small to pay the fee");
     return output;

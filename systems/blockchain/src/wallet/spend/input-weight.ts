@@ -11,16 +11,17 @@ import { witnessProgram } from "../../script/programs.ts";
 import { expansionOf, type OwnedScript, solutionOf } from "../keys/key-pool.ts";
 import { INPUT_BASE, keyInputWeight, MAX_STANDARD_WEIGHT } from "./weights.ts";
 
-const known = new WeakMap<OwnedScript["branch"], Map<number, number | undefined>>();
+const weightsByBranch = new WeakMap<OwnedScript["branch"], Map<number, number | undefined>>();
 
 /**
  * The weight of an input that spends this output. Undefined if it is not solvable. All scripts of a branch with the
  * same length weigh the same, so this is calculated once for each.
  */
 export function inputWeightOf({ branch, index, script }: OwnedScript): number | undefined {
-  const weights = known.get(branch) ?? new Map<number, number | undefined>();
-  known.set(branch, weights);
-  if (!weights.has(script.length)) weights.set(script.length, weigh(expansionOf(branch, index), script));
+  const weights = weightsByBranch.get(branch) ?? new Map<number, number | undefined>();
+  weightsByBranch.set(branch, weights);
+  if (!weights.has(script.length))
+    weights.set(script.length, inputWeightFromSolution(expansionOf(branch, index), script));
   return weights.get(script.length);
 }
 
@@ -37,37 +38,37 @@ export type Solution = Pick<Expansion, "redeemScript" | "witnessScript"> & {
 };
 
 /** Undefined if the scripts are missing or not understood. */
-export function weigh(expansion: Solution, script: Buffer): number | undefined {
-  if (expansion.keys.length === 0) return undefined;
+export function inputWeightFromSolution(solution: Solution, script: Buffer): number | undefined {
+  if (solution.keys.length === 0) return undefined;
   switch (destinationOf(script)?.kind) {
     case "witness_v1_taproot":
       return keyInputWeight.bech32m;
     case "witness_v0_keyhash":
       return keyInputWeight.bech32;
     case "pubkeyhash":
-      return INPUT_BASE + (1 + SIGNATURE + expansion.keys[0]!.publicKey.length) * 4;
+      return INPUT_BASE + (1 + SIGNATURE_BYTES + solution.keys[0]!.publicKey.length) * 4;
     case "witness_v0_scripthash":
-      return witnessWeight(expansion);
+      return witnessWeight(solution);
     case "scripthash":
-      return wrappedWeight(expansion);
+      return wrappedWeight(solution);
     default:
       return addBytes(INPUT_BASE, stackBytes(script), 4);
   }
 }
 
 /** A signature of at most 71 bytes, with its length. */
-const SIGNATURE = 1 + 71;
+const SIGNATURE_BYTES = 1 + 71;
 
-function wrappedWeight(expansion: Solution): number | undefined {
-  const { redeemScript, witnessScript } = expansion;
+function wrappedWeight(solution: Solution): number | undefined {
+  const { redeemScript, witnessScript } = solution;
   if (!redeemScript) return undefined;
-  const push = (redeemScript.length > 75 ? (redeemScript.length > 255 ? 3 : 2) : 1) + redeemScript.length;
-  if (witnessScript) return addBytes(witnessWeight(expansion), push, 4);
+  const pushBytes = (redeemScript.length > 75 ? (redeemScript.length > 255 ? 3 : 2) : 1) + redeemScript.length;
+  if (witnessScript) return addBytes(witnessWeight(solution), pushBytes, 4);
   if (destinationOf(redeemScript)?.kind === "witness_v0_keyhash") return keyInputWeight["p2sh-segwit"];
   const stack = stackBytes(redeemScript);
   if (stack === undefined) return undefined;
   // The length of a longer scriptSig takes three bytes instead of one.
-  return INPUT_BASE + (stack + push + compactSizeLength(stack + push) - 1) * 4;
+  return INPUT_BASE + (stack + pushBytes + compactSizeLength(stack + pushBytes) - 1) * 4;
 }
 
 function witnessWeight({ witnessScript: script, keys }: Solution): number | undefined {
@@ -95,7 +96,9 @@ function stackBytes(script: Buffer): number | undefined {
 }
 
 const bytesOf = ({ needed, isMultisig, hash }: RequiredKeys): number =>
-  needed * SIGNATURE + (isMultisig ? 1 : 0) + (hash ? 1 + 33 : 0);
+  needed * SIGNATURE_BYTES + (isMultisig ? 1 : 0) + (hash ? 1 + 33 : 0);
 
-const addBytes = (weight: number | undefined, bytes: number | undefined, factor: number): number | undefined =>
-  weight === undefined || bytes === undefined ? undefined : Math.min(weight + bytes * factor, MAX_STANDARD_WEIGHT + 1);
+const addBytes = (weight: number | undefined, bytes: number | undefined, weightPerByte: number): number | undefined =>
+  weight === undefined || bytes === undefined
+    ? undefined
+    : Math.min(weight + bytes * weightPerByte, MAX_STANDARD_WEIGHT + 1);

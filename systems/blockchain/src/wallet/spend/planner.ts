@@ -80,16 +80,16 @@ export class Planner {
 
   /** Uses up a change address if there is change. */
   payment(outputs: readonly PaymentOutput[], options: PlanOptions): Promise<PlannedPayment> {
-    return this.#inSlices(() => this.#payment(outputs, options));
+    return this.#planConsistently(() => this.#payment(outputs, options));
   }
 
   /** Uses up a change address if the replacement needs a new one. */
   bump(id: string, options: BumpOptions): Promise<Bump> {
-    return this.#inSlices(() => this.#bump(id, options));
+    return this.#planConsistently(() => this.#bump(id, options));
   }
 
   sweep(recipients: readonly SweepRecipient[], options: SweepPlan): Promise<BuiltTransaction> {
-    return this.#inSlices(() => this.#sweep(recipients, options));
+    return this.#planConsistently(() => this.#sweep(recipients, options));
   }
 
   /** What `payment` would build now. Uses up no change address. */
@@ -108,7 +108,7 @@ export class Planner {
       replaceable: options.replaceable ?? view.config.replaceable ?? true,
       changeScript: change.script,
       changeInputWeight: change.inputWeight,
-      mustSpend: yield* mapSteps(inputs, (input) => this.#chosen(input, noSuchCoin)),
+      mustSpend: yield* mapSteps(inputs, (input) => this.#preselectedCoin(input, noSuchCoin)),
       mayAdd: options.addInputs ?? inputs.length === 0,
       from: from && (({ credit }) => from.has(credit.owner.script.toString("hex"))),
     });
@@ -128,7 +128,7 @@ export class Planner {
   }
 
   /** Runs `plan` in time slices. Restarts it if the wallet changes, or if its next change address is handed out. */
-  #inSlices<T>(plan: () => Steps<T>): Promise<T> {
+  #planConsistently<T>(plan: () => Steps<T>): Promise<T> {
     const nextChange = (): string =>
       this.#deps.keyPool.branches.flatMap(({ isChange, next }) => (isChange ? [next] : [])).join();
     const changeGuard = () => {
@@ -157,14 +157,17 @@ export class Planner {
 
   *#sweep(recipients: readonly SweepRecipient[], options: SweepPlan): Steps<BuiltTransaction> {
     const view = this.view();
-    const missing = (name: string): never => {
+    const throwMissing = (name: string): never => {
       throw new WalletError("bad-argument", `Input not found. UTXO (${name}) is not part of wallet.`);
     };
     for (const { outpoint } of options.inputs ?? [])
       if (view.txStore.spendersOf(outPointKey(outpoint)).length > 0)
-        throw new WalletError("bad-argument", `Input not available. UTXO (${nameOf(outpoint)}) was already spent.`);
+        throw new WalletError(
+          "bad-argument",
+          `Input not available. UTXO (${outpointText(outpoint)}) was already spent.`,
+        );
     const coins =
-      options.inputs?.map((input) => this.#chosen({ ...input, output: undefined }, missing)) ??
+      options.inputs?.map((input) => this.#preselectedCoin({ ...input, output: undefined }, throwMissing)) ??
       (yield* mapSteps(yield* spendableCoins(view, options), spendableOf));
     return buildSweep({
       coins,
@@ -193,12 +196,15 @@ export class Planner {
   }
 
   /** A coin that the caller chose, which may be locked. If another payment spends it, this one replaces that. */
-  #chosen({ outpoint, sequence, weight, output }: ChosenInput, missing: (name: string) => never): SpendableCoin {
+  #preselectedCoin(
+    { outpoint, sequence, weight, output }: ChosenInput,
+    throwMissing: (name: string) => never,
+  ): SpendableCoin {
     const { txStore } = this.#deps.view();
     const coin = txStore.coin(outPointKey(outpoint));
     if (coin && weight === undefined) return { ...spendableOf(coin), sequence };
     const { value, script } = coin ? { value: coin.credit.value, script: coin.credit.owner.script } : (output ?? {});
-    if (value === undefined || script === undefined) return missing(nameOf(outpoint));
+    if (value === undefined || script === undefined) return throwMissing(outpointText(outpoint));
     return { outpoint, value, script, sequence, weight: weight ?? unsolvable(outpoint) };
   }
 
@@ -214,7 +220,7 @@ export class Planner {
   }
 }
 
-const nameOf = ({ hash, index }: OutPoint): string => `${hashText(hash)}:${index}`;
+const outpointText = ({ hash, index }: OutPoint): string => `${hashText(hash)}:${index}`;
 
 const noSuchCoin = (): never => {
   throw new WalletError("unfundable", "Unable to find UTXO for external input");

@@ -66,21 +66,21 @@ export class WalletSigner {
     const { keychain, keyPool } = this.#deps;
     keychain.requireOpen();
     // Many coins may be of one address, whose key takes long to derive.
-    const indexes = new Map<OwnedScript, number[]>();
+    const inputIndexesByScript = new Map<OwnedScript, number[]>();
     for (const [index, { script }] of coins.entries()) {
       const owned = keyPool.ownerOf(script);
       // The fast path is only for single-key account scripts. Imported descriptors need the general solver.
       if (!owned?.branch.account) return yield* this.#signWithSolver({ transaction, coins });
-      const ours = indexes.get(owned);
-      if (ours) ours.push(index);
-      else indexes.set(owned, [index]);
+      const inputIndexes = inputIndexesByScript.get(owned);
+      if (inputIndexes) inputIndexes.push(index);
+      else inputIndexesByScript.set(owned, [index]);
     }
     const spending = new SpendContext(transaction, coins);
     const inputs = [...transaction.inputs];
-    for (const [{ branch, index }, ours] of indexes)
-      for (let from = 0; from < ours.length; from += INPUTS_PER_STEP) {
+    for (const [{ branch, index }, inputIndexes] of inputIndexesByScript)
+      for (let from = 0; from < inputIndexes.length; from += INPUTS_PER_STEP) {
         keychain.withKey(branch.account!, index, (key) => {
-          for (const at of ours.slice(from, from + INPUTS_PER_STEP))
+          for (const at of inputIndexes.slice(from, from + INPUTS_PER_STEP))
             inputs[at] = { ...inputs[at]!, ...unlockWithKey(spending, at, key) };
         });
         yield;
@@ -102,7 +102,9 @@ export class WalletSigner {
     const publicKey = keychain.hasSecret ? keyPool.ownerOf(script)?.publicKey : undefined;
     const signature =
       publicKey &&
-      this.#keys(publicKey, (privateKey) => signMessage(message, { privateKey, compressed: publicKey.length === 33 }));
+      this.#keySource(publicKey, (privateKey) =>
+        signMessage(message, { privateKey, compressed: publicKey.length === 33 }),
+      );
     if (signature) return signature.toString("base64");
     throw new WalletError("no-private-keys", "Private key not available");
   }
@@ -112,40 +114,40 @@ export class WalletSigner {
     return this.#process(parsePsbt(text), options);
   }
 
-  async #process(given: Psbt, options: ProcessOptions): Promise<ProcessedPsbt> {
+  async #process(original: Psbt, options: ProcessOptions): Promise<ProcessedPsbt> {
     const { sign = true, sighashType = sigHash.default, finalize = true, withPaths = true } = options;
     const { keychain } = this.#deps;
     // A watch-only wallet leaves signing to others.
     const hashType = sign && keychain.hasSecret ? sighashType : undefined;
     if (hashType !== undefined) {
       keychain.requireOpen();
-      for (const map of given.inputs) if (!isFinal(map)) requireType(hashType, sighashTypeOf(map));
+      for (const map of original.inputs) if (!isFinal(map)) requireSighashType(hashType, sighashTypeOf(map));
     }
     const lookups = this.#lookups();
-    const { inputs, outputs } = given.transaction;
+    const { inputs, outputs } = original.transaction;
     const store = new KeyStore();
-    await inSlices(mapSteps(outputs, ({ script }) => this.#addKnown(store, script)));
-    const ours = await inSlices(
+    await inSlices(mapSteps(outputs, ({ script }) => this.#addSolvingData(store, script)));
+    const ourPublicKeys = await inSlices(
       mapSteps(inputs, ({ prevout }, index) => {
-        const output = spentOutput(given, index) ?? lookups.outputOf(prevout);
-        return output ? this.#addKnown(store, output.script) : [];
+        const output = spentOutput(original, index) ?? lookups.outputOf(prevout);
+        return output ? this.#addSolvingData(store, output.script) : [];
       }),
     );
-    const psbt = await withSpentOutputs(given, store, lookups);
+    const psbt = await withSpentOutputs(original, store, lookups);
     if (!withPaths) store.dropOrigins();
     const process = (): Steps<Psbt> => signPsbt(psbt, store, { hashType, finalize });
-    const named = psbt.inputs.flatMap((map) => [
+    const derivationFields = psbt.inputs.flatMap((map) => [
       ...map.all(inputField.derivation),
       ...map.all(inputField.tapDerivation),
     ]);
-    const keys = [...ours.flat(), ...named.map(({ keyData }) => keyData)];
+    const keys = [...ourPublicKeys.flat(), ...derivationFields.map(({ keyData }) => keyData)];
     const processed = await inSlices(hashType === undefined ? process() : this.#withPrivateKeys(store, keys, process));
     const transaction = extractTransaction(processed);
     return { psbt: formatPsbt(processed), complete: transaction !== undefined, transaction };
   }
 
   /** Adds what it takes to spend one of our scripts, but no private keys. Returns the public keys. */
-  #addKnown(store: KeyStore, script: Buffer): readonly Buffer[] {
+  #addSolvingData(store: KeyStore, script: Buffer): readonly Buffer[] {
     const owned = this.#deps.keyPool.ownerOf(script);
     const solution = owned && solutionOf(owned);
     if (!solution) return [];
@@ -156,7 +158,7 @@ export class WalletSigner {
   /** Calls `use` while the store has those of the private keys that are ours. Throws `locked`. */
   *#withPrivateKeys<T>(store: KeyStore, publicKeys: readonly Buffer[], use: () => Steps<T>): Steps<T> {
     const copies: Buffer[] = [];
-    const source = this.#keys;
+    const source = this.#keySource;
     // Many inputs may have one key, and it takes long to derive.
     const distinctKeys = new Map(publicKeys.map((key) => [hashKey(key), key])).values();
     try {
@@ -186,13 +188,13 @@ export class WalletSigner {
     const { keychain } = this.#deps;
     if (keychain.hasSecret) keychain.requireOpen();
     const spent = transaction.inputs.flatMap(({ prevout }) => spentBy(prevout) ?? []);
-    const keys = yield* mapSteps(spent, ({ script }) => this.#addKnown(store, script));
+    const keys = yield* mapSteps(spent, ({ script }) => this.#addSolvingData(store, script));
     return yield* this.#withPrivateKeys(store, keychain.hasSecret ? keys.flat() : [], () =>
       signTransaction(transaction, spentBy, store, hashType),
     );
   }
 
-  get #keys(): KeySource {
+  get #keySource(): KeySource {
     const { keyPool, keychain, view } = this.#deps;
     return privateKeys(keyPool, keychain, view().config.network);
   }
@@ -210,7 +212,7 @@ export class WalletSigner {
 }
 
 /** BIP 174: a signer must fail if it does not accept the sighash type that the PSBT asks for. */
-function requireType(accepted: number, asked: number | undefined): void {
+function requireSighashType(accepted: number, asked: number | undefined): void {
   const isAll = (type: number): boolean => type === sigHash.all || type === sigHash.default;
   if (asked === undefined || asked === accepted || (isAll(asked) && isAll(accepted))) return;
   throw new WalletError("bad-psbt", "Specified sighash value does not match value stored in PSBT, or is not accepted");

@@ -71,7 +71,7 @@ export function spendableCoins(view: Omit<SpendView, "config">, filter: CoinFilt
   const { minDepth = 0, maxDepth = Number.POSITIVE_INFINITY, version = DEFAULT_VERSION } = filter;
   const trust = new TrustCache(txStore, chainInfo);
   const reused = view.avoidReuse && !filter.includeReused ? reusedScripts(txStore) : undefined;
-  return filterSteps(txStore.openCoins(), (coin) => {
+  return filterSteps(txStore.unspentCoins(), (coin) => {
     if (locked.has(coin.outpoint) || (reused && isReused(reused, coin))) return false;
     const depth = depthOf(coin.wtx, chainInfo);
     if (depth < minDepth || depth > maxDepth || inputWeightOf(coin.credit.owner) === undefined) return false;

@@ -46,7 +46,7 @@ export function balancesOf(txStore: TxStore, chainInfo: ChainInfo, reused?: Read
   const trust = new TrustCache(txStore, chainInfo);
   const sums: Record<CoinStatus, number> = { confirmed: 0, change: 0, pending: 0, immature: 0, spent: 0, none: 0 };
   let used = 0;
-  for (const coin of txStore.openCoins()) {
+  for (const coin of txStore.unspentCoins()) {
     const status = coinStatusOf(txStore, coin, chainInfo, trust);
     const isUsed = reused !== undefined && status !== "immature" && isReused(reused, coin);
     if (!isUsed) sums[status] += coin.credit.value;

@@ -59,7 +59,7 @@ export class TxStore {
   /** Payments of ours that the mempool has not had yet. */
   readonly #unsent = new Set<WalletTx>();
   /** Caches which transactions can no longer be confirmed. Cleared by every change. */
-  #dead = new Map<string, boolean>();
+  #isDeadCache = new Map<string, boolean>();
   #version = 0;
   /** The pre-filtered transactions of the block that is about to be connected or disconnected. */
   #screening: Screening | undefined;
@@ -92,7 +92,7 @@ export class TxStore {
   }
 
   /** All coins that no transaction in a block has spent. */
-  openCoins(): Iterable<OwnCoin> {
+  unspentCoins(): Iterable<OwnCoin> {
     return this.#unspent.values();
   }
 
@@ -135,10 +135,10 @@ export class TxStore {
 
   connect(block: Block, height: number, hash: Buffer): TxChange[] {
     const changes: TxChange[] = [];
-    const own = copyBytes(hash);
+    const hashCopy = copyBytes(hash);
     for (const [index, transaction] of block.transactions.entries()) {
       if (this.#screening?.isUnrelated(transaction)) continue;
-      const position = { hash: own, height, time: block.header.time, index };
+      const position = { hash: hashCopy, height, time: block.header.time, index };
       const change = this.#confirm(transaction, position);
       if (change) changes.push(change);
     }
@@ -249,7 +249,7 @@ export class TxStore {
 
   #changed(): void {
     this.#version += 1;
-    this.#dead.clear();
+    this.#isDeadCache.clear();
   }
 
   #isRelevant(transaction: Transaction): boolean {
@@ -258,7 +258,7 @@ export class TxStore {
   }
 
   #confirm(transaction: Transaction, position: BlockPosition): TxChange | undefined {
-    this.#conflict(transaction, position);
+    this.#markConflicts(transaction, position);
     if (!this.#isRelevant(transaction)) return undefined;
     const known = this.#wtxs.get(hashKey(txid(transaction)));
     if (known?.block) return undefined;
@@ -278,15 +278,15 @@ export class TxStore {
   }
 
   /** Marks all other transactions that spend these inputs as conflicted. */
-  #conflict(transaction: Transaction, position: BlockPosition): void {
+  #markConflicts(transaction: Transaction, position: BlockPosition): void {
     if (isCoinbase(transaction)) return;
     const key = hashKey(txid(transaction));
     for (const { prevout } of transaction.inputs)
       for (const conflict of this.#spenders.get(outPointKey(prevout)) ?? [])
-        if (conflict.key !== key && !conflict.block) this.#conflictWith(conflict, position);
+        if (conflict.key !== key && !conflict.block) this.#markConflicted(conflict, position);
   }
 
-  #conflictWith(conflict: WalletTx, { hash, height }: BlockPosition): void {
+  #markConflicted(conflict: WalletTx, { hash, height }: BlockPosition): void {
     this.#changed();
     conflict.conflicts ??= new Map();
     conflict.conflicts.set(hashKey(hash), height);
@@ -315,7 +315,7 @@ export class TxStore {
     const spenders = this.#spenders.get(outpoint) ?? new Set();
     spenders.add(wtx);
     this.#spenders.set(outpoint, spenders);
-    for (const { block } of spenders) if (block) this.#conflictWith(wtx, block);
+    for (const { block } of spenders) if (block) this.#markConflicted(wtx, block);
   }
 
   /** Makes the coins available again that a transaction spent. Called when the transaction is no longer in a block. */
@@ -337,10 +337,10 @@ export class TxStore {
    * transaction with conflicts, and for descendants of such transactions or of abandoned ones.
    */
   #isDead(wtx: WalletTx): boolean {
-    const known = this.#dead.get(wtx.key);
+    const known = this.#isDeadCache.get(wtx.key);
     if (known !== undefined) return known;
     // Transactions can't form cycles. This entry only prevents an endless recursion if a damaged file contains one.
-    this.#dead.set(wtx.key, false);
+    this.#isDeadCache.set(wtx.key, false);
     const dead =
       wtx.isCoinbase ||
       (wtx.conflicts !== undefined && wtx.conflicts.size > 0) ||
@@ -348,7 +348,7 @@ export class TxStore {
         const parent = this.#wtxs.get(key);
         return parent !== undefined && !parent.block && (parent.abandoned || this.#isDead(parent));
       });
-    this.#dead.set(wtx.key, dead);
+    this.#isDeadCache.set(wtx.key, dead);
     return dead;
   }
 
@@ -377,14 +377,14 @@ export class TxStore {
       this.#coins.delete(outpointAt(wtx, vout));
       this.#unspent.delete(outpointAt(wtx, vout));
     }
-    for (const outpoint of wtx.inputs) this.#unspend(wtx, outpoint);
+    for (const outpoint of wtx.inputs) this.#removeSpender(wtx, outpoint);
     for (const blockKey of wtx.conflicts?.keys() ?? []) {
       const others = (this.#blocks.get(blockKey) ?? []).filter((other) => other !== wtx);
       this.#blocks.set(blockKey, others);
     }
   }
 
-  #unspend(wtx: WalletTx, outpoint: string): void {
+  #removeSpender(wtx: WalletTx, outpoint: string): void {
     const spenders = this.#spenders.get(outpoint);
     spenders?.delete(wtx);
     if (spenders?.size === 0) this.#spenders.delete(outpoint);

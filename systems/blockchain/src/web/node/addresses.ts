@@ -34,15 +34,15 @@ export function addressView({ chain, pool, wallets }: AddressSources, address: s
   const script = scriptOf(address, chain.network);
   const { balance, coinCount, transactionCount } = chain.scriptSummary(script);
   const waiting = pool.of(script);
-  const own = wallets.loaded().flatMap((wallet) => wallet.address(address) ?? [])[0];
+  const walletAddress = wallets.loaded().flatMap((wallet) => wallet.address(address) ?? [])[0];
   return {
     address,
     balance,
     unconfirmed_balance: waiting.reduce((total, entry) => total + changeOf(entry, script), 0),
     utxo_count: coinCount,
     transaction_count: transactionCount + waiting.length,
-    label: own?.label ?? null,
-    mine: own !== undefined,
+    label: walletAddress?.label ?? null,
+    mine: walletAddress !== undefined,
   };
 }
 
