@@ -52,7 +52,7 @@ export interface BftLimits {
   readonly evidenceHeights: number;
   /**
    * The number of blocks to keep for peers that catch up; default 100000. Peers that are further behind need a
-   * snapshot. Up to 100000 more are kept for a peer that has taken one here, until it has fetched them.
+   * snapshot. Up to 100000 more are kept for a peer that got one from here, until it has fetched them.
    */
   readonly retainedBlocks: number;
 }

@@ -13,7 +13,7 @@ const FORGETS_LOCK = change(
   "const isFree = !node.locked || node.locked.hash === hash;",
   "const isFree = true;",
 );
-const TRUSTS_DISK = change("signer.ts", 'if (!config.key) return "sure";', 'return "sure";');
+const TRUSTS_DISK = change("signer.ts", 'if (!config.key) return "allowed";', 'return "allowed";');
 const { Core: liar } = await loadBroken<typeof import("../src/core/core.ts")>(
   new URL("../src/core/core.ts", import.meta.url),
   [FORGETS_LOCK, TRUSTS_DISK, change("signer.ts", "if (order <= 0) {", "if (false) {")],
@@ -99,7 +99,10 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the consensus co
     [
       "signs although its sign state was lost",
       500,
-      [TRUSTS_DISK, change("signer.ts", 'node.signingState = "doubtful";\n  node.watched', "node.watched")],
+      [
+        TRUSTS_DISK,
+        change("signer.ts", 'node.signingState = "stale";\n  node.signingProgress', "node.signingProgress"),
+      ],
     ],
   ])("%s", { timeout: 600_000 }, async (_, first, changes) => {
     const broken = await loadBroken<{ run: typeof run }>(new URL("./sim/world.ts", import.meta.url), changes);

@@ -142,8 +142,8 @@ export interface ReplicatedLogOptions {
    */
   readonly isShort?: (() => boolean) | undefined;
   /**
-   * Whether the disk could hold a state of this size in place of the present log and state. Asked before a copy of the
-   * primary's state is taken. Default: always.
+   * Whether the disk could hold a state of this size in place of the present log and state. Asked before the
+   * primary's snapshot is installed. Default: always.
    */
   readonly hasRoomFor?: ((sizeBytes: number) => boolean) | undefined;
   /**

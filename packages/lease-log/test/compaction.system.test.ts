@@ -132,7 +132,7 @@ it("compaction keeps the entries that a lagging replica needs, even beyond retai
 describe("while a snapshot replaces the state machine's state", () => {
   it("no flush starts, but one may after the replacement has failed", async () => {
     const { compaction, flushes } = compactionOf();
-    const replaced = compaction.hold(async () => {
+    const replaced = compaction.withoutFlushes(async () => {
       void compaction.run();
       expect(flushes).toHaveLength(0);
       throw new RangeError("cut off");
@@ -146,7 +146,7 @@ describe("while a snapshot replaces the state machine's state", () => {
     const { compaction, flushes } = compactionOf();
     const events: string[] = [];
     const running = compaction.run().catch(() => undefined);
-    const replaced = compaction.hold(async () => void events.push("replaced"));
+    const replaced = compaction.withoutFlushes(async () => void events.push("replaced"));
     await new Promise(setImmediate);
     events.push(end);
     if (end === "ended") flushes[0]?.resolve();

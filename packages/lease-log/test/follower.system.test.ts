@@ -202,7 +202,7 @@ describe("a lagging replica's disk", () => {
     expect(node.step({ type: "durable", index: 11 })).toMatchObject({ sends: [], meta: undefined });
     const appended = node.append("b", 6, { epoch: 6, index: 11 }, 1, 11);
     expect(appended).toMatchObject({ append: undefined, applyTo: undefined, sends: [] });
-    expect(node.core.candidacy(undefined, node.now)).toEqual({ abstain: "a snapshot is being taken in" });
+    expect(node.core.candidacy(undefined, node.now)).toEqual({ abstain: "a snapshot is being installed" });
     expect(node.step({ type: "snapshot-offered", from: "c", epoch: 5 }).install).toBe(false);
   });
 });

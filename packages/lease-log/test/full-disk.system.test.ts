@@ -75,7 +75,7 @@ describe("a primary", () => {
     for (let session = 1; node.now < begin + 60_000; node.now += 50) {
       if (wants(node, session) === 0) continue;
       offers.push(node.now - begin);
-      node.step({ type: "snapshot-sent", to: "c", session, isTaken: false });
+      node.step({ type: "snapshot-sent", to: "c", session, isInstalled: false });
     }
     expect(offers).toEqual([0, 250, 750, 1750, 3750, 7750, 15_750, 30_750, 45_750]);
     node.step({ type: "peer-up", id: "c" });

@@ -261,8 +261,8 @@ describe("a replica", () => {
 });
 
 describe("the log after a snapshot", () => {
-  /** `b` has taken a snapshot of entry 11, and 100 entries were written meanwhile. */
-  function copied(isTaken = true): Stepper {
+  /** `b` has installed a snapshot of entry 11, and 100 entries were written meanwhile. */
+  function copied(isInstalled = true): Stepper {
     const node = new Stepper();
     node.lead(5, ["a"]);
     node.step({ type: "durable", index: 11 });
@@ -270,7 +270,7 @@ describe("the log after a snapshot", () => {
     node.step({ type: "propose", count: 100 });
     node.step({ type: "durable", index: 111 });
     expect(node.core.neededAfter).toBe(11);
-    node.step({ type: "snapshot-sent", to: "b", session: 1, isTaken });
+    node.step({ type: "snapshot-sent", to: "b", session: 1, isInstalled });
     return node;
   }
 

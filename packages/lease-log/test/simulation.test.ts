@@ -93,7 +93,10 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
       ],
     ],
     ["follows a primary of an older epoch", [change("follower.ts", "probe.epoch < node.meta.epochSeen", "false")]],
-    ["believes a Lease that was rolled back", [change("candidacy.ts", "if (isOld) return", "if (false) return")]],
+    [
+      "believes a Lease that was rolled back",
+      [change("candidacy.ts", "if (isLeaseRolledBack) return", "if (false) return")],
+    ],
   ])("%s", { timeout: 120_000 }, async (_, changes, from = 1) => {
     const broken = await load(changes);
     const found = Array.from({ length: 2000 }, (_, i) => from + i).find(

@@ -197,7 +197,7 @@ describe("7: snapshots", () => {
     const meta = group.get("a").base;
     const { install } = group.step("c", { type: "snapshot", from: "a", term: group.get("a").term, meta });
     expect(install).toEqual(meta);
-    group.step("a", { type: "snapshot-sent", to: "c", index: meta.index, isTaken: true });
+    group.step("a", { type: "snapshot-sent", to: "c", index: meta.index, isInstalled: true });
     group.settle();
     expect([group.get("c").base.index, group.get("c").commit]).toEqual([4, 5]);
   });
@@ -216,7 +216,7 @@ describe("7: snapshots", () => {
     const group = withCompactedLog();
     group.tick("a", 4);
     group.settle();
-    group.step("a", { type: "snapshot-sent", to: "c", index: 4, isTaken: false });
+    group.step("a", { type: "snapshot-sent", to: "c", index: 4, isInstalled: false });
     expect(group.get("a").state.leading?.peers.get("c")?.next).toBe(1);
     group.tick("a", 4);
     group.settle();

@@ -139,7 +139,7 @@ export class Connection {
     for await (const chunk of chunks) {
       let at = 0;
       while (at < chunk.length) {
-        const bytes = await stream.take(chunk.length - at);
+        const bytes = await stream.acquireCredit(chunk.length - at);
         this.#write(FrameType.streamData, channel, [chunk.subarray(at, at + bytes)]);
         at += bytes;
       }
@@ -152,7 +152,7 @@ export class Connection {
   }
 
   /** Handles a frame from the peer. Throws WireError `protocol` if it is invalid. */
-  take(frame: Frame): void {
+  handleFrame(frame: Frame): void {
     if (this.#isClosed) return;
     const handle = this.#frameHandlers[frame.type];
     if (!handle) throw new WireError("protocol", `an unknown frame type ${frame.type}`);

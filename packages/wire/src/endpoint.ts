@@ -223,7 +223,7 @@ class Endpoint implements WireEndpoint {
   #context(isDialled: boolean, dialledPeer?: string): SessionContext {
     const { protocol, cluster, id, handlers, flush, proof, busy } = this.#options;
     return {
-      own: { protocol, cluster, id },
+      ownHello: { protocol, cluster, id },
       limits: this.#limits,
       proof,
       handlersOf: (peer) => (isBusySignal(peer) ? this.#busyHandlers : handlers),

@@ -45,42 +45,43 @@ export const isRequired = (proof: Proof): boolean =>
 
 /** `first` is the frame that opens the conversation. Throws if the secrets can't be read. */
 export function beginDialling(
-  own: Hello,
-  expected: string,
+  ownHello: Hello,
+  dialledId: string,
   proof: Proof,
   binding?: Buffer,
-): { readonly first: Answer; readonly take: Handshake } {
+): { readonly first: Answer; readonly onReply: Handshake } {
   const prover = proverOf(proof);
-  const hello = encodeHello(prover ? { ...own, nonce: newNonce() } : own);
+  const hello = encodeHello(prover ? { ...ownHello, nonce: newNonce() } : ownHello);
   let transcript: readonly Buffer[] | undefined;
 
   const onHello: Handshake = ({ type, payload }) => {
     if (type !== FrameType.welcome && (type !== FrameType.challenge || !prover)) throw unexpected(type);
-    const { id, nonce } = readHello(payload, own, binding);
-    if (id !== expected) throw new WireError("unreachable", `the address of ${expected} leads to ${id}`);
+    const { id, nonce } = readHello(payload, ownHello, binding);
+    if (id !== dialledId) throw new WireError("unreachable", `the address of ${dialledId} leads to ${id}`);
     if (type === FrameType.welcome || !prover) return { peer: unproven(id, proof) };
     if (nonce === undefined) throw new WireError("protocol", "a challenge without a nonce");
     transcript = transcriptOf(hello, payload, binding);
     return { answer: { type: FrameType.prove, payload: prover.prove("dialler", transcript) } };
   };
-  const take: Handshake = (frame) => {
+  const onReply: Handshake = (frame) => {
     if (!transcript) return onHello(frame);
     if (frame.type !== FrameType.welcome) throw unexpected(frame.type);
-    if (!prover?.isProof("acceptor", transcript, frame.payload, expected)) throw notProven(proof);
-    return { peer: { id: expected, isProven: true } };
+    if (!prover?.isProof("acceptor", transcript, frame.payload, dialledId)) throw notProven(proof);
+    return { peer: { id: dialledId, isProven: true } };
   };
-  return { first: { type: FrameType.hello, payload: hello }, take };
+  return { first: { type: FrameType.hello, payload: hello }, onReply };
 }
 
-export function beginAccepting(own: Hello, proof: Proof, binding?: Buffer): Handshake {
+export function beginAccepting(ownHello: Hello, proof: Proof, binding?: Buffer): Handshake {
   let challenged: { readonly id: string; readonly prover: Prover; readonly transcript: readonly Buffer[] } | undefined;
 
   const onHello: Handshake = ({ type, payload }) => {
     if (type !== FrameType.hello) throw unexpected(type);
-    const { id, nonce } = readHello(payload, own, binding);
+    const { id, nonce } = readHello(payload, ownHello, binding);
     const prover = nonce === undefined ? undefined : proverOf(proof);
-    if (!prover) return { peer: unproven(id, proof), answer: { type: FrameType.welcome, payload: encodeHello(own) } };
-    const challenge = encodeHello({ ...own, nonce: newNonce() });
+    if (!prover)
+      return { peer: unproven(id, proof), answer: { type: FrameType.welcome, payload: encodeHello(ownHello) } };
+    const challenge = encodeHello({ ...ownHello, nonce: newNonce() });
     challenged = { id, prover, transcript: transcriptOf(payload, challenge, binding) };
     return { answer: { type: FrameType.challenge, payload: challenge } };
   };
@@ -97,9 +98,9 @@ export function beginAccepting(own: Hello, proof: Proof, binding?: Buffer): Hand
 const transcriptOf = (hello: Buffer, challenge: Buffer, binding: Buffer | undefined): readonly Buffer[] =>
   binding ? [hello, challenge, binding] : [hello, challenge];
 
-function readHello(payload: Buffer, own: Hello, binding: Buffer | undefined): Hello {
-  const hello = checkHello(payload, own);
-  if (!binding && own.tls && hello.tls)
+function readHello(payload: Buffer, ownHello: Hello, binding: Buffer | undefined): Hello {
+  const hello = checkHello(payload, ownHello);
+  if (!binding && ownHello.tls && hello.tls)
     throw new WireError(
       "refused",
       `${hello.id} and this member both speak TLS, but something between them prevents it`,

@@ -9,7 +9,7 @@ import { type Hello, MAX_HELLO_BYTES } from "./hello.ts";
 import type { WireHandlers, WireIdentity, WireLimits, WireProof } from "./options.ts";
 
 export interface SessionContext {
-  readonly own: Hello;
+  readonly ownHello: Hello;
   readonly limits: WireLimits;
   readonly proof: WireProof | WireIdentity | undefined;
   readonly flushLater: (flush: () => void) => void;
@@ -24,11 +24,11 @@ export interface SessionContext {
 /** After a refusal, the socket stays open for this long, so that the other side can read the reason. */
 const LINGER_MS = 1000;
 
-/** `expected` is the peer's id if this side dialled, and undefined for an accepted socket. */
-export function runSession(channel: Channel, context: SessionContext, expected: string | undefined): void {
+/** `dialledId` is the peer's id if this side dialled, and undefined for an accepted socket. */
+export function runSession(channel: Channel, context: SessionContext, dialledId: string | undefined): void {
   const { socket, head, speaksTls, binding } = channel;
   const { limits, proof } = context;
-  const own = speaksTls ? { ...context.own, tls: true } : context.own;
+  const ownHello = speaksTls ? { ...context.ownHello, tls: true } : context.ownHello;
   let handshake: Handshake = () => ({});
   let connection: Connection | undefined;
   let isProven = false;
@@ -61,8 +61,8 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
   const onFrame = (frame: Frame) => {
     // Ignore frames after a refusal: they could open a connection that already counts as closed.
     if (reason) return;
-    if (frame.type === FrameType.refuse) finish(refusedBy(connection?.peer ?? expected, frame.payload));
-    else if (connection) connection.take(frame);
+    if (frame.type === FrameType.refuse) finish(refusedBy(connection?.peer ?? dialledId, frame.payload));
+    else if (connection) connection.handleFrame(frame);
     else applyStep(handshake(frame));
   };
   /** Any error ends the session. Until the handshake is done, the other side is told the reason. */
@@ -110,10 +110,10 @@ export function runSession(channel: Channel, context: SessionContext, expected: 
   for (const event of ["end", "close"])
     socket.on(event, () => finish(new WireError("unreachable", "the connection was closed")));
   attempt(() => {
-    if (expected === undefined) handshake = beginAccepting(own, proof, binding);
+    if (dialledId === undefined) handshake = beginAccepting(ownHello, proof, binding);
     else {
-      const { first, take } = beginDialling(own, expected, proof, binding);
-      handshake = take;
+      const { first, onReply } = beginDialling(ownHello, dialledId, proof, binding);
+      handshake = onReply;
       send(first.type, first.payload);
     }
   });

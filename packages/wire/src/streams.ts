@@ -32,7 +32,7 @@ export class OutgoingStream {
    * Waits until something may be sent, then takes at most `wanted` bytes from the credit and returns how many. Throws
    * if the stream has ended.
    */
-  async take(wanted: number): Promise<number> {
+  async acquireCredit(wanted: number): Promise<number> {
     while (this.#credit === 0 && !this.#settled) await this.#sleep();
     if (this.#settled) throw this.#error ?? new WireError("aborted", "the receiver ended the stream early");
     const taken = Math.min(wanted, this.#credit, STREAM_CHUNK_BYTES);
@@ -97,7 +97,7 @@ export class IncomingStream implements AsyncIterable<Buffer> {
     while (true) {
       const chunk = this.#queue.shift();
       if (chunk) {
-        this.#taken(chunk.length);
+        this.#onConsumed(chunk.length);
         yield chunk;
       } else if (this.#error) throw this.#error;
       else if (this.#ended) return;
@@ -111,7 +111,7 @@ export class IncomingStream implements AsyncIterable<Buffer> {
     });
   }
 
-  #taken(bytes: number): void {
+  #onConsumed(bytes: number): void {
     this.#queuedBytes -= bytes;
     this.#owedBytes += bytes;
     if (this.#owedBytes * 4 < this.#windowBytes || this.#ended) return;

@@ -222,9 +222,9 @@ describe("channel binding: authentication", () => {
   /** Both ends of a handshake, each with the binding that it sees. */
   function shake(proofs: readonly (WireProof | WireIdentity)[], near: Buffer | undefined, far: Buffer | undefined) {
     const hello = (id: string) => ({ protocol: "t/1", cluster: "c", id });
-    const { first, take } = beginDialling(hello("a"), "b", proofs[0], near);
+    const { first, onReply } = beginDialling(hello("a"), "b", proofs[0], near);
     const accept = beginAccepting(hello("b"), proofs[1], far);
-    return take(frame(accept(frame(take(frame(accept(frame({ answer: first }))))))));
+    return onReply(frame(accept(frame(onReply(frame(accept(frame({ answer: first }))))))));
   }
 
   it.each([

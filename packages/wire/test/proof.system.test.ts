@@ -30,7 +30,7 @@ function shake(a: WireProof | undefined, b: WireProof | undefined, on = (sent: A
   const sent = [dialler.first];
   const known: Record<string, Step["peer"]> = {};
   for (let n = 0; n < 4; n++) {
-    const [side, take] = n % 2 === 0 ? (["b", acceptor] as const) : (["a", dialler.take] as const);
+    const [side, take] = n % 2 === 0 ? (["b", acceptor] as const) : (["a", dialler.onReply] as const);
     const { answer, peer } = take(frame(on(sent[n] as Answer, n)));
     if (peer) known[side] = peer;
     if (!answer) break;
@@ -53,9 +53,9 @@ describe("authentication by a key per peer", () => {
   const meet = (dialling: WireProof | WireIdentity, accepting: WireProof | WireIdentity): Step["peer"][] => {
     const dialler = beginDialling(helloOf(a.id), b.id, dialling);
     const acceptor = beginAccepting(helloOf(b.id), accepting);
-    const proof = answerIn(dialler.take(frame(answerIn(acceptor(frame(dialler.first))))));
+    const proof = answerIn(dialler.onReply(frame(answerIn(acceptor(frame(dialler.first))))));
     const last = acceptor(frame(proof));
-    return [last.peer, dialler.take(frame(answerIn(last))).peer];
+    return [last.peer, dialler.onReply(frame(answerIn(last))).peer];
   };
 
   it("authenticates both sides", () => {
@@ -136,10 +136,10 @@ describe("the handshake", () => {
       expect(() => shake(knows(OLD), knows(OLD), (sent, at) => (at === n ? (earlier[n] as Answer) : sent))).toThrow();
     const dialler = beginDialling(helloOf("a"), "b", knows(OLD));
     const challenge = { type: FrameType.challenge, payload: dialler.first.payload };
-    expect(() => dialler.take(frame(challenge))).toThrow(/leads to a/);
+    expect(() => dialler.onReply(frame(challenge))).toThrow(/leads to a/);
     const named = beginDialling(helloOf("a"), "a", knows(OLD));
-    const proof = answerIn(named.take(frame({ type: FrameType.challenge, payload: named.first.payload })));
-    expect(() => named.take(frame({ type: FrameType.welcome, payload: proof.payload }))).toThrow(
+    const proof = answerIn(named.onReply(frame({ type: FrameType.challenge, payload: named.first.payload })));
+    expect(() => named.onReply(frame({ type: FrameType.welcome, payload: proof.payload }))).toThrow(
       /other side has a different secret/,
     );
   });

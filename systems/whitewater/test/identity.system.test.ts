@@ -20,8 +20,8 @@ const settings = {
 };
 
 it("the first cluster consists of the StatefulSet's lowest ordinals, whatever the first ordinal is", () => {
-  expect(ownPodOf(settings, env).first).toEqual(["ring-0", "ring-1", "ring-2"]);
-  expect(ownPodOf({ ...settings, firstOrdinal: 5 }, env).first).toEqual(["ring-5", "ring-6", "ring-7"]);
+  expect(ownPodOf(settings, env).founderNames).toEqual(["ring-0", "ring-1", "ring-2"]);
+  expect(ownPodOf({ ...settings, firstOrdinal: 5 }, env).founderNames).toEqual(["ring-5", "ring-6", "ring-7"]);
 });
 
 it("a pod advertises its DNS name and its IP address, but no IP if an address is configured", () => {

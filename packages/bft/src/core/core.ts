@@ -10,10 +10,10 @@
  * proposer.
  */
 import { evidenceKey } from "./check.ts";
-import { onMessage, onTick, takeFetched } from "./gossip.ts";
+import { commitFetchedBlock, onMessage, onTick } from "./gossip.ts";
 import { type Node, PendingEffects, type Step, votesOf } from "./node.ts";
 import { advance, begin, onExtended, onPrepared, onTimeout, pause } from "./rounds.ts";
-import { castMissedNilVotes, onDecided, signingStateAtStart } from "./signer.ts";
+import { castMissedNilVotes, onDecided, SIGN_STEPS, signingStateAtStart } from "./signer.ts";
 import type {
   Batch,
   Block,
@@ -52,17 +52,17 @@ export class Core {
       ownVotes: [],
       signingState: signingStateAtStart({ config, signed, chain }, lastSeenSigning),
       hasBegun: false,
-      watched: 0,
-      heard: undefined,
+      signingProgress: 0,
+      peerProgress: undefined,
       refusalReportedAt: -1,
       evidence: new Map(),
       committedEvidence: new Map(),
-      early: new Map(),
-      fetched: new Map(),
+      nextHeightMessages: new Map(),
+      fetchedBlocks: new Map(),
       ticks: 0,
-      answered: new Set(),
-      heightSince: 0,
-      asked: undefined,
+      answeredRequests: new Set(),
+      heightStartTick: 0,
+      lastRequest: undefined,
     };
     if (durable && durable.signed.height === chain.height + 1) resume(this.#node, durable);
   }
@@ -119,7 +119,7 @@ export class Core {
 
   /** False while double-signing protection holds this validator back; see `signer.ts`. */
   get maySign(): boolean {
-    return this.#node.signingState === "sure";
+    return this.#node.signingState === "allowed";
   }
 }
 
@@ -134,14 +134,14 @@ function resume(node: Node, { signed, votes, locked, valid }: NonNullable<Restor
   node.ownVotes = votes;
   if (valid) node.candidates.set(valid.hash, { block: valid.block, verdict: "accepted" });
   for (const vote of votes) votesOf(node, vote.round)[vote.type].add(vote);
-  node.step = signed.step === 3 ? "precommit" : signed.step === 2 ? "prevote" : "propose";
+  node.step = (["prevote", "precommit"] as const).find((type) => SIGN_STEPS[type] === signed.step) ?? "propose";
 }
 
 const INPUTS: {
   readonly [Type in Input["type"]]: (step: Step, input: Extract<Input, { readonly type: Type }>) => void;
 } = {
   start: (step) => {
-    if (step.node.signingState !== "listening") begin(step);
+    if (step.node.signingState !== "syncing") begin(step);
   },
   tick: onTick,
   message: (step, { from, message }) => onMessage(step, from, message),
@@ -154,7 +154,7 @@ const INPUTS: {
   extended: onExtended,
   committed: onCommitted,
   "allow-signing": (step) => {
-    step.node.signingState = "sure";
+    step.node.signingState = "allowed";
     if (!step.node.hasBegun) begin(step);
     castMissedNilVotes(step);
   },
@@ -211,18 +211,18 @@ function beginHeight(step: Step): void {
   node.rotation = new ProposerRotation(node.chain.validators);
   node.round = -1;
   node.step = "pause";
-  node.heightSince = node.ticks;
+  node.heightStartTick = node.ticks;
   node.locked = undefined;
   node.valid = undefined;
   node.deciding = undefined;
   node.ownVotes = [];
   for (const past of [node.rounds, node.proposals, node.candidates, node.newestRounds, node.startedTimers])
     past.clear();
-  const early = [...node.early.values()];
-  node.early.clear();
-  for (const height of node.fetched.keys()) if (height <= node.chain.height) node.fetched.delete(height);
-  takeFetched(step);
+  const nextHeightMessages = [...node.nextHeightMessages.values()];
+  node.nextHeightMessages.clear();
+  for (const height of node.fetchedBlocks.keys()) if (height <= node.chain.height) node.fetchedBlocks.delete(height);
+  commitFetchedBlock(step);
   if (node.deciding) return;
   pause(step);
-  for (const { from, message } of early) onMessage(step, from, message);
+  for (const { from, message } of nextHeightMessages) onMessage(step, from, message);
 }

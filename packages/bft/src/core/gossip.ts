@@ -7,7 +7,7 @@ import { blockProblem, evidenceKey, isCommitted, isPolka, isSigned, withoutInval
 import { heightOf, isQuorum, type Node, type Step, send, votesOf } from "./node.ts";
 import { begin, commit, isSignedByAll, isTimelyNow, pause } from "./rounds.ts";
 import { hashHeader, proposalSignBytes } from "./sign-bytes.ts";
-import { countListeningTick, onOwnVote } from "./signer.ts";
+import { countSyncingTick, onOwnVote } from "./signer.ts";
 import type { Block, Evidence, Hash, Message, Status, Vote } from "./types.ts";
 import { powerOf, type ValidatorSet } from "./validators.ts";
 import type { VoteSet } from "./votes.ts";
@@ -44,8 +44,8 @@ export function onMessage(step: Step, from: string, message: Message): void {
   if (RATE_LIMITED_TYPES.has(message.type)) {
     // An answer can be far longer than its question, so each peer gets one answer per type and tick.
     const question = `${message.type} ${from}`;
-    if (step.node.answered.has(question)) return;
-    step.node.answered.add(question);
+    if (step.node.answeredRequests.has(question)) return;
+    step.node.answeredRequests.add(question);
   }
   HANDLERS[message.type](step, message as never, from);
 }
@@ -77,14 +77,14 @@ function onVote(step: Step, vote: Vote, from: string): void {
  */
 function onLatePrecommit(step: Step, vote: Vote): void {
   const { node } = step;
-  const { commit: known, lastValidators } = node.chain;
+  const { commit: lastCommit, lastValidators } = node.chain;
   const { type, round, hash, validator } = vote;
-  if (!known || type !== "precommit" || round !== known.round || hash !== known.hash) return;
-  if (known.signatures.some((signature) => signature.validator === validator)) return;
+  if (!lastCommit || type !== "precommit" || round !== lastCommit.round || hash !== lastCommit.hash) return;
+  if (lastCommit.signatures.some((signature) => signature.validator === validator)) return;
   if (powerOf(lastValidators, validator) === 0 || !isSigned(node.config, vote)) return;
   const { signature, extension } = withoutInvalidExtension(node.config, vote);
   const late = { validator, signature, ...(extension && { extension }) };
-  node.chain = { ...node.chain, commit: { ...known, signatures: [...known.signatures, late] } };
+  node.chain = { ...node.chain, commit: { ...lastCommit, signatures: [...lastCommit.signatures, late] } };
   if (node.step === "pause" && node.config.skipsPause && isSignedByAll(node.chain)) pause(step);
 }
 
@@ -98,9 +98,13 @@ function addEvidence({ node, out }: Step, { first, second }: Evidence): void {
 
 function bufferNextHeightVote(node: Node, from: string, vote: Vote): void {
   const name = `${vote.type} ${vote.validator}`;
-  const isWanted = vote.round === 0 && !node.early.has(name) && powerOf(node.chain.validators, vote.validator) > 0;
+  const isWanted =
+    vote.round === 0 && !node.nextHeightMessages.has(name) && powerOf(node.chain.validators, vote.validator) > 0;
   if (isWanted && isSigned(node.config, vote))
-    node.early.set(name, { from, message: { type: "vote", vote: withoutInvalidExtension(node.config, vote) } });
+    node.nextHeightMessages.set(name, {
+      from,
+      message: { type: "vote", vote: withoutInvalidExtension(node.config, vote) },
+    });
 }
 
 /**
@@ -108,12 +112,13 @@ function bufferNextHeightVote(node: Node, from: string, vote: Vote): void {
  * validators.
  */
 function bufferNextHeightProposal(node: Node, from: string, message: MessageOf<"proposal">): void {
-  const { config, rotation, early } = node;
+  const { config, rotation, nextHeightMessages } = node;
   const { proposal, block } = message;
-  if (early.has("proposal") || proposal.round !== 0 || block.payload.length > config.maxPayloadBytes) return;
+  if (nextHeightMessages.has("proposal") || proposal.round !== 0 || block.payload.length > config.maxPayloadBytes)
+    return;
   // The first proposer of the next height comes second in this height's rotation.
   if (config.crypto.verify(rotation.proposerOf(1), proposalSignBytes(config.chainId, proposal), proposal.signature))
-    early.set("proposal", { from, message });
+    nextHeightMessages.set("proposal", { from, message });
 }
 
 function onProposal(step: Step, message: MessageOf<"proposal">, from: string): void {
@@ -130,17 +135,17 @@ function onProposal(step: Step, message: MessageOf<"proposal">, from: string): v
   const isFresh = validRound === -1;
   if (isFresh ? block.header.proposer !== proposer : validRound >= round) return;
   if (!isFresh && !isPolka(config, chain.validators, proof, { height, round: validRound, hash })) return;
-  takeBlock(node, hash, block);
+  addCandidateBlock(node, hash, block);
   node.proposals.set(round, { proposal, proof, isTimely: isTimelyNow({ ...step, now }, block.header.time, round) });
 }
 
-function takeBlock(node: Node, hash: Hash, block: Block): void {
+function addCandidateBlock(node: Node, hash: Hash, block: Block): void {
   if (node.candidates.has(hash) || blockProblem(node.config, node.chain, block)) return;
   node.candidates.set(hash, { block, verdict: "not asked" });
 }
 
 /** Blocks that others agreed on but whose proposals never came. */
-function wantedBlocks(node: Node): readonly Hash[] {
+function missingBlockHashes(node: Node): readonly Hash[] {
   const wanted: Hash[] = [];
   for (const { prevote, precommit } of node.rounds.values())
     for (const votes of [prevote, precommit])
@@ -151,32 +156,32 @@ function wantedBlocks(node: Node): readonly Hash[] {
 
 function onBlock({ node }: Step, { block }: MessageOf<"block">): void {
   const hash = hashHeader(node.config.crypto, block.header);
-  if (wantedBlocks(node).includes(hash)) takeBlock(node, hash, block);
+  if (missingBlockHashes(node).includes(hash)) addCandidateBlock(node, hash, block);
 }
 
 function onDecided(step: Step, { block, commit: decision }: MessageOf<"decided">, from: string): void {
   const { node } = step;
   const { height } = block.header;
   const isNear = height >= heightOf(node) && height < heightOf(node) + MAX_FETCHED;
-  const waiting = [...node.fetched.values()].reduce((bytes, it) => bytes + it.block.payload.length, 0);
-  if (!isNear || from !== node.asked?.to || waiting > MAX_FETCHED_BYTES) return;
-  node.fetched.set(height, { block, commit: decision });
-  takeFetched(step);
+  const fetchedBytes = [...node.fetchedBlocks.values()].reduce((bytes, it) => bytes + it.block.payload.length, 0);
+  if (!isNear || from !== node.lastRequest?.to || fetchedBytes > MAX_FETCHED_BYTES) return;
+  node.fetchedBlocks.set(height, { block, commit: decision });
+  commitFetchedBlock(step);
 }
 
 /** Commits a block that was fetched before, if it is the next one and really decided. */
-export function takeFetched(step: Step): void {
+export function commitFetchedBlock(step: Step): void {
   const { node } = step;
   const height = heightOf(node);
-  const next = node.fetched.get(height);
+  const next = node.fetchedBlocks.get(height);
   if (!next || node.step === "commit") return;
-  node.fetched.delete(height);
+  node.fetchedBlocks.delete(height);
   const { config, chain } = node;
   const hash = hashHeader(config.crypto, next.block.header);
   const isForBlock = next.commit.height === height && next.commit.hash === hash;
   const hasQuorum = isCommitted(config, chain.validators, next.commit);
   if (isForBlock && hasQuorum) {
-    takeBlock(node, hash, next.block);
+    addCandidateBlock(node, hash, next.block);
     commit(step, hash, next.commit, false);
   }
 }
@@ -184,9 +189,9 @@ export function takeFetched(step: Step): void {
 export function onTick(step: Step): void {
   const { node } = step;
   node.ticks++;
-  node.answered.clear();
-  countListeningTick(node);
-  if (!node.hasBegun && node.signingState !== "listening") begin(step);
+  node.answeredRequests.clear();
+  countSyncingTick(node);
+  if (!node.hasBegun && node.signingState !== "syncing") begin(step);
   send(step, statusOf(node));
 }
 
@@ -206,21 +211,21 @@ function statusOf(node: Node): Status {
 
 function onStatus(step: Step, status: Status, from: string): void {
   const { node } = step;
-  if (node.heard !== "ahead") node.heard = status.height > heightOf(node) ? "ahead" : "level";
-  if (status.height > heightOf(node)) fetch(step, status.height, from);
+  if (node.peerProgress !== "ahead") node.peerProgress = status.height > heightOf(node) ? "ahead" : "level";
+  if (status.height > heightOf(node)) requestDecidedBlock(step, status.height, from);
   if (status.height !== heightOf(node)) return;
   sendMissing(step, status, from);
   if (status.hasProposal && status.round === node.round && !node.proposals.has(node.round))
     request(step, from, { type: "ask-proposal", height: status.height, round: node.round });
-  const hash = wantedBlocks(node).find((wanted) => status.blocks.includes(wanted));
+  const hash = missingBlockHashes(node).find((wanted) => status.blocks.includes(wanted));
   if (hash) request(step, from, { type: "ask-block", height: status.height, hash });
 }
 
 /** Asks for the first decided block that this node lacks. */
-function fetch(step: Step, end: number, from: string): void {
+function requestDecidedBlock(step: Step, end: number, from: string): void {
   const { node } = step;
   let height = heightOf(node);
-  while (node.fetched.has(height)) height++;
+  while (node.fetchedBlocks.has(height)) height++;
   if (height < end && height < heightOf(node) + MAX_FETCHED / 2) request(step, from, { type: "ask-decided", height });
 }
 
@@ -254,10 +259,10 @@ function missingOf(votes: VoteSet, peerBits: string, validators: ValidatorSet): 
 function request(step: Step, to: string, message: MessageOf<"ask-proposal" | "ask-block" | "ask-decided">): void {
   const { node } = step;
   const what = JSON.stringify(message);
-  const { asked, ticks } = node;
-  const timeoutTicks = asked?.to === to ? 2 * TIMEOUT_TICKS : TIMEOUT_TICKS;
-  if (asked?.what === what && ticks - asked.tick < timeoutTicks) return;
-  node.asked = { what, to, tick: ticks };
+  const { lastRequest, ticks } = node;
+  const timeoutTicks = lastRequest?.to === to ? 2 * TIMEOUT_TICKS : TIMEOUT_TICKS;
+  if (lastRequest?.what === what && ticks - lastRequest.tick < timeoutTicks) return;
+  node.lastRequest = { what, to, tick: ticks };
   send(step, message, to);
 }
 

@@ -62,14 +62,14 @@ export interface Node {
 
   signed: SignState | undefined;
   ownVotes: readonly Vote[];
-  /** `sure`: may sign. `listening`: is syncing after a start. `doubtful`: its sign state may be stale (`signer.ts`). */
-  signingState: "sure" | "listening" | "doubtful";
-  /** Whether this node takes part in rounds. It does not while it listens after a start. */
+  /** `allowed`: may sign. `syncing`: catches up after a start. `stale`: its sign state may be old (`signer.ts`). */
+  signingState: "allowed" | "syncing" | "stale";
+  /** Whether this node takes part in rounds. It does not while it syncs after a start. */
   hasBegun: boolean;
-  /** Progress towards signing again: ticks while `listening`, heights while `doubtful`. */
-  watched: number;
+  /** Progress towards signing again: ticks while `syncing`, heights while `stale`. */
+  signingProgress: number;
   /** What peers reported about their heights since the last tick. */
-  heard: "level" | "ahead" | undefined;
+  peerProgress: "level" | "ahead" | undefined;
   refusalReportedAt: number;
 
   /** Pending evidence, and the heights at which evidence was committed. Both by `evidenceKey`. */
@@ -79,16 +79,16 @@ export interface Node {
    * Votes for the next height, and its first proposal, because they may come before this height is over. Keeps one of
    * each type per validator.
    */
-  readonly early: Map<string, { readonly from: string; readonly message: Message }>;
+  readonly nextHeightMessages: Map<string, { readonly from: string; readonly message: Message }>;
   /** Blocks of later heights that were fetched ahead. */
-  readonly fetched: Map<number, { readonly block: Block; readonly commit: Commit }>;
+  readonly fetchedBlocks: Map<number, { readonly block: Block; readonly commit: Commit }>;
   ticks: number;
   /** The questions that peers have asked since the last tick. Each peer gets one answer of each type per tick. */
-  readonly answered: Set<string>;
+  readonly answeredRequests: Set<string>;
   /** The tick at which this height began. */
-  heightSince: number;
+  heightStartTick: number;
   /** The last request for a proposal or block, so that it is not repeated before it times out. */
-  asked: { readonly what: string; readonly to: string; readonly tick: number } | undefined;
+  lastRequest: { readonly what: string; readonly to: string; readonly tick: number } | undefined;
 }
 
 export interface Step {

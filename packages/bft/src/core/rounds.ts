@@ -14,7 +14,7 @@ type Rule = (step: Step) => boolean;
 
 export function advance(step: Step): void {
   // While it syncs after a start (`signer.ts`), a validator only follows what others decide.
-  const rules = step.node.signingState === "listening" ? [decide] : RULES;
+  const rules = step.node.signingState === "syncing" ? [decide] : RULES;
   while (step.node.step !== "commit" && rules.some((rule) => rule(step)));
 }
 
@@ -242,7 +242,7 @@ const RULES: readonly Rule[] = [
 export function onTimeout(step: Step, timer: Timer): void {
   const { node } = step;
   const isPast = timer.height !== heightOf(node) || timer.round !== node.round || node.step === "commit";
-  if (isPast || node.signingState === "listening") return;
+  if (isPast || node.signingState === "syncing") return;
   if (timer.step === "pause") startRound(step, 0);
   else if (timer.step === "precommit") startRound(step, node.round + 1);
   else if (timer.step === node.step) voteNil(step, timer.step);

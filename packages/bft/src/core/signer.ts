@@ -4,9 +4,9 @@
  *
  * The sign state (the last message signed, kept on disk) prevents this unless it is stale. It is stale after the disk
  * was lost or restored from a backup while the key was used elsewhere. So a validator may have to wait:
- * - `listening`, after every start: until it has heard from peers for some ticks, and none is ahead. Peers send it what
+ * - `syncing`, after every start: until it has heard from peers for some ticks, and none is ahead. Peers send it what
  *   it lacks, which includes its own later votes.
- * - `doubtful`, once a signature of this key turns up that the sign state does not know. Such signatures can be at most
+ * - `stale`, once a signature of this key turns up that the sign state does not know. Such signatures can be at most
  *   one height beyond the last decided block. Once two more heights are decided by votes that this node heard, without
  *   its own among them, nothing that it signs can contradict an earlier signature. If the chain can't go on without
  *   this validator, an operator has to allow it to sign (`allow-signing`).
@@ -21,7 +21,7 @@ const WATCHED_HEIGHTS = 2;
 const CAUGHT_UP_TICKS = 3;
 /** The longest time that a peer can hold a validator back by claiming to be ahead without sending a block. */
 const TIMEOUT_TICKS = 60;
-const STEPS = { proposal: 1, prevote: 2, precommit: 3 };
+export const SIGN_STEPS = { proposal: 1, prevote: 2, precommit: 3 };
 
 type SignPosition = Pick<SignState, "height" | "round" | "step">;
 
@@ -29,7 +29,7 @@ const comparePositions = (a: SignPosition, b: SignPosition): number =>
   a.height - b.height || a.round - b.round || a.step - b.step;
 
 export function signProposal(step: Step, proposal: Omit<Proposal, "signature">): Proposal | undefined {
-  const position = { height: proposal.height, round: proposal.round, step: STEPS.proposal };
+  const position = { height: proposal.height, round: proposal.round, step: SIGN_STEPS.proposal };
   const signature = sign(step, position, proposalSignBytes(step.node.config.chainId, proposal));
   if (signature === undefined) return undefined;
   save(step);
@@ -41,7 +41,7 @@ export function castVote(step: Step, type: Vote["type"], hash: Vote["hash"], ext
   const { node } = step;
   const { key, chainId } = node.config;
   const vote = { type, hash, height: heightOf(node), round: node.round };
-  const signature = sign(step, { ...vote, step: STEPS[type] }, voteSignBytes(chainId, vote));
+  const signature = sign(step, { ...vote, step: SIGN_STEPS[type] }, voteSignBytes(chainId, vote));
   if (!key || signature === undefined) return;
   const data = extension ?? "";
   const signed: Vote = {
@@ -60,8 +60,8 @@ function sign(step: Step, position: SignPosition, text: string): string | undefi
   const { node } = step;
   const { key } = node.config;
   if (!key || powerOf(node.chain.validators, key.publicKey) === 0) return undefined;
-  if (node.signingState !== "sure") {
-    refuse(step, position.height);
+  if (node.signingState !== "allowed") {
+    reportRefusal(step, position.height);
     return undefined;
   }
   const order = node.signed ? comparePositions(position, node.signed) : 1;
@@ -83,22 +83,22 @@ function save({ node, out }: Step): void {
 /** Handles a vote that was signed with this node's key and came from a peer. */
 export function onOwnVote(node: Node, vote: Vote): void {
   if (node.ownVotes.some((own) => own.signature === vote.signature)) return;
-  const position = { ...vote, step: STEPS[vote.type] };
+  const position = { ...vote, step: SIGN_STEPS[vote.type] };
   const order = node.signed ? comparePositions(position, node.signed) : 1;
   const isConflicting = order === 0 && node.signed?.signature !== vote.signature;
-  if (order > 0 || isConflicting) markSignStateDoubtful(node);
+  if (order > 0 || isConflicting) markSignStateStale(node);
 }
 
 const watchedHeights = ({ config }: Pick<Node, "config">): number =>
   Math.max(WATCHED_HEIGHTS, config.watchedHeights ?? 0);
 
-function markSignStateDoubtful(node: Node): void {
-  node.signingState = "doubtful";
-  node.watched = 0;
+function markSignStateStale(node: Node): void {
+  node.signingState = "stale";
+  node.signingProgress = 0;
 }
 
-function refuse({ node, out }: Step, height: number): void {
-  if (node.signingState === "doubtful" && node.refusalReportedAt !== height)
+function reportRefusal({ node, out }: Step, height: number): void {
+  if (node.signingState === "stale" && node.refusalReportedAt !== height)
     out.refusal = `at height ${height} this validator does not sign: its key has signed what its sign state does not know of, or a block shortly before this start. It signs again by itself once the chain has moved on. If the chain waits for it, make sure that no other process has this key, and allow it to sign.`;
   node.refusalReportedAt = height;
 }
@@ -118,9 +118,9 @@ function reportSignStateAhead({ node, out }: Step, height: number): void {
 export function onDecided(node: Node, commit: Commit, isLive: boolean): void {
   const { key } = node.config;
   const hasOwnSignature = commit.signatures.some(({ validator }) => validator === key?.publicKey);
-  if (hasOwnSignature && (node.signed?.height ?? -1) < commit.height) markSignStateDoubtful(node);
-  else if (isLive && node.signingState === "doubtful" && ++node.watched >= watchedHeights(node))
-    node.signingState = "sure";
+  if (hasOwnSignature && (node.signed?.height ?? -1) < commit.height) markSignStateStale(node);
+  else if (isLive && node.signingState === "stale" && ++node.signingProgress >= watchedHeights(node))
+    node.signingState = "allowed";
 }
 
 /** A validator that can decide alone has nobody to listen to. */
@@ -128,21 +128,21 @@ export function signingStateAtStart(
   { config, signed, chain }: Pick<Node, "config" | "signed" | "chain">,
   lastSeenSigning: number,
 ): Node["signingState"] {
-  if (!config.key) return "sure";
-  if (lastSeenSigning > (signed?.height ?? -1)) return "doubtful";
-  if (lastSeenSigning > chain.height - (config.watchedHeights ?? 0)) return "doubtful";
+  if (!config.key) return "allowed";
+  if (lastSeenSigning > (signed?.height ?? -1)) return "stale";
+  if (lastSeenSigning > chain.height - (config.watchedHeights ?? 0)) return "stale";
   const { validators } = chain;
-  return hasTwoThirds(powerOf(validators, config.key.publicKey), validators.total) ? "sure" : "listening";
+  return hasTwoThirds(powerOf(validators, config.key.publicKey), validators.total) ? "allowed" : "syncing";
 }
 
 /** Counts the ticks in which peers were heard and none was ahead. */
-export function countListeningTick(node: Node): void {
-  if (node.signingState !== "listening") return;
-  const { heard } = node;
-  node.heard = undefined;
-  if (heard === "ahead" && node.ticks - node.heightSince < TIMEOUT_TICKS) node.watched = 0;
-  else if (heard) node.watched++;
-  if (node.watched >= CAUGHT_UP_TICKS) node.signingState = "sure";
+export function countSyncingTick(node: Node): void {
+  if (node.signingState !== "syncing") return;
+  const { peerProgress } = node;
+  node.peerProgress = undefined;
+  if (peerProgress === "ahead" && node.ticks - node.heightStartTick < TIMEOUT_TICKS) node.signingProgress = 0;
+  else if (peerProgress) node.signingProgress++;
+  if (node.signingProgress >= CAUGHT_UP_TICKS) node.signingState = "allowed";
 }
 
 /**

@@ -132,7 +132,7 @@ export class BftNode implements Bft {
   }
 
   async #start(): Promise<void> {
-    if (isHaltReached(this.chain, this.#deps.settings.halt)) this.#endChain();
+    if (isHaltReached(this.chain, this.#deps.settings.halt)) this.#haltChain();
     await this.#peers.start();
     this.#enqueue({ type: "start" });
     // Limit the queue, because ticks would pile up while the node waits for room on a full disk.
@@ -146,7 +146,7 @@ export class BftNode implements Bft {
   }
 
   async #stop(): Promise<void> {
-    this.#halt();
+    this.#stopTimers();
     this.#end(undefined);
     await this.#peers.stop();
     await this.#running;
@@ -224,7 +224,7 @@ export class BftNode implements Bft {
       for (let input = this.#inputs.shift(); input && !this.#isOver; input = this.#inputs.shift()) {
         const { round, chain } = core;
         const batch = core.step(input, Date.now());
-        if (input.type === "committed" && isHaltReached(core.chain, settings.halt)) this.#endChain();
+        if (input.type === "committed" && isHaltReached(core.chain, settings.halt)) this.#haltChain();
         if (this.#isHalted) {
           this.#serveOthers(batch);
           continue;
@@ -329,7 +329,7 @@ export class BftNode implements Bft {
     this.#tasks.add(settled);
   }
 
-  #endChain(): void {
+  #haltChain(): void {
     this.#isHalted = true;
     const { height } = this.chain;
     this.#deps.settings.logger.warn({ height }, "reached the last block in which this node should take part");
@@ -343,11 +343,11 @@ export class BftNode implements Bft {
       { error: this.#error.message },
       "this node has stopped: remove the cause, and start it again",
     );
-    this.#halt();
+    this.#stopTimers();
     this.#end(this.#error);
   }
 
-  #halt(): void {
+  #stopTimers(): void {
     clearInterval(this.#ticker);
     this.#timers.clear();
   }

@@ -42,21 +42,21 @@ export function decideCandidacy(node: NodeState, observed: ObservedLease | undef
 }
 
 function answerFor(node: NodeState, observed: ObservedLease | undefined, now: number): Candidacy {
-  const isOld = isRolledBack(node, observed);
+  const isLeaseRolledBack = isRolledBack(node, observed);
   const promisedMs = promiseLeftMs(node, observed, now);
   if (promisedMs > 0) return { abstain: "this replica promised the primary to wait", retryMs: promisedMs };
-  if (!isOld && isHeldByBusyPrimary(node, observed, now))
+  if (!isLeaseRolledBack && isHeldByBusyPrimary(node, observed, now))
     return { abstain: "the primary may only be busy", retryMs: BUSY_RETRY_MS };
   const nodeProblem = whyIneligible(node);
   if (nodeProblem !== undefined) return { abstain: nodeProblem };
   const record = readRecord(observed, node.config.annotation);
   const missingRecord = { observed, why: record ? "the Lease was put back to an older state" : "there is no record" };
-  if (!record) return withoutRecord(node, missingRecord, now);
+  if (!record) return candidacyWithoutRecord(node, missingRecord, now);
   const eligible = { epochAbove: node.meta.epochSeen };
   if (isOwnBootstrap(node, record)) return eligible;
   const diskProblem = whyDiskIneligible(node, record);
   if (diskProblem !== undefined) return { abstain: diskProblem };
-  if (isOld) return withoutRecord(node, missingRecord, now);
+  if (isLeaseRolledBack) return candidacyWithoutRecord(node, missingRecord, now);
   const memberProblem = whyMemberIneligible(node, record, now);
   if (memberProblem !== undefined) return { abstain: memberProblem };
   const unheard = node.config.mode === "sync" ? silentMembers(node, record.members, now) : [];
@@ -86,7 +86,7 @@ interface MissingRecord {
 
 function whyIneligible(node: NodeState): string | undefined {
   if (node.isLeaving) return "this node is stopping";
-  if (node.isInstalling) return "a snapshot is being taken in";
+  if (node.isInstalling) return "a snapshot is being installed";
   if (node.isForeign) return `the data here is of another cluster (${node.meta.dataId})`;
   return undefined;
 }
@@ -137,21 +137,24 @@ function isFresher(report: StatusReport, node: NodeState): boolean {
  * disk before it writes it into the record. So from any old member, following the stored sets from member to member
  * leads to the newest set. A gap in the chain shows as a member that does not answer, and then nobody leads.
  */
-function withoutRecord(node: NodeState, missingRecord: MissingRecord, now: number): Candidacy {
+function candidacyWithoutRecord(node: NodeState, missingRecord: MissingRecord, now: number): Candidacy {
   const reports = recentReports(node, now);
-  const { leading: own, meta } = node;
+  const { leading: ownTerm, meta } = node;
   // If all members have promised a primary to wait, nobody has taken over from it. This does not hold with fast
   // failover: members may have taken the Lease and promised afterwards.
-  if (own && meta.inSync && !node.config.fastFailover && haveAllPromised(own, now))
-    return { epochAbove: epochAbove(node, reports), annotations: rebuiltAnnotations(node, own.dataId, meta.inSync) };
+  if (ownTerm && meta.inSync && !node.config.fastFailover && haveAllPromised(ownTerm, now))
+    return {
+      epochAbove: epochAbove(node, reports),
+      annotations: rebuiltAnnotations(node, ownTerm.dataId, meta.inSync),
+    };
   const lastSet = inSyncSetSinceRecordLost(node);
   if (lastSet)
     return { epochAbove: epochAbove(node, reports), annotations: rebuiltAnnotations(node, meta.dataId ?? "", lastSet) };
   const leading = [...reports].find(([, report]) => report.isLeading);
   if (leading) return { abstain: `${missingRecord.why}, but ${leading[0]} is the primary` };
   return node.meta.dataId === undefined
-    ? firstBoot(node, reports, now)
-    : recovery(node, missingRecord, recentReports(node, now, node.recordLost?.since));
+    ? firstBootCandidacy(node, reports, now)
+    : recoveryCandidacy(node, missingRecord, recentReports(node, now, node.recordLost?.since));
 }
 
 /**
@@ -170,7 +173,7 @@ function inSyncSetSinceRecordLost({
   return following.epoch >= lease.epoch && following.inSyncAt >= lostRecord.since ? following.inSync : undefined;
 }
 
-function firstBoot(node: NodeState, reports: ReadonlyMap<string, StatusReport>, now: number): Candidacy {
+function firstBootCandidacy(node: NodeState, reports: ReadonlyMap<string, StatusReport>, now: number): Candidacy {
   const { config } = node;
   if (node.hasSeenData)
     return { abstain: "the Lease was deleted, and this disk is empty: to start anew, restart all members" };
@@ -186,7 +189,7 @@ function firstBoot(node: NodeState, reports: ReadonlyMap<string, StatusReport>, 
   };
 }
 
-function recovery(
+function recoveryCandidacy(
   node: NodeState,
   { observed, why }: MissingRecord,
   reports: ReadonlyMap<string, StatusReport>,
@@ -195,12 +198,12 @@ function recovery(
   const writtenOffKey = `${config.annotation}-without`;
   const writtenOff = observed?.annotations[writtenOffKey]?.split(",") ?? [];
   if (!meta.isComplete || !meta.inSync) return { abstain: `${why}, and this disk does not hold all the data` };
-  const newest = newestKnown(node, reports);
+  const newestSet = newestInSyncSet(node, reports);
   // A member that the operator wrote off may be back with an empty disk. It still counts if it holds the data after
   // all.
   const isRequired = (id: string): boolean =>
     !writtenOff.includes(id) || id === config.id || holdsData(node, reports.get(id));
-  const requiredSet = { ...newest, members: newest.members.filter(isRequired) };
+  const requiredSet = { ...newestSet, members: newestSet.members.filter(isRequired) };
   if (!requiredSet.members.includes(config.id))
     return { abstain: `${why}, and last in sync were ${requiredSet.members.join(", ")}` };
   const remedy = (member: string): string =>
@@ -219,7 +222,7 @@ function recovery(
   }
   // A member that is written off leaves a gap in the chain: it may have added others that this disk never heard of.
   // They know that themselves, so everybody must have answered.
-  const hasGap = requiredSet.members.length < newest.members.length;
+  const hasGap = requiredSet.members.length < newestSet.members.length;
   const others = hasGap ? [...node.peers, ...(readRecord(observed, config.annotation)?.members ?? [])] : [];
   const silent = others.find((id) => id !== config.id && !writtenOff.includes(id) && !reports.has(id));
   if (silent !== undefined) return waitFor(silent, "may have been");
@@ -239,15 +242,15 @@ const holdsData = ({ meta }: NodeState, report: StatusReport | undefined): boole
  * Considers members with the same data only. If two sets are equally new, returns their union, because one may be a
  * change of the other that is still being written.
  */
-function newestKnown(node: NodeState, reports: ReadonlyMap<string, StatusReport>): InSyncSet {
-  let newest = node.meta.inSync as InSyncSet;
+function newestInSyncSet(node: NodeState, reports: ReadonlyMap<string, StatusReport>): InSyncSet {
+  let newestSet = node.meta.inSync as InSyncSet;
   for (const { dataId, inSync } of reports.values()) {
-    if (!inSync || dataId !== node.meta.dataId || isNewer(newest, inSync)) continue;
-    newest = isNewer(inSync, newest)
+    if (!inSync || dataId !== node.meta.dataId || isNewer(newestSet, inSync)) continue;
+    newestSet = isNewer(inSync, newestSet)
       ? inSync
-      : { ...newest, members: [...new Set([...newest.members, ...inSync.members])] };
+      : { ...newestSet, members: [...new Set([...newestSet.members, ...inSync.members])] };
   }
-  return newest;
+  return newestSet;
 }
 
 function rebuiltAnnotations(node: NodeState, dataId: string, set: InSyncSet): Record<string, string> {

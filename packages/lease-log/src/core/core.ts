@@ -123,8 +123,8 @@ export class Core {
   }
 
   /** On a replica: the time as of which the applied entries are all that were committed. */
-  get asOf(): number {
-    return this.#node.following?.asOf ?? -Infinity;
+  get currentAt(): number {
+    return this.#node.following?.currentAt ?? -Infinity;
   }
 
   get isEpochCommitted(): boolean {

@@ -57,8 +57,8 @@ function follow(leader: string, epoch: number, now: number): FollowerState {
     completeAt: undefined,
     inSync: undefined,
     inSyncAt: -Infinity,
-    asOf: -Infinity,
-    next: undefined,
+    currentAt: -Infinity,
+    pendingCurrent: undefined,
   };
 }
 
@@ -82,7 +82,7 @@ function sendState(step: Step, following: FollowerState): void {
   const { commandsVersion } = node.config;
   const shape = node.log.shape();
   const wantsSnapshot = isStuck(step, following);
-  // The replica takes a snapshot only if the primary counts on nothing it holds in this session.
+  // The replica installs a snapshot only if the primary counts on nothing it holds in this session.
   if (wantsSnapshot) following.matched = 0;
   out.send(following.leader, {
     type: "state",
@@ -124,7 +124,7 @@ export function onAppend(step: Step, from: string, append: Append): void {
   }
   if (overlap.truncateAfter !== undefined) truncate(step, overlap.truncateAfter);
   const count = countOf(append.entries);
-  takeEntries(step, append, overlap.skip, count);
+  appendNewEntries(step, append, overlap.skip, count);
   following.matched = Math.max(following.matched, append.prev.index + count);
   learnCommit(step, following, append.commit, append.echo);
   advance(step);
@@ -171,7 +171,7 @@ function truncate({ node, out }: Step, after: number): void {
   out.truncateAfter = after;
 }
 
-function takeEntries({ node, out }: Step, append: Append, skip: number, count: number): void {
+function appendNewEntries({ node, out }: Step, append: Append, skip: number, count: number): void {
   if (skip === count) return;
   let offset = 0;
   for (const run of append.entries) {
@@ -231,7 +231,7 @@ function learnCommit(step: Step, following: FollowerState, commit: number, echo:
   const { durable } = step.node;
   if (following.commit <= durable && commit > durable) step.node.progressAt = step.at.now;
   following.commit = Math.max(following.commit, commit);
-  if (isOwnTimestamp(step, echo) && !following.next) following.next = { commit, at: echo };
+  if (isOwnTimestamp(step, echo) && !following.pendingCurrent) following.pendingCurrent = { commit, at: echo };
 }
 
 /** Applies entries that are committed, match the primary's log, and are durable here. */
@@ -241,9 +241,9 @@ export function advance(step: Step): void {
   if (!following || node.isInstalling) return;
   markCompleteIfCaughtUp(step, following);
   applyCommitted(step, Math.min(following.commit, following.matched, node.durable));
-  if (following.next && node.applied >= following.next.commit) {
-    following.asOf = Math.max(following.asOf, following.next.at);
-    following.next = undefined;
+  if (following.pendingCurrent && node.applied >= following.pendingCurrent.commit) {
+    following.currentAt = Math.max(following.currentAt, following.pendingCurrent.at);
+    following.pendingCurrent = undefined;
   }
 }
 

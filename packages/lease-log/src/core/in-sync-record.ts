@@ -23,7 +23,7 @@ export function formatRecord(dataId: string, mode: ReplicationMode, set: InSyncS
 let cached: { readonly text: string; readonly record: InSyncRecord | undefined } = { text: "", record: undefined };
 
 /**
- * Undefined if there is no record or if it is corrupt. In both cases `withoutRecord` in candidacy.ts decides who leads.
+ * Undefined if there is no record or if it is corrupt. In both cases `candidacyWithoutRecord` decides who leads.
  */
 export function readRecord(record: ObservedLease | undefined, annotation: string): InSyncRecord | undefined {
   const text = record?.annotations[annotation];

@@ -42,7 +42,7 @@ export interface ReplicaProgress {
   isForeign: boolean;
   isComplete: boolean;
   /** No snapshot is sent before `at`. Exponential backoff for snapshots that the replica did not install. */
-  snapshotPause: { readonly ms: number; readonly at: number };
+  snapshotBackoff: { readonly ms: number; readonly at: number };
   /**
    * While it catches up after a snapshot: it needs the entries after `after`, and they are kept while it lacks no more
    * than `maxLag` of them. See `neededAfter`.
@@ -114,9 +114,9 @@ export interface FollowerState {
   /** On this node's clock: at this time or later, the primary still counted on this node. */
   inSyncAt: number;
   /** On this node's clock: the state was current at this time. */
-  asOf: number;
-  /** `at` becomes `asOf` once entries up to `commit` are applied. */
-  next: { readonly commit: number; readonly at: number } | undefined;
+  currentAt: number;
+  /** `at` becomes `currentAt` once entries up to `commit` are applied. */
+  pendingCurrent: { readonly commit: number; readonly at: number } | undefined;
 }
 
 /**

@@ -16,8 +16,8 @@ const RESEND_MS = 1000;
 /** Timers are not exact. A heartbeat that is almost due would otherwise wait for another tick. */
 const HEARTBEAT_DUE_FRACTION = 0.9;
 /** Exponential backoff after a declined or failed snapshot. A replica without disk space declines every time. */
-const SNAPSHOT_PAUSE_MS = { min: 250, max: 15_000 } as const;
-const NO_PAUSE = { ms: 0, at: Number.NEGATIVE_INFINITY };
+const SNAPSHOT_BACKOFF_MS = { min: 250, max: 15_000 } as const;
+const NO_BACKOFF = { ms: 0, at: Number.NEGATIVE_INFINITY };
 
 export function newReplica(id: string, now: number): ReplicaProgress {
   return {
@@ -42,7 +42,7 @@ export function newReplica(id: string, now: number): ReplicaProgress {
     isFull: false,
     isForeign: false,
     isComplete: false,
-    snapshotPause: NO_PAUSE,
+    snapshotBackoff: NO_BACKOFF,
     catchUp: undefined,
     commandsVersion: 0,
     echo: 0,
@@ -55,9 +55,9 @@ export function newReplica(id: string, now: number): ReplicaProgress {
   };
 }
 
-function nextSnapshotBackoff(lastMs: number, isTaken: boolean, now: number): ReplicaProgress["snapshotPause"] {
-  if (isTaken) return NO_PAUSE;
-  const { min, max } = SNAPSHOT_PAUSE_MS;
+function nextSnapshotBackoff(lastMs: number, isInstalled: boolean, now: number): ReplicaProgress["snapshotBackoff"] {
+  if (isInstalled) return NO_BACKOFF;
+  const { min, max } = SNAPSHOT_BACKOFF_MS;
   const ms = Math.min(max, Math.max(min, lastMs * 2));
   return { ms, at: now + ms };
 }
@@ -90,7 +90,7 @@ export function onState(step: Step, leading: LeaderState, replica: ReplicaProgre
   const prefix = node.log.commonPrefix(state.shape);
   // Commits may count on what an in-sync or joining replica holds, so it must keep its data.
   const isDiscardingData = state.wantsSnapshot === true && !leading.awaited.includes(replica.id);
-  if (isDiscardingData && at.now < replica.snapshotPause.at) return;
+  if (isDiscardingData && at.now < replica.snapshotBackoff.at) return;
   if (prefix !== undefined && prefix >= state.applied && !isDiscardingData) {
     replica.state = "streaming";
     replica.next = prefix + 1;
@@ -104,7 +104,7 @@ export function onState(step: Step, leading: LeaderState, replica: ReplicaProgre
     return;
   }
   const sendingCount = [...leading.replicas.values()].filter((other) => other.state === "snapshot").length;
-  if (sendingCount >= MAX_SNAPSHOTS || at.now < replica.snapshotPause.at) return;
+  if (sendingCount >= MAX_SNAPSHOTS || at.now < replica.snapshotBackoff.at) return;
   replica.state = "snapshot";
   replica.match = 0;
   replica.catchUp = { after: node.applied, maxLag: Infinity };
@@ -234,7 +234,7 @@ export function onPeerUp(step: Step, id: string): void {
   const replica = leading?.replicas.get(id);
   if (!leading || !replica) return;
   replica.downSince = undefined;
-  replica.snapshotPause = NO_PAUSE;
+  replica.snapshotBackoff = NO_BACKOFF;
   if (replica.state !== "snapshot") probe(step, leading, replica);
 }
 
@@ -245,19 +245,19 @@ export function onPeerDown(step: Step, id: string): void {
   if (replica.state === "streaming") replica.state = "probing";
 }
 
-/** Whether or not the replica took the snapshot, a probe shows where it stands now. */
-export function onSnapshotSent({ node, at }: Step, to: string, session: number, isTaken: boolean): void {
+/** Whether or not the replica installed the snapshot, a probe shows where it stands now. */
+export function onSnapshotSent({ node, at }: Step, to: string, session: number, isInstalled: boolean): void {
   const replica = node.leading?.replicas.get(to);
   if (replica?.state !== "snapshot" || replica.session !== session) return;
   replica.state = "probing";
-  replica.snapshotPause = nextSnapshotBackoff(replica.snapshotPause.ms, isTaken, at.now);
+  replica.snapshotBackoff = nextSnapshotBackoff(replica.snapshotBackoff.ms, isInstalled, at.now);
   const after = replica.catchUp?.after ?? node.applied;
-  replica.catchUp = isTaken ? { after, maxLag: 2 * (node.log.last - after) } : undefined;
+  replica.catchUp = isInstalled ? { after, maxLag: 2 * (node.log.last - after) } : undefined;
 }
 
 /**
- * The index after which the log must be kept for replicas that take or have just taken a snapshot; Infinity if there
- * are none. More may be written during a snapshot than the log retains, and without those entries the replica would get
+ * The index after which the log must be kept for replicas that are installing a snapshot or just have; Infinity if
+ * none. More may be written during a snapshot than the log retains, and without those entries the replica would get
  * snapshot after snapshot. One that falls twice as far behind as it began will not catch up, so the log stays bounded.
  */
 export function neededAfter({ leading, log }: NodeState): number {

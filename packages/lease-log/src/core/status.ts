@@ -26,7 +26,7 @@ export function statusOf(node: NodeState, now: number): LogStatus {
     replicas: leading
       ? [...leading.replicas.values()].map((replica) => replicaStatus(node, leading, replica, now))
       : [],
-    staleMs: leading ? 0 : now - (following?.asOf ?? -Infinity),
+    staleMs: leading ? 0 : now - (following?.currentAt ?? -Infinity),
     blocked: blockedBy(node),
     abstention: isFollowing(node, now) ? undefined : node.abstention,
   };

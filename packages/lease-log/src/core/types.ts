@@ -98,7 +98,7 @@ export type Input =
   | { readonly type: "peer-down"; readonly id: string }
   /** That member's process runs, but long work blocks its event loop. */
   | { readonly type: "busy"; readonly id: string }
-  | { readonly type: "snapshot-sent"; readonly to: string; readonly session: number; readonly isTaken: boolean }
+  | { readonly type: "snapshot-sent"; readonly to: string; readonly session: number; readonly isInstalled: boolean }
   /** A primary has begun to send a snapshot. The batch sets `install` if the replica accepts it. */
   | { readonly type: "snapshot-offered"; readonly from: string; readonly epoch: number }
   /** State machine and log now both stand at `at`, durably; {0,0} if the installation failed and both were emptied. */
@@ -157,7 +157,7 @@ export interface EffectBatch {
   readonly record: InSyncSet | undefined;
   /** Send a snapshot. Answer with `snapshot-sent`. */
   readonly snapshots: readonly { readonly to: string; readonly session: number; readonly epoch: number }[];
-  /** Take the snapshot that is offered. Answer with `installed`. */
+  /** Install the snapshot that is offered. Answer with `installed`. */
   readonly install: boolean;
   readonly stepDown: { readonly reason: string; readonly to: string | undefined } | undefined;
   /** This node is no longer the primary, or refused the proposals: nothing that waits here will be acknowledged. */

@@ -23,23 +23,23 @@ interface PendingApply {
   /** Whether a long entry is among them. Only set if they have to wait for earlier ones. */
   readonly hasLong: boolean;
   /** Once they are applied, the state is current as of this time. */
-  readonly asOf: number;
+  readonly currentAt: number;
 }
 
 export class Applier {
-  readonly #core: Pick<Core, "isLeading" | "asOf">;
+  readonly #core: Pick<Core, "isLeading" | "currentAt">;
   readonly #storage: Pick<Storage, "cache" | "bytesAfter">;
   readonly #proposals: Pick<Proposals, "answer">;
   readonly #settings: Settings;
   readonly #wake: () => void;
   #queue: PendingApply[] = [];
-  #asOf = -Infinity;
+  #currentAt = -Infinity;
   #preparingIndex: number | undefined;
   #lastPreparedIndex = 0;
 
   /** `wake` must lead to a call of `advance`, unless the log has stopped. */
   constructor(
-    core: Pick<Core, "isLeading" | "asOf">,
+    core: Pick<Core, "isLeading" | "currentAt">,
     storage: Pick<Storage, "cache" | "bytesAfter">,
     proposals: Pick<Proposals, "answer">,
     settings: Settings,
@@ -63,7 +63,7 @@ export class Applier {
       if (applyTo !== undefined) this.#enqueue(applyTo, longEntries);
       if (this.#queue.length > 0) this.#applyQueued(longEntries);
     }
-    if (this.#queue.length === 0) this.#asOf = this.#core.asOf;
+    if (this.#queue.length === 0) this.#currentAt = this.#core.currentAt;
   }
 
   /** What differs from the core's status while the state is behind. */
@@ -71,7 +71,7 @@ export class Applier {
     const { stateMachine, clock } = this.#settings;
     return this.#queue.length === 0
       ? undefined
-      : { applied: stateMachine.applied(), staleMs: clock.now() - this.#asOf };
+      : { applied: stateMachine.applied(), staleMs: clock.now() - this.#currentAt };
   }
 
   /** While far behind, lowers an ack to the applied index. That is as safe as losing the ack. */
@@ -91,7 +91,7 @@ export class Applier {
     const last = this.#queue.at(-1);
     const queuedEntries = last ? this.#storage.cache.entries(last.to + 1, to) : [];
     const hasLong = queuedEntries.some(({ command }) => longEntries.isLong(command));
-    this.#queue.push({ to, since: this.#settings.clock.now(), hasLong, asOf: this.#core.asOf });
+    this.#queue.push({ to, since: this.#settings.clock.now(), hasLong, currentAt: this.#core.currentAt });
   }
 
   #applyQueued(longEntries: LongEntryPreparer): void {
@@ -101,7 +101,7 @@ export class Applier {
     const longEntry = entries.find(({ index, command }) => index > readyIndex && longEntries.isLong(command));
     this.#apply(longEntry ? entries.slice(0, entries.indexOf(longEntry)) : entries);
     const done = this.#queue.findLastIndex(({ to }) => to <= this.#applied);
-    this.#asOf = this.#queue.splice(0, done + 1).at(-1)?.asOf ?? this.#asOf;
+    this.#currentAt = this.#queue.splice(0, done + 1).at(-1)?.currentAt ?? this.#currentAt;
     if (!longEntry || this.#preparingIndex !== undefined) return;
     this.#preparingIndex = longEntry.index;
     const resume = (): void => {

@@ -74,7 +74,7 @@ export class Compaction {
   }
 
   /**
-   * Keeps every entry after the one applied last, until the returned function is called. A replica that takes a
+   * Keeps every entry after the one applied last, until the returned function is called. A replica that installs a
    * snapshot needs the log after it.
    */
   pin(): () => void {
@@ -88,7 +88,7 @@ export class Compaction {
    * Waits until no flush is under way, then runs `task`, and starts no flush before it ends: only one caller at a time
    * may use the state machine.
    */
-  async hold(task: () => Promise<void>): Promise<void> {
+  async withoutFlushes(task: () => Promise<void>): Promise<void> {
     this.#isPaused = true;
     try {
       await this.#running?.catch(() => {});

@@ -68,9 +68,9 @@ export class Feeder {
     this.#cancel?.();
     this.#cancel = undefined;
     this.#nextSendAt = this.#clock.now() + this.#batchMs;
-    const held = this.#pending;
+    const feeds = this.#pending;
     this.#pending = [];
-    for (const feed of held) this.#feedNow(feed);
+    for (const feed of feeds) this.#feedNow(feed);
   }
 
   #feedNow(feed: FeedRequest): void {

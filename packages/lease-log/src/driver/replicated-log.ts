@@ -53,7 +53,7 @@ export class LogDriver implements OpenReplicatedLog {
   #failure: LeaseLogError | undefined;
   #barriers: { readonly resolve: () => void; readonly reject: (error: LeaseLogError) => void }[] = [];
   #handover: Handover | undefined;
-  #isFlushScheduled = false;
+  #isSubmitScheduled = false;
   #started: Promise<void> | undefined;
   #stopped: Promise<void> | undefined;
 
@@ -72,14 +72,14 @@ export class LogDriver implements OpenReplicatedLog {
     this.#compaction = new Compaction(core, storage, settings, diskFull, (nothing) => this.propose(nothing));
     this.#snapshots = new SnapshotExchange(settings, storage, {
       pin: () => this.#compaction.pin(),
-      isWanted: (from, epoch) =>
+      prepareToInstall: (from, epoch) =>
         new Promise((resolve) =>
           submit({ type: "snapshot-offered", from, epoch }, { done: (batch) => resolve(batch.install) }),
         ),
-      hold: (install) => this.#compaction.hold(install),
+      withoutFlushes: (install) => this.#compaction.withoutFlushes(install),
       installed: (at) => submit({ type: "installed", at }),
     });
-    this.#endpoint = createTransport(settings, submit, (...stream) => this.#snapshots.take(...stream));
+    this.#endpoint = createTransport(settings, submit, (...stream) => this.#snapshots.receive(...stream));
     this.#appender = new Appender(core, storage, this.#proposals, {
       durable: submit,
       fail: (error) => this.#fail(error),
@@ -143,7 +143,8 @@ export class LogDriver implements OpenReplicatedLog {
   async #stop(): Promise<void> {
     if (this.#started && !this.#failure) await this.#leave();
     await this.#close();
-    if (this.#failure?.code === "closed") await this.#compaction.hold(() => this.#settings.stateMachine.flush());
+    if (this.#failure?.code === "closed")
+      await this.#compaction.withoutFlushes(() => this.#settings.stateMachine.flush());
   }
 
   async #close(): Promise<void> {
@@ -175,7 +176,7 @@ export class LogDriver implements OpenReplicatedLog {
 
   async propose(command: Uint8Array, { isGathered = false }: ProposeOptions = {}): Promise<unknown> {
     const results = this.proposeAll([command]);
-    if (isGathered) this.#flush();
+    if (isGathered) this.#submitStaged();
     return (await results)[0];
   }
 
@@ -184,7 +185,7 @@ export class LogDriver implements OpenReplicatedLog {
     if (refusal) return Promise.reject(refusal);
     try {
       const results = this.#proposals.stage(commands, this.#settings.clock.now());
-      this.#scheduleFlush();
+      this.#scheduleSubmit();
       return results;
     } catch (error) {
       return Promise.reject(error);
@@ -206,16 +207,16 @@ export class LogDriver implements OpenReplicatedLog {
   }
 
   /** Batches all proposals of one event loop turn into one append. */
-  #scheduleFlush(): void {
-    if (this.#isFlushScheduled || this.#core.isPaused) return;
-    this.#isFlushScheduled = true;
+  #scheduleSubmit(): void {
+    if (this.#isSubmitScheduled || this.#core.isPaused) return;
+    this.#isSubmitScheduled = true;
     setImmediate(() => {
-      this.#isFlushScheduled = false;
-      this.#flush();
+      this.#isSubmitScheduled = false;
+      this.#submitStaged();
     });
   }
 
-  #flush(): void {
+  #submitStaged(): void {
     if (this.#core.isPaused) return;
     const proposals = this.#proposals.takeStaged();
     const count = proposals.reduce((sum, { commands }) => sum + commands.length, 0);
@@ -252,7 +253,7 @@ export class LogDriver implements OpenReplicatedLog {
   }
 
   async #handOver(to: string, withinMs: number): Promise<void> {
-    this.#flush();
+    this.#submitStaged();
     const handover = new Handover(to, this.#roles, this.#settings.clock, withinMs);
     this.#stepper.submit({ type: "handover", to }, { done: (batch) => this.#onHandoverBegun(handover, batch) });
     await handover.result;
@@ -332,7 +333,7 @@ export class LogDriver implements OpenReplicatedLog {
     if (batch.stepDown) void this.#stepDown(batch.stepDown.reason, batch.stepDown.to);
     if (batch.handoverFailed !== undefined) {
       if (input.type !== "handover") this.#handover?.giveUp(batch.handoverFailed);
-      if (this.#proposals.hasStaged) this.#scheduleFlush();
+      if (this.#proposals.hasStaged) this.#scheduleSubmit();
     }
     for (const warning of batch.warnings) logger.warn({}, warning);
     this.#publishRole(input);
@@ -343,8 +344,8 @@ export class LogDriver implements OpenReplicatedLog {
   }
 
   async #sendSnapshot(to: string, session: number, epoch: number): Promise<void> {
-    const isTaken = await this.#snapshots.send(this.#endpoint, to, epoch);
-    this.#stepper.submit({ type: "snapshot-sent", to, session, isTaken });
+    const isInstalled = await this.#snapshots.send(this.#endpoint, to, epoch);
+    this.#stepper.submit({ type: "snapshot-sent", to, session, isInstalled });
   }
 
   #compact(): void {

@@ -1,4 +1,8 @@
-/** Sends and installs snapshots between members, on streams separate from the protocol's messages. */
+/**
+ * Sends the primary's snapshot to a replica and installs it there, on a stream separate from the protocol's messages.
+ * Installing overwrites the replica's data in place. So the replica first sets `isComplete: false` in its meta file,
+ * which keeps it from becoming primary, even after a crash, until it has caught up again.
+ */
 import type { WireEndpoint } from "@coracle/wire";
 import { LeaseLogError } from "../errors.ts";
 import type { Position } from "../types.ts";
@@ -13,18 +17,15 @@ interface SnapshotOffer {
   readonly sizeBytes: number;
 }
 
-const ORIGIN: Position = { epoch: 0, index: 0 };
+const EMPTY_LOG_POSITION: Position = { epoch: 0, index: 0 };
 
 export interface SnapshotHooks {
   /** Keeps the log after the current state, until the returned function is called. */
   pin(): () => void;
-  /**
-   * Asks the core whether a snapshot of this epoch is wanted. When this resolves with true, the disk has been marked
-   * incomplete.
-   */
-  isWanted(from: string, epoch: number): Promise<boolean>;
+  /** Asks the core whether to install the snapshot. Resolves with true once `isComplete: false` is durable. */
+  prepareToInstall(from: string, epoch: number): Promise<boolean>;
   /** Runs `install`, which replaces the state, while no flush is under way. */
-  hold(install: () => Promise<void>): Promise<void>;
+  withoutFlushes(install: () => Promise<void>): Promise<void>;
   installed(at: Position): void;
 }
 
@@ -35,7 +36,7 @@ export class SnapshotExchange {
   readonly #abort = new AbortController();
   #installing: Promise<void> = Promise.resolve();
   /** Why each replica last refused a snapshot, so that a repeated reason is warned of only once. */
-  readonly #problems = new Map<string, string>();
+  readonly #lastErrorByReplica = new Map<string, string>();
   #isTooLarge = false;
 
   constructor(settings: Settings, storage: Storage, hooks: SnapshotHooks) {
@@ -60,14 +61,14 @@ export class SnapshotExchange {
       );
       metrics.snapshotSent?.(to, at, counter.bytes, clock.now() - startedAt);
       logger.info({ to, at, sizeBytes: counter.bytes }, "sent a snapshot");
-      this.#problems.delete(to);
+      this.#lastErrorByReplica.delete(to);
       return true;
     } catch (error) {
-      const isRepeated = this.#problems.get(to) === String(error);
-      this.#problems.set(to, String(error));
+      const isRepeated = this.#lastErrorByReplica.get(to) === String(error);
+      this.#lastErrorByReplica.set(to, String(error));
       logger[isRepeated ? "debug" : "warn"](
         { to, error: String(error) },
-        "a snapshot was not taken; it is offered again",
+        "the replica did not install the snapshot; it will be sent again",
       );
       return false;
     } finally {
@@ -76,13 +77,13 @@ export class SnapshotExchange {
   }
 
   /** Receives and installs a peer's snapshot. Throws if it is not wanted or fails, and the peer is told. */
-  async take(from: string, header: Buffer, chunks: AsyncIterable<Buffer>): Promise<void> {
+  async receive(from: string, header: Buffer, chunks: AsyncIterable<Buffer>): Promise<void> {
     const offer = readOffer(header);
     this.#checkRoom(offer);
-    if (this.#abort.signal.aborted || !(await this.#hooks.isWanted(from, offer.epoch))) {
+    if (this.#abort.signal.aborted || !(await this.#hooks.prepareToInstall(from, offer.epoch))) {
       throw new LeaseLogError("failed", "not wanted now");
     }
-    const installing = this.#hooks.hold(() => this.#install(from, offer, chunks));
+    const installing = this.#hooks.withoutFlushes(() => this.#install(from, offer, chunks));
     this.#installing = installing.catch(() => {});
     await installing;
   }
@@ -103,16 +104,15 @@ export class SnapshotExchange {
   }
 
   /**
-   * Replaces state and log. The log is emptied first, to make room. The disk was marked incomplete before, so a crash
-   * at any point leaves a replica that copies again, never a partial state that counts as complete. If this fails, the
-   * log begins at whatever the state is.
+   * Replaces state and log. The log is emptied first, to make room. If the restore fails, the log restarts at the
+   * state machine's applied position.
    */
   async #install(from: string, { at }: SnapshotOffer, chunks: AsyncIterable<Buffer>): Promise<void> {
     const { stateMachine, clock, logger, metrics } = this.#settings;
     const startedAt = clock.now();
     const counter = { bytes: 0 };
     try {
-      await this.#storage.reset(ORIGIN);
+      await this.#storage.reset(EMPTY_LOG_POSITION);
       await stateMachine.restore(at, countingBytes(chunks, counter));
     } finally {
       const applied = stateMachine.applied();
@@ -120,7 +120,7 @@ export class SnapshotExchange {
       this.#hooks.installed(applied);
     }
     metrics.snapshotInstalled?.(from, at, counter.bytes, clock.now() - startedAt);
-    logger.info({ from, at, sizeBytes: counter.bytes }, "took a snapshot");
+    logger.info({ from, at, sizeBytes: counter.bytes }, "installed a snapshot");
   }
 
   /**

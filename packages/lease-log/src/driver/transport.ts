@@ -8,9 +8,9 @@ import type { Settings } from "./settings.ts";
 import type { InputPayload } from "./stepper.ts";
 
 type Submit = (input: Input, payload?: InputPayload) => void;
-type TakeStream = (from: string, header: Buffer, chunks: AsyncIterable<Buffer>) => Promise<void>;
+type StreamHandler = (from: string, header: Buffer, chunks: AsyncIterable<Buffer>) => Promise<void>;
 
-export function createTransport(settings: Settings, submit: Submit, stream: TakeStream): WireEndpoint {
+export function createTransport(settings: Settings, submit: Submit, stream: StreamHandler): WireEndpoint {
   const { id, cluster, listen, host, port, tls, proof, random, limits, timing, logger } = settings;
   return createEndpoint({
     protocol: "lease-log/1",

@@ -391,23 +391,23 @@ export class SimNode {
   #snapshot(to: string, session: number, epoch: number): void {
     const state: State = { at: this.#applied, values: new Map(this.#values) };
     let isOver = false;
-    const finish = (isTaken: boolean) => {
+    const finish = (isInstalled: boolean) => {
       if (isOver) return;
       isOver = true;
-      this.#awake(() => this.submit({ type: "snapshot-sent", to, session, isTaken }));
+      this.#awake(() => this.submit({ type: "snapshot-sent", to, session, isInstalled }));
     };
     this.clock.after(1500, () => finish(false));
     this.#world.network.send(this.id, to, () => {
       this.#world
         .node(to)
-        ?.takeSnapshot(this.id, epoch, state, (isTaken) =>
-          this.#world.network.send(to, this.id, () => finish(isTaken)),
+        ?.receiveSnapshot(this.id, epoch, state, (isInstalled) =>
+          this.#world.network.send(to, this.id, () => finish(isInstalled)),
         );
     });
   }
 
   /** The node may crash after each step: the mark, the state and the log. */
-  takeSnapshot(from: string, epoch: number, state: State, done: (isTaken: boolean) => void): void {
+  receiveSnapshot(from: string, epoch: number, state: State, done: (isInstalled: boolean) => void): void {
     this.#awake(() =>
       this.submit({ type: "snapshot-offered", from, epoch }, [], (batch) => {
         if (!batch.install) return done(false);

@@ -186,8 +186,8 @@ const INPUTS: Handlers<Input, []> = {
     if (term > step.node.term) becomeFollower(step, term, from);
     onSnapshot(step, from, meta);
   },
-  "snapshot-sent": (step, { to, index, isTaken }) =>
-    ifLeading(step, (leading) => onSnapshotSent(step, leading, to, index, isTaken)),
+  "snapshot-sent": (step, { to, index, isInstalled }) =>
+    ifLeading(step, (leading) => onSnapshotSent(step, leading, to, index, isInstalled)),
   compact: (step, { index }) => compact(step.node, index),
 };
 

@@ -55,12 +55,18 @@ function beginSnapshot(step: Step, id: string, peer: Progress): void {
   step.out.snapshots.push(id);
 }
 
-export function onSnapshotSent(step: Step, leading: LeaderState, id: string, index: number, isTaken: boolean): void {
+export function onSnapshotSent(
+  step: Step,
+  leading: LeaderState,
+  id: string,
+  index: number,
+  isInstalled: boolean,
+): void {
   const peer = leading.peers.get(id);
   if (peer?.state !== "snapshot") return;
-  peer.probe(Math.max(peer.match, isTaken ? index : 0) + 1);
+  peer.probe(Math.max(peer.match, isInstalled ? index : 0) + 1);
   // After a failure, don't retry at once but after the next answered heartbeat.
-  if (isTaken) replicate(step, leading, id, peer, true);
+  if (isInstalled) replicate(step, leading, id, peer, true);
   else peer.isWaiting = true;
 }
 

@@ -121,7 +121,7 @@ export type Input =
    */
   | { readonly type: "snapshot"; readonly from: string; readonly term: number; readonly meta: SnapshotMeta }
   /** How the sending of a snapshot ended. */
-  | { readonly type: "snapshot-sent"; readonly to: string; readonly index: number; readonly isTaken: boolean }
+  | { readonly type: "snapshot-sent"; readonly to: string; readonly index: number; readonly isInstalled: boolean }
   /** The state up to `index` is durable in a snapshot, so entries up to there may be dropped (`compaction.ts`). */
   | { readonly type: "compact"; readonly index: number };
 

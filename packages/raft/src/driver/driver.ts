@@ -70,7 +70,7 @@ export class RaftDriver implements OpenRaft {
     this.#peers = new Peers(settings.id, this.#endpoint);
     this.#applier = new Applier(core, settings.stateMachine, settings.stateMachine.applied(), {
       applied: (entries, results) => this.#applied(entries, results),
-      restored: (meta) => this.#proposals.skipped(meta.term),
+      restored: (meta) => this.#proposals.giveUpThrough(meta.term),
       fail: (error) =>
         this.#fail(new RaftError("failed", `the state machine failed: ${String(error)}`, { cause: error })),
     });
@@ -253,7 +253,7 @@ export class RaftDriver implements OpenRaft {
       handlers: {
         message: (from, payload) => this.#submit({ type: "message", from, message: decodeMessage(payload) }),
         request: (from, method, payload, signal) => handleRequest(this.#requestHandlers, from, method, payload, signal),
-        stream: (from, header, chunks) => this.#exchange.take(from, header, chunks),
+        stream: (from, header, chunks) => this.#exchange.receive(from, header, chunks),
         up: (peer) => {
           this.#submit({ type: "peer-up", id: peer });
           this.#forwarder.schedule();
@@ -272,11 +272,11 @@ export class RaftDriver implements OpenRaft {
   }
 
   readonly #requestHandlers = {
-    propose: (payload: Buffer) => this.#forwarder.take(payload),
+    propose: (payload: Buffer) => this.#forwarder.acceptForwarded(payload),
     readIndex: () => this.#calls.readIndexAsLeader(),
     change: (change: MemberChange) => this.#calls.changeAsLeader(change),
     transfer: (to: string | undefined) => this.#calls.transferAsLeader(to),
-    snapshotOffer: (payload: Buffer) => this.#exchange.offered(payload),
+    snapshotOffer: (payload: Buffer) => this.#exchange.answerOffer(payload),
     system: (from: string, method: string, payload: Buffer, signal: AbortSignal) =>
       this.#settings.onRequest(from, method, payload, signal),
   };
@@ -316,7 +316,7 @@ export class RaftDriver implements OpenRaft {
     for (const to of batch.snapshots) void this.#sendSnapshot(to);
     if (install) this.#restore(install);
     if (applyTo !== undefined) this.#applier.advance(applyTo);
-    if (reads.length > 0 || lostReads.length > 0) this.#calls.read(reads, lostReads);
+    if (reads.length > 0 || lostReads.length > 0) this.#calls.settleReads(reads, lostReads);
     if (transferFailed !== undefined) this.#calls.transferFailed(transferFailed);
     if (batch.stalled) warnOfStall(this.#settings, batch.stalled, this.status());
     if (batch.isChanged) this.#changed();
@@ -339,7 +339,7 @@ export class RaftDriver implements OpenRaft {
 
   async #sendSnapshot(to: string): Promise<void> {
     const index = await this.#exchange.send(this.#endpoint, to);
-    this.#submit({ type: "snapshot-sent", to, index: index ?? 0, isTaken: index !== undefined });
+    this.#submit({ type: "snapshot-sent", to, index: index ?? 0, isInstalled: index !== undefined });
   }
 
   #received(from: string, term: number, meta: SnapshotMeta, path: string): Promise<void> {

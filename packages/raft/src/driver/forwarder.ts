@@ -92,10 +92,10 @@ export class Forwarder {
   }
 
   /**
-   * Takes a follower's proposals, if this member leads in the term that the follower names. Rejects if they were
-   * certainly not taken.
+   * Accepts a follower's proposals, if this member leads in the term that the follower names. Rejects if they were
+   * certainly not accepted.
    */
-  async take(payload: Uint8Array): Promise<Uint8Array> {
+  async acceptForwarded(payload: Uint8Array): Promise<Uint8Array> {
     const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
     const term = bytes.readUIntBE(0, TERM_BYTES);
     const commands = decodeEntries(bytes, TERM_BYTES, 1).flatMap(({ command }) => command ?? []);

@@ -58,7 +58,7 @@ export class LeaderCalls {
   }
 
   /** Resolves the reads that the core has confirmed, and rejects those lost with the leadership. */
-  read(reads: Batch["reads"], lost: readonly number[]): void {
+  settleReads(reads: Batch["reads"], lost: readonly number[]): void {
     for (const { id, index } of reads) this.#reads.get(id)?.resolve(index);
     for (const id of lost) this.#reads.get(id)?.reject(new RaftError("no-leader", "leadership was lost"));
   }

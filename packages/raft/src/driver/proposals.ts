@@ -153,7 +153,7 @@ export class Proposals {
   }
 
   /** Gives up proposals when a newer snapshot replaces the state: nobody can tell whether it contains them. */
-  skipped(term: number): void {
+  giveUpThrough(term: number): void {
     for (const proposal of [...this.#pending.values()])
       if (proposal.term !== undefined && proposal.term <= term)
         this.giveUp(proposal.number, "this member skipped ahead by a snapshot");

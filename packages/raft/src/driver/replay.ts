@@ -17,7 +17,7 @@ export class LogReplay {
   #entries: LogEntry[] = [];
 
   /** Throws RangeError if entries before these are missing. */
-  take({ hardState, entries, base }: LogRecord): void {
+  add({ hardState, entries, base }: LogRecord): void {
     if (hardState) this.#hardState = { term: hardState.term, vote: hardState.vote };
     if (base) {
       this.#base = base;
@@ -45,13 +45,13 @@ export class LogReplay {
     const first = this.#entries[0]?.index ?? (this.#base?.index ?? index) + 1;
     if (first > index + 1)
       throw new RaftError("corrupt", `the log begins at ${first}, the snapshot ends at ${index}. ${CORRUPT_ADVICE}`);
-    const found = this.#termAt(index, first);
+    const termInLog = this.#termAt(index, first);
     // If the beginning of the log was dropped, the term right before it is unknown. That is fine: it was dropped
     // because the snapshot covers it.
-    const isContiguous = found === term || (found === undefined && index === first - 1);
+    const isContiguous = termInLog === term || (termInLog === undefined && index === first - 1);
     const entries = isContiguous ? this.#entries.slice(index + 1 - first) : [];
     const isCut = !isContiguous && (this.#entries.length > 0 || this.#base !== undefined);
-    // The member entered the snapshot's term before it took the snapshot. It did not vote in that term, or the vote
+    // The member entered the snapshot's term before installing it. It did not vote in that term, or the vote
     // would be recorded here.
     const hardState = this.#hardState.term < term ? { term, vote: undefined } : this.#hardState;
     return { hardState, base: snapshot, entries, applied: index, isCut };

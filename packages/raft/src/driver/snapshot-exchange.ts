@@ -45,7 +45,7 @@ export class SnapshotExchange {
   }
 
   /**
-   * Sends the newest snapshot. Resolves with the index that the follower now has; undefined if it did not take it.
+   * Sends the newest snapshot. Resolves with the index that the follower now has; undefined if it did not install it.
    * Never rejects.
    */
   async send(endpoint: WireEndpoint, to: string): Promise<number | undefined> {
@@ -70,7 +70,7 @@ export class SnapshotExchange {
   }
 
   /** Answers an offer with the number of bytes that are already here. */
-  async offered(payload: Uint8Array): Promise<Buffer> {
+  async answerOffer(payload: Uint8Array): Promise<Buffer> {
     const { name, sizeBytes } = this.#readOffer(payload);
     const part = await this.#store.incoming(name, sizeBytes);
     const answer = Buffer.alloc(6);
@@ -79,9 +79,9 @@ export class SnapshotExchange {
   }
 
   /** Receives the rest of the offered snapshot. */
-  async take(from: string, header: Buffer, chunks: AsyncIterable<Buffer>): Promise<void> {
+  async receive(from: string, header: Buffer, chunks: AsyncIterable<Buffer>): Promise<void> {
     const offer = this.#readOffer(header);
-    const receiving = this.#receive(from, offer, chunks);
+    const receiving = this.#storeAndInstall(from, offer, chunks);
     this.#receiving = receiving.catch(() => {});
     try {
       await receiving;
@@ -90,7 +90,11 @@ export class SnapshotExchange {
     }
   }
 
-  async #receive(from: string, { term, name, sizeBytes }: SnapshotOffer, chunks: AsyncIterable<Buffer>): Promise<void> {
+  async #storeAndInstall(
+    from: string,
+    { term, name, sizeBytes }: SnapshotOffer,
+    chunks: AsyncIterable<Buffer>,
+  ): Promise<void> {
     const startedAt = this.#hooks.now();
     const part = await this.#store.incoming(name, sizeBytes);
     const received = await this.#store.receive(part.path, chunks);

@@ -63,7 +63,7 @@ export class Storage {
   #replay(replay: LogReplay, record: number, bytes: Uint8Array): void {
     try {
       const read = decodeRecord(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
-      replay.take(read);
+      replay.add(read);
       const first = read.entries?.[0]?.index;
       if (first !== undefined) this.#recordPosition(first, record);
     } catch (cause) {

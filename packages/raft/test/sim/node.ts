@@ -310,7 +310,7 @@ export class SimNode {
     this.values.clear();
     for (const [key, value] of state.values) this.values.set(key, value);
     this.#appliedTo(state.meta.index);
-    this.#proposals.skipped(state.meta.term);
+    this.#proposals.giveUpThrough(state.meta.term);
   }
 
   #apply(to: number): void {
@@ -382,10 +382,10 @@ export class SimNode {
     const { term } = this.core;
     const { scheduler, network } = this.#world;
     let isOver = false;
-    const finish = (isTaken: boolean) => {
+    const finish = (isInstalled: boolean) => {
       if (isOver) return;
       isOver = true;
-      this.#awake(() => this.submit({ type: "snapshot-sent", to, index: state.meta.index, isTaken }));
+      this.#awake(() => this.submit({ type: "snapshot-sent", to, index: state.meta.index, isInstalled }));
     };
     scheduler.after(2000, () => finish(false));
     scheduler.after(this.#world.transferMs(), () =>
@@ -477,7 +477,7 @@ function once(task: () => void): () => void {
 
 function recover(disk: MemberDisk, snapshot: SnapshotMeta) {
   const replay = new LogReplay();
-  for (const record of disk.log.slice(disk.log.firstIndex, disk.log.lastIndex)) replay.take(record);
+  for (const record of disk.log.slice(disk.log.firstIndex, disk.log.lastIndex)) replay.add(record);
   const { isCut, ...restored } = replay.result(snapshot);
   if (isCut) {
     disk.log.append([{ base: restored.base }, { hardState: restored.hardState }]);

@@ -8,7 +8,7 @@
  * bucket follows right after them. All numbers are little-endian.
  */
 
-/** A page header has the page's number, its kind, its element count, and its overflow page count (`more`). */
+/** A page header has the page's number, its kind, its element count, and its overflow page count. */
 export const HEADER_BYTES = 16;
 /**
  * Header of an element. In a branch: where the key is, and the child's page. In a leaf: the kind, and where key and
@@ -40,7 +40,7 @@ const MAX_PAGE_BYTES = 16 * 1024 * 1024;
 
 export function encodeMeta(number: 0 | 1, meta: Meta): Buffer {
   const page = Buffer.alloc(meta.pageBytes);
-  writeHeader(page, { number, kind: kinds.meta, count: 0, more: 0 });
+  writeHeader(page, { number, kind: kinds.meta, count: 0, overflow: 0 });
   const body = page.subarray(HEADER_BYTES, META_BYTES);
   body.writeUInt32LE(MAGIC, 0);
   body.writeUInt32LE(VERSION, 4);
@@ -74,21 +74,21 @@ export interface Header {
   readonly number: number;
   readonly kind: number;
   readonly count: number;
-  readonly more: number;
+  readonly overflow: number;
 }
 
-export function writeHeader(page: Buffer, { number, kind, count, more }: Header): void {
+export function writeHeader(page: Buffer, { number, kind, count, overflow }: Header): void {
   writeNumber(page, number, 0);
   page.writeUInt16LE(kind, 8);
   page.writeUInt16LE(count, 10);
-  page.writeUInt32LE(more, 12);
+  page.writeUInt32LE(overflow, 12);
 }
 
 export const readHeader = (page: Buffer): Header => ({
   number: readNumber(page, 0),
   kind: page.readUInt16LE(8),
   count: page.readUInt16LE(10),
-  more: page.readUInt32LE(12),
+  overflow: page.readUInt32LE(12),
 });
 
 const TWO_POW_32 = 2 ** 32;

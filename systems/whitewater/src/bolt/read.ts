@@ -129,21 +129,21 @@ function pageAt({ read, pageBytes, pages }: File, number: number): Page {
   if (number < 2 || number >= pages) throw outside();
   const first = read(number * pageBytes, pageBytes);
   if (first.length < pageBytes) throw outside();
-  const { number: own, more } = readHeader(first);
+  const { number: own, overflow } = readHeader(first);
   if (own !== number) throw damaged(`page ${number} says that it is page ${own}`);
-  if (more === 0) return parse(first);
-  const length = (more + 1) * pageBytes;
-  if (number + more >= pages || length > MAX_PAGE_BYTES) throw damaged(`page ${number} is too long`);
+  if (overflow === 0) return parse(first);
+  const length = (overflow + 1) * pageBytes;
+  if (number + overflow >= pages || length > MAX_PAGE_BYTES) throw damaged(`page ${number} is too long`);
   const bytes = read(number * pageBytes, length);
   if (bytes.length < length) throw outside();
   return parse(bytes);
 }
 
 function parse(bytes: Buffer): Page {
-  const { kind, count, more } = readHeader(bytes);
+  const { kind, count, overflow } = readHeader(bytes);
   if (kind !== kinds.leaf && kind !== kinds.branch) throw damaged("a page is neither leaf nor branch");
   if (HEADER_BYTES + count * ELEMENT_BYTES > bytes.length) throw damaged("a page has more elements than fit in it");
-  return { kind, count, bytes, pages: more + 1 };
+  return { kind, count, bytes, pages: overflow + 1 };
 }
 
 const childOf = ({ bytes }: Page, at: number): number => readNumber(bytes, HEADER_BYTES + at * ELEMENT_BYTES + 8);

@@ -63,7 +63,7 @@ export function* boltFile(items: () => Iterable<BucketItem>): Generator<Buffer, 
   yield encodeMeta(0, { ...meta, transaction: 2 });
   yield encodeMeta(1, { ...meta, transaction: 1 });
   const freelist = Buffer.alloc(PAGE_BYTES);
-  writeHeader(freelist, { number: FREELIST_PAGE, kind: kinds.freelist, count: 0, more: 0 });
+  writeHeader(freelist, { number: FREELIST_PAGE, kind: kinds.freelist, count: 0, overflow: 0 });
   yield freelist;
   for (const page of layOut(items())) yield encode(page, page.pages * PAGE_BYTES);
 }
@@ -97,43 +97,43 @@ function* layOut(items: Iterable<BucketItem>): Generator<Page, void, void> {
     if (full === undefined) return;
     const page = allocate(full, level);
     yield page;
-    yield* add(levels, level + 1, parentOf(page));
+    yield* add(levels, level + 1, branchElementFor(page));
   }
 
-  function* fill(content: Iterable<BucketItem>): Generator<Page, PageFiller[], void> {
+  function* addItems(content: Iterable<BucketItem>): Generator<Page, PageFiller[], void> {
     const levels = [new PageFiller()];
-    for (const item of content) yield* add(levels, 0, "items" in item ? yield* nested(item) : item);
+    for (const item of content) yield* add(levels, 0, "items" in item ? yield* layOutNestedBucket(item) : item);
     return levels;
   }
 
   /** Yields the remaining pages of a bucket, and returns the page where the bucket begins. */
-  function* close(levels: PageFiller[]): Generator<Page, number, void> {
+  function* finishBucket(levels: PageFiller[]): Generator<Page, number, void> {
     for (let level = 0; ; level++) {
-      const rest = levels[level]!.rest();
-      for (const elements of rest) {
+      const remainingPages = levels[level]!.remainingPages();
+      for (const elements of remainingPages) {
         const page = allocate(elements, level);
         yield page;
-        if (rest.length === 1 && levels.length === level + 1) return page.number;
-        yield* add(levels, level + 1, parentOf(page));
+        if (remainingPages.length === 1 && levels.length === level + 1) return page.number;
+        yield* add(levels, level + 1, branchElementFor(page));
       }
     }
   }
 
-  function* nested({ key, items: content }: NestedBucket): Generator<Page, Element, void> {
-    const levels = yield* fill(content());
-    const [elements = [], ...others] = levels[0]!.rest();
+  function* layOutNestedBucket({ key, items: content }: NestedBucket): Generator<Page, Element, void> {
+    const levels = yield* addItems(content());
+    const [elements = [], ...others] = levels[0]!.remainingPages();
     const isOnePage = levels.length === 1 && others.length === 0;
     if (isOnePage && sizeOf(elements) <= MAX_INLINE_BYTES && !elements.some(({ isBucket }) => isBucket === true))
       return inline(key, elements);
     const value = Buffer.alloc(BUCKET_BYTES);
-    writeNumber(value, yield* close(levels), 0);
+    writeNumber(value, yield* finishBucket(levels), 0);
     return { ...pair(key, value), isBucket: true };
   }
 
-  yield* close(yield* fill(items));
+  yield* finishBucket(yield* addItems(items));
 }
 
-const parentOf = ({ number, elements }: Page): Element => ({
+const branchElementFor = ({ number, elements }: Page): Element => ({
   ...pair(elements[0]!.key, new Uint8Array()),
   page: number,
 });
@@ -172,7 +172,7 @@ class PageFiller {
   }
 
   /** Returns what is left at the end: the elements of one page, or of two pages with equal numbers. */
-  rest(): Element[][] {
+  remainingPages(): Element[][] {
     const elements = this.#elements;
     const full = this.#fullPageLength;
     const half = elements.length >>> 1;
@@ -188,7 +188,7 @@ function isFilled(bytes: number, size: number): boolean {
 
 function encode({ number, pages, kind, elements }: Page, length: number): Buffer {
   const page = Buffer.alloc(length);
-  writeHeader(page, { number, kind, count: elements.length, more: pages - 1 });
+  writeHeader(page, { number, kind, count: elements.length, overflow: pages - 1 });
   let end = HEADER_BYTES + elements.length * ELEMENT_BYTES;
   for (const [at, element] of elements.entries()) {
     const start = HEADER_BYTES + at * ELEMENT_BYTES;

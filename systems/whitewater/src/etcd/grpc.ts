@@ -204,7 +204,7 @@ class UnaryCall implements CallHandler, CallContext {
 
   #sendLong(answer: LargeResponse, refuse: (error: unknown) => void): void {
     try {
-      this.#call.reserve(answer.keptBytes);
+      this.#call.reserve(answer.chargedBytes);
     } catch (error) {
       refuse(error);
       return;

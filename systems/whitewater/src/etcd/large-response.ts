@@ -13,7 +13,7 @@ export class LargeResponse {
   /** Keeps the store from freeing the revisions that the response's lists refer to. */
   readonly pinRevisions: Kv["pinRevisions"];
   /** Memory that it takes besides those revisions. */
-  readonly keptBytes: number;
+  readonly chargedBytes: number;
 
   private constructor(
     type: Message<unknown>,
@@ -24,7 +24,7 @@ export class LargeResponse {
     this.type = type;
     this.messages = messages;
     this.pinRevisions = pinRevisions;
-    this.keptBytes = MAX_SMALL_BYTES + rows * ROW_BYTES;
+    this.chargedBytes = MAX_SMALL_BYTES + rows * ROW_BYTES;
   }
 
   /** `rows` is the number of items in its lists. */

@@ -41,8 +41,8 @@ export class ProtocolDetector implements LimitedConnection {
     return this.#connection?.isIdle ?? true;
   }
 
-  get keptBytes(): number {
-    return this.#connection?.keptBytes ?? 0;
+  get chargedBytes(): number {
+    return this.#connection?.chargedBytes ?? 0;
   }
 
   get transferredBytes(): number {

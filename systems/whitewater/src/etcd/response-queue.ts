@@ -12,7 +12,7 @@ export interface ResponseSink {
   /** Returns false if nothing more should be written until `ResponseQueue.drained`. */
   write(bytes: Buffer): boolean;
   /** Charges queued bytes to the client's memory budget, or releases them if negative. */
-  keep(bytes: number): void;
+  charge(bytes: number): void;
   /** Called when all is written, after an `add` that returned false. */
   drained(): void;
   /** Must end the call at once. A message may be half written. */
@@ -51,8 +51,8 @@ export class ResponseQueue {
   /** Like `add`, for bytes that exist already. */
   addBytes(parts: readonly Buffer[]): boolean {
     const bytes = parts.reduce((sum, { length }) => sum + length, 0);
-    this.#sink.keep(bytes);
-    return this.#push({ pieces: parts.values(), release: () => this.#sink.keep(-bytes) });
+    this.#sink.charge(bytes);
+    return this.#push({ pieces: parts.values(), release: () => this.#sink.charge(-bytes) });
   }
 
   /** Calls `action` when everything before it is written. */

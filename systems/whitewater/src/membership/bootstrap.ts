@@ -27,17 +27,17 @@ export interface BootstrapOptions {
   readonly locations: PodLocations;
   readonly size: number;
   /** Names of the pods that form the first cluster. */
-  readonly first: readonly string[];
+  readonly founderNames: readonly string[];
   /** Names of the other pods that must answer before a first cluster is formed. */
   readonly others: () => readonly string[];
   /** Rejects if nobody answers at this address in time. */
-  readonly ask: (address: string, question: BootstrapRequest, signal: AbortSignal) => Promise<PodReport>;
+  readonly ask: (address: string, request: BootstrapRequest, signal: AbortSignal) => Promise<PodReport>;
   readonly clusterIdOf: (seats: readonly MemberIdentity[]) => string;
   /** Wipes the log and the data, after the cluster has removed this member. */
-  readonly empty: () => Promise<void>;
+  readonly wipeData: () => Promise<void>;
   readonly logger: Logger;
   /** Called with the reason why this pod has to wait, for the readiness probe. */
-  readonly waits: (reason: string) => void;
+  readonly onWaiting: (reason: string) => void;
 }
 
 /**
@@ -51,15 +51,15 @@ export async function bootstrap(options: BootstrapOptions, signal: AbortSignal):
   let lastReason = "";
   for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(pauseMs * 1.5, MAX_PAUSE_MS)) {
     const record = memberRecord.record;
-    const reports = await round(options, action, signal);
+    const reports = await pollPods(options, action, signal);
     if (memberRecord.record.cluster) return memberRecord.record.cluster;
-    const { size, first, clusterIdOf } = options;
+    const { size, founderNames, clusterIdOf } = options;
     const view = {
       self: memberRecord.identity,
       record: memberRecord.record,
       asked: { ask: action, record },
       size,
-      first,
+      founderNames,
       clusterIdOf,
     };
     const step = nextStep({ ...view, others: options.others(), reports });
@@ -70,7 +70,7 @@ export async function bootstrap(options: BootstrapOptions, signal: AbortSignal):
     const reason = reasonOf(step.kind === "wait" ? step.reason : step.kind === "ask" ? step.ask.kind : step.kind);
     if (reason !== lastReason) options.logger.info("no seat yet", { step: reason });
     lastReason = reason;
-    options.waits(reason);
+    options.onWaiting(reason);
     // Don't pause between the steps of forming a cluster, because the other pods wait for them.
     if (step.kind === "wait" || (isRepeated && action.kind === "join")) await delay(pauseMs, undefined, { signal });
   }
@@ -94,7 +94,7 @@ async function checkRejoin(options: BootstrapOptions, signal: AbortSignal): Prom
   logger.warn("the cluster has removed this member; its disk is emptied, and joins as a new one", {
     ...memberRecord.identity,
   });
-  await options.empty();
+  await options.wipeData();
   await memberRecord.renew();
 }
 
@@ -106,11 +106,11 @@ export async function isRemoved(options: BootstrapOptions, signal: AbortSignal):
   const { memberRecord } = options;
   const { cluster } = memberRecord.record;
   if (!cluster) return false;
-  const reports = await round(options, { kind: "standing" }, signal);
+  const reports = await pollPods(options, { kind: "standing" }, signal);
   reports.delete(memberRecord.identity.name);
-  const judgement = decideRejoin(cluster, [...reports.values()]);
-  if (judgement.kind === "refuse") throw new WhitewaterError("wrong-cluster", judgement.reason);
-  return judgement.kind === "rejoin";
+  const decision = decideRejoin(cluster, [...reports.values()]);
+  if (decision.kind === "refuse") throw new WhitewaterError("wrong-cluster", decision.reason);
+  return decision.kind === "rejoin";
 }
 
 /**
@@ -123,30 +123,30 @@ async function waitForContacts({ locations }: BootstrapOptions, signal: AbortSig
 }
 
 /** Sends one request to all known pods in parallel, including this one. Returns the replies by pod name. */
-async function round(
+async function pollPods(
   options: BootstrapOptions,
   action: BootstrapAction,
   signal: AbortSignal,
 ): Promise<Map<string, PodReport>> {
-  const { memberRecord, locations, first } = options;
+  const { memberRecord, locations, founderNames } = options;
   const reports = new Map<string, PodReport>();
-  const names = new Map(first.flatMap((name) => locations.addressesOf(name).map((address) => [address, name])));
+  const names = new Map(founderNames.flatMap((name) => locations.addressesOf(name).map((address) => [address, name])));
   const askOne = async (address: string): Promise<void> => {
     // Only the reply proves which pod is at an address. So Paxos requests go only to addresses known to be a founding
     // pod's.
     const { at } = locations.self;
-    const question = {
+    const request = {
       from: memberRecord.identity,
       ...(at && { at }),
-      ask: actionFor(names.get(address) ?? "", action, first),
+      ask: actionFor(names.get(address) ?? "", action, founderNames),
     };
-    const report = await options.ask(address, question, signal).catch(() => undefined);
+    const report = await options.ask(address, request, signal).catch(() => undefined);
     if (!report) return;
     reports.set(report.self.name, report);
     locations.noteDirect({ ...report.self, ...(report.at && { at: report.at }) });
     for (const location of report.known) locations.noteIndirect(location);
   };
-  await memberRecord.ask(actionFor(memberRecord.identity.name, action, first));
+  await memberRecord.ask(actionFor(memberRecord.identity.name, action, founderNames));
   await Promise.all(locations.contacts().map(askOne));
   reports.set(memberRecord.identity.name, await memberRecord.report(memberRecord.identity.id));
   return reports;

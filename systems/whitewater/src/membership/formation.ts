@@ -22,7 +22,7 @@ export interface FormationView {
   readonly asked: { readonly ask: BootstrapAction; readonly record: DiskRecord };
   readonly size: number;
   /** The pods that form the first cluster, lowest ordinal first. */
-  readonly first: readonly string[];
+  readonly founderNames: readonly string[];
   /** Other pods that discovery finds. */
   readonly others: readonly string[];
   /** Reports of this round by pod name, including this pod's own. */
@@ -51,7 +51,7 @@ export function nextStep(view: FormationView): Step {
     return wait(
       `${mismatched} is of another StatefulSet with the same labels; give this one labels and a Service of its own`,
     );
-  if (!cluster) return formFirst(view);
+  if (!cluster) return formFirstCluster(view);
   const other = clusters.find(({ clusterId }) => clusterId !== cluster.clusterId);
   if (other)
     return wait(
@@ -90,26 +90,26 @@ function mayStillForm({ record: { accepted }, reports }: FormationView, { cluste
   return proposer?.cluster?.clusterId !== clusterId;
 }
 
-function formFirst(view: FormationView): Step {
-  const { first, others, reports, self, size } = view;
-  const missing = [...first, ...others].filter((name) => !reports.has(name));
+function formFirstCluster(view: FormationView): Step {
+  const { founderNames, others, reports, self, size } = view;
+  const missing = [...founderNames, ...others].filter((name) => !reports.has(name));
   if (missing.length > 0) return wait(`no cluster yet: waits for an answer of ${missing.join(", ")}`);
-  const founders = first.map((name) => reports.get(name) as PodReport);
+  const founders = founderNames.map((name) => reports.get(name) as PodReport);
   const mismatched = founders.find((report) => report.size !== size);
   if (mismatched)
     return wait(`${mismatched.self.name} forms the first cluster out of ${mismatched.size} pods, this one of ${size}`);
-  if (first[0] !== self.name) return wait(`no cluster yet: waits for ${first[0]} to propose it`);
+  if (founderNames[0] !== self.name) return wait(`no cluster yet: waits for ${founderNames[0]} to propose it`);
   return propose(view, founders);
 }
 
 /** Asks for promises, then for acceptance, then to form the cluster. Each step needs all answers to the one before. */
 function propose({ asked: { ask: action }, self, clusterIdOf }: FormationView, founders: readonly PodReport[]): Step {
-  if (action.kind === "accept" && founders.every(({ accepted }) => accepted && isSame(accepted, action.vote)))
+  if (action.kind === "accept" && founders.every(({ accepted }) => accepted && hasSameBallot(accepted, action.vote)))
     return { kind: "ask", ask: { kind: "form", vote: action.vote } };
   if (action.kind === "prepare" && founders.every(({ promised }) => compareBallots(promised, action.ballot) === 0))
     return {
       kind: "ask",
-      ask: { kind: "accept", vote: { ballot: action.ballot, roster: rosterOf(founders, clusterIdOf) } },
+      ask: { kind: "accept", vote: { ballot: action.ballot, roster: chooseInitialCluster(founders, clusterIdOf) } },
     };
   const highest =
     founders
@@ -119,14 +119,17 @@ function propose({ asked: { ask: action }, self, clusterIdOf }: FormationView, f
   return { kind: "ask", ask: { kind: "prepare", ballot: { round: highest.round + 1, disk: self.id } } };
 }
 
-const isSame = (a: Vote, b: Vote): boolean => compareBallots(a.ballot, b.ballot) === 0;
+const hasSameBallot = (a: Vote, b: Vote): boolean => compareBallots(a.ballot, b.ballot) === 0;
 
 /**
  * Returns the newest initial cluster that any of them accepted, because that cluster may have been formed already. If
  * one of its disks was lost, that disk stays a member until the cluster replaces it. But if a majority of its disks is
  * gone, that cluster could never work, and no remaining disk belongs to it. Then returns a new initial cluster.
  */
-function rosterOf(founders: readonly PodReport[], clusterIdOf: FormationView["clusterIdOf"]): InitialCluster {
+function chooseInitialCluster(
+  founders: readonly PodReport[],
+  clusterIdOf: FormationView["clusterIdOf"],
+): InitialCluster {
   const disks = new Set(founders.map(({ self }) => self.id));
   const canServe = ({ roster: { seats } }: Vote): boolean =>
     seats.filter(({ id }) => disks.has(id)).length * 2 > seats.length;

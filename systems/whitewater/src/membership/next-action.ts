@@ -87,15 +87,15 @@ const ordinal = (view: ReconcileView, { name }: Member): number => view.ordinalO
 
 /** Whether the pod is known to be outside the wanted range. */
 function isUnwanted({ wanted, ordinalOf }: ReconcileView, name: string): boolean {
-  const own = ordinalOf(name);
+  const podOrdinal = ordinalOf(name);
   // A set with 0 replicas is stopped, not dissolved: its members stay for the next start.
-  return own !== undefined && wanted !== undefined && wanted > 0 && (own >= wanted || own < 0);
+  return podOrdinal !== undefined && wanted !== undefined && wanted > 0 && (podOrdinal >= wanted || podOrdinal < 0);
 }
 
 function isScaledDown(view: ReconcileView, name: string): boolean {
   if (view.wanted !== undefined) return isUnwanted(view, name);
-  const own = view.ordinalOf(name);
-  if (own === undefined || own === 0) return false;
+  const podOrdinal = view.ordinalOf(name);
+  if (podOrdinal === undefined || podOrdinal === 0) return false;
   const isGone = (member: Member): boolean => {
     const since = view.absentSince.get(member.name);
     return (
@@ -103,7 +103,8 @@ function isScaledDown(view: ReconcileView, name: string): boolean {
     );
   };
   // If the pod is below the set's first ordinal, that ordinal was raised, so the pod is not wanted any more.
-  const mayStay = (member: Member): boolean => (own < 0 ? member.name !== name : ordinal(view, member) < own);
+  const mayStay = (member: Member): boolean =>
+    podOrdinal < 0 ? member.name !== name : ordinal(view, member) < podOrdinal;
   return view.members.every((member) => mayStay(member) || isGone(member));
 }
 

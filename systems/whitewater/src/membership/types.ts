@@ -106,8 +106,8 @@ export const NO_BALLOT: Ballot = { round: 0, disk: "" };
  * Returns the action for this pod. Promises are asked only of the pods that form the first cluster; the others are
  * only asked for their state.
  */
-export const actionFor = (name: string, action: BootstrapAction, first: readonly string[]): BootstrapAction =>
-  action.kind === "join" || first.includes(name) ? action : { kind: "standing" };
+export const actionFor = (name: string, action: BootstrapAction, founderNames: readonly string[]): BootstrapAction =>
+  action.kind === "join" || founderNames.includes(name) ? action : { kind: "standing" };
 
 export const compareBallots = (a: Ballot, b: Ballot): number =>
   a.round - b.round || Number(a.disk > b.disk) - Number(a.disk < b.disk);

@@ -19,7 +19,7 @@ export interface OwnPod {
   /** The address of a Service that leads to any member, for finding peers without DNS. */
   readonly rendezvous: string | undefined;
   /** The pods that form the first cluster, lowest ordinal first. Outside a StatefulSet, only this pod. */
-  readonly first: readonly string[];
+  readonly founderNames: readonly string[];
   readonly inKubernetes: boolean;
 }
 
@@ -57,7 +57,7 @@ export function ownPodOf(
     at:
       settings.advertise === undefined && settings.podIp !== undefined ? joinHostPort(podIp, settings.port) : undefined,
     rendezvous: rendezvousIn(settings.rendezvous),
-    first: isOneOfASet ? podsFrom(set, firstOrdinal, initialClusterSize) : [name],
+    founderNames: isOneOfASet ? podsFrom(set, firstOrdinal, initialClusterSize) : [name],
     inKubernetes,
   };
 }

@@ -231,21 +231,21 @@ class Server {
   }
 
   #bootstrapOptions({ memberRecord, locations, source, tls, peerAuth }: ProcessResources): BootstrapOptions {
-    const first = (): readonly string[] => this.#foundingPods();
+    const founderNames = (): readonly string[] => this.#foundingPods();
     return {
       memberRecord,
       locations,
-      size: this.#self.first.length,
+      size: this.#self.founderNames.length,
       // A getter, because the Kubernetes API may tell only later where the set's ordinals start.
-      get first() {
-        return first();
+      get founderNames() {
+        return founderNames();
       },
       others: () => this.#otherPods(source),
       ask: (address, question, within) => askMembership(address, question, tls, within, peerAuth?.macs),
       clusterIdOf,
-      empty: () => rm(raftDir(this.#settings.dataDir), { recursive: true, force: true }),
+      wipeData: () => rm(raftDir(this.#settings.dataDir), { recursive: true, force: true }),
       logger: this.#logger,
-      waits: (reason) => {
+      onWaiting: (reason) => {
         this.#waitsFor = reason;
       },
     };
@@ -282,10 +282,10 @@ class Server {
   #otherPods(discovery: Pick<Discovery, "peers" | "source">): readonly string[] {
     if (discovery.source === "file") return [];
     const { name } = this.#self;
-    const first = this.#foundingPods();
+    const founderNames = this.#foundingPods();
     return discovery
       .peers()
-      .filter(({ id, terminating }) => terminating !== true && id !== name && !first.includes(id))
+      .filter(({ id, terminating }) => terminating !== true && id !== name && !founderNames.includes(id))
       .map(({ id }) => id);
   }
 
@@ -328,8 +328,8 @@ class Server {
 
   /** The pods that form the first cluster. */
   #foundingPods(): readonly string[] {
-    const { set, first } = this.#self;
-    return set === undefined ? first : podsFrom(set, this.#firstOrdinal(), first.length);
+    const { set, founderNames } = this.#self;
+    return set === undefined ? founderNames : podsFrom(set, this.#firstOrdinal(), founderNames.length);
   }
 
   /** A pod's ordinal, counted from the first one that the set wants. */

@@ -110,16 +110,16 @@ const appliers: Appliers = {
     return yield* revoke(state, expired, events);
   },
   alarm(state, { action, memberId, alarm }) {
-    const wanted = { memberId, alarm };
-    const known = [...state.alarms.values()].filter(
+    const requestedAlarm = { memberId, alarm };
+    const matchingAlarms = [...state.alarms.values()].filter(
       (one) => (alarm === 0 || one.alarm === alarm) && (memberId === 0n || one.memberId === memberId),
     );
     if (action === ACTIVATE) {
-      state.alarms.set(alarmKey(wanted), wanted);
-      return [wanted];
+      state.alarms.set(alarmKey(requestedAlarm), requestedAlarm);
+      return [requestedAlarm];
     }
-    for (const one of known) state.alarms.delete(alarmKey(one));
-    return known;
+    for (const one of matchingAlarms) state.alarms.delete(alarmKey(one));
+    return matchingAlarms;
   },
   restoreBegin: stagedRestore.begin,
   restorePart: stagedRestore.add,
@@ -158,26 +158,26 @@ function hasPut({ success, failure }: Request<"txn">): boolean {
   );
 }
 
-const byNumber: (readonly [CommandName, Message<unknown>])[] = [];
+const commandsByNumber: (readonly [CommandName, Message<unknown>])[] = [];
 for (const [name, [number, type]] of Object.entries(commands))
-  byNumber[number] = [name as CommandName, type as Message<unknown>];
+  commandsByNumber[number] = [name as CommandName, type as Message<unknown>];
 
 /** Returns the result, or `Steps` that lead to it. Neither throws: a malformed command is refused like any other. */
 export function applyCommand(state: State, command: Uint8Array, events: Events, allowance: RowAllowance): unknown {
   try {
-    const signed = splitAuthInfo(command);
-    const body = signed?.command ?? command;
-    const known = byNumber[body[0] ?? 0];
-    if (known === undefined) return new Refused("malformed");
-    const [name, type] = known;
+    const authInfo = splitAuthInfo(command);
+    const body = authInfo?.command ?? command;
+    const nameAndType = commandsByNumber[body[0] ?? 0];
+    if (nameAndType === undefined) return new Refused("malformed");
+    const [name, type] = nameAndType;
     if (hasAlarm(state, CORRUPT) && !allowedWhileCorrupt.has(name)) return new Refused("corrupt");
     const request = type.decode(body.subarray(1));
     const applier = appliers[name] as (...all: [State, unknown, Events, RowAllowance]) => unknown;
-    const authorization = state.accounts.isEnabled ? authorizeCommand(state, signed, name, request) : undefined;
+    const authorization = state.accounts.isEnabled ? authorizeCommand(state, authInfo, name, request) : undefined;
     const outcome = authorization
       ? runAfter(authorization, () => applier(state, request, events, allowance))
       : applier(state, request, events, allowance);
-    return isSteps(outcome) ? unlessRefused(outcome) : outcome;
+    return isSteps(outcome) ? catchingRefusals(outcome) : outcome;
   } catch (error) {
     return refusalOf(error);
   }
@@ -189,7 +189,7 @@ function* runAfter(authorization: Steps<void>, run: () => unknown): Steps<unknow
   return isSteps(outcome) ? yield* outcome : outcome;
 }
 
-function* unlessRefused(steps: Steps<unknown>): Steps<unknown> {
+function* catchingRefusals(steps: Steps<unknown>): Steps<unknown> {
   try {
     return yield* steps;
   } catch (error) {

@@ -93,19 +93,19 @@ export function* loadAll(keys: Keyspace, versions: readonly VersionRow[]): Steps
   }
 }
 
-/** Prepares `keys` to replace a store whose revision is `before`. Returns the keys of each lease. */
+/** Prepares `keys` to replace a store whose revision is `oldRevision`. Returns the keys of each lease. */
 export function* prepareRestoredKeys(
   keys: Keyspace,
   metadata: BackupMetadata,
-  before: number,
+  oldRevision: number,
 ): Steps<ReadonlyMap<bigint, Set<string>>> {
-  const { totals: known } = metadata;
-  if (known === undefined) throw new Refused("replacement-incomplete");
+  const { totals: backupTotals } = metadata;
+  if (backupTotals === undefined) throw new Refused("replacement-incomplete");
   if (!hasRootUser(metadata)) throw new Refused("malformed");
-  const { revision, hasBeenCompacted } = known;
-  const compactRevision = hasBeenCompacted ? known.compactRevision : NEVER_COMPACTED;
+  const { revision, hasBeenCompacted } = backupTotals;
+  const compactRevision = hasBeenCompacted ? backupTotals.compactRevision : NEVER_COMPACTED;
   if ((keys.history.last?.modRevision ?? 0) > revision || compactRevision > revision) throw new Refused("malformed");
-  const minRevision = before === FIRST_REVISION ? NEVER_COMPACTED : before + 2;
+  const minRevision = oldRevision === FIRST_REVISION ? NEVER_COMPACTED : oldRevision + 2;
   keys.revision = Math.max(revision, FIRST_REVISION, minRevision);
   keys.compactRevision = Math.max(compactRevision, minRevision);
   const keysByLease = new Map<bigint, Set<string>>();

@@ -16,10 +16,10 @@ const MAX_GAPS = 1 / 8;
 export type Block = readonly KeyVersion[];
 
 export interface Changes {
-  readonly found: readonly KeyVersion[];
+  readonly versions: readonly KeyVersion[];
   /** Whether there are no more. */
   readonly isComplete: boolean;
-  /** If the next revision has too many changes for `found`: its number, and the blocks that hold them. */
+  /** If the next revision has too many changes for `versions`: its number, and the blocks that hold them. */
   readonly large?: { readonly revision: number; readonly blocks: readonly Block[] };
 }
 
@@ -48,26 +48,26 @@ export class History {
    * Stops before a revision with more than `maxOfRevision` changes.
    */
   from(revision: number, last: number, limit: number, maxOfRevision = Number.POSITIVE_INFINITY): Changes {
-    const found: KeyVersion[] = [];
+    const versions: KeyVersion[] = [];
     let size = 0;
     for (let at = this.#blockOf(revision); at < this.#blocks.length; at++) {
       for (const version of this.#blocks[at]!) {
         if (version.modRevision < revision) continue;
-        if (version.modRevision > last) return { found, isComplete: true };
-        const isFull = found.length >= limit || size > MAX_BYTES;
-        if (isFull && found.at(-1)!.modRevision !== version.modRevision) return { found, isComplete: false };
-        if (version.sub >= maxOfRevision) return this.#stopBeforeLarge(version.modRevision, found);
-        found.push(version);
+        if (version.modRevision > last) return { versions, isComplete: true };
+        const isFull = versions.length >= limit || size > MAX_BYTES;
+        if (isFull && versions.at(-1)!.modRevision !== version.modRevision) return { versions, isComplete: false };
+        if (version.sub >= maxOfRevision) return this.#stopBeforeLarge(version.modRevision, versions);
+        versions.push(version);
         size += version.sizeBytes;
       }
     }
-    return { found, isComplete: true };
+    return { versions, isComplete: true };
   }
 
-  #stopBeforeLarge(revision: number, found: readonly KeyVersion[]): Changes {
+  #stopBeforeLarge(revision: number, versions: readonly KeyVersion[]): Changes {
     const blocks = this.#blocks.slice(this.#blockOf(revision), this.#blockOf(revision + 1) + 1);
-    const earlier = found.filter(({ modRevision }) => modRevision < revision);
-    return { found: earlier, isComplete: false, large: { revision, blocks } };
+    const earlier = versions.filter(({ modRevision }) => modRevision < revision);
+    return { versions: earlier, isComplete: false, large: { revision, blocks } };
   }
 
   /**

@@ -102,7 +102,7 @@ describe("unread responses", () => {
     const budget = new MemoryBudget(1000);
     const fill = () => {
       const account = new ConnectionBudget(budget);
-      while (account.hasRoomFor(10)) account.keep(10);
+      while (account.hasRoomFor(10)) account.charge(10);
       return account.usedBytes;
     };
     expect([fill(), fill(), fill()]).toEqual([500, 250, 120]);
@@ -112,9 +112,9 @@ describe("unread responses", () => {
   it("close the connections of clients that read nothing, once memory is short", () => {
     const budget = new MemoryBudget(1_000_000);
     const cut: string[] = [];
-    const connection = (name: string, keptBytes: number) => ({
+    const connection = (name: string, chargedBytes: number) => ({
       name,
-      keptBytes,
+      chargedBytes,
       transferredBytes: 0,
       destroy: () => cut.push(name),
     });

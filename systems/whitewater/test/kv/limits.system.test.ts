@@ -59,7 +59,7 @@ describe("the key-value service", () => {
     await store.settled();
     expect(kv.status().sizeBytes).toBeLessThan(before / 1000);
     expect((await kv.range({ key: "k", rangeEnd: "l" })).count).toBe(10);
-    expect(store.history(1, 100_000).found.length).toBe(10);
+    expect(store.history(1, 100_000).versions.length).toBe(10);
   });
 
   it("gives the same hash whether or not compacted revisions have been freed yet", async () => {

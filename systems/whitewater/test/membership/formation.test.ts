@@ -20,8 +20,17 @@ function stepOf(name: string, ...heard: readonly PodReport[]) {
   const record = { disk: seat(name).id, promised: NO_BALLOT };
   const reports = new Map([report(name), ...heard].map((each) => [each.self.name, each]));
   const asked = { ask: { kind: "standing" }, record } as const;
-  const first = [name.replace(/\d+$/, "0")];
-  return nextStep({ self: seat(name), record, asked, size: 1, first, others: [], reports, clusterIdOf: () => "c" });
+  const founderNames = [name.replace(/\d+$/, "0")];
+  return nextStep({
+    self: seat(name),
+    record,
+    asked,
+    size: 1,
+    founderNames,
+    others: [],
+    reports,
+    clusterIdOf: () => "c",
+  });
 }
 
 it("a pod that finds only pods of another StatefulSet waits, and names them", () => {

@@ -115,7 +115,7 @@ describe("first boot under faults", () => {
 
   it("catches a faulty pod that forms a cluster from whichever pods answer", () => {
     const decide: WorldOptions["decide"] = (view) =>
-      nextStep({ ...view, first: view.first.filter((name) => view.reports.has(name)), others: [] });
+      nextStep({ ...view, founderNames: view.founderNames.filter((name) => view.reports.has(name)), others: [] });
     const failures = Array.from({ length: 300 }, (_, n) => run({ seed: n + 1, pods: 3, size: 3, decide }).failure);
     expect(failures.some((failure) => failure?.startsWith("two clusters"))).toBe(true);
   }, 60_000);
@@ -124,7 +124,11 @@ describe("first boot under faults", () => {
     const decide: WorldOptions["decide"] = (view) => {
       const trusted = [...view.reports].filter(([, { cluster }]) => cluster === undefined || cluster.hasLeader);
       const reports = new Map(trusted);
-      return nextStep({ ...view, reports, first: view.first.filter((name) => reports.has(name)).slice(0, 2) });
+      return nextStep({
+        ...view,
+        reports,
+        founderNames: view.founderNames.filter((name) => reports.has(name)).slice(0, 2),
+      });
     };
     const failures = Array.from({ length: 300 }, (_, n) => run({ seed: n + 1, pods: 3, size: 3, decide }).failure);
     expect(failures.some((failure) => failure?.startsWith("two clusters"))).toBe(true);

@@ -271,13 +271,13 @@ export class Pod {
   #round(ask: BootstrapAction): void {
     const life = this.#life;
     const { scheduler, network, random, pods, options } = this.#world;
-    const first = pods.slice(0, options.size).map(({ name }) => name);
+    const founderNames = pods.slice(0, options.size).map(({ name }) => name);
     const reports = new Map<string, PodReport>();
     const begin = (): void => {
       const record = this.record;
       reports.set(this.name, this.#report(this.record.disk));
       for (const pod of pods.filter(({ name }) => name !== this.name)) {
-        const question = { from: this.identity, ask: actionFor(pod.name, ask, first) };
+        const question = { from: this.identity, ask: actionFor(pod.name, ask, founderNames) };
         const deliver = (): void =>
           pod.answer(question, (report) =>
             network.send(pod.name, this.name, () => void (life === this.#life && reports.set(pod.name, report))),
@@ -290,7 +290,7 @@ export class Pod {
       });
     };
     if (this.#isSaving) return void scheduler.after(10, () => life === this.#life && this.#round(ask));
-    this.#save(applyAction(this.record, actionFor(this.name, ask, first)), begin);
+    this.#save(applyAction(this.record, actionFor(this.name, ask, founderNames)), begin);
   }
 
   #conclude(ask: BootstrapAction, record: DiskRecord, reports: ReadonlyMap<string, PodReport>): void {
@@ -302,7 +302,7 @@ export class Pod {
       record: this.record,
       asked: { ask, record },
       size: options.size,
-      first: names.slice(0, options.size),
+      founderNames: names.slice(0, options.size),
       others: names.slice(options.size),
       reports,
       clusterIdOf: (seats) => seats.map(({ id }) => id).join("+"),

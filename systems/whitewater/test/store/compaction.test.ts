@@ -26,7 +26,7 @@ describe("a compaction", () => {
     await store.settled();
     expect(read("a", 3)).toEqual(["2 2"]);
     expect(read("a", 4)).toEqual(["3 3"]);
-    expect(store.history(1, 10).found.length).toBe(2);
+    expect(store.history(1, 10).versions.length).toBe(2);
   });
 
   it("does not affect a hash that is being computed at the same time", async () => {
@@ -51,10 +51,10 @@ describe("a compaction", () => {
     apply("compact", { revision: 3 });
     await store.settled();
     // A watch that begins at the compacted revision must still be told of the deletion.
-    expect(store.history(3, 10).found.length).toBe(2);
+    expect(store.history(3, 10).versions.length).toBe(2);
     apply("compact", { revision: 4 });
     await store.settled();
-    expect(store.history(1, 10).found.length).toBe(1);
+    expect(store.history(1, 10).versions.length).toBe(1);
     expect(store.sizeBytes).toBe(sizeBytes / 3);
     apply("put", { key: "a", value: Buffer.from("1") });
     expect(read("a", 5)).toEqual(["1 1"]);
@@ -66,7 +66,7 @@ describe("a compaction", () => {
     for (let at = 0; at < 10_000; at++) apply("put", { key: `k${at % 100 === 0 ? at : 1}` });
     apply("compact", { revision: 10_001 });
     await store.settled();
-    const { found } = store.history(1, 20_000);
+    const { versions: found } = store.history(1, 20_000);
     expect(found.length).toBe(101);
     expect(found.map(({ modRevision }) => modRevision)).toEqual(
       found.map(({ modRevision }) => modRevision).toSorted((a, b) => a - b),

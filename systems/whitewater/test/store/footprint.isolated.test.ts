@@ -52,7 +52,7 @@ it("live values don't pin slabs whose other values were freed by many small comp
     apply("compact", { revision: store.revision });
     await store.settled();
   }
-  const slabs = new Set(store.history(1, 10_000).found.map(({ slab }) => slab));
+  const slabs = new Set(store.history(1, 10_000).versions.map(({ slab }) => slab));
   const realBytes = [...slabs].reduce((sum, { length }) => sum + length, 0);
   expect(store.liveKeys).toBe(100);
   expect(realBytes).toBeLessThan(store.footprint.bufferBytes * 1.5);

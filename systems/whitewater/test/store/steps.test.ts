@@ -89,14 +89,14 @@ describe.each(removals)("%s of very many keys", (_, remove) => {
           } as never),
         ).responses[0]?.responseRange?.count,
       ).toBe(1);
-      expect(store.history(revision + 1, 10)).toEqual({ found: [], isComplete: true });
+      expect(store.history(revision + 1, 10)).toEqual({ versions: [], isComplete: true });
       expect(store.lease(7n)).toBeDefined();
     });
     expect(turns).toBeGreaterThanOrEqual(Math.floor((count - FIRST_KEYS) / TURN_KEYS));
     expect(max).toBeLessThanOrEqual(FIRST_KEYS + TURN_KEYS);
     expect(store.revision).toBe(revision + 1);
     expect(await countOf(store)).toBe(0);
-    const { found } = store.history(revision + 1, 10);
+    const { versions: found } = store.history(revision + 1, 10);
     expect(found.map(({ key }) => key)).toEqual(Array.from({ length: count }, (_, at) => keyAt(at)));
   });
 });

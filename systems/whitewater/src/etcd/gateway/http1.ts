@@ -74,7 +74,7 @@ class Http1Connection implements LimitedConnection {
     return this.#openExchanges === 0;
   }
 
-  get keptBytes(): number {
+  get chargedBytes(): number {
     return this.budget.usedBytes;
   }
 
@@ -134,15 +134,15 @@ class Http1Exchange implements Exchange {
   reserve(bytes: number): void {
     if (!this.#connection.budget.hasRoomFor(bytes)) throw refuse("answers-unread");
     this.#reservedBytes += bytes;
-    this.#connection.budget.keep(bytes);
+    this.#connection.budget.charge(bytes);
   }
 
-  keep(bytes: number): void {
-    this.#connection.budget.keep(bytes);
+  charge(bytes: number): void {
+    this.#connection.budget.charge(bytes);
   }
 
   endWork(): void {
-    this.#connection.budget.keep(-this.#reservedBytes);
+    this.#connection.budget.charge(-this.#reservedBytes);
     this.#reservedBytes = 0;
   }
 
@@ -166,7 +166,7 @@ class Http1Exchange implements Exchange {
   #wait(bytes: number): void {
     if (this.isClosed) return;
     this.#waitingBytes += bytes;
-    this.#connection.budget.keep(bytes);
+    this.#connection.budget.charge(bytes);
     if (bytes < 0) this.#connection.transferredBytes -= bytes;
   }
 

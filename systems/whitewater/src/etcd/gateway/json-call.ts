@@ -118,7 +118,7 @@ export class JsonCall implements ServerCall, ExchangeHandler {
     if (this.isClosed) return true;
     this.#responseQueue ??= new ResponseQueue({
       write: (bytes) => this.#write(bytes),
-      keep: (bytes) => this.#exchange.keep(bytes),
+      charge: (bytes) => this.#exchange.charge(bytes),
       drained: () => this.handler?.drained?.(),
       fail: (error) => refuseCall(this, error, this.#onFault),
     });

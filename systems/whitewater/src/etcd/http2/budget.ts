@@ -12,7 +12,7 @@ export class MemoryBudget {
   }
 }
 
-/** One connection's usage. Bytes charged with `keep` must be released, even after the connection has ended. */
+/** One connection's usage. Charged bytes must be released, even after the connection has ended. */
 export class ConnectionBudget {
   usedBytes = 0;
   readonly #budget: MemoryBudget;
@@ -22,7 +22,7 @@ export class ConnectionBudget {
   }
 
   /** A negative number gives bytes back. */
-  keep(bytes: number): void {
+  charge(bytes: number): void {
     this.usedBytes += bytes;
     this.#budget.usedBytes += bytes;
   }

@@ -1,7 +1,7 @@
 /** One gRPC call on an HTTP/2 stream: length-prefixed messages in both directions, and a status in the trailers. */
 
 import { type Chunks, measure, PAUSE } from "../../proto/chunked.ts";
-import { refusals, refuse } from "../../refusals.ts";
+import { grpc, refusals, refuse } from "../../refusals.ts";
 import type { LargeResponse } from "../large-response.ts";
 import { ResponseQueue } from "../response-queue.ts";
 import { statusOf } from "../status.ts";
@@ -22,7 +22,7 @@ export class Call extends Stream<CallHandler> {
   /** Bytes of a message that is not complete yet. */
   readonly #buffered = new GrowingBuffer();
   /** Bytes needed before anything can be decoded: a prefix, or the message that it announced. */
-  #needed = PREFIX_BYTES;
+  #neededBytes = PREFIX_BYTES;
   /** Created for the first large response. */
   #responseQueue: ResponseQueue | undefined;
 
@@ -34,18 +34,18 @@ export class Call extends Stream<CallHandler> {
     let rest = bytes;
     if (this.#buffered.length > 0) {
       this.#buffer(bytes);
-      if (this.#buffered.length < this.#needed) return;
-      this.connection.keep(-this.#buffered.sizeBytes);
+      if (this.#buffered.length < this.#neededBytes) return;
+      this.connection.charge(-this.#buffered.sizeBytes);
       rest = this.#buffered.take();
     }
-    while (rest.length >= this.#needed && !this.isClosed) rest = this.#take(rest);
+    while (rest.length >= this.#neededBytes && !this.isClosed) rest = this.#consumeMessage(rest);
     if (rest.length > 0 && !this.isClosed) this.#buffer(rest);
   }
 
   #buffer(bytes: Buffer): void {
     const before = this.#buffered.sizeBytes;
-    this.#buffered.add(bytes, this.#needed);
-    this.connection.keep(this.#buffered.sizeBytes - before);
+    this.#buffered.add(bytes, this.#neededBytes);
+    this.connection.charge(this.#buffered.sizeBytes - before);
     if (!this.connection.hasRoomFor(0)) this.#refuseMore();
   }
 
@@ -54,22 +54,23 @@ export class Call extends Stream<CallHandler> {
   }
 
   /** Consumes a length prefix or a whole message, for which `bytes` is long enough. Returns the remaining bytes. */
-  #take(bytes: Buffer): Buffer {
-    if (this.#needed === PREFIX_BYTES) {
+  #consumeMessage(bytes: Buffer): Buffer {
+    if (this.#neededBytes === PREFIX_BYTES) {
       const length = bytes.readUInt32BE(1);
-      if (bytes[0] !== 0) this.end(12, "grpc: Decompressor is not installed for the message's encoding");
+      if (bytes[0] !== 0)
+        this.end(grpc.unimplemented, "grpc: Decompressor is not installed for the message's encoding");
       else if (length > this.connection.limits.maxMessageBytes) this.#tooLarge(length);
-      else this.#needed = PREFIX_BYTES + length;
-      if (this.#needed > PREFIX_BYTES) return bytes;
+      else this.#neededBytes = PREFIX_BYTES + length;
+      if (this.#neededBytes > PREFIX_BYTES) return bytes;
     }
-    const needed = this.#needed;
-    this.#needed = PREFIX_BYTES;
+    const needed = this.#neededBytes;
+    this.#neededBytes = PREFIX_BYTES;
     if (!this.isClosed) this.handler?.message(bytes.subarray(PREFIX_BYTES, needed));
     return bytes.subarray(needed);
   }
 
   protected override inputEnded(): void {
-    if (this.#buffered.length > 0) this.end(13, "grpc: a message that ends too early");
+    if (this.#buffered.length > 0) this.end(grpc.internal, "grpc: a message that ends too early");
     else super.inputEnded();
   }
 
@@ -78,10 +79,10 @@ export class Call extends Stream<CallHandler> {
    * `drained`.
    */
   send(...parts: readonly Buffer[]): boolean {
-    if (this.isClosed || this.last !== undefined) return true;
+    if (this.isClosed || this.finalFrame !== undefined) return true;
     if (this.#responseQueue?.isBusy === true)
       return this.#responseQueue.addBytes([prefixOf(totalLength(parts)), ...parts]);
-    this.#open();
+    this.#sendHeaders();
     const size = PREFIX_BYTES + totalLength(parts);
     if (this.canSendNow(size)) this.sendNow(framed(this.id, parts, size), size);
     else for (const part of [prefixOf(totalLength(parts)), ...parts]) this.enqueue(part);
@@ -90,23 +91,23 @@ export class Call extends Stream<CallHandler> {
 
   /** Like `send`. */
   sendLong(large: LargeResponse): boolean {
-    if (this.isClosed || this.last !== undefined) return true;
+    if (this.isClosed || this.finalFrame !== undefined) return true;
     this.#responseQueue ??= new ResponseQueue({
       write: (bytes) => {
-        this.#open();
+        this.#sendHeaders();
         this.enqueue(bytes);
         return this.hasRoom();
       },
-      keep: (bytes) => this.keep(bytes),
+      charge: (bytes) => this.charge(bytes),
       drained: () => super.drained(),
       fail: (error) => this.end(statusOf(error).code, statusOf(error).message),
     });
     return this.#responseQueue.add(piecesOf(large), large.pinRevisions);
   }
 
-  #open(): void {
-    if (!this.hasOpened) this.connection.write(responseHeaders(this.id));
-    this.hasOpened = true;
+  #sendHeaders(): void {
+    if (!this.hasSentHeaders) this.connection.write(responseHeaders(this.id));
+    this.hasSentHeaders = true;
   }
 
   protected override drained(): void {
@@ -118,7 +119,7 @@ export class Call extends Stream<CallHandler> {
   respond(message: Buffer): void {
     if (this.isClosed) return;
     const size = message.length + PREFIX_BYTES;
-    if (this.hasOpened || !this.canSendNow(size)) {
+    if (this.hasSentHeaders || !this.canSendNow(size)) {
       this.#respondInParts(message);
       return;
     }
@@ -142,15 +143,15 @@ export class Call extends Stream<CallHandler> {
   }
 
   #endNow(status: number, message: string): void {
-    if (this.isClosed || this.last !== undefined) return;
+    if (this.isClosed || this.finalFrame !== undefined) return;
     this.outcome = status;
-    this.last = trailers(this.id, status, message, !this.hasOpened);
-    this.hasOpened = true;
+    this.finalFrame = trailers(this.id, status, message, !this.hasSentHeaders);
+    this.hasSentHeaders = true;
     this.pump();
   }
 
   protected override release(): void {
-    this.connection.keep(-this.#buffered.sizeBytes);
+    this.connection.charge(-this.#buffered.sizeBytes);
     this.#buffered.take();
     this.#responseQueue?.close();
     super.release();
@@ -158,7 +159,7 @@ export class Call extends Stream<CallHandler> {
 
   #tooLarge(length: number): void {
     const { maxMessageBytes } = this.connection.limits;
-    this.end(8, `grpc: received message larger than max (${length} vs. ${maxMessageBytes})`);
+    this.end(grpc.exhausted, `grpc: received message larger than max (${length} vs. ${maxMessageBytes})`);
   }
 }
 

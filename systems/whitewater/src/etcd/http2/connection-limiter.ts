@@ -5,7 +5,7 @@ import type { MemoryBudget } from "./budget.ts";
 export interface LimitedConnection {
   /** Whether no call is under way on it. */
   readonly isIdle: boolean;
-  readonly keptBytes: number;
+  readonly chargedBytes: number;
   /** Bytes of requests and answers, in both directions. */
   readonly transferredBytes: number;
   /** Accepts nothing new, and ends after the calls under way. */
@@ -42,7 +42,7 @@ export class ConnectionLimiter {
   readonly #connections: ReadonlySet<LimitedConnection>;
   readonly #budget: MemoryBudget;
   readonly #timer: NodeJS.Timeout;
-  #seen = new Map<LimitedConnection, number>();
+  #transferredAtLastCheck = new Map<LimitedConnection, number>();
 
   constructor(connections: ReadonlySet<LimitedConnection>, budget: MemoryBudget) {
     this.#connections = connections;
@@ -51,14 +51,14 @@ export class ConnectionLimiter {
   }
 
   check(): void {
-    const before = this.#seen;
-    this.#seen = new Map();
+    const before = this.#transferredAtLastCheck;
+    this.#transferredAtLastCheck = new Map();
     if (this.#budget.usedBytes * 2 <= this.#budget.maxBytes) return;
     for (const connection of this.#connections) {
-      const { keptBytes, transferredBytes } = connection;
-      if (keptBytes < LARGE_BYTES) continue;
+      const { chargedBytes, transferredBytes } = connection;
+      if (chargedBytes < LARGE_BYTES) continue;
       if (transferredBytes - (before.get(connection) ?? Number.NEGATIVE_INFINITY) < LARGE_BYTES) connection.destroy();
-      else this.#seen.set(connection, transferredBytes);
+      else this.#transferredAtLastCheck.set(connection, transferredBytes);
     }
   }
 

@@ -66,24 +66,24 @@ export class Connection implements StreamConnection, LimitedConnection {
   readonly #budget: ConnectionBudget;
   readonly #controlFrames = new ControlFrameLimiter();
   /** Number of calls that were cancelled while work on them was under way. */
-  #lingering = 0;
+  #cancelledInFlight = 0;
   /** Whether a call was told to wait until there is room. */
   #hasBlockedCalls = false;
   #rest: Buffer | undefined;
   #hasPreface = false;
-  readonly #idleTimer: NodeJS.Timeout;
+  readonly #prefaceTimer: NodeJS.Timeout;
   #isOver = false;
   #isDraining = false;
 
-  constructor(socket: Duplex, limits: Http2Limits, budget: MemoryBudget, open: RequestHandlers) {
+  constructor(socket: Duplex, limits: Http2Limits, budget: MemoryBudget, handlers: RequestHandlers) {
     this.#socket = socket;
     this.limits = limits;
-    this.#handlers = open;
+    this.#handlers = handlers;
     this.#blocks = new HeaderBlocks(limits.maxHeaderBytes);
     this.#budget = new ConnectionBudget(budget);
-    const keep = (bytes: number): void => this.keep(bytes);
-    this.#writeBatcher = new WriteBatcher(socket, limits.maxUnsentBytes, keep, () => this.#onDrained());
-    this.#idleTimer = setTimeout(() => socket.destroy(), limits.prefaceTimeoutMs).unref();
+    const charge = (bytes: number): void => this.charge(bytes);
+    this.#writeBatcher = new WriteBatcher(socket, limits.maxUnsentBytes, charge, () => this.#onDrained());
+    this.#prefaceTimer = setTimeout(() => socket.destroy(), limits.prefaceTimeoutMs).unref();
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("error", () => socket.destroy());
     socket.on("close", () => this.#closed());
@@ -99,7 +99,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     return this.#calls.size === 0;
   }
 
-  get keptBytes(): number {
+  get chargedBytes(): number {
     return this.#budget.usedBytes;
   }
 
@@ -107,7 +107,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   drain(): void {
     if (this.#isOver || this.#isDraining) return;
     this.#isDraining = true;
-    this.#goaway(http2Error.none);
+    this.#sendGoaway(http2Error.none);
     this.#endIfIdle();
   }
 
@@ -132,12 +132,12 @@ export class Connection implements StreamConnection, LimitedConnection {
     return this.#budget.hasRoomFor(bytes);
   }
 
-  keep(bytes: number): void {
-    this.#budget.keep(bytes);
+  charge(bytes: number): void {
+    this.#budget.charge(bytes);
   }
 
-  linger(calls: 1 | -1): void {
-    this.#lingering += calls;
+  countCancelled(calls: 1 | -1): void {
+    this.#cancelledInFlight += calls;
   }
 
   finished(call: Stream): void {
@@ -166,7 +166,7 @@ export class Connection implements StreamConnection, LimitedConnection {
 
   #closed(): void {
     this.#isOver = true;
-    clearTimeout(this.#idleTimer);
+    clearTimeout(this.#prefaceTimer);
     this.#writeBatcher.close();
     for (const call of [...this.#calls.values()]) call.abandon();
     this.#calls.clear();
@@ -193,7 +193,7 @@ export class Connection implements StreamConnection, LimitedConnection {
       if (start.length === preface.length) {
         at = preface.length;
         this.#hasPreface = true;
-        clearTimeout(this.#idleTimer);
+        clearTimeout(this.#prefaceTimer);
         this.write(serverPreface(this.limits));
       }
     }
@@ -203,22 +203,22 @@ export class Connection implements StreamConnection, LimitedConnection {
       const stop = at + HEAD_BYTES + length;
       if (stop > input.length) break;
       const stream = input.readUInt32BE(at + 5) & 0x7fffffff;
-      this.#frame(input[at + 3]!, input[at + 4]!, stream, input.subarray(at + HEAD_BYTES, stop));
+      this.#onFrame(input[at + 3]!, input[at + 4]!, stream, input.subarray(at + HEAD_BYTES, stop));
       at = stop;
     }
     if (at < input.length) this.#rest = input.subarray(at);
   }
 
-  #frame(type: number, flags: number, stream: number, payload: Buffer): void {
+  #onFrame(type: number, flags: number, stream: number, payload: Buffer): void {
     this.#blocks.checkOrder(type, stream);
-    if (type === frameType.data) this.#data(flags, stream, payload);
+    if (type === frameType.data) this.#onData(flags, stream, payload);
     else if (type === frameType.headers || type === frameType.continuation) {
       const block = this.#blocks.add(type, flags, stream, payload);
-      if (block !== undefined) this.#headers(block);
-    } else if (type === frameType.windowUpdate) this.#windowUpdate(stream, payload);
+      if (block !== undefined) this.#onHeaders(block);
+    } else if (type === frameType.windowUpdate) this.#onWindowUpdate(stream, payload);
     else if (type === frameType.reset) this.#resetByClient(stream, payload);
-    else if (type === frameType.settings) this.#settings(flags, stream, payload);
-    else if (type === frameType.ping) this.#ping(flags, payload);
+    else if (type === frameType.settings) this.#onSettings(flags, stream, payload);
+    else if (type === frameType.ping) this.#onPing(flags, payload);
     else if (type === frameType.push) throw new ConnectionError(http2Error.protocol);
     else {
       this.#controlFrames.spend();
@@ -226,7 +226,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     }
   }
 
-  #data(flags: number, stream: number, payload: Buffer): void {
+  #onData(flags: number, stream: number, payload: Buffer): void {
     if (stream === 0 || stream > this.#lastStream) throw new ConnectionError(http2Error.protocol);
     const call = this.#calls.get(stream);
     if (call?.isEndedByClient === true) throw new ConnectionError(http2Error.streamClosed);
@@ -235,7 +235,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     this.#handlers.callStats.receivedBytes += content.length;
     if (content.length > 0) call?.receive(content);
     else if (!endsStream(flags)) this.#controlFrames.spend();
-    this.#acknowledge(call, payload.length);
+    this.#replenishWindows(call, payload.length);
     if (endsStream(flags)) call?.endedByClient();
   }
 
@@ -243,7 +243,7 @@ export class Connection implements StreamConnection, LimitedConnection {
    * Gives the client new window once half of it is used. For a call that has ended, only the connection's window
    * matters.
    */
-  #acknowledge(call: Stream | undefined, bytes: number): void {
+  #replenishWindows(call: Stream | undefined, bytes: number): void {
     this.#unacknowledged += bytes;
     if (this.#unacknowledged >= CONNECTION_WINDOW / 2) {
       this.write(numberFrame(frameType.windowUpdate, 0, this.#unacknowledged));
@@ -257,18 +257,18 @@ export class Connection implements StreamConnection, LimitedConnection {
     call.unacknowledged = 0;
   }
 
-  #headers({ stream, flags, bytes }: HeaderBlock): void {
+  #onHeaders({ stream, flags, bytes }: HeaderBlock): void {
     const { headers, isTooLarge } = this.#hpack.decode(bytes, this.limits.maxHeaderBytes);
-    if (stream > this.#lastStream) this.#begin(stream, flags, headers, isTooLarge);
+    if (stream > this.#lastStream) this.#beginStream(stream, flags, headers, isTooLarge);
     else if (!endsStream(flags)) throw new ConnectionError(http2Error.protocol);
     // A client's trailers end its side of the call. Their content is ignored.
     else this.#calls.get(stream)?.endedByClient();
   }
 
-  #begin(stream: number, flags: number, headers: Map<string, string>, isTooLarge: boolean): void {
+  #beginStream(stream: number, flags: number, headers: Map<string, string>, isTooLarge: boolean): void {
     this.#lastStream = stream;
     // Cancelled calls count until work on them has ended. Otherwise a client could exceed its limit by cancelling.
-    if (this.#isDraining || this.#calls.size + this.#lingering >= this.limits.maxStreams) {
+    if (this.#isDraining || this.#calls.size + this.#cancelledInFlight >= this.limits.maxStreams) {
       this.write(numberFrame(frameType.reset, stream, http2Error.refused));
       this.#controlFrames.spend();
       return;
@@ -278,11 +278,11 @@ export class Connection implements StreamConnection, LimitedConnection {
       this.write(plainReply(stream, isTooLarge ? 431 : 400));
       return;
     }
-    const call = this.#opened(stream, headers, endsStream(flags));
+    const call = this.#createStream(stream, headers, endsStream(flags));
     if (call.isEndedByClient) call.endedByClient();
   }
 
-  #opened(id: number, headers: ReadonlyMap<string, string>, isEndedByClient: boolean): Stream {
+  #createStream(id: number, headers: ReadonlyMap<string, string>, isEndedByClient: boolean): Stream {
     if (isGrpc(headers)) {
       const call = new Call(id, headers, this, this.#initialWindow);
       this.#register(call, isEndedByClient);
@@ -300,7 +300,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     call.isEndedByClient = isEndedByClient;
   }
 
-  #windowUpdate(stream: number, payload: Buffer): void {
+  #onWindowUpdate(stream: number, payload: Buffer): void {
     this.#controlFrames.spend();
     const increment = numberIn(payload) & 0x7fffffff;
     if (increment === 0) throw new ConnectionError(http2Error.protocol);
@@ -341,7 +341,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     this.#endIfIdle();
   }
 
-  #settings(flags: number, stream: number, payload: Buffer): void {
+  #onSettings(flags: number, stream: number, payload: Buffer): void {
     if (stream !== 0) throw new ConnectionError(http2Error.protocol);
     this.#controlFrames.spend();
     if ((flags & flag.ack) !== 0) return;
@@ -362,13 +362,13 @@ export class Connection implements StreamConnection, LimitedConnection {
     }
   }
 
-  #ping(flags: number, payload: Buffer): void {
+  #onPing(flags: number, payload: Buffer): void {
     if (payload.length !== 8) throw new ConnectionError(http2Error.frameSize);
     this.#controlFrames.spend();
     if ((flags & flag.ack) === 0) this.write(frame(frameType.ping, flag.ack, 0, payload));
   }
 
-  #goaway(code: number): void {
+  #sendGoaway(code: number): void {
     const payload = Buffer.alloc(8);
     payload.writeUInt32BE(this.#lastStream, 0);
     payload.writeUInt32BE(code, 4);
@@ -376,7 +376,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   }
 
   #fail(code: number): void {
-    this.#goaway(code);
+    this.#sendGoaway(code);
     this.#closeGracefully();
   }
 

@@ -25,7 +25,7 @@ export interface Exchange {
   /** Throws WhitewaterError `answers-unread` if too much is already kept for this client. */
   reserve(bytes: number): void;
   /** Charges bytes to the client's memory budget, or releases them if negative. */
-  keep(bytes: number): void;
+  charge(bytes: number): void;
   /** Call this once, before anything is written. */
   begin(status: number, headers: HttpHeaders): void;
   /** Returns false if the data was queued but no more should be written until `drained`. */

@@ -21,9 +21,9 @@ export interface StreamConnection {
   finished(stream: Stream): void;
   waitForWindow(stream: Stream): void;
   /** Charges bytes to the client's memory budget, or releases them if negative. */
-  keep(bytes: number): void;
+  charge(bytes: number): void;
   /** Adjusts the count of cancelled calls that are still being processed. */
-  linger(calls: 1 | -1): void;
+  countCancelled(calls: 1 | -1): void;
 }
 
 export interface StreamHandler {
@@ -51,13 +51,13 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   /** The gRPC code with which it ends. */
   outcome: number = grpc.canceled;
   protected readonly connection: StreamConnection;
-  protected hasOpened = false;
+  protected hasSentHeaders = false;
   /** The frame that ends the answer, once it is known. */
-  protected last: Buffer | undefined;
+  protected finalFrame: Buffer | undefined;
   readonly #overheadBytes: number;
   #isWorking = false;
   /** Whether the client left while work was under way. */
-  #isLingering = false;
+  #isCancelledInFlight = false;
   /** Bytes reserved for the answer that is being made. */
   #reservedBytes = 0;
   readonly #queue: Buffer[] = [];
@@ -71,12 +71,12 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     this.sendWindow = sendWindow;
     this.#overheadBytes = OVERHEAD_BYTES;
     for (const [name, value] of headers) this.#overheadBytes += name.length + value.length;
-    connection.keep(this.#overheadBytes);
+    connection.charge(this.#overheadBytes);
   }
 
   /** Whether anything was sent for it. */
   get hasAnswered(): boolean {
-    return this.hasOpened;
+    return this.hasSentHeaders;
   }
 
   /** Receives a part of what the client sends. */
@@ -100,21 +100,21 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   reserve(bytes: number): void {
     if (!this.connection.hasRoomFor(bytes)) throw refuse("answers-unread");
     this.#reservedBytes += bytes;
-    this.connection.keep(bytes);
+    this.connection.charge(bytes);
   }
 
   /** Charges bytes buffered outside this stream to the client's memory budget, or releases them if negative. */
-  keep(bytes: number): void {
-    this.connection.keep(bytes);
+  charge(bytes: number): void {
+    this.connection.charge(bytes);
   }
 
   endWork(): void {
     this.#isWorking = false;
-    this.connection.keep(-this.#reservedBytes);
+    this.connection.charge(-this.#reservedBytes);
     this.#reservedBytes = 0;
     if (!this.isClosed) return;
-    this.connection.keep(-this.#overheadBytes);
-    if (this.#isLingering) this.connection.linger(-1);
+    this.connection.charge(-this.#overheadBytes);
+    if (this.#isCancelledInFlight) this.connection.countCancelled(-1);
   }
 
   /** Called when the connection is gone, or when the client cancelled the stream. */
@@ -122,8 +122,8 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     if (this.isClosed) return;
     this.isClosed = true;
     this.release();
-    this.#isLingering = this.#isWorking;
-    if (this.#isLingering) this.connection.linger(1);
+    this.#isCancelledInFlight = this.#isWorking;
+    if (this.#isCancelledInFlight) this.connection.countCancelled(1);
     this.handler?.closed();
   }
 
@@ -136,8 +136,8 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
       if (this.sendWindow > 0) connection.waitForWindow(this);
       return;
     }
-    if (this.last !== undefined) {
-      this.connection.write(this.last);
+    if (this.finalFrame !== undefined) {
+      this.connection.write(this.finalFrame);
       this.close();
     } else this.#notifyDrained();
   }
@@ -170,7 +170,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   protected enqueue(bytes: Buffer): void {
     this.#queue.push(bytes);
     this.#queuedBytes += bytes.length;
-    this.connection.keep(bytes.length);
+    this.connection.charge(bytes.length);
     this.pump();
   }
 
@@ -189,7 +189,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     this.sendWindow -= size;
     this.connection.sendWindow -= size;
     this.#queuedBytes -= size;
-    this.connection.keep(-size);
+    this.connection.charge(-size);
     if (size === first.length) this.#queue.shift();
     else this.#queue[0] = first.subarray(size);
     this.connection.answer(head, first.subarray(0, size));
@@ -203,7 +203,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   }
 
   protected release(): void {
-    this.connection.keep(-this.#queuedBytes - (this.#isWorking ? 0 : this.#overheadBytes));
+    this.connection.charge(-this.#queuedBytes - (this.#isWorking ? 0 : this.#overheadBytes));
     this.#queue.length = 0;
     this.#queuedBytes = 0;
   }

@@ -18,22 +18,22 @@ export class WebStream extends Stream<ExchangeHandler> implements Exchange {
   }
 
   begin(status: number, headers: HttpHeaders): void {
-    if (this.isClosed || this.hasOpened) return;
-    this.hasOpened = true;
+    if (this.isClosed || this.hasSentHeaders) return;
+    this.hasSentHeaders = true;
     const block = encodeHeaders([[":status", String(status)], ...Object.entries(headers)]);
     this.connection.write(frame(frameType.headers, flag.endHeaders, this.id, block));
   }
 
   write(bytes: Buffer): boolean {
-    if (this.isClosed || this.last !== undefined) return true;
+    if (this.isClosed || this.finalFrame !== undefined) return true;
     this.enqueue(bytes);
     return this.hasRoom();
   }
 
   end(bytes?: Buffer): void {
-    if (this.isClosed || this.last !== undefined) return;
+    if (this.isClosed || this.finalFrame !== undefined) return;
     if (bytes !== undefined && bytes.length > 0) this.enqueue(bytes);
-    this.last = frame(frameType.data, flag.endStream, this.id, Buffer.alloc(0));
+    this.finalFrame = frame(frameType.data, flag.endStream, this.id, Buffer.alloc(0));
     this.pump();
   }
 }

@@ -8,7 +8,7 @@ const MAX_CONCAT_BYTES = 2048;
 export class WriteBatcher {
   readonly #socket: Duplex;
   readonly #maxBytes: number;
-  readonly #keep: (bytes: number) => void;
+  readonly #charge: (bytes: number) => void;
   readonly #onEmpty: () => void;
   #parts: Buffer[] = [];
   #bytes = 0;
@@ -16,12 +16,12 @@ export class WriteBatcher {
 
   /**
    * Disconnects the client if more than `maxBytes` wait. Only a client that keeps asking without reading exceeds that.
-   * `keep` is called whenever the number of waiting bytes changes, and `onEmpty` each time that none is left.
+   * `charge` is called whenever the number of waiting bytes changes, and `onEmpty` each time that none is left.
    */
-  constructor(socket: Duplex, maxBytes: number, keep: (bytes: number) => void, onEmpty: () => void) {
+  constructor(socket: Duplex, maxBytes: number, charge: (bytes: number) => void, onEmpty: () => void) {
     this.#socket = socket;
     this.#maxBytes = maxBytes;
-    this.#keep = keep;
+    this.#charge = charge;
     this.#onEmpty = onEmpty;
   }
 
@@ -34,7 +34,7 @@ export class WriteBatcher {
     if (this.#parts.length === 0) sendAtEndOfTurn(() => this.flush());
     this.#parts.push(bytes);
     this.#bytes += bytes.length;
-    this.#keep(bytes.length);
+    this.#charge(bytes.length);
     if (this.unsentBytes > this.#maxBytes) this.#socket.destroy();
   }
 
@@ -61,7 +61,7 @@ export class WriteBatcher {
 
   /** The socket's event `drain` would not do: there is none if the kernel takes everything at once. */
   #written(bytes: number, error: Error | null | undefined): void {
-    this.#keep(-bytes);
+    this.#charge(-bytes);
     if (!error && !this.#isClosed && this.unsentBytes === 0) this.#onEmpty();
   }
 
@@ -69,7 +69,7 @@ export class WriteBatcher {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#parts = [];
-    this.#keep(-this.#bytes);
+    this.#charge(-this.#bytes);
     this.#bytes = 0;
   }
 }

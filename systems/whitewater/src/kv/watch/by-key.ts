@@ -6,55 +6,56 @@ import { prefixEnd } from "../keys.ts";
 import type { WatchState } from "./watch-state.ts";
 
 export class WatchesByKey {
-  readonly #single = new Map<string, Set<WatchState>>();
-  readonly #prefixes = new Map<string, Set<WatchState>>();
+  readonly #byExactKey = new Map<string, Set<WatchState>>();
+  readonly #byPrefix = new Map<string, Set<WatchState>>();
   /** Number of watched prefixes of each length. */
-  readonly #lengths = new Map<number, number>();
-  readonly #others = new Set<WatchState>();
+  readonly #prefixCountByLength = new Map<number, number>();
+  readonly #otherRanges = new Set<WatchState>();
 
   get isEmpty(): boolean {
-    return this.#single.size + this.#prefixes.size + this.#others.size === 0;
+    return this.#byExactKey.size + this.#byPrefix.size + this.#otherRanges.size === 0;
   }
 
   add(watch: WatchState): void {
-    if (watch.isSingle) group(this.#single, watch.key).add(watch);
-    else if (!isPrefix(watch)) this.#others.add(watch);
+    if (watch.isSingle) group(this.#byExactKey, watch.key).add(watch);
+    else if (!isPrefix(watch)) this.#otherRanges.add(watch);
     else {
       const { length } = watch.key;
-      if (!this.#prefixes.has(watch.key)) this.#lengths.set(length, (this.#lengths.get(length) ?? 0) + 1);
-      group(this.#prefixes, watch.key).add(watch);
+      if (!this.#byPrefix.has(watch.key))
+        this.#prefixCountByLength.set(length, (this.#prefixCountByLength.get(length) ?? 0) + 1);
+      group(this.#byPrefix, watch.key).add(watch);
     }
   }
 
   remove(watch: WatchState): void {
-    this.#others.delete(watch);
-    if (watch.isSingle) removeFromGroup(this.#single, watch);
-    else if (removeFromGroup(this.#prefixes, watch)) this.#releasePrefixLength(watch.key.length);
+    this.#otherRanges.delete(watch);
+    if (watch.isSingle) removeFromGroup(this.#byExactKey, watch);
+    else if (removeFromGroup(this.#byPrefix, watch)) this.#releasePrefixLength(watch.key.length);
   }
 
   /** Returns how many prefixes and ranges it had to try. */
-  visit(key: string, found: (watch: WatchState) => void): number {
-    for (const watch of this.#single.get(key) ?? []) found(watch);
-    for (const length of this.#lengths.keys()) {
+  forEachCovering(key: string, onWatch: (watch: WatchState) => void): number {
+    for (const watch of this.#byExactKey.get(key) ?? []) onWatch(watch);
+    for (const length of this.#prefixCountByLength.keys()) {
       if (length > key.length) continue;
-      for (const watch of this.#prefixes.get(key.slice(0, length)) ?? []) found(watch);
+      for (const watch of this.#byPrefix.get(key.slice(0, length)) ?? []) onWatch(watch);
     }
-    for (const watch of this.#others) if (watch.covers(key)) found(watch);
-    return this.#lengths.size + this.#others.size;
+    for (const watch of this.#otherRanges) if (watch.covers(key)) onWatch(watch);
+    return this.#prefixCountByLength.size + this.#otherRanges.size;
   }
 
   #releasePrefixLength(length: number): void {
-    const left = (this.#lengths.get(length) ?? 0) - 1;
-    if (left > 0) this.#lengths.set(length, left);
-    else this.#lengths.delete(length);
+    const left = (this.#prefixCountByLength.get(length) ?? 0) - 1;
+    if (left > 0) this.#prefixCountByLength.set(length, left);
+    else this.#prefixCountByLength.delete(length);
   }
 }
 
 const isPrefix = ({ key, end }: WatchState): boolean => end !== undefined && key !== "" && prefixEnd(key) === end;
 
 function group(groups: Map<string, Set<WatchState>>, key: string): Set<WatchState> {
-  const known = groups.get(key);
-  if (known !== undefined) return known;
+  const watches = groups.get(key);
+  if (watches !== undefined) return watches;
   const made = new Set<WatchState>();
   groups.set(key, made);
   return made;
@@ -62,8 +63,8 @@ function group(groups: Map<string, Set<WatchState>>, key: string): Set<WatchStat
 
 /** Returns true if that was the last watch of the key. */
 function removeFromGroup(groups: Map<string, Set<WatchState>>, watch: WatchState): boolean {
-  const known = groups.get(watch.key);
-  if (known === undefined || !known.delete(watch) || known.size > 0) return false;
+  const watches = groups.get(watch.key);
+  if (watches === undefined || !watches.delete(watch) || watches.size > 0) return false;
   groups.delete(watch.key);
   return true;
 }

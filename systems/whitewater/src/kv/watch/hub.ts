@@ -18,15 +18,15 @@ const HISTORY_PER_STEP = 1000;
 /** Maximum events buffered for all watches from one batch. Beyond it, watches catch up from the history. */
 const MAX_COLLECTED = 1_000_000;
 /** Checking this many ranges takes about as long as reading one key. */
-const TRIES_PER_KEY = 32;
+const RANGE_CHECKS_PER_KEY = 32;
 
 type WatchedStore = Pick<Store, "revision" | "compactRevision" | "history" | "isLoading">;
 
 export class WatchHub {
   readonly #store: WatchedStore;
-  readonly #all = new Set<WatchState>();
-  readonly #current = new WatchesByKey();
-  readonly #behind = new Set<WatchState>();
+  readonly #watches = new Set<WatchState>();
+  readonly #currentWatches = new WatchesByKey();
+  readonly #laggingWatches = new Set<WatchState>();
   #isCatchingUp = false;
   #lastLargeRevision: WeakRef<LargeRevision> | undefined;
   #keyBytes = 0;
@@ -38,7 +38,7 @@ export class WatchHub {
   }
 
   get size(): number {
-    return this.#all.size;
+    return this.#watches.size;
   }
 
   get keyBytes(): number {
@@ -49,9 +49,9 @@ export class WatchHub {
     const { startRevision = 0 } = options;
     const { revision } = this.#store;
     const watch = new WatchState(options, startRevision > 0 ? startRevision : revision + 1, sink);
-    this.#all.add(watch);
+    this.#watches.add(watch);
     this.#keyBytes += keyBytesOf(watch);
-    if (watch.next <= revision) this.#markBehind(watch);
+    if (watch.nextRevision <= revision) this.#markBehind(watch);
     else this.#markCurrent(watch);
     return {
       resume: () => {
@@ -63,36 +63,36 @@ export class WatchHub {
   }
 
   changed(versions: readonly KeyVersion[]): void {
-    if (this.#current.isEmpty && this.#pendingNotifications.length === 0) return;
+    if (this.#currentWatches.isEmpty && this.#pendingNotifications.length === 0) return;
     this.#pendingNotifications.push(versions);
     if (this.#pendingNotifications.length === 1) void runInSlices(this.#notifyAll());
   }
 
   /** Call this when the state was replaced. Every watch continues from where it was, or is told that it can't. */
   restored(): void {
-    for (const watch of this.#all) if (watch.state !== "paused") this.#markBehind(watch);
+    for (const watch of this.#watches) if (watch.state !== "paused") this.#markBehind(watch);
   }
 
   stop(): void {
-    for (const watch of [...this.#all]) this.#end(watch);
+    for (const watch of [...this.#watches]) this.#end(watch);
   }
 
   #end(watch: WatchState): void {
-    if (watch.state === "current") this.#current.remove(watch);
+    if (watch.state === "current") this.#currentWatches.remove(watch);
     watch.state = "ended";
-    this.#behind.delete(watch);
-    if (this.#all.delete(watch)) this.#keyBytes -= keyBytesOf(watch);
+    this.#laggingWatches.delete(watch);
+    if (this.#watches.delete(watch)) this.#keyBytes -= keyBytesOf(watch);
   }
 
   #markCurrent(watch: WatchState): void {
     watch.state = "current";
-    this.#current.add(watch);
+    this.#currentWatches.add(watch);
   }
 
   #markBehind(watch: WatchState): void {
-    if (watch.state === "current") this.#current.remove(watch);
+    if (watch.state === "current") this.#currentWatches.remove(watch);
     watch.state = "behind";
-    this.#behind.add(watch);
+    this.#laggingWatches.add(watch);
     if (this.#isCatchingUp) return;
     this.#isCatchingUp = true;
     setImmediate(() => void runInSlices(this.#catchUp()));
@@ -104,51 +104,51 @@ export class WatchHub {
 
   #pause(watch: WatchState): void {
     if (watch.state === "ended") return;
-    if (watch.state === "current") this.#current.remove(watch);
-    this.#behind.delete(watch);
+    if (watch.state === "current") this.#currentWatches.remove(watch);
+    this.#laggingWatches.delete(watch);
     watch.state = "paused";
   }
 
   /** Does one step for each watch that is behind, again and again until none is. */
   *#catchUp(): Steps<void> {
     // While the store loads a snapshot, watches stay behind. `restored` goes on with them.
-    while (this.#behind.size > 0 && !this.#store.isLoading)
-      for (const watch of [...this.#behind])
+    while (this.#laggingWatches.size > 0 && !this.#store.isLoading)
+      for (const watch of [...this.#laggingWatches])
         if (watch.state === "behind" && !this.#store.isLoading) yield* this.#step(watch);
     this.#isCatchingUp = false;
   }
 
   *#step(watch: WatchState): Steps<void> {
     const { compactRevision, revision } = this.#store;
-    if (watch.next < compactRevision) {
+    if (watch.nextRevision < compactRevision) {
       this.#end(watch);
       watch.sink.compacted(compactRevision);
       return yield 1;
     }
-    const { found, isComplete, large } = this.#store.history(watch.next, HISTORY_PER_STEP, LARGE_CHANGES);
-    if (large !== undefined && found.length === 0) return yield* this.#sendLarge(watch, large);
-    const events = eventsFor(watch, found, compactRevision);
-    const last = isComplete ? revision : found.at(-1)!.modRevision;
-    watch.next = Math.max(watch.next, last + 1);
+    const { versions, isComplete, large } = this.#store.history(watch.nextRevision, HISTORY_PER_STEP, LARGE_CHANGES);
+    if (large !== undefined && versions.length === 0) return yield* this.#sendLarge(watch, large);
+    const events = eventsFor(watch, versions, compactRevision);
+    const last = isComplete ? revision : versions.at(-1)!.modRevision;
+    watch.nextRevision = Math.max(watch.nextRevision, last + 1);
     if (last >= revision) {
-      this.#behind.delete(watch);
+      this.#laggingWatches.delete(watch);
       this.#markCurrent(watch);
     }
     this.#send(watch, events);
-    yield 1 + found.length + bytesOf(events) / BYTES_PER_KEY;
+    yield 1 + versions.length + bytesOf(events) / BYTES_PER_KEY;
   }
 
   /** Sends one revision with very many changes. The watch stays `behind`, and continues with the next revision. */
   *#sendLarge(watch: WatchState, { revision, blocks }: NonNullable<Changes["large"]>): Steps<void> {
-    const known = this.#lastLargeRevision?.deref();
-    const large = known?.revision === revision ? known : yield* LargeRevision.of(revision, blocks);
+    const cached = this.#lastLargeRevision?.deref();
+    const large = cached?.revision === revision ? cached : yield* LargeRevision.of(revision, blocks);
     this.#lastLargeRevision = new WeakRef(large);
     const { sink } = watch;
     const events = large.eventsFor(watch, this.#store.compactRevision);
     // A sink with `manyEvents` reads the list itself, so it is enough to check that the list is not empty.
     const first = yield* firstOf(events, sink.manyEvents === undefined ? Number.POSITIVE_INFINITY : 1);
-    if (watch.state !== "behind" || watch.next < this.#store.compactRevision) return;
-    watch.next = revision + 1;
+    if (watch.state !== "behind" || watch.nextRevision < this.#store.compactRevision) return;
+    watch.nextRevision = revision + 1;
     if (sink.manyEvents === undefined || first.length === 0) this.#send(watch, first);
     else if (!sink.manyEvents(events, this.#store.revision)) this.#pause(watch);
   }
@@ -169,35 +169,35 @@ export class WatchHub {
   }
 
   *#notify(versions: readonly KeyVersion[]): Steps<void> {
-    const touched = new Set<WatchState>();
+    const watchesWithEvents = new Set<WatchState>();
     let workInKeys = 0;
     let eventsLeft = versions.length > LARGE_CHANGES ? 0 : MAX_COLLECTED;
     for (const version of versions) {
       const change = new Change(version, version.previous, this.#store.compactRevision);
-      const tries = this.#current.visit(version.key, (watch) => {
+      const rangeChecks = this.#currentWatches.forEachCovering(version.key, (watch) => {
         workInKeys++;
-        const event = version.modRevision < watch.next ? undefined : watch.eventOf(change);
+        const event = version.modRevision < watch.nextRevision ? undefined : watch.eventOf(change);
         if (event === undefined) return;
         if (eventsLeft-- > 0) {
           watch.collected.push(event);
-          touched.add(watch);
+          watchesWithEvents.add(watch);
         } else {
           watch.collected = [];
-          watch.next = Math.max(watch.next, versions[0]!.modRevision);
+          watch.nextRevision = Math.max(watch.nextRevision, versions[0]!.modRevision);
           this.#markBehind(watch);
         }
       });
-      workInKeys += 1 + tries / TRIES_PER_KEY;
+      workInKeys += 1 + rangeChecks / RANGE_CHECKS_PER_KEY;
       if (workInKeys < STEP_KEYS) continue;
       yield workInKeys;
       workInKeys = 0;
     }
     const next = versions.at(-1)!.modRevision + 1;
-    for (const watch of touched) {
+    for (const watch of watchesWithEvents) {
       const events = watch.collected;
       watch.collected = [];
-      if (watch.state === "current" && watch.next < next) {
-        watch.next = next;
+      if (watch.state === "current" && watch.nextRevision < next) {
+        watch.nextRevision = next;
         this.#send(watch, events);
       }
       workInKeys += Math.max(1, events.length) + bytesOf(events) / BYTES_PER_KEY;

@@ -4,8 +4,8 @@ import type { WatchEvent, WatchOptions, WatchSink } from "../types.ts";
 
 /**
  * `current`: told of changes as they happen. `behind`: reads history to catch up. `paused`: its sink wants nothing for
- * now. Invariant: every event that it wants before `next` has been sent, and none from `next` on, so nothing is lost or
- * repeated when the state changes.
+ * now. Invariant: every event that it wants before `nextRevision` has been sent, and no later one, so nothing is lost
+ * or repeated when the state changes.
  */
 export class WatchState {
   readonly key: string;
@@ -15,17 +15,17 @@ export class WatchState {
   readonly sink: WatchSink;
   readonly options: WatchOptions;
   state: "current" | "behind" | "paused" | "ended" = "behind";
-  next: number;
+  nextRevision: number;
   /** Events found in the current batch of changes. */
   collected: WatchEvent[] = [];
 
-  constructor(options: WatchOptions, next: number, sink: WatchSink) {
+  constructor(options: WatchOptions, nextRevision: number, sink: WatchSink) {
     const { key, rangeEnd = "" } = options;
     this.key = key;
     this.isSingle = rangeEnd === "";
     this.end = rangeEnd === "\0" ? undefined : rangeEnd;
     this.options = options;
-    this.next = next;
+    this.nextRevision = nextRevision;
     this.sink = sink;
   }
 
