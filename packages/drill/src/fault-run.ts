@@ -67,14 +67,14 @@ export class FaultRun {
   /** Injects all faults in a random order that the seed determines. */
   async injectAll(): Promise<void> {
     const { faults: names, seed, report } = this.#options;
-    await this.#pause(QUIET_MS);
+    await this.#sleep(QUIET_MS);
     for (const [n, name] of shuffled(names, new Random(seed)).entries()) {
       const title = `${name} ${n + 1}/${names.length}`;
       report(title);
       this.#log = (line) => report(`${title}: ${line}`);
       await this.#runFault(name, this.#log);
     }
-    await this.#pause(QUIET_MS);
+    await this.#sleep(QUIET_MS);
   }
 
   /** Waits until the system is ready for the first fault. */
@@ -133,11 +133,11 @@ export class FaultRun {
     const healedAt = this.#recorder.now();
     await this.#waitUntilSettled();
     // Members that look settled may still refuse writes, and a leader may have stepped down at the last moment.
-    await this.#wait(() => this.#missingWrite(Math.max(healedAt, this.#terms.after(termBefore)?.atMs ?? 0)));
-    const done = this.#reportOf(name, input, injection, atMs, termBefore);
+    await this.#wait(() => this.#pendingWriteSince(Math.max(healedAt, this.#terms.after(termBefore)?.atMs ?? 0)));
+    const faultReport = this.#reportOf(name, input, injection, atMs, termBefore);
     this.#currentReport = undefined;
-    this.#reports.push(done);
-    report(`${done.newLeader ?? "no other"} leads; ${Math.round(done.downtimeMs)} ms without a write`);
+    this.#reports.push(faultReport);
+    report(`${faultReport.newLeader ?? "no other"} leads; ${Math.round(faultReport.downtimeMs)} ms without a write`);
   }
 
   /** Injects a fault and undoes it. Rejects with `impossible` if the cluster does not support what the fault needs. */
@@ -154,7 +154,7 @@ export class FaultRun {
       if (faults[name].endsTerm)
         await this.#waitForElection(input, termBefore, () => injection.isCut && this.#checkPartition(since));
       await injection.completed?.();
-      if (injection.heal) await this.#pause(injection.lasts ? this.#options.holdMs : HOLD_MS);
+      if (injection.heal) await this.#sleep(injection.lasts ? this.#options.holdMs : HOLD_MS);
     } finally {
       await injection.heal?.();
     }
@@ -240,11 +240,11 @@ export class FaultRun {
       if (hasRestarted({ pod, container: plugin.container }, this.#members.pod(leader.name)))
         restartedAt ??= this.#recorder.now();
       const since = this.#terms.after(termBefore)?.atMs ?? restartedAt;
-      return since === undefined ? `another member to lead in place of ${leader.name}` : this.#missingWrite(since);
+      return since === undefined ? `another member to lead in place of ${leader.name}` : this.#pendingWriteSince(since);
     });
   }
 
-  #missingWrite(since: number): string | undefined {
+  #pendingWriteSince(since: number): string | undefined {
     return (this.#recorder.writeTimes.at(-1) ?? 0) > since ? undefined : "a write to be acknowledged";
   }
 
@@ -252,7 +252,7 @@ export class FaultRun {
     return waitUntilNone(missing, { timeoutMs, pollMs: POLL_MS, signal: this.#options.signal, log: this.#log });
   }
 
-  #pause(forMs: number): Promise<void> {
+  #sleep(forMs: number): Promise<void> {
     return delay(forMs, undefined, this.#options.signal && { signal: this.#options.signal });
   }
 }

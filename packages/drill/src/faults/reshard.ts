@@ -46,7 +46,7 @@ export const reshard: Fault = {
     const run = new Resharding(input, plugin);
     return {
       how: `${before} to ${steps.join(" to ")} shards`,
-      completed: () => run.through(steps),
+      completed: () => run.runSteps(steps),
       findings: () => run.findings(),
     };
   },
@@ -66,14 +66,14 @@ class Resharding {
     this.#plugin = plugin;
   }
 
-  async through(steps: readonly number[]): Promise<void> {
+  async runSteps(steps: readonly number[]): Promise<void> {
     const { context, plugin, pods, wait, log } = this.#input;
     const prefix = `drill:reshard:${randomUUID().slice(0, 8)}:`;
     log("writing keys, so that moves take time");
     const verifyAndDeleteKeys = await this.#plugin.fill(context.access, prefix);
     const stopCounting = this.#plugin.count(context.access, prefix, (each) => this.#increments.push(each));
     try {
-      for (const shards of steps) await this.#step(shards);
+      for (const shards of steps) await this.#scaleUnderAttack(shards);
     } catch (error) {
       log(`the number of shards is not as before. To set it: coracle scale SYSTEM --shards ${steps.at(-1)}`);
       throw error;
@@ -95,9 +95,9 @@ class Resharding {
       this.#increments.map(({ calledAt, returnedAt }) => returnedAt - calledAt),
       0.5,
     );
-    const unseen = handovers.length === 0 ? ["No counter was seen to change its shard."] : [];
+    const noHandoverProblems = handovers.length === 0 ? ["No counter was seen to change its shard."] : [];
     return {
-      broken: [...broken, ...unseen, ...(this.#lostKeys === undefined ? [] : [this.#lostKeys])],
+      broken: [...broken, ...noHandoverProblems, ...(this.#lostKeys === undefined ? [] : [this.#lostKeys])],
       notes: [
         `While slots moved: ${attacks || "no attack came in time"}.`,
         `Owners: all primaries were asked to count in ${counters} slots; ${this.#increments.length} increments, ${broken.length} contradictions.`,
@@ -111,7 +111,7 @@ class Resharding {
     };
   }
 
-  async #step(shards: number): Promise<void> {
+  async #scaleUnderAttack(shards: number): Promise<void> {
     const { context, pods, wait, log } = this.#input;
     log(`setting the number of shards to ${shards}`);
     let isOver = false;
@@ -129,7 +129,7 @@ class Resharding {
   async #attackNext(isOver: () => boolean): Promise<void> {
     let chosen: ReturnType<typeof choose>;
     await this.#input.wait(async () => {
-      const report = isOver() ? undefined : await this.#report();
+      const report = isOver() ? undefined : await this.#coordinatorReport();
       chosen = report && choose(this.#queue, report);
       return chosen || isOver() ? undefined : "slots to move";
     });
@@ -163,7 +163,7 @@ class Resharding {
     }
   }
 
-  async #report(): Promise<ShardsReport | undefined> {
+  async #coordinatorReport(): Promise<ShardsReport | undefined> {
     const report = await readShards(this.#input.context.kube, this.#plugin.rule, this.#input.pods());
     return report?.isCoordinator ? report : undefined;
   }

@@ -1,6 +1,6 @@
 /**
  * Audits the bridge by comparing Bitcoin's blocks with the rollup's. The sequencers' database supplies the bridge's
- * first address, its start height on Bitcoin, and the transfer that each credit (a mint on the rollup) claims to
+ * first address, its start height on Bitcoin, and the transfer that each mint on the rollup claims to
  * complete. Those claims are checked against the blocks.
  */
 
@@ -15,7 +15,7 @@ import { ownScript } from "../bridge/vaults.ts";
 import { custodyIn } from "../custody/record.ts";
 import { parseCustody } from "../custody/setting.ts";
 import { MojaveError } from "../errors.ts";
-import { WEI_PER_SATOSHI } from "../records/credits.ts";
+import { WEI_PER_SATOSHI } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
@@ -39,7 +39,7 @@ export interface Unspent {
 }
 
 /**
- * Reads Bitcoin's tip right after the rollup's. So every credit's deposit is in range, and so is every payout's
+ * Reads Bitcoin's tip right after the rollup's. So every mint's deposit is in range, and so is every payout's
  * withdrawal, which was committed at least one Bitcoin block earlier.
  */
 export async function auditBridge({ view, records, bitcoin: given, unspent }: AuditSources): Promise<AuditReport> {

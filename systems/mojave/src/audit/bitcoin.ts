@@ -45,14 +45,14 @@ const OP_RETURN = 0x6a;
 /** OP_RETURN, and a push of 20 bytes. */
 const ACCOUNT = /^0x6a14[0-9a-f]{40}$/;
 
-/** Reads the blocks from a height up to `tip`. `own` is the script with which the bridge began. */
+/** Reads the blocks from a height up to `tip`. `vaultScript` is the script with which the bridge began. */
 export async function readBitcoin(
   bitcoin: Bitcoin,
-  own: Bytes,
+  vaultScript: Bytes,
   fromHeight: number,
   tip: BlockRef,
 ): Promise<BitcoinSide> {
-  const reading = new BitcoinScan(own);
+  const reading = new BitcoinScan(vaultScript);
   let previous: string | undefined;
   for (let height = fromHeight; height <= tip.height; height++) {
     const hash = height === tip.height ? tip.hash : await bitcoin.hashAt(height);
@@ -76,15 +76,15 @@ class BitcoinScan {
   readonly coins = new Map<string, bigint>();
   /** The UTXOs that were left at a former bridge address (vault) when the next one began to take deposits. */
   readonly #left = new Set<string>();
-  #own: Bytes;
+  #vaultScript: Bytes;
 
-  constructor(own: Bytes) {
-    this.#own = own;
+  constructor(vaultScript: Bytes) {
+    this.#vaultScript = vaultScript;
   }
 
   /** A transaction without change lacks the bridge's script, so also search for the ids of the bridge's UTXOs. */
   #mayConcern(block: BitcoinBlock): boolean {
-    if (this.coins.size > MAX_SEARCHES || mentions(block, this.#own)) return true;
+    if (this.coins.size > MAX_SEARCHES || mentions(block, this.#vaultScript)) return true;
     return [...this.coins.keys()].some((outpoint) => mentions(block, mentionOf(outpoint.slice(0, 64))));
   }
 
@@ -101,7 +101,7 @@ class BitcoinScan {
   #receive({ id, outputs }: BitcoinTransaction, isPayout: boolean): void {
     let satoshis: bigint | undefined;
     for (const [index, { script, value }] of outputs.entries()) {
-      if (!areEqual(script, this.#own)) continue;
+      if (!areEqual(script, this.#vaultScript)) continue;
       this.coins.set(`${id}:${index}`, value);
       satoshis = (satoshis ?? 0n) + value;
     }
@@ -111,9 +111,9 @@ class BitcoinScan {
   }
 
   #follow(vault: Bytes): void {
-    if (areEqual(vault, this.#own)) return;
+    if (areEqual(vault, this.#vaultScript)) return;
     for (const outpoint of this.coins.keys()) this.#left.add(outpoint);
-    this.#own = vault;
+    this.#vaultScript = vault;
   }
 
   /** In a payout, the change comes after the payments, and they bear equal shares of the fee. */
@@ -123,9 +123,9 @@ class BitcoinScan {
     const had = sumOf(spent.map((outpoint) => this.coins.get(outpoint) as bigint));
     for (const outpoint of spent) this.coins.delete(outpoint);
     if (spent.some((outpoint) => !this.#left.has(outpoint)))
-      this.#follow(vaultMoveIn(transaction)?.script ?? this.#own);
+      this.#follow(vaultMoveIn(transaction)?.script ?? this.#vaultScript);
     const paying = [...outputs.entries()].filter(([, { script, value }]) => script[0] !== OP_RETURN || value > 0n);
-    const hasChange = areEqual(paying.at(-1)?.[1].script ?? new Uint8Array(), this.#own);
+    const hasChange = areEqual(paying.at(-1)?.[1].script ?? new Uint8Array(), this.#vaultScript);
     // Change below the dust limit is topped up to it, at the payments' expense.
     const filled = hasChange && paying.at(-1)?.[1].value === DUST ? DUST : 0n;
     if (hasChange) paying.pop();

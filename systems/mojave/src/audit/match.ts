@@ -4,9 +4,9 @@ import { toHex } from "@coracle/evm";
 import { networkOf } from "../bitcoin/keys.ts";
 import { scriptOf } from "../bridge/payout.ts";
 import { fingerprintOf } from "../bridge/payout-tag.ts";
-import { origins, WEI_PER_SATOSHI } from "../records/credits.ts";
+import { origins, WEI_PER_SATOSHI } from "../records/mints.ts";
 import type { BitcoinSide, Payment } from "./bitcoin.ts";
-import type { CreditEntry, RollupSide } from "./rollup.ts";
+import type { MintEntry, RollupSide } from "./rollup.ts";
 
 /** `chain` is the name of Bitcoin's chain. */
 export function snapshotOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: string): ChainsSnapshot {
@@ -22,9 +22,9 @@ export function snapshotOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: stri
   const unreturned = withdrawals.filter(({ id }) => !returned.has(id));
   return {
     deposits: bitcoin.deposits.map(({ id, to, satoshis }) => ({ id, to, amount: satoshis * WEI_PER_SATOSHI })),
-    credits: rollup.credits
-      .filter(({ origin, wei }) => wei > 0n && origin !== origins.beginning && origin !== origins.returned)
-      .map((credit) => entryOf(credit, credit.source)),
+    credits: rollup.mints
+      .filter(({ origin, wei }) => wei > 0n && origin !== origins.testCoins && origin !== origins.returned)
+      .map((mint) => entryOf(mint, mint.source)),
     withdrawals,
     payouts: payoutsOf(bitcoin.payments, unreturned, withdrawals, rollup.prunedWithdrawals - prunedReturns),
     returns,
@@ -34,22 +34,22 @@ export function snapshotOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: stri
   };
 }
 
-/** A credit (a mint) that belongs to no transfer gets a placeholder id. */
-const entryOf = ({ index, to, wei }: CreditEntry, id = `(credit ${index} for ${to})`): Entry => ({
+/** A mint that belongs to no transfer gets a placeholder id. */
+const entryOf = ({ index, to, wei }: MintEntry, id = `(credit ${index} for ${to})`): Entry => ({
   id,
   to,
   amount: wei,
 });
 
 /** Matches refunds ("returns") to withdrawals. Each pruned withdrawal may have one refund, which is only counted. */
-function returnsOf({ credits, withdrawals, prunedWithdrawals }: RollupSide) {
+function returnsOf({ mints, withdrawals, prunedWithdrawals }: RollupSide) {
   const senders = new Map(withdrawals.map(({ number, from }) => [String(number), toHex(from)]));
   const pruned = new Set<string>();
   const returns: Entry[] = [];
-  for (const credit of credits.filter(({ origin }) => origin === origins.returned)) {
-    const { source = "", to } = credit;
+  for (const mint of mints.filter(({ origin }) => origin === origins.returned)) {
+    const { source = "", to } = mint;
     if (source !== "" && Number(source) < prunedWithdrawals && !pruned.has(source)) pruned.add(source);
-    else returns.push(entryOf(credit, senders.get(source) === to ? source : undefined));
+    else returns.push(entryOf(mint, senders.get(source) === to ? source : undefined));
   }
   return { returns, prunedReturns: pruned.size };
 }

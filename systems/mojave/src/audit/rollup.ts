@@ -1,14 +1,14 @@
-/** Reads the bridge's mints (credits) and withdrawals from the rollup's blocks and state, for the audit. */
+/** Reads the bridge's mints and withdrawals from the rollup's blocks and state, for the audit. */
 import { areEqual, type ChainView, EMPTY_ROOT, type Hash, mayContain, toHex } from "@coracle/evm";
 import { withdrawalCount } from "../bridge/cursors.ts";
 import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "../bridge/withdrawals.ts";
 import { MojaveError } from "../errors.ts";
-import { decodeCredit, nextCredit, origins } from "../records/credits.ts";
 import { firstHeight } from "../records/first-height.ts";
+import { decodeMint, nextMintNumber, origins } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 
-export interface CreditEntry {
+export interface MintEntry {
   readonly index: bigint;
   readonly origin: bigint;
   readonly to: string;
@@ -18,9 +18,9 @@ export interface CreditEntry {
 }
 
 export interface RollupSide {
-  readonly credits: readonly CreditEntry[];
+  readonly mints: readonly MintEntry[];
   readonly withdrawals: readonly Withdrawal[];
-  /** Blocks below this height are pruned. Their credits are from the records, and their withdrawals are only counted. */
+  /** Blocks below this height are pruned. Their mints are from the records, and their withdrawals are only counted. */
   readonly firstHeight: bigint;
   readonly prunedWithdrawals: number;
   /** In wei. */
@@ -34,37 +34,37 @@ export function readRollup(view: Omit<ChainView, "close">, records: Records): Ro
   const { reader, newest, state } = view;
   const first = firstHeight(view);
   const recordOf = (index: bigint) => {
-    const found = records.get(recordNames.credit(index));
-    return found && decodeCredit(found);
+    const found = records.get(recordNames.mint(index));
+    return found && decodeMint(found);
   };
-  const credits: CreditEntry[] = [];
+  const mints: MintEntry[] = [];
   const withdrawals: Withdrawal[] = [];
   for (let height = first; height <= newest.number; height++) {
     const hash = required(reader.hashAt(height), height) as Hash;
     const { withdrawalsRoot = EMPTY_ROOT, logsBloom } = required(reader.header(hash), height);
     const paid = areEqual(withdrawalsRoot, EMPTY_ROOT) ? [] : required(reader.block(hash)?.withdrawals, height);
     for (const { index, validatorIndex: origin, address, amount } of paid)
-      credits.push({ index, origin, to: toHex(address), wei: amount * WEI_PER_GWEI, source: recordOf(index)?.source });
+      mints.push({ index, origin, to: toHex(address), wei: amount * WEI_PER_GWEI, source: recordOf(index)?.source });
     if (mayContain(logsBloom, WITHDRAWALS_ADDRESS))
       withdrawals.push(...withdrawalsIn(required(reader.receipts(hash), height)));
   }
-  const pruned: CreditEntry[] = [];
-  const end = first > 1n ? (credits[0]?.index ?? nextCredit(records)) : 0n;
+  const pruned: MintEntry[] = [];
+  const end = first > 1n ? (mints[0]?.index ?? nextMintNumber(records)) : 0n;
   for (let index = 0n; index < end; index++) {
     const { origin, to, gwei, source } = recordOf(index) ?? {};
     if (origin !== undefined && to && gwei)
       pruned.push({ index, origin, to: toHex(to), wei: gwei * WEI_PER_GWEI, source });
   }
-  const all = [...pruned, ...credits];
+  const all = [...pruned, ...mints];
   const supply = view.supply();
   return {
-    credits: all,
+    mints: all,
     withdrawals,
     firstHeight: first,
     prunedWithdrawals: first > 1n ? Number(withdrawalCount(state)) - withdrawals.length : 0,
     // Withdrawn coins stay in the withdrawal contract for ever, so they are out of circulation.
     circulating: supply.newest - (state.account(WITHDRAWALS_ADDRESS)?.balance ?? 0n),
-    unbacked: all.reduce((sum, { origin, wei }) => (origin === origins.beginning ? sum + wei : sum), supply.first),
+    unbacked: all.reduce((sum, { origin, wei }) => (origin === origins.testCoins ? sum + wei : sum), supply.first),
   };
 }
 

@@ -58,15 +58,15 @@ export async function restore(
       `${SEQUENCERS} has 0 replicas, so nobody would serve the backup. Scale it up first.`,
     );
   const custody = await savedCustody(folder);
-  const all = [sequencers, ...(await nodeWorkloads(context))];
-  const resumeAll = () => Promise.all(all.map((workload) => resume(context, workload)));
+  const workloads = [sequencers, ...(await nodeWorkloads(context))];
+  const resumeAll = () => Promise.all(workloads.map((workload) => resume(context, workload)));
   const disk = { mayBeReplaced: isInRestore(sequencers) };
   let last: LastBlock;
   let advice: readonly string[];
   try {
-    await Promise.all(all.map((workload) => stop(context, workload)));
+    await Promise.all(workloads.map((workload) => stop(context, workload)));
     last = await restoreVolume(context, set, join(folder, FILE), disk);
-    await Promise.all(all.map(({ object }) => removeClaims(context, object as StatefulSet)));
+    await Promise.all(workloads.map(({ object }) => removeClaims(context, object as StatefulSet)));
     advice = await restoreCustody(context, custody, last.vaults);
     await leadAlone(context, sequencers);
   } catch (cause) {
@@ -76,7 +76,7 @@ export async function restore(
   }
   await resumeAll();
   context.log("waiting for the other sequencers and the nodes");
-  await untilServed(context, all, last);
+  await untilServed(context, workloads, last);
   const { height, keptIn = [] } = last;
   const lines = [
     `The rollup goes on after block ${height}. Blocks that came after the backup are gone.`,
@@ -123,10 +123,12 @@ async function remove<T extends KubeObject>(
 /** Deletes all volume claims except that of the first sequencer, which has the backup. */
 async function removeClaims(context: BackupContext, set: StatefulSet): Promise<void> {
   if (!set.spec?.volumeClaimTemplates?.length) return;
-  const start = nameOf(claimOf(set)).replace(/\d+$/, "");
+  const claimPrefix = nameOf(claimOf(set)).replace(/\d+$/, "");
   const { items } = await context.kube.list(claims, { namespace: context.namespace });
-  const own = items.map(nameOf).filter((name) => name.startsWith(start) && /^\d+$/.test(name.slice(start.length)));
-  const obsolete = own.filter((name) => nameOf(set) !== SEQUENCERS || name !== `${start}0`);
+  const claimNames = items
+    .map(nameOf)
+    .filter((name) => name.startsWith(claimPrefix) && /^\d+$/.test(name.slice(claimPrefix.length)));
+  const obsolete = claimNames.filter((name) => nameOf(set) !== SEQUENCERS || name !== `${claimPrefix}0`);
   await Promise.all(obsolete.map((name) => remove(context, claims, name)));
 }
 
@@ -150,7 +152,7 @@ async function restoreVolume(context: BackupContext, set: StatefulSet, file: str
     const { code, stdout, stderr } = await readOutput(context, { name, container: CONTAINER }, command, input);
     if (code === 0) return JSON.parse(stdout) as LastBlock;
     disk.mayBeReplaced = mayBeReplaced;
-    throw new MojaveError("invalid", `The backup was not taken: ${stderr.trim()}`);
+    throw new MojaveError("invalid", `The backup was not restored: ${stderr.trim()}`);
   } finally {
     await remove(context, resources.pods, name, 0);
   }

@@ -1,6 +1,6 @@
 /**
- * The main loop of the Bitcoin bridge, which the leader runs: it mints coins for deposits ("credits") and pays
- * withdrawals. It is a single loop, so that nothing else assigns numbers to credits.
+ * The main loop of the Bitcoin bridge, which the leader runs: it mints coins for deposits and pays
+ * withdrawals. It is a single loop, so that nothing else assigns numbers to mints.
  */
 import { areEqual, type Bytes, EMPTY, toHex } from "@coracle/evm";
 import type { BlockRef } from "../bitcoin/client.ts";
@@ -16,7 +16,7 @@ import {
   startLocator,
 } from "../bitcoin/follow.ts";
 import { MojaveError } from "../errors.ts";
-import { checksIn } from "../records/checks.ts";
+import { activationIn } from "../records/activation.ts";
 import { recordNames } from "../records/names.ts";
 import { announceChecks } from "./announce.ts";
 import { connectBlock, undoAbove } from "./connect-block.ts";
@@ -79,7 +79,7 @@ export class Bridge {
   }
 
   get #lacksChecks(): boolean {
-    return this.#context.requiresChecks === true && !checksIn(this.#context.records);
+    return this.#context.requiresChecks === true && !activationIn(this.#context.records);
   }
 
   /** Whether the Bitcoin node lacks blocks that the bridge has read. It would report their coins as spent. */
@@ -118,15 +118,17 @@ export class Bridge {
   async #begin(): Promise<BlockLocator> {
     const { records, wallet, vaults } = this.#context;
     // Records that were rebuilt from Bitcoin know the first vault only from the activation message.
-    const announced = checksIn(records)?.script;
+    const announced = activationIn(records)?.script;
     if (announced !== undefined && announced !== toHex(wallet.script))
       throw new MojaveError(
         "config",
         `The bridge began with another vault, whose script is ${announced}. Set CUSTODY to the text that you kept with the signers' keys.`,
       );
     const draft = new Draft(records);
-    const own = ownScript(records, wallet.script);
-    const address = areEqual(own, wallet.script) ? wallet.address : vaultWith(vaults?.list ?? [], own)?.address;
+    const vaultScript = ownScript(records, wallet.script);
+    const address = areEqual(vaultScript, wallet.script)
+      ? wallet.address
+      : vaultWith(vaults?.list ?? [], vaultScript)?.address;
     if (address === undefined || this.#lacksChecks) draft.delete(recordNames.bridgeAddress);
     else if (!areEqual(records.get(recordNames.bridgeAddress) ?? EMPTY, Buffer.from(address)))
       draft.set(recordNames.bridgeAddress, Buffer.from(address));

@@ -38,22 +38,22 @@ export async function visitBlock(
 export async function connectBlock(draft: Draft, block: BitcoinBlock, first: Bytes, pause: Pause): Promise<void> {
   const { height } = block;
   const earlier = [first, ...laterScripts(draft)];
-  let own = earlier.pop() as Bytes;
+  let vaultScript = earlier.pop() as Bytes;
   forgetSpent(draft, height);
   await visitBlock(block, pause, (transaction) => {
     const spent = transaction.inputs.flatMap((input) => coinAt(draft, outpointOf(input)) ?? []);
     for (const coin of spent) putCoin(draft, { ...coin, spentAt: height });
     // Holders of an earlier vault's keys can spend what is left there, but that counts as neither a payout nor a sweep.
-    const isOwn = spent.some((coin) => isAt(coin, own, first));
-    const move = isOwn ? vaultMoveIn(transaction) : undefined;
-    const isHandover = move !== undefined && !areEqual(move.script, own);
+    const spendsFromVault = spent.some((coin) => isAt(coin, vaultScript, first));
+    const move = spendsFromVault ? vaultMoveIn(transaction) : undefined;
+    const isHandover = move !== undefined && !areEqual(move.script, vaultScript);
     if (isHandover) {
       if (earlier.length === 0) draft.set(recordNames.firstForSigners, Buffer.from(String(move.firstWithdrawal)));
-      earlier.push(own);
-      own = move.script;
-      draft.set(recordNames.vault(BigInt(height)), own);
+      earlier.push(vaultScript);
+      vaultScript = move.script;
+      draft.set(recordNames.vault(BigInt(height)), vaultScript);
     }
-    const received = receivedIn(transaction, own);
+    const received = receivedIn(transaction, vaultScript);
     const change = spent.length > 0 && outpointOf({ txid: transaction.id, index: transaction.outputs.length - 1 });
     if (change && (isHandover || extendsPayoutChain(headIn(draft), spent)))
       draft.set(recordNames.head(BigInt(height)), Buffer.from(change));
@@ -62,10 +62,10 @@ export async function connectBlock(draft: Draft, block: BitcoinBlock, first: Byt
         ...coin,
         height,
         isAnchor: coin.outpoint === change,
-        ...(earlier.length > 0 && { script: own }),
+        ...(earlier.length > 0 && { script: vaultScript }),
       });
     if (spent.length === 0 && earlier.length > 0) applyLateDeposits(draft, transaction, earlier, height);
-    if (isOwn) applySpend(draft, { transaction, spent, height, own });
+    if (spendsFromVault) applySpend(draft, { transaction, spent, height, vaultScript });
     else if (spent.length === 0 && received.length > 0)
       applyDeposit(draft, transaction, sumOf(received), { height, time: timeOf(block) });
   });

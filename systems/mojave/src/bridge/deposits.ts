@@ -1,7 +1,7 @@
-/** A deposit pays the bridge, and names the account for its mint ("credit") as 20 bytes after OP_RETURN. */
+/** A deposit pays the bridge, and names the account for its mint as 20 bytes after OP_RETURN. */
 import { areEqual, type Bytes, EMPTY, fromHex, fromInteger, toChecksumAddress, toInteger } from "@coracle/evm";
 import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
-import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
+import { GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { type Draft, decodeJson, encodeJson, PRESENT } from "./draft.ts";
@@ -24,9 +24,9 @@ const ACCOUNT_PREFIX = Buffer.from("6a14", "hex");
 const ACCOUNT_SCRIPT_BYTES = 22;
 
 /** What a transaction pays to this script. */
-export const receivedIn = ({ id, outputs }: BitcoinTransaction, own: Bytes) =>
+export const receivedIn = ({ id, outputs }: BitcoinTransaction, vaultScript: Bytes) =>
   outputs.flatMap(({ value, script }, index) =>
-    areEqual(script, own) ? [{ outpoint: outpointOf({ txid: id, index }), satoshis: value }] : [],
+    areEqual(script, vaultScript) ? [{ outpoint: outpointOf({ txid: id, index }), satoshis: value }] : [],
   );
 
 export const accountScript = (account: Bytes): Bytes => Buffer.concat([ACCOUNT_PREFIX, account]);
@@ -66,8 +66,8 @@ export function uncreditedDeposit(
   return found && decodeJson(found);
 }
 
-/** The number of a deposit's credit. */
-export function creditOfDeposit(records: Records, id: string): bigint | undefined {
+/** The number of a deposit's mint. */
+export function mintOfDeposit(records: Records, id: string): bigint | undefined {
   const found = records.get(recordNames.deposit(id));
   return found && toInteger(found);
 }
@@ -86,11 +86,11 @@ export function applyDeposit(draft: Draft, transaction: BitcoinTransaction, sato
     draft.set(recordNames.uncredited("unnamed", id), encodeUncredited(transaction, satoshis, mined));
     return;
   }
-  const number = draft.addCredit({ origin: origins.bitcoin, to, gwei: satoshis * GWEI_PER_SATOSHI, source: id });
+  const number = draft.addMint({ origin: origins.bitcoin, to, gwei: satoshis * GWEI_PER_SATOSHI, source: id });
   draft.set(recordNames.deposit(id), fromInteger(number));
 }
 
-/** Bitcoin has undone this transaction. If it has a credit, that stays, and the bridge lacks its amount. */
+/** Bitcoin has undone this transaction. If it has a mint, that stays, and the bridge lacks its amount. */
 export function undoDeposit(draft: Draft, id: string): void {
   if (draft.get(recordNames.deposit(id))) draft.set(recordNames.uncredited("undone", id), PRESENT);
   draft.totals.owed -= BigInt(uncreditedDeposit(draft, "unnamed", id)?.satoshis ?? 0);

@@ -1,7 +1,7 @@
 /** Collects changes to the bridge's key-value records for one write (`Draft`), and maintains the bridge's totals. */
 import { type Bytes, EMPTY } from "@coracle/evm";
-import { labelOf } from "../records/checks.ts";
-import { type Credit, encodeCredit, freeCredit, origins } from "../records/credits.ts";
+import { refundMarkerAddress } from "../records/activation.ts";
+import { encodeMint, type Mint, origins, unusedMintNumber } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { ListOptions, NamedValue, RecordChange, Records } from "../records/records.ts";
 
@@ -49,7 +49,7 @@ export class Draft implements Records {
   readonly totals: BridgeTotals;
   readonly #records: Records;
   readonly #changes = new Map<string, Bytes | undefined>();
-  #freeCredit: bigint | undefined;
+  #unusedMintNumber: bigint | undefined;
 
   constructor(records: Records) {
     const { held, owed, due } = totalsIn(records);
@@ -92,17 +92,22 @@ export class Draft implements Records {
   }
 
   /** Queues a mint, and returns its number. For validating nodes, a zero mint before a refund names its withdrawal. */
-  addCredit(credit: Credit): bigint {
-    if (credit.origin === origins.returned && this.get(recordNames.checks))
-      this.addCredit({ origin: origins.label, to: labelOf(BigInt(credit.source)), gwei: 0n, source: "" });
-    const number = this.#freeCredit ?? freeCredit(this);
-    this.set(recordNames.credit(number), encodeCredit(credit));
-    this.#freeCredit = number + 1n;
+  addMint(mint: Mint): bigint {
+    if (mint.origin === origins.returned && this.get(recordNames.activation))
+      this.addMint({
+        origin: origins.refundMarker,
+        to: refundMarkerAddress(BigInt(mint.source)),
+        gwei: 0n,
+        source: "",
+      });
+    const number = this.#unusedMintNumber ?? unusedMintNumber(this);
+    this.set(recordNames.mint(number), encodeMint(mint));
+    this.#unusedMintNumber = number + 1n;
     return number;
   }
 
   /** Returns and clears the changes so far, without the totals. The caller must write them. */
-  takePart(): readonly RecordChange[] {
+  drainChanges(): readonly RecordChange[] {
     const changes = [...this.#changes];
     this.#changes.clear();
     return changes;

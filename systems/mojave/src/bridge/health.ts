@@ -1,10 +1,10 @@
-/** The bridge's health, from a sequencer's own data: waiting mints (credits) and withdrawals, shortfall, problems. */
+/** The bridge's health, from a sequencer's own data: waiting mints and withdrawals, shortfall, problems. */
 
 import { type BridgeHealth, btc, type Transfer } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
 import { codeOf } from "../errors.ts";
-import { checksIn } from "../records/checks.ts";
-import { creditIn, freeCredit, nextCredit, origins, WEI_PER_SATOSHI } from "../records/credits.ts";
+import { activationIn } from "../records/activation.ts";
+import { mintIn, nextMintNumber, origins, unusedMintNumber, WEI_PER_SATOSHI } from "../records/mints.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { legacyCursorIn, nextIndexed } from "./cursors.ts";
@@ -33,16 +33,16 @@ export function bridgeHealth(view: BridgeView): BridgeHealth {
     ...Array.from(records.list(UNNAMED, { limit: MAX_UNNAMED }), ([name]) => name.slice(UNNAMED.length)),
     ...seen.filter(({ to }) => to === "").map(({ id }) => id),
   ];
-  const credits = Number(freeCredit(records) - nextCredit(records));
+  const mints = Number(unusedMintNumber(records) - nextMintNumber(records));
   const first = firstWithdrawal(view);
   const deposit = confirming[0] === undefined ? undefined : depositTransfer(records, confirming[0]);
-  const [oldest] = [first, deposit, firstCredit(view)]
+  const [oldest] = [first, deposit, firstMint(view)]
     .filter((transfer) => transfer !== undefined)
     .sort((a, b) => timeOf(a) - timeOf(b));
   const lacking = shortfallIn(records);
   const stuck = firstStuck(view);
   return {
-    waiting: confirming.length + credits + countWithdrawals(view),
+    waiting: confirming.length + mints + countWithdrawals(view),
     ...(oldest && { oldest }),
     ...(unnamed.length > 0 && { stuck: unnamedText(unnamed) }),
     ...(lacking !== undefined && { shortfall: String(lacking) }),
@@ -86,7 +86,7 @@ function shortfallProblem(records: Records, lacking: bigint): string {
     : "its coins have paid what the rollup has no withdrawal for, as after a restore";
   // Nodes accept only a deposit for `COVER_ACCOUNT`, and need the full amount even if the bridge has a surplus.
   const remedy =
-    undone && checksIn(records)
+    undone && activationIn(records)
       ? `Nodes stop until it is mined again. If it never is, deposit the amount that they name for the account ${toHex(COVER_ACCOUNT)}. If they name none, deposit what is lacking for the withdrawal contract`
       : "A deposit for the address of the withdrawal contract makes up for it";
   return `the bridge lacks ${btc(lacking)}: ${cause}. ${remedy}`;
@@ -101,10 +101,10 @@ const confirmingDeposits = (records: Records): readonly (UncreditedDeposit & { r
     .filter(({ id }) => !records.get(recordNames.deposit(id)))
     .sort((a, b) => a.height - b.height);
 
-function firstCredit(view: BridgeView): Transfer | undefined {
-  const credit = creditIn(view.records, nextCredit(view.records));
-  if (credit?.origin === origins.returned) return ifKnown(view, BigInt(credit.source));
-  return credit && depositTransfer(view.records, credit.source);
+function firstMint(view: BridgeView): Transfer | undefined {
+  const mint = mintIn(view.records, nextMintNumber(view.records));
+  if (mint?.origin === origins.returned) return ifKnown(view, BigInt(mint.source));
+  return mint && depositTransfer(view.records, mint.source);
 }
 
 function firstWithdrawal(view: BridgeView): Transfer | undefined {

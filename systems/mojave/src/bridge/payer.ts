@@ -6,7 +6,7 @@
 
 import type { Bytes } from "@coracle/evm";
 import { parseOutpoint, readTransaction } from "../bitcoin/block.ts";
-import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
+import { GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import {
@@ -69,13 +69,13 @@ export class Payer {
   #lastFailedPlanKey: string | undefined;
   /** Whether this leader has verified once that none of the coins that it would use is spent. */
   #hasCheckedCoins = false;
-  readonly #signing: TransactionSigner;
+  readonly #signer: TransactionSigner;
   readonly #mover: VaultMover | undefined;
 
   constructor(context: BridgeContext, recentBlocks: Pick<RecentBlocks, "isSpent">) {
     this.#context = context;
     this.#recentBlocks = recentBlocks;
-    this.#signing = new TransactionSigner(context, "signers");
+    this.#signer = new TransactionSigner(context, "signers");
     this.#mover = context.vaults && new VaultMover(context, context.vaults.list);
   }
 
@@ -85,11 +85,11 @@ export class Payer {
     const returned = problemIn(records, "returned");
     if (returned && heightRead(records) >= returned.height + RETURN_SHOWN_BLOCKS)
       await report(this.#context, "returned", undefined);
-    const isKnown = this.#vault !== undefined;
+    const isVaultKnown = this.#vault !== undefined;
     const problem =
       "the coins have moved to a vault that the sequencers don't know. Set CUSTODY as the signers have it";
-    await report(this.#context, "vault", isKnown ? undefined : problem);
-    if (!isKnown) return;
+    await report(this.#context, "vault", isVaultKnown ? undefined : problem);
+    if (!isVaultKnown) return;
     const [oldest] = pendingPayouts(records);
     if (oldest) await this.#rebroadcast(oldest);
     else if (!(await this.#move())) await this.#payDue();
@@ -103,8 +103,8 @@ export class Payer {
   }
 
   #planOptions(feeRate: number) {
-    const { script: own, inputSize } = this.#vault as Vault;
-    return { own, inputSize, feeRate, maxInputs: this.#context.maxInputs };
+    const { script: vaultScript, inputSize } = this.#vault as Vault;
+    return { vaultScript, inputSize, feeRate, maxInputs: this.#context.maxInputs };
   }
 
   /** Resolves with true if payouts must wait for a move of the coins. */
@@ -127,7 +127,7 @@ export class Payer {
     if (!move) return undefined;
     this.#context.logger.info("moving coins to the last vault", { coins: move.coins.length, feeRate });
     const draft = new Draft(this.#context.records);
-    anchor(draft, order);
+    markAnchors(draft, order);
     return this.#recordSigned(draft, name, { ...move, feeRate });
   }
 
@@ -139,7 +139,7 @@ export class Payer {
     const hasCoins = coins.length === spends.length;
     const isLate = this.#hasMissedBlocks(name);
     const isMined = spends.some((outpoint) => this.#recentBlocks.isSpent(outpoint));
-    const newer = isLate && hasCoins && !isMined ? await this.#speedUp(payout, coins) : undefined;
+    const newer = isLate && hasCoins && !isMined ? await this.#replaceByFee(payout, coins) : undefined;
     const refusal = await bitcoin.send(newer ?? payout.transaction);
     // If the records have the coins, a version of the payout has spent them in a block that still lacks confirmations.
     const isExpected = refusal === undefined || (refusal.includes("missing") && hasCoins);
@@ -166,20 +166,20 @@ export class Payer {
    * Replaces a late payout by one with a higher fee, and returns that. Tries in order: the same withdrawals at the
    * estimated fee rate, other withdrawals at that rate, and the same ones at the smallest bump.
    */
-  async #speedUp(payout: NamedPayout, coins: readonly Coin[]): Promise<Bytes | undefined> {
+  async #replaceByFee(payout: NamedPayout, coins: readonly Coin[]): Promise<Bytes | undefined> {
     const { feeRate } = payout;
-    const step = Math.min(Math.max(feeRate * FEE_STEP, feeRate + MIN_INCREMENT), this.#context.maxFeeRate);
-    if (step < feeRate + MIN_INCREMENT || !this.#signing.isDue()) return undefined;
-    const targetRate = await this.#feeRate(step);
+    const minBumpRate = Math.min(Math.max(feeRate * FEE_STEP, feeRate + MIN_INCREMENT), this.#context.maxFeeRate);
+    if (minBumpRate < feeRate + MIN_INCREMENT || !this.#signer.isDue()) return undefined;
+    const targetRate = await this.#feeRate(minBumpRate);
     if (vaultMoveIn(readTransaction(payout.transaction))) {
       const order = await this.#coinOrder(this.#context.records);
       const moved = this.#mover?.isDue() ? await this.#recordMove(payout.name, order, targetRate) : undefined;
-      return moved ?? this.#replace(payout, targetRate);
+      return moved ?? this.#replaceWithOthers(payout, targetRate);
     }
     return (
       (await this.#bumpFee(payout, coins, targetRate)) ??
-      (await this.#replace(payout, targetRate)) ??
-      this.#bumpFee(payout, coins, step)
+      (await this.#replaceWithOthers(payout, targetRate)) ??
+      this.#bumpFee(payout, coins, minBumpRate)
     );
   }
 
@@ -197,34 +197,34 @@ export class Payer {
     const replanned =
       this.#vault?.quorum &&
       planPayout({ ...this.#planOptions(feeRate), ...(await this.#coinOrder(records)), withdrawals });
-    const same = () =>
+    const planWithSameCoins = () =>
       consolidatesFor === undefined
         ? planPayout({ ...request, withdrawals }).payout
         : withdrawals[0] && planConsolidation(request, withdrawals[0]);
-    const planned = replanned ? (replanned.payout ?? replanned.consolidation) : same();
+    const planned = replanned ? (replanned.payout ?? replanned.consolidation) : planWithSameCoins();
     if (!planned) return undefined;
     logger.info("a payout is not in a block yet: sending it again with a higher fee", { payout: payout.name, feeRate });
-    return this.#record(new Draft(records), payout.name, planned, feeRate);
+    return this.#signAndRecord(new Draft(records), payout.name, planned, feeRate);
   }
 
   /** A payout for other withdrawals. It spends the same anchor, so only one of the two can be confirmed. */
-  async #replace({ name, spends }: NamedPayout, feeRate: number): Promise<Bytes | undefined> {
+  async #replaceWithOthers({ name, spends }: NamedPayout, feeRate: number): Promise<Bytes | undefined> {
     const { records, logger } = this.#context;
     const withdrawals = payableWithdrawals(this.#context, this.#vault);
     const planKey = `${name} ${planKeyOf(records, withdrawals, feeRate)}`;
     if (withdrawals.length === 0 || planKey === this.#lastFailedPlanKey) return undefined;
-    const without = new Draft(records);
-    dropPayout(without, name, spends);
-    const order = await this.#coinOrder(without);
+    const withoutPayout = new Draft(records);
+    dropPayout(withoutPayout, name, spends);
+    const order = await this.#coinOrder(withoutPayout);
     const { payout, consolidation, obstacles } = planPayout({ ...order, ...this.#planOptions(feeRate), withdrawals });
     const planned = payout ?? consolidation;
-    const draft = planned ? without : new Draft(records);
+    const draft = planned ? withoutPayout : new Draft(records);
     for (const withdrawal of withdrawals) this.#refundOrDefer(draft, withdrawal, obstacles.get(withdrawal), false);
     this.#lastFailedPlanKey = planned ? undefined : planKey;
     if (!planned) return commit(this.#context, draft).then(() => undefined);
     logger.info("a payout's withdrawals can't afford its fee: others go first", { payout: name, feeRate });
-    anchor(draft, order);
-    return this.#record(draft, name, planned, feeRate);
+    markAnchors(draft, order);
+    return this.#signAndRecord(draft, name, planned, feeRate);
   }
 
   /** The node's estimate or `atLeast`, whichever is higher, capped at `maxFeeRate`. */
@@ -236,8 +236,8 @@ export class Payer {
   async #payDue(): Promise<void> {
     const { records, bitcoin } = this.#context;
     const withdrawals = payableWithdrawals(this.#context, this.#vault);
-    if (withdrawals.length === 0) return this.#signing.clear().then(() => report(this.#context, "payout", undefined));
-    if (!this.#signing.isDue()) return;
+    if (withdrawals.length === 0) return this.#signer.clear().then(() => report(this.#context, "payout", undefined));
+    if (!this.#signer.isDue()) return;
     const feeRate = await this.#feeRate();
     const planKey = planKeyOf(records, withdrawals, feeRate);
     if (planKey === this.#lastFailedPlanKey) return;
@@ -255,17 +255,20 @@ export class Payer {
       this.#refundOrDefer(draft, withdrawal, obstacles.get(withdrawal), spent === undefined);
     this.#lastFailedPlanKey = planned ? undefined : planKey;
     if (!planned) return commit(this.#context, draft);
-    anchor(draft, order);
-    const transaction = await this.#record(draft, recordNames.payout(last + 1n), planned, feeRate);
+    markAnchors(draft, order);
+    const transaction = await this.#signAndRecord(draft, recordNames.payout(last + 1n), planned, feeRate);
     // Without a signature, still write the draft: it may contain refunds.
     await (transaction ? bitcoin.send(transaction) : commit(this.#context, draft));
   }
 
   async #coinOrder(records: Records): Promise<VaultCoinOrder> {
     const { wallet, maxInputs, pause } = this.#context;
-    const { quorum, script: own } = this.#vault as Vault;
+    const { quorum, script: vaultScript } = this.#vault as Vault;
     if (quorum)
-      return vaultCoinOrder({ coins: await unspentCoins(records, pause), own, head: headIn(records) }, wallet.script);
+      return vaultCoinOrder(
+        { coins: await unspentCoins(records, pause), vaultScript, head: headIn(records) },
+        wallet.script,
+      );
     const order = await anchorsFirst(records, pause);
     const required = Math.min(maxInputs, order.required + MAX_FORMER_LARGEST);
     return { ...(followsEarlierVersion(records) ? withFormerLargest(order, required) : order), left: [] };
@@ -281,9 +284,9 @@ export class Payer {
     const isAnchorEnough = this.#hasCheckedCoins && coins[0]?.isAnchor && !followsEarlierVersion(records);
     const suspects = coins.slice(0, isAnchorEnough ? required : maxInputs);
     for (let first = 0; first < suspects.length; first += COINS_AT_ONCE) {
-      const some = suspects.slice(first, first + COINS_AT_ONCE);
-      const spent = await Promise.all(some.map(({ outpoint }) => bitcoin.isSpent(parseOutpoint(outpoint))));
-      if (spent.includes(true)) return some[spent.indexOf(true)];
+      const chunk = suspects.slice(first, first + COINS_AT_ONCE);
+      const spent = await Promise.all(chunk.map(({ outpoint }) => bitcoin.isSpent(parseOutpoint(outpoint))));
+      if (spent.includes(true)) return chunk[spent.indexOf(true)];
     }
     this.#hasCheckedCoins = true;
     return undefined;
@@ -320,18 +323,23 @@ export class Payer {
     }
     this.#context.logger.warn("a withdrawal can't be paid: returning its coins", { number: Number(number), to });
     const gwei = satoshis * GWEI_PER_SATOSHI;
-    const credit = draft.addCredit({ origin: origins.returned, to: from, gwei, source: String(number) });
-    endWithdrawal(draft, number, { state: "returned", credit: String(credit) });
+    const mint = draft.addMint({ origin: origins.returned, to: from, gwei, source: String(number) });
+    endWithdrawal(draft, number, { state: "returned", credit: String(mint) });
     advanceLegacyCursor(draft, withdrawal);
     const problem = `number ${number} was returned, because the bridge has fewer coins on Bitcoin than its ${satoshis} satoshis`;
     if (obstacle === "coins") draft.set(...problemChange(draft, "returned", problem));
   }
 
   /** Gets a transaction signed, and records it with the draft. Resolves with undefined if signers refuse. */
-  async #record(draft: Draft, name: string, planned: PlannedTransaction, feeRate: number): Promise<Bytes | undefined> {
+  async #signAndRecord(
+    draft: Draft,
+    name: string,
+    planned: PlannedTransaction,
+    feeRate: number,
+  ): Promise<Bytes | undefined> {
     const kind = planned.outputs.length > 1 ? "payout" : "merge";
     const numbers = planned.withdrawals.map(({ number }) => Number(number));
-    const transaction = await this.#signing.sign(planned, { kind, numbers, feeRate });
+    const transaction = await this.#signer.sign(planned, { kind, numbers, feeRate });
     return transaction && this.#recordSigned(draft, name, { ...planned, transaction, feeRate });
   }
 
@@ -364,6 +372,6 @@ function followsEarlierVersion(records: Records): boolean {
 }
 
 /** Marks the required coins as anchors, so that any replacement of the payout spends them too. */
-function anchor(draft: Draft, { coins, required }: CoinOrder): void {
+function markAnchors(draft: Draft, { coins, required }: CoinOrder): void {
   for (const coin of coins.slice(0, required)) putCoin(draft, { ...coin, isAnchor: true });
 }

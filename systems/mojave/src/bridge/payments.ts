@@ -56,7 +56,7 @@ export interface BridgeSpend {
   readonly spent: readonly Coin[];
   readonly height: number;
   /** The script that pays the bridge. */
-  readonly own: Bytes;
+  readonly vaultScript: Bytes;
 }
 
 const UNMATCHED = recordNames.unmatched("");
@@ -66,7 +66,7 @@ const isWithin = (value: bigint, [min, max]: Range): boolean => BigInt(min) <= v
 
 /** Records a confirmed transaction that spends the bridge's coins. It replaces conflicting pending payouts. */
 export function applySpend(draft: Draft, spending: BridgeSpend): void {
-  const { transaction, spent, height, own } = spending;
+  const { transaction, spent, height, vaultScript } = spending;
   const { id, inputs, outputs, bytes } = transaction;
   const spends = spent.map(({ outpoint }) => outpoint);
   const taken = new Set(spends);
@@ -85,7 +85,7 @@ export function applySpend(draft: Draft, spending: BridgeSpend): void {
     encodePayout({ numbers: [], height: conflicts[0]?.height ?? 0n, transaction: bytes, spends, feeRate }),
   );
   draft.set(recordNames.mined(height, name), PRESENT);
-  const payments = paymentsIn(transaction, fee, own, nextIndexed(draft).number);
+  const payments = paymentsIn(transaction, fee, vaultScript, nextIndexed(draft).number);
   for (const [index, payment] of payments.entries())
     draft.set(recordNames.unmatched(outpointOf({ txid: id, index })), encodeJson({ ...payment, payout: name }));
   if (payments.length === 0) applyConsolidation(draft, name, transaction, fee);
@@ -112,11 +112,11 @@ export function undoSpend(draft: Draft, { name, transaction: raw }: NamedPayout)
 export function paymentsIn(
   transaction: BitcoinTransaction,
   fee: bigint,
-  own: Bytes,
+  vaultScript: Bytes,
   count: bigint,
 ): readonly Payment[] {
   const last = transaction.outputs.at(-1);
-  const change = last && areEqual(last.script, own) ? last.value : undefined;
+  const change = last && areEqual(last.script, vaultScript) ? last.value : undefined;
   const outputs = transaction.outputs.slice(0, change === undefined ? undefined : -1);
   const size = BigInt(outputs.length);
   // The payments share the fee equally. But they also top the change up to `DUST`, and earlier versions gave a smaller

@@ -18,7 +18,7 @@ export interface PlanRequest extends CoinOrder {
   /** In ascending order of their numbers. */
   readonly withdrawals: readonly PendingWithdrawal[];
   /** The script that pays the bridge. */
-  readonly own: Bytes;
+  readonly vaultScript: Bytes;
   /** In satoshis per virtual byte. */
   readonly feeRate: number;
   readonly maxInputs: number;
@@ -59,11 +59,11 @@ export const KEY_INPUT_SIZE: number = SIZES.input;
 export const virtualSize = (inputs: number, outputs: readonly { readonly script: Bytes }[]): number =>
   outputs.reduce((sum, { script }) => sum + SIZES.output + script.length, SIZES.frame + SIZES.input * inputs);
 
-const worthOf = ({ satoshis, consolidationFees }: PendingWithdrawal): bigint => satoshis - consolidationFees;
+const netAmountOf = ({ satoshis, consolidationFees }: PendingWithdrawal): bigint => satoshis - consolidationFees;
 
 /** Payments match withdrawals by script, and by amount to within `DUST`. `offset` selects a neighbouring bucket. */
 const matchKeyOf = (withdrawal: PendingWithdrawal, offset = 0n): string =>
-  `${toHex(withdrawal.script)}/${worthOf(withdrawal) / (DUST + 1n) + offset}`;
+  `${toHex(withdrawal.script)}/${netAmountOf(withdrawal) / (DUST + 1n) + offset}`;
 
 export function planPayout(request: PlanRequest): PayoutPlan {
   const selector = new CoinSelector(request);
@@ -76,12 +76,12 @@ export function planPayout(request: PlanRequest): PayoutPlan {
     const alone = withdrawal.script.length > 0 ? selector.select([withdrawal]) : undefined;
     if (!alone) obstacles.set(withdrawal, withdrawal.script.length > 0 ? "coins" : "address");
     else if (alone.inputs > request.maxInputs) {
-      const own = selector.canConsolidate(withdrawal, alone) ? selector.consolidation(withdrawal) : undefined;
-      if (!own) obstacles.set(withdrawal, "fee");
-      consolidation ??= own;
-    } else if (alone.share > worthOf(withdrawal) - DUST) obstacles.set(withdrawal, "fee");
+      const planned = selector.canConsolidate(withdrawal, alone) ? selector.consolidation(withdrawal) : undefined;
+      if (!planned) obstacles.set(withdrawal, "fee");
+      consolidation ??= planned;
+    } else if (alone.feeShare > netAmountOf(withdrawal) - DUST) obstacles.set(withdrawal, "fee");
     else if (![-1n, 0n, 1n].some((offset) => passedOver.has(matchKeyOf(withdrawal, offset))))
-      batch = joined(batch, withdrawal, alone, selector) ?? batch;
+      batch = addToBatch(batch, withdrawal, alone, selector) ?? batch;
     if (batch && batch.withdrawals.at(-1) !== withdrawal) passedOver.add(matchKeyOf(withdrawal));
   }
   return { payout: batch && selector.payout(batch), consolidation, obstacles };
@@ -96,29 +96,29 @@ export const planConsolidation = (
 interface CoinSelection {
   readonly inputs: number;
   /** The fee that is deducted from each payment. */
-  readonly share: bigint;
+  readonly feeShare: bigint;
   readonly change: bigint;
 }
 
 interface PayoutBatch extends CoinSelection {
   readonly withdrawals: readonly PendingWithdrawal[];
-  /** The highest `share` that all these withdrawals accept. */
-  readonly maxShare: bigint;
+  /** The highest `feeShare` that all these withdrawals accept. */
+  readonly maxFeeShare: bigint;
 }
 
 /** Adds a withdrawal to the batch, unless it would pay for a large one's inputs: the fee is split equally. */
-function joined(
+function addToBatch(
   batch: PayoutBatch | undefined,
   withdrawal: PendingWithdrawal,
   alone: CoinSelection,
   selector: CoinSelector,
 ): PayoutBatch | undefined {
   const withdrawals = [...(batch?.withdrawals ?? []), withdrawal];
-  const limits = [2n * alone.share, worthOf(withdrawal) - DUST, ...(batch ? [batch.maxShare] : [])];
-  const maxShare = limits.reduce((a, b) => (a < b ? a : b));
+  const limits = [2n * alone.feeShare, netAmountOf(withdrawal) - DUST, ...(batch ? [batch.maxFeeShare] : [])];
+  const maxFeeShare = limits.reduce((a, b) => (a < b ? a : b));
   const selection = withdrawals.length <= MAX_PAYMENTS ? selector.select(withdrawals) : undefined;
-  return selection && selector.fits(selection) && selection.share <= maxShare
-    ? { ...selection, withdrawals, maxShare }
+  return selection && selector.fits(selection) && selection.feeShare <= maxFeeShare
+    ? { ...selection, withdrawals, maxFeeShare }
     : undefined;
 }
 
@@ -137,13 +137,13 @@ class CoinSelector {
    * would be dust, the payments top it up.
    */
   select(withdrawals: readonly PendingWithdrawal[]): CoinSelection | undefined {
-    const amount = withdrawals.reduce((sum, withdrawal) => sum + worthOf(withdrawal), 0n);
+    const amount = withdrawals.reduce((sum, withdrawal) => sum + netAmountOf(withdrawal), 0n);
     const inputs = this.#inputsFor(amount + DUST);
     const rest = (this.#sums[inputs] as bigint) - amount;
     if (rest < 0n) return undefined;
     const change = rest < DUST ? DUST : rest;
     const count = BigInt(withdrawals.length);
-    return { inputs, change, share: (this.#fee(inputs, withdrawals) + change - rest + count - 1n) / count };
+    return { inputs, change, feeShare: (this.#fee(inputs, withdrawals) + change - rest + count - 1n) / count };
   }
 
   fits({ inputs }: CoinSelection): boolean {
@@ -151,16 +151,16 @@ class CoinSelector {
   }
 
   /** A consolidation is irreversible, so one is made only if all remaining fees take at most half of the withdrawal. */
-  canConsolidate(withdrawal: PendingWithdrawal, { inputs, share }: CoinSelection): boolean {
+  canConsolidate(withdrawal: PendingWithdrawal, { inputs, feeShare }: CoinSelection): boolean {
     const consolidations = BigInt(Math.ceil(inputs / (this.#request.maxInputs - 1)));
-    return 2n * (consolidations * this.#fee(1, []) + share) <= worthOf(withdrawal);
+    return 2n * (consolidations * this.#fee(1, []) + feeShare) <= netAmountOf(withdrawal);
   }
 
   consolidation(withdrawal: PendingWithdrawal): PlannedTransaction | undefined {
     const coins = this.#request.coins.slice(0, this.#request.maxInputs);
     const fee = this.#fee(coins.length, []);
-    if (2n * fee > worthOf(withdrawal) || sumOf(coins) - fee < DUST) return undefined;
-    const outputs = [{ script: this.#request.own, value: sumOf(coins) - fee }];
+    if (2n * fee > netAmountOf(withdrawal) || sumOf(coins) - fee < DUST) return undefined;
+    const outputs = [{ script: this.#request.vaultScript, value: sumOf(coins) - fee }];
     return {
       withdrawals: [withdrawal],
       coins,
@@ -169,23 +169,25 @@ class CoinSelector {
     };
   }
 
-  payout({ withdrawals, inputs, share, change }: PayoutBatch): PlannedTransaction {
+  payout({ withdrawals, inputs, feeShare, change }: PayoutBatch): PlannedTransaction {
     const [first, last] = [withdrawals[0], withdrawals.at(-1)] as [PendingWithdrawal, PendingWithdrawal];
     const payments = withdrawals.map((withdrawal) => ({
       script: withdrawal.script,
-      value: worthOf(withdrawal) - share,
+      value: netAmountOf(withdrawal) - feeShare,
     }));
     return {
       withdrawals,
       coins: this.#request.coins.slice(0, inputs),
-      outputs: [...payments, { script: this.#request.own, value: change }],
+      outputs: [...payments, { script: this.#request.vaultScript, value: change }],
       tag: { first: first.number, detail: Number(last.number - first.number) },
     };
   }
 
   #fee(inputs: number, withdrawals: readonly PendingWithdrawal[]): bigint {
-    const { own, feeRate, inputSize = KEY_INPUT_SIZE } = this.#request;
-    return BigInt(Math.ceil((virtualSize(0, [...withdrawals, { script: own }]) + inputs * inputSize) * feeRate));
+    const { vaultScript, feeRate, inputSize = KEY_INPUT_SIZE } = this.#request;
+    return BigInt(
+      Math.ceil((virtualSize(0, [...withdrawals, { script: vaultScript }]) + inputs * inputSize) * feeRate),
+    );
   }
 
   /** How many coins it takes to have this amount; all of them if they are too few. */

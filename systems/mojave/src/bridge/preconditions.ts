@@ -5,7 +5,7 @@
 import { areEqual, EMPTY_CODE_HASH, type StateReader } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import type { Term } from "../leader/task.ts";
-import { hasTestCoins } from "../records/credits.ts";
+import { hasTestCoins } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 

@@ -12,7 +12,7 @@ const SUBJECTS = {
   rescan: "bridge",
   /** The signers require that nodes validate blocks against Bitcoin, which is not on yet. */
   checks: "bridge",
-  /** The records were rebuilt, and have credits (mints) for deposits that the bridge has not read yet. */
+  /** The records were rebuilt, and have mints for deposits that the bridge has not read yet. */
   rebuilt: "bridge",
   /** The next payout is refused or blocked. */
   payout: "withdrawals",

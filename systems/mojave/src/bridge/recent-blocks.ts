@@ -1,7 +1,6 @@
 /**
  * Reads Bitcoin's newest blocks, which still lack confirmations. So users can track their deposits early, and a
  * withdrawal's transaction gets no fee bump once it is mined.
- * A credit is a mint on the rollup (`records/credits.ts`).
  */
 import type { Bytes } from "@coracle/evm";
 import { outpointOf, timeOf } from "../bitcoin/block.ts";
@@ -65,9 +64,9 @@ export class RecentBlocks {
     const { bitcoin, records, wallet, pause } = this.#context;
     const block = await bitcoin.block(blockRef);
     const [deposits, spent] = [new Map<string, Bytes>(), new Set<string>()];
-    const own = ownScript(records, wallet.script);
+    const vaultScript = ownScript(records, wallet.script);
     await visitBlock(block, pause, (transaction) => {
-      const received = receivedIn(transaction, own);
+      const received = receivedIn(transaction, vaultScript);
       const spends = transaction.inputs.map(outpointOf);
       const isPayout = spends.some((outpoint) => coinAt(records, outpoint));
       if (isPayout || received.length > 0) for (const outpoint of spends) spent.add(outpoint);

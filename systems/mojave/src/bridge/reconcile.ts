@@ -4,12 +4,12 @@
  * 1. a confirmed transaction has the inputs and the recipients of its payout, whatever its fee, or else
  * 2. a confirmed payment that is for no other withdrawal has its address and amount.
  *
- * All others become unpaid again, and the total owed is recomputed. A credit is a mint on the rollup.
+ * All others become unpaid again, and the total owed is recomputed.
  */
 import { createHash } from "node:crypto";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { type BitcoinTransaction, outpointOf, readTransaction } from "../bitcoin/block.ts";
-import { decodeCredit, GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
+import { decodeMint, GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { FINAL_AFTER } from "./coins.ts";
@@ -66,45 +66,46 @@ class Reconciliation {
   /** Changes that are valid independently of each other, and so may be written in several batches. */
   readonly #corrections: Draft;
   readonly #draft: Draft;
-  /** The confirmed transactions, by the hash of their inputs and recipients (`partiesOf`). */
-  readonly #spendings = new Map<string, ConfirmedSpend>();
+  /** The confirmed transactions, by the hash of their inputs and recipients (`payoutKeyOf`). */
+  readonly #confirmedSpends = new Map<string, ConfirmedSpend>();
   /** The withdrawals that are marked paid, but for which no payment has been found yet. */
-  readonly #unproven = new Map<bigint, PaidWithdrawal>();
+  readonly #unmatchedWithdrawals = new Map<bigint, PaidWithdrawal>();
 
   constructor(context: BridgeContext) {
     const { records, record } = context;
     this.#context = context;
     this.#corrections = new Draft(records);
     this.#draft = new Draft(records);
-    const pause = () => (this.#corrections.size > MAX_CHANGES ? record(this.#corrections.takePart()) : context.pause());
+    const pause = () =>
+      this.#corrections.size > MAX_CHANGES ? record(this.#corrections.drainChanges()) : context.pause();
     this.#source = { records, pause };
   }
 
   async run(): Promise<void> {
     const [draft, { record, logger }] = [this.#draft, this.#context];
-    const [deposited, paid] = [await this.#takeDeposits(), await this.#readPaid()];
+    const [deposited, paid] = [await this.#reconcileDeposits(), await this.#sumPaidWithdrawals()];
     if (paid !== undefined) draft.totals.owed = deposited - paid;
-    await this.#readSpendings();
+    await this.#readConfirmedSpends();
     const undone = await this.#matchPayouts();
     await this.#matchPayments();
     await this.#recordHeights();
     for (const payout of undone) this.#undo(payout);
-    for (const number of this.#unproven.keys()) {
+    for (const number of this.#unmatchedWithdrawals.keys()) {
       logger.warn("Bitcoin has no payment for a withdrawal that counted as paid", { number: Number(number) });
       reopenWithdrawal(draft, number);
     }
     draft.delete(recordNames.rescanLocator);
-    if (this.#corrections.size > 0) await record(this.#corrections.takePart());
+    if (this.#corrections.size > 0) await record(this.#corrections.drainChanges());
     await commit(this.#context, draft);
   }
 
   /** Resolves with the sum of all deposits, as `applyDeposit` and `undoDeposit` count it. */
-  async #takeDeposits(): Promise<bigint> {
+  async #reconcileDeposits(): Promise<bigint> {
     const [corrections, source] = [this.#corrections, this.#source];
     const isFound = (id: string) => corrections.get(recordNames.rescanned("deposit", id)) !== undefined;
     let sum = 0n;
     await walk(source, "credit/", (_, value) => {
-      const { origin, to, gwei, source: id } = decodeCredit(value);
+      const { origin, to, gwei, source: id } = decodeMint(value);
       if (origin !== origins.bitcoin) return;
       if (!areEqual(to, WITHDRAWALS_ADDRESS)) sum += gwei / GWEI_PER_SATOSHI;
       if (isFound(id)) corrections.delete(recordNames.uncredited("undone", id));
@@ -125,26 +126,27 @@ class Reconciliation {
   }
 
   /** Resolves with the sum of the paid withdrawals. Undefined if the block of one was deleted before it got a record. */
-  async #readPaid(): Promise<bigint | undefined> {
-    let [sum, isWhole] = [0n, true];
+  async #sumPaidWithdrawals(): Promise<bigint | undefined> {
+    let [sum, isComplete] = [0n, true];
     await walk(this.#source, "ended/", (name, value) => {
       const outcome = decodeJson<WithdrawalOutcome>(value);
       if (outcome.state !== "paid") return;
       const withdrawal = withdrawalIn(this.#draft, numberOf(name));
-      if (withdrawal) this.#unproven.set(withdrawal.number, { ...withdrawal, transaction: outcome.transaction });
-      else isWhole = false;
+      if (withdrawal)
+        this.#unmatchedWithdrawals.set(withdrawal.number, { ...withdrawal, transaction: outcome.transaction });
+      else isComplete = false;
       sum += withdrawal?.satoshis ?? 0n;
     });
-    return isWhole ? sum : undefined;
+    return isComplete ? sum : undefined;
   }
 
-  #readSpendings(): Promise<void> {
+  #readConfirmedSpends(): Promise<void> {
     const { records, wallet } = this.#context;
     const read = (_: string, value: Bytes) => {
       const { height, fee, raw } = decodeJson<RescannedSpend>(value);
       const transaction = readTransaction(Buffer.from(raw, "base64"));
       const payments = [...paymentsIn(transaction, BigInt(fee), wallet.script, nextIndexed(records).number)];
-      this.#spendings.set(partiesOf(transaction), { id: transaction.id, height, payments });
+      this.#confirmedSpends.set(payoutKeyOf(transaction), { id: transaction.id, height, payments });
     };
     return walk(this.#source, recordNames.rescanned("spending", ""), read, PAYOUTS_AT_ONCE);
   }
@@ -152,27 +154,31 @@ class Reconciliation {
   /** Resolves with the payouts that count as confirmed, but are not. */
   async #matchPayouts(): Promise<readonly NamedPayout[]> {
     const { records } = this.#context;
-    const payouts: { name: string; numbers: readonly bigint[]; parties: string }[] = [];
+    const payouts: { name: string; numbers: readonly bigint[]; payoutKey: string }[] = [];
     const read = (name: string, value: Bytes) => {
       const { numbers, transaction } = decodePayout(value);
       if (!records.get(recordNames.pending(name)))
-        payouts.push({ name, numbers, parties: partiesOf(readTransaction(transaction)) });
+        payouts.push({ name, numbers, payoutKey: payoutKeyOf(readTransaction(transaction)) });
     };
     await walk(this.#source, "payout/", read, PAYOUTS_AT_ONCE);
     const undone: NamedPayout[] = [];
     // Of two payouts with the same coins, the later one was made after Bitcoin had undone the other.
-    for (const [index, { name, numbers, parties }] of payouts.reverse().entries()) {
+    for (const [index, { name, numbers, payoutKey }] of payouts.reverse().entries()) {
       if (index % PAYOUTS_AT_ONCE === 0) await this.#source.pause();
-      const spending = this.#spendings.get(parties);
+      const spending = this.#confirmedSpends.get(payoutKey);
       if (!spending || spending.payout) {
         undone.push(payoutIn(records, name) as NamedPayout);
         continue;
       }
       spending.payout = name;
-      for (const withdrawal of numbers.flatMap((number) => this.#unproven.get(number) ?? [])) {
+      for (const withdrawal of numbers.flatMap((number) => this.#unmatchedWithdrawals.get(number) ?? [])) {
         const script = toHex(withdrawal.script);
-        const own = spending.payments.filter((payment) => payment.script === script);
-        this.#prove(withdrawal, spending, own.find((payment) => fits(records, payment, withdrawal)) ?? own[0]);
+        const sameScript = spending.payments.filter((payment) => payment.script === script);
+        this.#markMatched(
+          withdrawal,
+          spending,
+          sameScript.find((payment) => fits(records, payment, withdrawal)) ?? sameScript[0],
+        );
       }
     }
     return undone;
@@ -181,23 +187,23 @@ class Reconciliation {
   /** Matches the remaining withdrawals to unmatched payments. Each first tries the transaction that it names. */
   async #matchPayments(): Promise<void> {
     const { records } = this.#context;
-    const open = [...this.#spendings.values()].filter(({ payments }) => payments.length > 0);
+    const unmatchedSpends = [...this.#confirmedSpends.values()].filter(({ payments }) => payments.length > 0);
     for (const isNamed of [true, false])
-      for (const withdrawal of this.#unproven.values()) {
+      for (const withdrawal of this.#unmatchedWithdrawals.values()) {
         await this.#source.pause();
-        const isOwn = (payment: Payment) => fits(records, payment, withdrawal);
-        const spending = open.find(
-          ({ id, payments }) => (!isNamed || id === withdrawal.transaction) && payments.some(isOwn),
+        const isMatch = (payment: Payment) => fits(records, payment, withdrawal);
+        const spending = unmatchedSpends.find(
+          ({ id, payments }) => (!isNamed || id === withdrawal.transaction) && payments.some(isMatch),
         );
         if (!spending) continue;
-        this.#prove(withdrawal, spending, spending.payments.find(isOwn));
+        this.#markMatched(withdrawal, spending, spending.payments.find(isMatch));
         this.#addToPayout(withdrawal, spending);
       }
   }
 
-  #prove({ number }: PaidWithdrawal, { id, payments }: ConfirmedSpend, payment: Payment | undefined): void {
+  #markMatched({ number }: PaidWithdrawal, { id, payments }: ConfirmedSpend, payment: Payment | undefined): void {
     if (payment) payments.splice(payments.indexOf(payment), 1);
-    this.#unproven.delete(number);
+    this.#unmatchedWithdrawals.delete(number);
     this.#corrections.set(
       recordNames.ended(number),
       encodeJson({ state: "paid", transaction: id } satisfies WithdrawalOutcome),
@@ -219,7 +225,7 @@ class Reconciliation {
     const draft = this.#draft;
     const final = heightRead(draft) - FINAL_AFTER;
     const heights = new Map<string, number>();
-    for (const { height, payout } of this.#spendings.values())
+    for (const { height, payout } of this.#confirmedSpends.values())
       if (payout) heights.set(recordNames.mined(height, payout), height);
     await walk(this.#source, "mined/", (name) => heights.has(name) || draft.delete(name));
     for (const [name, height] of heights) if (height >= final) draft.set(name, PRESENT);
@@ -234,7 +240,7 @@ class Reconciliation {
     const draft = this.#draft;
     const isConfirmed = draft.get(recordNames.rescanned("spending", readTransaction(transaction).id)) !== undefined;
     if (!isConfirmed) undoSpend(draft, payout);
-    const isDue = numbers.length > 0 && numbers.every((number) => this.#unproven.has(number));
+    const isDue = numbers.length > 0 && numbers.every((number) => this.#unmatchedWithdrawals.has(number));
     if (isDue && !isConfirmed) markPending(draft, name);
     else dropPayout(draft, name, spends);
   }
@@ -243,7 +249,7 @@ class Reconciliation {
 const txidInName = (name: string): string => name.slice(name.indexOf("/") + 1);
 
 /** The same for all versions of a payout that differ only in their fee. */
-function partiesOf({ inputs, outputs }: BitcoinTransaction): string {
-  const parties = [...inputs.map(outpointOf), ...outputs.map(({ script }) => toHex(script))];
-  return createHash("sha256").update(parties.join()).digest("base64");
+function payoutKeyOf({ inputs, outputs }: BitcoinTransaction): string {
+  const fields = [...inputs.map(outpointOf), ...outputs.map(({ script }) => toHex(script))];
+  return createHash("sha256").update(fields.join()).digest("base64");
 }

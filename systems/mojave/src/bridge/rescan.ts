@@ -58,7 +58,7 @@ export async function rescan(context: BridgeContext, bitcoin: BlockSource, read:
 }
 
 /** Spent coins are kept, so that all records of a rescan are undone by their height alone. */
-function connectBlock(draft: Draft, block: BitcoinBlock, own: Bytes, pause: Pause): Promise<void> {
+function connectBlock(draft: Draft, block: BitcoinBlock, vaultScript: Bytes, pause: Pause): Promise<void> {
   const { height } = block;
   return visitBlock(block, pause, (transaction) => {
     const { id, inputs, outputs, bytes } = transaction;
@@ -66,7 +66,7 @@ function connectBlock(draft: Draft, block: BitcoinBlock, own: Bytes, pause: Paus
       const coin = draft.get(recordNames.rescanned("coin", outpointOf(input)));
       return coin ? [{ satoshis: BigInt(decodeJson<{ satoshis: string }>(coin).satoshis) }] : [];
     });
-    const received = receivedIn(transaction, own);
+    const received = receivedIn(transaction, vaultScript);
     for (const { outpoint, satoshis } of received)
       draft.set(recordNames.rescanned("coin", outpoint), encodeJson({ height, satoshis }));
     if (spent.length === 0 && received.length > 0) {

@@ -1,7 +1,7 @@
 /** The bridge's status for operators. Any sequencer can report it. */
 import type { BridgeHealth } from "@coracle/bridge";
 import { type Chain, toChecksumAddress } from "@coracle/evm";
-import { freeCredit, nextCredit } from "../records/credits.ts";
+import { nextMintNumber, unusedMintNumber } from "../records/mints.ts";
 import { recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { coinsIn, sumOf } from "./coins.ts";
@@ -41,7 +41,7 @@ export function bridgeStatus(records: Records, chain: Chain): BridgeStatus {
     ...(address && { address }),
     ...(custody && { custody }),
     satoshis: String(isCurrent ? held : sumOf(coinsIn(records))),
-    creditsWaiting: Number(freeCredit(records) - nextCredit(records)),
+    creditsWaiting: Number(unusedMintNumber(records) - nextMintNumber(records)),
     withdrawals: toChecksumAddress(WITHDRAWALS_ADDRESS),
     withdrawalsWaiting: countWithdrawals(view),
     ...(problem && { problem }),

@@ -2,7 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
-import { checksIn } from "../records/checks.ts";
+import { activationIn } from "../records/activation.ts";
 import type { Records } from "../records/records.ts";
 import { DEFAULT_CONFIRMATIONS, DEFAULT_MAX_FEE_RATE } from "../settlement/committer.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
@@ -53,10 +53,10 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
     const { everyMs = 5_000, settled = settledHeight } = options;
     const { maxFeeRate = DEFAULT_MAX_FEE_RATE, maxInputs = MAX_INPUTS, startHeight } = options;
     const { records, record, logger, signal } = term;
-    // With fewer confirmations than nodes were told to require (`records/checks.ts`), they would stall at each deposit.
+    // With fewer confirmations than the activation message names, nodes would stall at each deposit.
     const confirmations = Math.max(
       options.confirmations ?? DEFAULT_CONFIRMATIONS,
-      checksIn(records)?.confirmations ?? 0,
+      activationIn(records)?.confirmations ?? 0,
     );
     const bitcoin = onSameChain(options.bitcoin, term);
     const { chain } = await bitcoin.tip();

@@ -1,14 +1,14 @@
-/** The state of each deposit, up to its mint (credit), and of each withdrawal, from any sequencer's own data. */
+/** The state of each deposit, up to its mint, and of each withdrawal, from any sequencer's own data. */
 import type { Transfer } from "@coracle/bridge";
 import { fromHex, toChecksumAddress } from "@coracle/evm";
 import { readTransaction } from "../bitcoin/block.ts";
 import { MojaveError } from "../errors.ts";
-import { creditIn, nextCredit, WEI_PER_SATOSHI } from "../records/credits.ts";
+import { mintIn, nextMintNumber, WEI_PER_SATOSHI } from "../records/mints.ts";
 import { recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { settledHeight } from "../settlement/status.ts";
 import { nextIndexed } from "./cursors.ts";
-import { creditOfDeposit, uncreditedDeposit } from "./deposits.ts";
+import { mintOfDeposit, uncreditedDeposit } from "./deposits.ts";
 import { totalsIn } from "./draft.ts";
 import { lateDeposit } from "./late-deposits.ts";
 import { pendingPayouts } from "./payout.ts";
@@ -59,11 +59,11 @@ export function needsSearch({ records, rollup }: BridgeView, id: unknown): boole
 /** Undefined until the deposit is in a block of Bitcoin. */
 export function depositTransfer(records: Records, id: string): Transfer | undefined {
   const names = { id, direction: "deposit", transactions: { bitcoin: id } } as const;
-  const number = creditOfDeposit(records, id);
-  const credit = number === undefined ? undefined : creditIn(records, number);
-  if (number !== undefined && credit) {
-    const amount = String(credit.gwei * WEI_PER_GWEI);
-    return { ...names, ...creditProgress(records, id, number), amount, to: toChecksumAddress(credit.to) };
+  const number = mintOfDeposit(records, id);
+  const mint = number === undefined ? undefined : mintIn(records, number);
+  if (number !== undefined && mint) {
+    const amount = String(mint.gwei * WEI_PER_GWEI);
+    return { ...names, ...mintProgress(records, id, number), amount, to: toChecksumAddress(mint.to) };
   }
   const seen = uncreditedDeposit(records, "unnamed", id) ?? uncreditedDeposit(records, "confirming", id);
   if (!seen) return lateTransfer(records, id);
@@ -84,9 +84,9 @@ function lateTransfer(records: Records, id: string): Transfer | undefined {
   return { id, direction: "deposit", transactions: { bitcoin: id }, state: "waiting", waitsFor, amount, to };
 }
 
-function creditProgress(records: Records, id: string, credit: bigint): Progress {
+function mintProgress(records: Records, id: string, mint: bigint): Progress {
   if (records.get(recordNames.uncredited("undone", id))) return { state: "undone" };
-  return credit < nextCredit(records) ? { state: "credited" } : { state: "waiting", waitsFor: NEXT_BLOCK };
+  return mint < nextMintNumber(records) ? { state: "credited" } : { state: "waiting", waitsFor: NEXT_BLOCK };
 }
 
 /** Undefined if there is none, or if its block was deleted before an upgrade to this version. */
@@ -130,7 +130,7 @@ function withdrawalProgress({ records, settled }: BridgeView, { number, height }
   if (outcome?.state === "paid" && outcome.isUnchecked)
     return { state: "sent", waitsFor: "the bridge to find its payment in Bitcoin's blocks, after an upgrade" };
   if (outcome?.state === "paid") return { state: "paid", bitcoin: outcome.transaction };
-  if (outcome && BigInt(outcome.credit) < nextCredit(records))
+  if (outcome && BigInt(outcome.credit) < nextMintNumber(records))
     return { state: "returned", reason: whyReturned(records, number) };
   if (outcome) return { state: "waiting", waitsFor: `${NEXT_BLOCK}, which returns its coins` };
   if (height > (settled ?? settledHeight(records) ?? -1n))
@@ -142,16 +142,17 @@ function withdrawalProgress({ records, settled }: BridgeView, { number, height }
 function whyReturned(records: Records, number: bigint): string {
   const withdrawal = withdrawalIn(records, number);
   if (!withdrawal) return "not known until the leader has recorded this withdrawal";
-  const own = textIn(records, recordNames.bridgeAddress);
+  const bridgeAddress = textIn(records, recordNames.bridgeAddress);
   if (withdrawal.script.length === 0) return "the address is not valid on this Bitcoin network";
-  if (withdrawal.to.toLowerCase() === own) return "the address is the bridge's own";
+  if (withdrawal.to.toLowerCase() === bridgeAddress) return "the address is the bridge's own";
   return "the amount did not cover its fees, or the bridge had too few coins";
 }
 
 function dueProgress(records: Records, number: bigint): Progress {
   const pending = pendingPayouts(records);
-  const own = pending.find(({ numbers }) => numbers.includes(number));
-  if (own) return { state: "sent", waitsFor: "confirmations on Bitcoin", bitcoin: readTransaction(own.transaction).id };
+  const payout = pending.find(({ numbers }) => numbers.includes(number));
+  if (payout)
+    return { state: "sent", waitsFor: "confirmations on Bitcoin", bitcoin: readTransaction(payout.transaction).id };
   const obstacle = dueIn(records, number)?.obstacle;
   if (obstacle === "coins") return { state: "stuck", waitsFor: "more coins in the bridge, which has too few" };
   if (obstacle) return { state: "waiting", waitsFor: "lower fees on Bitcoin" };

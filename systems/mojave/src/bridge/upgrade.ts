@@ -1,12 +1,12 @@
 /**
  * Migrates the bridge's database: derives its totals and the outcomes of withdrawals from what earlier versions store,
- * which is UTXOs, payouts, credits and "advances" (payments that matched no payout). This runs again if such a version
+ * which is UTXOs, payouts, mints and "advances" (payments that matched no payout). This runs again if such a version
  * has led in between, as it may during a rolling upgrade, and is safe to interrupt. What they say was paid stays
  * unchecked until `rescan.ts` has asked Bitcoin.
  */
 import { type Bytes, decodeRlp, fromInteger, toHex, toInteger } from "@coracle/evm";
 import { outpointOf, readTransaction } from "../bitcoin/block.ts";
-import { decodeCredit, origins } from "../records/credits.ts";
+import { decodeMint, origins } from "../records/mints.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import { COINS, coinAt, decodeCoin, FINAL_AFTER, isUnspent, putCoin, sumOf } from "./coins.ts";
 import type { BridgeContext } from "./context.ts";
@@ -34,7 +34,7 @@ export async function upgradeRecords(
 ): Promise<void> {
   const { records, record, rollup } = context;
   const draft = new Draft(records);
-  const pause = () => (draft.size > MAX_CHANGES ? record(draft.takePart()) : context.pause());
+  const pause = () => (draft.size > MAX_CHANGES ? record(draft.drainChanges()) : context.pause());
   const source = { records, pause };
   let lacking = draft.totals.owed - draft.totals.held;
   await walk(source, "mined/", (name) => markMinedAsPending(draft, name));
@@ -42,7 +42,7 @@ export async function upgradeRecords(
   // An earlier version may have deleted a payout. A later payout with the same record name must not count as pending.
   await walk({ records: draft, pause }, PENDING, (name) => draft.get(name.slice(PENDING.length)) ?? draft.delete(name));
   await walk(source, "credit/", (name, value) => {
-    const { origin, source: number } = decodeCredit(value);
+    const { origin, source: number } = decodeMint(value);
     if (origin === origins.returned)
       endWithdrawal(draft, BigInt(number), { state: "returned", credit: String(numberOf(name)) });
   });

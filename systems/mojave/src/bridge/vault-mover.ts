@@ -5,7 +5,7 @@
 
 import { btc } from "@coracle/bridge";
 import { areEqual, type Bytes } from "@coracle/evm";
-import { WEI_PER_SATOSHI } from "../records/credits.ts";
+import { WEI_PER_SATOSHI } from "../records/mints.ts";
 import { numberOf } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import type { BridgeContext } from "./context.ts";
@@ -68,12 +68,12 @@ export class VaultMover {
   /** Resolves with what the move waits for, if it can't be made. */
   async #plan(order: VaultCoinOrder, feeRate: number): Promise<VaultMove | string | undefined> {
     const { records, wallet, maxInputs } = this.#context;
-    const own = ownScript(records, wallet.script);
-    const isFirst = !areEqual(own, this.#target.script);
+    const vaultScript = ownScript(records, wallet.script);
+    const isFirst = !areEqual(vaultScript, this.#target.script);
     if (!isFirst && order.left.length === 0) return undefined;
-    const firstWithdrawal = vaultWith(this.#vaults, own)?.quorum ? 0n : firstUntouched(records);
+    const firstWithdrawal = vaultWith(this.#vaults, vaultScript)?.quorum ? 0n : firstUntouched(records);
     if (firstWithdrawal === undefined) return "the withdrawals that the sequencers' key has begun to pay have ended";
-    const move = planVaultMove({ ...order, vaults: this.#vaults, own, feeRate, maxInputs, firstWithdrawal });
+    const move = planVaultMove({ ...order, vaults: this.#vaults, vaultScript, feeRate, maxInputs, firstWithdrawal });
     const gift = "a deposit for the address of the withdrawal contract";
     if (!move) return `${gift} pays for that`;
     const { held, owed } = totalsIn(records);
@@ -90,7 +90,7 @@ export class VaultMover {
     const height = heightRead(records);
     if (this.#forwardedAt === height || laterScripts(records).length === 0 || !this.#forwards.isDue()) return;
     const waiting = (await pendingLateDeposits(records, pause)).slice(0, MAX_FORWARDS);
-    const request = { vaults: this.#vaults, own: ownScript(records, wallet.script), feeRate: await feeRate() };
+    const request = { vaults: this.#vaults, vaultScript: ownScript(records, wallet.script), feeRate: await feeRate() };
     let isDone = true;
     for (const late of waiting) {
       const planned = planForward(request, late);

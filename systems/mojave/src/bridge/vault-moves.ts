@@ -9,7 +9,7 @@ import { type Vault, type VaultCoinOrder, vaultWith } from "./vaults.ts";
 
 export interface VaultMoveRequest extends VaultCoinOrder {
   readonly vaults: readonly [Vault, ...Vault[]];
-  readonly own: Bytes;
+  readonly vaultScript: Bytes;
   readonly feeRate: number;
   readonly maxInputs: number;
   /** When the coins leave the sequencers' key: the first withdrawal that the signers will pay. */
@@ -34,9 +34,9 @@ const inputsSize = (vaults: VaultMoveRequest["vaults"], coins: readonly Coin[]):
 
 /** Like a payout, a sweep spends the last change output. Undefined if all coins have moved, or can't pay the fee. */
 export function planVaultMove(request: VaultMoveRequest): VaultMove | undefined {
-  const { vaults, own, left, required, feeRate, maxInputs, firstWithdrawal = 0n } = request;
+  const { vaults, vaultScript, left, required, feeRate, maxInputs, firstWithdrawal = 0n } = request;
   const { script } = vaults.at(-1) as Vault;
-  const isThere = areEqual(own, script);
+  const isThere = areEqual(vaultScript, script);
   if (required === 0 || (isThere && left.length === 0)) return undefined;
   const all = [...request.coins.slice(0, isThere ? required : undefined), ...left];
   const coins = all.slice(0, maxInputs);
@@ -51,12 +51,14 @@ export function planVaultMove(request: VaultMoveRequest): VaultMove | undefined 
 
 /** An ordinary deposit for the same account, less the fee. Undefined if that would take more than half. */
 export function planForward(
-  { vaults, own, feeRate }: Pick<VaultMoveRequest, "vaults" | "own" | "feeRate">,
+  { vaults, vaultScript, feeRate }: Pick<VaultMoveRequest, "vaults" | "vaultScript" | "feeRate">,
   late: LateDeposit,
 ): UnsignedTransaction | undefined {
   const account = { script: accountScript(late.to), value: 0n };
-  const fee = BigInt(Math.ceil((virtualSize(0, [{ script: own }, account]) + inputsSize(vaults, [late])) * feeRate));
+  const fee = BigInt(
+    Math.ceil((virtualSize(0, [{ script: vaultScript }, account]) + inputsSize(vaults, [late])) * feeRate),
+  );
   const value = late.satoshis - fee;
   if (value < fee || value < DUST) return undefined;
-  return { coins: [late], outputs: [{ script: own, value }, account], tag: { first: VAULT_MOVE, detail: 0 } };
+  return { coins: [late], outputs: [{ script: vaultScript, value }, account], tag: { first: VAULT_MOVE, detail: 0 } };
 }

@@ -48,7 +48,7 @@ export interface VaultCoins {
   /** The unspent coins of all vaults. */
   readonly coins: readonly Coin[];
   /** The script of the vault that takes deposits. */
-  readonly own: Bytes;
+  readonly vaultScript: Bytes;
   /** The change output of the bridge's last transaction, as `ID:INDEX`. Undefined before the first. */
   readonly head: string | undefined;
 }
@@ -97,9 +97,9 @@ export interface VaultCoinOrder extends CoinOrder {
  * The coin order that the leader and all signers use. First comes the head (the last change output), or the oldest coin
  * while there is none. So all transactions form one chain, and of two that spend the same head, at most one confirms.
  */
-export function vaultCoinOrder({ coins, own, head }: VaultCoins, first: Bytes): VaultCoinOrder {
+export function vaultCoinOrder({ coins, vaultScript, head }: VaultCoins, first: Bytes): VaultCoinOrder {
   const sorted = coins.toSorted(largestFirst);
-  const isOwn = (coin: Coin) => isAt(coin, own, first);
+  const isOwn = (coin: Coin) => isAt(coin, vaultScript, first);
   const [current, left] = [sorted.filter(isOwn), sorted.filter((coin) => !isOwn(coin))];
   const oldest = () => current.reduce((a, b) => (isOlder(b, a) ? b : a), current[0] as Coin);
   const anchor = head === undefined ? oldest() : current.find(({ outpoint }) => outpoint === head);

@@ -2,41 +2,41 @@
  * The ledger with which `checker.ts` verifies that Bitcoin backs the rollup's coins. The rollup's mints and Bitcoin's
  * deposits are summed separately, and compared only here. So either side may be read ahead, and Bitcoin's rolled back.
  *
- * - A credit (a mint) does not name its deposit. So sums are compared for each *kind*: a pair of account and amount.
- * - A return (a refund) names its withdrawal. For each address on Bitcoin, the payments must not exceed the withdrawals
- *   that were not returned.
+ * - A mint does not name its deposit. So sums are compared for each deposit key: an account and an amount.
+ * - A refund names its withdrawal. For each address on Bitcoin, the payments must not exceed the withdrawals
+ *   that were not refunded.
  *
  * All amounts are in gwei.
  */
 import { type Address, EMPTY, fromHex, fromInteger, toChecksumAddress, toHex, toInteger } from "@coracle/evm";
 import { type Draft, decodeJson, PRESENT } from "../bridge/draft.ts";
-import { GWEI_PER_SATOSHI } from "../records/credits.ts";
+import { GWEI_PER_SATOSHI } from "../records/mints.ts";
 import type { RecordChange, RecordStore, Records } from "../records/records.ts";
 
 const padded = (number: bigint | number): string => String(number).padStart(15, "0");
 
 /** The forced transactions and the activation message have their usual names (`records/names.ts`). */
 export const names = {
-  /** These come from the rollup (`checks/credits.ts`). */
+  /** These come from the rollup (`checks/mints.ts`). */
   progress: "progress",
-  credited: (kind: string) => `credited/${kind}`,
+  minted: (depositKey: string) => `credited/${depositKey}`,
   /** The sums minted before validation against Bitcoin began, and minted without any possible backing. */
   unchecked: "unchecked",
   unbacked: "baseless",
   withdrawal: (number: bigint) => `withdrawal/${padded(number)}`,
-  /** The number of the withdrawal that the next return is for. */
-  label: "label",
+  /** The number of the withdrawal that the next refund is for. */
+  refundMarker: "label",
   withdrawn: (script: string) => `withdrawn/${script}`,
   returned: (script: string) => `returned/${script}`,
   /** These come from Bitcoin (`checks/bitcoin.ts`). */
   locator: "trail",
   script: "script",
   coin: (outpoint: string) => `coin/${outpoint}`,
-  deposited: (kind: string) => `deposited/${kind}`,
+  deposited: (depositKey: string) => `deposited/${depositKey}`,
   covered: "covered",
   payment: (script: string, outpoint: string) => `payment/${script}/${outpoint}`,
   undo: (height: number) => `undo/${padded(height)}`,
-  /** Marks a kind or a script whose two sides must be compared again. */
+  /** Marks a deposit key ("kind") or a script whose two sides must be compared again. */
   recheck: (what: "kind" | "script", name: string) => `doubtful/${what}/${name}`,
 } as const;
 
@@ -61,18 +61,18 @@ export const checkerStoreIn = (store: CheckerStore): CheckerStore => ({
   write: (changes) => store.write(changes.map(([name, value]) => [PREFIX + name, value])),
 });
 
-export const kindOf = (to: Address, gwei: bigint): string => `${toHex(to)}/${gwei}`;
+export const depositKeyOf = (to: Address, gwei: bigint): string => `${toHex(to)}/${gwei}`;
 
 export const amountIn = (records: Records, name: string): bigint => toInteger(records.get(name) ?? EMPTY);
 
 export const addTo = (draft: Draft, name: string, gwei: bigint): void =>
   draft.set(name, fromInteger(amountIn(draft, name) + gwei));
 
-/** Marks the kinds and scripts that must be compared again after these changes from Bitcoin. */
+/** Marks the deposit keys and scripts that must be compared again after these changes from Bitcoin. */
 export const rechecksAfter = (records: Records, changes: readonly RecordChange[]): readonly RecordChange[] =>
   changes.flatMap(([name]): readonly RecordChange[] => {
     const [table, key = "", rest] = name.split("/");
-    if (table === "deposited" && records.get(names.credited(`${key}/${rest}`)))
+    if (table === "deposited" && records.get(names.minted(`${key}/${rest}`)))
       return [[names.recheck("kind", `${key}/${rest}`), PRESENT]];
     return table === "payment" && records.get(names.returned(key)) ? [[names.recheck("script", key), PRESENT]] : [];
   });
@@ -106,8 +106,8 @@ export function deficitOf(draft: Draft, numbers: WithdrawalRange): Deficit | und
   return gwei > 0n && example ? { gwei, example } : undefined;
 }
 
-function undeposited(records: Records, to: string, kind: string): Deficit | undefined {
-  const gwei = amountIn(records, names.credited(kind)) - amountIn(records, names.deposited(kind));
+function undeposited(records: Records, to: string, depositKey: string): Deficit | undefined {
+  const gwei = amountIn(records, names.minted(depositKey)) - amountIn(records, names.deposited(depositKey));
   if (gwei <= 0n) return undefined;
   return { gwei, example: `${satoshisOf(gwei)} for ${toChecksumAddress(fromHex(to))} have no deposit` };
 }

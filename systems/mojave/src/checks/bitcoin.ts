@@ -19,14 +19,14 @@ import { Draft, decodeJson, encodeJson, type Pause } from "../bridge/draft.ts";
 import { paymentsIn } from "../bridge/payments.ts";
 import { payoutTagIn, vaultMoveIn } from "../bridge/payout-tag.ts";
 import { addForced, findForced, undoForced } from "../forced/queue.ts";
-import type { Activation } from "../records/checks.ts";
-import { GWEI_PER_SATOSHI } from "../records/credits.ts";
+import type { Activation } from "../records/activation.ts";
+import { GWEI_PER_SATOSHI } from "../records/mints.ts";
 import type { Records } from "../records/records.ts";
-import { addTo, type CheckerStore, kindOf, names, type Payment, rechecksAfter } from "./accounting.ts";
+import { addTo, type CheckerStore, depositKeyOf, names, type Payment, rechecksAfter } from "./accounting.ts";
 
 export interface ReadOptions {
   readonly store: CheckerStore;
-  readonly checks: Activation;
+  readonly activation: Activation;
   /** Has only the confirmed blocks. */
   readonly bitcoin: BlockSource;
   readonly chainId: bigint;
@@ -47,44 +47,44 @@ export function heightRead(store: Records): number {
 }
 
 /** The script that deposits must pay after that block. */
-export const depositScript = (store: Records, checks: Activation): Bytes =>
-  store.get(names.script) ?? fromHex(checks.script);
+export const depositScript = (store: Records, activation: Activation): Bytes =>
+  store.get(names.script) ?? fromHex(activation.script);
 
 /** Reads up to the tip, and calls `onChange` after each write to the store. Rejects with `BitcoinError`. */
 export async function readToTip(options: ReadOptions, onChange: () => void): Promise<void> {
-  const { store, checks, bitcoin } = options;
-  const known = store.get(names.locator);
+  const { store, activation, bitcoin } = options;
+  const savedLocator = store.get(names.locator);
   // A locator that begins below `start` would count coins that the bridge does not know.
-  if (!known && (await bitcoin.tip()).height < checks.start - 1) return;
-  const locator = known ? decodeLocator(known) : await startLocator(bitcoin, checks.start);
-  const enter = async (step: ChainUpdate) => {
-    await enterStep(options, step);
+  if (!savedLocator && (await bitcoin.tip()).height < activation.start - 1) return;
+  const locator = savedLocator ? decodeLocator(savedLocator) : await startLocator(bitcoin, activation.start);
+  const applyAndNotify = async (step: ChainUpdate) => {
+    await applyUpdate(options, step);
     onChange();
   };
-  if (!known) await enter({ blocks: [], locator });
-  for await (const step of blockByBlock(bitcoin, locator)) await enter(step);
+  if (!savedLocator) await applyAndNotify({ blocks: [], locator });
+  for await (const step of blockByBlock(bitcoin, locator)) await applyAndNotify(step);
 }
 
-async function enterStep({ store, checks, chainId, pause }: ReadOptions, step: ChainUpdate): Promise<void> {
+async function applyUpdate({ store, activation, chainId, pause }: ReadOptions, step: ChainUpdate): Promise<void> {
   const draft = new Draft(store);
   if (step.undoneAbove !== undefined) await undoAbove(draft, step.undoneAbove, pause);
   for (const block of step.blocks) {
-    await enterBlock(draft, block, checks, pause);
+    await applyBlock(draft, block, activation, pause);
     // Nothing may pause from here to the write: a block of the rollup could name one of these meanwhile.
-    if (block.height >= checks.from) addForced(draft, block, await findForced(block, chainId, pause));
+    if (block.height >= activation.from) addForced(draft, block, await findForced(block, chainId, pause));
   }
-  const changes = draft.takePart();
+  const changes = draft.drainChanges();
   store.write([...changes, ...rechecksAfter(store, changes), [names.locator, encodeLocator(step.locator)]]);
 }
 
 /** Applies a block, and writes an undo record with the values that it overwrites. */
-async function enterBlock(outer: Draft, block: BitcoinBlock, checks: Activation, pause: Pause): Promise<void> {
+async function applyBlock(outer: Draft, block: BitcoinBlock, activation: Activation, pause: Pause): Promise<void> {
   const draft = new Draft(outer);
-  let own = depositScript(draft, checks);
+  let vaultScript = depositScript(draft, activation);
   await visitBlock(block, pause, (transaction) => {
-    own = enterTransaction(draft, transaction, own, block.height >= checks.from);
+    vaultScript = applyTransaction(draft, transaction, vaultScript, block.height >= activation.from);
   });
-  const changes = draft.takePart();
+  const changes = draft.drainChanges();
   if (changes.length === 0) return;
   outer.set(
     names.undo(block.height),
@@ -94,7 +94,12 @@ async function enterBlock(outer: Draft, block: BitcoinBlock, checks: Activation,
 }
 
 /** Returns the bridge's script after the transaction. */
-function enterTransaction(draft: Draft, transaction: BitcoinTransaction, before: Bytes, isCounted: boolean): Bytes {
+function applyTransaction(
+  draft: Draft,
+  transaction: BitcoinTransaction,
+  before: Bytes,
+  countsDeposits: boolean,
+): Bytes {
   const spent = transaction.inputs.flatMap((input) => {
     const name = names.coin(outpointOf(input));
     const coin = draft.get(name);
@@ -102,29 +107,29 @@ function enterTransaction(draft: Draft, transaction: BitcoinTransaction, before:
     return coin ? [decodeJson<Coin>(coin)] : [];
   });
   // Only the current vault (bridge address) can pay withdrawals, or name the next vault.
-  const isOwn = spent.some(({ script }) => script === toHex(before));
-  const own = (isOwn && vaultMoveIn(transaction)?.script) || before;
-  if (!areEqual(own, before)) draft.set(names.script, Uint8Array.from(own));
-  const received = receivedIn(transaction, own);
+  const spendsFromVault = spent.some(({ script }) => script === toHex(before));
+  const vaultScript = (spendsFromVault && vaultMoveIn(transaction)?.script) || before;
+  if (!areEqual(vaultScript, before)) draft.set(names.script, Uint8Array.from(vaultScript));
+  const received = receivedIn(transaction, vaultScript);
   for (const { outpoint, satoshis } of received)
-    draft.set(names.coin(outpoint), encodeJson({ satoshis, script: toHex(own) }));
-  if (isOwn) enterPayments(draft, transaction, spent, own);
-  else if (spent.length === 0 && received.length > 0 && isCounted)
-    enterDeposit(draft, transaction, sumOf(received) * GWEI_PER_SATOSHI);
-  return own;
+    draft.set(names.coin(outpoint), encodeJson({ satoshis, script: toHex(vaultScript) }));
+  if (spendsFromVault) addPayments(draft, transaction, spent, vaultScript);
+  else if (spent.length === 0 && received.length > 0 && countsDeposits)
+    addDeposit(draft, transaction, sumOf(received) * GWEI_PER_SATOSHI);
+  return vaultScript;
 }
 
-function enterDeposit(draft: Draft, { outputs }: BitcoinTransaction, gwei: bigint): void {
+function addDeposit(draft: Draft, { outputs }: BitcoinTransaction, gwei: bigint): void {
   const to = accountIn(outputs);
-  if (to) addTo(draft, names.deposited(kindOf(to, gwei)), gwei);
+  if (to) addTo(draft, names.deposited(depositKeyOf(to, gwei)), gwei);
   if (to && isCover(outputs)) addTo(draft, names.covered, gwei);
 }
 
-function enterPayments(draft: Draft, transaction: BitcoinTransaction, spent: readonly Coin[], own: Bytes): void {
+function addPayments(draft: Draft, transaction: BitcoinTransaction, spent: readonly Coin[], vaultScript: Bytes): void {
   if (!payoutTagIn(transaction)) return;
-  const had = spent.reduce((sum, { satoshis }) => sum + BigInt(satoshis), 0n);
-  const fee = transaction.outputs.reduce((rest, { value }) => rest - value, had);
-  for (const [index, { script, satoshis, numbers }] of paymentsIn(transaction, fee, own, 0n).entries()) {
+  const inputSum = spent.reduce((sum, { satoshis }) => sum + BigInt(satoshis), 0n);
+  const fee = transaction.outputs.reduce((rest, { value }) => rest - value, inputSum);
+  for (const [index, { script, satoshis, numbers }] of paymentsIn(transaction, fee, vaultScript, 0n).entries()) {
     const payment: Payment = {
       gwei: String(BigInt(satoshis[0]) * GWEI_PER_SATOSHI),
       first: numbers[0],
@@ -139,7 +144,7 @@ function enterPayments(draft: Draft, transaction: BitcoinTransaction, spent: rea
 async function undoAbove(draft: Draft, height: number, pause: Pause): Promise<void> {
   const after = height < 0 ? "undo/" : names.undo(height);
   for (const [name, value] of [...draft.list("undo/", { after })].reverse()) {
-    for (const [row, before] of decodeRlp(value) as [Bytes, Bytes][]) put(draft, Buffer.from(row).toString(), before);
+    for (const [key, before] of decodeRlp(value) as [Bytes, Bytes][]) put(draft, Buffer.from(key).toString(), before);
     draft.delete(name);
     await pause();
   }

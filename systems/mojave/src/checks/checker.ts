@@ -1,6 +1,6 @@
 /**
  * Validates the rollup's blocks against Bitcoin ("the checks"), for nodes, signers and the rebuild alike. Once the
- * sequencers have activated this by a message in the chain (`records/checks.ts`), a block is accepted only if:
+ * sequencers have activated this by a message in the chain (`records/activation.ts`), a block is accepted only if:
  *
  * 1. Bitcoin backs all coins minted up to and including it (`accounting.ts`).
  * 2. If it names a forced transaction (one that a user posted on Bitcoin), that is the next in the queue, and is its
@@ -35,21 +35,21 @@ import { BlockRejectedError } from "../errors.ts";
 import { decideInclusion } from "../forced/inclusion.ts";
 import { type ForcedTransaction, firstForced, forcedQueueChanges, isWaiting, neededHeight } from "../forced/queue.ts";
 import { bitcoinReferenceOf } from "../leader/epoch.ts";
-import { type Activation, checksIn } from "../records/checks.ts";
-import { GWEI_PER_SATOSHI } from "../records/credits.ts";
+import { type Activation, activationIn } from "../records/activation.ts";
 import { firstHeight } from "../records/first-height.ts";
+import { GWEI_PER_SATOSHI } from "../records/mints.ts";
 import { amountIn, type CheckerStore, checkerStoreIn, type Deficit, deficitOf, names } from "./accounting.ts";
 import { depositScript, heightRead, readToTip } from "./bitcoin.ts";
-import { type CreditRules, enterCredit, enterWithdrawal, firstWithdrawal } from "./credits.ts";
+import { applyMint, applyWithdrawal, firstWithdrawal, type MintRules } from "./mints.ts";
 
 export interface CheckSettings {
-  /** See `CreditRules.isRequired`. Default: false. */
+  /** See `MintRules.isRequired`. Default: false. */
   readonly isRequired?: boolean | undefined;
   /** The network's test coins. Default: none. */
   readonly testCoins?: bigint | undefined;
 }
 
-export interface CheckerOptions extends CheckSettings, Partial<Pick<CreditRules, "scriptOf">> {
+export interface CheckerOptions extends CheckSettings, Partial<Pick<MintRules, "scriptOf">> {
   readonly node: ChainNode;
   /** The checker's records have a prefix of their own. */
   readonly records: CheckerStore;
@@ -100,11 +100,11 @@ const READING = "it is reading Bitcoin's blocks";
 export class Checker {
   readonly #options: CheckerOptions;
   readonly #store: CheckerStore;
-  readonly #rules: CreditRules;
+  readonly #rules: MintRules;
   readonly #rollup: RollupView;
   readonly #pause: Pause;
   #progress: CheckerProgress = { height: 0, hash: "", needed: 0 };
-  #checks: Activation | undefined;
+  #activation: Activation | undefined;
   #deficit: Deficit | undefined;
   /** Why the store may lack blocks of Bitcoin. */
   #failure: string | undefined = "it has not asked its Bitcoin node yet";
@@ -129,31 +129,31 @@ export class Checker {
    */
   async resume(mayFollow?: () => void): Promise<void> {
     const { chain } = this.#options.node;
-    const found = this.#store.get(names.progress);
-    if (found) this.#progress = decodeJson(found);
+    const savedProgress = this.#store.get(names.progress);
+    if (savedProgress) this.#progress = decodeJson(savedProgress);
     // The store may be ahead of the chain after a crash, or lack blocks that are pruned by now.
-    if (found && toHex(chain.reader.hashAt(BigInt(this.#progress.height)) ?? EMPTY) !== this.#progress.hash)
+    if (savedProgress && toHex(chain.reader.hashAt(BigInt(this.#progress.height)) ?? EMPTY) !== this.#progress.hash)
       await this.forget();
-    this.#checks = checksIn(this.#store);
+    this.#activation = activationIn(this.#store);
     const first = Math.max(this.#progress.height + 1, Number(firstHeight(chain)));
     for (let height = BigInt(first); height <= chain.head.number; height++) {
       // If pruning has overtaken this loop, the store would have a gap.
-      if (!this.#enterStored(height) && height < firstHeight(chain)) return this.resume();
-      if (Number(height) === first + LONG_SEARCH && !this.#checks && !this.#rules.isRequired) mayFollow?.();
+      if (!this.#indexStoredBlock(height) && height < firstHeight(chain)) return this.resume();
+      if (Number(height) === first + LONG_SEARCH && !this.#activation && !this.#rules.isRequired) mayFollow?.();
       if (height % 64n === 0n) await this.#pause();
     }
-    this.#compare();
+    this.#updateDeficit();
   }
 
-  /** Decodes only the header of a block without credits (mints). Returns false if the chain lacks the block. */
-  #enterStored(height: bigint): boolean {
+  /** Decodes only the header of a block without mints. Returns false if the chain lacks the block. */
+  #indexStoredBlock(height: bigint): boolean {
     const { reader } = this.#options.node.chain;
     const hash = reader.hashAt(height);
     const header = hash && reader.header(hash);
     if (!header) return false;
     if (bitcoinReferenceOf(header).forcedId) this.#progress = { ...this.#progress, trustedTo: Number(height) };
-    const hasCredits = !areEqual(header.withdrawalsRoot ?? EMPTY_ROOT, EMPTY_ROOT);
-    this.#enter(header, this.#draftOf((hasCredits && reader.block(hash)) || {}));
+    const hasMints = !areEqual(header.withdrawalsRoot ?? EMPTY_ROOT, EMPTY_ROOT);
+    this.#indexBlock(header, this.#draftOf((hasMints && reader.block(hash)) || {}));
     return true;
   }
 
@@ -161,9 +161,9 @@ export class Checker {
   async forget(): Promise<void> {
     this.#store.write([[names.progress, encodeJson({ height: 0, hash: "forgetting" })]]);
     for (; ; await this.#pause()) {
-      const rows = [...this.#store.list("", { limit: 1_000 })].filter(([name]) => name !== names.progress);
-      if (rows.length === 0) break;
-      this.#store.write(rows.map(([name]) => [name, undefined]));
+      const entries = [...this.#store.list("", { limit: 1_000 })].filter(([name]) => name !== names.progress);
+      if (entries.length === 0) break;
+      this.#store.write(entries.map(([name]) => [name, undefined]));
     }
     this.#store.write([[names.progress, undefined]]);
     this.#progress = { height: 0, hash: "", needed: 0 };
@@ -171,25 +171,25 @@ export class Checker {
 
   /** Reads Bitcoin up to its tip. Trouble with the Bitcoin node goes into the status. */
   update(): Promise<void> {
-    this.#updating ??= this.#read().finally(() => {
+    this.#updating ??= this.#readBitcoin().finally(() => {
       this.#updating = undefined;
     });
     return this.#updating;
   }
 
-  async #read(): Promise<void> {
-    const checks = this.#checks;
-    if (!checks) return;
-    const { bitcoin: whole, node } = this.#options;
-    const bitcoin = confirmed(whole, checks.confirmations);
-    const options = { store: this.#store, checks, bitcoin, chainId: node.chain.reader.chainId, pause: this.#pause };
+  async #readBitcoin(): Promise<void> {
+    const activation = this.#activation;
+    if (!activation) return;
+    const { bitcoin: allBlocks, node } = this.#options;
+    const bitcoin = confirmed(allBlocks, activation.confirmations);
+    const options = { store: this.#store, activation, bitcoin, chainId: node.chain.reader.chainId, pause: this.#pause };
     try {
-      const found = `${(await whole.tip()).chain} ${await whole.hashAt(0)}`;
-      if (found !== checks.chain)
-        throw new BitcoinError("foreign", `its Bitcoin node has the chain ${found}, not ${checks.chain}`);
-      await readToTip(options, () => this.#compare());
-      const needed = Math.max(heightRead(this.#store), checks.from - 1);
-      this.#failure = (await bitcoin.tip()).height < needed ? lacks(needed, checks) : undefined;
+      const chainIdentity = `${(await allBlocks.tip()).chain} ${await allBlocks.hashAt(0)}`;
+      if (chainIdentity !== activation.chain)
+        throw new BitcoinError("foreign", `its Bitcoin node has the chain ${chainIdentity}, not ${activation.chain}`);
+      await readToTip(options, () => this.#updateDeficit());
+      const needed = Math.max(heightRead(this.#store), activation.from - 1);
+      this.#failure = (await bitcoin.tip()).height < needed ? missingBlockReason(needed, activation) : undefined;
     } catch (error) {
       if (!(error instanceof BitcoinError)) throw error;
       this.#failure = error.message;
@@ -204,24 +204,27 @@ export class Checker {
     const draft = this.#draftOf(block);
     this.#lastRejection = this.#rejectionOf(block, draft, options);
     if (this.#lastRejection) throw this.#lastRejection;
-    return () => this.#enter(block.header, draft);
+    return () => this.#indexBlock(block.header, draft);
   }
 
   #rejectionOf(block: Block, draft: Draft, options: AdmitOptions): BlockRejectedError | undefined {
     const { header } = block;
-    const checks = draft.size > 0 ? checksIn(draft) : this.#checks;
+    const activation = draft.size > 0 ? activationIn(draft) : this.#activation;
     const name = `Block ${header.number}`;
-    const needed = checks ? Math.max(neededHeight(header), this.#deficit ? this.#progress.needed : 0) : 0;
-    if (this.#checks && (this.#failure === READING || (needed > 0 && needed > heightRead(this.#store))))
-      return new BlockRejectedError("missing", `${name} waits: ${this.#failure ?? lacks(needed, this.#checks)}`);
-    const deficit = draft.size > 0 ? deficitOf(draft, this.#withdrawalRange(checks)) : this.#deficit;
+    const needed = activation ? Math.max(neededHeight(header), this.#deficit ? this.#progress.needed : 0) : 0;
+    if (this.#activation && (this.#failure === READING || (needed > 0 && needed > heightRead(this.#store))))
+      return new BlockRejectedError(
+        "missing",
+        `${name} waits: ${this.#failure ?? missingBlockReason(needed, this.#activation)}`,
+      );
+    const deficit = draft.size > 0 ? deficitOf(draft, this.#withdrawalRange(activation)) : this.#deficit;
     if (deficit) return new BlockRejectedError("invalid", `${name} is refused: ${this.#describe(deficit)}`);
-    if (!this.#checks) return undefined;
-    const fault = this.#faultOf(block);
+    if (!this.#activation) return undefined;
+    const fault = this.#forcedViolationOf(block);
     if (fault) return new BlockRejectedError("invalid", `${name} is refused: it ${fault}.`);
-    const overdue = this.#overdue(options.minedAt);
+    const overdue = this.#overdueForced(options.minedAt);
     const isExcused = (forced: ForcedTransaction) =>
-      this.#isOlder(header, forced, options.highest) ||
+      this.#predatesForced(header, forced, options.highest) ||
       areEqual(bitcoinReferenceOf(header).forcedId ?? EMPTY, forced.forcedId) ||
       options.isHandledLater?.(forced.forcedId);
     if (!overdue || isExcused(overdue)) return undefined;
@@ -232,14 +235,14 @@ export class Checker {
    * Lets a node catch up on the blocks from before a forced transaction. The sequencers choose the timestamps, so this is
    * never true of a block that has appeared since the node found the transaction overdue.
    */
-  #isOlder({ number, timestamp }: Header, { forcedId, time }: ForcedTransaction, highest = number): boolean {
+  #predatesForced({ number, timestamp }: Header, { forcedId, time }: ForcedTransaction, highest = number): boolean {
     if (!this.#overdueSeen || !areEqual(this.#overdueSeen.forcedId, forcedId))
       this.#overdueSeen = { forcedId, highest };
     return timestamp <= time && number < this.#overdueSeen.highest;
   }
 
   /** How the block breaks the rules for forced transactions, if it does. */
-  #faultOf({ header, transactions }: Block): string | undefined {
+  #forcedViolationOf({ header, transactions }: Block): string | undefined {
     const { node } = this.#options;
     // With a lower limit, forced transactions would no longer fit.
     if (header.gasLimit !== node.chain.head.gasLimit) return "changes the gas limit";
@@ -253,73 +256,73 @@ export class Checker {
     return `drops the forced transaction ${toHex(keccak256(raw))}, which it must not`;
   }
 
-  #overdue(minedAt = Number.POSITIVE_INFINITY): ForcedTransaction | undefined {
-    const first = this.#checks && firstForced(this.#store);
+  #overdueForced(minedAt = Number.POSITIVE_INFINITY): ForcedTransaction | undefined {
+    const first = this.#activation && firstForced(this.#store);
     if (!first) return undefined;
-    const height = Math.min(heightRead(this.#store), minedAt - (this.#checks?.confirmations ?? 1));
+    const height = Math.min(heightRead(this.#store), minedAt - (this.#activation?.confirmations ?? 1));
     return first.due <= height ? first : undefined;
   }
 
   #draftOf({ withdrawals = [] }: Pick<Block, "withdrawals">): Draft {
     const draft = new Draft(this.#store);
-    for (const credit of withdrawals) enterCredit(draft, this.#rules, credit, this.#firstKnown);
+    for (const mint of withdrawals) applyMint(draft, this.#rules, mint, this.#firstKnownWithdrawal);
     return draft;
   }
 
-  #enter(header: Header, draft: Draft): void {
+  #indexBlock(header: Header, draft: Draft): void {
     const { reader } = this.#options.node.chain;
-    for (const withdrawal of this.#rollup.withdrawalsAt(header.number)) enterWithdrawal(draft, this.#rules, withdrawal);
-    const changes = [...draft.takePart(), ...(this.#checks ? forcedQueueChanges(header) : [])];
+    for (const withdrawal of this.#rollup.withdrawalsAt(header.number)) applyWithdrawal(draft, this.#rules, withdrawal);
+    const changes = [...draft.drainChanges(), ...(this.#activation ? forcedQueueChanges(header) : [])];
     const height = Number(header.number);
     if (changes.length === 0 && height % SAVE_EVERY_BLOCKS !== 0) return;
-    const needed = Math.max(this.#progress.needed, this.#checks ? neededHeight(header) : 0);
+    const needed = Math.max(this.#progress.needed, this.#activation ? neededHeight(header) : 0);
     this.#progress = { ...this.#progress, height, hash: toHex(reader.hashAt(header.number) ?? EMPTY), needed };
     this.#store.write([...changes, [names.progress, encodeJson(this.#progress)]]);
-    if (!this.#checks) {
-      this.#checks = checksIn(this.#store);
-      if (this.#checks) this.#failure = READING;
+    if (!this.#activation) {
+      this.#activation = activationIn(this.#store);
+      if (this.#activation) this.#failure = READING;
     }
-    // While old blocks are entered, the state has withdrawals that the store lacks.
-    if (header.number === this.#rollup.head()) this.#compare();
+    // While old blocks are indexed, the state has withdrawals that the store lacks.
+    if (header.number === this.#rollup.head()) this.#updateDeficit();
   }
 
-  #compare(): void {
+  #updateDeficit(): void {
     const draft = new Draft(this.#store);
-    this.#deficit = deficitOf(draft, this.#withdrawalRange(this.#checks));
-    if (draft.size > 0) this.#store.write(draft.takePart());
+    this.#deficit = deficitOf(draft, this.#withdrawalRange(this.#activation));
+    if (draft.size > 0) this.#store.write(draft.drainChanges());
   }
 
-  get #firstKnown(): bigint {
+  get #firstKnownWithdrawal(): bigint {
     return firstWithdrawal(this.#store) ?? this.#rollup.count();
   }
 
-  #withdrawalRange(checks: Activation | undefined) {
-    const [known, open] = [this.#firstKnown, BigInt(checks?.withdrawal ?? 0)];
-    return { first: known > open ? known : open, end: this.#rollup.count() };
+  #withdrawalRange(activation: Activation | undefined) {
+    const [firstKnown, firstUnpaid] = [this.#firstKnownWithdrawal, BigInt(activation?.withdrawal ?? 0)];
+    return { first: firstKnown > firstUnpaid ? firstKnown : firstUnpaid, end: this.#rollup.count() };
   }
 
   #describe({ gwei, example }: Deficit): string {
-    const basis = this.#checks ? `up to its block ${heightRead(this.#store)}` : "and the checks are not on";
+    const basis = this.#activation ? `up to its block ${heightRead(this.#store)}` : "and the checks are not on";
     const fault = `the rollup has ${inSatoshis(gwei)} satoshis more than Bitcoin backs, ${basis}: ${example}.`;
     const remedy = `The sequencers' key may be stolen. Only if you know that Bitcoin has undone deposits of that amount for good, deposit it for the account ${toHex(COVER_ACCOUNT)}.`;
-    return this.#checks ? `${fault} ${remedy}` : fault;
+    return this.#activation ? `${fault} ${remedy}` : fault;
   }
 
   /** What is wrong with the blocks that the chain has already, apart from deadlines. */
   get rejection(): BlockRejectedError | undefined {
-    const [checks, deficit] = [this.#checks, this.#deficit];
+    const [activation, deficit] = [this.#activation, this.#deficit];
     if (!deficit) return undefined;
-    if (checks && (this.#failure === READING || heightRead(this.#store) < this.#progress.needed))
+    if (activation && (this.#failure === READING || heightRead(this.#store) < this.#progress.needed))
       return new BlockRejectedError(
         "missing",
-        `Credits are not checked yet: ${this.#failure ?? lacks(this.#progress.needed, checks)}`,
+        `Credits are not checked yet: ${this.#failure ?? missingBlockReason(this.#progress.needed, activation)}`,
       );
     return new BlockRejectedError("invalid", `The chain is refused: ${this.#describe(deficit)}`);
   }
 
   /** Why the store may lack blocks of Bitcoin. Undefined if it had all at the last update, or the checks are off. */
   get failure(): string | undefined {
-    return this.#checks && this.#failure;
+    return this.#activation && this.#failure;
   }
 
   /** Why `admit` rejected the last block, if it did. */
@@ -328,15 +331,15 @@ export class Checker {
   }
 
   get status(): CheckStatus {
-    const [checks, { trustedTo }] = [this.#checks, this.#progress];
+    const [activation, { trustedTo }] = [this.#activation, this.#progress];
     return {
       ...this.#verdict(),
       uncheckedSatoshis: inSatoshis(amountIn(this.#store, names.unchecked)),
       ...(trustedTo !== undefined && { claimsTrustedTo: trustedTo }),
-      ...(checks && {
-        confirmations: checks.confirmations,
+      ...(activation && {
+        confirmations: activation.confirmations,
         bitcoinHeight: heightRead(this.#store),
-        depositScript: toHex(depositScript(this.#store, checks)),
+        depositScript: toHex(depositScript(this.#store, activation)),
       }),
     };
   }
@@ -344,16 +347,16 @@ export class Checker {
   #verdict(): Pick<CheckStatus, "state" | "reason"> {
     const rejection = this.rejection ?? this.#lastRejection;
     if (rejection) return { state: rejection.code === "invalid" ? "refused" : "waiting", reason: rejection.message };
-    if (!this.#checks) return { state: "off", reason: "no block that this node has seen switches the checks on" };
+    if (!this.#activation) return { state: "off", reason: "no block that this node has seen switches the checks on" };
     if (this.#failure !== undefined) return { state: "waiting", reason: this.#failure };
-    const overdue = this.#overdue();
+    const overdue = this.#overdueForced();
     return overdue ? { state: "waiting", reason: overdueReason(overdue) } : { state: "checked" };
   }
 }
 
 const inSatoshis = (gwei: bigint): number => Number(gwei) / Number(GWEI_PER_SATOSHI);
 
-const lacks = (height: number, { confirmations }: Activation): string =>
+const missingBlockReason = (height: number, { confirmations }: Activation): string =>
   `this node's Bitcoin node lacks block ${height} with ${confirmations} confirmations`;
 
 const overdueReason = ({ raw, height, due }: ForcedTransaction): string =>

@@ -94,7 +94,7 @@ export class Cosigner {
   status(): CosignerStatus {
     const view = this.#view();
     const { liabilities, state, vaults } = view;
-    const [vault, held] = [vaultWith(vaults, state.own), sumOf(orderOf(view).coins)];
+    const [vault, held] = [vaultWith(vaults, state.vaultScript), sumOf(orderOf(view).coins)];
     // Signers don't track payouts by the sequencers' key, so they count no debt until the sweep to the multisig.
     const owed = vault?.quorum ? liabilities.owed : 0n;
     return {

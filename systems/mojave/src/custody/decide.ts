@@ -15,7 +15,7 @@ import { type PendingWithdrawal, planPayout, type UnsignedTransaction } from "..
 import { planForward, planVaultMove } from "../bridge/vault-moves.ts";
 import { type SigningProposal, type Vault, type VaultCoinOrder, vaultCoinOrder, vaultWith } from "../bridge/vaults.ts";
 import { withoutSignatures } from "../bridge/wallet.ts";
-import { WEI_PER_SATOSHI } from "../records/credits.ts";
+import { WEI_PER_SATOSHI } from "../records/mints.ts";
 import { type Liabilities, withdrawalsPaidBy } from "./liabilities.ts";
 import type { VaultState } from "./reader.ts";
 import type { Custody } from "./setting.ts";
@@ -48,13 +48,16 @@ export function decide(view: SignerView, proposal: SigningProposal): Decision {
   if (proposal.feeRate > maxFeeRate) return `the fee rate ${proposal.feeRate} is above its limit of ${maxFeeRate}`;
   if (!state.scripts.every((script) => vaultWith(vaults, script)))
     return "the coins have moved to a vault that its CUSTODY lacks";
-  const vault = vaultWith(vaults, state.own) as Vault;
+  const vault = vaultWith(vaults, state.vaultScript) as Vault;
   if (!vault.quorum) return "it has not seen the coins leave the sequencers' key";
   return DECISIONS[proposal.kind]({ ...view, ...orderOf(view), vault }, proposal);
 }
 
 export const orderOf = ({ state, vaults }: Pick<SignerView, "state" | "vaults">): VaultCoinOrder =>
-  vaultCoinOrder({ coins: [...state.coins.values()], own: state.own, head: state.head }, vaults[0].script);
+  vaultCoinOrder(
+    { coins: [...state.coins.values()], vaultScript: state.vaultScript, head: state.head },
+    vaults[0].script,
+  );
 
 function forWithdrawals(input: DecisionInput, { kind, numbers, feeRate }: SigningProposal): Decision {
   const { liabilities, coins, required, vault, maxInputs } = input;
@@ -63,7 +66,15 @@ function forWithdrawals(input: DecisionInput, { kind, numbers, feeRate }: Signin
   const other = numbers.find((number) => !liabilities.due.has(BigInt(number)));
   if (other !== undefined) return `withdrawal ${other} has ended, can't be paid, or is in no confirmed commitment`;
   const withdrawals = numbers.map((number) => liabilities.due.get(BigInt(number)) as PendingWithdrawal);
-  const request = { coins, required, withdrawals, own: vault.script, inputSize: vault.inputSize, feeRate, maxInputs };
+  const request = {
+    coins,
+    required,
+    withdrawals,
+    vaultScript: vault.script,
+    inputSize: vault.inputSize,
+    feeRate,
+    maxInputs,
+  };
   const planned = planPayout(request)[kind === "merge" ? "consolidation" : "payout"];
   if (planned?.withdrawals.length !== withdrawals.length)
     return `it would make no such ${kind} from the coins that it knows`;
@@ -84,7 +95,7 @@ function readsAs(
 
 function forMove(input: DecisionInput, { feeRate }: SigningProposal): Decision {
   const { liabilities, coins, left, vault } = input;
-  const move = planVaultMove({ ...input, own: vault.script, feeRate });
+  const move = planVaultMove({ ...input, vaultScript: vault.script, feeRate });
   if (!move) return "the coins are in the last vault of its CUSTODY";
   const rest = sumOf(coins) + sumOf(left) - move.fee;
   return liabilities.owed > rest ? `after the move, ${shortfall(liabilities, rest)}` : move;
@@ -93,7 +104,7 @@ function forMove(input: DecisionInput, { feeRate }: SigningProposal): Decision {
 function forLateDeposit({ state, vaults, vault }: DecisionInput, { coin = "", feeRate }: SigningProposal): Decision {
   const late = state.late.get(coin);
   if (!late) return `it knows no late deposit ${coin}`;
-  return planForward({ vaults, own: vault.script, feeRate }, late) ?? "the fee would take most of the deposit";
+  return planForward({ vaults, vaultScript: vault.script, feeRate }, late) ?? "the fee would take most of the deposit";
 }
 
 function shortfall({ owed, unexplained }: Liabilities, held: bigint): string {

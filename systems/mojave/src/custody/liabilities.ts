@@ -10,13 +10,13 @@ import type { Payment } from "../bridge/payments.ts";
 import { fingerprintOf } from "../bridge/payout-tag.ts";
 import type { PendingWithdrawal } from "../bridge/plan.ts";
 import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
-import { GWEI_PER_SATOSHI, origins } from "../records/credits.ts";
+import { GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
 import type { VaultSpend, VaultState } from "./reader.ts";
-import type { MintedCredit, SettledTransfers } from "./transfers.ts";
+import type { SettledMint, SettledTransfers } from "./transfers.ts";
 
 export interface LiabilitySources {
   readonly state: VaultState;
-  readonly transfers: Pick<SettledTransfers, "credits" | "withdrawals">;
+  readonly transfers: Pick<SettledTransfers, "mints" | "withdrawals">;
   /** Whether the sequencers' key held the coins before they were swept to a multisig. */
   readonly beganWithKey: boolean;
   /** Undefined if the text is no address. */
@@ -32,40 +32,45 @@ export interface Liabilities {
   readonly paid: number;
   /** In satoshis. */
   readonly owed: bigint;
-  /** The first credit (mint) that neither a deposit nor a withdrawal explains. */
-  readonly unexplained: MintedCredit | undefined;
+  /** The first mint that neither a deposit nor a withdrawal explains. */
+  readonly unexplained: SettledMint | undefined;
 }
 
 export function liabilitiesOf(sources: LiabilitySources): Liabilities {
   const { state, transfers, beganWithKey, scriptOf } = sources;
-  const first = beganWithKey ? state.firstWithdrawal : 0n;
+  const firstForSigners = beganWithKey ? state.firstWithdrawal : 0n;
   let owed = 0n;
   for (const { to, satoshis } of state.deposits) if (!to || !isGift(to)) owed += satoshis;
   const due = new Map<bigint, PendingWithdrawal>();
-  for (const made of transfers.withdrawals) {
-    if (made.number < first) owed -= made.satoshis;
-    else due.set(made.number, { ...made, script: scriptOf(made.to) ?? EMPTY, consolidationFees: 0n });
+  for (const withdrawal of transfers.withdrawals) {
+    if (withdrawal.number < firstForSigners) owed -= withdrawal.satoshis;
+    else due.set(withdrawal.number, { ...withdrawal, script: scriptOf(withdrawal.to) ?? EMPTY, consolidationFees: 0n });
   }
   const count = due.size;
   for (const spending of state.spendings)
-    if (spending.vault > 0 || !beganWithKey) owed -= settle(due, spending, BigInt(transfers.withdrawals.length));
+    if (spending.vault > 0 || !beganWithKey) owed -= applySpend(due, spending, BigInt(transfers.withdrawals.length));
   const paid = count - due.size;
   // Only the address decides between payment and refund. So a refunded withdrawal never has a signed payment to replay.
   const isUnpayable = ({ script }: PendingWithdrawal) =>
     script.length === 0 || state.scripts.some((own) => areEqual(own, script));
-  const returnable = [...due.values()].filter(isUnpayable);
-  for (const { number } of returnable) due.delete(number);
-  const extra = unexplainedCredits(sources, returnable);
-  for (const { gwei } of extra) owed += (gwei + GWEI_PER_SATOSHI - 1n) / GWEI_PER_SATOSHI;
+  const refundable = [...due.values()].filter(isUnpayable);
+  for (const { number } of refundable) due.delete(number);
+  const unbackedMints = unexplainedMints(sources, refundable);
+  for (const { gwei } of unbackedMints) owed += (gwei + GWEI_PER_SATOSHI - 1n) / GWEI_PER_SATOSHI;
   // Refunds from the time of the sequencers' key only cancel what was subtracted for their withdrawals.
-  return { due, paid, owed, unexplained: extra.find(({ origin }) => first === 0n || origin !== origins.returned) };
+  return {
+    due,
+    paid,
+    owed,
+    unexplained: unbackedMints.find(({ origin }) => firstForSigners === 0n || origin !== origins.returned),
+  };
 }
 
 /** A deposit for the withdrawal contract is a donation, since coins never leave that contract. */
 const isGift = (to: Bytes): boolean => areEqual(to, WITHDRAWALS_ADDRESS);
 
 /** Applies a payout or a consolidation to `due`. Returns the amount by which the bridge's debt falls. */
-function settle(due: Map<bigint, PendingWithdrawal>, { tag, fee, payments }: VaultSpend, count: bigint): bigint {
+function applySpend(due: Map<bigint, PendingWithdrawal>, { tag, fee, payments }: VaultSpend, count: bigint): bigint {
   if (!tag) return 0n;
   if (payments.length === 0) {
     const withdrawal = due.get(tag.first);
@@ -101,22 +106,20 @@ export function withdrawalsPaidBy(
 }
 
 /** The mints without a deposit or a refundable withdrawal, by account and amount: blocks don't name their source. */
-function unexplainedCredits(
-  sources: LiabilitySources,
-  returnable: readonly PendingWithdrawal[],
-): readonly MintedCredit[] {
+function unexplainedMints(sources: LiabilitySources, refundable: readonly PendingWithdrawal[]): readonly SettledMint[] {
   const { state, transfers, allowsUnbacked } = sources;
-  const open = new Map<string, number>();
-  const add = (origin: bigint, to: Bytes, gwei: bigint, change: number): number => {
+  const unmintedCounts = new Map<string, number>();
+  const addToCount = (origin: bigint, to: Bytes, gwei: bigint, change: number): number => {
     const key = `${origin} ${toHex(to)} ${gwei}`;
-    const count = (open.get(key) ?? 0) + change;
-    open.set(key, count);
+    const count = (unmintedCounts.get(key) ?? 0) + change;
+    unmintedCounts.set(key, count);
     return count;
   };
-  for (const { to, satoshis } of state.deposits) if (to) add(origins.bitcoin, to, satoshis * GWEI_PER_SATOSHI, 1);
-  for (const { from, satoshis } of returnable) add(origins.returned, from, satoshis * GWEI_PER_SATOSHI, 1);
-  return transfers.credits.filter(({ origin, to, gwei }, position) => {
-    const isTestCoins = allowsUnbacked && position === 0 && origin === origins.beginning;
-    return gwei > 0n && !isGift(to) && !isTestCoins && add(origin, to, gwei, -1) < 0;
+  for (const { to, satoshis } of state.deposits)
+    if (to) addToCount(origins.bitcoin, to, satoshis * GWEI_PER_SATOSHI, 1);
+  for (const { from, satoshis } of refundable) addToCount(origins.returned, from, satoshis * GWEI_PER_SATOSHI, 1);
+  return transfers.mints.filter(({ origin, to, gwei }, position) => {
+    const isTestCoins = allowsUnbacked && position === 0 && origin === origins.testCoins;
+    return gwei > 0n && !isGift(to) && !isTestCoins && addToCount(origin, to, gwei, -1) < 0;
   });
 }

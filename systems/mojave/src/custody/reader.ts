@@ -49,19 +49,19 @@ export class VaultState {
     this.scripts = [first];
   }
 
-  get own(): Bytes {
+  get vaultScript(): Bytes {
     return this.scripts.at(-1) as Bytes;
   }
 
   /** Returns whether the transaction concerns the bridge. */
-  take(transaction: BitcoinTransaction, height: number): boolean {
+  applyTransaction(transaction: BitcoinTransaction, height: number): boolean {
     const { id, inputs, outputs } = transaction;
     const spends = inputs.map(outpointOf);
     const spent = spends.flatMap((outpoint) => this.coins.get(outpoint) ?? []);
     const forwarded = spends.filter((outpoint) => this.late.delete(outpoint));
     if (spent.length > 0) this.#spend(transaction, spent);
-    const received = receivedIn(transaction, this.own);
-    for (const coin of received) this.coins.set(coin.outpoint, { ...coin, height, script: this.own });
+    const received = receivedIn(transaction, this.vaultScript);
+    for (const coin of received) this.coins.set(coin.outpoint, { ...coin, height, script: this.vaultScript });
     if (spent.length > 0) return true;
     const to = received.length > 0 ? accountIn(outputs) : undefined;
     if (received.length > 0)
@@ -74,10 +74,10 @@ export class VaultState {
   #spend(transaction: BitcoinTransaction, spent: readonly Coin[]): void {
     const { id, inputs, outputs } = transaction;
     const [move, vault] = [vaultMoveIn(transaction), this.scripts.length - 1];
-    const isHandover = move !== undefined && !areEqual(move.script, this.own);
+    const isHandover = move !== undefined && !areEqual(move.script, this.vaultScript);
     for (const { outpoint } of spent) this.coins.delete(outpoint);
     // Whoever has an earlier vault's keys can spend what is left there, but that is no payout and no move.
-    if (!spent.some((coin) => isAt(coin, this.own, this.own))) return;
+    if (!spent.some((coin) => isAt(coin, this.vaultScript, this.vaultScript))) return;
     if (isHandover || extendsPayoutChain(this.head, spent))
       this.head = outpointOf({ txid: id, index: outputs.length - 1 });
     if (isHandover && vault === 0) this.firstWithdrawal = move.firstWithdrawal;
@@ -88,7 +88,7 @@ export class VaultState {
       vault,
       tag: payoutTagIn(transaction),
       fee,
-      payments: paymentsIn(transaction, fee, this.own, 0n),
+      payments: paymentsIn(transaction, fee, this.vaultScript, 0n),
     });
   }
 }
@@ -102,7 +102,7 @@ export class VaultReader {
   readonly #fromHeight: number;
   #locator: BlockLocator | undefined;
   /** The transactions that have changed the state. They are replayed to rebuild it after a reorganisation. */
-  #taken: { readonly transaction: BitcoinTransaction; readonly height: number }[] = [];
+  #applied: { readonly transaction: BitcoinTransaction; readonly height: number }[] = [];
 
   /** `first` is the script with which the bridge began. */
   constructor(bitcoin: BlockSource, first: Bytes, fromHeight: number) {
@@ -121,25 +121,25 @@ export class VaultReader {
     this.#locator ??= await startLocator(this.#bitcoin, this.#fromHeight);
     for await (const { undoneAbove, blocks, locator } of blockByBlock(this.#bitcoin, this.#locator)) {
       if (undoneAbove !== undefined) this.#undoAbove(undoneAbove);
-      for (const block of blocks) if (block.height >= this.#fromHeight) this.#take(block);
+      for (const block of blocks) if (block.height >= this.#fromHeight) this.#applyBlock(block);
       this.#locator = locator;
     }
   }
 
   #undoAbove(height: number): void {
-    this.#taken = this.#taken.filter((taken) => taken.height <= height);
+    this.#applied = this.#applied.filter((applied) => applied.height <= height);
     this.state = new VaultState(this.state.scripts[0] as Bytes);
-    for (const taken of this.#taken) this.state.take(taken.transaction, taken.height);
+    for (const applied of this.#applied) this.state.applyTransaction(applied.transaction, applied.height);
     this.version++;
   }
 
   /** Like the leader, it leaves out the coinbase. */
-  #take(block: BitcoinBlock): void {
+  #applyBlock(block: BitcoinBlock): void {
     const { height } = block;
     const [, ...transactions] = eachTransaction(block);
     for (const transaction of transactions) {
-      if (!this.state.take(transaction, height)) continue;
-      this.#taken.push({ transaction: withoutWitnesses(transaction), height });
+      if (!this.state.applyTransaction(transaction, height)) continue;
+      this.#applied.push({ transaction: withoutWitnesses(transaction), height });
       this.version++;
     }
   }

@@ -7,7 +7,7 @@ import { decodeLocator } from "../bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { laterScripts, vaultWith } from "../bridge/vaults.ts";
 import { MojaveError } from "../errors.ts";
-import { checksIn } from "../records/checks.ts";
+import { activationIn } from "../records/activation.ts";
 import { bitcoinChainName, recordNames, textIn } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
 import type { CustodyRecords } from "./overview.ts";
@@ -39,7 +39,7 @@ export function recordedVaults(records: Records): RecordedVaults {
   const [key, custody] = [records.get(recordNames.key), custodyIn(records)];
   const keyScript = key && toHex(taprootOf(bitcoinKey(key, "deposits"), "main").script);
   const begunWith = records.get(recordNames.bridgeLocator) && (scriptsOf(custody)[0] ?? keyScript);
-  return { custody, firstScript: checksIn(records)?.script ?? begunWith, keyScript };
+  return { custody, firstScript: activationIn(records)?.script ?? begunWith, keyScript };
 }
 
 /**
@@ -55,23 +55,23 @@ export function custodyChange(records: Records, text: string, chain = bitcoinCha
 function requireSamePast(records: Records, text: string, chain: string): void {
   const { vaults } = parseCustody(text, chain);
   const [key, known] = [records.get(recordNames.key), custodyIn(records)];
-  const own = key && taprootOf(bitcoinKey(key, "deposits"), chain).address;
+  const keyAddress = key && taprootOf(bitcoinKey(key, "deposits"), chain).address;
   const hasBegun = records.get(recordNames.bridgeLocator) !== undefined;
-  const first = known ? parseCustody(known, chain).vaults[0].address : own;
+  const first = known ? parseCustody(known, chain).vaults[0].address : keyAddress;
   if (hasBegun && vaults[0].address !== first)
     throw new MojaveError(
       "config",
-      `CUSTODY must keep the vault with which the bridge began, and add new ones after it: "${known ?? `HEIGHT;${own}`};K:KEY,KEY,..."`,
+      `CUSTODY must keep the vault with which the bridge began, and add new ones after it: "${known ?? `HEIGHT;${keyAddress}`};K:KEY,KEY,..."`,
     );
   // Records that were rebuilt from Bitcoin know the first vault only from the activation message.
-  const announced = checksIn(records)?.script;
+  const announced = activationIn(records)?.script;
   if (announced !== undefined && toHex(vaults[0].script) !== announced)
     throw new MojaveError(
       "config",
       `CUSTODY is another rollup's: this one's bridge began with the script ${announced}. Set the text that you kept with the signers' keys, or none if there were no signers.`,
     );
-  if (!vaults[0].quorum && vaults[0].address !== own)
-    throw new MojaveError("config", `The address in CUSTODY must be that of the sequencers' key, ${own}.`);
+  if (!vaults[0].quorum && vaults[0].address !== keyAddress)
+    throw new MojaveError("config", `The address in CUSTODY must be that of the sequencers' key, ${keyAddress}.`);
   if (!laterScripts(records).every((script) => vaultWith(vaults, script)))
     throw new MojaveError(
       "config",

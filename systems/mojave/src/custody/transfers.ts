@@ -1,11 +1,11 @@
-/** The mints (credits) and withdrawals of the rollup's blocks that a signer has derived from Bitcoin and executed. */
+/** The mints and withdrawals of the rollup's blocks that a signer has derived from Bitcoin and executed. */
 import { type Address, areEqual, type Bytes, type Chain, EMPTY, EMPTY_ROOT, mayContain } from "@coracle/evm";
 import type { Pause } from "../bridge/draft.ts";
 import type { IncludedWithdrawal } from "../bridge/rollup.ts";
 import { WITHDRAWALS_ADDRESS, withdrawalsIn } from "../bridge/withdrawals.ts";
 import { MojaveError } from "../errors.ts";
 
-export interface MintedCredit {
+export interface SettledMint {
   readonly number: bigint;
   readonly origin: bigint;
   readonly to: Address;
@@ -14,7 +14,7 @@ export interface MintedCredit {
 
 /** Both lists always cover the same prefix of the rollup's blocks. */
 export interface SettledTransfers {
-  readonly credits: readonly MintedCredit[];
+  readonly mints: readonly SettledMint[];
   /** At the index of their number. */
   readonly withdrawals: readonly IncludedWithdrawal[];
   /** Counts the changes of the lists. */
@@ -29,7 +29,7 @@ export const settledTransfers = (chain: Pick<Chain, "reader">, verified: () => b
   new ChainTransfers(chain, verified);
 
 class ChainTransfers implements SettledTransfers {
-  credits: MintedCredit[] = [];
+  mints: SettledMint[] = [];
   withdrawals: IncludedWithdrawal[] = [];
   version = 0;
   readonly #chain: Pick<Chain, "reader">;
@@ -54,7 +54,7 @@ class ChainTransfers implements SettledTransfers {
   }
 
   #forget(): void {
-    [this.credits, this.withdrawals, this.#height, this.#hash] = [[], [], 0n, undefined];
+    [this.mints, this.withdrawals, this.#height, this.#hash] = [[], [], 0n, undefined];
     this.version++;
   }
 
@@ -66,12 +66,12 @@ class ChainTransfers implements SettledTransfers {
     };
     const hash = need(reader.hashAt(height));
     const { withdrawalsRoot = EMPTY_ROOT, logsBloom, timestamp } = need(reader.header(hash));
-    const credits = areEqual(withdrawalsRoot, EMPTY_ROOT) ? [] : (need(reader.block(hash)).withdrawals ?? []);
+    const mints = areEqual(withdrawalsRoot, EMPTY_ROOT) ? [] : (need(reader.block(hash)).withdrawals ?? []);
     const made = mayContain(logsBloom, WITHDRAWALS_ADDRESS) ? withdrawalsIn(need(reader.receipts(hash))) : [];
-    for (const { index, validatorIndex, address, amount } of credits)
-      this.credits.push({ number: index, origin: validatorIndex, to: Uint8Array.from(address), gwei: amount });
+    for (const { index, validatorIndex, address, amount } of mints)
+      this.mints.push({ number: index, origin: validatorIndex, to: Uint8Array.from(address), gwei: amount });
     for (const withdrawal of made) this.withdrawals.push({ ...withdrawal, height, time: Number(timestamp), hash: "" });
-    if (credits.length + made.length > 0) this.version++;
+    if (mints.length + made.length > 0) this.version++;
     [this.#height, this.#hash] = [height, hash];
   }
 }

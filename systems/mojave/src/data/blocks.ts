@@ -10,7 +10,7 @@ import {
   type Hash,
   validateHeader,
 } from "@coracle/evm";
-import { creditIn } from "../records/credits.ts";
+import { mintIn } from "../records/mints.ts";
 import type { Records } from "../records/records.ts";
 import type { BlockData } from "./payload.ts";
 
@@ -18,17 +18,17 @@ import type { BlockData } from "./payload.ts";
 export const templateOf = (parent: Hash, sequencer: Address, extraData: Bytes) =>
   ({ coinbase: sequencer, prevRandao: parent, extraData }) satisfies Partial<BlockTemplate>;
 
-/** The sources of credits (mints) are from the records. They tell a rebuilt bridge which transfers have ended. */
+/** The sources of mints are from the records. They tell a rebuilt bridge which transfers have ended. */
 export const dataOf = ({ header, transactions, withdrawals = [] }: Block, records: Records): BlockData => ({
   timestamp: header.timestamp,
   extraData: header.extraData,
   transactions: transactions.map(({ encoded }) => encoded),
-  credits: withdrawals.map(({ index, validatorIndex, address, amount }) => ({
+  mints: withdrawals.map(({ index, validatorIndex, address, amount }) => ({
     number: index,
     origin: validatorIndex,
     to: address,
     gwei: amount,
-    source: creditIn(records, index)?.source ?? "",
+    source: mintIn(records, index)?.source ?? "",
   })),
 });
 
@@ -39,7 +39,7 @@ export function blockOf(data: BlockData, node: ChainNode, sequencer: Address): C
     ...templateOf(chain.headHash, sequencer, data.extraData),
     timestamp: data.timestamp,
     transactions: data.transactions.map((encoded) => decodeTransaction(encoded)),
-    withdrawals: data.credits.map(({ number, origin, to, gwei }) => ({
+    withdrawals: data.mints.map(({ number, origin, to, gwei }) => ({
       index: number,
       validatorIndex: origin,
       address: to,

@@ -1,13 +1,13 @@
 /**
  * Encodes blocks for data availability on Bitcoin: only what executing them can't reproduce. That is their time, their
- * epoch, their transactions and their credits (mints by the bridge).
+ * epoch, their transactions and the bridge's mints.
  *
  *     payload = version 1 | Brotli of the RLP list of the columns
  *
  * Like values are put side by side, so that they compress well although two thirds of a transfer are its signature:
  *
- * - Column 0 has an RLP list for each block: [seconds since the block before, extra data, transactions, credits]. The
- *   transactions are only counted. A credit is [number, origin, account, gwei, source].
+ * - Column 0 has an RLP list for each block: [seconds since the block before, extra data, transactions, mints]. The
+ *   transactions are only counted. A mint is [number, origin, account, gwei, source].
  * - Column 1 has two bytes for each transaction: its type, and the number of its fields.
  * - Columns 2 + 2n and 3 + 2n have the fields that are nth from the end, in RLP: the first byte of each, and the rest.
  */
@@ -26,7 +26,7 @@ import {
   toInteger,
 } from "@coracle/evm";
 import { MojaveError, messageOf } from "../errors.ts";
-import type { Credit } from "../records/credits.ts";
+import type { Mint } from "../records/mints.ts";
 import { rlpReaders } from "../rlp.ts";
 
 export interface BlockData {
@@ -35,10 +35,10 @@ export interface BlockData {
   readonly extraData: Bytes;
   /** Encoded as they are in the block. */
   readonly transactions: readonly Bytes[];
-  readonly credits: readonly NumberedCredit[];
+  readonly mints: readonly NumberedMint[];
 }
 
-export interface NumberedCredit extends Credit {
+export interface NumberedMint extends Mint {
   readonly number: bigint;
 }
 
@@ -46,7 +46,7 @@ export interface NumberedCredit extends Credit {
 export const MAX_PAYLOAD_BYTES = 16 << 20;
 const MAX_BLOCKS = 1 << 15;
 const MAX_TRANSACTIONS = 1 << 17;
-const MAX_CREDITS = 1 << 15;
+const MAX_MINTS = 1 << 15;
 
 const VERSION = 1;
 /** No type of transaction has more. */
@@ -66,8 +66,8 @@ export class PayloadWriter {
     return this.#columns.reduce((sum, { length }) => sum + length, 0);
   }
 
-  add({ timestamp, extraData, transactions, credits }: BlockData): void {
-    const rows = credits.map(({ number, origin, to, gwei, source }) => [number, origin, to, gwei, Buffer.from(source)]);
+  add({ timestamp, extraData, transactions, mints }: BlockData): void {
+    const rows = mints.map(({ number, origin, to, gwei, source }) => [number, origin, to, gwei, Buffer.from(source)]);
     this.#put(0, encodeRlp([timestamp - this.#timestamp, extraData, transactions.length, rows]));
     this.#timestamp = timestamp;
     for (const encoded of transactions) this.#addTransaction(encoded);
@@ -96,20 +96,20 @@ export class PayloadWriter {
 }
 
 class Column {
-  #room = new Uint8Array(256);
+  #buffer = new Uint8Array(256);
   length = 0;
 
   get bytes(): Bytes {
-    return this.#room.subarray(0, this.length);
+    return this.#buffer.subarray(0, this.length);
   }
 
   add(bytes: Bytes): void {
-    if (this.length + bytes.length > this.#room.length) {
+    if (this.length + bytes.length > this.#buffer.length) {
       const larger = new Uint8Array(2 * (this.length + bytes.length));
       larger.set(this.bytes);
-      this.#room = larger;
+      this.#buffer = larger;
     }
-    this.#room.set(bytes, this.length);
+    this.#buffer.set(bytes, this.length);
     this.length += bytes.length;
   }
 }
@@ -128,24 +128,24 @@ export async function decodePayload(payload: Bytes): Promise<readonly BlockData[
 
 function readBlocks([rows = EMPTY, ...columns]: readonly Bytes[]): readonly BlockData[] {
   const cursors = columns.map((bytes) => new Cursor(bytes));
-  const left = { transactions: MAX_TRANSACTIONS, credits: MAX_CREDITS };
+  const left = { transactions: MAX_TRANSACTIONS, mints: MAX_MINTS };
   const blocks: BlockData[] = [];
   let timestamp = 0n;
   for (const row of splitRlp(rows)) {
-    const [seconds, extraData, count, given] = listOf(decodeRlp(row, { maxDepth: 3, maxItems: 1024 }), 4);
-    const [length, credits] = [Number(integerOf(count)), listOf(given).map(creditOf)];
+    const [seconds, extraData, count, encodedMints] = listOf(decodeRlp(row, { maxDepth: 3, maxItems: 1024 }), 4);
+    const [length, mints] = [Number(integerOf(count)), listOf(encodedMints).map(mintOf)];
     left.transactions -= length;
-    left.credits -= credits.length;
-    if (blocks.length === MAX_BLOCKS || left.transactions < 0 || left.credits < 0) throw malformed("it has too much");
+    left.mints -= mints.length;
+    if (blocks.length === MAX_BLOCKS || left.transactions < 0 || left.mints < 0) throw malformed("it has too much");
     timestamp += integerOf(seconds);
     const transactions = Array.from({ length }, () => readTransaction(cursors));
-    blocks.push({ timestamp, extraData: bytesOf(extraData), transactions, credits });
+    blocks.push({ timestamp, extraData: bytesOf(extraData), transactions, mints });
   }
   if (cursors.some(({ isAtEnd }) => !isAtEnd)) throw malformed("a column has bytes that belong to no block");
   return blocks;
 }
 
-function creditOf(item: Rlp): NumberedCredit {
+function mintOf(item: Rlp): NumberedMint {
   const [number, origin, to, gwei, source] = listOf(item, 5);
   if (bytesOf(to).length !== 20) throw malformed("a credit names no account");
   return {

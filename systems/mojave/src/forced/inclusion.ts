@@ -9,7 +9,7 @@ import {
 } from "@coracle/evm";
 import { decodeLocator } from "../bitcoin/follow.ts";
 import { type BitcoinReference, epochData } from "../leader/epoch.ts";
-import { checksIn } from "../records/checks.ts";
+import { activationIn } from "../records/activation.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { firstForced } from "./queue.ts";
@@ -41,7 +41,7 @@ export function planBlock(
   { timestamp, withdrawals = [] }: Partial<BlockTemplate>,
 ): ForcedTemplate {
   const read =
-    withdrawals.some(({ amount }) => amount > 0n) && checksIn(records) && records.get(recordNames.bridgeLocator);
+    withdrawals.some(({ amount }) => amount > 0n) && activationIn(records) && records.get(recordNames.bridgeLocator);
   const reference: BitcoinReference | undefined = read ? { height: decodeLocator(read)[0].height } : undefined;
   const forced = firstForced(records);
   if (!forced) return { extraData: epochData(epoch, reference) };

@@ -13,8 +13,8 @@ import {
 } from "../bitcoin/follow.ts";
 import { Draft, type Pause } from "../bridge/draft.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
-import { checksIn } from "../records/checks.ts";
-import { freeCredit, nextCredit } from "../records/credits.ts";
+import { activationIn } from "../records/activation.ts";
+import { nextMintNumber, unusedMintNumber } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
 import { addForced, findForced, undoForced } from "./queue.ts";
@@ -27,18 +27,18 @@ export interface ReadContext extends Pick<Term, "records" | "record"> {
 
 /** Reads the next confirmed block, or undoes blocks. Resolves with false if there is nothing to do. */
 export async function readForced({ records, record, bitcoin, chainId, pause }: ReadContext): Promise<boolean> {
-  const checks = checksIn(records);
+  const activation = activationIn(records);
   const known = records.get(recordNames.forcedLocator);
   // No block may name a transaction before the activation message is in the chain.
-  if (!checks || (!known && nextCredit(records) < freeCredit(records))) return false;
-  const source = confirmed(bitcoin, checks.confirmations);
-  const step = await nextBlocks(source, known ? decodeLocator(known) : await startLocator(source, checks.from), 1);
+  if (!activation || (!known && nextMintNumber(records) < unusedMintNumber(records))) return false;
+  const source = confirmed(bitcoin, activation.confirmations);
+  const step = await nextBlocks(source, known ? decodeLocator(known) : await startLocator(source, activation.from), 1);
   if (step.undoneAbove === undefined && step.blocks.length === 0) return false;
   const draft = new Draft(records);
   if (step.undoneAbove !== undefined) await undoForced(draft, step.undoneAbove, pause);
   for (const block of step.blocks)
-    if (block.height >= checks.from) addForced(draft, block, await findForced(block, chainId, pause));
-  await record([...draft.takePart(), [recordNames.forcedLocator, encodeLocator(step.locator)]]);
+    if (block.height >= activation.from) addForced(draft, block, await findForced(block, chainId, pause));
+  await record([...draft.drainChanges(), [recordNames.forcedLocator, encodeLocator(step.locator)]]);
   return true;
 }
 

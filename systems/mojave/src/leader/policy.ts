@@ -26,7 +26,7 @@ export const createPolicyTask = ({ wanted, hasOlderStandby, standbys }: PolicyOp
   async run({ records, record, chain, logger, signal }, onWorking) {
     const current = policyIn(records);
     const policy = { ...current, ...Object.fromEntries(Object.entries(wanted).filter(([, is]) => is !== undefined)) };
-    if (wanted.checksFrom === 0 && records.get(recordNames.checks))
+    if (wanted.checksFrom === 0 && records.get(recordNames.activation))
       throw new MojaveError(
         "refused",
         "the checks can't be switched off, since nodes would stop. Unset BITCOIN_CHECKS",

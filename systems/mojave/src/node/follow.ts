@@ -62,15 +62,15 @@ export class Follower {
     }
   }
 
-  /** Resolves with the source's height, as do `#take`, `#add` and `#trackHeight`: it may rise while a block waits. */
+  /** Resolves with the source's height, as do the methods that add blocks: it may rise while a block waits. */
   async #fetch(source: Source, from: bigint): Promise<bigint> {
     if (source.height !== undefined && source.height > from + MAX_SMALL_GAP) this.#fetching = source;
     try {
       const response = await source.client.blocks(from);
-      const height = await this.#take(source, response, from);
+      const height = await this.#addBlocks(source, response, from);
       const isIdle = response.blocks.length === 0;
       // One empty answer at the same height is usual between two blocks.
-      if (isIdle && (source.wasIdle || height !== source.height)) await this.#compare(source, height);
+      if (isIdle && (source.wasIdle || height !== source.height)) await this.#compareHead(source, height);
       source.wasIdle = isIdle;
       return height;
     } finally {
@@ -79,13 +79,13 @@ export class Follower {
   }
 
   /** A source that has nothing new may be on another branch, so its newest block is compared with the one here. */
-  async #compare({ client }: Source, height: bigint): Promise<void> {
+  async #compareHead({ client }: Source, height: bigint): Promise<void> {
     const { blocks } = this.#options;
     const [newest] = blocks.has(height) ? (await client.blocks(height)).blocks : [];
     if (newest && blocks.has(height)) blocks.add(height, newest);
   }
 
-  async #take(source: Source, { height, blocks }: BlocksResponse, from: bigint): Promise<bigint> {
+  async #addBlocks(source: Source, { height, blocks }: BlocksResponse, from: bigint): Promise<bigint> {
     // Treat this as an error. Otherwise the source's height would make this node seem behind.
     if (blocks.length === 0 && from <= height)
       throw new MojaveError(
@@ -94,7 +94,7 @@ export class Follower {
       );
     let latest = height;
     for (const [index, block] of blocks.entries()) {
-      latest = await this.#add(source, latest, from + BigInt(index), block);
+      latest = await this.#addBlock(source, latest, from + BigInt(index), block);
       // Let JSON-RPC calls and probes run between blocks.
       await new Promise((resolve) => setImmediate(resolve));
     }
@@ -104,9 +104,9 @@ export class Follower {
   }
 
   /** Tries three times: the checker may first have to read Bitcoin, and only then find a forced transaction overdue. */
-  async #add(source: Source, known: bigint, number: bigint, block: SealedBlock): Promise<bigint> {
+  async #addBlock(source: Source, knownHeight: bigint, number: bigint, block: SealedBlock): Promise<bigint> {
     const { blocks } = this.#options;
-    for (let attempt = 1, height = known; ; attempt++) {
+    for (let attempt = 1, height = knownHeight; ; attempt++) {
       try {
         blocks.add(number, block, height);
         return height;
@@ -124,9 +124,9 @@ export class Follower {
   }
 
   /** Keeps the source's height current until `work` is done. Otherwise a node that stands still would seem in sync. */
-  async #trackHeight(source: Source, known: bigint, work: Promise<void>): Promise<bigint> {
+  async #trackHeight(source: Source, knownHeight: bigint, work: Promise<void>): Promise<bigint> {
     const done = new AbortController();
-    let height = known;
+    let height = knownHeight;
     const poll = async () => {
       // Without the pause, each short wait would leave a request behind, and a source takes only a few at once.
       while (await pause(RETRY_MS, done.signal)) {

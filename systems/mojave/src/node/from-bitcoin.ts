@@ -45,7 +45,7 @@ export class BitcoinFollower {
   readonly #options: BitcoinFollowerOptions;
   readonly #listeners = new Set<() => void>();
   /** The last Bitcoin block whose commitments were executed or found unusable, and the resulting `lag`. */
-  #done: { readonly hash: string | undefined; readonly lag: string | undefined } | undefined;
+  #lastProcessed: { readonly hash: string | undefined; readonly lag: string | undefined } | undefined;
 
   constructor(options: BitcoinFollowerOptions) {
     this.#options = options;
@@ -76,9 +76,12 @@ export class BitcoinFollower {
       if (!sequencer && (await bitcoin.tip()).chain === "main") return UNNAMED;
       await this.#read(reader);
       const hash = reader.lastBlock?.hash;
-      if (!this.#done || this.#done.hash !== hash)
-        this.#done = { hash, lag: await this.#take(reader, bitcoin, checker, signal).catch(ifUnusable) };
-      return this.#done.lag;
+      if (!this.#lastProcessed || this.#lastProcessed.hash !== hash)
+        this.#lastProcessed = {
+          hash,
+          lag: await this.#deriveBlocks(reader, bitcoin, checker, signal).catch(ifUnusable),
+        };
+      return this.#lastProcessed.lag;
     };
     for (; !signal.aborted; await pause(pollMs, signal)) {
       const lag = await round().catch((error: unknown) => {
@@ -103,12 +106,12 @@ export class BitcoinFollower {
       const { chain } = this.#options.node;
       const height = verifiedHeight(chain, withoutReplaced(reader.commitments()).commitments);
       if (height < finalityOf(chain).finalized) this.#setFinalized(height);
-      this.#done = undefined;
+      this.#lastProcessed = undefined;
       throw error;
     }
   }
 
-  async #take(reader: CommitmentReader, bitcoin: BlockSource, checker: Checker, signal: AbortSignal) {
+  async #deriveBlocks(reader: CommitmentReader, bitcoin: BlockSource, checker: Checker, signal: AbortSignal) {
     const { node, records, logger } = this.#options;
     const { commitments } = withoutReplaced(reader.commitments());
     const verified = (height: bigint) => this.#setFinalized(height);

@@ -48,7 +48,7 @@ export class Lookahead {
       const blocks = await fetch(end.height + 1n);
       if (blocks.length === 0) return this.isHandledLater(forcedId);
       // Another source may have been quicker.
-      if (this.#end().height === end.height) this.#take(end, blocks);
+      if (this.#end().height === end.height) this.#indexBlocks(end, blocks);
     }
     return true;
   }
@@ -73,9 +73,9 @@ export class Lookahead {
     return this.#last && this.#last.height > head.height ? this.#last : head;
   }
 
-  #take(end: Position, blocks: readonly SealedBlock[]): void {
+  #indexBlocks(end: Position, blocks: readonly SealedBlock[]): void {
     let last = end;
-    const found = blocks.map(({ block }) => {
+    const positions = blocks.map(({ block }) => {
       const encoded = splitRlpList(block)[0] ?? EMPTY;
       const header = decodeHeader(encoded);
       if (!areEqual(header.parentHash, last.hash))
@@ -84,7 +84,7 @@ export class Lookahead {
       return { ...last, forcedId: bitcoinReferenceOf(header).forcedId };
     });
     this.#options.requireSeal(last.height, last.hash, blocks.at(-1)?.seal ?? EMPTY);
-    for (const { height, hash, forcedId } of found) {
+    for (const { height, hash, forcedId } of positions) {
       if (forcedId || height % PINNED_EVERY === 0n) this.#pins.set(height, hash);
       if (forcedId) this.#forcedIds.set(toHex(forcedId), height);
     }

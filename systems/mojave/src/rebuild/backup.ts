@@ -8,7 +8,7 @@ import { type Batch, encodeBatch, hasBatch } from "../batch/batch.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { nextBlocks, startLocator } from "../bitcoin/follow.ts";
 import { totalsIn } from "../bridge/draft.ts";
-import { adoptCredits } from "../bridge/rebuilt-credits.ts";
+import { adoptMints } from "../bridge/rebuilt-mints.ts";
 import { Checker } from "../checks/checker.ts";
 import type { BlockData } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
@@ -101,7 +101,7 @@ export async function rebuild(
   const position = encodePosition({ epoch: Math.max(epoch, epochOf(chain.head)), index: index + 1 });
   const policy = policyIn(records);
   // Validation against Bitcoin can't be switched off again, so the default for new rollups must not switch it on here.
-  const checksFrom = hasBackup || records.get(recordNames.checks) ? policy.checksFrom : 0;
+  const checksFrom = hasBackup || records.get(recordNames.activation) ? policy.checksFrom : 0;
   records.write([
     [localRecordNames.recorded, position],
     [localRecordNames.flushed, position],
@@ -130,11 +130,11 @@ async function catchUp(
     return withoutReplaced(reader.commitments()).commitments;
   };
   const before = chain.head.number;
-  const added = ({ credits }: BlockData) => {
+  const added = ({ mints }: BlockData) => {
     const { key, keyHistory } = sealingOf(keys);
     const seal = sealBlock(chain.headHash, network.chainId, key, keyHistory);
     records.write([
-      ...(credits.length > 0 ? adoptCredits(records, credits) : []),
+      ...(mints.length > 0 ? adoptMints(records, mints) : []),
       ...forcedQueueChanges(chain.head),
       [recordNames.seal(chain.head.number), seal],
     ]);
@@ -216,11 +216,11 @@ async function ledgerOf(
   // The commitment chain begins in the wallet of the first key, which the operator may no longer have.
   const wallet = walletOf(keys, chain);
   const wallets = [...(wallet.former ?? []), wallet].map((each, index) => each?.script ?? reader.wallets[index]);
-  const own = { wallets, hasBatch: (batch: Batch) => hasBatch(records, batch) };
+  const ledgerContext = { wallets, hasBatch: (batch: Batch) => hasBatch(records, batch) };
   for (;;) {
     const step = await nextBlocks(bitcoin, ledger.locator);
     if (step.blocks.length === 0 && step.undoneAbove === undefined) break;
-    ledger = follow(ledger, step, own);
+    ledger = follow(ledger, step, ledgerContext);
   }
   const coins = ledger.coins.filter(({ generation }) => findWallet(wallet, generation));
   if (ledger.minedTransactions.at(-1)?.batch === last) return { ...ledger, coins };

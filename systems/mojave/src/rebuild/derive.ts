@@ -48,12 +48,12 @@ const FLUSH_AFTER = 2_000;
  */
 export async function derive(options: DeriveOptions, commitments: readonly MinedCommitment[]): Promise<void> {
   const { chain } = options.node;
-  const known = commitments.findLastIndex(({ batch }) => batch.last <= chain.head.number);
-  const last = commitments[known]?.batch;
-  if (last) requireOwn(options.node, last.last, last.hash);
+  const lastKnownIndex = commitments.findLastIndex(({ batch }) => batch.last <= chain.head.number);
+  const last = commitments[lastKnownIndex]?.batch;
+  if (last) requireHashAt(options.node, last.last, last.hash);
   await options.checker?.update();
-  const forcedIds = new ForcedIdIndex(options.bitcoin, commitments.slice(known + 1));
-  for (const commitment of commitments.slice(known + 1)) {
+  const forcedIds = new ForcedIdIndex(options.bitcoin, commitments.slice(lastKnownIndex + 1));
+  for (const commitment of commitments.slice(lastKnownIndex + 1)) {
     await deriveSpan(options, commitment, forcedIds);
     options.verified?.(commitment.batch.last);
   }
@@ -110,11 +110,11 @@ async function admit(
 }
 
 /** Throws unless the chain's block at this height has this hash. A pruned block is not compared. */
-function requireOwn({ chain }: ChainNode, height: bigint, hash: Hash): void {
-  const own = chain.reader.hashAt(height);
-  if (!own || areEqual(own, hash)) return;
+function requireHashAt({ chain }: ChainNode, height: bigint, hash: Hash): void {
+  const localHash = chain.reader.hashAt(height);
+  if (!localHash || areEqual(localHash, hash)) return;
   if (height === 0n) throw new MojaveError("config", "The rollup on Bitcoin has another genesis. Correct --network.");
-  throw new ConflictingChainError(`Block ${height} is ${toHex(hash)} on Bitcoin, but ${toHex(own)} here.`);
+  throw new ConflictingChainError(`Block ${height} is ${toHex(hash)} on Bitcoin, but ${toHex(localHash)} here.`);
 }
 
 async function deriveSpan(
@@ -126,13 +126,13 @@ async function deriveSpan(
   const { chain } = node;
   const { batch, parts, txid, sequencer, keyHistory } = commitment;
   const { first, parentHash } = spanOf(commitment);
-  const lacking = parts.length === 0 ? batch.last : first - 1n;
-  if (lacking > chain.head.number)
+  const lastWithoutData = parts.length === 0 ? batch.last : first - 1n;
+  if (lastWithoutData > chain.head.number)
     throw new MojaveError(
       "missing",
-      `Bitcoin lacks the data of blocks ${chain.head.number + 1n} to ${lacking}. Begin with a folder or a backup that has them.`,
+      `Bitcoin lacks the data of blocks ${chain.head.number + 1n} to ${lastWithoutData}. Begin with a folder or a backup that has them.`,
     );
-  requireOwn(node, first - 1n, parentHash);
+  requireHashAt(node, first - 1n, parentHash);
   const blocks = await decodePayload(await readPayload(bitcoin, commitment));
   const invalid = (why: string) => new MojaveError("invalid", `Commitment ${txid} is not valid: ${why}`);
   if (BigInt(blocks.length) !== batch.last - first + 1n)
@@ -141,7 +141,7 @@ async function deriveSpan(
   for (const [index, data] of blocks.entries()) {
     const height = first + BigInt(index);
     if (height <= chain.head.number) {
-      requireSame(node, height, data);
+      requireSameBlock(node, height, data);
       continue;
     }
     const candidate = executed(data, node, keyHistory ? accountAt(keyHistory, height) : sequencer, invalid);
@@ -168,7 +168,7 @@ function executed(data: BlockData, node: ChainNode, sequencer: Address, invalid:
 }
 
 /** The chain may end within a span: after a crash, or because it is from a backup. */
-function requireSame({ chain: { reader } }: ChainNode, height: bigint, data: BlockData): void {
+function requireSameBlock({ chain: { reader } }: ChainNode, height: bigint, data: BlockData): void {
   const hash = reader.hashAt(height);
   const block = hash && reader.block(hash);
   if (!block) return;
@@ -176,7 +176,7 @@ function requireSame({ chain: { reader } }: ChainNode, height: bigint, data: Blo
   const isSame =
     header.timestamp === data.timestamp &&
     areEqual(header.extraData, data.extraData) &&
-    withdrawals.length === data.credits.length &&
+    withdrawals.length === data.mints.length &&
     Buffer.concat(transactions.map(({ encoded }) => encoded)).equals(Buffer.concat(data.transactions));
   if (!isSame) throw new ConflictingChainError(`Block ${height} on Bitcoin is another than the one here.`);
 }

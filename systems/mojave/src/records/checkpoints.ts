@@ -52,7 +52,7 @@ export class Checkpoints {
     // A snapshot has replaced the chain meanwhile.
     if (heights !== this.#heights) return;
     await rename(draft, this.fileOf(number));
-    await this.#keep(number);
+    await this.#register(number);
   }
 
   /** Deletes the checkpoints below this height; all of them if it is undefined. */
@@ -67,7 +67,8 @@ export class Checkpoints {
     const files = this.#heights.map((height) => ({ height, descriptor: openSync(this.fileOf(height), "r") }));
     function* pieces(): Generator<NamedValue> {
       for (const { height, descriptor } of files)
-        for (let piece = read(descriptor); piece.length > 0; piece = read(descriptor)) yield [PREFIX + height, piece];
+        for (let piece = readPiece(descriptor); piece.length > 0; piece = readPiece(descriptor))
+          yield [PREFIX + height, piece];
     }
     return {
       pieces: pieces(),
@@ -78,7 +79,7 @@ export class Checkpoints {
   }
 
   /** Adds the next piece of a snapshot. Call `forget` before the first. */
-  async take([name, piece]: NamedValue): Promise<void> {
+  async appendPiece([name, piece]: NamedValue): Promise<void> {
     const height = BigInt(name.slice(PREFIX.length));
     const file = await open(this.fileOf(height), "a", 0o600);
     try {
@@ -87,18 +88,18 @@ export class Checkpoints {
     } finally {
       await file.close();
     }
-    await this.#keep(height);
+    await this.#register(height);
   }
 
   /** Syncs the folder before it lists the checkpoint, because blocks are pruned up to a listed one. */
-  async #keep(height: bigint): Promise<void> {
+  async #register(height: bigint): Promise<void> {
     if (this.#heights.includes(height)) return;
     await syncPath(this.#dir);
     this.#heights = [...this.#heights, height];
   }
 }
 
-function read(descriptor: number): Bytes {
+function readPiece(descriptor: number): Bytes {
   const piece = Buffer.allocUnsafe(PIECE_BYTES);
   return piece.subarray(0, readSync(descriptor, piece));
 }

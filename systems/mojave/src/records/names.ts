@@ -28,10 +28,10 @@ export const recordNames = {
   stepDowns: "given-up",
   /** A block's signature, by its height (`leader/seal.ts`). Written together with the block. */
   seal: numbered("seal"),
-  /** Coins that are minted for an account, from Bitcoin or from the network's beginning (`credits.ts`). */
-  credit: numbered("credit"),
-  /** The activation message, which makes nodes validate blocks against Bitcoin (`records/checks.ts`). */
-  checks: "checks",
+  /** Coins that are minted for an account, from Bitcoin or from the network's beginning (`mints.ts`). */
+  mint: numbered("credit"),
+  /** The activation message, which makes nodes validate blocks against Bitcoin (`records/activation.ts`). */
+  activation: "checks",
   /** A forced transaction that waits for a block, and one that a block has handled, by its id (`forced/queue.ts`). */
   forced: (forcedId: string) => `forced/${forcedId}`,
   handledForced: (forcedId: string) => `claimed/${forcedId}`,
@@ -47,7 +47,7 @@ export const recordNames = {
   bridgeLocator: "bridge-trail",
   /** One of the bridge's coins on Bitcoin, by `ID:INDEX`. */
   coin: (outpoint: string) => `coin/${outpoint}`,
-  /** The number of the credit for a deposit, by the id of its transaction on Bitcoin. */
+  /** The number of the mint for a deposit, by the id of its transaction on Bitcoin. */
   deposit: (id: string) => `deposit/${id}`,
   /** A coin that was spent at this height of Bitcoin, until that is final. */
   spent: (height: number, outpoint: string) => `${numbered("spent")(BigInt(height))}/${outpoint}`,
@@ -95,8 +95,8 @@ export const recordNames = {
   undone: (payout: string) => `undone/${payout}`,
   /** The number after the last withdrawal that was paid, sent or returned, and the height from which to search for it. */
   nextWithdrawal: "next-withdrawal",
-  /** The number of the next credit that a block will pay out. Written together with the block. */
-  nextCredit: "next-credit",
+  /** The number of the next mint that a block will pay out. Written together with the block. */
+  nextMintNumber: "next-credit",
   /** A batch, counted from 1 (`batch/batch.ts`). Written by the batch producer. */
   batch: numbered("batch"),
   /** The height at which an operator has asked to end the batch early. */

@@ -13,7 +13,7 @@ export interface Policy {
   readonly idleCommitMs: number;
   /** The height from which on the blocks' data goes to Bitcoin. 0: only hashes do. */
   readonly dataFrom: number;
-  /** The height from which the bridge has nodes check blocks against Bitcoin (`records/checks.ts`). 0: never. */
+  /** The height from which the bridge has nodes check blocks against Bitcoin (`records/activation.ts`). 0: never. */
   readonly checksFrom: number;
 }
 

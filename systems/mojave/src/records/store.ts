@@ -27,30 +27,30 @@ export function openRecords(
   dir: string,
   { isTemporary = false, isReadOnly = false, queue = new WriteQueue() }: RecordOptions = {},
 ): StoredRecords {
-  const rows = open<Bytes, string>({
+  const db = open<Bytes, string>({
     path: dir,
     encoding: "binary",
     noSync: isTemporary,
     readOnly: isReadOnly,
     ...WRITE_BEHIND_OPTIONS,
   });
-  return new LmdbRecords(rows, new WriteBehind(rows, { queue, dir, isTemporary }), queue);
+  return new LmdbRecords(db, new WriteBehind(db, { queue, dir, isTemporary }), queue);
 }
 
 class LmdbRecords implements StoredRecords {
-  readonly #rows: RootDatabase<Bytes, string>;
-  readonly #behind: WriteBehind;
+  readonly #db: RootDatabase<Bytes, string>;
+  readonly #writeBehind: WriteBehind;
   readonly #queue: WriteQueue;
 
-  constructor(rows: RootDatabase<Bytes, string>, behind: WriteBehind, queue: WriteQueue) {
-    this.#rows = rows;
-    this.#behind = behind;
+  constructor(db: RootDatabase<Bytes, string>, writeBehind: WriteBehind, queue: WriteQueue) {
+    this.#db = db;
+    this.#writeBehind = writeBehind;
     this.#queue = queue;
   }
 
   get(name: string): Bytes | undefined {
-    const changed = this.#behind.find(this.#rows, name);
-    const found = changed ? changed.value : this.#rows.get(name);
+    const changed = this.#writeBehind.find(this.#db, name);
+    const found = changed ? changed.value : this.#db.get(name);
     return found && Uint8Array.from(found);
   }
 
@@ -58,10 +58,10 @@ class LmdbRecords implements StoredRecords {
     const [low, high] = [prefix, prefix + END];
     const start = after ?? (isReversed ? high : low);
     const end = isReversed ? low : high;
-    const stored = this.#rows.getRange({ start, end, reverse: isReversed });
+    const stored = this.#db.getRange({ start, end, reverse: isReversed });
     const isInRange = (name: string) => (isReversed ? name <= start && name > end : name >= start && name < end);
     let left = limit ?? Number.POSITIVE_INFINITY;
-    for (const { key, value } of this.#behind.range(this.#rows, stored, isInRange, isReversed)) {
+    for (const { key, value } of this.#writeBehind.range(this.#db, stored, isInRange, isReversed)) {
       if (left <= 0) return;
       // LMDB's range includes `after` itself, so skip it.
       if (key === after) continue;
@@ -71,27 +71,27 @@ class LmdbRecords implements StoredRecords {
   }
 
   write(changes: readonly RecordChange[]): void {
-    this.#behind.transact(() => this.#put(changes));
+    this.#writeBehind.transact(() => this.#put(changes));
   }
 
   replace(values: Iterable<NamedValue>): void {
-    this.#behind.transact(() => {
-      this.#behind.clear(this.#rows);
+    this.#writeBehind.transact(() => {
+      this.#writeBehind.clear(this.#db);
       this.#put(values);
     });
   }
 
   refresh(): void {
-    this.#rows.resetReadTxn();
+    this.#db.resetReadTxn();
   }
 
   copy(): Iterable<NamedValue> {
     this.refresh();
-    const transaction = this.#rows.useReadTransaction();
-    const rows = this.#behind.range(this.#rows, this.#rows.getRange({ transaction }), () => true);
+    const transaction = this.#db.useReadTransaction();
+    const entries = this.#writeBehind.range(this.#db, this.#db.getRange({ transaction }), () => true);
     return (function* (): Generator<NamedValue> {
       try {
-        for (const { key, value } of rows) yield [key, Uint8Array.from(value)];
+        for (const { key, value } of entries) yield [key, Uint8Array.from(value)];
       } finally {
         transaction.done();
       }
@@ -104,7 +104,7 @@ class LmdbRecords implements StoredRecords {
 
   async close(): Promise<void> {
     await this.#queue.settled();
-    await this.#rows.close();
+    await this.#db.close();
   }
 
   #put(changes: Iterable<RecordChange>): void {
@@ -112,7 +112,7 @@ class LmdbRecords implements StoredRecords {
       // LMDB would refuse it only on the way to the disk, and then take no further write.
       if (name.length === 0 || name.length > MAX_NAME_LENGTH)
         throw new MojaveError("invalid", `A record's name must have 1 to ${MAX_NAME_LENGTH} characters.`);
-      this.#behind.put(this.#rows, name, value && Buffer.from(value));
+      this.#writeBehind.put(this.#db, name, value && Buffer.from(value));
     }
   }
 }

@@ -22,7 +22,7 @@ import { accountAt } from "../leader/key-history.ts";
 import { adoptNextKey, sealingOf } from "../leader/rotation.ts";
 import { sealBlock } from "../leader/seal.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
-import { creditsDue } from "../records/credits.ts";
+import { mintsDue } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { Throttle, waitingSizes } from "../settlement/backlog.ts";
@@ -75,7 +75,7 @@ export function createBlockProducer({ sequencer, blockMs, clock, idleTracker }: 
 /** Whether anybody waits for the next block: a sender, a depositor, or an operator who has ended the batch. */
 export const hasWork = (records: Records, node: ChainNode): boolean =>
   node.hasPending() ||
-  creditsDue(records).length > 0 ||
+  mintsDue(records).length > 0 ||
   firstForced(records) !== undefined ||
   toInteger(records.get(recordNames.batchWanted) ?? EMPTY) > node.chain.head.number;
 
@@ -104,7 +104,7 @@ async function produce(
   const template = {
     ...(timestamp !== undefined && { timestamp }),
     ...templateOf(chain.headHash, miner, epochData(term.epoch)),
-    withdrawals: creditsDue(records),
+    withdrawals: mintsDue(records),
     isTimeUp: () => performance.now() > end,
   };
   let candidate: Candidate;

@@ -2,7 +2,7 @@
 import { addressOfKey, type Bytes, fromInteger, randomAccounts, toHex } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { newestKey } from "../leader/rotation.ts";
-import { encodeCredit, origins } from "../records/credits.ts";
+import { encodeMint, origins } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import { DEFAULT_POLICY, policyChange } from "../records/policy.ts";
 import type { RecordChange, Records } from "../records/records.ts";
@@ -42,8 +42,8 @@ export async function sequencersKey(options: BootstrapOptions): Promise<Bytes> {
   }
   const key = configuredKey ?? (randomAccounts(1)[0]?.privateKey as Bytes);
   const to = addressOfKey(key);
-  const coins = encodeCredit({ origin: origins.beginning, to, gwei: testCoins * GWEI_IN_COIN, source: "" });
-  await record([...firstRecords(key), ...(testCoins > 0n ? [[recordNames.credit(0n), coins] as const] : [])]);
+  const coins = encodeMint({ origin: origins.testCoins, to, gwei: testCoins * GWEI_IN_COIN, source: "" });
+  await record([...firstRecords(key), ...(testCoins > 0n ? [[recordNames.mint(0n), coins] as const] : [])]);
   logger.info(configuredKey ? "the rollup begins with the Secret's key" : "the rollup begins with a new key", {
     account: toHex(to),
   });

@@ -36,7 +36,7 @@ export function methodsOver({ chain, refresh, extension }: Backend, records: Sto
 
 /**
  * Undefined unless both stores are at the same block. A block reaches the disk before its records, and a client that
- * has seen its credit must not hear that the deposit still waits. The seal is written with the block's other records.
+ * has seen its mint must not hear that the deposit still waits. The seal is written with the block's other records.
  */
 function storedView(reader: ChainReader, records: Records): BridgeView | undefined {
   const { latest } = reader.heads();

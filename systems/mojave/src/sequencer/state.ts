@@ -29,7 +29,7 @@ import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { MojaveError } from "../errors.ts";
 import { forcedQueueChanges } from "../forced/queue.ts";
 import { Checkpoints, isCheckpoint } from "../records/checkpoints.ts";
-import { afterCredits, creditsDue } from "../records/credits.ts";
+import { changesAfterMints, mintsDue } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { NamedValue, RecordChange, RecordStore } from "../records/records.ts";
 import { oldSeals } from "../records/seals.ts";
@@ -166,13 +166,13 @@ export class SequencerState implements StateMachine {
     if (!isNew && !(present && areEqual(present, hash)))
       return { refused: `block ${number} builds on ${toHex(parentHash)}, and the head is ${toHex(chain.headHash)}` };
     const isRecorded = at.index <= this.#recorded.index || records.get(recordNames.seal(number)) !== undefined;
-    const areCreditsValid = isRecorded || areCreditsDue(block, records);
-    if (!areCreditsValid) return { refused: `block ${number} pays out other credits than those that are due` };
-    if (isNew) chain.add(this.#executed(block, hash));
+    const areMintsValid = isRecorded || areMintsDue(block, records);
+    if (!areMintsValid) return { refused: `block ${number} pays out other credits than those that are due` };
+    if (isNew) chain.add(this.#execute(block, hash));
     if (!isRecorded)
       this.#record(
         [
-          ...afterCredits(block, records),
+          ...changesAfterMints(block, records),
           ...forcedQueueChanges(block.header),
           ...oldSeals(records, chain),
           [recordNames.seal(number), seal],
@@ -186,7 +186,7 @@ export class SequencerState implements StateMachine {
    * Executes a block, unless it is the leader's own. A block that breaks a rule stops this sequencer: the leader has
    * executed it with a different result.
    */
-  #executed(block: Block, hash: Hash): Candidate {
+  #execute(block: Block, hash: Hash): Candidate {
     const own = this.#candidate;
     this.#candidate = undefined;
     return own && areEqual(hashHeader(own.block.header), hash) ? own : this.#options.node.chain.check(block);
@@ -208,7 +208,7 @@ export class SequencerState implements StateMachine {
     }
   }
 
-  get #waiting(): readonly Bytes[] {
+  get #pooledTransactions(): readonly Bytes[] {
     const { pending, queued } = this.#options.node.pool.content();
     return [...pending, ...queued].map(({ encoded }) => encoded);
   }
@@ -222,9 +222,9 @@ export class SequencerState implements StateMachine {
     const at = this.#applied;
     const copy = openCopy(chainDir);
     const checkpoints = this.checkpoints.copy();
-    const rows = withCheckpoints(records.copy(), checkpoints.pieces);
-    const parts = encodeSnapshot({ waiting: this.#waiting, records: rows, chain: copy.items() });
-    return { at, chunks: inTurns(parts, () => copy.close().finally(checkpoints.close)) };
+    const entries = withCheckpoints(records.copy(), checkpoints.pieces);
+    const parts = encodeSnapshot({ waiting: this.#pooledTransactions, records: entries, chain: copy.items() });
+    return { at, chunks: yieldingToEventLoop(parts, () => copy.close().finally(checkpoints.close)) };
   }
 
   async restore(at: Position, chunks: AsyncIterable<Bytes>): Promise<void> {
@@ -236,9 +236,9 @@ export class SequencerState implements StateMachine {
     this.#applied = this.#recorded = ORIGIN;
     const snapshot = await readSnapshot(chunks);
     this.checkpoints.forget();
-    for await (const rows of snapshot.records()) {
-      records.write(rows.filter((row) => !isOwn(row[0]) && !isCheckpoint(row)));
-      for (const piece of rows.filter(isCheckpoint)) await this.checkpoints.take(piece);
+    for await (const entries of snapshot.records()) {
+      records.write(entries.filter((entry) => !isLocalRecord(entry[0]) && !isCheckpoint(entry)));
+      for (const piece of entries.filter(isCheckpoint)) await this.checkpoints.appendPiece(piece);
       await records.flush();
     }
     await node.chain.restore(snapshot.chain());
@@ -259,7 +259,7 @@ export class SequencerState implements StateMachine {
   async flush(): Promise<void> {
     const { records, node } = this.#options;
     const at = this.#applied;
-    const waiting = encodeRlp(this.#waiting);
+    const waiting = encodeRlp(this.#pooledTransactions);
     await node.chain.flush();
     await records.flush();
     records.write([
@@ -270,10 +270,10 @@ export class SequencerState implements StateMachine {
   }
 }
 
-const isOwn = (name: string): boolean => Object.values<string>(localRecordNames).includes(name);
+const isLocalRecord = (name: string): boolean => Object.values<string>(localRecordNames).includes(name);
 
-const areCreditsDue = ({ withdrawals = [] }: Block, records: RecordStore): boolean => {
-  const due = creditsDue(records);
+const areMintsDue = ({ withdrawals = [] }: Block, records: RecordStore): boolean => {
+  const due = mintsDue(records);
   return withdrawals.every((paid, position) => {
     const owed = due[position];
     return (
@@ -286,13 +286,13 @@ const areCreditsDue = ({ withdrawals = [] }: Block, records: RecordStore): boole
   });
 };
 
-function* withCheckpoints(rows: Iterable<NamedValue>, pieces: Iterable<NamedValue>): Generator<NamedValue> {
+function* withCheckpoints(entries: Iterable<NamedValue>, pieces: Iterable<NamedValue>): Generator<NamedValue> {
   // An older version stores the pieces that it receives as if they were records.
-  for (const row of rows) if (!isCheckpoint(row)) yield row;
+  for (const entry of entries) if (!isCheckpoint(entry)) yield entry;
   yield* pieces;
 }
 
-async function* inTurns(parts: Iterable<Bytes>, close: () => Promise<void>): AsyncGenerator<Bytes> {
+async function* yieldingToEventLoop(parts: Iterable<Bytes>, close: () => Promise<void>): AsyncGenerator<Bytes> {
   let size = 0;
   try {
     for (const part of parts) {

@@ -46,20 +46,20 @@ export const createBacklogTask = ({ maxBytes, pollMs = 1_000 }: BacklogOptions):
     for (; !signal.aborted; await pause(pollMs, signal)) {
       const isLimited = Number.isFinite(maxBytes) && isPublishing(records);
       const from = isLimited && firstUnpublished(records, recordedFinality(records).safe);
-      await publish(term, from === false ? 0 : await backlog.measure(from, maxBytes, signal), maxBytes);
+      await recordThrottling(term, from === false ? 0 : await backlog.measure(from, maxBytes, signal), maxBytes);
     }
   },
 });
 
 /** Records whether blocks are throttled, so that every status shows it and the next leader throttles at once. */
-async function publish({ records, record, logger }: Term, bytes: number, maxBytes: number): Promise<void> {
-  const wasSlow = records.get(recordNames.throttled) !== undefined;
-  const isSlow = bytes > (wasSlow ? LOW_WATERMARK : 1) * maxBytes;
-  if (isSlow === wasSlow) return;
+async function recordThrottling({ records, record, logger }: Term, bytes: number, maxBytes: number): Promise<void> {
+  const wasThrottled = records.get(recordNames.throttled) !== undefined;
+  const isThrottled = bytes > (wasThrottled ? LOW_WATERMARK : 1) * maxBytes;
+  if (isThrottled === wasThrottled) return;
   const reason = `blocks take only ${THROTTLED_BYTES_PER_SECOND} bytes a second, because Bitcoin is behind by more than ${maxBytes} bytes of transactions (BITCOIN_MAX_BACKLOG)`;
-  if (isSlow) logger.warn("the blocks slow down", { reason });
+  if (isThrottled) logger.warn("the blocks slow down", { reason });
   else logger.info("the blocks have their full size again");
-  await record([[recordNames.throttled, isSlow ? Buffer.from(reason) : undefined]]);
+  await record([[recordNames.throttled, isThrottled ? Buffer.from(reason) : undefined]]);
 }
 
 /** The size of the transactions from some block on. Each block is read only once, unless Bitcoin undoes its commitment. */
@@ -111,11 +111,11 @@ export class Throttle {
    * `sizes` that does not fit. Otherwise smaller transactions with lower tips would use up the budget saved for it.
    */
   allowance(records: Records, now: number, sizes: Iterable<number>): number {
-    const isSlow = records.get(recordNames.throttled) !== undefined;
+    const isThrottled = records.get(recordNames.throttled) !== undefined;
     const earned = ((now - (this.#lastAt ?? now)) / 1000) * THROTTLED_BYTES_PER_SECOND;
-    this.#savedBytes = isSlow ? Math.min(MAX_SAVED_BYTES, this.#savedBytes + earned) : 0;
+    this.#savedBytes = isThrottled ? Math.min(MAX_SAVED_BYTES, this.#savedBytes + earned) : 0;
     this.#lastAt = now;
-    if (!isSlow) return Number.POSITIVE_INFINITY;
+    if (!isThrottled) return Number.POSITIVE_INFINITY;
     if (this.#savedBytes === MAX_SAVED_BYTES) return MAX_SAVED_BYTES;
     let bytes = 0;
     for (const size of sizes) {

@@ -5,7 +5,7 @@
 import { areEqual } from "@coracle/evm";
 import { generationOf } from "../leader/key-history.ts";
 import type { CommitRevealPair } from "./commit-reveal.ts";
-import { type CommitterLedger, isSame, usableCoins } from "./ledger.ts";
+import { type CommitterLedger, isSameOutpoint, usableCoins } from "./ledger.ts";
 import {
   type ChainEnd,
   hasRoom,
@@ -91,10 +91,11 @@ const atRate =
   (size) =>
     BigInt(Math.ceil(size * rate));
 
-const batchOf = ({ inscription }: Pick<ChainPosition, "inscription">): bigint => inscription.commitment.batch.number;
+const batchNumberOf = ({ inscription }: Pick<ChainPosition, "inscription">): bigint =>
+  inscription.commitment.batch.number;
 
 function afterRefusal(state: DecisionInput, { entry, transaction, reason }: Refusal): Decision {
-  const [batch, { pair }] = [batchOf(entry), entry];
+  const [batch, { pair }] = [batchNumberOf(entry), entry];
   if (!/fee not met|insufficient fee/.test(reason))
     return { problem: `Bitcoin refuses transaction ${transaction.id} of batch ${batch}: ${reason}` };
   const paid = Number(transaction.fee) / transaction.size;
@@ -104,8 +105,10 @@ function afterRefusal(state: DecisionInput, { entry, transaction, reason }: Refu
       problem: `Batch ${batch} waits: Bitcoin wants higher fees than ${state.maxFeeRate} satoshis for each virtual byte, which is the most allowed.`,
     };
   // A commit may have to outbid a conflicting transaction and all its descendants. The far larger reveal need not.
-  if (transaction === pair.commit) return wholePair(state, entry, rate);
-  return withReveal(state, entry, pair.commit, commitOf(pair.reveal), atRate(rate)) ?? withNewCommit(state, entry);
+  if (transaction === pair.commit) return signPair(state, entry, rate);
+  return (
+    signRevealOf(state, entry, pair.commit, spentOutputOf(pair.reveal), atRate(rate)) ?? signNewCommit(state, entry)
+  );
 }
 
 /** Child pays for parent: raises the last reveal's fee so that it pays for all its unconfirmed ancestors. */
@@ -121,7 +124,7 @@ function bumpFee(state: DecisionInput): Decision {
   const [targetFee, highest] = [atRate(rate)(size) - paid + reveal.fee, atRate(MAX_OWN_RATE)(reveal.size)];
   const fee = targetFee < highest ? targetFee : highest;
   if (fee < reveal.fee + BigInt(reveal.size)) return undefined;
-  return withReveal(state, last, commit, commitOf(reveal), () => fee);
+  return signRevealOf(state, last, commit, spentOutputOf(reveal), () => fee);
 }
 
 function nextInscription(state: DecisionInput): Decision {
@@ -130,39 +133,43 @@ function nextInscription(state: DecisionInput): Decision {
   if (!inscription || !hasRoom(pending, inscription.script.length / 4 + MAX_PAIR_OVERHEAD)) return undefined;
   const position = { inscription, from: end, pair: earlier };
   if (end && isCommitted(inscription, end, wallet))
-    return withReveal(state, position, earlier?.commit, end, atRate(feeRate)) ?? withNewCommit(state, position);
-  if (!end?.commits || end.leaf) return wholePair(state, position, feeRate);
+    return signRevealOf(state, position, earlier?.commit, end, atRate(feeRate)) ?? signNewCommit(state, position);
+  if (!end?.commits || end.leaf) return signPair(state, position, feeRate);
   return {
     problem: `Transaction ${end.txid} spent the committer's coins, and is none of its own. Another program must have used its key.`,
   };
 }
 
 /** For a commit whose value can't pay its reveal. Once it is mined, another commit can spend it and add coins. */
-const withNewCommit = (state: DecisionInput, position: ChainPosition): Decision =>
-  position.from?.leaf ? wholePair(state, position, state.feeRate) : withoutCoins(state, position);
+const signNewCommit = (state: DecisionInput, position: ChainPosition): Decision =>
+  position.from?.leaf ? signPair(state, position, state.feeRate) : noCoinsProblem(state, position);
 
 /** Signs a new commit and its reveal. `rate` is the commit's fee rate. */
-function wholePair(state: DecisionInput, position: ChainPosition, rate: number): Decision {
+function signPair(state: DecisionInput, position: ChainPosition, rate: number): Decision {
   const { ledger, pending, wallet, feeRate, isFundingLost } = state;
   const { from, inscription, pair } = position;
-  const before = pair?.commit?.inputs ?? [];
+  const earlierInputs = pair?.commit?.inputs ?? [];
   // Spend the same coins as the earlier version, so that only one of the two can be confirmed.
-  const same = usableCoins(ledger, from).filter((coin) => !coin.spentAt && before.some((input) => isSame(input, coin)));
-  if (!from && before.length > 0 && same.length === 0 && !isFundingLost)
+  const reusedCoins = usableCoins(ledger, from).filter(
+    (coin) => !coin.spentAt && earlierInputs.some((input) => isSameOutpoint(input, coin)),
+  );
+  if (!from && earlierInputs.length > 0 && reusedCoins.length === 0 && !isFundingLost)
     return {
       isFundingUnavailable: true,
-      problem: `A reorganisation took back the payment ${before[0]?.txid} that the first commitment spends. The committer waits for it to be mined again.`,
+      problem: `A reorganisation took back the payment ${earlierInputs[0]?.txid} that the first commitment spends. The committer waits for it to be mined again.`,
     };
-  const others = newFunds(ledger, pending, from).filter((coin) => !same.some((each) => isSame(each, coin)));
-  const funds = [...(from ? [from] : []), ...same, ...others];
+  const newCoins = newFunds(ledger, pending, from).filter(
+    (coin) => !reusedCoins.some((each) => isSameOutpoint(each, coin)),
+  );
+  const funds = [...(from ? [from] : []), ...reusedCoins, ...newCoins];
   const commit = funds.length > 0 ? signCommit(funds, inscription, wallet, atRate(rate)) : undefined;
   const committed = commit && { txid: commit.id, index: 0, value: commit.value };
-  const signing = committed && withReveal(state, position, commit, committed, atRate(feeRate));
-  return signing ?? withoutCoins(state, position);
+  const decision = committed && signRevealOf(state, position, commit, committed, atRate(feeRate));
+  return decision ?? noCoinsProblem(state, position);
 }
 
 /** Undefined if the commit has too few coins. */
-function withReveal(
+function signRevealOf(
   { wallet }: DecisionInput,
   { inscription, from }: ChainPosition,
   commit: SignedTransaction | undefined,
@@ -179,17 +186,17 @@ function withReveal(
 }
 
 /** The output that the reveal spends. */
-const commitOf = ({ inputs: [input], value, fee }: SignedTransaction): SpendableOutput => ({
+const spentOutputOf = ({ inputs: [input], value, fee }: SignedTransaction): SpendableOutput => ({
   txid: input?.txid ?? "",
   index: input?.index ?? 0,
   value: value + fee,
 });
 
-function withoutCoins({ wallet, ledger }: DecisionInput, position: ChainPosition): Decision {
+function noCoinsProblem({ wallet, ledger }: DecisionInput, position: ChainPosition): Decision {
   const hint = usableCoins(ledger, position.from).some(({ spentAt }) => !spentAt)
     ? ` Those that came lately count after ${ledger.confirmations} blocks, or after 100 if they were mined.`
     : "";
   return {
-    problem: `Batch ${batchOf(position)} waits: the committer has no coins. Send some to ${wallet.address}.${hint}`,
+    problem: `Batch ${batchNumberOf(position)} waits: the committer has no coins. Send some to ${wallet.address}.${hint}`,
   };
 }

@@ -9,7 +9,7 @@ import { EMPTY, fromInteger, PoolError, type Transaction, toInteger } from "@cor
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import type { LeaderTask } from "../leader/task.ts";
-import { WEI_PER_SATOSHI } from "../records/credits.ts";
+import { WEI_PER_SATOSHI } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { isPublishing } from "./backlog.ts";
@@ -37,9 +37,9 @@ export const tipFor = (feeRate: number, percent: number): bigint =>
   BigInt(Math.ceil((feeRate * Number(WEI_PER_SATOSHI) * percent) / (100 * BYTES_PER_VIRTUAL_BYTE * GAS_PER_BYTE)));
 
 /** The minimum tip falls at once, but rises by at most an eighth, so that a suggested tip survives the next step. */
-export function nextTip(current: bigint, targetTip: bigint): bigint {
-  const highest = current + current / 8n + 1n;
-  return current > 0n && targetTip > highest ? highest : targetTip;
+export function nextTip(currentTip: bigint, targetTip: bigint): bigint {
+  const highest = currentTip + currentTip / 8n + 1n;
+  return currentTip > 0n && targetTip > highest ? highest : targetTip;
 }
 
 export const requiredTip = (records: Records): bigint => toInteger(records.get(recordNames.minimumTip) ?? EMPTY);
@@ -71,16 +71,16 @@ export const createDataFeeTask = (options: DataFeeOptions): LeaderTask => ({
       return tipFor(feeRate, percent ?? (chain === "regtest" ? 0 : 100));
     };
     while (!signal.aborted) {
-      const current = requiredTip(records);
+      const currentTip = requiredTip(records);
       // The committer reports a node that does not answer. The price stays meanwhile.
-      const tip = nextTip(current, await targetTip().catch(unlessBitcoin(current)));
-      if (tip !== current) await record([[recordNames.minimumTip, tip > 0n ? fromInteger(tip) : undefined]]);
+      const tip = nextTip(currentTip, await targetTip().catch(onBitcoinError(currentTip)));
+      if (tip !== currentTip) await record([[recordNames.minimumTip, tip > 0n ? fromInteger(tip) : undefined]]);
       await pause(isPublishing(records) ? pollMs : Math.min(pollMs, 1_000), signal);
     }
   },
 });
 
-const unlessBitcoin = (otherwise: bigint) => (error: unknown) => {
-  if (error instanceof BitcoinError) return otherwise;
+const onBitcoinError = (fallback: bigint) => (error: unknown) => {
+  if (error instanceof BitcoinError) return fallback;
   throw error;
 };

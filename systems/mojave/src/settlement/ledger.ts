@@ -82,13 +82,13 @@ export interface LedgerContext {
 export function follow(
   ledger: CommitterLedger,
   { undoneAbove, blocks, locator }: ChainUpdate,
-  own: LedgerContext,
+  context: LedgerContext,
 ): CommitterLedger {
   if (undoneAbove !== undefined && undoneAbove >= 0 && undoneAbove < heightOf(ledger) - KEPT_BLOCKS)
     return { ...ledger, locator: [locator[locator.length - 1] ?? locator[0]], coins: [], minedTransactions: [] };
   const kept = undoneAbove === undefined ? ledger : withoutBlocksAbove(ledger, undoneAbove);
-  const taken = blocks.reduce((known, block) => withBlock(known, block, own), kept);
-  return pruned({ ...taken, locator });
+  const extended = blocks.reduce((soFar, block) => withBlock(soFar, block, context), kept);
+  return pruned({ ...extended, locator });
 }
 
 const withoutBlocksAbove = (
@@ -102,14 +102,14 @@ const withoutBlocksAbove = (
   minedTransactions: minedTransactions.filter((mined) => mined.height <= height),
 });
 
-function withBlock(ledger: CommitterLedger, block: BitcoinBlock, own: LedgerContext): CommitterLedger {
+function withBlock(ledger: CommitterLedger, block: BitcoinBlock, context: LedgerContext): CommitterLedger {
   const spendable = [...ledger.coins, ...ledger.minedTransactions.slice(-1)];
   const isOfInterest =
-    own.wallets.some((script) => script && mentions(block, script)) ||
+    context.wallets.some((script) => script && mentions(block, script)) ||
     spendable.some(({ txid }) => mentions(block, mentionOf(txid)));
   if (!isOfInterest) return ledger;
   return transactionsOf(block).reduce(
-    (known, transaction, position) => withTransaction(known, transaction, { ...block, position }, own),
+    (soFar, transaction, position) => withTransaction(soFar, transaction, { ...block, position }, context),
     ledger,
   );
 }
@@ -118,21 +118,24 @@ function withTransaction(
   ledger: CommitterLedger,
   transaction: BitcoinTransaction,
   { height, position }: { readonly height: number; readonly position: number },
-  own: LedgerContext,
+  context: LedgerContext,
 ): CommitterLedger {
   const { id, inputs, outputs } = transaction;
-  const spends = (coin: Coin) => !coin.spentAt && inputs.some((input) => isSame(input, coin));
+  const spends = (coin: Coin) => !coin.spentAt && inputs.some((input) => isSameOutpoint(input, coin));
   const spent = ledger.coins.filter(spends);
-  const mined = nextMined(ledger, transaction, spent, height, own);
-  const paid = outputs.flatMap(({ value, script }, index) => {
-    const generation = own.wallets.findIndex((wallet) => wallet && areEqual(script, wallet));
+  const mined = nextMined(ledger, transaction, spent, height, context);
+  const receivedCoins = outputs.flatMap(({ value, script }, index) => {
+    const generation = context.wallets.findIndex((wallet) => wallet && areEqual(script, wallet));
     const coin = { txid: id, index, value, height, isCoinbase: position === 0, spentAt: 0, generation };
     return (index > 0 || !mined) && value >= MIN_SATOSHIS && generation >= 0 ? [coin] : [];
   });
-  if (!mined && spent.length === 0 && paid.length === 0) return ledger;
+  if (!mined && spent.length === 0 && receivedCoins.length === 0) return ledger;
   return {
     ...ledger,
-    coins: [...ledger.coins.map((coin) => (spent.includes(coin) ? { ...coin, spentAt: height } : coin)), ...paid],
+    coins: [
+      ...ledger.coins.map((coin) => (spent.includes(coin) ? { ...coin, spentAt: height } : coin)),
+      ...receivedCoins,
+    ],
     minedTransactions: mined ? [...ledger.minedTransactions, mined] : ledger.minedTransactions,
   };
 }
@@ -152,10 +155,11 @@ function nextMined(
   const [output] = outputs;
   const last = minedTransactions.at(-1);
   const isNext =
-    input && (last ? isSame(input, { txid: last.txid, index: 0 }) : spent.some((coin) => isSame(input, coin)));
+    input &&
+    (last ? isSameOutpoint(input, { txid: last.txid, index: 0 }) : spent.some((coin) => isSameOutpoint(input, coin)));
   if (!isNext || !output) return undefined;
-  const had = spent.reduce((sum, { value }) => sum + value, last?.value ?? 0n);
-  const left = outputs.reduce((sum, { value }) => sum + value, 0n);
+  const inputSum = spent.reduce((sum, { value }) => sum + value, last?.value ?? 0n);
+  const outputSum = outputs.reduce((sum, { value }) => sum + value, 0n);
   const [before, commitment] = [last ?? NO_PROGRESS, commitmentIn(input.witness)];
   return {
     ...(commitment ? advance(before, commitment, hasBatch) : progressOf(before)),
@@ -165,11 +169,12 @@ function nextMined(
     // A view would keep the whole block in memory.
     script: Uint8Array.from(output.script),
     leaf: leafIn(outputs),
-    fees: (last?.fees ?? 0n) + had - left,
+    fees: (last?.fees ?? 0n) + inputSum - outputSum,
   };
 }
 
-export const isSame = (one: Outpoint, other: Outpoint): boolean => one.txid === other.txid && one.index === other.index;
+export const isSameOutpoint = (one: Outpoint, other: Outpoint): boolean =>
+  one.txid === other.txid && one.index === other.index;
 
 function pruned({ coins, minedTransactions, ...ledger }: CommitterLedger): CommitterLedger {
   const since = ledger.locator[0].height - KEPT_BLOCKS;
@@ -226,17 +231,17 @@ const minedFields = ({
   ...(generation ? [generation] : []),
 ];
 
-const number = (value: Bytes) => Number(toInteger(value));
+const toNumber = (value: Bytes) => Number(toInteger(value));
 
 /** Decodes the fields after the sixth: three fixed ones, four of an upload if any, and the generation unless 0. */
 function spanFields([leaf = EMPTY, spanReveals = EMPTY, hasData = EMPTY, ...rest]: readonly Bytes[]) {
   const [id, last, count, done] = rest;
   return {
     leaf: leaf.length > 0 ? leaf : undefined,
-    spanReveals: number(spanReveals),
+    spanReveals: toNumber(spanReveals),
     hasData: hasData.length > 0,
-    upload: id && last && count && done && { id, last: toInteger(last), count: number(count), done: number(done) },
-    generation: number(rest[done ? 4 : 0] ?? EMPTY),
+    upload: id && last && count && done && { id, last: toInteger(last), count: toNumber(count), done: toNumber(done) },
+    generation: toNumber(rest[done ? 4 : 0] ?? EMPTY),
   };
 }
 
@@ -255,21 +260,21 @@ export function decodeLedger(bytes: Bytes): CommitterLedger {
   const id = (value: Bytes) => Buffer.from(value).toString("hex");
   return {
     chain: Buffer.from(chain).toString(),
-    confirmations: number(confirmations),
+    confirmations: toNumber(confirmations),
     locator: decodeLocator(locator),
     coins: coins.map(([txid, index, value, height, isCoinbase, spentAt, generation = EMPTY]) => ({
       txid: id(txid),
-      index: number(index),
+      index: toNumber(index),
       value: toInteger(value),
-      height: number(height),
+      height: toNumber(height),
       isCoinbase: isCoinbase.length > 0,
-      spentAt: number(spentAt),
-      generation: number(generation),
+      spentAt: toNumber(spentAt),
+      generation: toNumber(generation),
     })),
     minedTransactions: minedTransactions.map(([txid, height, value, script, batch, fees, ...rest]) => ({
       ...spanFields(rest),
       txid: id(txid),
-      height: number(height),
+      height: toNumber(height),
       value: toInteger(value),
       script,
       batch: toInteger(batch),

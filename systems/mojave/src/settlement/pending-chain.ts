@@ -6,7 +6,7 @@ import type { Outpoint } from "../bitcoin/block.ts";
 import { recordNames } from "../records/names.ts";
 import type { CommitRevealPair } from "./commit-reveal.ts";
 import type { Commitment } from "./commitment.ts";
-import { type Coin, type CommitterLedger, heightOf, isSame, usableCoins } from "./ledger.ts";
+import { type Coin, type CommitterLedger, heightOf, isSameOutpoint, usableCoins } from "./ledger.ts";
 import { advance, type CommitmentProgress, NO_PROGRESS, progressOf } from "./progress.ts";
 import { type Envelope, type SignedTransaction, type SpendableOutput, type Wallet, walletAt } from "./sign.ts";
 
@@ -94,12 +94,12 @@ function waitingOf(
   if (!commit || (end && !goesOnFrom(commit, end))) return undefined;
   if (!goesOnFrom(reveal, { txid: commit.id, index: 0 })) return undefined;
   const others = commit.inputs.slice(end ? 1 : 0);
-  const isThere = (input: Outpoint) => coins.some((coin) => !coin.spentAt && isSame(coin, input));
+  const isThere = (input: Outpoint) => coins.some((coin) => !coin.spentAt && isSameOutpoint(coin, input));
   return others.every(isThere) ? [commit, reveal] : undefined;
 }
 
 const goesOnFrom = ({ inputs: [first] }: SignedTransaction, end: Outpoint): boolean =>
-  first !== undefined && isSame(first, end);
+  first !== undefined && isSameOutpoint(first, end);
 
 /** The number of blocks after which a mined coin can be spent. */
 const MATURITY = 100;
@@ -115,6 +115,6 @@ export function newFunds(
   const isDeep = ({ height, isCoinbase }: Coin) =>
     heightOf(ledger) - height + 1 >= Math.max(ledger.confirmations, isCoinbase ? MATURITY : 1);
   return usableCoins(ledger, from)
-    .filter((coin) => !coin.spentAt && isDeep(coin) && !taken.some((input) => isSame(input, coin)))
+    .filter((coin) => !coin.spentAt && isDeep(coin) && !taken.some((input) => isSameOutpoint(input, coin)))
     .slice(0, MAX_AT_ONCE);
 }

@@ -1,6 +1,6 @@
 /**
  * Decides which commitment to publish on Bitcoin next, and when. A commitment covers a "span": all batches proven by
- * then.
+ * then. Its data is split into "parts", one per reveal transaction.
  *
  * - While none is unconfirmed, the next is due at once. So a rollup with few transactions makes at most one per Bitcoin
  *   block. An idle rollup waits for `idleCommitMs`.
@@ -48,9 +48,9 @@ export class CommitmentPlanner {
   readonly #wallet: Wallet;
   readonly #maxPartBytes: number;
   /** The last answer, with all that it depends on. */
-  #known: { readonly cacheKey: string; readonly inscription: Inscription | undefined } | undefined;
+  #cached: { readonly cacheKey: string; readonly inscription: Inscription | undefined } | undefined;
   /** The span of the last inscription. */
-  #current: SpanData | undefined;
+  #lastSpan: SpanData | undefined;
 
   constructor(term: Term, wallet: Wallet, maxPartBytes = MAX_PART_BYTES) {
     this.#term = term;
@@ -64,11 +64,11 @@ export class CommitmentPlanner {
     const policy = policyIn(records);
     if (policy.idleCommitMs === 0 && policy.dataFrom === 0 && !end.spanReveals) return this.single(end);
     const endHeight = records.get(recordNames.batchWanted);
-    const facts = [end.batch, end.upload?.id, end.upload?.done, isWaiting, lastProven(records), endHeight];
+    const inputs = [end.batch, end.upload?.id, end.upload?.done, isWaiting, lastProven(records), endHeight];
     const generations = [end.generation ?? 0, generationOf(keyHistoryIn(records))];
-    const cacheKey = [...facts, ...generations, ...Object.values(policy)].join(" ");
-    if (this.#known?.cacheKey !== cacheKey) this.#known = { cacheKey, inscription: await this.#plan(end, isWaiting) };
-    return this.#known.inscription;
+    const cacheKey = [...inputs, ...generations, ...Object.values(policy)].join(" ");
+    if (this.#cached?.cacheKey !== cacheKey) this.#cached = { cacheKey, inscription: await this.#plan(end, isWaiting) };
+    return this.#cached.inscription;
   }
 
   /** The commitment to the next batch alone, as the first version makes it. Undefined while there is no proof. */
@@ -79,9 +79,9 @@ export class CommitmentPlanner {
   }
 
   async #plan(end: CommitmentProgress, isWaiting: boolean): Promise<Inscription | undefined> {
-    const rest = end.upload && (await this.#resume(end, end.upload));
-    if (rest) return rest;
-    const span = await this.#gather(end.batch);
+    const nextPart = end.upload && (await this.#nextPart(end, end.upload));
+    if (nextPart) return nextPart;
+    const span = await this.#gatherSpan(end.batch);
     if (!span) return undefined;
     // The last reveal pays for fee bumps of all its ancestors, which a small one can't.
     const isDue = isWaiting ? (span.payload?.length ?? 0) >= this.#maxPartBytes / 2 : await this.#isDue(span);
@@ -89,32 +89,33 @@ export class CommitmentPlanner {
   }
 
   /** The next part. Undefined unless this rollup has exactly the data of the earlier ones. */
-  async #resume(
+  async #nextPart(
     end: CommitmentProgress,
     { id, last, count, done }: PartialCommitment,
   ): Promise<Inscription | undefined> {
-    const [after, known] = [end.batch, this.#current];
-    const span = known?.after === after && known.batch.number === last ? known : await this.#gather(after, last);
+    const [after, lastSpan] = [end.batch, this.#lastSpan];
+    const span =
+      lastSpan?.after === after && lastSpan.batch.number === last ? lastSpan : await this.#gatherSpan(after, last);
     if (span?.batch.number !== last || !span.payload || !areEqual(keccak256(span.payload), id)) return undefined;
-    return this.#countOf(span.payload) === count ? this.#partOf(end, span, done) : undefined;
+    return this.#partCountOf(span.payload) === count ? this.#partOf(end, span, done) : undefined;
   }
 
   /** The span after this batch, up to `last` at most. Undefined if no further batch has a proof. */
-  async #gather(after: bigint, last?: bigint): Promise<SpanData | undefined> {
+  async #gatherSpan(after: bigint, last?: bigint): Promise<SpanData | undefined> {
     const { records, chain } = this.#term;
     let batch = this.#provenAfter(after, last);
     if (!batch) return undefined;
     const before = after === 0n ? { last: 0n, hash: chain.genesisHash } : batchOf(records, after);
     if (!before) throw new MojaveError("missing", `Bitcoin has batch ${after}, which the records lack.`);
     const first = before.last + 1n;
-    const writer = this.#hasData(first, batch) ? new PayloadWriter() : undefined;
+    const writer = this.#publishesData(first, batch) ? new PayloadWriter() : undefined;
     for (let from = first; ; ) {
       if (writer) await this.#write(writer, from, batch.last);
       from = batch.last + 1n;
       const isFull = (writer?.sizeBytes ?? 0) >= SPAN.bytes || from - first >= SPAN.blocks;
-      const further: Batch | undefined = isFull ? undefined : this.#provenAfter(batch.number, last);
-      if (!further || this.#hasData(from, further) !== (writer !== undefined)) break;
-      batch = further;
+      const nextBatch: Batch | undefined = isFull ? undefined : this.#provenAfter(batch.number, last);
+      if (!nextBatch || this.#publishesData(from, nextBatch) !== (writer !== undefined)) break;
+      batch = nextBatch;
     }
     return { after, first, parentHash: before.hash, batch, payload: await writer?.finish() };
   }
@@ -128,7 +129,7 @@ export class CommitmentPlanner {
   }
 
   /** Blocks are pruned only once they are settled. But a test chain of Bitcoin may begin anew after that. */
-  #hasData(first: bigint, { last }: Batch): boolean {
+  #publishesData(first: bigint, { last }: Batch): boolean {
     const { dataFrom } = policyIn(this.#term.records);
     return dataFrom > 0 && last >= dataFrom && first >= firstHeight(this.#term.chain);
   }
@@ -165,16 +166,16 @@ export class CommitmentPlanner {
     return hash && reader.header(hash);
   }
 
-  #countOf({ length }: Bytes): number {
+  #partCountOf({ length }: Bytes): number {
     return Math.ceil(length / this.#maxPartBytes);
   }
 
   /** The parts have the same size, so that none is small. */
   #partOf(end: CommitmentProgress, gathered: SpanData, index: number): Inscription {
     const { batch, payload, ...span } = gathered;
-    this.#current = gathered;
+    this.#lastSpan = gathered;
     if (!payload) return this.#inscriptionOf(end, batch, span);
-    const count = this.#countOf(payload);
+    const count = this.#partCountOf(payload);
     const size = Math.ceil(payload.length / count);
     const part: PayloadPart = {
       id: keccak256(payload),

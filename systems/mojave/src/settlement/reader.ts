@@ -13,7 +13,7 @@ import { MAX_PAYLOAD_BYTES } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
 import { accountAt, continues, generationOf, type KeyHistory } from "../leader/key-history.ts";
 import { commitmentIn, type FoundCommitment, PROTOCOL_ID, spanOf } from "./commitment.ts";
-import { isSame } from "./ledger.ts";
+import { isSameOutpoint } from "./ledger.ts";
 import { type PartialCommitment, withReveal } from "./progress.ts";
 
 export interface TransactionLocation extends BlockRef {
@@ -68,7 +68,7 @@ export class CommitmentReader {
       if (blocks.length === 0 && undoneAbove === undefined) return;
       if (undoneAbove !== undefined)
         this.#transactions = this.#transactions.filter(({ height }) => height <= undoneAbove);
-      for (const block of blocks) this.#take(block);
+      for (const block of blocks) this.#scanBlock(block);
       this.#locator = locator;
     }
   }
@@ -99,7 +99,7 @@ export class CommitmentReader {
     return complete;
   }
 
-  #take(block: BitcoinBlock): void {
+  #scanBlock(block: BitcoinBlock): void {
     const last = this.#transactions.at(-1);
     if (mentions(block, last ? mentionOf(last.txid) : PROTOCOL_ID))
       for (const transaction of eachTransaction(block)) this.#extend(transaction, block);
@@ -107,7 +107,7 @@ export class CommitmentReader {
 
   #extend({ id: txid, inputs: [input], outputs: [output] }: BitcoinTransaction, { height, hash }: BlockRef): void {
     const last = this.#transactions.at(-1);
-    if (!input || (last && !isSame(input, { txid: last.txid, index: 0 }))) return;
+    if (!input || (last && !isSameOutpoint(input, { txid: last.txid, index: 0 }))) return;
     if (!last && txid !== (this.#rollup.firstReveal ?? txid)) return;
     const found = commitmentIn(input.witness);
     const commitment = found && this.#isOurs(found) ? withoutData(found) : undefined;
@@ -117,9 +117,9 @@ export class CommitmentReader {
   }
 
   #isOurs({ chainId, sequencer, span, keyHistory }: FoundCommitment): boolean {
-    const known = this.#rollup.sequencer ?? this.#transactions[0]?.commitment?.sequencer;
+    const firstAccount = this.#rollup.sequencer ?? this.#transactions[0]?.commitment?.sequencer;
     if (chainId !== this.#rollup.chainId || !continues(keyHistory, this.keyHistory)) return false;
-    if (known) return areEqual(sequencer, known);
+    if (firstAccount) return areEqual(sequencer, firstAccount);
     return span !== undefined && areEqual(span.parentHash, this.#rollup.genesisHash ?? EMPTY);
   }
 }

@@ -61,17 +61,17 @@ export class CommitmentSubmitter {
   readonly #wallet: Wallet;
   readonly #options: SubmitterOptions;
   readonly #planner: CommitmentPlanner;
-  readonly #own: LedgerContext;
+  readonly #ledgerContext: LedgerContext;
   #ledger: CommitterLedger | undefined;
   /**
    * The first unconfirmed transaction, and Bitcoin's height when it became the first or when its fee was last raised.
    */
-  #first = { id: "", height: 0 };
-  #unavailableSince: number | undefined;
+  #firstUnconfirmed = { id: "", height: 0 };
+  #fundingMissingSince: number | undefined;
   /** Whether a test chain was reset to its genesis, so that no old coin will return. */
   #isChainNew = false;
   /** The ids of transactions that Bitcoin has accepted since its last block. */
-  readonly #accepted = new Set<string>();
+  readonly #acceptedTxids = new Set<string>();
   /** Decoded records, since decoding one takes a millisecond or more. */
   readonly #decoded = new Map<string, { readonly bytes: Bytes; readonly recorded: SignedInscription | undefined }>();
 
@@ -82,7 +82,7 @@ export class CommitmentSubmitter {
     this.#options = options;
     this.#planner = new CommitmentPlanner(term, wallet, options.maxPartBytes);
     const wallets = [...(wallet.former ?? []), wallet].map((each) => each?.script);
-    this.#own = { wallets, hasBatch: (batch) => hasBatch(term.records, batch) };
+    this.#ledgerContext = { wallets, hasBatch: (batch) => hasBatch(term.records, batch) };
   }
 
   /** Whether its wallet is that of the sequencers' newest key. Otherwise it signs nothing more. */
@@ -99,7 +99,7 @@ export class CommitmentSubmitter {
       const pending = pendingChainOf(ledger, this.#recordedAfter, this.#wallet);
       const refused = await this.#send(pending);
       // The node may have forgotten the transaction that this one spends, so send all again in the next round.
-      if (refused) this.#accepted.clear();
+      if (refused) this.#acceptedTxids.clear();
       // If a new block has come, it may contain what was just sent. Look again first.
       if (refused && (await this.#bitcoin.tip()).hash !== ledger.locator[0].hash) return undefined;
       const decision = await this.#decide(ledger, pending, refused);
@@ -121,8 +121,8 @@ export class CommitmentSubmitter {
         this.#term.logger.warn("Bitcoin was reorganised", { from: step.undoneAbove + 1, was: heightOf(ledger) });
       if (step.undoneAbove !== undefined && step.undoneAbove <= 0) this.#isChainNew = ledger.chain !== "main";
       // Send everything again after each block, because the node may have restarted without its mempool.
-      this.#accepted.clear();
-      ledger = follow(ledger, step, this.#own);
+      this.#acceptedTxids.clear();
+      ledger = follow(ledger, step, this.#ledgerContext);
       if (isFirst) this.#ledger = ledger;
       else await this.#recordLedger(ledger);
     }
@@ -163,10 +163,10 @@ export class CommitmentSubmitter {
   async #send({ entries }: PendingChain): Promise<Refusal | undefined> {
     for (const entry of entries)
       for (const transaction of entry.waiting) {
-        if (this.#accepted.has(transaction.id)) continue;
+        if (this.#acceptedTxids.has(transaction.id)) continue;
         const reason = await this.#bitcoin.send(transaction.raw);
         if (reason !== undefined) return { entry, transaction, reason };
-        this.#accepted.add(transaction.id);
+        this.#acceptedTxids.add(transaction.id);
       }
     return undefined;
   }
@@ -175,8 +175,8 @@ export class CommitmentSubmitter {
     const { maxFeeRate } = this.#options;
     const height = heightOf(ledger);
     const first = pending.entries[0]?.waiting[0]?.id ?? "";
-    if (this.#first.id !== first) this.#first = { id: first, height };
-    const isStuck = height - this.#first.height >= SOON_BLOCKS;
+    if (this.#firstUnconfirmed.id !== first) this.#firstUnconfirmed = { id: first, height };
+    const isStuck = height - this.#firstUnconfirmed.height >= SOON_BLOCKS;
     const next = refused || pending.hasMore ? undefined : await this.#next(pending);
     if (!this.isCurrent || (!refused && !isStuck && !next)) return undefined;
     const decision = decide({
@@ -184,11 +184,12 @@ export class CommitmentSubmitter {
       feeRate: Math.min(maxFeeRate, await this.#bitcoin.feeRate(SOON_BLOCKS)),
       earlier: this.#recordedAfter(pending.end)[0]?.pair,
       isFundingLost:
-        this.#isChainNew || (this.#unavailableSince !== undefined && height - this.#unavailableSince >= LOST_BLOCKS),
+        this.#isChainNew ||
+        (this.#fundingMissingSince !== undefined && height - this.#fundingMissingSince >= LOST_BLOCKS),
     });
-    if (isStuck) this.#first = { id: first, height };
-    this.#unavailableSince =
-      decision && "isFundingUnavailable" in decision ? (this.#unavailableSince ?? height) : undefined;
+    if (isStuck) this.#firstUnconfirmed = { id: first, height };
+    this.#fundingMissingSince =
+      decision && "isFundingUnavailable" in decision ? (this.#fundingMissingSince ?? height) : undefined;
     return decision;
   }
 

@@ -9,7 +9,7 @@ import { encodeLocator, startLocator } from "../../src/bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
 import { tagFields } from "../../src/bridge/payout-tag.ts";
 import { withWithdrawals } from "../../src/bridge/withdrawals.ts";
-import { afterCredits, creditsDue, encodeCredit, nextCredit, origins } from "../../src/records/credits.ts";
+import { changesAfterMints, encodeMint, mintsDue, nextMintNumber, origins } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { memoryRecords } from "../support/records.ts";
@@ -53,10 +53,10 @@ async function bridge(balance = 0n) {
     deposit,
     bitcoin,
     records,
-    credit(origin: bigint, satoshis: bigint, source: string, to = user.address) {
-      const credit = encodeCredit({ origin, to, gwei: satoshis * 10n, source });
-      records.write([[recordNames.credit(nextCredit(records)), credit]]);
-      records.write(afterCredits(node.mine({ withdrawals: creditsDue(records) }).block, records));
+    mint(origin: bigint, satoshis: bigint, source: string, to = user.address) {
+      const mint = encodeMint({ origin, to, gwei: satoshis * 10n, source });
+      records.write([[recordNames.mint(nextMintNumber(records)), mint]]);
+      records.write(changesAfterMints(node.mine({ withdrawals: mintsDue(records) }).block, records));
     },
     withdraw: (satoshis = AMOUNT) => withdraw(node, user, satoshis, home.address),
     async pay(satoshis = AMOUNT, script = home.script, tag = { lockTime: 0, sequence: 0 }) {
@@ -88,7 +88,7 @@ async function bridge(balance = 0n) {
       return auditBridge({ view: await openView(dir, genesis), records, bitcoin, unspent: async () => [coin] });
     },
   };
-  world.credit(origins.bitcoin, DEPOSIT, deposit);
+  world.mint(origins.bitcoin, DEPOSIT, deposit);
   world.withdraw();
   await world.pay();
   return world;
@@ -96,10 +96,10 @@ async function bridge(balance = 0n) {
 
 it("the bridge audit is clean while transfers are pending, and counts unbacked coins", async () => {
   const world = await bridge(5n);
-  world.credit(origins.beginning, 1n, "");
+  world.mint(origins.testCoins, 1n, "");
   world.withdraw();
   world.withdraw(20_000n);
-  world.credit(origins.returned, 20_000n, "2");
+  world.mint(origins.returned, 20_000n, "2");
   const report = await world.audit();
   expect(report).toMatchObject({ isClean: true, deposits: 1, withdrawals: 3, waiting: 1, owed: wei(AMOUNT) });
   expect(report).toMatchObject({ held: wei(DEPOSIT - AMOUNT), unbacked: "10000000005" });
@@ -114,9 +114,9 @@ const NEVER_BEGUN = "has ended, but is not on the chain where it should have beg
 
 it.each([
   ["a double payout", (world) => world.pay(), "withdrawal", TWICE],
-  ["a payout that was returned too", (world) => world.credit(origins.returned, AMOUNT, "0"), "withdrawal", TWICE],
-  ["a double credit", (world) => world.credit(origins.bitcoin, DEPOSIT, world.deposit), "deposit", TWICE],
-  ["a credit without a deposit", (world) => world.credit(origins.bitcoin, AMOUNT, "ab"), "deposit", NEVER_BEGUN],
+  ["a payout that was returned too", (world) => world.mint(origins.returned, AMOUNT, "0"), "withdrawal", TWICE],
+  ["a double credit", (world) => world.mint(origins.bitcoin, DEPOSIT, world.deposit), "deposit", TWICE],
+  ["a credit without a deposit", (world) => world.mint(origins.bitcoin, AMOUNT, "ab"), "deposit", NEVER_BEGUN],
   ["a theft", (world) => world.pay(AMOUNT, taprootOf(other.privateKey, "regtest").script), "withdrawal", NEVER_BEGUN],
   [
     "a payout that names another withdrawal",
@@ -126,7 +126,7 @@ it.each([
   ],
   [
     "a return to somebody else",
-    (world) => world.withdraw(2n * AMOUNT) && world.credit(origins.returned, 2n * AMOUNT, "1", other.address),
+    (world) => world.withdraw(2n * AMOUNT) && world.mint(origins.returned, 2n * AMOUNT, "1", other.address),
     "withdrawal",
     NEVER_BEGUN,
   ],

@@ -14,18 +14,18 @@ import { memoryRecords } from "../support/records.ts";
 
 const KEY = new Uint8Array(32).fill(3);
 const pause = async () => undefined;
-const { script: own } = openWallet(KEY, "regtest", pause);
+const { script: vaultScript } = openWallet(KEY, "regtest", pause);
 const coinsOf = (count, satoshis) =>
   Array.from({ length: count }, (_, n) => ({ outpoint: `${String(n).padStart(64, "a")}:${n}`, satoshis, height: 1 }));
 const claimOf = (satoshis, number) => ({
   number: BigInt(number),
   satoshis,
-  script: own,
+  script: vaultScript,
   to: "",
   consolidationFees: 0n,
 });
 const planFor = (amounts, coins, feeRate = 2) =>
-  planPayout({ withdrawals: amounts.map(claimOf), coins, required: 1, own, feeRate, maxInputs: MAX_INPUTS });
+  planPayout({ withdrawals: amounts.map(claimOf), coins, required: 1, vaultScript, feeRate, maxInputs: MAX_INPUTS });
 
 function recordsWith(coins) {
   const records = memoryRecords();
@@ -37,7 +37,7 @@ function recordsWith(coins) {
 
 it("reading a Bitcoin block takes as many database reads with 500 bridge UTXOs as with one", async () => {
   const bitcoin = new FakeBitcoin();
-  bitcoin.pay([{ satoshis: 5_000n, script: own }]);
+  bitcoin.pay([{ satoshis: 5_000n, script: vaultScript }]);
   bitcoin.mine();
   const block = await bitcoin.block(await bitcoin.tip());
   const reads = async (count) => {
@@ -45,7 +45,7 @@ it("reading a Bitcoin block takes as many database reads with 500 bridge UTXOs a
     const read = [];
     const get = (name) => read.push(name) && records.get(name);
     const list = (...given) => [...records.list(...given)].filter(([name]) => read.push(name));
-    await connectBlock(new Draft({ get, list }), { ...block, height: 900_000 }, own, pause);
+    await connectBlock(new Draft({ get, list }), { ...block, height: 900_000 }, vaultScript, pause);
     return read.length;
   };
   expect(await reads(500)).toBe(await reads(1));
@@ -54,7 +54,14 @@ it("reading a Bitcoin block takes as many database reads with 500 bridge UTXOs a
 it("a withdrawal does not overtake a skipped one with the same address and a similar amount", () => {
   const paidWith = (last) => {
     const withdrawals = [claimOf(60_000n, 0), claimOf(40_100n, 1), last];
-    const request = { withdrawals, coins: coinsOf(1, 100_000n), required: 1, own, feeRate: 2, maxInputs: MAX_INPUTS };
+    const request = {
+      withdrawals,
+      coins: coinsOf(1, 100_000n),
+      required: 1,
+      vaultScript,
+      feeRate: 2,
+      maxInputs: MAX_INPUTS,
+    };
     return planPayout(request).payout.withdrawals.map(({ number }) => number);
   };
   const script = Buffer.from([0, 20, ...Buffer.alloc(20, 1)]);
@@ -78,7 +85,7 @@ it("a payout encodes its withdrawal numbers, and is signed like btc-signer does,
   const key = bitcoinKey(KEY, "deposits");
   const { inputs, outputs, lockTime } = fieldsOf(payout);
   const expected = new Transaction({ lockTime });
-  const witnessUtxo = { script: own, amount: 40_000n };
+  const witnessUtxo = { script: vaultScript, amount: 40_000n };
   for (const { txid, index, sequence } of inputs)
     expected.addInput({ ...p2tr(pubSchnorr(key)), txid, index, sequence, witnessUtxo });
   for (const output of outputs) expected.addOutput(output);

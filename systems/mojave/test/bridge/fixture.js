@@ -5,7 +5,7 @@ import { rollupOf } from "../../src/bridge/rollup.ts";
 import { bridgeStatus } from "../../src/bridge/status.ts";
 import { createBridge } from "../../src/bridge/task.ts";
 import { findTransfers } from "../../src/bridge/transfers.ts";
-import { creditsDue } from "../../src/records/credits.ts";
+import { mintsDue } from "../../src/records/mints.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { memoryRecords } from "../support/records.ts";
 import { tempChain } from "../support/temporary.ts";
@@ -93,12 +93,12 @@ class BridgeFixture {
     ]);
   }
 
-  /** Makes a deposit and waits for its credit. Returns its id. */
+  /** Makes a deposit and waits for its mint. Returns its id. */
   async credited(satoshis) {
     const id = this.deposit(satoshis);
-    const before = this.credits.length;
+    const before = this.mints.length;
     this.bitcoin.mine(CONFIRMATIONS);
-    await expect.poll(() => this.credits.length, OFTEN).toBe(before + 1);
+    await expect.poll(() => this.mints.length, OFTEN).toBe(before + 1);
     return id;
   }
 
@@ -143,13 +143,13 @@ class BridgeFixture {
     }
   }
 
-  get credits() {
-    const due = creditsDue(this.term.records);
+  get mints() {
+    const due = mintsDue(this.term.records);
     return due.map(({ address, amount, validatorIndex }) => [toHex(address), amount, validatorIndex]);
   }
 
   get amounts() {
-    return this.credits.map(([, amount]) => amount);
+    return this.mints.map(([, amount]) => amount);
   }
 
   /** The amounts that `someone` was paid in blocks. */

@@ -7,14 +7,14 @@ import { rollupOf } from "../../src/bridge/rollup.ts";
 import { createBridge } from "../../src/bridge/task.ts";
 import { withdrawalTransfer } from "../../src/bridge/transfers.ts";
 import { Supervisor } from "../../src/leader/supervisor.ts";
-import { activationPieces, withPiece } from "../../src/records/checks.ts";
-import { afterCredits, creditsDue } from "../../src/records/credits.ts";
+import { activationPieces, appendActivationPiece } from "../../src/records/activation.ts";
+import { changesAfterMints, mintsDue } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { CONFIRMATIONS, it } from "./fixture.js";
 
 /** Withdrawal 0, after the block that gives its coins back. */
 function returned({ node, term: { records } }) {
-  records.write(afterCredits(node.mine({ withdrawals: creditsDue(records) }).block, records));
+  records.write(changesAfterMints(node.mine({ withdrawals: mintsDue(records) }).block, records));
   return withdrawalTransfer({ records, rollup: rollupOf(node.chain) }, 0n);
 }
 
@@ -105,11 +105,11 @@ it("with validation against Bitcoin on, the advice for a reorged deposit names t
   const { records } = fixture.term;
   const draft = new Draft(records);
   await undoAbove(draft, 0, async () => undefined);
-  draft.delete(recordNames.checks);
+  draft.delete(recordNames.activation);
   records.write(draft.changes());
   const advice = () => bridgeHealth({ records, rollup: rollupOf(fixture.node.chain) }).problems.at(-1);
   expect(advice()).toMatch(/undone deposit .* the withdrawal contract makes up for it$/);
   const activation = { chain: "regtest 00", start: 0, script: "0x51", from: 0, confirmations: 1, withdrawal: 0 };
-  for (const piece of activationPieces(activation)) records.write([withPiece(records, piece)]);
+  for (const piece of activationPieces(activation)) records.write([appendActivationPiece(records, piece)]);
   expect(advice()).toMatch(/undone deposit .* for the account 0x0+b17c1\. If they name none/);
 });

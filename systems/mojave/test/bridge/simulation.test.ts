@@ -59,7 +59,12 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
     ["never gives a payout up", "bridge/payer", "(isLate && !hasCoins)", "false"],
     ["takes any number of coins", "bridge/plan", "alone.inputs > request.maxInputs", "false"],
     ["begins at Bitcoin's tip", "bridge/bridge", "return startHeight ??", "return 1e9 ??", 20],
-    ["lets a small withdrawal hold up others", "bridge/payer", "(await this.#replace(payout, targetRate)) ??", ""],
+    [
+      "lets a small withdrawal hold up others",
+      "bridge/payer",
+      "(await this.#replaceWithOthers(payout, targetRate)) ??",
+      "",
+    ],
     ["waits for a payout that it has forgotten", "bridge/payer", "coins.indexOf(spent) < required", "false"],
     [
       "believes what an earlier version calls paid",
@@ -97,7 +102,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
     ],
     ["forgets what it owes", "draft.totals.owed += gwei / GWEI_PER_SATOSHI;", 47],
   ])("that %s after a rebuild", { timeout: 600_000 }, async (_, from, first) => {
-    const changes = [{ file: "src/bridge/rebuilt-credits.ts", from, to: ";" }];
+    const changes = [{ file: "src/bridge/rebuilt-mints.ts", from, to: ";" }];
     const world = new URL("./sim/world.ts", import.meta.url);
     const broken = await loadBroken<{ runWithRebuilds: typeof runWithRebuilds }>(world, changes);
     let seed = first;

@@ -15,12 +15,12 @@ describe("deposits", () => {
   it("are credited once they have enough confirmations, even if the leader changes", async ({ fixture }) => {
     fixture.deposit(50_000n);
     await fixture.mine(CONFIRMATIONS - 1);
-    expect(fixture.credits).toEqual([]);
+    expect(fixture.mints).toEqual([]);
     fixture.bitcoin.mine();
-    await expect.poll(() => fixture.credits).toEqual([[toHex(account), 500_000n, 1n]]);
+    await expect.poll(() => fixture.mints).toEqual([[toHex(account), 500_000n, 1n]]);
     await fixture.succeed();
     await fixture.mine(5);
-    expect(fixture.credits).toHaveLength(1);
+    expect(fixture.mints).toHaveLength(1);
   });
 
   it("need the confirmations that nodes were told to require, even if the setting is lowered", async ({ fixture }) => {
@@ -28,11 +28,11 @@ describe("deposits", () => {
     await fixture.nextRound();
     await fixture.succeed({ confirmations: 1 });
     const id = fixture.deposit(50_000n);
-    const credit = () => fixture.term.records.get(recordNames.deposit(id));
+    const mint = () => fixture.term.records.get(recordNames.deposit(id));
     await fixture.mine(CONFIRMATIONS - 1);
-    expect(credit()).toBeUndefined();
+    expect(mint()).toBeUndefined();
     fixture.bitcoin.mine();
-    await expect.poll(credit).toBeDefined();
+    await expect.poll(mint).toBeDefined();
   });
 
   it("are not credited twice after a reorg deeper than the confirmation depth", async ({ fixture }) => {
@@ -89,7 +89,7 @@ describe("withdrawals", () => {
     expect(fixture.paid).toHaveLength(1);
     expect(fixture.paid[0]).toBeGreaterThan(199_000);
     expect(fixture.paid[0]).toBeLessThan(200_000);
-    expect(fixture.credits.slice(1)).toEqual([[toHex(payer.address), 1_000_000n, 2n]]);
+    expect(fixture.mints.slice(1)).toEqual([[toHex(payer.address), 1_000_000n, 2n]]);
     // The first payment's change funds the next one.
     fixture.withdraw(700_000n);
     await fixture.expectPayout();
@@ -113,7 +113,7 @@ describe("withdrawals", () => {
     fixture.withdraw(900_000n);
     fixture.withdraw(300_000n);
     await fixture.expectPayout();
-    expect(fixture.credits.slice(1)).toEqual([[toHex(payer.address), 9_000_000n, 2n]]);
+    expect(fixture.mints.slice(1)).toEqual([[toHex(payer.address), 9_000_000n, 2n]]);
     expect(fixture.status).toMatchObject({ withdrawalsWaiting: 1, problem: expect.stringContaining("0 was returned") });
     fixture.bitcoin.mine(CONFIRMATIONS);
     expect(fixture.paidRounded).toEqual([30]);

@@ -4,13 +4,13 @@ import { Random } from "@coracle/sim";
 import { expect, it, onTestFinished } from "vitest";
 import { parseOutpoint } from "../../src/bitcoin/block.ts";
 import { tagFields, VAULT_MOVE } from "../../src/bridge/payout-tag.ts";
-import { adoptCredits } from "../../src/bridge/rebuilt-credits.ts";
+import { adoptMints } from "../../src/bridge/rebuilt-mints.ts";
 import { Checker } from "../../src/checks/checker.ts";
 import { ConflictingChainError } from "../../src/errors.ts";
 import { firstForced } from "../../src/forced/queue.ts";
 import { epochData } from "../../src/leader/epoch.ts";
-import { checksIn } from "../../src/records/checks.ts";
-import { creditIn, nextCredit, origins } from "../../src/records/credits.ts";
+import { activationIn } from "../../src/records/activation.ts";
+import { mintIn, nextMintNumber, origins } from "../../src/records/mints.ts";
 import { DEFAULT_POLICY, policyChange } from "../../src/records/policy.ts";
 import { encode, Network } from "../bridge/sim/bitcoin.ts";
 import { signedBy } from "../support/payments.ts";
@@ -41,9 +41,9 @@ async function fixture(checksFrom = 1) {
     ...{ network, sequencer, confirm, step },
     reader: async (settings = {}) => new Reader(await opened(false), network).start(settings),
     deposit: (amount: bigint, script = OWN) => network.pay([{ amount, script }, named(USER)]),
-    /** A block with a credit that the bridge has not made. */
+    /** A block with a mint that the bridge has not made. */
     crediting: (satoshis: bigint) => {
-      const index = nextCredit(sequencer.rollup.records);
+      const index = nextMintNumber(sequencer.rollup.records);
       return { withdrawals: [{ index, validatorIndex: origins.bitcoin, address: USER, amount: satoshis * 10n }] };
     },
   };
@@ -117,7 +117,7 @@ it("after a rebuild, validation against Bitcoin starts after the deposits that w
   const rebuilt = new Sequencer(await opened(true), network);
   const { chain, records } = rebuilt.rollup;
   for (const block of sequencer.blocks) chain.import(block);
-  records.write(adoptCredits(records, [{ ...creditIn(sequencer.rollup.records, 0n), number: 0n }]));
+  records.write(adoptMints(records, [{ ...mintIn(sequencer.rollup.records, 0n), number: 0n }]));
   await rebuilt.work();
   await rebuilt.work();
   const blocks = [...sequencer.blocks, rebuilt.mine()];
@@ -164,7 +164,7 @@ it("a node waits while its Bitcoin node is on another chain", async () => {
   const node = await new Reader(await opened(false), other).start();
   const held = await node.follow(sequencer.blocks);
   expect([held?.code, node.height, node.checker.status.state]).toEqual(["missing", 1, "waiting"]);
-  expect(held?.message).toContain(checksIn(sequencer.rollup.records)?.chain);
+  expect(held?.message).toContain(activationIn(sequencer.rollup.records)?.chain);
 });
 
 it("a high base fee postpones a forced transaction, but does not allow dropping it", async () => {

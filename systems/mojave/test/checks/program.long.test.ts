@@ -10,7 +10,7 @@ import { createBridge } from "../../src/bridge/task.ts";
 import { createForcedTask } from "../../src/forced/task.ts";
 import type { Term } from "../../src/leader/task.ts";
 import { readNetwork } from "../../src/network/network.ts";
-import { encodeCredit, freeCredit, origins } from "../../src/records/credits.ts";
+import { encodeMint, origins, unusedMintNumber } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { startBitcoin } from "../support/bitcoin-node.ts";
 import { startFeed } from "../support/nodes.ts";
@@ -89,7 +89,7 @@ it("a node follows the sequencers only while they include forced transactions an
 
   const [user] = randomAccounts(1);
   const balance = () => leader.node.chain.state.account(user.address)?.balance;
-  await expect.poll(() => leader.records.get(recordNames.checks), SOON).toBeDefined();
+  await expect.poll(() => leader.records.get(recordNames.activation), SOON).toBeDefined();
   const bridge = taprootOf(bitcoinKey(KEY, "deposits"), "regtest").address;
   await node.ask("send", [{ [bridge]: 0.5 }, { data: toHex(user.address).slice(2) }]);
   await node.mine(2);
@@ -118,8 +118,8 @@ it("a node follows the sequencers only while they include forced transactions an
   await follows();
 
   const before = balance();
-  const credit = encodeCredit({ origin: origins.bitcoin, to: user.address, gwei: 5n * 10n ** 8n, source: "" });
-  await record([[recordNames.credit(freeCredit(leader.records)), credit]]);
+  const mint = encodeMint({ origin: origins.bitcoin, to: user.address, gwei: 5n * 10n ** 8n, source: "" });
+  await record([[recordNames.mint(unusedMintNumber(leader.records)), mint]]);
   const height = await refuses("50000000 satoshis more than Bitcoin backs");
   expect((await status()).bridge.problems).toEqual([expect.stringMatching(/^a node stands still.* 0x0+b17c1\.$/)]);
   const { reader } = leader.node.chain;

@@ -16,16 +16,21 @@ it("nodes follow honest sequencers under faults, and none that mint or censor", 
 describe.skipIf(isQuickRun)("the simulation detects a deliberately broken build", () => {
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, string, string, string, number?]>([
-    ["counts unconfirmed deposits", "checks/checker", "confirmed(whole, checks.confirmations)", "confirmed(whole, 1)"],
     [
-      "takes a deposit for many credits",
-      "checks/credits",
-      "addTo(draft, names.credited(kindOf(address, amount)), amount);",
-      "draft.set(names.credited(kindOf(address, amount)), fromInteger(amount));",
+      "counts unconfirmed deposits",
+      "checks/checker",
+      "confirmed(allBlocks, activation.confirmations)",
+      "confirmed(allBlocks, 1)",
     ],
-    ["lets any gift cover a credit", "checks/bitcoin", "to && isCover(outputs)", "to?.[19] === 0xc0"],
-    ["returns what was paid", "checks/credits", "addTo(draft, names.returned(script), amount);", ""],
-    ["returns twice", "checks/credits", "withdrawal.isReturned ||", ""],
+    [
+      "takes a deposit for many mints",
+      "checks/mints",
+      "addTo(draft, names.minted(depositKeyOf(address, amount)), amount);",
+      "draft.set(names.minted(depositKeyOf(address, amount)), fromInteger(amount));",
+    ],
+    ["lets any gift cover a mint", "checks/bitcoin", "to && isCover(outputs)", "to?.[19] === 0xc0"],
+    ["returns what was paid", "checks/mints", "addTo(draft, names.returned(script), amount);", ""],
+    ["returns twice", "checks/mints", "withdrawal.isReturned ||", ""],
     [
       "keeps deposits that Bitcoin has undone",
       "checks/bitcoin",

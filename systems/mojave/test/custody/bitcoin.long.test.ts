@@ -16,7 +16,7 @@ import { parseRequest, type RemoteSigner } from "../../src/custody/protocol.ts";
 import { parseCustody, publicKeyOf } from "../../src/custody/setting.ts";
 import { createCustodyBridge } from "../../src/custody/task.ts";
 import { settledTransfers } from "../../src/custody/transfers.ts";
-import { afterCredits, creditsDue, origins } from "../../src/records/credits.ts";
+import { changesAfterMints, mintsDue, origins } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { FIRST_VERSION_POLICY, policyChange } from "../../src/records/policy.ts";
 import { startBitcoin } from "../support/bitcoin-node.ts";
@@ -79,8 +79,9 @@ const nextChange = (maxMs: number) => {
 const mining = (read: () => unknown) =>
   expect.poll(
     async () => {
-      const withdrawals = creditsDue(term.records);
-      if (withdrawals.length > 0) term.records.write(afterCredits(rollup.mine({ withdrawals }).block, term.records));
+      const withdrawals = mintsDue(term.records);
+      if (withdrawals.length > 0)
+        term.records.write(changesAfterMints(rollup.mine({ withdrawals }).block, term.records));
       await node.mine();
       await Promise.race([running, once(rounds, "end").then(() => once(rounds, "end"))]);
       return read();

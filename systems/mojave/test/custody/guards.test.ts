@@ -7,8 +7,8 @@ import { custodyIn, recordedVaults } from "../../src/custody/record.ts";
 import { custodyText, parseCustody, publicKeyOf } from "../../src/custody/setting.ts";
 import { createCustodyBridge } from "../../src/custody/task.ts";
 import { createPolicyTask } from "../../src/leader/policy.ts";
-import { checksIn } from "../../src/records/checks.ts";
-import { decodeCredit, origins } from "../../src/records/credits.ts";
+import { activationIn } from "../../src/records/activation.ts";
+import { decodeMint, origins } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { DEFAULT_POLICY, type Policy, policyChange, policyIn } from "../../src/records/policy.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
@@ -62,16 +62,16 @@ it("a new multisig bridge has no deposit address and mints nothing until nodes v
   expect(status()).toMatchObject({ creditsWaiting: 0, problem: expect.stringContaining("BITCOIN_CHECKS=true") });
   await set({ checksFrom: 1 });
   await bridge(ours);
-  expect([status().address, status().problem, checksIn(records)?.from]).toEqual([vault.address, undefined, 1]);
-  const credits = Array.from(records.list("credit/"), ([, credit]) => decodeCredit(credit).origin);
-  expect([...new Set(credits)]).toEqual([origins.activation, origins.bitcoin]);
+  expect([status().address, status().problem, activationIn(records)?.from]).toEqual([vault.address, undefined, 1]);
+  const mints = Array.from(records.list("credit/"), ([, mint]) => decodeMint(mint).origin);
+  expect([...new Set(mints)]).toEqual([origins.activation, origins.bitcoin]);
 });
 
 it("after a rebuild, CUSTODY must begin with the vault that the on-chain activation message names", async () => {
   const lost = rollup();
   await lost.bridge(ours);
   const { bridge, status, records } = rollup({}, { key: lost.key });
-  records.write([[recordNames.checks, lost.records.get(recordNames.checks)]]);
+  records.write([[recordNames.activation, lost.records.get(recordNames.activation)]]);
   expect(recordedVaults(records)).toMatchObject({ custody: undefined, firstScript: toHex(vault.script) });
   await expect(bridge(other)).rejects.toThrow("CUSTODY is another rollup's");
   await expect(bridge()).rejects.toThrow("The bridge began with another vault");

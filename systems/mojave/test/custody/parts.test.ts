@@ -130,7 +130,7 @@ it("spending a UTXO left with the sequencers' key neither changes the vault nor 
   const take = (from: string | undefined, scripts: Uint8Array[], first = 0n) => {
     const outputs = scripts.map((script) => ({ script, value: 50_000n }));
     const transaction = withoutSignatures({ coins: [coin(from)], outputs, tag: { first, detail: 0 } });
-    state.take(transaction, 1);
+    state.applyTransaction(transaction, 1);
     return transaction.id;
   };
   const id = take(undefined, [own.script, own.script, own.script]);

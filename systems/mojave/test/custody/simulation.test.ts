@@ -28,7 +28,7 @@ describe.skipIf(isQuickRun)("the simulation detects deliberately broken", () => 
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, string, string, string, number?]>([
     ["forgets what is paid", "custody/liabilities", "due.delete(number);\n    sum", "sum", 13],
-    ["believes every credit", "custody/liabilities", "add(origin, to, gwei, -1) < 0", "false"],
+    ["believes every mint", "custody/liabilities", "addToCount(origin, to, gwei, -1) < 0", "false"],
     ["signs despite a shortfall", "custody/decide", "liabilities.owed > sumOf(coins)", "false"],
     ["signs for any fee", "custody/decide", "proposal.feeRate > maxFeeRate", "false", 5],
     ["pays from any coins", "bridge/vaults", "[anchor, ...current.filter((coin) => coin !== anchor)]", "current", 115],

@@ -26,13 +26,13 @@ const transaction = fc
   .tuple(fc.nat(4), fc.array(fc.oneof(number, bytes, fc.array(bytes, { maxLength: 2 })), { maxLength: 14 }))
   .map(([type, fields]) => concat(type ? Uint8Array.of(type) : new Uint8Array(), encodeRlp(fields)));
 const to = fc.uint8Array({ minLength: 20, maxLength: 20 });
-const credit = fc.record({ number, origin: number, to, gwei: number, source: fc.string() });
+const mint = fc.record({ number, origin: number, to, gwei: number, source: fc.string() });
 const blocks = fc
   .array(
     fc.record({
       extraData: fc.uint8Array({ maxLength: 6 }),
       transactions: fc.array(transaction, { maxLength: 3 }),
-      credits: fc.array(credit, { maxLength: 2 }),
+      mints: fc.array(mint, { maxLength: 2 }),
     }),
     { maxLength: 3 },
   )
@@ -82,7 +82,7 @@ describe("the block data published on Bitcoin", () => {
     };
     const data = await payloadOf(
       Array.from({ length: 100 }, (_, block) => ({
-        ...{ timestamp: BigInt(block + 1), extraData: Uint8Array.of(1), credits: [] },
+        ...{ timestamp: BigInt(block + 1), extraData: Uint8Array.of(1), mints: [] },
         transactions: Array.from({ length: 10 }, (_, n) => transfer(10 * block + n)),
       })),
     );

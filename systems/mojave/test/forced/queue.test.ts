@@ -5,7 +5,7 @@ import { Draft } from "../../src/bridge/draft.ts";
 import { forcedIn, forcedScript, whyIgnored } from "../../src/forced/envelope.ts";
 import { addForced, firstForced, forcedQueueChanges } from "../../src/forced/queue.ts";
 import { bitcoinReferenceOf, epochData, epochOf } from "../../src/leader/epoch.ts";
-import { activationPieces, checksIn, withPiece } from "../../src/records/checks.ts";
+import { activationIn, activationPieces, appendActivationPiece } from "../../src/records/activation.ts";
 import { signedBy } from "../support/payments.ts";
 import { memoryRecords } from "../support/records.ts";
 
@@ -27,7 +27,7 @@ it("spam delays the deadlines of later forced transactions, and evicts none", ()
       { height, hash: "ab".repeat(32), previous: "", bytes: Buffer.alloc(80) },
       Array(count).fill(signed()),
     );
-    records.write(draft.takePart());
+    records.write(draft.drainChanges());
   }
   const dues: number[] = [];
   for (let next = firstForced(records); next; next = firstForced(records)) {
@@ -75,8 +75,8 @@ it("the activation message for validation against Bitcoin applies once complete 
   const checks = { chain: "main 00", start: 5, script: "0x51", from: 9, confirmations: 6, withdrawal: 0 };
   const read = (pieces) => {
     const records = memoryRecords();
-    for (const piece of pieces) records.write([withPiece(records, piece)]);
-    return checksIn(records);
+    for (const piece of pieces) records.write([appendActivationPiece(records, piece)]);
+    return activationIn(records);
   };
   expect(read(activationPieces(checks).slice(0, -1))).toBeUndefined();
   expect(read([...activationPieces(checks), ...activationPieces({ ...checks, confirmations: 1 })])).toEqual(checks);

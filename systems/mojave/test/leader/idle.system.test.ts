@@ -2,7 +2,7 @@ import { fromInteger } from "@coracle/evm";
 import { describe, expect, it } from "vitest";
 import { IDLE_AFTER_BLOCKS, IdleTracker } from "../../src/leader/idle.ts";
 import { createPolicyTask } from "../../src/leader/policy.ts";
-import { origins } from "../../src/records/credits.ts";
+import { origins } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { DEFAULT_POLICY, FIRST_VERSION_POLICY, policyIn } from "../../src/records/policy.ts";
 import { createBlockProducer } from "../../src/sequencer/block-producer.ts";
@@ -45,7 +45,7 @@ describe("an idle rollup", () => {
     for (const [height, need] of [
       () => {},
       () => rollup.send(),
-      () => rollup.credit(origins.beginning, ""),
+      () => rollup.mint(origins.testCoins, ""),
       () => records.write([[recordNames.batchWanted, fromInteger(3n)]]),
     ].entries()) {
       need();

@@ -5,8 +5,8 @@ import { RawTx } from "@scure/btc-signer";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { BitcoinFollower } from "../../src/node/from-bitcoin.ts";
 import { rebuild } from "../../src/rebuild/backup.ts";
-import { activationPieces } from "../../src/records/checks.ts";
-import { encodeCredit, origins } from "../../src/records/credits.ts";
+import { activationPieces } from "../../src/records/activation.ts";
+import { encodeMint, origins } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { policyIn } from "../../src/records/policy.ts";
 import { finalityOf, markFinality } from "../../src/settlement/finality.ts";
@@ -107,10 +107,10 @@ it("neither a node nor a rebuild accepts a committed block that mints coins with
   const activation = activationPieces({ chain, start: 1, script: "0x51", from: 1, confirmations: 1, withdrawal: 0 });
   for (const [number, to] of activation.entries())
     rollup.records.write([
-      [recordNames.credit(BigInt(number)), encodeCredit({ origin: origins.activation, to, gwei: 0n, source: "" })],
+      [recordNames.mint(BigInt(number)), encodeMint({ origin: origins.activation, to, gwei: 0n, source: "" })],
     ]);
   await commit(rollup, bitcoin);
-  rollup.credit(origins.bitcoin, "ab".repeat(32));
+  rollup.mint(origins.bitcoin, "ab".repeat(32));
   await commit(rollup, bitcoin);
   const refusal = "Block 3 is refused: the rollup has 100 satoshis more than Bitcoin backs";
   await expect.poll(await follow(bitcoin), SOON).toEqual(at(2n, 2n, refusal));

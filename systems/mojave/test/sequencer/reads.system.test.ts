@@ -2,7 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { fromInteger } from "@coracle/evm";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { calls } from "../../src/operator/calls.ts";
-import { encodeCredit, origins } from "../../src/records/credits.ts";
+import { encodeMint, origins } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import type { RecordChange } from "../../src/records/records.ts";
 import { openRecords } from "../../src/records/store.ts";
@@ -12,7 +12,7 @@ import { tempDir } from "../support/temporary.ts";
 const DEPOSIT = "d0".repeat(32);
 const FROM_CHAIN = "the answer of the chain's thread";
 const seal = (height: bigint): RecordChange => [recordNames.seal(height), Uint8Array.of(1)];
-const CREDITED: RecordChange = [recordNames.nextCredit, fromInteger(1n)];
+const CREDITED: RecordChange = [recordNames.nextMintNumber, fromInteger(1n)];
 
 /** The files at block 1: a deposit waits for the next block, and the only withdrawal has no record. */
 async function atFirstBlock() {
@@ -23,8 +23,8 @@ async function atFirstBlock() {
     records.write(changes);
     return records.flush();
   };
-  const credit = encodeCredit({ origin: origins.bitcoin, to: new Uint8Array(20), gwei: 10n, source: DEPOSIT });
-  await write(seal(1n), [recordNames.deposit(DEPOSIT), Uint8Array.of(0)], [recordNames.credit(0n), credit]);
+  const mint = encodeMint({ origin: origins.bitcoin, to: new Uint8Array(20), gwei: 10n, source: DEPOSIT });
+  await write(seal(1n), [recordNames.deposit(DEPOSIT), Uint8Array.of(0)], [recordNames.mint(0n), mint]);
   const files = { height: 1n };
   let { height } = files;
   const chain = {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { ChainNode, decodeTransaction, encodeBlock, hashHeader, openChain, signTransaction, toHex } from "@coracle/evm";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { readNetwork } from "../../src/network/network.ts";
-import { creditsDue, encodeCredit, origins } from "../../src/records/credits.ts";
+import { encodeMint, mintsDue, origins } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { openRecords } from "../../src/records/store.ts";
 import { encodeCommand } from "../../src/sequencer/command.ts";
@@ -13,7 +13,7 @@ import { payee, payer, payment } from "../support/payments.ts";
 
 const { genesis } = await readNetwork();
 const seal = new Uint8Array(65).fill(1);
-const coins = encodeCredit({ origin: origins.beginning, to: payer.address, gwei: 10n ** 9n, source: "" });
+const coins = encodeMint({ origin: origins.testCoins, to: payer.address, gwei: 10n ** 9n, source: "" });
 
 let home: string;
 const open = new Set();
@@ -46,11 +46,11 @@ const entry = (index, command) => ({ epoch: 1, index, command: command ? encodeC
 
 /** Writes ten entries of all kinds, as a leader does. */
 async function write(leader) {
-  const entries = [entry(1), entry(2, { kind: "records", changes: [[recordNames.credit(0n), coins]] })];
+  const entries = [entry(1), entry(2, { kind: "records", changes: [[recordNames.mint(0n), coins]] })];
   leader.state.apply(entries);
   for (let index = 3; index <= 10; index++) {
     const block = () => {
-      const candidate = leader.node.build({ withdrawals: creditsDue(leader.records) });
+      const candidate = leader.node.build({ withdrawals: mintsDue(leader.records) });
       leader.state.expect(candidate);
       return { kind: "block", block: encodeBlock(candidate.block), seal };
     };

@@ -3,7 +3,7 @@ import { fromInteger } from "@coracle/evm";
 import { describe, expect, it } from "vitest";
 import { IDLE_AFTER_BLOCKS } from "../../src/leader/idle.ts";
 import { derive } from "../../src/rebuild/derive.ts";
-import { origins } from "../../src/records/credits.ts";
+import { origins } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { DEFAULT_POLICY, policyChange } from "../../src/records/policy.ts";
 import { spanOf } from "../../src/settlement/commitment.ts";
@@ -81,7 +81,7 @@ describe("commitments", () => {
     await using rollup = await openRollup();
     const bitcoin = funded();
     rollup.send(randomBytes(100));
-    rollup.credit(origins.bitcoin, "ab".repeat(32));
+    rollup.mint(origins.bitcoin, "ab".repeat(32));
     rollup.mine();
     rollup.node.mine({ coinbase: new Uint8Array(20), timestamp: 2n });
     rollup.prove();

@@ -9,7 +9,7 @@ import { templateOf } from "../../src/data/blocks.ts";
 import { epochData } from "../../src/leader/epoch.ts";
 import { accountAt } from "../../src/leader/key-history.ts";
 import { keyHistoryIn } from "../../src/leader/rotation.ts";
-import { afterCredits, creditsDue, encodeCredit, freeCredit } from "../../src/records/credits.ts";
+import { changesAfterMints, encodeMint, mintsDue, unusedMintNumber } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { firstRecords } from "../../src/sequencer/bootstrap.ts";
 import { committerWallet } from "../../src/settlement/committer.ts";
@@ -47,9 +47,9 @@ export async function openRollup(isNew = true) {
       const gas = { gasLimit: 21_000n + 40n * BigInt(data.length), maxPriorityFeePerGas: 1n };
       node.submit(signedBy(privateKey, { nonce, to: SEQUENCER, data, ...gas }));
     },
-    credit(origin: bigint, source: string): void {
-      const credit = encodeCredit({ origin, to: SEQUENCER, gwei: 1_000n, source });
-      records.write([[recordNames.credit(freeCredit(records)), credit]]);
+    mint(origin: bigint, source: string): void {
+      const mint = encodeMint({ origin, to: SEQUENCER, gwei: 1_000n, source });
+      records.write([[recordNames.mint(unusedMintNumber(records)), mint]]);
     },
     mine({ count = 1, seconds = 1, epoch = 1 } = {}): void {
       for (let left = count; left > 0; left--) {
@@ -58,7 +58,7 @@ export async function openRollup(isNew = true) {
         const miner = keyHistory ? accountAt(keyHistory, chain.head.number + 1n) : SEQUENCER;
         const template = templateOf(chain.headHash, miner, epochData(epoch));
         records.write(
-          afterCredits(node.mine({ ...template, timestamp, withdrawals: creditsDue(records) }).block, records),
+          changesAfterMints(node.mine({ ...template, timestamp, withdrawals: mintsDue(records) }).block, records),
         );
       }
     },

@@ -9,7 +9,7 @@ import { vaultMoveIn } from "../../../src/bridge/payout-tag.ts";
 import { laterScripts, ownScript } from "../../../src/bridge/vaults.ts";
 import { dueFrom } from "../../../src/bridge/withdrawal-queue.ts";
 import { WITHDRAWALS_ADDRESS } from "../../../src/bridge/withdrawals.ts";
-import { GWEI_PER_SATOSHI, origins } from "../../../src/records/credits.ts";
+import { GWEI_PER_SATOSHI, origins } from "../../../src/records/mints.ts";
 import { ACCOUNT } from "./rollup.ts";
 import { Signers, type Surroundings } from "./signers.ts";
 
@@ -60,11 +60,8 @@ export class CustodyModel {
     }
     for (let step = 0; step < 8; step++) await world.step(random);
     const { held } = totalsIn(rollup.records);
-    const origin = random.pick([origins.beginning, origins.bitcoin, origins.returned]);
-    rollup.credits = [
-      ...rollup.credits,
-      { origin, to: ACCOUNT, gwei: (held + 20_000n) * GWEI_PER_SATOSHI, source: "" },
-    ];
+    const origin = random.pick([origins.testCoins, origins.bitcoin, origins.returned]);
+    rollup.mints = [...rollup.mints, { origin, to: ACCOUNT, gwei: (held + 20_000n) * GWEI_PER_SATOSHI, source: "" }];
     rollup.balance += 20_000n;
     rollup.withdraw(20_000n, `0x0014${"44".repeat(20)}`);
     rollup.settled = rollup.height;

@@ -1,8 +1,8 @@
-/** A model of the rollup: one user's balance, the contract's withdrawals, and blocks that pay out the records' credits. */
+/** A model of the rollup: one user's balance, the contract's withdrawals, and blocks with the records' mints. */
 import { areEqual, fromInteger, toHex } from "@coracle/evm";
-import { adoptCredits } from "../../../src/bridge/rebuilt-credits.ts";
+import { adoptMints } from "../../../src/bridge/rebuilt-mints.ts";
 import type { IncludedWithdrawal, RollupView } from "../../../src/bridge/rollup.ts";
-import { type Credit, creditIn, creditsDue, GWEI_PER_SATOSHI } from "../../../src/records/credits.ts";
+import { GWEI_PER_SATOSHI, type Mint, mintIn, mintsDue } from "../../../src/records/mints.ts";
 import { recordNames } from "../../../src/records/names.ts";
 import { memoryRecords } from "../../support/records.ts";
 
@@ -16,10 +16,10 @@ export class RollupModel implements RollupView {
   /** In satoshis. */
   balance = 0n;
   withdrawals: readonly IncludedWithdrawal[] = [];
-  credits: readonly Credit[] = [];
+  mints: readonly Mint[] = [];
 
   /** The chain after each block. */
-  #history: readonly Pick<RollupModel, "height" | "balance" | "withdrawals" | "credits">[] = [];
+  #history: readonly Pick<RollupModel, "height" | "balance" | "withdrawals" | "mints">[] = [];
 
   head = () => this.height;
   oldestTime = () => 0;
@@ -38,10 +38,10 @@ export class RollupModel implements RollupView {
 
   mine(): void {
     this.height++;
-    for (const { index, address, amount } of creditsDue(this.records)) {
+    for (const { index, address, amount } of mintsDue(this.records)) {
       if (areEqual(address, ACCOUNT)) this.balance += amount / GWEI_PER_SATOSHI;
-      this.credits = [...this.credits, creditIn(this.records, index) as Credit];
-      this.records.write([[recordNames.nextCredit, fromInteger(index + 1n)]]);
+      this.mints = [...this.mints, mintIn(this.records, index) as Mint];
+      this.records.write([[recordNames.nextMintNumber, fromInteger(index + 1n)]]);
     }
     this.#remember();
   }
@@ -56,22 +56,22 @@ export class RollupModel implements RollupView {
     this.#history = this.#history.filter((block) => block.height <= height);
     Object.assign(this, this.#history.at(-1));
     this.records.replace(kept.map((name) => [name, this.records.get(name) as Uint8Array]));
-    const credits = this.credits.map((credit, number) => ({ ...credit, number: BigInt(number) }));
-    this.records.write(adoptCredits(this.records, credits));
+    const mints = this.mints.map((mint, number) => ({ ...mint, number: BigInt(number) }));
+    this.records.write(adoptMints(this.records, mints));
   }
 
   #remember(): void {
-    const { height, balance, withdrawals, credits } = this;
-    this.#history = [...this.#history, { height, balance, withdrawals, credits }];
+    const { height, balance, withdrawals, mints } = this;
+    this.#history = [...this.#history, { height, balance, withdrawals, mints }];
   }
 
   /** Returns the function that restores the backup. */
   backUp(): () => void {
-    const { height, settled, balance, withdrawals, credits } = this;
+    const { height, settled, balance, withdrawals, mints } = this;
     const [rows, history] = [[...this.records.copy()], this.#history];
     return () => {
       this.#history = history;
-      Object.assign(this, { height, settled, balance, withdrawals, credits });
+      Object.assign(this, { height, settled, balance, withdrawals, mints });
       this.records.replace(rows);
     };
   }

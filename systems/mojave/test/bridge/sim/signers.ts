@@ -142,12 +142,12 @@ export class Signers {
 
 function transfersOf(rollup: RollupModel): SettledTransfers {
   const transfers = {
-    ...({ credits: [], withdrawals: [] } as Pick<SettledTransfers, "credits" | "withdrawals">),
+    ...({ mints: [], withdrawals: [] } as Pick<SettledTransfers, "mints" | "withdrawals">),
     version: 0,
     async update() {
-      const { credits = [], withdrawals = [] } = rollup.at(rollup.settled) ?? {};
+      const { mints = [], withdrawals = [] } = rollup.at(rollup.settled) ?? {};
       Object.assign(transfers, { withdrawals, version: transfers.version + 1 });
-      Object.assign(transfers, { credits: credits.map((credit, number) => ({ ...credit, number: BigInt(number) })) });
+      Object.assign(transfers, { mints: mints.map((mint, number) => ({ ...mint, number: BigInt(number) })) });
     },
   };
   return transfers;

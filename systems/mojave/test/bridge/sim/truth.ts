@@ -3,7 +3,7 @@ import type { ChainsSnapshot, Entry, Payout } from "@coracle/bridge";
 import type { Loss } from "@coracle/bridge/simulation";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { WITHDRAWALS_ADDRESS, type Withdrawal } from "../../../src/bridge/withdrawals.ts";
-import { origins } from "../../../src/records/credits.ts";
+import { origins } from "../../../src/records/mints.ts";
 import type { Network, Sent } from "./bitcoin.ts";
 import type { RollupModel } from "./rollup.ts";
 
@@ -40,8 +40,8 @@ export function truthOf({ network, rollup, own, purposes, confirmed }: Facts): {
     return made?.satoshis === satoshis && made.to === to ? String(number) : `lost ${number} of ${satoshis}`;
   };
   const credited = (origin: bigint): Entry[] =>
-    rollup.credits
-      .filter((credit) => credit.origin === origin)
+    rollup.mints
+      .filter((mint) => mint.origin === origin)
       .map(({ source, to, gwei }) => ({ id: source, to: toHex(to), amount: gwei * 10n ** 9n }));
   const [credits, returns] = [credited(origins.bitcoin), credited(origins.returned)];
   const { deposits, held } = coinsOf(mined, own);
@@ -75,7 +75,7 @@ export function truthOf({ network, rollup, own, purposes, confirmed }: Facts): {
     amount: (satoshis - (consolidationFees.get(String(number)) ?? 0n)) * WEI,
   }));
   const circulating = rollup.balance * WEI;
-  // A gift is owed to nobody, even before its credit, so a move may spend it.
+  // A gift is owed to nobody, even before its mint, so a move may spend it.
   const isOwed = ({ to }: Entry) => to !== toHex(WITHDRAWALS_ADDRESS);
   const inward = { deposits: deposits.filter(isOwed), credits: credits.filter(isOwed) };
   return { snapshot: { ...inward, withdrawals, payouts, returns, held, circulating, unbacked: 0n }, losses };

@@ -16,7 +16,7 @@ import { forcedQueueChanges } from "../../../src/forced/queue.ts";
 import { readForced } from "../../../src/forced/task.ts";
 import { epochData } from "../../../src/leader/epoch.ts";
 import { sealBlock } from "../../../src/leader/seal.ts";
-import { afterCredits, creditsDue } from "../../../src/records/credits.ts";
+import { changesAfterMints, mintsDue } from "../../../src/records/mints.ts";
 import type { RecordChange } from "../../../src/records/records.ts";
 import { commitmentScript } from "../../../src/settlement/commitment.ts";
 import { onSameChain } from "../../../src/settlement/same-chain.ts";
@@ -99,7 +99,7 @@ export class Sequencer {
     const timestamp = now > chain.head.timestamp ? now : chain.head.timestamp + 1n;
     const template = { ...templateOf(chain.headHash, SEQUENCER, epochData(1)), timestamp };
     if (changes) return node.build({ ...template, ...changes });
-    const withdrawals = creditsDue(records);
+    const withdrawals = mintsDue(records);
     return node.build({ ...template, withdrawals, ...planBlock(node, records, 1, { timestamp, withdrawals }) });
   }
 
@@ -107,7 +107,7 @@ export class Sequencer {
     const { chain, records } = this.rollup;
     const candidate = this.build(changes);
     chain.add(candidate);
-    records.write([...afterCredits(candidate.block, records), ...forcedQueueChanges(candidate.block.header)]);
+    records.write([...changesAfterMints(candidate.block, records), ...forcedQueueChanges(candidate.block.header)]);
     this.blocks.push(candidate.block);
     return candidate.block;
   }

@@ -18,8 +18,8 @@ import { outcomeOf } from "../../../src/bridge/withdrawal-queue.ts";
 import { WITHDRAWALS_ADDRESS } from "../../../src/bridge/withdrawals.ts";
 import { firstForced } from "../../../src/forced/queue.ts";
 import { epochData } from "../../../src/leader/epoch.ts";
-import { labelOf } from "../../../src/records/checks.ts";
-import { creditIn, creditsDue, nextCredit, origins } from "../../../src/records/credits.ts";
+import { refundMarkerAddress } from "../../../src/records/activation.ts";
+import { mintIn, mintsDue, nextMintNumber, origins } from "../../../src/records/mints.ts";
 import { encode, Network } from "../../bridge/sim/bitcoin.ts";
 import { signedBy } from "../../support/payments.ts";
 import { openRollup, USER_KEY } from "../../support/rollup.ts";
@@ -38,7 +38,7 @@ const FORCER = addressOfKey(FORCER_KEY);
 const STRANGER = new Uint8Array(20).fill(3);
 const ADDRESSES = ["11", "22"].map((byte) => `0x0014${byte.repeat(20)}`);
 
-type Credit = readonly [origin: bigint, to: Bytes, satoshis: bigint];
+type Mint = readonly [origin: bigint, to: Bytes, satoshis: bigint];
 
 class Problem extends Error {}
 
@@ -136,8 +136,8 @@ class World {
   async #coverLosses(): Promise<void> {
     const { records } = this.#sequencer.rollup;
     const mined = new Set(this.#network.chain.flatMap(({ transactions }) => transactions.map(({ id }) => id)));
-    const credits = Array.from({ length: Number(nextCredit(records)) }, (_, index) => creditIn(records, BigInt(index)));
-    const lost = credits.filter(({ origin, source }) => origin === origins.bitcoin && !mined.has(source));
+    const mints = Array.from({ length: Number(nextMintNumber(records)) }, (_, index) => mintIn(records, BigInt(index)));
+    const lost = mints.filter(({ origin, source }) => origin === origins.bitcoin && !mined.has(source));
     if (lost.length === 0) return;
     this.history.push("a deposit is lost");
     const held = await this.#node.follow(this.#sequencer.blocks);
@@ -152,38 +152,38 @@ class World {
   async mint(): Promise<void> {
     const { chain, records } = this.#sequencer.rollup;
     const made = this.#sequencer.blocks.flatMap(({ header }) => rollupOf(chain).withdrawalsAt(header.number));
-    const returning = (state: string): readonly Credit[] => {
+    const returning = (state: string): readonly Mint[] => {
       const { number, satoshis } = made.findLast(({ number }) => outcomeOf(records, number)?.state === state);
       return [
-        [origins.label, labelOf(number), 0n],
+        [origins.refundMarker, refundMarkerAddress(number), 0n],
         [origins.returned, USER, satoshis],
       ];
     };
-    const attempts: Record<string, readonly Credit[]> = {
+    const attempts: Record<string, readonly Mint[]> = {
       "a deposit again": [[origins.bitcoin, USER, 900_000n]],
       "as much as a gift": [[origins.bitcoin, USER, 77_000n]],
-      "test coins": [[origins.beginning, USER, 1n]],
+      "test coins": [[origins.testCoins, USER, 1n]],
       "a withdrawal that was paid": returning("paid"),
       "a withdrawal that was returned": returning("returned"),
       "a withdrawal without its label": returning("returned").slice(1),
     };
-    for (const [name, credits] of Object.entries(attempts)) await this.#refuse(name, this.#paying(credits));
+    for (const [name, mints] of Object.entries(attempts)) await this.#refuse(name, this.#paying(mints));
 
-    const open: Credit = [origins.label, labelOf(rollupOf(chain).count()), 0n];
+    const open: Mint = [origins.refundMarker, refundMarkerAddress(rollupOf(chain).count()), 0n];
     this.#withdraw("no address");
     this.#sequencer.mine();
     await this.#agree("a withdrawal");
     await this.#refuse("a return to another account", this.#paying([open, [origins.returned, STRANGER, 20_000n]]));
     await this.#refuse("a return of more", this.#paying([open, [origins.returned, USER, 20_001n]]));
 
-    const credit: Credit = [origins.bitcoin, USER, 41_000n];
+    const mint: Mint = [origins.bitcoin, USER, 41_000n];
     this.#deposit(USER, 41_000n);
     this.#mine(CONFIRMATIONS - 1);
-    await this.#refuse("a deposit that lacks a confirmation", this.#paying([credit]));
-    await this.#refuse("a height that Bitcoin lacks", this.#paying([credit], 9_000), "missing");
+    await this.#refuse("a deposit that lacks a confirmation", this.#paying([mint]));
+    await this.#refuse("a height that Bitcoin lacks", this.#paying([mint], 9_000), "missing");
     this.#recycle();
     this.#mine(CONFIRMATIONS);
-    await this.#refuse("a deposit twice", this.#paying([credit, credit]));
+    await this.#refuse("a deposit twice", this.#paying([mint, mint]));
     await this.#refuse("another amount", this.#paying([[origins.bitcoin, USER, 41_001n]]));
     await this.#refuse("another account", this.#paying([[origins.bitcoin, STRANGER, 41_000n]]));
     await this.#refuse("the bridge's own coins", this.#paying([[origins.bitcoin, STRANGER, 5_000n]]));
@@ -259,9 +259,9 @@ class World {
     }
   }
 
-  #paying(credits: readonly Credit[], height = 0): Partial<BlockTemplate> {
-    const first = nextCredit(this.#sequencer.rollup.records);
-    const withdrawals = credits.map(
+  #paying(mints: readonly Mint[], height = 0): Partial<BlockTemplate> {
+    const first = nextMintNumber(this.#sequencer.rollup.records);
+    const withdrawals = mints.map(
       ([validatorIndex, address, satoshis], at): Withdrawal => ({
         index: first + BigInt(at),
         validatorIndex,
@@ -278,7 +278,7 @@ class World {
     for (let left = 200; left > 0; left--) {
       await sequencer.work();
       sequencer.mine();
-      if (!firstForced(records) && creditsDue(records).length === 0) return;
+      if (!firstForced(records) && mintsDue(records).length === 0) return;
     }
     ensure(false, "the sequencers don't get through their forced transactions");
   }

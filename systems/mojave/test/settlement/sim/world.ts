@@ -10,7 +10,7 @@ import { generationOf } from "../../../src/leader/key-history.ts";
 import { adoptNextKey, keyHistoryIn } from "../../../src/leader/rotation.ts";
 import { rebuild } from "../../../src/rebuild/backup.ts";
 import { derive } from "../../../src/rebuild/derive.ts";
-import { origins } from "../../../src/records/credits.ts";
+import { origins } from "../../../src/records/mints.ts";
 import { recordNames } from "../../../src/records/names.ts";
 import { spanOf } from "../../../src/settlement/commitment.ts";
 import { walletOf } from "../../../src/settlement/committer.ts";
@@ -67,7 +67,7 @@ class World {
     const [random, rollup] = [this.#random, this.rollup];
     const noise = (length: number) => Buffer.from(Array.from({ length }, () => random.int(256)));
     if (random.chance(0.8)) rollup.send(noise(random.int(700)));
-    if (random.chance(0.3)) rollup.credit(origins.bitcoin, noise(32).toString("hex"));
+    if (random.chance(0.3)) rollup.mint(origins.bitcoin, noise(32).toString("hex"));
     rollup.mine({ count: 1 + random.int(3), seconds: 1 + random.int(20), epoch: 1 + this.rebuilds });
     rollup.prove();
   }

@@ -10,6 +10,7 @@ import { type Address, concat, EMPTY, toInteger, toWord } from "@coracle/evm";
 import { recordNames } from "./names.ts";
 import type { NamedValue, Records } from "./records.ts";
 
+/** These keys are in the JSON on the chain, so they must stay. */
 export interface Activation {
   /** The name and the genesis hash of the chain of Bitcoin, with a space between them. */
   readonly chain: string;
@@ -27,30 +28,30 @@ const PIECE_BYTES = 20;
 const MAX_BYTES = 600;
 const MAX_HEIGHT = 2 ** 31;
 
-/** The accounts of the credits that carry the activation message. */
-export function activationPieces(checks: Activation): readonly Address[] {
-  const text = Buffer.from(JSON.stringify(checks));
-  const bytes = Buffer.alloc(Math.ceil((2 + text.length) / PIECE_BYTES) * PIECE_BYTES);
-  text.copy(bytes, bytes.writeUInt16BE(text.length));
+/** The recipients of the mints that carry the activation message. */
+export function activationPieces(activation: Activation): readonly Address[] {
+  const json = Buffer.from(JSON.stringify(activation));
+  const bytes = Buffer.alloc(Math.ceil((2 + json.length) / PIECE_BYTES) * PIECE_BYTES);
+  json.copy(bytes, bytes.writeUInt16BE(json.length));
   return Array.from({ length: bytes.length / PIECE_BYTES }, (_, index) =>
     Uint8Array.from(bytes.subarray(index * PIECE_BYTES, (index + 1) * PIECE_BYTES)),
   );
 }
 
 /** Adds the next piece to the record. Nothing that follows a complete activation message changes it. */
-export function withPiece(records: Records, piece: Address): NamedValue {
-  const known = records.get(recordNames.checks) ?? EMPTY;
-  return [recordNames.checks, known.length < MAX_BYTES ? concat(known, piece) : known];
+export function appendActivationPiece(records: Records, piece: Address): NamedValue {
+  const earlierPieces = records.get(recordNames.activation) ?? EMPTY;
+  return [recordNames.activation, earlierPieces.length < MAX_BYTES ? concat(earlierPieces, piece) : earlierPieces];
 }
 
 /** Undefined unless the records have a complete and valid activation message. */
-export function checksIn(records: Records): Activation | undefined {
-  const found = records.get(recordNames.checks);
-  const end = 2 + Number(toInteger(found?.subarray(0, 2) ?? EMPTY));
-  if (!found || found.length < end) return undefined;
+export function activationIn(records: Records): Activation | undefined {
+  const bytes = records.get(recordNames.activation);
+  const end = 2 + Number(toInteger(bytes?.subarray(0, 2) ?? EMPTY));
+  if (!bytes || bytes.length < end) return undefined;
   try {
-    const checks: Activation = JSON.parse(Buffer.from(found.subarray(2, end)).toString());
-    return isValid(checks) ? checks : undefined;
+    const activation: Activation = JSON.parse(Buffer.from(bytes.subarray(2, end)).toString());
+    return isValid(activation) ? activation : undefined;
   } catch {
     return undefined;
   }
@@ -69,4 +70,4 @@ const isValid = ({ chain, start, script, from, confirmations, withdrawal }: Acti
   isWithin(withdrawal, 0, Number.MAX_SAFE_INTEGER);
 
 /** A refund follows a mint of zero coins whose recipient is the withdrawal's number. This is that recipient. */
-export const labelOf = (withdrawal: bigint): Address => toWord(withdrawal).slice(-PIECE_BYTES);
+export const refundMarkerAddress = (withdrawal: bigint): Address => toWord(withdrawal).slice(-PIECE_BYTES);
