@@ -37,14 +37,14 @@ afterEach(async () => {
 
 it("the in-memory overlay does not sort its ordered keys again when more are added", () => {
   const overlay = new Overlay();
-  const gathered = vi.spyOn(RowLog.prototype, "idAt");
+  const keyReads = vi.spyOn(RowLog.prototype, "keyTextAt");
   const keys: string[] = [];
   for (const batch of "dbeac") {
     keys.push(...names(100, batch));
     for (const key of names(100, batch)) overlay.set(Buffer.from(key), undefined);
     expect([...overlay.within()].map(({ key }) => String(key))).toEqual(keys.toSorted());
   }
-  expect(gathered).toHaveBeenCalledTimes(100);
+  expect(keyReads).toHaveBeenCalledTimes(100);
 });
 
 it.each([
