@@ -3,7 +3,7 @@ import { createServer } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { eventually, freePort, freePorts, ManualClock, poll, until } from "../src/index.ts";
 
-it("until names the condition that never held", async () => {
+it("until() names the awaited condition in its timeout error", async () => {
   await expect(until(() => false, "a leader", 10)).rejects.toThrow("Timed out after 10 ms: waiting for a leader");
 });
 

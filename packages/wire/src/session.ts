@@ -11,10 +11,11 @@ import type { WireHandlers, WireIdentity, WireLimits, WireProof } from "./option
 export interface SessionContext {
   readonly ownHello: Hello;
   readonly limits: WireLimits;
+  /** The secret or key by which peers authenticate each other. */
   readonly proof: WireProof | WireIdentity | undefined;
   readonly flushLater: (flush: () => void) => void;
   handlersOf(peer: string): WireHandlers;
-  /** When a peer that was last heard at `heardAt` was last known to be alive: it may have said that it is busy. */
+  /** Returns `heardAt`, or a later time if the peer has announced since then that it is busy. */
   aliveAt(peer: string, heardAt: number): number;
   opened(connection: Connection, isProven: boolean): void;
   /** Called once per socket. `connection` is given if the handshake had succeeded. */
@@ -96,6 +97,7 @@ export function runSession(channel: Channel, context: SessionContext, dialledId:
     heardAt = Math.min(now, heardAt + Math.max(0, now - checkedAt - checkEveryMs));
     checkedAt = now;
     const silentMs = now - (connection ? context.aliveAt(connection.peer, heardAt) : heardAt);
+    // Authentication may have become mandatory since this connection opened.
     if (connection && !isProven && isRequired(proof)) finish(withoutProof(connection.peer));
     else if (silentMs < limits.idleMs / 6) return;
     else if (silentMs < limits.idleMs) connection?.ping();

@@ -11,14 +11,14 @@ export interface SubresourceDescriptor {
 export type ServedSubresource = readonly [name: string, row: SubresourceDescriptor];
 
 export interface ServedResource extends ResourceDescriptor {
-  /** The subresources of a resource that another server serves. */
+  /** The subresources of a resource that an aggregated API server (APIService) serves. */
   readonly described?: readonly ServedSubresource[];
 }
 
 export interface ServedVersion {
   readonly version: string;
   readonly resources: readonly ServedResource[];
-  /** Whether the version belongs to another server, which does not answer at the moment. */
+  /** Whether the version belongs to an aggregated API server that does not answer at the moment. */
   readonly isStale?: boolean;
 }
 

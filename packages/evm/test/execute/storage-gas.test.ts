@@ -31,25 +31,28 @@ const table: readonly (readonly [
 ];
 const forks: readonly ForkName[] = ["constantinople", "istanbul", "london"];
 
-it.each(table)("SSTORE from %i to %s costs the gas that the EIPs say", (before, writes, ...results) => {
-  const code = [...writes].map((value) => `600${value}600055`).join("");
-  const measured = forks.map((fork) => {
-    const { machine } = machineWith({ c0de: code }, { fork, storage: { "0x0": `0x${before}` } });
-    let gas = 0n;
-    let refund = 0n;
-    const tracer = {
-      step: (step: { refund: bigint }) => {
-        refund = step.refund;
-      },
-      cost: (cost: bigint) => {
-        gas += cost;
-      },
-    };
-    // The tables of the later forks assume that the slot is warm.
-    const accessList = [{ address: contract, storageKeys: [new Uint8Array(32)] }];
-    const { status } = machine.call(message(fork === "london" ? { accessList } : {}), { tracer });
-    expect(status).toBe(1);
-    return [Number(gas), Number(refund)];
-  });
-  expect(measured).toEqual(results);
-});
+it.each(table)(
+  "SSTORE on a slot with %i, for each digit of %s, costs what the EIPs say",
+  (before, writes, ...results) => {
+    const code = [...writes].map((value) => `600${value}600055`).join("");
+    const measured = forks.map((fork) => {
+      const { machine } = machineWith({ c0de: code }, { fork, storage: { "0x0": `0x${before}` } });
+      let gas = 0n;
+      let refund = 0n;
+      const tracer = {
+        step: (step: { refund: bigint }) => {
+          refund = step.refund;
+        },
+        cost: (cost: bigint) => {
+          gas += cost;
+        },
+      };
+      // The tables of the later forks assume that the slot is warm.
+      const accessList = [{ address: contract, storageKeys: [new Uint8Array(32)] }];
+      const { status } = machine.call(message(fork === "london" ? { accessList } : {}), { tracer });
+      expect(status).toBe(1);
+      return [Number(gas), Number(refund)];
+    });
+    expect(measured).toEqual(results);
+  },
+);

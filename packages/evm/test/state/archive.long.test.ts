@@ -82,7 +82,7 @@ describe.each(["in memory", "on disk", "behind a queue"])("an archive %s", (wher
     }
   });
 
-  it("stays an archive if no history is configured, and shrinks gradually to a shorter one", async () => {
+  it("keeps all states if reopened without a history setting, and prunes gradually once one is set", async () => {
     const { backend, chain, storeWith, grow, expectFrom } = await open(3);
     grow(storeWith(ALL), 50);
     grow(storeWith(undefined), 1);

@@ -175,11 +175,11 @@ describe("CUSTODY", () => {
   });
 
   it.each([
-    ["is the backup's", ours, ours, { custody: ours, firstScript }],
-    ["has a later vault", `${ours};${c}`, ours, { custody: ours, firstScript }],
+    ["equals the backup's", ours, ours, { custody: ours, firstScript }],
+    ["lists a newer signer set than the backup", `${ours};${c}`, ours, { custody: ours, firstScript }],
     ["was switched on after the backup", moved, undefined, { firstScript: keyScript }],
-    ["is that of a rebuilt folder", ours, undefined, { firstScript }],
-  ])("stays if it %s", async (_, custody, file, vaults) => {
+    ["matches the vault of a folder rebuilt from Bitcoin", ours, undefined, { firstScript }],
+  ])("is left unchanged by a restore if it %s", async (_, custody, file, vaults) => {
     expect(await restored(custody, file, vaults)).toMatchObject({ custody, isRestarted: false, hasData: true });
   });
 

@@ -1,4 +1,7 @@
-/** Builds OpenAPI component schemas for `kubectl explain`. */
+/**
+ * Builds OpenAPI component schemas for `kubectl explain` from the `.d.ts` files of `kubernetes-models`, which are read
+ * as text (documented-types.ts). A type is named by its import path.
+ */
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import type { DocumentedField, DocumentedType, ReadType } from "./documented-types.ts";
 

@@ -125,6 +125,7 @@ export class JsonCall implements ServerCall, ExchangeHandler {
     return this.#responseQueue.add(jsonChunksOf(large, !this.#isUnary), large.pinRevisions);
   }
 
+  /** Sends the response of a unary call, or refuses the call if the client's unread responses leave no memory for it. */
   respond(message: Buffer): void {
     if (this.isClosed) return;
     try {
