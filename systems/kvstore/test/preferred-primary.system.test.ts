@@ -8,6 +8,7 @@ import {
   HONOURED_ANNOTATION,
   headStart,
   nextPreferredStep,
+  SETTLE_MS,
 } from "../src/node/preferred-rules.ts";
 import { createDiskGuard } from "../src/store/disk-guard.ts";
 
@@ -19,6 +20,12 @@ describe("the preferred primary (MASTER_ORDINAL)", () => {
     ["is waited for while it is not in sync", { inSync: ["kvstore-0"] }, { kind: "wait" }],
     ["only records the setting in the Lease if it already leads", { id: "kvstore-1" }, { kind: "note", value: "1" }],
     ["gets no second switchover after a later failover", { honoured: "1" }, { kind: "nothing" }],
+    ["records a changed value as pending", { id: "kvstore-1", ageMs: 0 }, { kind: "note", value: "1 pending" }],
+    ["records a pending value once", { id: "kvstore-1", ageMs: 0, honoured: "1 pending" }, { kind: "nothing" }],
+    ["settles after SETTLE_MS", { id: "kvstore-1", ageMs: SETTLE_MS, honoured: "1 pending" }, { value: "1" }],
+    ["settles at once in a new store", { id: "kvstore-1", ageMs: 0, honoured: undefined }, { value: "1" }],
+    ["gets the lead back while the value is pending", { honoured: "1 pending" }, { kind: "switchover" }],
+    ["gets no second switchover from one process", { hasHandedOver: true }, { kind: "note", value: "1" }],
     ["causes no switchover if the setting is missing", { wanted: undefined }, { kind: "nothing" }],
   ])("%s", (_, change, step) => {
     expect(nextPreferredStep({ ...state, ...change })).toMatchObject(step);

@@ -132,15 +132,19 @@ describe.runIf(kubectl)("the guide's commands", () => {
       shows: [/edited/],
       env: editor('MASTER_ORDINAL: "0"', 'MASTER_ORDINAL: "1"'),
     });
+    const promoted = () =>
+      poll(
+        () => coracle.ok("kubectl get pods -n kvstore -l role=master -o name"),
+        (text) => text.trim() === "pod/kvstore-1",
+        60_000,
+      );
+    // A person is slow enough for the switchover to come before the deletion.
+    await promoted();
     await check({
       line: "kubectl delete pod -n kvstore kvstore-0 kvstore-1 kvstore-2",
       shows: [/pod "kvstore-2" deleted/],
     });
-    await poll(
-      () => coracle.ok("kubectl get pods -n kvstore -l role=master -o name"),
-      (text) => text.trim() === "pod/kvstore-1",
-      60_000,
-    );
+    await promoted();
     await allReady(3);
     await check({ line: 'kubectl logs -n kvstore kvstore-1 | grep "Starting as MASTER"', shows: [/MASTER/] });
   });

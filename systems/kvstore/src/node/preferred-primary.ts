@@ -29,6 +29,8 @@ export class PreferredPrimary {
   readonly #now: () => number;
   readonly #startedAt: number;
   #masterOrdinal: number | undefined;
+  #changedAt = 0;
+  #hasHandedOver = false;
   #notBefore = 0;
   #lastReason = "";
   #timer: NodeJS.Timeout | undefined;
@@ -86,7 +88,8 @@ export class PreferredPrimary {
     const { log, election, logger } = this.#options;
     const status = log.status();
     if (status.role !== "primary") return;
-    const step = nextPreferredStep({ ...this.#state(), inSync: status.inSync });
+    const history = { ageMs: this.#now() - this.#changedAt, hasHandedOver: this.#hasHandedOver };
+    const step = nextPreferredStep({ ...this.#state(), ...history, inSync: status.inSync });
     if (step.kind === "wait" && step.reason !== this.#lastReason) {
       logger.info("waiting for the wanted primary", { reason: step.reason });
       this.#lastReason = step.reason;
@@ -96,6 +99,7 @@ export class PreferredPrimary {
     logger.info("handing over to the wanted primary", { to: step.to, reason: "MASTER_ORDINAL" });
     // The new primary sees that it is the wanted one, and writes the annotation.
     await log.switchover(step.to);
+    this.#hasHandedOver = true;
   }
 
   #state(): Parameters<typeof headStart>[0] {
@@ -106,6 +110,10 @@ export class PreferredPrimary {
   async #readOrdinal(): Promise<void> {
     // The file is small and in memory. Reading it in a thread would wake the process five times instead of once.
     const ordinal = await readOrdinal(this.#options.env, async (path) => readFileSync(path, "utf8"));
-    this.#masterOrdinal = ordinal === undefined ? undefined : (this.#options.inShard?.(ordinal) ?? ordinal);
+    const wanted = ordinal === undefined ? undefined : (this.#options.inShard?.(ordinal) ?? ordinal);
+    if (wanted === this.#masterOrdinal) return;
+    this.#masterOrdinal = wanted;
+    this.#changedAt = this.#now();
+    this.#hasHandedOver = false;
   }
 }
