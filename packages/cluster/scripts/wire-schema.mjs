@@ -61,24 +61,25 @@ const embedded = new Set([
   ],
 ]);
 
+/** Yields the number and value of each field of a protobuf message. */
 function* fieldsOf(bytes) {
-  let at = 0;
+  let offset = 0;
   const varint = () => {
     let value = 0;
     for (let shift = 0; ; shift += 7) {
-      const byte = bytes[at++];
+      const byte = bytes[offset++];
       value += (byte & 127) * 2 ** shift;
       if (byte < 128) return value;
     }
   };
-  while (at < bytes.length) {
+  while (offset < bytes.length) {
     const key = varint();
-    const wire = key & 7;
-    if (wire === 0) yield [Math.floor(key / 8), varint()];
+    const wireType = key & 7;
+    if (wireType === 0) yield [Math.floor(key / 8), varint()];
     else {
-      const size = wire === 2 ? varint() : wire === 1 ? 8 : 4;
-      yield [Math.floor(key / 8), bytes.subarray(at, at + size)];
-      at += size;
+      const size = wireType === 2 ? varint() : wireType === 1 ? 8 : 4;
+      yield [Math.floor(key / 8), bytes.subarray(offset, offset + size)];
+      offset += size;
     }
   }
 }
@@ -87,16 +88,23 @@ const shortName = (name) => name.replace(/^\.?k8s\.io\.(api|apimachinery\.pkg\.a
 
 const messages = new Map();
 
+/** Reads a DescriptorProto. Its fields: 1 name, 2 field, 3 nested_type, 7 options (of which 7 is map_entry). */
 function readMessage(bytes, prefix) {
   const entries = [...fieldsOf(bytes)];
-  const name = `${prefix}.${entries.find(([n]) => n === 1)[1]}`;
+  const name = `${prefix}.${entries.find(([number]) => number === 1)[1]}`;
   const isMap = entries.some(
-    ([n, value]) => n === 7 && [...fieldsOf(value)].some(([option, on]) => option === 7 && on),
+    ([number, value]) => number === 7 && [...fieldsOf(value)].some(([option, on]) => option === 7 && on),
   );
-  messages.set(name, { isMap, fields: entries.filter(([n]) => n === 2).map(([, value]) => readField(value)) });
-  for (const [n, value] of entries) if (n === 3) readMessage(value, name);
+  messages.set(name, {
+    isMap,
+    fields: entries.filter(([number]) => number === 2).map(([, value]) => readField(value)),
+  });
+  for (const [number, value] of entries) if (number === 3) readMessage(value, name);
 }
 
+/**
+ * Reads a FieldDescriptorProto. Its fields: 1 name, 3 number, 4 label (3 is repeated), 5 type, 6 type_name, 8 options.
+ */
 function readField(bytes) {
   const field = Object.fromEntries(fieldsOf(bytes));
   const options = Object.fromEntries(fieldsOf(field[8] ?? new Uint8Array()));
@@ -112,30 +120,31 @@ function readField(bytes) {
 }
 
 /** `number name code`, where the code is `?` (may be null), `~` (its fields belong to the parent), `*` (a list), `%` (a map), then a scalar or `@message`. */
-function encodeField(field, wanted) {
+function encodeField(field, referenced) {
   const target = field.typeName && messages.get(field.typeName);
-  if (target?.isMap) return `${field.number} ${field.name} %${valueCode(target.fields[1], wanted)}`;
+  if (target?.isMap) return `${field.number} ${field.name} %${valueCode(target.fields[1], referenced)}`;
   const flags = `${field.isNullable && !field.isRepeated ? "?" : ""}${field.isEmbedded ? "~" : ""}${field.isRepeated ? "*" : ""}`;
-  return `${field.number} ${field.name} ${flags}${valueCode(field, wanted)}`;
+  return `${field.number} ${field.name} ${flags}${valueCode(field, referenced)}`;
 }
 
-function valueCode(field, wanted) {
+function valueCode(field, referenced) {
   if (field.typeName === undefined) return scalarCodes[field.type];
-  wanted.push(field.typeName);
+  referenced.push(field.typeName);
   return `@${shortName(field.typeName)}`;
 }
 
 const binary = readFileSync(realpathSync(kubectl));
-const magic = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0]);
-for (let at = binary.indexOf(magic); at >= 0; at = binary.indexOf(magic, at + 1)) {
+const gzipHeader = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0]);
+for (let offset = binary.indexOf(gzipHeader); offset >= 0; offset = binary.indexOf(gzipHeader, offset + 1)) {
   let file;
   try {
-    file = gunzipSync(binary.subarray(at, at + 400_000), { finishFlush: 2 });
+    file = gunzipSync(binary.subarray(offset, offset + 400_000), { finishFlush: 2 });
   } catch {
     continue;
   }
   if (!file.subarray(0, 120).includes("generated.proto")) continue;
   const entries = [...fieldsOf(file)];
+  // The fields of a FileDescriptorProto: 2 package, 4 message_type.
   const namespace = String(entries.find(([n]) => n === 2)[1]);
   for (const [n, value] of entries) if (n === 4) readMessage(value, namespace);
 }

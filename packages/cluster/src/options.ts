@@ -90,20 +90,21 @@ export function checkImages(images: NonNullable<ClusterOptions["images"]>): void
 
 const durations = ["restartBackoffMs", "nodeGracePeriodMs", "evictionTolerationMs"] as const;
 
-const isWords = (value: unknown): boolean => Array.isArray(value) && value.every((word) => typeof word === "string");
+const isStringList = (value: unknown): boolean =>
+  Array.isArray(value) && value.every((word) => typeof word === "string");
 
-const isTexts = (value: unknown): boolean =>
-  typeof value === "object" && value !== null && isWords(Object.values(value));
+const isStringMap = (value: unknown): boolean =>
+  typeof value === "object" && value !== null && isStringList(Object.values(value));
 
 /** The fields of a program. Each has a description of its form and a check. `command` or `files` is required. */
 const programFields: Readonly<Record<string, readonly [form: string, check: (value: unknown) => boolean]>> = {
-  command: ["a list of texts", isWords],
+  command: ["a list of texts", isStringList],
   executable: ["a name", (value) => typeof value === "string"],
-  args: ["a list of texts", isWords],
-  pathDirs: ["a list of folders", isWords],
-  hostDirs: ["a list of folders", isWords],
-  ownDirs: ["a list of folders", isWords],
-  env: ["names with texts", isTexts],
+  args: ["a list of texts", isStringList],
+  pathDirs: ["a list of folders", isStringList],
+  hostDirs: ["a list of folders", isStringList],
+  ownDirs: ["a list of folders", isStringList],
+  env: ["names with texts", isStringMap],
   workingDir: ["a folder", (value) => typeof value === "string"],
   user: ["a user's number", Number.isInteger],
   files: ["a folder, with its whole path", (value) => typeof value === "string" && isAbsolute(value)],

@@ -12,12 +12,12 @@ interface Manifest {
  * Finds the program of a system by the system's name, an alias, or the name of one of its commands. If the name is not
  * that of a command, the system's main command is the entry point, as in the Dockerfile.
  */
-export function workspacePrograms(link: string | undefined): (name: string) => Program | undefined {
+export function workspacePrograms(workspaceLink: string | undefined): (name: string) => Program | undefined {
   return (name) => {
-    if (link === undefined || !/^[a-z0-9][a-z0-9-]*$/.test(name)) return undefined;
+    if (workspaceLink === undefined || !/^[a-z0-9][a-z0-9-]*$/.test(name)) return undefined;
     // Resolve the link now. Later it may lead to another build, but a container must keep its own.
-    const workspace = realpathSync(link);
-    const dir = ownDir(workspace, name) ?? namedDir(workspace, name);
+    const workspace = realpathSync(workspaceLink);
+    const dir = packageDirOf(workspace, name) ?? systemDirProviding(workspace, name);
     const { bin = {} } = (dir && manifestOf(dir)) || {};
     const script = dir && (bin[name] ?? bin[basename(dir)] ?? Object.values(bin)[0]);
     if (dir === undefined || script === undefined) return undefined;
@@ -42,16 +42,16 @@ function libraryFolder(workspace: string): string[] {
   return folder ? [folder] : [];
 }
 
-const kinds = ["systems", "packages"] as const;
+const parentFolders = ["systems", "packages"] as const;
 
-const ownDir = (workspace: string, name: string): string | undefined =>
-  kinds.map((kind) => join(workspace, kind, name)).find((path) => manifestOf(path) !== undefined);
+const packageDirOf = (workspace: string, name: string): string | undefined =>
+  parentFolders.map((parent) => join(workspace, parent, name)).find((path) => manifestOf(path) !== undefined);
 
 /**
  * The system that provides this image. A system's guide may use another name for its image than the package has. If a
  * system has several programs, each has its own image.
  */
-function namedDir(workspace: string, name: string): string | undefined {
+function systemDirProviding(workspace: string, name: string): string | undefined {
   const systems = join(workspace, "systems");
   if (!existsSync(systems)) return undefined;
   return readdirSync(systems)

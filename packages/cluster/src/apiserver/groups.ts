@@ -32,5 +32,5 @@ export const groupPriority = (group: string): number => groupPriorities.get(grou
 
 const ranks = new Map([...groupPriorities.keys()].map((group, rank) => [group, rank]));
 
-/** The place of a group. Groups that Kubernetes does not have come last. */
+/** The position of a group in discovery. Groups that Kubernetes does not have come last. */
 export const groupRank = (group: string): number => ranks.get(group) ?? ranks.size;

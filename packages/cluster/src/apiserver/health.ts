@@ -9,11 +9,11 @@ import { sendText } from "./http/respond.ts";
 
 type Check = (context: ApiContext) => boolean;
 
-const always: Check = () => true;
+const alwaysPasses: Check = () => true;
 
-const shared: Readonly<Record<string, Check>> = {
-  ping: always,
-  log: always,
+const commonChecks: Readonly<Record<string, Check>> = {
+  ping: alwaysPasses,
+  log: alwaysPasses,
   etcd: ({ registry }) => Number(registry.resourceVersion) > 0,
   "poststarthook/start-system-namespaces-controller": ({ registry }) =>
     registry.get("namespaces", "", "kube-system") !== undefined,
@@ -24,23 +24,25 @@ const shared: Readonly<Record<string, Check>> = {
 /** A server that is stopping finishes its requests, but should not get new ones. */
 const shutdown: Check = ({ stopping }) => !stopping.aborted;
 
-const checksOf: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
-  healthz: shared,
-  livez: shared,
-  readyz: { ...shared, shutdown },
+const checksByEndpoint: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
+  healthz: commonChecks,
+  livez: commonChecks,
+  readyz: { ...commonChecks, shutdown },
 };
 
 export const isHealthPath = (first: string | undefined): first is string =>
-  first !== undefined && Object.hasOwn(checksOf, first);
+  first !== undefined && Object.hasOwn(checksByEndpoint, first);
 
 /** The handler for all checks of an endpoint, or for a single check. Throws NotFound if that check does not exist. */
 export const health =
-  (endpoint: string, only = "") =>
+  (endpoint: string, checkName = "") =>
   (context: ApiContext, { response, info: { query } }: ApiCall): void => {
-    const all = checksOf[endpoint] ?? {};
-    if (only !== "" && !Object.hasOwn(all, only)) throw noSuchRoute();
+    const all = checksByEndpoint[endpoint] ?? {};
+    if (checkName !== "" && !Object.hasOwn(all, checkName)) throw noSuchRoute();
     const excluded = new Set(query.getAll("exclude"));
-    const chosen = Object.entries(all).filter(([name]) => (only === "" ? !excluded.has(name) : name === only));
+    const chosen = Object.entries(all).filter(([name]) =>
+      checkName === "" ? !excluded.has(name) : name === checkName,
+    );
     const outcomes = chosen.map(([name, check]) => ({ name, isOk: check(context) }));
     const isOk = outcomes.every((outcome) => outcome.isOk);
     const isBrief = isOk && !query.has("verbose");

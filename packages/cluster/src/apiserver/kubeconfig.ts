@@ -11,27 +11,27 @@ export interface KubeconfigOptions {
 /** The text of a kubeconfig with one cluster, one user and one context, which is the current one. */
 export function kubeconfig({ url, caPem, token, name = "coracle", namespace }: KubeconfigOptions): string {
   // Every JSON string is also a valid YAML string.
-  const [server, authority, secret, named] = [url, Buffer.from(caPem).toString("base64"), token, name].map((text) =>
-    JSON.stringify(text),
+  const [server, authority, quotedToken, quotedName] = [url, Buffer.from(caPem).toString("base64"), token, name].map(
+    (text) => JSON.stringify(text),
   );
-  const scope = namespace === undefined ? "" : `\n    namespace: ${JSON.stringify(namespace)}`;
+  const namespaceLine = namespace === undefined ? "" : `\n    namespace: ${JSON.stringify(namespace)}`;
   return `apiVersion: v1
 kind: Config
 clusters:
-- name: ${named}
+- name: ${quotedName}
   cluster:
     server: ${server}
     certificate-authority-data: ${authority}
 users:
-- name: ${named}
+- name: ${quotedName}
   user:
-    token: ${secret}
+    token: ${quotedToken}
 contexts:
-- name: ${named}
+- name: ${quotedName}
   context:
-    cluster: ${named}
-    user: ${named}${scope}
-current-context: ${named}
+    cluster: ${quotedName}
+    user: ${quotedName}${namespaceLine}
+current-context: ${quotedName}
 preferences: {}
 `;
 }

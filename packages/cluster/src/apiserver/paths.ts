@@ -25,7 +25,7 @@ const rootPaths = [
   "/version",
 ];
 
-const exact: Readonly<Record<string, PathHandler>> = {
+const handlersByPath: Readonly<Record<string, PathHandler>> = {
   "/": (_context, { response }) => sendJson(response, 200, { paths: rootPaths }),
   "/version": (_context, { response }) => sendJson(response, 200, serverVersion),
   "/metrics": ({ counters }, { response }) => sendBytes(response, 200, counters.render(), "text/plain; version=0.0.4"),
@@ -42,10 +42,10 @@ export function servePath(context: ApiContext, call: ApiCall): Promise<void> | v
   const { method, path } = call.info;
   if (method !== "GET" && method !== "HEAD") throw methodNotAllowed();
   const trimmed = path.length > 1 && path.endsWith("/") ? path.slice(0, -1) : path;
-  return (exact[trimmed] ?? nested(trimmed))(context, call);
+  return (handlersByPath[trimmed] ?? handlerOfNestedPath(trimmed))(context, call);
 }
 
-function nested(path: string): PathHandler {
+function handlerOfNestedPath(path: string): PathHandler {
   const [first, ...rest] = path.slice(1).split("/");
   if (first === "apis" && rest.length === 1) return (context, call) => serveGroup(context, call, rest[0] ?? "");
   if (first === "apis" && rest.length === 2)

@@ -103,8 +103,8 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   ];
 
   const limits = { ...defaultLimits, ...options.limits };
-  const clients = { ca: pki.caPem, requestCert: true, rejectUnauthorized: false }; // others use a token
-  const server = createServer({ cert: pki.certificatePem, key: pki.keyPem, ...clients, ...serverOptions(limits) });
+  const clientAuth = { ca: pki.caPem, requestCert: true, rejectUnauthorized: false }; // optional: tokens work too
+  const server = createServer({ cert: pki.certificatePem, key: pki.keyPem, ...clientAuth, ...serverOptions(limits) });
   server.maxConnections = limits.connections;
   server.on("request", (request, response) => inBackground(() => serve(context, request, response)));
   server.on("upgrade", (request, socket, head) => serveUpgrade(context, request, socket, head));
@@ -115,27 +115,27 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   server.on("connection", (socket: Duplex) => track(connected, socket));
   const host = options.host ?? plan.apiServer;
   const port = await listen(server, host, options.port ?? DEFAULT_PORT);
-  const second =
+  const secondServer =
     options.secondPort === undefined ? undefined : await listenOnSecondPort(server, host, options.secondPort);
 
-  const end = async () => {
+  const shutDown = async () => {
     stopping.abort();
     for (const stop of stops) stop();
     for (const socket of upgraded) socket.destroy();
     server.closeIdleConnections();
-    const cut = setTimeout(() => {
+    const graceTimer = setTimeout(() => {
       for (const socket of connected) socket.destroy();
     }, STOP_GRACE_MS);
-    await Promise.all([close(server), second && close(second)]);
-    clearTimeout(cut);
+    await Promise.all([close(server), secondServer && close(secondServer)]);
+    clearTimeout(graceTimer);
   };
-  let ended: Promise<void> | undefined;
+  let stopped: Promise<void> | undefined;
   const stop = () => {
-    ended ??= end();
-    return ended;
+    stopped ??= shutDown();
+    return stopped;
   };
   const { discover: discoverApi } = remoteApis;
-  return { url: `https://${host}:${port}`, port, hasSecondPort: second !== undefined, discoverApi, stop };
+  return { url: `https://${host}:${port}`, port, hasSecondPort: secondServer !== undefined, discoverApi, stop };
 }
 
 async function serve(context: ApiContext, request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -176,11 +176,11 @@ function listen(server: Server, host: string, port: number): Promise<number> {
 
 /** Undefined if the port can't be used. The connections are those of `server`. */
 function listenOnSecondPort(server: Server, host: string, port: number): Promise<NetServer | undefined> {
-  const second = createNetServer((socket) => server.emit("connection", socket));
-  second.maxConnections = server.maxConnections;
+  const secondServer = createNetServer((socket) => server.emit("connection", socket));
+  secondServer.maxConnections = server.maxConnections;
   return new Promise((resolve) => {
-    second.on("error", () => resolve(undefined));
-    second.listen({ host, port, exclusive: true }, () => resolve(second));
+    secondServer.on("error", () => resolve(undefined));
+    secondServer.listen({ host, port, exclusive: true }, () => resolve(secondServer));
   });
 }
 

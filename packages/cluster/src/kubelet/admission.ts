@@ -40,17 +40,17 @@ export function admissionFailureOf(
 }
 
 export function reasonFor(pod: Pod, nodeView: NodeView): AdmissionFailure | undefined {
-  const lacking = demands(pod, nodeView).find(({ wanted, used, offered }) => wanted > 0 && used + wanted > offered);
-  if (lacking !== undefined) {
-    const { resource, wanted, used, offered } = lacking;
+  const exceeded = demands(pod, nodeView).find(({ wanted, used, offered }) => wanted > 0 && used + wanted > offered);
+  if (exceeded !== undefined) {
+    const { resource, wanted, used, offered } = exceeded;
     const amounts = `requested: ${wanted}, used: ${used}, capacity: ${offered}`;
-    return refuse(`OutOf${resource}`, `Node didn't have enough resource: ${resource}, ${amounts}`);
+    return rejection(`OutOf${resource}`, `Node didn't have enough resource: ${resource}, ${amounts}`);
   }
   const [name, why] = predicates.find(([, , isBroken]) => isBroken(pod, nodeView)) ?? [];
-  return name === undefined ? undefined : refuse(name, `Predicate ${name} failed: ${why}`);
+  return name === undefined ? undefined : rejection(name, `Predicate ${name} failed: ${why}`);
 }
 
-const refuse = (reason: string, message: string): AdmissionFailure => ({
+const rejection = (reason: string, message: string): AdmissionFailure => ({
   reason,
   message: `Pod was rejected: ${message}`,
 });

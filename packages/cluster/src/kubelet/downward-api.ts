@@ -63,9 +63,9 @@ export function resourceValue(
   if (kind !== "limits" && kind !== "requests") {
     throw new ContainerError("CreateContainerConfigError", `unsupported container resource: ${resource}`);
   }
-  const open = kind === "limits" ? (node[name as keyof NodeCapacity] ?? "0") : "0";
-  const asked = container.resources?.[kind]?.[name] ?? container.resources?.limits?.[name] ?? open;
-  const value = parseQuantity(asked) ?? 0n;
+  const fallback = kind === "limits" ? (node[name as keyof NodeCapacity] ?? "0") : "0";
+  const quantity = container.resources?.[kind]?.[name] ?? container.resources?.limits?.[name] ?? fallback;
+  const value = parseQuantity(quantity) ?? 0n;
   const unit = parseQuantity(!divisor || divisor === "0" ? "1" : divisor) || 1n;
   return String((value + unit - 1n) / unit);
 }

@@ -98,12 +98,15 @@ class PodRunner implements LocalKubelet {
     const { dir, plan, isolation, images, nodes, timing } = this.#options;
     const podsFolder = join(dir, "pods");
     await mkdir(podsFolder, { recursive: true });
-    const [isolated, resolving] = await Promise.all([chooseIsolation(isolation, dir), imageOptions(dir, images)]);
+    const [chosenIsolation, imageSettings] = await Promise.all([
+      chooseIsolation(isolation, dir),
+      imageOptions(dir, images),
+    ]);
     return {
       options: this.#options,
       timing: { ...defaultTiming, ...timing },
-      isolation: isolated,
-      images: resolving,
+      isolation: chosenIsolation,
+      images: imageSettings,
       addresses: new PodAddressPool(plan.pods),
       podsFolder,
       hostIP: ({ spec }) => plan.node(Math.max(0, nodes.indexOf(spec?.nodeName ?? ""))),
@@ -179,10 +182,10 @@ class PodRunner implements LocalKubelet {
     this.#nodes?.stop();
     // Keep this process alive until all containers have ended. Neither the clock's timers nor adopted processes, which
     // are not children, would do that.
-    const hold = setInterval(() => undefined, 60_000);
+    const keepAlive = setInterval(() => undefined, 60_000);
     const ended = [...this.#workers.values()].map((worker) => worker.stop(graceMs));
     await Promise.all([...ended, ...[...this.#saved.values()].map(killSavedPod)]);
-    clearInterval(hold);
+    clearInterval(keepAlive);
     this.#workers.clear();
     this.#saved.clear();
     this.#host = undefined;
@@ -250,7 +253,7 @@ class PodRunner implements LocalKubelet {
     const worker = this.#worker(pod);
     const name = containerNameOf(worker.pod, options.container);
     const log = worker.runtime.log(name, options.previous ?? false);
-    if (log === undefined) throw noLog(worker, name, options.previous ?? false);
+    if (log === undefined) throw noLogError(worker, name, options.previous ?? false);
     return Readable.from(readLog(log, options, this.#options.clock.now(), signal), { objectMode: false });
   }
 
@@ -329,7 +332,7 @@ const waitingMessages: Readonly<Record<string, string>> = {
   ImagePullBackOff: "trying and failing to pull image",
 };
 
-function noLog(worker: PodWorker, name: string, previous: boolean): StatusError {
+function noLogError(worker: PodWorker, name: string, previous: boolean): StatusError {
   const pod = worker.pod.metadata?.name;
   if (previous)
     return new StatusError("BadRequest", `previous terminated container "${name}" in pod "${pod}" not found`);

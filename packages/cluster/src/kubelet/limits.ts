@@ -43,13 +43,13 @@ export function watchLimits(workers: () => Iterable<PodWorker>, clock: Clock, ti
 /** Runs `round` repeatedly. The next round is scheduled when the previous one has finished. */
 function repeat(clock: Clock, everyMs: number, round: () => Promise<void>): () => void {
   let cancel: () => void;
-  let isOver = false;
-  const again = (): void => {
-    cancel = clock.after(everyMs, () => round().finally(() => isOver || again()));
+  let isStopped = false;
+  const scheduleNext = (): void => {
+    cancel = clock.after(everyMs, () => round().finally(() => isStopped || scheduleNext()));
   };
-  again();
+  scheduleNext();
   return () => {
-    isOver = true;
+    isStopped = true;
     cancel();
   };
 }

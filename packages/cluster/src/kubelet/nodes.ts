@@ -68,12 +68,12 @@ async function syncExtendedResources(
   const extended = (amounts: object = {}) => Object.fromEntries(Object.entries(amounts).filter(isExtended));
   if (isDeepStrictEqual(extended(status?.allocatable), extended(status?.capacity))) return;
   // The node may have changed since, so only its present state counts.
-  const offer = ({ status: present }: Node): void => {
+  const updateAllocatable = ({ status: present }: Node): void => {
     const others = Object.entries(present?.allocatable ?? {}).filter((each) => !isExtended(each));
     Object.assign(present ?? {}, { allocatable: { ...Object.fromEntries(others), ...extended(present?.capacity) } });
   };
   await registry
-    .modify("nodes", "", metadata.name, offer, { fieldManager: "kubelet", subresource: "status" })
+    .modify("nodes", "", metadata.name, updateAllocatable, { fieldManager: "kubelet", subresource: "status" })
     .catch(() => undefined);
 }
 
@@ -97,13 +97,16 @@ async function register({ registry, clock, recordEvent }: NodeOptions, name: str
       { fieldManager: "kubelet" },
     )
     .catch(ignoreAlreadyExists);
-  const fill = (draft: Node): void => {
+  const setLabelsAndStatus = (draft: Node): void => {
     draft.metadata = { ...draft.metadata, labels: { ...labels, ...draft.metadata?.labels } };
     Object.assign(draft, {
       status: { ...draft.status, ...nodeStatus(name, address, draft.status?.conditions ?? [], clock.now()) },
     });
   };
-  const node = await registry.modify("nodes", "", name, fill, { fieldManager: "kubelet", subresource: "status" });
+  const node = await registry.modify("nodes", "", name, setLabelsAndStatus, {
+    fieldManager: "kubelet",
+    subresource: "status",
+  });
   const uid = node?.metadata.uid ?? "";
   await createCsiNode(registry, name, uid);
   recordStartEvents(recordEvent, name);
@@ -111,13 +114,13 @@ async function register({ registry, clock, recordEvent }: NodeOptions, name: str
 
 /** Records the events of a starting kubelet. As in Kubernetes, events about a node use its name as the uid. */
 function recordStartEvents(recordEvent: NodeOptions["recordEvent"], name: string): void {
-  const about = { kind: "Node", name, uid: name };
-  recordEvent(about, "Normal", "Starting", "Starting kubelet.", "kubelet");
+  const nodeReference = { kind: "Node", name, uid: name };
+  recordEvent(nodeReference, "Normal", "Starting", "Starting kubelet.", "kubelet");
   for (const [, , reason] of conditionRows.slice(0, -1)) {
     const condition = reason.replace("Kubelet", "Node");
-    recordEvent(about, "Normal", condition, `Node ${name} status is now: ${condition}`, "kubelet");
+    recordEvent(nodeReference, "Normal", condition, `Node ${name} status is now: ${condition}`, "kubelet");
   }
-  recordEvent(about, "Normal", "NodeReady", `Node ${name} status is now: NodeReady`, "kubelet");
+  recordEvent(nodeReference, "Normal", "NodeReady", `Node ${name} status is now: NodeReady`, "kubelet");
 }
 
 /** Kubelets report the storage drivers of their node. Here there are none. */

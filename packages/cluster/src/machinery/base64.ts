@@ -8,19 +8,20 @@ import type { ApiObject } from "./types.ts";
  */
 export function checkBase64(data: ApiObject = {}, stored: ApiObject = {}): void {
   for (const [key, value] of Object.entries(data)) {
-    const at = value === stored[key] ? undefined : badByteOf(String(value));
-    if (at !== undefined) throw new DecodeError(`illegal base64 data at input byte ${at}`);
+    const offset = value === stored[key] ? undefined : illegalByteOffset(String(value));
+    if (offset !== undefined) throw new DecodeError(`illegal base64 data at input byte ${offset}`);
   }
 }
 
-/** Counted as Go does. Lines may be broken anywhere. */
-function badByteOf(text: string): number | undefined {
-  const [letters = ""] = /^[\w+/\r\n]*/.exec(text.replaceAll("_", "-")) ?? [];
-  const danglingChars = letters.replace(/[\r\n]/g, "").length % 4;
-  const rest = text.slice(letters.length);
+/** The offset that Go's decoder reports; undefined if the text is valid. Line breaks are allowed anywhere. */
+function illegalByteOffset(text: string): number | undefined {
+  // `\w` also matches `_`, which is not base64, so that is replaced first.
+  const [data = ""] = /^[\w+/\r\n]*/.exec(text.replaceAll("_", "-")) ?? [];
+  const danglingChars = data.replace(/[\r\n]/g, "").length % 4;
+  const rest = text.slice(data.length);
   if (rest === "") return danglingChars === 0 ? undefined : text.length - danglingChars;
-  if (danglingChars < 2 || !rest.startsWith("=")) return letters.length;
+  if (danglingChars < 2 || !rest.startsWith("=")) return data.length;
   const [padding = ""] = (danglingChars === 2 ? /^=[\r\n]*=?[\r\n]*/ : /^=[\r\n]*/).exec(rest) ?? [];
-  const isWhole = padding.replace(/[\r\n]/g, "").length === 4 - danglingChars;
-  return isWhole && padding.length === rest.length ? undefined : letters.length + padding.length;
+  const isPaddingComplete = padding.replace(/[\r\n]/g, "").length === 4 - danglingChars;
+  return isPaddingComplete && padding.length === rest.length ? undefined : data.length + padding.length;
 }

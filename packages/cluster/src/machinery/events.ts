@@ -70,8 +70,9 @@ class EventCorrelator {
 
   #combine({ about, type, reason, message, component }: Occurrence, now: number): string {
     const key = JSON.stringify([component, objectKey(about), type, reason]);
-    const seen = this.#similar.get(key);
-    const group = seen && now - seen.sinceMs < SIMILAR_WITHIN_MS ? seen : { messages: new Set<string>(), sinceMs: now };
+    const previous = this.#similar.get(key);
+    const group =
+      previous && now - previous.sinceMs < SIMILAR_WITHIN_MS ? previous : { messages: new Set<string>(), sinceMs: now };
     group.sinceMs = now;
     this.#similar.set(key, group);
     if (group.messages.size < MAX_SIMILAR) group.messages.add(message);
@@ -143,12 +144,12 @@ export function createEventRecorder({ registry, clock }: EventRecorderOptions): 
   const correlator = new EventCorrelator();
   const names = new LruMap<string>(MAX_CACHE_ENTRIES);
   let waiting = 0;
-  const chains = new Map<string, Promise<void>>();
+  const lastWrites = new Map<string, Promise<void>>();
   let sequence = 0n;
 
   async function write(key: string, occurrence: Occurrence, now: number): Promise<void> {
-    const known = names.get(key);
-    if (known && (await incrementCount(registry, known, occurrence, now))) return;
+    const existingName = names.get(key);
+    if (existingName && (await incrementCount(registry, existingName, occurrence, now))) return;
     sequence += 1n;
     const name = `${occurrence.about.name}.${(BigInt(now) * 1_000_000n + (sequence % 1_000_000n)).toString(16)}`;
     names.set(key, name);
@@ -158,16 +159,16 @@ export function createEventRecorder({ registry, clock }: EventRecorderOptions): 
   /** Waits for the earlier occurrences of the same event. */
   function enqueue(occurrence: Occurrence, now: number): Promise<void> {
     const key = eventKey(occurrence);
-    const turn = (chains.get(key) ?? Promise.resolve())
+    const written = (lastWrites.get(key) ?? Promise.resolve())
       .then(() => write(key, occurrence, now))
       // Ignore errors: a namespace that is being deleted, or a full disk, must not fail the operation that was
       // reported.
       .catch(() => undefined)
       .then(() => {
-        if (chains.get(key) === turn) chains.delete(key);
+        if (lastWrites.get(key) === written) lastWrites.delete(key);
       });
-    chains.set(key, turn);
-    return turn;
+    lastWrites.set(key, written);
+    return written;
   }
 
   return (object, type, reason, message, component, host) => {

@@ -10,7 +10,7 @@ export function jsonSyntaxError(text: string): string {
   try {
     scanner.document();
   } catch (error) {
-    if (error instanceof SyntaxFound) return error.message;
+    if (error instanceof JsonSyntaxError) return error.message;
     throw error;
   }
   return "invalid JSON";
@@ -26,7 +26,7 @@ export function duplicateFields(text: string): readonly string[] {
   return scanner.duplicates;
 }
 
-class SyntaxFound extends Error {}
+class JsonSyntaxError extends Error {}
 
 const END_OF_INPUT = "unexpected end of JSON input";
 const VALUE_START = "looking for beginning of value";
@@ -39,7 +39,7 @@ const MAX_DUPLICATES = 100;
 
 class Scanner {
   readonly #text: string;
-  #at = 0;
+  #offset = 0;
   readonly #path: (string | number)[] = [];
   readonly duplicates: string[] = [];
 
@@ -49,12 +49,12 @@ class Scanner {
 
   document(): void {
     this.#value(0);
-    if (this.#next() !== undefined) this.#fail("after top-level value");
+    if (this.#peekAfterSpace() !== undefined) this.#fail("after top-level value");
   }
 
   #value(depth: number): void {
-    if (depth > MAX_DEPTH) throw new SyntaxFound("exceeded max depth");
-    const character = this.#next();
+    if (depth > MAX_DEPTH) throw new JsonSyntaxError("exceeded max depth");
+    const character = this.#peekAfterSpace();
     if (character === "{") this.#object(depth);
     else if (character === "[") this.#array(depth);
     else if (character === '"') this.#string();
@@ -64,25 +64,25 @@ class Scanner {
   }
 
   #object(depth: number): void {
-    this.#at += 1;
-    if (this.#isEnd("}")) return;
+    this.#offset += 1;
+    if (this.#consumeIf("}")) return;
     const keys = new Set<string>();
     for (;;) {
-      if (this.#next() !== '"') this.#fail(KEY_START);
+      if (this.#peekAfterSpace() !== '"') this.#fail(KEY_START);
       this.#path.push(this.#key());
       this.#checkDuplicate(keys);
       this.#expect(":", "after object key");
       this.#value(depth + 1);
       this.#path.pop();
-      if (this.#isEnd("}")) return;
+      if (this.#consumeIf("}")) return;
       this.#expect(",", "after object key:value pair");
     }
   }
 
   #key(): string {
-    const start = this.#at;
+    const start = this.#offset;
     this.#string();
-    return JSON.parse(this.#text.slice(start, this.#at)) as string;
+    return JSON.parse(this.#text.slice(start, this.#offset)) as string;
   }
 
   #checkDuplicate(keys: Set<string>): void {
@@ -92,32 +92,32 @@ class Scanner {
   }
 
   #array(depth: number): void {
-    this.#at += 1;
-    if (this.#isEnd("]")) return;
+    this.#offset += 1;
+    if (this.#consumeIf("]")) return;
     for (let index = 0; ; index += 1) {
       this.#path.push(index);
       this.#value(depth + 1);
       this.#path.pop();
-      if (this.#isEnd("]")) return;
+      if (this.#consumeIf("]")) return;
       this.#expect(",", "after array element");
     }
   }
 
   #string(): void {
-    for (this.#at += 1; this.#peek() !== '"'; this.#at += 1) {
+    for (this.#offset += 1; this.#peek() !== '"'; this.#offset += 1) {
       const character = this.#peek();
       if (character === undefined || character < " ") this.#fail("in string literal");
       if (character === "\\") this.#escape();
     }
-    this.#at += 1;
+    this.#offset += 1;
   }
 
   #escape(): void {
-    this.#at += 1;
+    this.#offset += 1;
     const code = this.#peek();
     if (code === undefined || !ESCAPES.includes(code)) this.#fail("in string escape code");
     for (let digit = 0; code === "u" && digit < 4; digit += 1) {
-      this.#at += 1;
+      this.#offset += 1;
       if (!/[0-9a-fA-F]/.test(this.#peek() ?? "")) this.#fail("in \\u hexadecimal character escape");
     }
   }
@@ -125,53 +125,55 @@ class Scanner {
   #literal(word: string): void {
     for (const letter of word) {
       if (this.#peek() !== letter) this.#fail(`in literal ${word} (expecting '${letter}')`);
-      this.#at += 1;
+      this.#offset += 1;
     }
   }
 
   #number(): void {
-    if (this.#peek() === "-") this.#at += 1;
-    if (this.#peek() === "0") this.#at += 1;
+    if (this.#peek() === "-") this.#offset += 1;
+    if (this.#peek() === "0") this.#offset += 1;
     else this.#digits("in numeric literal");
     if (this.#peek() === ".") {
-      this.#at += 1;
+      this.#offset += 1;
       this.#digits("after decimal point in numeric literal");
     }
     if (this.#peek()?.toLowerCase() !== "e") return;
-    this.#at += 1;
-    if (this.#peek() === "+" || this.#peek() === "-") this.#at += 1;
+    this.#offset += 1;
+    if (this.#peek() === "+" || this.#peek() === "-") this.#offset += 1;
     this.#digits("in exponent of numeric literal");
   }
 
   #digits(where: string): void {
     if (!isDigit(this.#peek())) this.#fail(where);
-    while (isDigit(this.#peek())) this.#at += 1;
+    while (isDigit(this.#peek())) this.#offset += 1;
   }
 
   #expect(wanted: string, where: string): void {
-    if (this.#next() !== wanted) this.#fail(where);
-    this.#at += 1;
+    if (this.#peekAfterSpace() !== wanted) this.#fail(where);
+    this.#offset += 1;
   }
 
-  #isEnd(closer: string): boolean {
-    if (this.#next() !== closer) return false;
-    this.#at += 1;
+  #consumeIf(closer: string): boolean {
+    if (this.#peekAfterSpace() !== closer) return false;
+    this.#offset += 1;
     return true;
   }
 
   #peek(): string | undefined {
-    return this.#text[this.#at];
+    return this.#text[this.#offset];
   }
 
   /** The next character that is not white space. */
-  #next(): string | undefined {
-    while (" \t\r\n".includes(this.#peek() ?? "x")) this.#at += 1;
+  #peekAfterSpace(): string | undefined {
+    while (" \t\r\n".includes(this.#peek() ?? "x")) this.#offset += 1;
     return this.#peek();
   }
 
   #fail(where: string): never {
     const character = this.#peek();
-    throw new SyntaxFound(character === undefined ? END_OF_INPUT : `invalid character ${quote(character)} ${where}`);
+    throw new JsonSyntaxError(
+      character === undefined ? END_OF_INPUT : `invalid character ${quote(character)} ${where}`,
+    );
   }
 }
 

@@ -35,30 +35,31 @@ function parse(text: string): unknown {
   }
 }
 
+// ASCII codes
 const [quote, backslash] = [0x22, 0x5c];
 /** The bit in which `{` differs from `[`, and `}` from `]`. */
-const CURLY = 0x20;
-const [opening, closing] = [0x5b | CURLY, 0x5d | CURLY];
+const CURLY_BIT = 0x20;
+const [openingBracket, closingBracket] = [0x5b | CURLY_BIT, 0x5d | CURLY_BIT];
 
 /** Reads each byte once. A text that is too short for so many levels is not read at all. */
 function isNestedDeeper(bytes: Buffer, limit: number): boolean {
   if (bytes.length <= limit) return false;
   let depth = 0;
-  for (let at = 0; at < bytes.length; at += 1) {
-    const byte = bytes[at] as number;
-    if (byte === quote) at = endOfString(bytes, at + 1);
-    else if ((byte | CURLY) === opening) {
+  for (let offset = 0; offset < bytes.length; offset += 1) {
+    const byte = bytes[offset] as number;
+    if (byte === quote) offset = endOfString(bytes, offset + 1);
+    else if ((byte | CURLY_BIT) === openingBracket) {
       depth += 1;
       if (depth > limit) return true;
-    } else if ((byte | CURLY) === closing) depth -= 1;
+    } else if ((byte | CURLY_BIT) === closingBracket) depth -= 1;
   }
   return false;
 }
 
 function endOfString(bytes: Buffer, start: number): number {
-  let at = start;
-  while (at < bytes.length && bytes[at] !== quote) at += bytes[at] === backslash ? 2 : 1;
-  return at;
+  let offset = start;
+  while (offset < bytes.length && bytes[offset] !== quote) offset += bytes[offset] === backslash ? 2 : 1;
+  return offset;
 }
 
 /**
@@ -68,11 +69,11 @@ function endOfString(bytes: Buffer, start: number): number {
 const HUGE_NUMBER = /\d{309}|\d[eE]\+?\d{3}/;
 
 function hasInfinity(root: unknown): boolean {
-  const waiting = [root];
-  while (waiting.length > 0) {
-    const value = waiting.pop();
+  const stack = [root];
+  while (stack.length > 0) {
+    const value = stack.pop();
     if (value === Infinity || value === -Infinity) return true;
-    if (typeof value === "object" && value !== null) for (const inner of Object.values(value)) waiting.push(inner);
+    if (typeof value === "object" && value !== null) for (const inner of Object.values(value)) stack.push(inner);
   }
   return false;
 }

@@ -5,20 +5,20 @@
 import { StatusError } from "./errors.ts";
 
 const NANO = 1_000_000_000n;
-const ten = (exponent: number) => 10n ** BigInt(exponent);
+const powerOfTen = (exponent: number) => 10n ** BigInt(exponent);
 
 /** The factor of each suffix, in billionths. */
 const factors: Readonly<Record<string, bigint>> = {
   n: 1n,
-  u: ten(3),
-  m: ten(6),
+  u: powerOfTen(3),
+  m: powerOfTen(6),
   "": NANO,
-  k: ten(12),
-  M: ten(15),
-  G: ten(18),
-  T: ten(21),
-  P: ten(24),
-  E: ten(27),
+  k: powerOfTen(12),
+  M: powerOfTen(15),
+  G: powerOfTen(18),
+  T: powerOfTen(21),
+  P: powerOfTen(24),
+  E: powerOfTen(27),
   Ki: NANO << 10n,
   Mi: NANO << 20n,
   Gi: NANO << 30n,
@@ -27,6 +27,7 @@ const factors: Readonly<Record<string, bigint>> = {
   Ei: NANO << 60n,
 };
 
+/** The groups are sign, whole part, fraction, and either `e` with an exponent, or a suffix. */
 const PATTERN = /^([+-]?)(\d{0,40})(?:\.(\d{0,40}))?(?:([eE])([+-]?\d{1,2})|([numkMGTPE]|[KMGTPE]i)?)$/;
 
 const divideUp = (value: bigint, by: bigint) => (value + by - 1n) / by;
@@ -41,8 +42,8 @@ export function parseQuantity(quantity: string | number): bigint | undefined {
   const [, sign, whole = "", fraction = "", , exponent, suffix = ""] = match;
   if (whole + fraction === "") return undefined;
   const power = Number(exponent ?? 0);
-  const factor = (factors[suffix] as bigint) * ten(Math.max(power, 0));
-  const magnitude = divideUp(BigInt(whole + fraction) * factor, ten(fraction.length + Math.max(-power, 0)));
+  const factor = (factors[suffix] as bigint) * powerOfTen(Math.max(power, 0));
+  const magnitude = divideUp(BigInt(whole + fraction) * factor, powerOfTen(fraction.length + Math.max(-power, 0)));
   return sign === "-" ? -magnitude : magnitude;
 }
 
@@ -98,6 +99,6 @@ export function canonicalQuantity(quantity: string | number): string {
 function formatExponent(value: bigint): string {
   if (value === 0n) return "0";
   let exponent = -9;
-  while (exponent < 18 && value % ten(exponent + 12) === 0n) exponent += 3;
-  return exponent === 0 ? `${value / NANO}` : `${value / ten(exponent + 9)}e${exponent}`;
+  while (exponent < 18 && value % powerOfTen(exponent + 12) === 0n) exponent += 3;
+  return exponent === 0 ? `${value / NANO}` : `${value / powerOfTen(exponent + 9)}e${exponent}`;
 }

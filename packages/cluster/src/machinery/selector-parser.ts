@@ -11,7 +11,7 @@ interface Token {
   readonly text: string;
 }
 
-const end: Token = { kind: "end", text: "" };
+const endToken: Token = { kind: "end", text: "" };
 
 function tokenize(text: string): Token[] {
   const pattern = /\s*(?:(!=|==|[=!,()<>])|([^\s=!,()<>]+))/gy;
@@ -40,7 +40,7 @@ const MAX_REQUIREMENTS = 1_000;
 
 class Parser {
   readonly #tokens: readonly Token[];
-  #at = 0;
+  #position = 0;
 
   constructor(tokens: readonly Token[]) {
     this.#tokens = tokens;
@@ -52,34 +52,35 @@ class Parser {
     for (;;) {
       const { kind, text } = this.#peek();
       if (kind !== "word" && text !== "!")
-        throw unparsable(`found '${text}', expected: !, identifier, or 'end of string'`);
+        throw selectorError(`found '${text}', expected: !, identifier, or 'end of string'`);
       found.push(this.#requirement());
-      if (found.length > MAX_REQUIREMENTS) throw unparsable(`a selector may have ${MAX_REQUIREMENTS} requirements`);
+      if (found.length > MAX_REQUIREMENTS) throw selectorError(`a selector may have ${MAX_REQUIREMENTS} requirements`);
       const separator = this.#next();
       if (separator.kind === "end") return found;
-      if (separator.text !== ",") throw unparsable(`found '${separator.text}', expected: ',' or 'end of string'`);
+      if (separator.text !== ",") throw selectorError(`found '${separator.text}', expected: ',' or 'end of string'`);
       const next = this.#peek();
       if (next.kind !== "word" && next.text !== "!")
-        throw unparsable(`found '${next.text}', expected: identifier after ','`);
+        throw selectorError(`found '${next.text}', expected: identifier after ','`);
     }
   }
 
   #requirement(): Requirement {
-    const isAbsent = this.#peek().text === "!";
-    if (isAbsent) this.#next();
+    const isNegated = this.#peek().text === "!";
+    if (isNegated) this.#next();
     const { kind, text: key } = this.#next();
-    if (kind !== "word") throw notARequirement(`found '${key}', expected: identifier`);
+    if (kind !== "word") throw requirementError(`found '${key}', expected: identifier`);
     checkKey(key);
     const next = this.#peek();
-    if (isAbsent) return { key, operator: "DoesNotExist", values: [] };
+    if (isNegated) return { key, operator: "DoesNotExist", values: [] };
     if (next.kind === "end" || next.text === ",") return { key, operator: "Exists", values: [] };
     return this.#comparison(key, this.#next().text);
   }
 
-  #comparison(key: string, sign: string): Requirement {
-    const operator = operators[sign];
-    if (operator === undefined) throw notARequirement(`found '${sign}', expected: in, notin, =, ==, !=, gt, lt`);
-    const isSet = sign === "in" || sign === "notin";
+  #comparison(key: string, operatorText: string): Requirement {
+    const operator = operators[operatorText];
+    if (operator === undefined)
+      throw requirementError(`found '${operatorText}', expected: in, notin, =, ==, !=, gt, lt`);
+    const isSet = operatorText === "in" || operatorText === "notin";
     const values = isSet ? this.#values() : [this.#exactValue()];
     if (operator === "GreaterThan" || operator === "LessThan") checkBound(values[0] as string);
     for (const value of values) checkValue(key, value);
@@ -90,55 +91,55 @@ class Parser {
     const { kind, text } = this.#peek();
     if (kind === "end" || text === ",") return "";
     this.#next();
-    if (kind !== "word") throw notARequirement(`found '${text}', expected: identifier`);
+    if (kind !== "word") throw requirementError(`found '${text}', expected: identifier`);
     return text;
   }
 
   #values(): string[] {
     const opening = this.#next().text;
-    if (opening !== "(") throw notARequirement(`found '${opening}' expected: '('`);
+    if (opening !== "(") throw requirementError(`found '${opening}' expected: '('`);
     const values: string[] = [];
     for (let isFirst = true; ; isFirst = false) {
       const { kind, text } = this.#next();
       if (kind === "word") {
         values.push(text);
         const { text: after } = this.#peek();
-        if (after !== "," && after !== ")") throw notARequirement(`found '${after}', expected: ',' or ')'`);
+        if (after !== "," && after !== ")") throw requirementError(`found '${after}', expected: ',' or ')'`);
       } else if (text === ")") return values.length > 0 ? values : [""];
       else if (text !== ",")
-        throw notARequirement(`found '${text}', expected: ',', ${isFirst ? "')' " : ""}or identifier`);
+        throw requirementError(`found '${text}', expected: ',', ${isFirst ? "')' " : ""}or identifier`);
     }
   }
 
   #peek(): Token {
-    return this.#tokens[this.#at] ?? end;
+    return this.#tokens[this.#position] ?? endToken;
   }
 
   #next(): Token {
     const token = this.#peek();
-    this.#at += 1;
+    this.#position += 1;
     return token;
   }
 }
 
-const unparsable = (why: string): StatusError => new StatusError("BadRequest", why);
-const notARequirement = (why: string): StatusError => unparsable(`unable to parse requirement: ${why}`);
+const selectorError = (why: string): StatusError => new StatusError("BadRequest", why);
+const requirementError = (why: string): StatusError => selectorError(`unable to parse requirement: ${why}`);
 
 function checkKey(key: string): void {
   const problems = qualifiedNameProblems(key);
   if (problems.length > 0)
-    throw notARequirement(`<nil>: Invalid value: ${JSON.stringify(key)}: ${problems.join("; ")}`);
+    throw requirementError(`<nil>: Invalid value: ${JSON.stringify(key)}: ${problems.join("; ")}`);
 }
 
 function checkValue(key: string, value: string): void {
   const problems = labelValueProblems(value);
   if (problems.length > 0)
-    throw notARequirement(`values[0][${key}]: Invalid value: ${JSON.stringify(value)}: ${problems.join("; ")}`);
+    throw requirementError(`values[0][${key}]: Invalid value: ${JSON.stringify(value)}: ${problems.join("; ")}`);
 }
 
 function checkBound(bound: string): void {
   if (/^-?\d+$/.test(bound)) return;
-  throw notARequirement(
+  throw requirementError(
     `values[0]: Invalid value: ${JSON.stringify(bound)}: for 'Gt', 'Lt' operators, the value must be an integer`,
   );
 }

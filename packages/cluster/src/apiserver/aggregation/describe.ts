@@ -4,7 +4,7 @@ import { isObject } from "../../machinery/json.ts";
 import type { ApiObject } from "../../machinery/types.ts";
 import type { ServedResource, ServedSubresource } from "../served.ts";
 
-const texts = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
+const stringsOf = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
 
 /** Converts an APIResourceList. Whatever is missing counts as empty. */
 export function describeResources(group: string, version: string, list: unknown): readonly ServedResource[] {
@@ -16,9 +16,9 @@ export function describeResources(group: string, version: string, list: unknown)
       resources.push(row);
       continue;
     }
-    const own = described.get(owner) ?? [];
-    described.set(owner, own);
-    own.push([subresource.join("/"), rowOf(group, version, row)]);
+    const ofOwner = described.get(owner) ?? [];
+    described.set(owner, ofOwner);
+    ofOwner.push([subresource.join("/"), subresourceOf(group, version, row)]);
   }
   return resources.map((row) => ({
     group,
@@ -27,9 +27,9 @@ export function describeResources(group: string, version: string, list: unknown)
     plural: nameOf(row),
     singular: String(row.singularName ?? ""),
     namespaced: row.namespaced === true,
-    shortNames: texts(row.shortNames),
-    categories: texts(row.categories),
-    verbs: texts(row.verbs),
+    shortNames: stringsOf(row.shortNames),
+    categories: stringsOf(row.categories),
+    verbs: stringsOf(row.verbs),
     subresources: [],
     described: described.get(nameOf(row)) ?? [],
   }));
@@ -37,11 +37,11 @@ export function describeResources(group: string, version: string, list: unknown)
 
 const nameOf = ({ name }: ApiObject): string => String(name ?? "");
 
-const rowOf = (group: string, version: string, row: ApiObject): ServedSubresource[1] => ({
+const subresourceOf = (group: string, version: string, row: ApiObject): ServedSubresource[1] => ({
   kind: {
     group: String(row.group ?? group),
     version: String(row.version ?? version),
     kind: String(row.kind ?? ""),
   },
-  verbs: texts(row.verbs),
+  verbs: stringsOf(row.verbs),
 });

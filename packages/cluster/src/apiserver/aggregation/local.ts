@@ -15,7 +15,7 @@ const AUTOMANAGED = "kube-aggregator.kubernetes.io/automanaged";
 export function registerLocalApis(registry: ApiRegistry, report: (error: unknown) => void): () => void {
   let isPending = false;
   let isStopped = false;
-  const pass = async () => {
+  const sync = async () => {
     isPending = false;
     const wanted = new Map(localApis(registry).map((api) => [api.metadata?.name ?? "", api]));
     const surplus = registry
@@ -26,15 +26,15 @@ export function registerLocalApis(registry: ApiRegistry, report: (error: unknown
       ...surplus.map(({ metadata }) => registry.delete(RESOURCE, "", metadata.name)),
     ]);
   };
-  const begin = () => {
+  const scheduleSync = () => {
     if (isPending) return;
     isPending = true;
     setImmediate(() => {
-      if (!isStopped) pass().catch((error) => !isStopped && !isWriteRace(error) && report(error));
+      if (!isStopped) sync().catch((error) => !isStopped && !isWriteRace(error) && report(error));
     });
   };
-  const stops = [registry.subscribe("customresourcedefinitions.apiextensions.k8s.io", begin)];
-  begin();
+  const stops = [registry.subscribe("customresourcedefinitions.apiextensions.k8s.io", scheduleSync)];
+  scheduleSync();
   return () => {
     isStopped = true;
     for (const stop of stops) stop();

@@ -27,11 +27,11 @@ const DISCOVERY_TIMEOUT_MS = 5000;
 const aggregator: UserInfo = { username: "system:kube-aggregator", groups: ["system:masters"] };
 
 export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSignal): RemoteApis {
-  const calls = new AggregatedApiClient(registry, pki);
+  const client = new AggregatedApiClient(registry, pki);
   const discovered = new RemoteDiscovery(registry, stopping);
 
   const isAvailable = ({ status }: RemoteApi): boolean =>
-    status?.conditions?.some(({ type, status: is }: ApiObject) => type === "Available" && is === "True") ?? false;
+    status?.conditions?.some(({ type, status: value }: ApiObject) => type === "Available" && value === "True") ?? false;
 
   function requireAvailable(api: RemoteApi): void {
     if (!isAvailable(api))
@@ -40,10 +40,10 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
 
   async function upgrade({ request, socket, head, user }: UpgradeCall, api: RemoteApi): Promise<void> {
     requireAvailable(api);
-    const target = calls.targetOf(api);
+    const target = client.targetOf(api);
     const passed = { ...withoutIdentity(withoutHopByHopHeaders(request.headers)), ...identityHeaders(user) };
     const headers = { ...passed, ...upgradeHeaders(request) };
-    const outgoing = calls.open(api, target, {
+    const outgoing = client.open(api, target, {
       method: request.method,
       path: request.url ?? "/",
       headers,
@@ -56,9 +56,9 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
 
   async function forward({ request, response, user }: ApiCall, api: RemoteApi): Promise<void> {
     requireAvailable(api);
-    const gone = new AbortController();
-    response.on("close", () => gone.abort());
-    const answer = await calls.request(api, {
+    const clientDisconnected = new AbortController();
+    response.on("close", () => clientDisconnected.abort());
+    const upstreamResponse = await client.request(api, {
       method: request.method,
       path: request.url ?? "/",
       headers: {
@@ -66,12 +66,12 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
         ...framingOf(request),
         ...identityHeaders(user),
       },
-      signal: AbortSignal.any([gone.signal, stopping]),
+      signal: AbortSignal.any([clientDisconnected.signal, stopping]),
       body: request,
     });
-    response.writeHead(answer.statusCode ?? 502, withoutHopByHopHeaders(answer.headers));
+    response.writeHead(upstreamResponse.statusCode ?? 502, withoutHopByHopHeaders(upstreamResponse.headers));
     response.flushHeaders(); // the first event of a watch may take a long time
-    await pipeline(answer, response).catch(() => response.destroy()); // the client or the server disconnected
+    await pipeline(upstreamResponse, response).catch(() => response.destroy()); // the client or the server disconnected
     request.unpipe().resume(); // what the other server did not read would block the client's connection
   }
 
@@ -82,10 +82,10 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
     const path = `/apis/${group}/${version}`;
     const signal = withTimeout(stopping, DISCOVERY_TIMEOUT_MS);
     const headers = { accept: "application/json", ...identityHeaders(aggregator) };
-    const answer = await calls.request(api, { method: "GET", path, headers, signal });
-    const body = await readBody(answer);
-    if (answer.statusCode !== 200)
-      throw new StatusError("ServiceUnavailable", `bad status from ${path}: ${answer.statusCode}`);
+    const upstreamResponse = await client.request(api, { method: "GET", path, headers, signal });
+    const body = await readBody(upstreamResponse);
+    if (upstreamResponse.statusCode !== 200)
+      throw new StatusError("ServiceUnavailable", `bad status from ${path}: ${upstreamResponse.statusCode}`);
     discovered.set(api, describeResources(group, version, parseJsonText(body)));
   }
 

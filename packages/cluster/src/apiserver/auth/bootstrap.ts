@@ -46,7 +46,7 @@ async function addMissingRules(registry: Registry, { metadata, rules = [] }: Clu
 export function aggregateClusterRoles(registry: Registry): () => void {
   let isPending = false;
   let isStopped = false;
-  const pass = async () => {
+  const refreshAll = async () => {
     isPending = false;
     for (const role of registry.list(ROLES)) {
       if (isStopped || role.aggregationRule === undefined) continue;
@@ -56,7 +56,7 @@ export function aggregateClusterRoles(registry: Registry): () => void {
   const stop = registry.subscribe(ROLES, () => {
     if (isPending) return;
     isPending = true;
-    inNextTurn(pass);
+    inNextTurn(refreshAll);
   });
   return () => {
     isStopped = true;

@@ -9,7 +9,7 @@ import { isTrue } from "./request-info.ts";
 const MAX_MANAGER_LENGTH = 128;
 
 /** Drops the values that are null or undefined. */
-function present<T extends object>(values: { [K in keyof T]: T[K] | null | undefined }): T {
+function withoutNullish<T extends object>(values: { [K in keyof T]: T[K] | null | undefined }): T {
   const result: Partial<T> = {};
   for (const key in values) {
     const value = values[key];
@@ -20,7 +20,7 @@ function present<T extends object>(values: { [K in keyof T]: T[K] | null | undef
 
 export function listOptions(query: URLSearchParams, namespace: string): PageOptions {
   if (query.size === 0) return namespace === "" ? {} : { namespace };
-  return present<PageOptions>({
+  return withoutNullish<PageOptions>({
     namespace: namespace || undefined,
     labelSelector: query.get("labelSelector") || undefined,
     fieldSelector: query.get("fieldSelector") || undefined,
@@ -32,7 +32,7 @@ export function listOptions(query: URLSearchParams, namespace: string): PageOpti
 }
 
 export const watchOptions = (query: URLSearchParams, namespace: string): WatchOptions =>
-  present<WatchOptions>({
+  withoutNullish<WatchOptions>({
     namespace: namespace || undefined,
     labelSelector: query.get("labelSelector") || undefined,
     fieldSelector: query.get("fieldSelector") || undefined,
@@ -54,7 +54,7 @@ export function integer(query: URLSearchParams, name: string): number | undefine
 export function writeOptions(query: URLSearchParams, userAgent: string | undefined, kind: string): RequestOptions {
   const fieldManager = (query.size > 0 && query.get("fieldManager")) || managerOf(userAgent);
   if (query.size === 0) return { fieldManager };
-  return present<RequestOptions>({
+  return withoutNullish<RequestOptions>({
     fieldManager,
     dryRun: dryRun(query.getAll("dryRun"), kind),
     fieldValidation: oneOf(
@@ -105,7 +105,7 @@ export function deleteOptions(query: URLSearchParams, body: unknown): DeleteOpti
   const orphan = given?.orphanDependents ?? booleanOf(query.get("orphanDependents"));
   const stages = (given?.dryRun as string[] | undefined) ?? query.getAll("dryRun");
   const policy = (given?.propagationPolicy as string | undefined) ?? query.get("propagationPolicy");
-  return present<DeleteOptions>({
+  return withoutNullish<DeleteOptions>({
     propagationPolicy: oneOf(policy, policies, "propagationPolicy", "DeleteOptions") ?? legacyPolicy(orphan),
     gracePeriodSeconds: (given?.gracePeriodSeconds as number | undefined) ?? integer(query, "gracePeriodSeconds"),
     preconditions: given?.preconditions as DeleteOptions["preconditions"],

@@ -12,27 +12,30 @@ export const upgradeHeaders = ({ headers }: IncomingMessage): OutgoingHttpHeader
   upgrade: headers.upgrade,
 });
 
-/** Connects the client with the server that `outgoing` asks. Rejects if that server does not answer. */
+/** Sends `outgoing`, and joins the client's socket with the server's. Rejects if the server does not answer. */
 export function proxyUpgrade(outgoing: ClientRequest, duplex: Duplex, head: Buffer): Promise<void> {
   const client = duplex as Socket;
   return new Promise((resolve, reject) => {
     outgoing.on("error", reject);
     if (client.destroyed) return void outgoing.destroy();
-    outgoing.on("upgrade", (answer: IncomingMessage, server: Socket, first: Buffer) => {
+    outgoing.on("upgrade", (response: IncomingMessage, server: Socket, serverHead: Buffer) => {
       server.on("error", () => server.destroy());
-      client.write(responseHead(answer, answer.rawHeaders));
-      if (first.length > 0) client.write(first);
+      client.write(responseHead(response, response.rawHeaders));
+      if (serverHead.length > 0) client.write(serverHead);
       if (head.length > 0) server.write(head);
       splice(client, server);
       resolve();
     });
     // The server refuses with an ordinary response. It is the last one on this connection.
-    outgoing.on("response", (answer: IncomingMessage) => {
-      const kept = answer.rawHeaders.filter((_, index, all) => !isOfConnection(all[index - (index % 2)] ?? ""));
-      client.write(responseHead(answer, [...kept, "Connection", "close"]));
-      answer.on("error", () => client.destroy());
-      answer.pipe(client);
-      answer.on("end", () => closeSoon(client));
+    outgoing.on("response", (response: IncomingMessage) => {
+      // In `rawHeaders`, names and values alternate.
+      const endToEndHeaders = response.rawHeaders.filter(
+        (_, index, all) => !isHopByHop(all[index - (index % 2)] ?? ""),
+      );
+      client.write(responseHead(response, [...endToEndHeaders, "Connection", "close"]));
+      response.on("error", () => client.destroy());
+      response.pipe(client);
+      response.on("end", () => closeSoon(client));
       resolve();
     });
     client.once("close", () => outgoing.destroy());
@@ -40,4 +43,4 @@ export function proxyUpgrade(outgoing: ClientRequest, duplex: Duplex, head: Buff
   });
 }
 
-const isOfConnection = (name: string): boolean => /^(?:connection|keep-alive|transfer-encoding|upgrade)$/i.test(name);
+const isHopByHop = (name: string): boolean => /^(?:connection|keep-alive|transfer-encoding|upgrade)$/i.test(name);

@@ -61,17 +61,17 @@ const alreadySet = (key: string) => new YamlTextError(`key ${JSON.stringify(key)
 type YamlNodeGuards = Pick<typeof import("yaml"), "isMap" | "isSeq" | "isScalar">;
 
 function duplicateKey(root: Node | null, { isMap, isSeq, isScalar }: YamlNodeGuards): string | undefined {
-  const waiting: unknown[] = [root];
-  while (waiting.length > 0) {
-    const node = waiting.pop();
-    if (isSeq(node)) for (const item of node.items) waiting.push(item);
+  const stack: unknown[] = [root];
+  while (stack.length > 0) {
+    const node = stack.pop();
+    if (isSeq(node)) for (const item of node.items) stack.push(item);
     if (!isMap(node)) continue;
     const keys = new Set<unknown>();
     for (const { key, value } of node.items) {
       const name = isScalar(key) ? key.value : key;
       if (keys.has(name)) return String(name);
       keys.add(name);
-      waiting.push(value);
+      stack.push(value);
     }
   }
   return undefined;
@@ -79,11 +79,11 @@ function duplicateKey(root: Node | null, { isMap, isSeq, isScalar }: YamlNodeGua
 
 /** Every use of an alias counts, since each will be written out. */
 function hasMoreValues(root: unknown, limit: number): boolean {
-  const waiting = [root];
-  for (let count = 0; waiting.length > 0; count += 1) {
-    if (count + waiting.length > limit) return true;
-    const value = waiting.pop();
-    if (typeof value === "object" && value !== null) for (const inner of Object.values(value)) waiting.push(inner);
+  const stack = [root];
+  for (let count = 0; stack.length > 0; count += 1) {
+    if (count + stack.length > limit) return true;
+    const value = stack.pop();
+    if (typeof value === "object" && value !== null) for (const inner of Object.values(value)) stack.push(inner);
   }
   return false;
 }
@@ -96,19 +96,19 @@ const INDICATORS = /^( *)((?:[-?:][ \t]+){0,300})/;
 
 /** Estimates the depth, but never too low: it also counts brackets in strings, and treats lines of text as mappings. */
 function isYamlNestedDeeper(text: string, limit: number): boolean {
-  let open = 0;
+  let openBrackets = 0;
   const indents: { readonly column: number; readonly depth: number }[] = [];
   for (const line of lines(text)) {
-    const [head = "", spaces = "", marks = ""] = INDICATORS.exec(line) ?? [];
-    if (head.length === line.length && marks === "") continue;
+    const [head = "", spaces = "", markers = ""] = INDICATORS.exec(line) ?? [];
+    if (head.length === line.length && markers === "") continue;
     while ((indents.at(-1)?.column ?? -1) >= spaces.length) indents.pop();
-    const depth = (indents.at(-1)?.depth ?? 0) + 1 + marks.replaceAll(/\s/g, "").length;
+    const depth = (indents.at(-1)?.depth ?? 0) + 1 + markers.replaceAll(/\s/g, "").length;
     indents.push({ column: spaces.length, depth });
     for (const [bracket] of line.matchAll(/[[\]{}]/g)) {
-      open = Math.max(0, open + ("[{".includes(bracket) ? 1 : -1));
-      if (open + depth > limit) return true;
+      openBrackets = Math.max(0, openBrackets + ("[{".includes(bracket) ? 1 : -1));
+      if (openBrackets + depth > limit) return true;
     }
-    if (open + depth > limit) return true;
+    if (openBrackets + depth > limit) return true;
   }
   return false;
 }

@@ -83,7 +83,7 @@ export async function openPki(options: PkiOptions = {}): Promise<Pki> {
   const authority = (await load(dir, "ca")) ?? (await save(dir, "ca", issueAuthority()));
   const serving = await servingCertificate(dir, authority, hosts);
   const tokenKey = createPrivateKey(await tokenKeyPem(dir));
-  const adminToken = await keepAdminToken(dir);
+  const adminToken = await loadOrCreateAdminToken(dir);
   const proxyAuthority = (await load(dir, "front-proxy-ca")) ?? (await save(dir, "front-proxy-ca", issueAuthority()));
   return {
     caPem: authority.certificatePem,
@@ -102,30 +102,30 @@ export async function openPki(options: PkiOptions = {}): Promise<Pki> {
 }
 
 async function servingCertificate(dir: string | undefined, authority: KeyedCertificate, hosts: readonly string[]) {
-  const kept = await load(dir, "apiserver");
-  if (kept !== undefined && serves(kept, authority, hosts)) return kept;
+  const stored = await load(dir, "apiserver");
+  if (stored !== undefined && isUsableFor(stored, authority, hosts)) return stored;
   return save(dir, "apiserver", issueServingCertificate(authority, hosts));
 }
 
-function serves(kept: KeyedCertificate, authority: KeyedCertificate, hosts: readonly string[]): boolean {
-  const certificate = new X509Certificate(kept.certificatePem);
+function isUsableFor(stored: KeyedCertificate, authority: KeyedCertificate, hosts: readonly string[]): boolean {
+  const certificate = new X509Certificate(stored.certificatePem);
   const covered = hosts.every((host) => (isIP(host) ? certificate.checkIP(host) : certificate.checkHost(host)));
   const fresh = Date.parse(certificate.validTo) - Date.now() > RENEWAL_MARGIN_MS;
   return covered && fresh && certificate.verify(new X509Certificate(authority.certificatePem).publicKey);
 }
 
 async function tokenKeyPem(dir: string | undefined): Promise<string> {
-  const kept = await readOptional(dir, "sa.key");
-  if (kept !== undefined) return kept;
+  const stored = await readOptional(dir, "sa.key");
+  if (stored !== undefined) return stored;
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const pem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
   await writePrivate(dir, "sa.key", pem);
   return pem;
 }
 
-async function keepAdminToken(dir: string | undefined): Promise<string> {
-  const kept = (await readOptional(dir, "admin.token"))?.trim();
-  if (kept) return kept;
+async function loadOrCreateAdminToken(dir: string | undefined): Promise<string> {
+  const stored = (await readOptional(dir, "admin.token"))?.trim();
+  if (stored) return stored;
   const token = randomBytes(32).toString("base64url");
   await writePrivate(dir, "admin.token", `${token}\n`);
   return token;

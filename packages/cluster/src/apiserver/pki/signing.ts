@@ -11,20 +11,20 @@ const RESOURCE = "certificatesigningrequests.certificates.k8s.io";
 const signers = ["kubernetes.io/kube-apiserver-client", "kubernetes.io/kube-apiserver-client-kubelet"];
 const MAX_SECONDS = 365 * 24 * 3600;
 
-const holds = ({ status }: CertificateSigningRequest, condition: string): boolean =>
+const hasCondition = ({ status }: CertificateSigningRequest, condition: string): boolean =>
   status?.conditions?.some(({ type }) => type === condition) ?? false;
 
-const isDue = (request: CertificateSigningRequest): boolean =>
+const needsSigning = (request: CertificateSigningRequest): boolean =>
   signers.includes(request.spec.signerName) &&
-  holds(request, "Approved") &&
-  !holds(request, "Denied") &&
-  !holds(request, "Failed") &&
+  hasCondition(request, "Approved") &&
+  !hasCondition(request, "Denied") &&
+  !hasCondition(request, "Failed") &&
   !request.status?.certificate;
 
 /** Follows the requests in `registry`. Returns the stop function. */
 export function signCertificateRequests(registry: Registry, pki: Pki, report: (error: unknown) => void): () => void {
   return registry.subscribe(RESOURCE, ({ type, object }) => {
-    if (type !== "DELETED" && isDue(object)) void sign(registry, pki, object).catch(report);
+    if (type !== "DELETED" && needsSigning(object)) void sign(registry, pki, object).catch(report);
   });
 }
 
@@ -38,7 +38,7 @@ async function sign(
   const { expirationSeconds = MAX_SECONDS } = spec as { expirationSeconds?: number };
   const certificatePem = pki.issueClient(request, Math.min(expirationSeconds, MAX_SECONDS));
   const change = (draft: CertificateSigningRequest) => {
-    if (!isDue(draft)) return false;
+    if (!needsSigning(draft)) return false;
     draft.status = { ...draft.status, certificate: Buffer.from(certificatePem).toString("base64") };
     return undefined;
   };

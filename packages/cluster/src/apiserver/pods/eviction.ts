@@ -19,8 +19,8 @@ import { deleteOptions } from "../http/options.ts";
 import { sendJson } from "../http/respond.ts";
 
 const BUDGETS = "poddisruptionbudgets.policy";
-const MAX_TRACKED = 2000;
-const WHY = "Eviction API: evicting";
+const MAX_DISRUPTED_PODS = 2000;
+const EVICTION_MESSAGE = "Eviction API: evicting";
 
 export const serveEviction: ResourceHandler = async (context, call, resource) => {
   const { request, response, info } = call;
@@ -50,7 +50,7 @@ async function markEvicted(
   options: DeleteOptions,
 ): Promise<DeleteOptions> {
   const check = (present: Stored<Pod>) => checkPreconditions(resource, present, options);
-  const marked = await markDisrupted(context, pod, "EvictionByEvictionAPI", WHY, "kube-apiserver", check);
+  const marked = await markDisrupted(context, pod, "EvictionByEvictionAPI", EVICTION_MESSAGE, "kube-apiserver", check);
   const { preconditions } = options;
   if (preconditions?.resourceVersion === undefined || marked === undefined) return options;
   return { ...options, preconditions: { ...preconditions, resourceVersion: marked.metadata.resourceVersion } };
@@ -94,21 +94,21 @@ export function consumeDisruption(budget: PodDisruptionBudget, podName: string, 
   const { metadata, status } = budget;
   const name = metadata?.name ?? "";
   if ((status?.observedGeneration ?? 0) < (metadata?.generation ?? 0)) {
-    throw tooMany(`The disruption budget ${name} is still being processed by the server.`, 10);
+    throw budgetViolation(`The disruption budget ${name} is still being processed by the server.`, 10);
   }
   if (status === undefined || status.disruptionsAllowed <= 0) {
     const { desiredHealthy = 0, currentHealthy = 0 } = status ?? {};
-    throw tooMany(
+    throw budgetViolation(
       `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`,
     );
   }
-  if (Object.keys(status.disruptedPods ?? {}).length > MAX_TRACKED)
-    throw tooMany("DisruptedPods map too big - too many evictions not confirmed by PDB controller");
+  if (Object.keys(status.disruptedPods ?? {}).length > MAX_DISRUPTED_PODS)
+    throw budgetViolation("DisruptedPods map too big - too many evictions not confirmed by PDB controller");
   status.disruptionsAllowed -= 1;
   status.disruptedPods = { ...status.disruptedPods, [podName]: timestamp(now) };
 }
 
-const tooMany = (message: string, retryAfterSeconds?: number) =>
+const budgetViolation = (message: string, retryAfterSeconds?: number) =>
   new StatusError("TooManyRequests", "Cannot evict pod as it would violate the pod's disruption budget.", {
     causes: [{ reason: "DisruptionBudget", message }],
     ...(retryAfterSeconds !== undefined && { retryAfterSeconds }),

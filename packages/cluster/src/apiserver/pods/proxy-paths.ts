@@ -31,11 +31,11 @@ export function rootRedirect({ prefix, rest }: ProxiedPath, method: string | und
  */
 export function throughProxy(location: string, prefix: string, hosts: readonly (string | undefined)[]): string {
   const isRelative = !/^(?:[a-z][a-z\d+.-]*:)?\//i.test(location);
-  if (isRelative || !URL.canParse(location, HERE)) return location;
-  const { host, pathname, search, hash } = new URL(location, HERE);
-  const isOwn = host === new URL(HERE).host || hosts.includes(host);
-  return isOwn && !pathname.startsWith(prefix) ? `${prefix}${pathname}${search}${hash}` : location;
+  if (isRelative || !URL.canParse(location, PLACEHOLDER_ORIGIN)) return location;
+  const { host, pathname, search, hash } = new URL(location, PLACEHOLDER_ORIGIN);
+  const isToTarget = host === new URL(PLACEHOLDER_ORIGIN).host || hosts.includes(host);
+  return isToTarget && !pathname.startsWith(prefix) ? `${prefix}${pathname}${search}${hash}` : location;
 }
 
 /** The base for locations that are only a path. */
-const HERE = "http://target.invalid";
+const PLACEHOLDER_ORIGIN = "http://target.invalid";

@@ -56,18 +56,18 @@ async function serve(context: ApiContext, call: ApiCall, find: FindTarget): Prom
     return;
   }
   await admitConnection(context, call.user, info);
-  const gone = new AbortController();
-  response.on("close", () => gone.abort());
-  const signal = AbortSignal.any([gone.signal, stopping]);
-  const answer = await forward(call, target, targetPath(path), wanted.isTls, signal);
-  const headers = withoutHopByHopHeaders(answer.headers);
+  const clientDisconnected = new AbortController();
+  response.on("close", () => clientDisconnected.abort());
+  const signal = AbortSignal.any([clientDisconnected.signal, stopping]);
+  const podResponse = await forward(call, target, targetPath(path), wanted.isTls, signal);
+  const headers = withoutHopByHopHeaders(podResponse.headers);
   if (headers.location !== undefined) {
     const { host } = new URL(`${wanted.isTls ? "https" : "http"}://${target.host}:${target.port}`);
     headers.location = throughProxy(headers.location, path.prefix, [host, request.headers.host]);
   }
-  response.writeHead(answer.statusCode ?? 502, headers);
+  response.writeHead(podResponse.statusCode ?? 502, headers);
   response.flushHeaders(); // the first byte of a stream may take a long time
-  await pipeline(answer, response).catch(() => response.destroy()); // the client or the pod disconnected
+  await pipeline(podResponse, response).catch(() => response.destroy()); // the client or the pod disconnected
   request.resume();
 }
 
@@ -90,10 +90,10 @@ function open(
   path: string,
   isTls: boolean,
   signal: AbortSignal,
-  more: OutgoingHttpHeaders = {},
+  extraHeaders: OutgoingHttpHeaders = {},
 ): ClientRequest {
   const headers = withoutHopByHopHeaders(withoutToken(request.headers));
-  const options = { host, port, signal, method: request.method, path, headers: { ...headers, ...more } };
+  const options = { host, port, signal, method: request.method, path, headers: { ...headers, ...extraHeaders } };
   // Don't verify the certificates of pods: the API server can't know which authorities they use.
   return isTls ? httpsRequest({ ...options, rejectUnauthorized: false }) : httpRequest(options);
 }

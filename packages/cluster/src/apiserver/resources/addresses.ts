@@ -11,7 +11,7 @@ const addressOf = (service: Service | undefined): string | undefined => {
   return clusterIP && clusterIP !== "None" ? clusterIP : undefined;
 };
 
-const recordOf = (address: string, { metadata }: Stored<Service>): ApiObject => ({
+const ipAddressOf = (address: string, { metadata }: Stored<Service>): ApiObject => ({
   apiVersion: "networking.k8s.io/v1",
   kind: "IPAddress",
   metadata: { name: address, labels: ownAddressLabels },
@@ -21,23 +21,23 @@ const recordOf = (address: string, { metadata }: Stored<Service>): ApiObject => 
 /** Returns the stop function. */
 export function recordAddresses(registry: Registry, report: (error: unknown) => void): () => void {
   let isStopped = false;
-  const run = (write: Promise<unknown>) =>
+  const reportFailure = (write: Promise<unknown>) =>
     write.catch((error) => {
-      const isDone = isStatus(error, "AlreadyExists") || isStatus(error, "NotFound");
-      if (!isStopped && !isDone) report(error);
+      const isAlreadyDone = isStatus(error, "AlreadyExists") || isStatus(error, "NotFound");
+      if (!isStopped && !isAlreadyDone) report(error);
     });
   const unsubscribe = registry.subscribe("services", ({ type, object, previous }) => {
     const before = type === "DELETED" ? addressOf(object) : addressOf(previous);
     const after = type === "DELETED" ? undefined : addressOf(object);
     if (before === after) return;
-    if (before) void run(registry.delete(RESOURCE, "", before));
-    if (after) void run(registry.create(RESOURCE, recordOf(after, object)));
+    if (before) void reportFailure(registry.delete(RESOURCE, "", before));
+    if (after) void reportFailure(registry.create(RESOURCE, ipAddressOf(after, object)));
   });
   // A Service may have gone just before the last stop.
   const used = new Set(registry.list("services").map(addressOf));
   for (const address of registry.list(RESOURCE))
     if (isOwnAddress(address) && !used.has(address.metadata.name))
-      void run(registry.delete(RESOURCE, "", address.metadata.name));
+      void reportFailure(registry.delete(RESOURCE, "", address.metadata.name));
   return () => {
     isStopped = true;
     unsubscribe();

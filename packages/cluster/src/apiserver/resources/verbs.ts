@@ -39,8 +39,8 @@ function get(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): 
 async function list(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {
   const { info, request, response } = call;
   const form = responseFormatOf(context, request, info.query, resource);
-  const wanted = pageOptions(info.query, info.namespace, resource);
-  const page = await whenConverted(() => context.registry.page(resource, wanted));
+  const listing = pageOptions(info.query, info.namespace, resource);
+  const page = await whenConverted(() => context.registry.page(resource, listing));
   const metadata = {
     resourceVersion: page.resourceVersion,
     ...(page.continueToken && { continue: page.continueToken }),
@@ -66,7 +66,7 @@ function watch(context: ApiContext, call: ApiCall, resource: ResourceDescriptor)
 async function create(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {
   const { info } = call;
   if (info.name !== "") throw methodNotAllowed();
-  const options = withAuthor(call, "CreateOptions");
+  const options = writeOptionsOf(call, "CreateOptions");
   const { body, duplicates } = await readObject(call, resource, options);
   refuseEscalation(context, call, resource, body);
   setCsrRequester(call.user, resource, body);
@@ -76,7 +76,7 @@ async function create(context: ApiContext, call: ApiCall, resource: ResourceDesc
 
 async function update(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {
   const { info } = call;
-  const options = withSubresource(call, "UpdateOptions");
+  const options = subresourceWriteOptionsOf(call, "UpdateOptions");
   checkSigner(context, call, resource);
   const { body, duplicates } = await readObject(call, resource, options);
   refuseEscalation(context, call, resource, body);
@@ -87,7 +87,7 @@ async function update(context: ApiContext, call: ApiCall, resource: ResourceDesc
 
 async function patch(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {
   const { info, request } = call;
-  const options = withSubresource(call, "PatchOptions");
+  const options = subresourceWriteOptionsOf(call, "PatchOptions");
   checkSigner(context, call, resource);
   const bytes = await readBody(request);
   const { type, body } = await parsePatch(bytes, request.headers["content-type"], info.query);
@@ -98,10 +98,16 @@ async function patch(context: ApiContext, call: ApiCall, resource: ResourceDescr
     return sendResult(context, call, resource, await write(body));
   // The result of a patch depends on the object, so write only if that is unchanged since the escalation check.
   for (let triesLeft = 5; ; triesLeft--) {
-    const seen = context.registry.get(keyOfResource(resource), namespace, info.name)?.metadata.resourceVersion;
+    const checkedVersion = context.registry.get(keyOfResource(resource), namespace, info.name)?.metadata
+      .resourceVersion;
     refuseEscalation(context, call, resource, (await write(body, { dryRun: true })).object);
     try {
-      return sendResult(context, call, resource, await write(seen ? withVersionPrecondition(type, body, seen) : body));
+      return sendResult(
+        context,
+        call,
+        resource,
+        await write(checkedVersion ? withVersionPrecondition(type, body, checkedVersion) : body),
+      );
     } catch (error) {
       if (triesLeft === 0 || !isStatus(error, "Conflict") || hasVersion(body)) throw error;
     }
@@ -119,14 +125,14 @@ function withVersionPrecondition(type: PatchType, body: unknown, resourceVersion
   return { ...patch, metadata: { resourceVersion, ...patch.metadata } };
 }
 
-const withAuthor = ({ info, request, user }: ApiCall, kind: string): RequestOptions => ({
+const writeOptionsOf = ({ info, request, user }: ApiCall, kind: string): RequestOptions => ({
   ...writeOptions(info.query, request.headers["user-agent"], kind),
   user,
 });
 
-function withSubresource(call: ApiCall, kind: string): RequestOptions {
+function subresourceWriteOptionsOf(call: ApiCall, kind: string): RequestOptions {
   const { subresource } = call.info;
-  const options = withAuthor(call, kind);
+  const options = writeOptionsOf(call, kind);
   return subresource === "" ? options : { ...options, subresource };
 }
 
@@ -174,7 +180,7 @@ async function remove(context: ApiContext, call: ApiCall, resource: ResourceDesc
   const namespace = resource.namespaced ? info.namespace : "";
   const { object, gone } = await context.registry.remove(resource, namespace, info.name, options);
   if (!gone || answersWithObject.has(keyOfResource(resource))) sendBytes(response, 200, context.registry.json(object));
-  else sendJson(response, 200, deleted(resource, object));
+  else sendJson(response, 200, deletionStatus(resource, object));
 }
 
 async function readDeleteOptions({
@@ -188,7 +194,7 @@ async function readDeleteOptions({
   return { ...deleteOptions(info.query, body), user };
 }
 
-function deleted({ plural, group }: ResourceDescriptor, object: StoredObject) {
+function deletionStatus({ plural, group }: ResourceDescriptor, object: StoredObject) {
   const { name, uid } = object.metadata;
   const details = { name, ...(group !== "" && { group }), kind: plural, uid };
   return { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", details };
@@ -197,8 +203,8 @@ function deleted({ plural, group }: ResourceDescriptor, object: StoredObject) {
 async function removeCollection(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {
   const { info, request, response } = call;
   const options = await readDeleteOptions(call);
-  const wanted = pageOptions(info.query, info.namespace, resource);
-  const page = await whenConverted(() => context.registry.page(resource, wanted));
+  const listing = pageOptions(info.query, info.namespace, resource);
+  const page = await whenConverted(() => context.registry.page(resource, listing));
   const removed: StoredObject[] = [];
   for (const { metadata } of page.items) {
     const result = await context.registry

@@ -24,6 +24,7 @@ function stepsOf(path: string): readonly Step[] {
   return steps;
 }
 
+/** One step. The alternatives are `[?(@.path=="value")]`, `['name']`, `[0]`, `[*]` and `.name`. */
 const TOKEN =
   /\.?\[\?\(@((?:\.[\w-]+)+)\s*==\s*["']([^"']*)["']\)\]|\.?\[["']([^"']+)["']\]|\.?\[(\d+)\]|\.?\[\*\]|\.((?:[\w-]|\\.)+)/y;
 

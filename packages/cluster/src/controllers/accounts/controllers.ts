@@ -17,7 +17,7 @@ const watchNamed = (resource: "serviceaccounts" | "configmaps", name: string): W
     type !== "ADDED" && object.metadata.name === name ? [`${object.metadata.namespace}/${name}`] : [],
   );
 
-const isOpen = ({ registry }: ControllerContext, namespace: string) => {
+const isNamespaceActive = ({ registry }: ControllerContext, namespace: string) => {
   const object = registry.get("namespaces", "", namespace);
   return object !== undefined && !isDeleting(object);
 };
@@ -26,7 +26,7 @@ export function serviceAccountController(context: ControllerContext): Controller
   const { registry } = context;
 
   async function reconcile({ namespace, name }: ObjectKey): Promise<undefined> {
-    if (!isOpen(context, namespace) || registry.get("serviceaccounts", namespace, name)) return undefined;
+    if (!isNamespaceActive(context, namespace) || registry.get("serviceaccounts", namespace, name)) return undefined;
     const metadata = { name, namespace };
     await registry.create("serviceaccounts", { apiVersion: "v1", kind: "ServiceAccount", metadata });
     return undefined;
@@ -48,7 +48,7 @@ export function rootCertificatesController(context: ControllerContext): Controll
     "Contains a CA bundle that can be used to verify the kube-apiserver when using internal endpoints such as the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of Kubernetes clusters.";
 
   async function reconcile({ namespace, name }: ObjectKey): Promise<undefined> {
-    if (!isOpen(context, namespace)) return undefined;
+    if (!isNamespaceActive(context, namespace)) return undefined;
     const metadata = { name, namespace, annotations: { "kubernetes.io/description": description } };
     await createOrUpdate(registry, "configmaps", { apiVersion: "v1", kind: "ConfigMap", metadata }, { data });
     return undefined;

@@ -1,4 +1,4 @@
-/** Says in the status of each APIService whether the server behind its Service answers. */
+/** Sets the Available condition of each APIService: whether the server behind its Service answers. */
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import type { ApiObject } from "../../machinery/types.ts";
@@ -38,17 +38,17 @@ interface Problem {
 /** What is wrong with the Service itself, in the words of Kubernetes. */
 function problemOf(registry: ApiRegistry, { namespace, name, port }: ApiObject): Problem | undefined {
   const service = registry.get("services", namespace, name);
-  const what = `service/${name} in ${JSON.stringify(namespace)}`;
-  if (!service) return { reason: "ServiceNotFound", message: `${what} is not present` };
-  const found = (service.spec?.ports ?? []).find((each) => each.port === port);
-  if (!found) return { reason: "ServicePortError", message: `${what} is not listening on port ${port}` };
-  const all = registry.list(SLICES, { namespace, labels: { [NAME_LABEL]: name } });
-  if (all.some((slice) => hasReady(slice, found.name ?? ""))) return undefined;
-  const message = `endpointslices for ${what} have no addresses with port name ${JSON.stringify(found.name ?? "")}`;
+  const serviceText = `service/${name} in ${JSON.stringify(namespace)}`;
+  if (!service) return { reason: "ServiceNotFound", message: `${serviceText} is not present` };
+  const servicePort = (service.spec?.ports ?? []).find((each) => each.port === port);
+  if (!servicePort) return { reason: "ServicePortError", message: `${serviceText} is not listening on port ${port}` };
+  const slices = registry.list(SLICES, { namespace, labels: { [NAME_LABEL]: name } });
+  if (slices.some((slice) => hasReadyEndpoint(slice, servicePort.name ?? ""))) return undefined;
+  const message = `endpointslices for ${serviceText} have no addresses with port name ${JSON.stringify(servicePort.name ?? "")}`;
   return { reason: "MissingEndpoints", message };
 }
 
-const hasReady = ({ endpoints, ports }: EndpointSlice, portName: string): boolean =>
+const hasReadyEndpoint = ({ endpoints, ports }: EndpointSlice, portName: string): boolean =>
   endpoints.some(({ conditions }) => conditions?.ready !== false) &&
   (ports ?? []).some(({ name }) => (name ?? "") === portName);
 

@@ -71,7 +71,7 @@ class Autoscaler {
     const current: number = target.spec?.replicas ?? 1;
     report.target(current);
     if (current === 0) return { currentReplicas: 0, desiredReplicas: 0 };
-    this.#begin(evaluation.key, current);
+    this.#initHistory(evaluation.key, current);
     const bound = outOfBounds(hpa, current);
     if (bound) return this.#scaleToBound(evaluation, target, current, bound);
     const samples = await this.#sample(namespace, target.spec?.selector);
@@ -81,8 +81,8 @@ class Autoscaler {
       return { currentReplicas: current };
     }
     const now = this.#context.clock.now();
-    const measured = metrics.map((metric: MetricSpec) => measure(metric, samples, current, now));
-    return this.#decide(evaluation, target, current, measured);
+    const measurements = metrics.map((metric: MetricSpec) => measure(metric, samples, current, now));
+    return this.#decide(evaluation, target, current, measurements);
   }
 
   #targetOf({ metadata, spec }: Hpa): Target | undefined {
@@ -105,7 +105,7 @@ class Autoscaler {
    * As in Kubernetes, the number of replicas at the first check counts as a recommendation. So the stabilization window
    * applies from the beginning.
    */
-  #begin(key: string, replicas: number): void {
+  #initHistory(key: string, replicas: number): void {
     const recommendations = [{ atMs: this.#context.clock.now(), replicas }];
     if (!this.#histories.has(key)) this.#histories.set(key, { recommendations, changes: [] });
   }
@@ -117,7 +117,7 @@ class Autoscaler {
   /** The user's bounds apply at once, without measuring or stabilizing. */
   async #scaleToBound({ key, report }: Evaluation, target: Target, current: number, { replicas, cause }: ReplicaBound) {
     const now = this.#context.clock.now();
-    this.#histories.set(key, changed(this.#historyOf(key, now), replicas - current, now));
+    this.#histories.set(key, withChange(this.#historyOf(key, now), replicas - current, now));
     await this.#scale(target, replicas);
     report.rescaled(replicas, cause);
     return { currentReplicas: current, desiredReplicas: replicas, lastScaleTime: timestamp(now) };
@@ -131,30 +131,35 @@ class Autoscaler {
     );
   }
 
-  async #decide({ hpa, key, report }: Evaluation, target: Target, current: number, measured: readonly Measurement[]) {
-    const failure = measured.find((each): each is Unmeasured => !isMeasured(each));
-    const found = measured.filter(isMeasured);
-    const wanted = Math.max(...found.map(({ replicas }) => replicas));
+  async #decide(
+    { hpa, key, report }: Evaluation,
+    target: Target,
+    current: number,
+    measurements: readonly Measurement[],
+  ) {
+    const failure = measurements.find((each): each is Unmeasured => !isMeasured(each));
+    const successes = measurements.filter(isMeasured);
+    const desired = Math.max(...successes.map(({ replicas }) => replicas));
     if (failure) report.unmeasured(failure.failure);
     // If some metrics are missing, it is safe to grow, but not to shrink.
-    if (found.length === 0 || (failure && wanted <= current)) return { currentReplicas: current };
-    const decisive = found.find(({ replicas }) => replicas === wanted) ?? found[0]!;
-    if (!failure) report.measured(decisive.what);
+    if (successes.length === 0 || (failure && desired <= current)) return { currentReplicas: current };
+    const highest = successes.find(({ replicas }) => replicas === desired) ?? successes[0]!;
+    if (!failure) report.measured(highest.what);
     const now = this.#context.clock.now();
     const history = this.#historyOf(key, now);
-    const result = recommend(hpa.spec!, wanted, current, history, now);
+    const result = recommend(hpa.spec!, desired, current, history, now);
     const change = result.replicas - current;
-    const recommendations = [...history.recommendations, { atMs: now, replicas: wanted }];
-    this.#histories.set(key, { ...changed(history, change, now), recommendations });
+    const recommendations = [...history.recommendations, { atMs: now, replicas: desired }];
+    this.#histories.set(key, { ...withChange(history, change, now), recommendations });
     report.limits(result, current);
     if (change !== 0) {
       await this.#scale(target, result.replicas);
-      report.rescaled(result.replicas, change > 0 ? `${decisive.what} above target` : "All metrics below target");
+      report.rescaled(result.replicas, change > 0 ? `${highest.what} above target` : "All metrics below target");
     }
     return {
       currentReplicas: current,
       desiredReplicas: result.replicas,
-      currentMetrics: found.map(({ status }) => status),
+      currentMetrics: successes.map(({ status }) => status),
       ...(change !== 0 && { lastScaleTime: timestamp(now) }),
     };
   }
@@ -181,7 +186,7 @@ function outOfBounds({ spec }: Hpa, current: number): ReplicaBound | undefined {
   return undefined;
 }
 
-const changed = (history: ScalingHistory, change: number, atMs: number): ScalingHistory =>
+const withChange = (history: ScalingHistory, change: number, atMs: number): ScalingHistory =>
   change === 0 ? history : { ...history, changes: [...history.changes, { atMs, replicas: change }] };
 
 /** Reacts to new, changed and removed autoscalers, but not to changes of their status. */

@@ -104,12 +104,14 @@ export function measure(metric: MetricSpec, samples: readonly Sample[], replicas
   const { resource, utilization } = target;
   const groups = groupPods(samples, resource, now);
   if (groups.measured.length === 0) {
-    const isSilent = groups.starting.every(({ usage }) => usage === undefined);
-    return { failure: failureMessage(target, isSilent ? noMetrics(resource) : NONE_READY) };
+    const hasNoMetrics = groups.starting.every(({ usage }) => usage === undefined);
+    return { failure: failureMessage(target, hasNoMetrics ? noMetrics(resource) : NONE_READY) };
   }
   if (utilization === undefined) return byValue(target, groups, replicas);
-  const lacking = samples.find(({ pod }) => isActive(pod) && requestOf(pod, resource, target.unit) === undefined);
-  if (lacking) return { failure: failureMessage(target, missingRequest(resource, lacking.pod)) };
+  const withoutRequest = samples.find(
+    ({ pod }) => isActive(pod) && requestOf(pod, resource, target.unit) === undefined,
+  );
+  if (withoutRequest) return { failure: failureMessage(target, missingRequest(resource, withoutRequest.pod)) };
   return byUtilization(target, utilization, groups, replicas);
 }
 

@@ -83,7 +83,7 @@ async function updateActive(
   const listed = cronJob.status?.active ?? [];
   const isListed = (job: Stored<Job>) => listed.some(({ uid }) => uid === job.metadata.uid);
   const running = new Map(children.filter((job) => !isFinished(job)).map((job) => [job.metadata.uid, job]));
-  const left = listed.filter(({ uid }) => running.has(uid ?? ""));
+  const stillActive = listed.filter(({ uid }) => running.has(uid ?? ""));
   for (const job of running.values()) if (!isListed(job)) reportUnexpected(context, cronJob, job);
   for (const job of children) if (isFinished(job) && isListed(job)) reportFinished(context, cronJob, job);
   const successes = children
@@ -91,7 +91,7 @@ async function updateActive(
     .map((job) => parseTime(job.status?.completionTime) ?? finishedAt(job) ?? 0);
   const lastSuccess = Math.max(parseTime(cronJob.status?.lastSuccessfulTime) ?? 0, ...successes);
   await updateStatus(context, cronJob, (status) => {
-    if (left.length > 0) status.active = left;
+    if (stillActive.length > 0) status.active = stillActive;
     else delete status.active;
     if (lastSuccess > 0) status.lastSuccessfulTime = timestamp(lastSuccess);
   });

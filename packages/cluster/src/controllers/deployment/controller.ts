@@ -41,7 +41,7 @@ export function deploymentController(context: ControllerContext): Controller {
     const newSet = findNewSet(deployment, sets);
     if (newSet && !isDeleting(deployment)) await syncRevisionAnnotation(context, deployment, newSet);
     const written = await writeStatus(context, deployment, { newSet, sets, origin, now: clock.now() });
-    await trim(context, deployment, sets, newSet);
+    await trimHistory(context, deployment, sets, newSet);
     return written && deadlineInMs(written, clock.now());
   }
 
@@ -76,7 +76,7 @@ async function rollOut(context: ControllerContext, deployment: Stored<Deployment
   const annotations = annotationsFor(deployment, oldSets);
   const isPaused = deployment.spec?.paused === true;
   const newSet = found
-    ? await refresh(context, deployment, found, annotations)
+    ? await updateNewSet(context, deployment, found, annotations)
     : isPaused
       ? undefined
       : await createSet();
@@ -115,7 +115,7 @@ const countCollision = ({ registry }: ControllerContext, deployment: Stored<Depl
  * Updates the revision and settings of the new set. Its annotations about replicas stay, since scaling compares them
  * with the Deployment.
  */
-async function refresh(
+async function updateNewSet(
   { registry }: ControllerContext,
   deployment: Stored<Deployment>,
   set: OwnedSet,
@@ -174,12 +174,12 @@ async function writeStatus(
 ) {
   const { generation } = deployment.metadata;
   return modifyStatus(registry, RESOURCE, deployment, (draft) => {
-    const seen = { ...draft, spec: deployment.spec, metadata: { ...draft.metadata, generation } };
-    draft.status = deploymentStatus({ ...observed, deployment: seen });
+    const reconciled = { ...draft, spec: deployment.spec, metadata: { ...draft.metadata, generation } };
+    draft.status = deploymentStatus({ ...observed, deployment: reconciled });
   });
 }
 
-async function trim(
+async function trimHistory(
   { registry }: ControllerContext,
   { spec, metadata }: Stored<Deployment>,
   sets: readonly OwnedSet[],

@@ -34,11 +34,11 @@ export function bounds({ spec }: Deployment): { readonly surge: number; readonly
   return surge === 0 && unavailable === 0 ? { surge, unavailable: 1 } : { surge, unavailable };
 }
 
-const total = (sets: readonly OwnedSet[]) => sets.reduce((sum, set) => sum + replicasOf(set), 0);
+const totalReplicas = (sets: readonly OwnedSet[]) => sets.reduce((sum, set) => sum + replicasOf(set), 0);
 const isActive = (set: OwnedSet) => replicasOf(set) > 0;
 
 /** Whether the Deployment's replicas have changed since the sets were last scaled. */
-const isScaled = ({ deployment, newSet, oldSets }: Rollout) =>
+const isScalingEvent = ({ deployment, newSet, oldSets }: Rollout) =>
   [...oldSets, ...(newSet ? [newSet] : [])].some((set) => {
     const desired = set.metadata.annotations?.[DESIRED_ANNOTATION];
     return isActive(set) && desired !== undefined && Number(desired) !== replicasOf(deployment);
@@ -46,7 +46,7 @@ const isScaled = ({ deployment, newSet, oldSets }: Rollout) =>
 
 export function planRollout(rollout: Rollout): ReplicasBySet {
   const { deployment, newSet } = rollout;
-  if (deployment.spec?.paused || isScaled(rollout)) return planScaling(rollout);
+  if (deployment.spec?.paused || isScalingEvent(rollout)) return planScaling(rollout);
   if (!newSet) return new Map();
   return deployment.spec?.strategy?.type === "Recreate" ? planRecreate(rollout, newSet) : planRolling(rollout, newSet);
 }
@@ -70,32 +70,33 @@ function planRolling(rollout: Rollout, newSet: OwnedSet): ReplicasBySet {
 }
 
 function scaleUpNewSet({ deployment, oldSets }: Rollout, newSet: OwnedSet): ReplicasBySet {
-  const wanted = replicasOf(deployment);
-  const present = replicasOf(newSet);
-  if (present >= wanted) return changeTo(newSet, wanted);
-  const room = wanted + bounds(deployment).surge - total([...oldSets, newSet]);
-  return room > 0 ? changeTo(newSet, present + Math.min(room, wanted - present)) : new Map();
+  const desired = replicasOf(deployment);
+  const current = replicasOf(newSet);
+  if (current >= desired) return changeTo(newSet, desired);
+  const allowedIncrease = desired + bounds(deployment).surge - totalReplicas([...oldSets, newSet]);
+  return allowedIncrease > 0 ? changeTo(newSet, current + Math.min(allowedIncrease, desired - current)) : new Map();
 }
 
 function scaleDownOldSets({ deployment, oldSets }: Rollout, newSet: OwnedSet): ReplicasBySet {
   const minAvailable = replicasOf(deployment) - bounds(deployment).unavailable;
   const newUnavailable = replicasOf(newSet) - availableOf(newSet);
   const active = oldSets.filter(isActive).sort(byCreation);
-  let removable = total([...active, newSet]) - minAvailable - newUnavailable;
+  let removable = totalReplicas([...active, newSet]) - minAvailable - newUnavailable;
   const planned = new Map(active.map((set) => [set, replicasOf(set)]));
-  const take = (set: OwnedSet, max: number) => {
+  const scaleDown = (set: OwnedSet, max: number) => {
     const count = Math.max(0, Math.min(max, removable, planned.get(set) ?? 0));
     planned.set(set, (planned.get(set) ?? 0) - count);
     removable -= count;
   };
   // First remove pods that are not available, since this does not reduce availability.
-  for (const set of active) take(set, replicasOf(set) - availableOf(set));
+  for (const set of active) scaleDown(set, replicasOf(set) - availableOf(set));
   const available = [...active, newSet].reduce((sum, set) => sum + availableOf(set), 0);
   removable = Math.min(removable, available - minAvailable);
-  for (const set of active) take(set, planned.get(set) ?? 0);
+  for (const set of active) scaleDown(set, planned.get(set) ?? 0);
   return new Map([...planned].filter(([set, replicas]) => replicas !== replicasOf(set)));
 }
 
+/** Whether the set has all of the Deployment's replicas, and they are available. */
 const isSaturated = (set: OwnedSet, wanted: number): boolean =>
   availableOf(set) >= wanted &&
   replicasOf(set) === wanted &&
@@ -112,7 +113,7 @@ function planScaling({ deployment, newSet, oldSets }: Rollout): ReplicasBySet {
   if (only && active.length <= 1) return changeTo(only, wanted);
   if (newSet && isSaturated(newSet, wanted)) return new Map(oldSets.filter(isActive).map((set) => [set, 0]));
   const allowed = wanted > 0 ? wanted + bounds(deployment).surge : 0;
-  return scaleProportionally(deployment, active, allowed - total(active), allowed);
+  return scaleProportionally(deployment, active, allowed - totalReplicas(active), allowed);
 }
 
 /**
@@ -123,20 +124,22 @@ function scaleProportionally(
   { spec, status }: Deployment,
   sets: readonly OwnedSet[],
   change: number,
-  allowed: number,
+  allowedTotal: number,
 ): ReplicasBySet {
   const bySize = [...sets].sort((a, b) => replicasOf(b) - replicasOf(a) || -byCreation(a, b) * Math.sign(change));
   const planned = new Map<OwnedSet, number>();
-  let left = change;
+  let undistributed = change;
   for (const set of bySize) {
     const size = replicasOf(set);
-    const before = Number(set.metadata.annotations?.[MAX_ANNOTATION]) || (status?.replicas ?? 0);
-    const wanted = spec?.replicas === 0 ? 0 : before === 0 ? size : Math.round((size * allowed) / before);
-    const share = change > 0 ? Math.min(wanted - size, left) : Math.max(wanted - size, left);
+    const previousTotal = Number(set.metadata.annotations?.[MAX_ANNOTATION]) || (status?.replicas ?? 0);
+    const proportionalSize =
+      spec?.replicas === 0 ? 0 : previousTotal === 0 ? size : Math.round((size * allowedTotal) / previousTotal);
+    const share =
+      change > 0 ? Math.min(proportionalSize - size, undistributed) : Math.max(proportionalSize - size, undistributed);
     planned.set(set, size + share);
-    left -= share;
+    undistributed -= share;
   }
   const [largest] = bySize;
-  if (largest) planned.set(largest, Math.max(0, (planned.get(largest) ?? 0) + left));
+  if (largest) planned.set(largest, Math.max(0, (planned.get(largest) ?? 0) + undistributed));
   return planned;
 }

@@ -19,7 +19,7 @@ type ReplicaCounts = Required<
 >;
 
 function countReplicas({ newSet, sets }: ObservedDeployment): ReplicaCounts {
-  const sum = (of: (set: OwnedSet) => number) => sets.reduce((total, set) => total + of(set), 0);
+  const sum = (countOf: (set: OwnedSet) => number) => sets.reduce((total, set) => total + countOf(set), 0);
   const availableReplicas = sum(availableOf);
   return {
     replicas: sum(({ status }) => status?.replicas ?? 0),
@@ -30,7 +30,10 @@ function countReplicas({ newSet, sets }: ObservedDeployment): ReplicaCounts {
   };
 }
 
-function available({ deployment }: ObservedDeployment, { availableReplicas }: ReplicaCounts): DeploymentCondition {
+function availableCondition(
+  { deployment }: ObservedDeployment,
+  { availableReplicas }: ReplicaCounts,
+): DeploymentCondition {
   const isAvailable = availableReplicas >= replicasOf(deployment) - bounds(deployment).unavailable;
   return isAvailable
     ? {
@@ -72,18 +75,24 @@ export function deadlineInMs({ status, spec }: Deployment, now: number): number 
 function progressing(observed: ObservedDeployment, counts: ReplicaCounts): DeploymentCondition | undefined {
   const { deployment, newSet, origin, now } = observed;
   const name = JSON.stringify(newSet?.metadata.name ?? "");
-  const is = (status: string, reason: string, message: string) => ({ type: "Progressing", status, reason, message });
-  if (deployment.spec?.paused) return is("Unknown", "DeploymentPaused", "Deployment is paused");
+  const condition = (status: string, reason: string, message: string) => ({
+    type: "Progressing",
+    status,
+    reason,
+    message,
+  });
+  if (deployment.spec?.paused) return condition("Unknown", "DeploymentPaused", "Deployment is paused");
   if (!newSet) return undefined;
   if (isComplete(observed, counts))
-    return is("True", "NewReplicaSetAvailable", `ReplicaSet ${name} has successfully progressed.`);
-  if (origin === "created") return is("True", "NewReplicaSetCreated", `Created new replica set ${name}`);
-  if (origin === "found") return is("True", "FoundNewReplicaSet", `Found new replica set ${name}`);
-  if (hasProgressed(deployment, counts)) return is("True", "ReplicaSetUpdated", `ReplicaSet ${name} is progressing.`);
+    return condition("True", "NewReplicaSetAvailable", `ReplicaSet ${name} has successfully progressed.`);
+  if (origin === "created") return condition("True", "NewReplicaSetCreated", `Created new replica set ${name}`);
+  if (origin === "found") return condition("True", "FoundNewReplicaSet", `Found new replica set ${name}`);
+  if (hasProgressed(deployment, counts))
+    return condition("True", "ReplicaSetUpdated", `ReplicaSet ${name} is progressing.`);
   const before = findCondition(deployment.status?.conditions, "Progressing");
-  if (before?.reason === "DeploymentPaused") return is("Unknown", "DeploymentResumed", "Deployment is resumed");
+  if (before?.reason === "DeploymentPaused") return condition("Unknown", "DeploymentResumed", "Deployment is resumed");
   return deadlineInMs(deployment, now) === 0
-    ? is("False", "ProgressDeadlineExceeded", `ReplicaSet ${name} has timed out progressing.`)
+    ? condition("False", "ProgressDeadlineExceeded", `ReplicaSet ${name} has timed out progressing.`)
     : undefined;
 }
 
@@ -111,15 +120,15 @@ export function deploymentStatus(observed: ObservedDeployment): DeploymentStatus
   const { deployment, now } = observed;
   const counts = countReplicas(observed);
   const progress = progressing(observed, counts);
-  let conditions = setCondition(deployment.status?.conditions, available(observed, counts), now, false);
+  let conditions = setCondition(deployment.status?.conditions, availableCondition(observed, counts), now, false);
   if (progress) conditions = setCondition(conditions, progress, now, progress.reason === "ReplicaSetUpdated");
   const failure = replicaFailure(observed);
   conditions = failure ? setCondition(conditions, failure, now, false) : withoutCondition(conditions, "ReplicaFailure");
   const { collisionCount } = deployment.status ?? {};
-  const present = Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
+  const nonZeroCounts = Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
   return {
     observedGeneration: deployment.metadata?.generation,
-    ...present,
+    ...nonZeroCounts,
     conditions,
     ...(collisionCount && { collisionCount }),
   };

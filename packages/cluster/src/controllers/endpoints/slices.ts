@@ -84,23 +84,23 @@ export interface SliceChanges {
  * with the same ports are reused first.
  */
 export function diffSlices(present: readonly Stored<EndpointSlice>[], wanted: readonly SliceContent[]): SliceChanges {
-  const free = new Set(present);
-  const take = (fits: (slice: EndpointSlice) => boolean) => {
-    const found = [...free].find(fits);
-    if (found) free.delete(found);
+  const unmatched = new Set(present);
+  const takeSlice = (fits: (slice: EndpointSlice) => boolean) => {
+    const found = [...unmatched].find(fits);
+    if (found) unmatched.delete(found);
     return found;
   };
   const changed = wanted.filter(
     ({ ports, endpoints }) =>
-      !take((slice) => jsonEqual(slice.ports ?? [], ports) && jsonEqual(slice.endpoints ?? [], endpoints)),
+      !takeSlice((slice) => jsonEqual(slice.ports ?? [], ports) && jsonEqual(slice.endpoints ?? [], endpoints)),
   );
-  const placed = changed.map((content) => ({
+  const assignments = changed.map((content) => ({
     content,
-    slice: take((slice) => jsonEqual(slice.ports ?? [], content.ports)) ?? take(() => true),
+    slice: takeSlice((slice) => jsonEqual(slice.ports ?? [], content.ports)) ?? takeSlice(() => true),
   }));
   return {
-    update: placed.flatMap(({ slice, content }) => (slice ? [{ name: slice.metadata.name, content }] : [])),
-    create: placed.flatMap(({ slice, content }) => (slice ? [] : [content])),
-    remove: [...free].map(({ metadata }) => metadata.name),
+    update: assignments.flatMap(({ slice, content }) => (slice ? [{ name: slice.metadata.name, content }] : [])),
+    create: assignments.flatMap(({ slice, content }) => (slice ? [] : [content])),
+    remove: [...unmatched].map(({ metadata }) => metadata.name),
   };
 }

@@ -6,7 +6,8 @@ import { watchAll, watchOnce, watchSelf } from "../harness/watch.ts";
 import { writeConditions } from "../harness/writes.ts";
 import { defaultLevels, defaultSchemas, LEVELS, SCHEMAS } from "./defaults.ts";
 
-const EVERY_DEFAULT = "/";
+/** Names no object. It only causes a first reconcile, which creates the defaults. */
+const STARTUP_KEY = "/";
 
 export function flowSchemaController({ registry, clock }: ControllerContext): Controller {
   async function createDefaults(): Promise<void> {
@@ -20,14 +21,14 @@ export function flowSchemaController({ registry, clock }: ControllerContext): Co
 
   return {
     name: "flow-schema-controller",
-    watches: [watchOnce(EVERY_DEFAULT), watchSelf(SCHEMAS), watchAll(SCHEMAS, LEVELS)],
+    watches: [watchOnce(STARTUP_KEY), watchSelf(SCHEMAS), watchAll(SCHEMAS, LEVELS)],
     concurrency: 1,
     async reconcile({ name }) {
       await createDefaults(); // also if somebody has deleted one
       const schema = registry.get<string>(SCHEMAS, "", name);
       if (!schema) return undefined;
       const level: string = schema.spec.priorityLevelConfiguration.name;
-      const next = dangling(level, registry.get<string>(LEVELS, "", level) !== undefined);
+      const next = danglingCondition(level, registry.get<string>(LEVELS, "", level) !== undefined);
       const conditions: readonly Condition[] | undefined = schema.status?.conditions;
       if (findCondition(conditions, next.type)?.message === next.message) return undefined;
       await writeConditions({ registry, clock }, SCHEMAS, schema, next);
@@ -36,7 +37,7 @@ export function flowSchemaController({ registry, clock }: ControllerContext): Co
   };
 }
 
-function dangling(level: string, isPresent: boolean): Condition {
+function danglingCondition(level: string, isPresent: boolean): Condition {
   const what = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(level)}`;
   return isPresent
     ? { type: "Dangling", status: "False", reason: "Found", message: `${what} and it exists` }

@@ -25,7 +25,7 @@ export function jobController(context: ControllerContext): Controller {
   async function reconcile({ namespace, name: jobName }: ObjectKey): Promise<number | undefined> {
     const job = registry.get(RESOURCE, namespace, jobName);
     await releaseOrphans(context, namespace, jobName, job?.metadata.uid);
-    if (!job || !isOurs(job)) return undefined;
+    if (!job || !isManagedHere(job)) return undefined;
     const owned = (await claimChildren(registry, "pods", job, job.spec?.selector)) as Stored<Pod>[];
     const tally = tallyFinishedPods(job, owned);
     const counted = { ...job, status: { ...job.status, ...tally.counted } };
@@ -37,7 +37,7 @@ export function jobController(context: ControllerContext): Controller {
       (error: unknown) => error,
     );
     await writeStatus(context, job, tally, plan);
-    await Promise.all(tally.release.map((pod) => untrack(context, pod)));
+    await Promise.all(tally.release.map((pod) => removeTrackingFinalizer(context, pod)));
     if (failure !== undefined) throw failure;
     return plan.againInMs;
   }
@@ -55,7 +55,7 @@ export function jobController(context: ControllerContext): Controller {
     // itself has ended, they do.
     await Promise.all(
       remove.map(async (pod) => {
-        if (!verdict) await untrack(context, pod);
+        if (!verdict) await removeTrackingFinalizer(context, pod);
         await pods.remove(job, pod);
       }),
     );
@@ -65,17 +65,17 @@ export function jobController(context: ControllerContext): Controller {
 }
 
 /** A job can name another controller in `managedBy`. */
-const isOurs = ({ spec }: Stored<Job>): boolean =>
-  ((spec as { managedBy?: string } | undefined)?.managedBy ?? OWN_NAME) === OWN_NAME;
+const isManagedHere = ({ spec }: Stored<Job>): boolean =>
+  ((spec as { managedBy?: string } | undefined)?.managedBy ?? MANAGED_BY) === MANAGED_BY;
 
-const OWN_NAME = "kubernetes.io/job-controller";
+const MANAGED_BY = "kubernetes.io/job-controller";
 
 /** Reports pods that still have the finalizer but no controller. Their key is that of a job without a name. */
 const watchOrphans = watch("pods", ({ object }) =>
   isTracked(object) && !controllerOf(object) ? [`${object.metadata.namespace}/`] : [],
 );
 
-async function untrack({ registry }: ControllerContext, { metadata }: Stored<Pod>): Promise<void> {
+async function removeTrackingFinalizer({ registry }: ControllerContext, { metadata }: Stored<Pod>): Promise<void> {
   await registry.modify("pods", metadata.namespace ?? "", metadata.name, (draft) => {
     const { finalizers } = draft.metadata!;
     if (draft.metadata?.uid !== metadata.uid || !finalizers?.includes(TRACKING_FINALIZER)) return false;
@@ -91,7 +91,7 @@ async function releaseOrphans(context: ControllerContext, namespace: string, job
     const owner = controllerOf(pod);
     return owner ? owner.kind === "Job" && owner.name === jobName && owner.uid !== uid : uid === undefined;
   });
-  await Promise.all(orphans.map((pod) => untrack(context, pod)));
+  await Promise.all(orphans.map((pod) => removeTrackingFinalizer(context, pod)));
 }
 
 async function writeStatus(

@@ -97,7 +97,7 @@ function decideOutcome(observed: ObservedJob): JobOutcome | undefined {
   return undefined;
 }
 
-function endOf({ metadata, status }: Stored<Pod>): number {
+function finishTimeOf({ metadata, status }: Stored<Pod>): number {
   const ends = (status?.containerStatuses ?? []).map(({ state }) => parseTime(state?.terminated?.finishedAt) ?? 0);
   return Math.max(0, ...ends) || (parseTime(metadata.deletionTimestamp) ?? Date.parse(metadata.creationTimestamp));
 }
@@ -107,12 +107,14 @@ function endOf({ metadata, status }: Stored<Pod>): number {
  * last success.
  */
 function backOffInMs({ job, pods, now }: ObservedJob): number {
-  const ended = pods.filter((pod) => podOutcome(pod, job) && !isIgnored(pod, job)).sort((a, b) => endOf(b) - endOf(a));
+  const ended = pods
+    .filter((pod) => podOutcome(pod, job) && !isIgnored(pod, job))
+    .sort((a, b) => finishTimeOf(b) - finishTimeOf(a));
   const success = ended.findIndex((pod) => podOutcome(pod, job) === "succeeded");
   const failures = success < 0 ? ended.length : success;
   if (failures === 0) return 0;
   const delay = Math.min(FIRST_BACK_OFF_MS * 2 ** (failures - 1), MAX_BACK_OFF_MS);
-  return Math.max(0, endOf(ended[0] as Stored<Pod>) + delay - now);
+  return Math.max(0, finishTimeOf(ended[0] as Stored<Pod>) + delay - now);
 }
 
 function wantedActive({ job, pods }: ObservedJob): number {
@@ -137,19 +139,22 @@ function chooseIndexes({ job, pods }: ObservedJob, count: number): (number | und
   return freeIndexes(job.spec?.completions ?? 0, new Set([...done, ...recordedFailedIndexes(job), ...taken]), count);
 }
 
-/** If failures are counted per index, each index has its own back-off. */
-function choosePastBackOff(observed: ObservedJob, count: number): { create: (number | undefined)[]; wait: number } {
+/**
+ * Up to `count` pods whose back-off is over, and the milliseconds to wait for others. If failures are counted per
+ * index, each index has its own back-off.
+ */
+function choosePodsToCreate(observed: ObservedJob, count: number): { create: (number | undefined)[]; wait: number } {
   if (!countsByIndex(observed.job)) {
     const wait = backOffInMs(observed);
     return { create: wait === 0 ? chooseIndexes(observed, count) : [], wait };
   }
-  const waits = chooseIndexes(observed, observed.job.spec?.completions ?? 0).map((index) => ({
+  const backOffs = chooseIndexes(observed, observed.job.spec?.completions ?? 0).map((index) => ({
     index,
     wait: backOffInMs({ ...observed, pods: observed.pods.filter((pod) => indexOf(pod) === index) }),
   }));
-  const due = waits.filter(({ wait }) => wait === 0).slice(0, count);
-  const waiting = waits.flatMap(({ wait }) => (wait > 0 ? [wait] : []));
-  return { create: due.map(({ index }) => index), wait: Math.min(...waiting, Number.MAX_SAFE_INTEGER) };
+  const due = backOffs.filter(({ wait }) => wait === 0).slice(0, count);
+  const pendingWaitsMs = backOffs.flatMap(({ wait }) => (wait > 0 ? [wait] : []));
+  return { create: due.map(({ index }) => index), wait: Math.min(...pendingWaitsMs, Number.MAX_SAFE_INTEGER) };
 }
 
 export function planJob(observed: ObservedJob): JobPlan {
@@ -160,7 +165,7 @@ export function planJob(observed: ObservedJob): JobPlan {
   if (verdict) return { verdict, create: [], remove: active };
   const deadline = deadlineInMs(observed);
   const missing = wantedActive(observed) - active.length - pods.filter((pod) => blocksReplacement(pod, job)).length;
-  const { create, wait } = missing > 0 ? choosePastBackOff(observed, missing) : { create: [], wait: 0 };
+  const { create, wait } = missing > 0 ? choosePodsToCreate(observed, missing) : { create: [], wait: 0 };
   const againInMs = shortestDelay([deadline, wait < Number.MAX_SAFE_INTEGER ? wait : undefined]);
   return { create, remove: missing < 0 ? active.slice(missing) : [], ...(againInMs !== undefined && { againInMs }) };
 }

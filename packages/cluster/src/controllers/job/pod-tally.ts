@@ -34,6 +34,7 @@ export interface PodTally {
   readonly counted: Pick<JobStatus, "succeeded" | "failed" | "uncountedTerminatedPods" | "completedIndexes">;
   /** Pods whose finalizer can be removed after that write. */
   readonly release: readonly Stored<Pod>[];
+  /** Whether every pod that ended has been counted. */
   readonly isSettled: boolean;
 }
 

@@ -37,19 +37,19 @@ const failedContainers = ({ status }: Pod) =>
   );
 
 function whyMatched(pod: Pod, { onExitCodes, onPodConditions }: PodFailurePolicyRule): string | undefined {
-  const called = `${pod.metadata?.namespace}/${pod.metadata?.name}`;
+  const podName = `${pod.metadata?.namespace}/${pod.metadata?.name}`;
   if (onExitCodes) {
     const { containerName, operator, values } = onExitCodes;
     const found = failedContainers(pod).find(
       ({ name, exitCode }) =>
         (!containerName || containerName === name) && values.includes(exitCode) === (operator === "In"),
     );
-    return found && `Container ${found.name} for pod ${called} failed with exit code ${found.exitCode}`;
+    return found && `Container ${found.name} for pod ${podName} failed with exit code ${found.exitCode}`;
   }
   const condition = (onPodConditions ?? []).find(({ type, status = "True" }) =>
     pod.status?.conditions?.some((each) => each.type === type && each.status === status),
   );
-  return condition && `Pod ${called} has condition ${condition.type}`;
+  return condition && `Pod ${podName} has condition ${condition.type}`;
 }
 
 /** The first rule of the job's podFailurePolicy that a failed pod matches. */
@@ -100,26 +100,26 @@ export function failureOutcome(job: Job, failed: readonly Stored<Pod>[]): JobOut
   const fatal = failed.map((pod) => matchFailure(pod, job)).find((match) => match?.action === "FailJob");
   if (fatal) return { type: "Failed", reason: "PodFailurePolicy", message: fatal.message };
   if (!countsByIndex(job)) return undefined;
-  const lost = failedIndexes(job, failed);
-  if (lost.size > (specOf(job).maxFailedIndexes ?? Number.POSITIVE_INFINITY))
+  const failedPermanently = failedIndexes(job, failed);
+  if (failedPermanently.size > (specOf(job).maxFailedIndexes ?? Number.POSITIVE_INFINITY))
     return {
       type: "Failed",
       reason: "MaxFailedIndexesExceeded",
       message: "Job has exceeded the specified maximal number of failed indexes",
     };
   const { completions = 0 } = job.spec ?? {};
-  const done = parseIndexes(job.status?.completedIndexes, completions);
-  const isOver = lost.size > 0 && new Set([...lost, ...done]).size >= completions;
+  const completed = parseIndexes(job.status?.completedIndexes, completions);
+  const isOver = failedPermanently.size > 0 && new Set([...failedPermanently, ...completed]).size >= completions;
   return isOver ? { type: "Failed", reason: "FailedIndexes", message: "Job has failed indexes" } : undefined;
 }
 
 /** The job is complete if a rule of its successPolicy is met. */
 export function successOutcome(job: Job): JobOutcome | undefined {
   const { completions } = job.spec ?? {};
-  const done = parseIndexes(job.status?.completedIndexes, completions);
+  const completed = parseIndexes(job.status?.completedIndexes, completions);
   const isMet = ({ succeededIndexes, succeededCount }: SuccessRule) => {
     const wanted = succeededIndexes === undefined ? undefined : parseIndexes(succeededIndexes, completions);
-    const reached = wanted ? [...wanted].filter((index) => done.has(index)).length : done.size;
+    const reached = wanted ? [...wanted].filter((index) => completed.has(index)).length : completed.size;
     return reached >= (succeededCount ?? wanted?.size ?? Number.POSITIVE_INFINITY);
   };
   const index = (specOf(job).successPolicy?.rules ?? []).findIndex(isMet);

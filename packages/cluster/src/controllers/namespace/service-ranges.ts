@@ -37,6 +37,7 @@ export function serviceRangeController({ registry, clock }: ControllerContext): 
     const range = registry.get(RANGES, "", name);
     if (!range) return undefined;
     const isProtected = range.metadata.finalizers?.includes(FINALIZER) ?? false;
+    // Nothing to do for a live range with the finalizer, or a deleted one without it.
     if (isDeleting(range) !== isProtected) return undefined;
     if (isProtected && isUsed(range)) await writeConditions({ registry, clock }, RANGES, range, inUse);
     else await syncFinalizer(registry, RANGES, range, FINALIZER);
@@ -48,13 +49,13 @@ export function serviceRangeController({ registry, clock }: ControllerContext): 
     watches: [
       watchSelf(RANGES),
       // A new range, or an address that has gone, may be what a deletion waits for.
-      watch(RANGES, ({ type }) => (type === "MODIFIED" ? [] : deleted())),
-      watch(ADDRESSES, ({ type }) => (type === "DELETED" ? deleted() : [])),
+      watch(RANGES, ({ type }) => (type === "MODIFIED" ? [] : keysOfDeletingRanges())),
+      watch(ADDRESSES, ({ type }) => (type === "DELETED" ? keysOfDeletingRanges() : [])),
     ],
     reconcile,
   };
 
-  function deleted(): string[] {
+  function keysOfDeletingRanges(): string[] {
     return registry
       .list(RANGES)
       .filter(isDeleting)

@@ -28,29 +28,29 @@ function toleratedMs({ tolerationSeconds }: Toleration, { key }: Taint, defaultM
  * `seenAt` stands for the time of a taint that has none.
  */
 export function evictionTime(pod: Pod, taints: readonly Taint[], defaultMs: number, seenAt: number): number {
-  const ends = taints
+  const deadlines = taints
     .filter(({ effect }) => effect === "NoExecute")
     .map((taint) => {
-      const covers = (pod.spec?.tolerations ?? []).filter((toleration) => tolerates(toleration, taint));
+      const tolerations = (pod.spec?.tolerations ?? []).filter((toleration) => tolerates(toleration, taint));
       const since = parseTime(taint.timeAdded) ?? seenAt;
-      return covers.length === 0
+      return tolerations.length === 0
         ? since
-        : since + Math.min(...covers.map((each) => toleratedMs(each, taint, defaultMs)));
+        : since + Math.min(...tolerations.map((each) => toleratedMs(each, taint, defaultMs)));
     });
-  return Math.min(Number.POSITIVE_INFINITY, ...ends);
+  return Math.min(Number.POSITIVE_INFINITY, ...deadlines);
 }
 
-const WHY = "Taint manager: deleting due to NoExecute taint";
+const EVICTION_MESSAGE = "Taint manager: deleting due to NoExecute taint";
 
 export function taintEvictionController(context: ControllerContext): Controller {
   const { registry, clock, record, options } = context;
   /** When each pod was first seen on a node with a NoExecute taint. Needed for taints without `timeAdded`. */
-  const seen = new Map<string, { readonly uid: string; readonly at: number }>();
+  const firstSeen = new Map<string, { readonly uid: string; readonly at: number }>();
 
   async function evict(pod: Stored<Pod>): Promise<void> {
     const { namespace = "", name: podName, uid } = pod.metadata;
     record(pod, "Normal", "TaintManagerEviction", `Marking for deletion Pod ${namespace}/${podName}`, NAME);
-    await markDisrupted(context, pod, "DeletionByTaintManager", WHY, NAME);
+    await markDisrupted(context, pod, "DeletionByTaintManager", EVICTION_MESSAGE, NAME);
     await registry.delete("pods", namespace, podName, { preconditions: { uid } }).catch(ignoreNotFound);
   }
 
@@ -58,13 +58,13 @@ export function taintEvictionController(context: ControllerContext): Controller 
     const pod = registry.get("pods", namespace, podName);
     const taints = registry.get("nodes", "", pod?.spec?.nodeName ?? "")?.spec?.taints ?? [];
     const key = `${namespace}/${podName}`;
-    const before = seen.get(key);
-    seen.delete(key);
+    const before = firstSeen.get(key);
+    firstSeen.delete(key);
     if (!pod || isDeleting(pod) || !taints.some(({ effect }) => effect === "NoExecute")) return undefined;
     const { uid } = pod.metadata;
-    const at = before?.uid === uid ? before.at : clock.now();
-    seen.set(key, { uid, at });
-    const leftMs = evictionTime(pod, taints, options.evictionTolerationMs, at) - clock.now();
+    const seenAt = before?.uid === uid ? before.at : clock.now();
+    firstSeen.set(key, { uid, at: seenAt });
+    const leftMs = evictionTime(pod, taints, options.evictionTolerationMs, seenAt) - clock.now();
     if (leftMs <= 0) await evict(pod);
     return leftMs > 0 && Number.isFinite(leftMs) ? leftMs : undefined;
   }

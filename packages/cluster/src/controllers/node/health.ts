@@ -46,9 +46,11 @@ export function wantedTaints(node: Node, timeAdded: string): readonly Taint[] {
     { key, effect: "NoExecute", timeAdded },
   ]);
   if (node.spec?.unschedulable) wanted.push({ key: UNSCHEDULABLE, effect: "NoSchedule" });
-  const ours = [NOT_READY, UNREACHABLE, UNSCHEDULABLE];
+  const managedKeys = [NOT_READY, UNREACHABLE, UNSCHEDULABLE];
   const isSame = (a: Taint, b: Taint) => a.key === b.key && a.effect === b.effect;
-  const kept = present.filter((taint) => !ours.includes(taint.key) || wanted.some((each) => isSame(each, taint)));
+  const kept = present.filter(
+    (taint) => !managedKeys.includes(taint.key) || wanted.some((each) => isSame(each, taint)),
+  );
   const added = wanted.filter((each) => !present.some((taint) => isSame(each, taint)));
   return added.length === 0 && jsonEqual(kept, present) ? present : [...kept, ...added];
 }

@@ -35,8 +35,8 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
     const isSilent = leftMs === 0;
     if (isSilent && readinessOf(node) !== "Unknown") await setReady(node, unknownCondition);
     if (!isSilent && wasUnreachable(node)) await setReady(node, readyCondition);
-    await taint(nodeName);
-    await markPods(context, nodeName);
+    await syncTaints(nodeName);
+    await syncPodReadiness(context, nodeName);
     return isSilent ? undefined : leftMs;
   }
 
@@ -70,7 +70,7 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
     record(node, "Normal", reason, `Node ${node.metadata.name} status is now: ${reason}`, NAME);
   }
 
-  async function taint(nodeName: string): Promise<void> {
+  async function syncTaints(nodeName: string): Promise<void> {
     await registry.modify("nodes", "", nodeName, (draft) => {
       const { taints: present, ...spec } = draft.spec ?? {};
       const taints = wantedTaints(draft, timestamp(clock.now()));
@@ -100,16 +100,16 @@ const wasUnreachable = ({ status }: Node) =>
   findCondition(status?.conditions, "Ready")?.reason === STATUS_UNKNOWN_REASON;
 
 /** If a node is not ready, its pods become unready. When the node returns, they are ready if their containers are. */
-async function markPods(context: ControllerContext, nodeName: string): Promise<void> {
+async function syncPodReadiness(context: ControllerContext, nodeName: string): Promise<void> {
   const { registry } = context;
   const node = registry.get("nodes", "", nodeName);
   const isReady = node !== undefined && readinessOf(node) === "True";
   const pods = registry.list("pods").filter((pod) => pod.spec?.nodeName === nodeName && !isTerminated(pod));
-  const isWrong = (pod: Pod) => {
+  const needsUpdate = (pod: Pod) => {
     const ready = podCondition(pod, "Ready");
     return isReady ? ready?.reason === POD_REASON : ready?.status === "True";
   };
-  await Promise.all(pods.filter(isWrong).map((pod) => setPodReady(context, pod, isReady)));
+  await Promise.all(pods.filter(needsUpdate).map((pod) => setPodReady(context, pod, isReady)));
 }
 
 async function setPodReady(

@@ -15,7 +15,7 @@ import { choosePodsToDelete } from "./deletion-order.ts";
 import { type Failure, replicaSetStatus } from "./status.ts";
 
 /** The maximum number of pods that one reconcile creates or deletes, as in Kubernetes. */
-const BURST = 500;
+const MAX_BURST = 500;
 
 /** ReplicaSets and ReplicationControllers both keep a number of pods. They differ in the form of their selector. */
 interface ReplicatedKind {
@@ -67,8 +67,8 @@ function replicaController(context: ControllerContext, variant: ReplicatedKind):
     const missing = (set.spec?.replicas ?? 1) - active.length;
     const isGrowing = missing > 0;
     const work = isGrowing
-      ? Array.from({ length: Math.min(missing, BURST) }, () => pods.create(set, newPod(set)))
-      : choosePodsToDelete(active, Math.min(-missing, BURST)).map((pod) => pods.remove(set, pod));
+      ? Array.from({ length: Math.min(missing, MAX_BURST) }, () => pods.create(set, newPod(set)))
+      : choosePodsToDelete(active, Math.min(-missing, MAX_BURST)).map((pod) => pods.remove(set, pod));
     const results = await Promise.allSettled(work);
     const rejected = results.find((result) => result.status === "rejected");
     if (!rejected) return undefined;
@@ -80,8 +80,11 @@ function replicaController(context: ControllerContext, variant: ReplicatedKind):
   async function writeStatus(set: Stored<ReplicaSet>, active: readonly Stored<Pod>[], now: number, failure?: Failure) {
     await modifyStatus<string>(registry, resource, set, (draft) => {
       // `observedGeneration` must be the generation that this reconcile has seen, not a newer one.
-      const seen = { ...draft, metadata: { ...draft.metadata, generation: set.metadata.generation } } as ReplicaSet;
-      Object.assign(draft, { status: replicaSetStatus(seen, active, now, failure) });
+      const reconciled = {
+        ...draft,
+        metadata: { ...draft.metadata, generation: set.metadata.generation },
+      } as ReplicaSet;
+      Object.assign(draft, { status: replicaSetStatus(reconciled, active, now, failure) });
     });
   }
 

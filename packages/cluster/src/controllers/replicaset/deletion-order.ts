@@ -10,13 +10,13 @@ const restarts = ({ status }: Pod) =>
   Math.max(0, ...(status?.containerStatuses ?? []).map(({ restartCount }) => restartCount));
 
 /** The values by which pods are compared, most important first. The pod with the lower value is deleted first. */
-function rank(pod: Stored<Pod>, siblings: ReadonlyMap<string, number>): (number | string)[] {
+function rank(pod: Stored<Pod>, podsPerNode: ReadonlyMap<string, number>): (number | string)[] {
   return [
     pod.spec?.nodeName ? 1 : 0,
     phases.indexOf(pod.status?.phase ?? "Pending"),
     isReady(pod) ? 1 : 0,
     Number(pod.metadata.annotations?.[DELETION_COST] ?? 0),
-    -(siblings.get(pod.spec?.nodeName ?? "") ?? 0),
+    -(podsPerNode.get(pod.spec?.nodeName ?? "") ?? 0),
     -Date.parse(podCondition(pod, "Ready")?.lastTransitionTime ?? "1970-01-01"),
     -restarts(pod),
     -Date.parse(pod.metadata.creationTimestamp),
@@ -25,8 +25,8 @@ function rank(pod: Stored<Pod>, siblings: ReadonlyMap<string, number>): (number 
 }
 
 function compare(a: readonly (number | string)[], b: readonly (number | string)[]): number {
-  const at = a.findIndex((value, i) => value !== b[i]);
-  return at < 0 ? 0 : (a[at] as number) < (b[at] as number) ? -1 : 1;
+  const firstDifference = a.findIndex((value, i) => value !== b[i]);
+  return firstDifference < 0 ? 0 : (a[firstDifference] as number) < (b[firstDifference] as number) ? -1 : 1;
 }
 
 /**
@@ -34,9 +34,9 @@ function compare(a: readonly (number | string)[], b: readonly (number | string)[
  * same node as many others, and young ones.
  */
 export function choosePodsToDelete(pods: readonly Stored<Pod>[], count: number): Stored<Pod>[] {
-  const siblings = new Map<string, number>();
-  for (const { spec } of pods) siblings.set(spec?.nodeName ?? "", (siblings.get(spec?.nodeName ?? "") ?? 0) + 1);
-  const ranked = pods.map((pod) => ({ pod, rank: rank(pod, siblings) }));
+  const podsPerNode = new Map<string, number>();
+  for (const { spec } of pods) podsPerNode.set(spec?.nodeName ?? "", (podsPerNode.get(spec?.nodeName ?? "") ?? 0) + 1);
+  const ranked = pods.map((pod) => ({ pod, rank: rank(pod, podsPerNode) }));
   return ranked
     .sort((a, b) => compare(a.rank, b.rank))
     .slice(0, count)

@@ -34,7 +34,7 @@ export function schedulerController(context: ControllerContext): Controller {
     const view = viewFor(registry, pod, assumed, reserved);
     const decision = decideNode(pod, view);
     if ("waitsFor" in decision) return undefined;
-    if ("message" in decision) return makeRoom(pod, view, decision.message);
+    if ("message" in decision) return preemptOrWait(pod, view, decision.message);
     assumed.set(pod.metadata.uid, decision.node);
     try {
       await bindPod(context, pod, decision.node);
@@ -46,11 +46,11 @@ export function schedulerController(context: ControllerContext): Controller {
   }
 
   /** Preempts pods of lower priority if that helps. Otherwise, the pod waits. */
-  async function makeRoom(pod: Stored<Pod>, view: ClusterView, message: string): Promise<undefined> {
+  async function preemptOrWait(pod: Stored<Pod>, view: ClusterView, message: string): Promise<undefined> {
     const preemption = choosePreemption(pod, view);
     if (preemption) reserved.set(pod.metadata.uid, preemption.node);
     try {
-      await refuse(context, pod, message, preemption !== undefined || awaitsVictims(pod, view));
+      await markUnschedulable(context, pod, message, preemption !== undefined || awaitsVictims(pod, view));
       if (preemption) await preempt(context, pod, preemption);
     } finally {
       reserved.delete(pod.metadata.uid);
@@ -145,7 +145,12 @@ function claimsOf(registry: ApiRegistry, pod: Stored<Pod>): ClaimView[] {
 }
 
 /** `hasNode`: whether the pod has a nominated node, on which victims are being preempted. */
-async function refuse(context: ControllerContext, pod: Stored<Pod>, why: string, hasNode: boolean): Promise<void> {
+async function markUnschedulable(
+  context: ControllerContext,
+  pod: Stored<Pod>,
+  why: string,
+  hasNode: boolean,
+): Promise<void> {
   const message = hasNode ? withoutPreemption(why) : why;
   context.record(pod, "Warning", "FailedScheduling", message, NAME);
   await setScheduled(context, pod, { status: "False", reason: "Unschedulable", message }, hasNode);

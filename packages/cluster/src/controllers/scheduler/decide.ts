@@ -19,12 +19,12 @@ export function decideNode(pod: Pod, cluster: ClusterView): SchedulingDecision {
   if (nodes.length === 0) return { message: "no nodes available to schedule pods" };
   const obstacle = claims.map(unusableClaimReason).find((found) => found !== undefined);
   if (obstacle && "waitsFor" in obstacle) return obstacle;
-  if (obstacle) return { message: refusal(nodes.length, [obstacle.reason], 0) };
+  if (obstacle) return { message: unschedulableMessage(nodes.length, [obstacle.reason], 0) };
   const failures = new Map(nodes.map((nodeView) => [nodeView, runFilters(pod, nodeView, cluster)]));
   const feasible = nodes.filter((nodeView) => failures.get(nodeView) === undefined);
   const best = feasible.length > 0 ? bestOf(pod, feasible, cluster) : undefined;
   if (best) return { node: best.node.metadata?.name ?? "" };
-  return { message: describe([...failures.values()]) };
+  return { message: summarizeFailures([...failures.values()]) };
 }
 
 /** Why a claim prevents the pod from running on any node. */
@@ -71,8 +71,8 @@ function bestOf(pod: Pod, feasible: readonly NodeView[], cluster: ClusterView): 
 }
 
 function compare(a: readonly number[], b: readonly number[]): number {
-  const at = a.findIndex((value, i) => value !== b[i]);
-  return at < 0 ? 0 : (a[at] as number) - (b[at] as number);
+  const firstDifference = a.findIndex((value, i) => value !== b[i]);
+  return firstDifference < 0 ? 0 : (a[firstDifference] as number) - (b[firstDifference] as number);
 }
 
 /** The sum of the weights of the pod's preferences that the node meets. */
@@ -89,15 +89,15 @@ function preference(pod: Pod, nodeView: NodeView, cluster: ClusterView): number 
 }
 
 /** Counts how many nodes fail for each reason. */
-function describe(failures: readonly (FilterFailure | undefined)[]): string {
+function summarizeFailures(failures: readonly (FilterFailure | undefined)[]): string {
   const counts = new Map<string, number>();
   for (const reason of failures.flatMap((failure) => failure?.reasons ?? []))
     counts.set(reason, (counts.get(reason) ?? 0) + 1);
   const resolvable = failures.filter((failure) => failure?.isResolvable).length;
-  return refusal(failures.length, counted(counts), resolvable);
+  return unschedulableMessage(failures.length, formatCounts(counts), resolvable);
 }
 
-const counted = (counts: ReadonlyMap<string, number>) =>
+const formatCounts = (counts: ReadonlyMap<string, number>) =>
   [...counts]
     .filter(([, count]) => count > 0)
     .map(([reason, count]) => `${count} ${reason}`)
@@ -109,8 +109,8 @@ const ON_PREEMPTION = " no new claims to deallocate, preemption: ";
 export const withoutPreemption = (message: string): string => message.split(ON_PREEMPTION)[0] ?? "";
 
 /** The complete message that users know from kubectl. */
-function refusal(nodes: number, reasons: readonly string[], resolvable: number): string {
-  const preemption = counted(
+function unschedulableMessage(nodes: number, reasons: readonly string[], resolvable: number): string {
+  const preemption = formatCounts(
     new Map([
       ["No preemption victims found for incoming pod", resolvable],
       ["Preemption is not helpful for scheduling", nodes - resolvable],

@@ -59,24 +59,24 @@ export function hasTakenPort(pod: Pod, { pods }: NodeView): boolean {
   );
 }
 
-const fits: Filter = (pod, nodeView) => {
-  const wanted = podRequests(pod);
+const fitsResources: Filter = (pod, nodeView) => {
+  const requested = podRequests(pod);
   const used = requestedOn(nodeView);
-  const offered = allocatableOf(nodeView.node);
+  const allocatable = allocatableOf(nodeView.node);
   const reasons = [
-    nodeView.pods.length + 1 > offered.pods && "Too many pods",
-    wanted.cpu > 0 && used.cpu + wanted.cpu > offered.cpu && "Insufficient cpu",
-    wanted.memory > 0 && used.memory + wanted.memory > offered.memory && "Insufficient memory",
+    nodeView.pods.length + 1 > allocatable.pods && "Too many pods",
+    requested.cpu > 0 && used.cpu + requested.cpu > allocatable.cpu && "Insufficient cpu",
+    requested.memory > 0 && used.memory + requested.memory > allocatable.memory && "Insufficient memory",
     ...extendedRequests(pod).map(([name, amount]) => {
-      const rest =
+      const free =
         extendedAllocatable(nodeView.node, name) -
         nodeView.pods.reduce((sum, other) => sum + extendedRequest(other, name), 0);
-      return amount > rest && `Insufficient ${name}`;
+      return amount > free && `Insufficient ${name}`;
     }),
   ].filter((reason) => reason !== false);
   const isResolvable =
-    wanted.cpu <= offered.cpu &&
-    wanted.memory <= offered.memory &&
+    requested.cpu <= allocatable.cpu &&
+    requested.memory <= allocatable.memory &&
     extendedRequests(pod).every(([name, amount]) => amount <= extendedAllocatable(nodeView.node, name));
   return reasons.length > 0 ? { reasons, isResolvable } : undefined;
 };
@@ -100,7 +100,7 @@ export const filters: readonly Filter[] = [
   ),
   rejectIf((pod, { node }) => !matchesNodeAffinity(pod, node), "node(s) didn't match Pod's node affinity/selector"),
   rejectIf(hasTakenPort, "node(s) didn't have free ports for the requested pod ports", true),
-  fits,
+  fitsResources,
   rejectIf(
     ({ spec }) => ((spec as { resourceClaims?: readonly unknown[] } | undefined)?.resourceClaims?.length ?? 0) > 0,
     "cannot allocate all claims",

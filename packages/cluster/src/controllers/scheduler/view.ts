@@ -45,19 +45,19 @@ interface PodRequests extends Requests {
 }
 
 /** A cache by pod spec: each decision looks at all pods, and a stored pod never changes. */
-const known = new WeakMap<object, PodRequests>();
+const requestsCache = new WeakMap<object, PodRequests>();
 
 function allRequestsOf({ spec }: Pod): PodRequests {
-  const before = spec && known.get(spec);
-  if (before) return before;
+  const cached = spec && requestsCache.get(spec);
+  if (cached) return cached;
   const { cpu = "0", memory = "0", ...others } = podTotal(spec as ApiObject | undefined, "requests");
-  const asked = {
+  const requests = {
     cpu: quantityMilli(cpu),
     memory: quantityValue(memory),
     others: new Map(Object.entries(others).map(([name, amount]) => [name, quantityValue(amount)])),
   };
-  if (spec) known.set(spec, asked);
-  return asked;
+  if (spec) requestsCache.set(spec, requests);
+  return requests;
 }
 
 export const podRequests = (pod: Pod): Requests => allRequestsOf(pod);

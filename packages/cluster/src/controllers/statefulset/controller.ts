@@ -34,15 +34,15 @@ export function statefulSetController(context: ControllerContext): Controller {
     const view = await observe(context, set);
     const plan = planStatefulSet(view);
     for (const pod of view.pods) await alignClaimOwners(context, set, pod);
-    const waits = plan.actions.map((action) =>
+    const delaysMs = plan.actions.map((action) =>
       action.do === "create" ? replacementDelay.remainingMs(namespace, podNameOf(set, action.ordinal)) : 0,
     );
-    const actions = plan.actions.filter((_, n) => waits[n] === 0);
+    const actions = plan.actions.filter((_, index) => delaysMs[index] === 0);
     const outcomes = await Promise.allSettled(actions.map((action) => performAction(context, view, action)));
     await writeStatus(context, view);
     for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
-    await trim(context, view);
-    return shortestDelay([...waits, plan.againInMs]);
+    await trimRevisions(context, view);
+    return shortestDelay([...delaysMs, plan.againInMs]);
   }
 
   return {
@@ -70,8 +70,8 @@ const watchLostClaims: Watch = watch("persistentvolumeclaims", ({ type, object }
 
 async function observe({ registry, clock }: ControllerContext, set: Stored<StatefulSet>): Promise<View> {
   const { selector, template } = set.spec!;
-  const isOurs = (pod: Pod) => ordinalOf(set, pod) !== undefined;
-  const pods = (await claimChildren(registry, "pods", set, selector, isOurs)) as Stored<Pod>[];
+  const hasOrdinal = (pod: Pod) => ordinalOf(set, pod) !== undefined;
+  const pods = (await claimChildren(registry, "pods", set, selector, hasOrdinal)) as Stored<Pod>[];
   const known = await listRevisions(registry, set, selector);
   const update = await syncRevision(registry, set, template, known);
   const revisions = [...known.filter(({ metadata }) => metadata.name !== update.metadata.name), update];
@@ -91,7 +91,10 @@ async function writeStatus({ registry, clock }: ControllerContext, view: View) {
   });
 }
 
-async function trim({ registry }: ControllerContext, { set, pods, revisions, currentRevision, updateRevision }: View) {
+async function trimRevisions(
+  { registry }: ControllerContext,
+  { set, pods, revisions, currentRevision, updateRevision }: View,
+) {
   const inUse = new Set([currentRevision, updateRevision, ...pods.map((pod) => revisionOf(pod) ?? "")]);
   await trimHistory(registry, revisions, set.spec?.revisionHistoryLimit ?? 10, inUse);
 }

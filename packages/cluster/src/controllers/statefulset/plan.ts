@@ -43,7 +43,7 @@ interface Replica {
   readonly pod: Stored<Pod> | undefined;
 }
 
-/** Sorts the set's pods: the wanted ordinals ascending, the surplus pods descending. */
+/** Sorts the set's pods: the wanted ordinals ascending, the surplus pods ("condemned" in Kubernetes) descending. */
 function sortReplicas({ set, pods }: ObservedStatefulSet): {
   readonly wanted: Replica[];
   readonly condemned: Stored<Pod>[];
@@ -125,6 +125,7 @@ const isOrdered = (set: StatefulSet) => set.spec?.podManagementPolicy !== "Paral
 
 interface Step {
   readonly actions: Action[];
+  /** Whether the wanted ordinals need no more waiting, so that an update can go on. */
   readonly isSettled: boolean;
 }
 
@@ -150,8 +151,8 @@ function findFirstUnhealthy(
   wanted: readonly Replica[],
   condemned: readonly Pod[],
 ): Pod | undefined {
-  const upward = [...wanted.map(({ pod }) => pod), ...[...condemned].reverse()];
-  return upward.find((pod) => pod !== undefined && !isHealthy(observed, pod));
+  const byOrdinal = [...wanted.map(({ pod }) => pod), ...[...condemned].reverse()];
+  return byOrdinal.find((pod) => pod !== undefined && !isHealthy(observed, pod));
 }
 
 /** Decides the next actions, in order. */

@@ -15,20 +15,20 @@ export interface ReplacementDelay {
   remainingMs(namespace: string, pod: string): number;
 }
 
-export function createReplacementDelay(clock: Clock, pauseMs: number): ReplacementDelay {
-  const goneAt = new Map<string, number>();
-  const leftMs = (at: number): number => Math.max(0, at + pauseMs - clock.now());
+export function createReplacementDelay(clock: Clock, delayMs: number): ReplacementDelay {
+  const deletedAt = new Map<string, number>();
+  const leftMs = (at: number): number => Math.max(0, at + delayMs - clock.now());
   /** Drops pods whose delay is over, so that the map stays small. */
-  const forget = (): void => {
-    for (const [key, at] of goneAt) if (leftMs(at) === 0) goneAt.delete(key);
+  const dropExpired = (): void => {
+    for (const [key, at] of deletedAt) if (leftMs(at) === 0) deletedAt.delete(key);
   };
   return {
     watch: watch("pods", ({ type, object }) => {
       if (type !== "DELETED" || controllerOf(object as Pod)?.kind !== "StatefulSet") return [];
-      forget();
-      goneAt.set(keyOf(object), clock.now());
+      dropExpired();
+      deletedAt.set(keyOf(object), clock.now());
       return [];
     }),
-    remainingMs: (namespace, pod) => leftMs(goneAt.get(`${namespace}/${pod}`) ?? -Infinity),
+    remainingMs: (namespace, pod) => leftMs(deletedAt.get(`${namespace}/${pod}`) ?? -Infinity),
   };
 }

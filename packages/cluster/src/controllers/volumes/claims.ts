@@ -105,22 +105,22 @@ async function provision(context: ControllerContext, claim: Claim): Promise<unde
   const { registry, record, options } = context;
   const classes = registry.list("storageclasses.storage.k8s.io");
   const className = effectiveClass(claim, classes);
-  if (className === "") return refuse(context, claim);
+  if (className === "") return reportNoVolume(context, claim);
   const storageClass = classes.find(({ metadata }) => metadata.name === className);
-  if (!storageClass) return refuseClass(context, claim, className);
+  if (!storageClass) return reportMissingClass(context, claim, className);
   const path = folderOf(options.volumesDir, claim);
-  const about = `${claim.metadata.namespace}/${claim.metadata.name}`;
+  const claimKey = `${claim.metadata.namespace}/${claim.metadata.name}`;
   record(
     claim,
     "Normal",
     "Provisioning",
-    `External provisioner is provisioning volume for claim "${about}"`,
+    `External provisioner is provisioning volume for claim "${claimKey}"`,
     PROVISIONER,
   );
   await makeFolder(path);
   const volume = newVolume(claim, className, storageClass.reclaimPolicy ?? "Delete", path);
   const created = await registry.create("persistentvolumes", volume);
-  await annotate(context, claim);
+  await annotateProvisioner(context, claim);
   record(
     claim,
     "Normal",
@@ -134,13 +134,13 @@ async function provision(context: ControllerContext, claim: Claim): Promise<unde
 /**
  * The claim waits for its class. It is bound as soon as somebody creates the class, whatever provisioner that names.
  */
-async function refuseClass(context: ControllerContext, claim: Claim, className: string): Promise<undefined> {
+async function reportMissingClass(context: ControllerContext, claim: Claim, className: string): Promise<undefined> {
   const message = `storageclass.storage.k8s.io ${JSON.stringify(className)} not found`;
   context.record(claim, "Warning", "ProvisioningFailed", message, BINDER);
   if (claim.status?.phase !== "Pending") await setStatus(context, claim, { phase: "Pending" });
 }
 
-async function annotate({ registry }: ControllerContext, { metadata }: Claim) {
+async function annotateProvisioner({ registry }: ControllerContext, { metadata }: Claim) {
   await registry.modify(RESOURCE, metadata.namespace ?? "", metadata.name, (draft) => {
     draft.metadata!.annotations = {
       ...draft.metadata?.annotations,
@@ -150,7 +150,7 @@ async function annotate({ registry }: ControllerContext, { metadata }: Claim) {
   });
 }
 
-async function refuse(context: ControllerContext, claim: Claim): Promise<undefined> {
+async function reportNoVolume(context: ControllerContext, claim: Claim): Promise<undefined> {
   const message = "no persistent volumes available for this claim and no storage class is set";
   context.record(claim, "Normal", "FailedBinding", message, BINDER);
   if (claim.status?.phase !== "Pending") await setStatus(context, claim, { phase: "Pending" });

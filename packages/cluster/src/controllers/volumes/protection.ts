@@ -38,6 +38,7 @@ export function claimProtectionController({ registry }: ControllerContext): Cont
     const claim = registry.get(RESOURCE, namespace, claimName);
     if (!claim) return undefined;
     const isProtected = claim.metadata.finalizers?.includes(FINALIZER) ?? false;
+    // Nothing to do for a live claim with the finalizer, or a deleted one without it.
     if (isDeleting(claim) !== isProtected) return undefined;
     if (isProtected && registry.list("pods", { namespace }).some((pod) => uses(pod, claim))) return undefined;
     await syncFinalizer(registry, RESOURCE, claim, FINALIZER);

@@ -31,7 +31,7 @@ export async function readEnvFiles(container: Container, volumes: readonly Mount
     const { fileKeyRef } = (valueFrom ?? {}) as { readonly fileKeyRef?: FileKey };
     const folder = volumes.find(({ name }) => name === fileKeyRef?.volumeName)?.hostPath;
     if (!fileKeyRef || folder === undefined || files.has(pathOf(fileKeyRef))) continue;
-    const text = await textOf(folder, fileKeyRef.path).catch((error: unknown) => {
+    const text = await readRegularFile(folder, fileKeyRef.path).catch((error: unknown) => {
       if (codeOf(error) !== "ENOENT") throw error;
     });
     if (text !== undefined) files.set(pathOf(fileKeyRef), text);
@@ -43,13 +43,13 @@ export async function readEnvFiles(container: Container, volumes: readonly Mount
  * Guards against anything that a container may have put there: a link out of the volume, a pipe without a writer, or an
  * endless file.
  */
-async function textOf(folder: string, path: string): Promise<string> {
+async function readRegularFile(folder: string, path: string): Promise<string> {
   const hostPath = await resolveBelow(folder, path, "fileKeyRef.path");
   const file = await open(hostPath, constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOFOLLOW);
   try {
     const stats = await file.stat();
-    if (!stats.isFile()) throw problem(`${path} is not a file`);
-    if (stats.size > MAX_BYTES) throw problem(`${path} has more than ${MAX_BYTES >> 20} MiB`);
+    if (!stats.isFile()) throw configError(`${path} is not a file`);
+    if (stats.size > MAX_BYTES) throw configError(`${path} has more than ${MAX_BYTES >> 20} MiB`);
     return await file.readFile("utf8");
   } finally {
     await file.close();
@@ -68,19 +68,21 @@ export function valueIn(text: string, key: string): string | undefined {
   let line = 1;
   for (let rest = text.replaceAll("\r\n", "\n"); rest !== ""; ) {
     const match = BLANK_OR_COMMENT.exec(rest) ?? DECLARATION.exec(rest.trimStart());
-    if (!match) throw problem(`invalid environment variable format at line ${line}: NAME='value' is expected`);
-    const [all, name, value = "", after = ""] = match;
+    if (!match) throw configError(`invalid environment variable format at line ${line}: NAME='value' is expected`);
+    const [matched, name, value = "", afterQuote = ""] = match;
     if (name !== undefined) {
       if (name === "" || /\s$/.test(name))
-        throw problem(`invalid environment variable format at line ${line}: no name before '='`);
-      if (!/^[ \t]*(#.*)?$/.test(after))
-        throw problem(`invalid environment variable format at line ${line}: unexpected content after closing quote`);
+        throw configError(`invalid environment variable format at line ${line}: no name before '='`);
+      if (!/^[ \t]*(#.*)?$/.test(afterQuote))
+        throw configError(
+          `invalid environment variable format at line ${line}: unexpected content after closing quote`,
+        );
       if (name === key) return value;
     }
-    rest = (name === undefined ? rest : rest.trimStart()).slice(all.length);
-    line += all.split("\n").length - 1;
+    rest = (name === undefined ? rest : rest.trimStart()).slice(matched.length);
+    line += matched.split("\n").length - 1;
   }
   return undefined;
 }
 
-const problem = (message: string) => new ContainerError("CreateContainerConfigError", message);
+const configError = (message: string) => new ContainerError("CreateContainerConfigError", message);

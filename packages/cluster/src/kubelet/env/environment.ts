@@ -27,12 +27,12 @@ export function containerEnvironment(
   addresses: PodAddresses,
   sources: EnvironmentSources,
 ): Record<string, string> {
-  const found: Record<string, string> = { ...serviceLinks(pod, sources), ...fromReferences(container, sources) };
+  const variables: Record<string, string> = { ...serviceLinks(pod, sources), ...fromReferences(container, sources) };
   for (const variable of container.env ?? []) {
-    const value = variableValue(pod, container, variable, found, addresses, sources);
-    if (value !== undefined) found[variable.name] = value;
+    const value = variableValue(pod, container, variable, variables, addresses, sources);
+    if (value !== undefined) variables[variable.name] = value;
   }
-  return found;
+  return variables;
 }
 
 function serviceLinks(pod: Pod, { services, apiServer: { host, port } }: EnvironmentSources): Record<string, string> {
@@ -46,36 +46,36 @@ function serviceLinks(pod: Pod, { services, apiServer: { host, port } }: Environ
 }
 
 function fromReferences(container: Container, sources: EnvironmentSources): Record<string, string> {
-  const found: Record<string, string> = {};
+  const variables: Record<string, string> = {};
   for (const { prefix = "", configMapRef, secretRef } of container.envFrom ?? []) {
     const entries = configMapRef
-      ? (mapData(configMapRef.name ?? "", configMapRef.optional, sources) ?? {})
+      ? (configMapData(configMapRef.name ?? "", configMapRef.optional, sources) ?? {})
       : (secretData(secretRef?.name ?? "", secretRef?.optional, sources) ?? {});
-    for (const [key, value] of Object.entries(entries)) found[`${prefix}${key}`] = value;
+    for (const [key, value] of Object.entries(entries)) variables[`${prefix}${key}`] = value;
   }
-  return found;
+  return variables;
 }
 
 function variableValue(
   pod: Pod,
   container: Container,
   { value, valueFrom }: EnvVar,
-  before: Readonly<Record<string, string>>,
+  earlierVariables: Readonly<Record<string, string>>,
   addresses: PodAddresses,
   sources: EnvironmentSources,
 ): string | undefined {
-  if (valueFrom === undefined) return expand(value ?? "", before);
+  if (valueFrom === undefined) return expand(value ?? "", earlierVariables);
   const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef } = valueFrom as ValueSource;
   if (fieldRef) return fieldValue(pod, fieldRef.fieldPath, addresses);
   if (resourceFieldRef)
     return resourceValue(containerFor(pod, container, resourceFieldRef.containerName), resourceFieldRef, sources.node);
   if (configMapKeyRef) {
     const { name = "", key, optional } = configMapKeyRef;
-    return keyOf(mapData(name, optional, sources), "ConfigMap", pod, name, key, optional);
+    return valueOfKey(configMapData(name, optional, sources), "ConfigMap", pod, name, key, optional);
   }
   if (secretKeyRef) {
     const { name = "", key, optional } = secretKeyRef;
-    return keyOf(secretData(name, optional, sources), "Secret", pod, name, key, optional);
+    return valueOfKey(secretData(name, optional, sources), "Secret", pod, name, key, optional);
   }
   if (fileKeyRef) return fileValue(fileKeyRef, sources);
   return undefined;
@@ -98,7 +98,7 @@ const containerFor = (pod: Pod, own: Container, name: string | undefined): Conta
   (name && [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])].find((each) => each.name === name)) ||
   own;
 
-function mapData(name: string, optional: boolean | undefined, sources: EnvironmentSources) {
+function configMapData(name: string, optional: boolean | undefined, sources: EnvironmentSources) {
   const map = sources.configMap(name);
   return required(map && (map.data ?? {}), `configmap "${name}" not found`, optional);
 }
@@ -113,7 +113,7 @@ function required<T>(value: T | undefined, message: string, optional: boolean | 
   return value;
 }
 
-function keyOf(
+function valueOfKey(
   data: Readonly<Record<string, string>> | undefined,
   kind: string,
   pod: Pod,

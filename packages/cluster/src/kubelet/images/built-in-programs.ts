@@ -42,7 +42,10 @@ const podAddressScripts: Readonly<Record<string, string>> = {
   "redis-cli": 'case " $* " in *" -h "*|*" -u "*|*" -s "*) ;; *) set -- -h "$CORACLE_POD_IP" "$@";; esac',
 };
 
-/** Such scripts for clusters whose addresses are mapped to ports of 127.0.0.1. */
+/**
+ * The same for clusters whose addresses are mapped to ports of 127.0.0.1. Each script finds the host and port in the
+ * program's arguments, and replaces them with what `coracle-port` (../programs/port.ts) prints.
+ */
 const portMapScripts: Readonly<Record<string, string>> = {
   "redis-server": `port=6379 before=
 [ -f "$1" ] && port=$(awk 'BEGIN { port = 6379 } $1 == "port" { port = $2 } END { print port }' "$1")
@@ -67,11 +70,11 @@ set -- --server "https://$at" "$@"; fi`,
 export function linkBuiltInPrograms(folder: string, hostPath: string): string {
   mkdirSync(folder, { recursive: true });
   const main = compiledPath("../programs/main.js", import.meta.url);
-  const runOurs = (name: string): string => `exec ${[process.execPath, main, name].map(quote).join(" ")} "$@"`;
-  for (const name of nodePrograms) writeScript(join(folder, name), runOurs(name));
-  if (!findProgram("stress", hostPath)) writeScript(join(folder, "stress"), runOurs("stress"));
+  const execImitation = (name: string): string => `exec ${[process.execPath, main, name].map(quote).join(" ")} "$@"`;
+  for (const name of nodePrograms) writeScript(join(folder, name), execImitation(name));
+  if (!findProgram("stress", hostPath)) writeScript(join(folder, "stress"), execImitation("stress"));
   const curl = findProgram("curl", hostPath);
-  if (curl) writeScript(join(folder, "curl"), `${REAL_CURL}=${quote(curl)} ${runOurs("curl")}`);
+  if (curl) writeScript(join(folder, "curl"), `${REAL_CURL}=${quote(curl)} ${execImitation("curl")}`);
   for (const [name, translation] of Object.entries(portMapScripts)) {
     const program = findProgram(name, hostPath);
     const preparation = `if [ "$CORACLE_PORTS" ]; then\n${translation}\nelif [ "$CORACLE_POD_IP" ]; then\n${podAddressScripts[name] ?? ":"}\nfi`;
@@ -79,8 +82,8 @@ export function linkBuiltInPrograms(folder: string, hostPath: string): string {
   }
   // Without a UTS namespace, the real `hostname` would print the machine's name.
   const hostname = findProgram("hostname", hostPath) ?? "false";
-  const answers = 'case "$*" in "") exec echo "$HOSTNAME";; -i) exec echo "$CORACLE_POD_IP";; esac';
-  writeScript(join(folder, "hostname"), `${answers}\nexec ${quote(hostname)} "$@"`);
+  const podAnswers = 'case "$*" in "") exec echo "$HOSTNAME";; -i) exec echo "$CORACLE_POD_IP";; esac';
+  writeScript(join(folder, "hostname"), `${podAnswers}\nexec ${quote(hostname)} "$@"`);
   return folder;
 }
 

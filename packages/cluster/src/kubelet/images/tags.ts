@@ -3,7 +3,7 @@
  * stuck here, as in any other cluster. Pure.
  */
 
-const words = [
+const knownWords = [
   "latest stable mainline edge current lts oldstable unstable rolling nightly",
   "slim alpine perl otel musl glibc uclibc debug minimal management full",
   "bookworm bullseye buster trixie sid testing noble jammy focal bionic amd64 arm64",
@@ -11,7 +11,7 @@ const words = [
   .join(" ")
   .split(" ");
 
-const word = new RegExp(`^(${words.join("|")})(\\d+(\\.\\d+)*)?$`);
+const wordPattern = new RegExp(`^(${knownWords.join("|")})(\\d+(\\.\\d+)*)?$`);
 /** Matches dates. Ubuntu and Debian use them in tags. */
 const DATE = /^20\d{6}(\.\d+)?$/;
 const VERSION = /^v?(\d{1,3})(\.\d{1,2}){0,3}(rc\d+|[ab]\d+)?$/;
@@ -23,6 +23,6 @@ const VERSION = /^v?(\d{1,3})(\.\d{1,2}){0,3}(rc\d+|[ab]\d+)?$/;
 export function isPlausibleTag(tag: string, newest = Number.POSITIVE_INFINITY): boolean {
   const [first = "", ...rest] = tag.split("-");
   const major = VERSION.exec(first)?.[1];
-  const begins = major === undefined ? word.test(first) || DATE.test(first) : Number(major) <= newest;
-  return begins && rest.every((part) => word.test(part) || VERSION.test(part) || DATE.test(part));
+  const isFirstPartKnown = major === undefined ? wordPattern.test(first) || DATE.test(first) : Number(major) <= newest;
+  return isFirstPartKnown && rest.every((part) => wordPattern.test(part) || VERSION.test(part) || DATE.test(part));
 }

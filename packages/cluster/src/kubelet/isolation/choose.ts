@@ -28,16 +28,16 @@ export async function chooseIsolation(
   const stage = join(dir, "root");
   mkdirSync(stage, { recursive: true });
   const inUserNamespace = process.getuid?.() !== 0;
-  let refusal = "";
+  let failure = "";
   for (const hasPidNamespace of [true, false])
     for (const mapsUsers of inUserNamespace ? [true, false] : [false]) {
       const candidate = namespaceIsolation({ stage, inUserNamespace, hasPidNamespace, mapsUsers });
-      refusal = await probeIsolation(candidate, dir);
-      if (refusal === "") return candidate;
+      failure = await probeIsolation(candidate, dir);
+      if (failure === "") return candidate;
     }
   if (wanted === "auto") return plainIsolation;
   const hint = "allow unprivileged user namespaces, run as root, or choose isolation `plain` or `auto`";
-  throw new ContainerError("CreateContainerError", `this machine does not allow namespaces (${refusal}): ${hint}`);
+  throw new ContainerError("CreateContainerError", `this machine does not allow namespaces (${failure}): ${hint}`);
 }
 
 const probeSpec: ContainerSpec = {

@@ -43,11 +43,11 @@ interface MountPoint {
 function mountPoints(): MountPoint[] {
   const lines = readFileSync("/proc/self/mountinfo", "utf8").trimEnd().split("\n");
   return lines.map((line) => {
-    const [before = "", after = ""] = line.split(" - ");
-    const path = (before.split(" ")[4] ?? "").replace(/\\(\d{3})/g, (_, octal) =>
+    const [mountFields = "", fileSystemFields = ""] = line.split(" - ");
+    const path = (mountFields.split(" ")[4] ?? "").replace(/\\(\d{3})/g, (_, octal) =>
       String.fromCharCode(Number.parseInt(octal, 8)),
     );
-    return { path, type: after.split(" ")[0] ?? "" };
+    return { path, type: fileSystemFields.split(" ")[0] ?? "" };
   });
 }
 
@@ -76,9 +76,13 @@ export function hostTree(mounts: readonly MountPoint[] = mountPoints()): Entry[]
 const leaf = (path: string, type: string): Entry => ({ type: overlayable.has(type) ? "overlay" : "bind", path });
 
 function typeOf(path: string, mounts: readonly MountPoint[]): string {
-  const above = mounts.filter((each) => each.path === "/" || path === each.path || path.startsWith(`${each.path}/`));
-  return above.reduce((best, each) => (each.path.length >= best.path.length ? each : best), { path: "", type: "" })
-    .type;
+  const enclosingMounts = mounts.filter(
+    (each) => each.path === "/" || path === each.path || path.startsWith(`${each.path}/`),
+  );
+  return enclosingMounts.reduce((best, each) => (each.path.length >= best.path.length ? each : best), {
+    path: "",
+    type: "",
+  }).type;
 }
 
 /** Whether containers don't see the host's file at `path`. */
@@ -96,10 +100,10 @@ export function resolveInRoot(path: string): string {
 function resolveExisting(path: string): string {
   if (path === "/") return path;
   const parent = resolveExisting(dirname(path));
-  const own = join(parent, path.slice(path.lastIndexOf("/") + 1));
+  const joined = join(parent, path.slice(path.lastIndexOf("/") + 1));
   try {
-    return realpathSync(own);
+    return realpathSync(joined);
   } catch {
-    return own;
+    return joined;
   }
 }

@@ -26,7 +26,7 @@ export interface NamespaceOptions {
 export function namespaceIsolation(options: NamespaceOptions): Isolation {
   let entries: readonly Entry[] | undefined;
   const template = `${options.stage}.template`;
-  const prepare = (): readonly Entry[] => {
+  const prepareTemplate = (): readonly Entry[] => {
     const found = hostTree();
     writeTemplate(template, found);
     return found;
@@ -35,7 +35,7 @@ export function namespaceIsolation(options: NamespaceOptions): Isolation {
     level: "namespaces",
     users: usersOf(options),
     async launch(spec, folder) {
-      entries ??= prepare();
+      entries ??= prepareTemplate();
       const plan = planRoot(spec, { ...options, entries });
       await writeFile(`${folder}/fstab`, plan.fstab);
       const paths = { stage: options.stage, template, fstab: `${folder}/fstab` };
@@ -45,9 +45,9 @@ export function namespaceIsolation(options: NamespaceOptions): Isolation {
     },
     async enter(spec, pid, command) {
       // script(1), which holds a container's terminal, stays outside the container's namespaces.
-      const unshare = spec.hasTty && programNameOf(pid) === "script" ? await childOf(pid) : pid;
-      const inner = options.hasPidNamespace ? await childOf(unshare) : unshare;
-      const flags = [`--target=${inner}`, ...nsenterFlags(options)];
+      const unsharePid = spec.hasTty && programNameOf(pid) === "script" ? await childOf(pid) : pid;
+      const targetPid = options.hasPidNamespace ? await childOf(unsharePid) : unsharePid;
+      const flags = [`--target=${targetPid}`, ...nsenterFlags(options)];
       const args = [
         ...flags,
         "--",
@@ -82,13 +82,13 @@ function usersOf({ inUserNamespace, mapsUsers }: NamespaceOptions): Isolation["u
 function switchUserArgs(user: ProcessUser | undefined, { inUserNamespace }: NamespaceOptions): readonly string[] {
   if (user === undefined) return [];
   if (inUserNamespace) return [hostTool("setpriv"), "--inh-caps=-all", "--ambient-caps=-all"];
-  const ports = user.uid === 0 ? [] : ["--inh-caps=+net_bind_service", "--ambient-caps=+net_bind_service"];
+  const lowPortFlags = user.uid === 0 ? [] : ["--inh-caps=+net_bind_service", "--ambient-caps=+net_bind_service"];
   return [
     hostTool("setpriv"),
     `--reuid=${user.uid}`,
     `--regid=${user.gid}`,
     `--groups=${user.groups.join(",")}`,
-    ...ports,
+    ...lowPortFlags,
   ];
 }
 
@@ -102,14 +102,14 @@ const nsenterFlags = ({ inUserNamespace, hasPidNamespace }: NamespaceOptions): r
 ];
 
 /** The user is mapped before the root is built, because the kernel makes no second user namespace after chroot(2). */
-const mapping = (user: ProcessUser | undefined): readonly string[] =>
+const userMappingFlags = (user: ProcessUser | undefined): readonly string[] =>
   user ? [`--map-user=${user.uid}`, `--map-group=${user.gid}`, "--keep-caps"] : ["--map-root-user"];
 
 const unshareFlags = (
   { inUserNamespace, hasPidNamespace }: NamespaceOptions,
   user?: ProcessUser,
 ): readonly string[] => [
-  ...(inUserNamespace ? ["--user", ...mapping(user)] : []),
+  ...(inUserNamespace ? ["--user", ...userMappingFlags(user)] : []),
   "--mount",
   "--uts",
   "--propagation=private",

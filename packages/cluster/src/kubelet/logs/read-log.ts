@@ -19,20 +19,20 @@ export async function* readLog(
   now: number,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
-  let left = options.limitBytes ?? Number.POSITIVE_INFINITY;
-  for await (const { bytes, at } of selected(log, options, now, signal)) {
-    const whole = options.timestamps ? Buffer.concat([Buffer.from(`${timestamp(at)} `), bytes]) : bytes;
-    const piece = whole.subarray(0, Math.min(whole.length, left));
-    left -= piece.length;
+  let remainingBytes = options.limitBytes ?? Number.POSITIVE_INFINITY;
+  for await (const { bytes, at } of selectedLines(log, options, now, signal)) {
+    const line = options.timestamps ? Buffer.concat([Buffer.from(`${timestamp(at)} `), bytes]) : bytes;
+    const piece = line.subarray(0, Math.min(line.length, remainingBytes));
+    remainingBytes -= piece.length;
     yield piece;
-    if (left <= 0) return;
+    if (remainingBytes <= 0) return;
   }
 }
 
 /** The format of container runtimes, with nine fractional digits. */
 const timestamp = (at: number): string => new Date(at).toISOString().replace("Z", "000000Z");
 
-async function* selected(
+async function* selectedLines(
   log: ContainerLog,
   options: LogOptions,
   now: number,
@@ -60,6 +60,7 @@ function sinceOf({ sinceSeconds, sinceTime }: LogOptions, now: number): number {
 }
 
 const CHUNK_BYTES = 256 * 1024;
+const NEWLINE = 0x0a;
 
 /** A reader's position in a log that may be rotated while it is read. */
 class Cursor {
@@ -67,7 +68,7 @@ class Cursor {
   #rotation: number;
   #readsRotatedFile: boolean;
   #offset = 0;
-  #rest: Buffer = Buffer.alloc(0);
+  #partialLine: Buffer = Buffer.alloc(0);
   isCaughtUp = false;
 
   constructor(log: ContainerLog) {
@@ -87,8 +88,8 @@ class Cursor {
     }
     yield* this.#read(this.#log.path, false);
     this.isCaughtUp = this.#rotation === this.#log.rotations;
-    if (includesPartialLine && this.#rest.length > 0)
-      yield { bytes: this.#rest, at: this.#log.timeAt(this.#offset, false) };
+    if (includesPartialLine && this.#partialLine.length > 0)
+      yield { bytes: this.#partialLine, at: this.#log.timeAt(this.#offset, false) };
   }
 
   async *#read(path: string, isRotated: boolean): AsyncGenerator<Line> {
@@ -106,14 +107,14 @@ class Cursor {
   }
 
   *#lines(chunk: Buffer, isRotated: boolean): Generator<Line> {
-    const start = this.#offset - this.#rest.length;
-    const bytes = this.#rest.length > 0 ? Buffer.concat([this.#rest, chunk]) : chunk;
+    const start = this.#offset - this.#partialLine.length;
+    const bytes = this.#partialLine.length > 0 ? Buffer.concat([this.#partialLine, chunk]) : chunk;
     this.#offset += chunk.length;
     let from = 0;
-    for (let end = bytes.indexOf(10, from); end >= 0; end = bytes.indexOf(10, from)) {
+    for (let end = bytes.indexOf(NEWLINE, from); end >= 0; end = bytes.indexOf(NEWLINE, from)) {
       yield { bytes: bytes.subarray(from, end + 1), at: this.#log.timeAt(start + end + 1, isRotated) };
       from = end + 1;
     }
-    this.#rest = bytes.subarray(from);
+    this.#partialLine = bytes.subarray(from);
   }
 }

@@ -38,7 +38,7 @@ const nodeFolder = (program: string): string => dirname(program).replace(/(?<=.)
  * Folders that every container needs. The module that Node.js preloads (`network/preload`) is a file of this package
  * that may import others, and Node programs run with the same Node as the cluster.
  */
-const ownCode = [fileURLToPath(new URL("../../../../..", import.meta.url)), nodeFolder(process.execPath)];
+const runtimeFolders = [fileURLToPath(new URL("../../../../..", import.meta.url)), nodeFolder(process.execPath)];
 
 const homeOf = (): string => process.env.HOME ?? "/";
 
@@ -62,8 +62,8 @@ export async function containerSpec(container: Container, context: SpecContext):
   Object.assign(env, withPreload(env, host.options.preload?.environment(podIP, pod) ?? {}));
   const heap = heapOption(memoryLimitOf(pod, container.name), env.NODE_OPTIONS ?? "");
   if (heap) env.NODE_OPTIONS = [env.NODE_OPTIONS, heap].filter(Boolean).join(" ");
-  const mounts = await withOwnDirs(await containerMounts(container, volumes, env), program, context);
-  Object.assign(env, await accountVariables(mounts, env, context));
+  const mounts = await withImageFolders(await containerMounts(container, volumes, env), program, context);
+  Object.assign(env, await kubeconfigVariables(mounts, env, context));
   const parents =
     host.isolation.level === "plain" ? await linkParents(mounts, (top) => context.folder.parent(top)) : [];
   const spec: ContainerSpec = {
@@ -71,8 +71,8 @@ export async function containerSpec(container: Container, context: SpecContext):
     command: commandLine(container, program).map((word) => expand(word, env)),
     env,
     workingDir: container.workingDir || program.workingDir || "/",
-    mounts: [...parents, ...mounts, ...(await ownMounts(container, mounts, context)), ...liveMount(host)],
-    hostDirs: await existing([...(program.hostDirs ?? []), ...ownCode]),
+    mounts: [...parents, ...mounts, ...(await kubeletFileMounts(container, mounts, context)), ...liveDirMount(host)],
+    hostDirs: await existingFolders([...(program.hostDirs ?? []), ...runtimeFolders]),
     isRootReadOnly: container.securityContext?.readOnlyRootFilesystem ?? false,
     hasTty: container.tty ?? false,
   };
@@ -104,13 +104,17 @@ function withPreload(
   env: Readonly<Record<string, string>>,
   preload: Readonly<Record<string, string>>,
 ): Record<string, string> {
-  const { NODE_OPTIONS: own = "", ...rest } = preload;
-  const options = [own, env.NODE_OPTIONS ?? ""].filter(Boolean).join(" ");
+  const { NODE_OPTIONS: preloadOptions = "", ...rest } = preload;
+  const options = [preloadOptions, env.NODE_OPTIONS ?? ""].filter(Boolean).join(" ");
   return { ...rest, ...env, ...(options && { NODE_OPTIONS: options }) };
 }
 
 /** Files such as /etc/hosts, except where the container mounts something itself. */
-async function ownMounts(container: Container, mounts: readonly Mount[], context: SpecContext): Promise<Mount[]> {
+async function kubeletFileMounts(
+  container: Container,
+  mounts: readonly Mount[],
+  context: SpecContext,
+): Promise<Mount[]> {
   const { podFolder, folder, host } = context;
   await writeFile(folder.terminationMessage, "");
   const messagePath = container.terminationMessagePath || "/dev/termination-log";
@@ -124,18 +128,26 @@ async function ownMounts(container: Container, mounts: readonly Mount[], context
 }
 
 /** Adds the image's own folders, which start empty. They are omitted where the container mounts something itself. */
-async function withOwnDirs(mounts: readonly Mount[], program: Program, { folder }: SpecContext): Promise<Mount[]> {
-  const free = (program.ownDirs ?? []).filter((path) => mounts.every(({ mountPath }) => mountPath !== path));
-  const own = free.map((path) => ({ hostPath: folder.own(path), mountPath: path, isReadOnly: false, isFile: false }));
-  for (const { hostPath } of own) {
+async function withImageFolders(mounts: readonly Mount[], program: Program, { folder }: SpecContext): Promise<Mount[]> {
+  const unmounted = (program.ownDirs ?? []).filter((path) => mounts.every(({ mountPath }) => mountPath !== path));
+  const imageMounts = unmounted.map((path) => ({
+    hostPath: folder.own(path),
+    mountPath: path,
+    isReadOnly: false,
+    isFile: false,
+  }));
+  for (const { hostPath } of imageMounts) {
     await rm(hostPath, { recursive: true, force: true });
     await mkdir(hostPath, { recursive: true });
   }
-  return [...own, ...mounts].sort((a, b) => a.mountPath.localeCompare(b.mountPath));
+  return [...imageMounts, ...mounts].sort((a, b) => a.mountPath.localeCompare(b.mountPath));
 }
 
-/** This must be a mount: an overlay does not always show later changes of the folder below it. */
-function liveMount({ options }: KubeletHost): Mount[] {
+/**
+ * The folder with the files of network policies and faults. It must be a mount: an overlay does not always show later
+ * changes of the folder below it.
+ */
+function liveDirMount({ options }: KubeletHost): Mount[] {
   const dir = options.preload?.liveDir;
   return dir === undefined ? [] : [{ hostPath: dir, mountPath: dir, isReadOnly: true, isFile: false }];
 }
@@ -144,7 +156,7 @@ function liveMount({ options }: KubeletHost): Mount[] {
  * Without a private root, the service account's token is not at its usual path. So a kubeconfig says where it is.
  * Programs that read a kubeconfig, as kubectl does, then work without knowing about this cluster.
  */
-async function accountVariables(
+async function kubeconfigVariables(
   mounts: readonly Mount[],
   env: Readonly<Record<string, string>>,
   { host, pod, folder }: SpecContext,
@@ -170,7 +182,7 @@ async function accountVariables(
   return { KUBECONFIG: path };
 }
 
-async function existing(paths: readonly string[]): Promise<string[]> {
+async function existingFolders(paths: readonly string[]): Promise<string[]> {
   const found: string[] = [];
   for (const path of new Set(paths)) {
     const isFolder = await stat(path).then(

@@ -30,8 +30,8 @@ export function containerStatusOf(
   if (current === undefined) {
     return { name: container.name, image, imageID: "", ready: false, restartCount: 0, started: false, state: {} };
   }
-  const shown = shownState(pod, current, state, phase);
-  const last = shown.terminated === undefined ? (current.ended ?? current.last) : current.last;
+  const apiState = apiStateOf(pod, current, state, phase);
+  const last = apiState.terminated === undefined ? (current.ended ?? current.last) : current.last;
   return {
     ...(current.containerID && { containerID: current.containerID }),
     image,
@@ -41,7 +41,7 @@ export function containerStatusOf(
     ready: current.kind !== "ephemeral" && isReadyNow(state, current),
     restartCount: Math.max(0, current.attempt - 1),
     started: hasStarted(current),
-    state: shown,
+    state: apiState,
     ...(current.attempt > 0 && allocatedTo(container)),
   } as ContainerStatus;
 }
@@ -61,14 +61,14 @@ const mountStatus = ({ mountPath, name, readOnly }: VolumeMount) => ({
   ...(readOnly && { readOnly, recursiveReadOnly: "Disabled" }),
 });
 
-function shownState(pod: Pod, current: ContainerState, state: PodState, phase: string): ApiState {
+function apiStateOf(pod: Pod, current: ContainerState, state: PodState, phase: string): ApiState {
   if (hasProcess(current)) return { running: { startedAt: timestamp(current.startedAt ?? 0) } };
   if (current.waiting && phase !== "Failed" && state.deletion === undefined) return { waiting: current.waiting };
   if (current.ended) return { terminated: terminatedOf(current.ended) };
-  return { waiting: current.waiting ?? { reason: defaultWaiting(pod, current, state) } };
+  return { waiting: current.waiting ?? { reason: defaultWaitingReason(pod, current, state) } };
 }
 
-const defaultWaiting = (pod: Pod, current: ContainerState, state: PodState): string => {
+const defaultWaitingReason = (pod: Pod, current: ContainerState, state: PodState): string => {
   const hasInit = (pod.spec?.initContainers ?? []).length > 0;
   return hasInit && current.kind !== "ephemeral" && (current.kind !== "main" || !allInitialized(state))
     ? "PodInitializing"

@@ -23,20 +23,20 @@ export function hostsFile(pod: Pod, podIP: string, { domain }: AddressPlan): str
   ].join("");
 }
 
-/** `host` is the machine's own file, for pods that want to use it. */
-export function resolvConf(pod: Pod, { dns, domain }: AddressPlan, host: string): string {
+/** `hostResolvConf` is the machine's own file, for pods that want to use it. */
+export function resolvConf(pod: Pod, { dns, domain }: AddressPlan, hostResolvConf: string): string {
   const { dnsPolicy = "ClusterFirst", dnsConfig } = pod.spec ?? {};
-  if (dnsPolicy === "Default") return host;
+  if (dnsPolicy === "Default") return hostResolvConf;
   const isNone = dnsPolicy === "None";
   const nameservers = [...(isNone ? [] : [dns]), ...(dnsConfig?.nameservers ?? [])];
-  const own = isNone ? [] : [`${pod.metadata?.namespace}.svc.${domain}`, `svc.${domain}`, domain];
-  const searches = [...new Set([...own, ...(dnsConfig?.searches ?? [])])];
+  const clusterSearches = isNone ? [] : [`${pod.metadata?.namespace}.svc.${domain}`, `svc.${domain}`, domain];
+  const searches = [...new Set([...clusterSearches, ...(dnsConfig?.searches ?? [])])];
   const options = new Map<string, string | undefined>(isNone ? [] : [["ndots", "5"]]);
   for (const { name = "", value } of dnsConfig?.options ?? []) options.set(name, value);
-  const written = [...options].map(([name, value]) => (value === undefined ? name : `${name}:${value}`));
+  const optionTexts = [...options].map(([name, value]) => (value === undefined ? name : `${name}:${value}`));
   return [
     ...(searches.length > 0 ? [`search ${searches.join(" ")}\n`] : []),
     ...nameservers.map((address) => `nameserver ${address}\n`),
-    ...(written.length > 0 ? [`options ${written.join(" ")}\n`] : []),
+    ...(optionTexts.length > 0 ? [`options ${optionTexts.join(" ")}\n`] : []),
   ].join("");
 }

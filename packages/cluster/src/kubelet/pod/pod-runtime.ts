@@ -97,8 +97,8 @@ export class PodRuntime {
   async start(pod: Pod, name: string, attempt: number): Promise<RunningContainer> {
     const { isolation, options, timing } = this.#host;
     await this.#leftovers;
-    const full = withServiceAccount(pod);
-    const container = containersOf(full).find((each) => each.container.name === name)?.container;
+    const podWithToken = withServiceAccount(pod);
+    const container = containersOf(podWithToken).find((each) => each.container.name === name)?.container;
     if (container === undefined)
       throw new ContainerError("CreateContainerError", `container ${name} is not in the pod`);
     const folder = this.folder.container(name);
@@ -106,7 +106,7 @@ export class PodRuntime {
     const id = randomBytes(32).toString("hex");
     const context = {
       host: this.#host,
-      pod: full,
+      pod: podWithToken,
       podIP: this.podIP,
       volumes: this.#volumes,
       podFolder: this.folder,
@@ -118,8 +118,8 @@ export class PodRuntime {
     const record = { container: name, containerID, attempt, startedAt: options.clock.now(), spec };
     // Write the record before the process exists. If the cluster is killed in between, the next one knows of this run.
     await writeRecord(folder.record, { ...record, identity: { pid: 0, startTicks: "" } });
-    const plain = await isolation.launch(spec, folder.path);
-    const launch = spec.hasTty ? ptyLaunch(plain) : plain;
+    const launchWithoutPty = await isolation.launch(spec, folder.path);
+    const launch = spec.hasTty ? ptyLaunch(launchWithoutPty) : launchWithoutPty;
     // The program must be able to open /dev/stdout, so its user needs to own the log.
     if (spec.user && isolation.users === "switched") {
       await writeFile(folder.log(attempt), "", { flag: "a", mode: 0o640 });

@@ -1,10 +1,10 @@
-/** Decides when probes run, and what their results mean. Pure. */
+/** Decides when a container's startup, liveness and readiness probes run, and what their results mean. Pure. */
 import type { Container, Probe } from "kubernetes-types/core/v1.js";
 import { type ContainerState, hasStarted, type ProbeKind, type ProbeState, probeOf } from "./state.ts";
 
 export const probeKinds = ["startup", "liveness", "readiness"] as const satisfies readonly ProbeKind[];
 
-const FIRST_EAGER_MS = 50;
+const FIRST_QUICK_RETRY_MS = 50;
 
 const periodMs = (probe: Probe) => (probe.periodSeconds ?? 10) * 1000;
 
@@ -20,7 +20,7 @@ const initialProbe = (kind: ProbeKind, probe: Probe, now: number): ProbeState =>
   passed: kind === "liveness",
   successes: 0,
   failures: 0,
-  eagerAttempts: 0,
+  quickRetries: 0,
 });
 
 /** Whether a probe should run now: the startup probe until it passes, the others only after that. */
@@ -41,7 +41,7 @@ export function afterProbe(
   succeeded: boolean,
   now: number,
 ): ProbeState {
-  if (!succeeded && isEager(kind, probe, state)) return retryEagerly(probe, state, now);
+  if (!succeeded && shouldRetryQuickly(kind, probe, state)) return scheduleQuickRetry(probe, state, now);
   const successes = succeeded ? state.successes + 1 : 0;
   const failures = succeeded ? 0 : state.failures + 1;
   const passed = succeeded
@@ -53,20 +53,20 @@ export function afterProbe(
     passed,
     successes,
     failures,
-    eagerAttempts: Number.POSITIVE_INFINITY,
+    quickRetries: Number.POSITIVE_INFINITY,
   };
 }
 
-const isEager = (kind: ProbeKind, probe: Probe, { eagerAttempts, passed }: ProbeState): boolean =>
-  kind !== "liveness" && !passed && eagerDelay(eagerAttempts) < periodMs(probe);
+const shouldRetryQuickly = (kind: ProbeKind, probe: Probe, { quickRetries, passed }: ProbeState): boolean =>
+  kind !== "liveness" && !passed && quickRetryDelayMs(quickRetries) < periodMs(probe);
 
-const eagerDelay = (eagerAttempts: number) => FIRST_EAGER_MS * 2 ** eagerAttempts;
+const quickRetryDelayMs = (quickRetries: number) => FIRST_QUICK_RETRY_MS * 2 ** quickRetries;
 
-const retryEagerly = (probe: Probe, state: ProbeState, now: number): ProbeState => ({
+const scheduleQuickRetry = (probe: Probe, state: ProbeState, now: number): ProbeState => ({
   ...state,
   inFlight: false,
-  eagerAttempts: state.eagerAttempts + 1,
-  nextAt: now + Math.min(eagerDelay(state.eagerAttempts), periodMs(probe)),
+  quickRetries: state.quickRetries + 1,
+  nextAt: now + Math.min(quickRetryDelayMs(state.quickRetries), periodMs(probe)),
 });
 
 /** Whether the container must be ended because of the last result. */

@@ -50,9 +50,10 @@ export class RunningContainer {
     this.#hasEnded = true;
     this.#cancelKill?.();
     this.log.close();
-    const isOutOfMemory = exitCode === 137 && !wasKilled && !this.#wasKilledByUs && oomKills() > this.#oomKillsBefore;
-    if (this.#isOutOfMemory) return { exitCode: 137, reason: "OOMKilled" };
-    return { exitCode, ...(isOutOfMemory && { reason: "OOMKilled" }) };
+    const wasOomKilled =
+      exitCode === SIGKILL_EXIT_CODE && !wasKilled && !this.#wasKilledByUs && oomKills() > this.#oomKillsBefore;
+    if (this.#isOutOfMemory) return { exitCode: SIGKILL_EXIT_CODE, reason: "OOMKilled" };
+    return { exitCode, ...(wasOomKilled && { reason: "OOMKilled" }) };
   }
 
   /**
@@ -60,9 +61,9 @@ export class RunningContainer {
    * program has not set up its signal handler yet, it would end without cleaning up.
    */
   terminate(): void {
-    const settlesIn = this.startedAt + SETTLE_MS - this.#clock.now();
-    if (settlesIn <= 0) this.process.terminate(this.spec.hasTty);
-    else this.#clock.after(settlesIn, () => this.#hasEnded || this.process.terminate(this.spec.hasTty));
+    const waitMs = this.startedAt + MIN_AGE_FOR_TERM_MS - this.#clock.now();
+    if (waitMs <= 0) this.process.terminate(this.spec.hasTty);
+    else this.#clock.after(waitMs, () => this.#hasEnded || this.process.terminate(this.spec.hasTty));
   }
 
   /**
@@ -97,7 +98,9 @@ export class RunningContainer {
   }
 }
 
-const SETTLE_MS = 100;
+/** 128 plus the signal's number. */
+const SIGKILL_EXIT_CODE = 137;
+const MIN_AGE_FOR_TERM_MS = 100;
 
 const MAX_MESSAGE_BYTES = 4096;
 
@@ -106,8 +109,8 @@ const MAX_MESSAGE_BYTES = 4096;
  * `fallbackLog`, as the policy FallbackToLogsOnError requires.
  */
 export function terminationMessage(path: string, fallbackLog: string | undefined): string {
-  const own = tailOf(path);
-  return own || fallbackLog === undefined ? own : tailOf(fallbackLog);
+  const message = tailOf(path);
+  return message || fallbackLog === undefined ? message : tailOf(fallbackLog);
 }
 
 const tailOf = (path: string): string => tryReadFile(path)?.slice(-MAX_MESSAGE_BYTES) ?? "";

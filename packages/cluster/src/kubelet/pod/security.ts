@@ -12,11 +12,14 @@ import type { ContainerSpec, ProcessUser } from "../isolation/types.ts";
  * @throws ContainerError CreateContainerConfigError if `runAsNonRoot` is set and the user is root
  */
 export function wantedUser(pod: Pod, container: Container, program: Program): ProcessUser | undefined {
-  const [ofPod, own] = [pod.spec?.securityContext ?? {}, container.securityContext ?? {}];
-  const uid = own.runAsUser ?? ofPod.runAsUser;
-  const gid = own.runAsGroup ?? ofPod.runAsGroup;
-  if (own.runAsNonRoot ?? ofPod.runAsNonRoot) refuseRoot(pod, container, uid, program.user);
-  const groups = [...(ofPod.supplementalGroups ?? []), ...(ofPod.fsGroup === undefined ? [] : [ofPod.fsGroup])];
+  const [podContext, containerContext] = [pod.spec?.securityContext ?? {}, container.securityContext ?? {}];
+  const uid = containerContext.runAsUser ?? podContext.runAsUser;
+  const gid = containerContext.runAsGroup ?? podContext.runAsGroup;
+  if (containerContext.runAsNonRoot ?? podContext.runAsNonRoot) refuseRoot(pod, container, uid, program.user);
+  const groups = [
+    ...(podContext.supplementalGroups ?? []),
+    ...(podContext.fsGroup === undefined ? [] : [podContext.fsGroup]),
+  ];
   if (uid === undefined && gid === undefined && groups.length === 0) return undefined;
   // Include the primary group, as container runtimes do since CVE-2022-36109.
   return { uid: uid ?? 0, gid: gid ?? 0, groups: [...new Set([gid ?? 0, ...groups])] };
@@ -45,23 +48,30 @@ function refuseRoot(
  * folder, so the parts that the container needs are mounted elsewhere.
  */
 export function asUser(spec: ContainerSpec, user: ProcessUser, clusterDir: string): ContainerSpec | undefined {
-  const isOurs = (path: string): boolean => path.startsWith(`${clusterDir}/`);
-  const ours = [...spec.hostDirs, ...spec.mounts.map(({ mountPath }) => mountPath)].filter(isOurs);
-  if (!spec.hostDirs.every((path) => isOurs(path) || isOpenToAll(path))) return undefined;
-  const shown = ours.map((path) => ({
+  const isInClusterDir = (path: string): boolean => path.startsWith(`${clusterDir}/`);
+  const clusterPaths = [...spec.hostDirs, ...spec.mounts.map(({ mountPath }) => mountPath)].filter(isInClusterDir);
+  if (!spec.hostDirs.every((path) => isInClusterDir(path) || isOpenToAll(path))) return undefined;
+  const relocatedMounts = clusterPaths.map((path) => ({
     hostPath: path,
     mountPath: `/run/coracle/${basename(path)}`,
     isReadOnly: true,
     isFile: false,
   }));
-  const moves = shown.map((mount) => ({ ...mount, mountPath: mount.hostPath, hostPath: mount.mountPath }));
-  const moved = Object.entries(spec.env).map(([name, value]) => [name, mapPaths(value, moves)] as const);
+  const pathMappings = relocatedMounts.map((mount) => ({
+    ...mount,
+    mountPath: mount.hostPath,
+    hostPath: mount.mountPath,
+  }));
+  const mappedEnv = Object.entries(spec.env).map(([name, value]) => [name, mapPaths(value, pathMappings)] as const);
   return {
     ...spec,
     user,
-    env: { ...Object.fromEntries(moved), ...(user.uid !== 0 && spec.env.HOME === process.env.HOME && { HOME: "/" }) },
-    hostDirs: spec.hostDirs.filter((path) => !isOurs(path)),
-    mounts: [...spec.mounts.filter(({ mountPath }) => !isOurs(mountPath)), ...shown],
+    env: {
+      ...Object.fromEntries(mappedEnv),
+      ...(user.uid !== 0 && spec.env.HOME === process.env.HOME && { HOME: "/" }),
+    },
+    hostDirs: spec.hostDirs.filter((path) => !isInClusterDir(path)),
+    mounts: [...spec.mounts.filter(({ mountPath }) => !isInClusterDir(mountPath)), ...relocatedMounts],
   };
 }
 

@@ -37,7 +37,7 @@ export interface ProbeState {
   readonly successes: number;
   readonly failures: number;
   /** The number of quick attempts during the first period. Their failures don't count. */
-  readonly eagerAttempts: number;
+  readonly quickRetries: number;
 }
 
 export interface ContainerState {

@@ -37,13 +37,13 @@ export async function runProbe(probe: Probe, target: ProbeTarget): Promise<Probe
   const timeoutSeconds = probe.timeoutSeconds ?? 1;
   const signal = AbortSignal.timeout(timeoutSeconds * 1000);
   try {
-    return await attempt(probe, target, signal, timeoutSeconds);
+    return await probeByType(probe, target, signal, timeoutSeconds);
   } catch (error) {
     return { ok: false, output: messageOf(error) };
   }
 }
 
-async function attempt(
+async function probeByType(
   probe: Probe,
   target: ProbeTarget,
   signal: AbortSignal,
@@ -98,17 +98,17 @@ export function probeHttp(
   };
   const address = `${isSecure ? "https" : "http"}://${options.host}:${options.port}${options.path}`;
   return new Promise((resolve) => {
-    const sent = isSecure ? secureRequest({ ...options, rejectUnauthorized: false }) : request(options);
-    sent.on("response", (response) => {
+    const outgoing = isSecure ? secureRequest({ ...options, rejectUnauthorized: false }) : request(options);
+    outgoing.on("response", (response) => {
       response.resume();
       const code = response.statusCode ?? 0;
       const ok = code >= 200 && code < 400;
       resolve({ ok, output: ok ? "" : `HTTP probe failed with statuscode: ${code}` });
     });
-    sent.on("error", (error) =>
+    outgoing.on("error", (error) =>
       resolve({ ok: false, output: `Get "${address}": ${reasonOf(error, options, signal)}` }),
     );
-    sent.end();
+    outgoing.end();
   });
 }
 
@@ -122,10 +122,10 @@ function reasonOf(error: Error, { host, port }: { host: string; port: number }, 
 
 function probeTcp(
   action: TCPSocketAction,
-  { host: own, container }: ProbeTarget,
+  { host: podIP, container }: ProbeTarget,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
-  const host = action.host || own;
+  const host = action.host || podIP;
   const port = portNumber(action.port, container);
   return new Promise((resolve) => {
     const socket = connect({ host, port, signal });

@@ -9,10 +9,10 @@ import { type BuiltInProgram, printError, printLine, UsageError } from "./types.
 
 const hostname = (): string => process.env.HOSTNAME ?? "";
 
-const refused = (port: number, reason: string): void => printError(`listen tcp :${port}: bind: ${reason}`);
+const printBindError = (port: number, reason: string): void => printError(`listen tcp :${port}: bind: ${reason}`);
 
 /** The responses of `netexec` by path. */
-const paths: Readonly<Record<string, (url: URL) => { readonly status?: number; readonly text: string }>> = {
+const netexecPaths: Readonly<Record<string, (url: URL) => { readonly status?: number; readonly text: string }>> = {
   "/": () => ({ text: `NOW: ${new Date().toISOString()}` }),
   "/hostname": () => ({ text: hostname() }),
   "/hostName": () => ({ text: hostname() }),
@@ -27,15 +27,15 @@ const paths: Readonly<Record<string, (url: URL) => { readonly status?: number; r
 /** Answers `hostname`, `clientip` and `echo TEXT`. */
 function answerDatagrams(port: number): void {
   const socket = createSocket("udp4");
-  socket.on("message", (message, { address, port: from }) => {
+  socket.on("message", (message, { address, port: senderPort }) => {
     const [command = "", ...words] = message.toString().trim().split(" ");
     const answers: Readonly<Record<string, string>> = {
       hostname: hostname(),
-      clientip: `${address}:${from}`,
+      clientip: `${address}:${senderPort}`,
       echo: words.join(" "),
     };
     const answer = Object.hasOwn(answers, command.toLowerCase()) ? answers[command.toLowerCase()] : undefined;
-    if (answer !== undefined) socket.send(answer, from, address);
+    if (answer !== undefined) socket.send(answer, senderPort, address);
   });
   socket.on("error", ({ message }) => printError(`listen udp :${port}: ${message}`));
   // The HTTP server decides when the program ends.
@@ -55,13 +55,16 @@ const subcommands: Readonly<Record<string, (args: readonly string[]) => Promise<
     if (values["udp-port"] !== "-1") answerDatagrams(Number(values["udp-port"]));
     return await serve({
       ports: [Number(values["http-port"])],
-      onRefused: refused,
+      onRefused: printBindError,
       onListening: () => printLine(`Started HTTP server on port ${values["http-port"]}`),
       handle: (request, response) => {
         const url = new URL(request.url ?? "/", "http://pod");
         if (url.pathname === "/clientip") response.end(`${request.socket.remoteAddress}:${request.socket.remotePort}`);
         else {
-          const { status = 200, text } = paths[url.pathname]?.(url) ?? { status: 404, text: "404 page not found\n" };
+          const { status = 200, text } = netexecPaths[url.pathname]?.(url) ?? {
+            status: 404,
+            text: "404 page not found\n",
+          };
           response.writeHead(status, { "Content-Type": "text/plain; charset=utf-8" }).end(text);
         }
       },
@@ -75,7 +78,7 @@ const subcommands: Readonly<Record<string, (args: readonly string[]) => Promise<
     });
     return serve({
       ports: [Number(values.port)],
-      onRefused: refused,
+      onRefused: printBindError,
       handle: (_, response) => void response.end(hostname()),
     });
   },
@@ -84,7 +87,7 @@ const subcommands: Readonly<Record<string, (args: readonly string[]) => Promise<
     const started = Date.now();
     return serve({
       ports: [8080],
-      onRefused: refused,
+      onRefused: printBindError,
       handle: ({ url }, response) => {
         const age = Date.now() - started;
         if (url?.startsWith("/started")) response.end(`${age / 1000}s`);

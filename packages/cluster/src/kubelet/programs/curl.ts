@@ -12,20 +12,24 @@ import { type BuiltInProgram, printError, REAL_CURL } from "./types.ts";
 
 export const curl: BuiltInProgram = {
   async run(args) {
-    const real = process.env[REAL_CURL];
-    if (!real) {
+    const curlPath = process.env[REAL_CURL];
+    if (!curlPath) {
       printError("curl: this machine has no curl; install it, or use wget");
       return 127;
     }
-    const values = await Promise.all(hostsOf(args).map(connectToValue));
+    const connectTos = await Promise.all(hostsOf(args).map(connectToValue));
     const { ports, podIp } = readSettings(process.env) ?? {};
     if (ports)
-      return await execProgram(real, [...values.flatMap((each) => portMapOptions(new PortMap(ports), each)), ...args]);
-    const isLocal = values.some((each) => each.startsWith("127.", each.lastIndexOf("::") + 2));
+      return await execProgram(curlPath, [
+        ...connectTos.flatMap((each) => portMapOptions(new PortMap(ports), each)),
+        ...args,
+      ]);
+    // Whether any `host::address:` has a loopback address, as all of the cluster's are.
+    const isLocal = connectTos.some((each) => each.startsWith("127.", each.lastIndexOf("::") + 2));
     const source = podIp !== undefined && isLocal ? ["--interface", podIp] : [];
-    return await execProgram(real, [
+    return await execProgram(curlPath, [
       ...source,
-      ...values.filter(Boolean).flatMap((each) => ["--connect-to", each]),
+      ...connectTos.filter(Boolean).flatMap((each) => ["--connect-to", each]),
       ...args,
     ]);
   },
@@ -34,7 +38,7 @@ export const curl: BuiltInProgram = {
 /** Options with a value that could be mistaken for a URL. */
 const TAKES_VALUE = /^(-[a-zA-Z]*[AbcdDeEFHKmoPQrTuUwxXyYz]|--(?!url$)[a-z-]+)$/;
 /** Long options without a value. The word after them can be a URL. */
-const flags = new Set(
+const valuelessOptions = new Set(
   "silent show-error fail fail-with-body location include head insecure verbose compressed get ipv4 ipv6 no-buffer globoff http1.1 http2 remote-name parallel no-progress-meter raw progress-bar".split(
     " ",
   ),
@@ -43,8 +47,8 @@ const flags = new Set(
 /** The hosts of the URLs among curl's arguments. */
 export function hostsOf(args: readonly string[]): string[] {
   const words = args.filter((arg, index) => {
-    const before = args[index - 1] ?? "";
-    const isValue = TAKES_VALUE.test(before) && !flags.has(before.replace(/^--/, ""));
+    const previous = args[index - 1] ?? "";
+    const isValue = TAKES_VALUE.test(previous) && !valuelessOptions.has(previous.replace(/^--/, ""));
     return !arg.startsWith("-") && (!isValue || /^https?:\/\//.test(arg));
   });
   const hosts = words.map(
@@ -57,8 +61,8 @@ export function hostsOf(args: readonly string[]): string[] {
  * The value `host::address:` for `--connect-to`, which applies to all ports. Empty if curl can resolve the host itself.
  */
 async function connectToValue(host: string): Promise<string> {
-  const own = process.env.CORACLE_POD_IP;
-  if (host.startsWith("127.0.0.") && own !== undefined) return `${host}::${own}:`;
+  const podIp = process.env.CORACLE_POD_IP;
+  if (host.startsWith("127.0.0.") && podIp !== undefined) return `${host}::${podIp}:`;
   try {
     const { address, family } = await dns.promises.lookup(host, { family: 4 });
     return family === 4 ? `${host}::${address}:` : "";
@@ -74,8 +78,10 @@ async function connectToValue(host: string): Promise<string> {
 function portMapOptions(map: PortMap, connectTo: string): string[] {
   const [host = "", , address = ""] = connectTo.split(":");
   if (!map.contains(address)) return connectTo ? ["--connect-to", connectTo] : [];
-  const open = map.listenersAt("tcp", address).map((name) => `${name.port}:${LOCALHOST}:${map.portOf("tcp", name)}`);
-  return [...open, `:${LOCALHOST}:0`].flatMap((each) => ["--connect-to", `${host}:${each}`]);
+  const portMappings = map
+    .listenersAt("tcp", address)
+    .map((name) => `${name.port}:${LOCALHOST}:${map.portOf("tcp", name)}`);
+  return [...portMappings, `:${LOCALHOST}:0`].flatMap((each) => ["--connect-to", `${host}:${each}`]);
 }
 
 function execProgram(file: string, args: readonly string[]): Promise<number> {

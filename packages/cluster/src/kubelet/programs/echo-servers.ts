@@ -10,7 +10,7 @@ import { type BuiltInProgram, printError, printLine, UsageError } from "./types.
 
 const podName = (): string => process.env.HOSTNAME ?? hostname();
 
-const refused = (port: number, reason: string): void => printError(`listen tcp :${port}: bind: ${reason}`);
+const printBindError = (port: number, reason: string): void => printError(`listen tcp :${port}: bind: ${reason}`);
 
 /** Go programs accept flags with one dash or two. */
 const goFlags = (args: readonly string[]): string[] => args.map((arg) => arg.replace(/^-(?=[a-z][a-z-]+)/, "--"));
@@ -26,7 +26,7 @@ export const httpEcho: BuiltInProgram = {
     if (text === "") throw new UsageError("Missing -text option!");
     return await serve({
       ports: [portOf(listen)],
-      onRefused: refused,
+      onRefused: printBindError,
       onListening: () => printLine(`[INFO] server is listening on ${listen}`),
       handle: (request, response) => {
         const isHealth = request.url === "/health";
@@ -53,14 +53,15 @@ export const whoami: BuiltInProgram = {
     const { port, name } = parseArgs({ args: goFlags(args), options }).values;
     return await serve({
       ports: [Number(port)],
-      onRefused: refused,
+      onRefused: printBindError,
       onListening: () => printLine(`Starting up on port ${port}`),
-      handle: (request, response) => void response.end(name === "" ? who(request) : `Name: ${name}\n${who(request)}`),
+      handle: (request, response) =>
+        void response.end(name === "" ? whoamiText(request) : `Name: ${name}\n${whoamiText(request)}`),
     });
   },
 };
 
-function who(request: IncomingMessage): string {
+function whoamiText(request: IncomingMessage): string {
   const { remoteAddress, remotePort } = request.socket;
   return [
     `Hostname: ${podName()}`,
@@ -79,7 +80,7 @@ export const echoServer: BuiltInProgram = {
   run: () =>
     serve({
       ports: [8080],
-      onRefused: refused,
+      onRefused: printBindError,
       handle: (request, response) => {
         response.setHeader("Content-Type", "text/plain");
         response.write(

@@ -31,17 +31,20 @@ function tokens(text: string): string[] {
     .replace(/^\s*#.*$/gm, "")
     .matchAll(/"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([{};])|([^\s{};"']+)/g);
   // Quoted words are marked with a quote, so that a quoted brace does not count as one.
-  return [...found].map(([, double, single, mark, word]) => mark ?? word ?? `"${unescaped(double ?? single ?? "")}`);
+  return [...found].map(
+    ([, doubleQuoted, singleQuoted, punctuation, word]) =>
+      punctuation ?? word ?? `"${unescaped(doubleQuoted ?? singleQuoted ?? "")}`,
+  );
 }
 
 const unescaped = (text: string): string => text.replace(/\\(.)/g, (_, char: string) => (char === "n" ? "\n" : char));
 
-/** Removes tokens from the beginning of `rest`, up to the brace that closes the block. */
-function readBlock(rest: string[]): Directive[] {
+/** Removes tokens from the beginning of `remainingTokens`, up to the brace that closes the block. */
+function readBlock(remainingTokens: string[]): Directive[] {
   const directives: Directive[] = [];
   let words: string[] = [];
-  for (let token = rest.shift(); token !== undefined && token !== "}"; token = rest.shift()) {
-    if (token === "{") directives.push({ words, block: readBlock(rest) });
+  for (let token = remainingTokens.shift(); token !== undefined && token !== "}"; token = remainingTokens.shift()) {
+    if (token === "{") directives.push({ words, block: readBlock(remainingTokens) });
     else if (token === ";") directives.push({ words, block: [] });
     else {
       words.push(token.replace(/^"/, ""));

@@ -10,14 +10,14 @@ import { type BuiltInProgram, printError, printLine, UsageError } from "./types.
 type Resolver = dns.promises.Resolver;
 
 /** Returns the lines to print for a name that exists. */
-type Question = (resolver: Resolver, name: string) => Promise<string[]>;
+type Query = (resolver: Resolver, name: string) => Promise<string[]>;
 
-const addresses =
-  (resolveWith: (resolver: Resolver, name: string) => Promise<string[]>): Question =>
+const addressQuery =
+  (resolveWith: (resolver: Resolver, name: string) => Promise<string[]>): Query =>
   async (resolver, name) => {
     const found = await resolveWith(resolver, name);
     const chain = await aliasesOf(resolver, name);
-    const aliases = chain.slice(1).map((target, index) => canonical(chain[index] as string, target));
+    const aliases = chain.slice(1).map((target, index) => cnameLine(chain[index] as string, target));
     return [...aliases, ...found.map((address) => `Name:\t${chain.at(-1)}\nAddress: ${address}`)];
   };
 
@@ -35,16 +35,16 @@ async function aliasesOf(resolver: Resolver, name: string): Promise<string[]> {
   return chain;
 }
 
-const canonical = (name: string, target: string): string => `${name}\tcanonical name = ${target}`;
+const cnameLine = (name: string, target: string): string => `${name}\tcanonical name = ${target}`;
 
-const questions: Readonly<Record<string, Question>> = {
-  a: addresses((resolver, name) => resolver.resolve4(name)),
-  aaaa: addresses((resolver, name) => resolver.resolve6(name)),
+const queriesByType: Readonly<Record<string, Query>> = {
+  a: addressQuery((resolver, name) => resolver.resolve4(name)),
+  aaaa: addressQuery((resolver, name) => resolver.resolve6(name)),
   srv: async (resolver, name) =>
     (await resolver.resolveSrv(name)).map(
       (each) => `${name}\tservice = ${each.priority} ${each.weight} ${each.port} ${each.name}`,
     ),
-  cname: async (resolver, name) => (await resolver.resolveCname(name)).map((target) => canonical(name, target)),
+  cname: async (resolver, name) => (await resolver.resolveCname(name)).map((target) => cnameLine(name, target)),
   txt: async (resolver, name) =>
     (await resolver.resolveTxt(name)).map((texts) => `${name}\ttext = ${texts.map((text) => `"${text}"`).join(" ")}`),
   ptr: async (resolver, name) => (await resolver.resolvePtr(name)).map((target) => `${name}\tname = ${target}`),
@@ -53,16 +53,16 @@ const questions: Readonly<Record<string, Question>> = {
 export const nslookup: BuiltInProgram = {
   async run(args) {
     const { type, name, server } = parse(args);
-    const { nameserver, search, shown } = await readResolvConf(server);
+    const { nameserver, search, shown: serverAddress } = await readResolvConf(server);
     const resolver = new dns.promises.Resolver({ timeout: 2000, tries: 2 });
     resolver.setServers([nameserver]);
-    printLine(`Server:\t\t${shown.split(":")[0]}\nAddress:\t${shown}\n`);
+    printLine(`Server:\t\t${serverAddress.split(":")[0]}\nAddress:\t${serverAddress}\n`);
     const reversed = reverseName(name);
     const names = reversed === undefined ? candidates(name, search) : [reversed];
-    const question = questions[reversed === undefined ? type : "ptr"];
-    if (question === undefined)
-      throw new UsageError(`query type ${type} is none of ${Object.keys(questions).join(", ")}`);
-    return await answer(resolver, question, names, name);
+    const query = queriesByType[reversed === undefined ? type : "ptr"];
+    if (query === undefined)
+      throw new UsageError(`query type ${type} is none of ${Object.keys(queriesByType).join(", ")}`);
+    return await printFirstAnswer(resolver, query, names, name);
   },
 };
 
@@ -78,17 +78,17 @@ function reverseName(name: string): string | undefined {
   return /^\d+(\.\d+){3}$/.test(name) ? `${name.split(".").reverse().join(".")}.in-addr.arpa` : undefined;
 }
 
-async function answer(
+async function printFirstAnswer(
   resolver: Resolver,
-  question: Question,
+  query: Query,
   names: readonly string[],
-  asked: string,
+  requestedName: string,
 ): Promise<number> {
   let isUnanswered = false;
   let rcode = "NXDOMAIN";
   for (const name of names) {
     try {
-      for (const line of await question(resolver, name)) printLine(line);
+      for (const line of await query(resolver, name)) printLine(line);
       printLine("");
       return 0;
     } catch (error) {
@@ -100,7 +100,7 @@ async function answer(
   printError(
     isUnanswered
       ? ";; connection timed out; no servers could be reached\n"
-      : `** server can't find ${asked}: ${rcode}\n`,
+      : `** server can't find ${requestedName}: ${rcode}\n`,
   );
   return 1;
 }

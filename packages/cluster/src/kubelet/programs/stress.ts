@@ -1,4 +1,7 @@
-/** `stress`, in the forms of the images polinux/stress (`--vm 1 --vm-bytes 150M`) and vish/stress (`-cpus 2`). */
+/**
+ * Imitates `stress`, which uses up CPU and memory. Takes the options of the images polinux/stress (`--vm 1 --vm-bytes
+ * 150M`) and vish/stress (`-cpus 2`).
+ */
 import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
 import { type BuiltInProgram, printError, UsageError } from "./types.ts";
@@ -17,15 +20,15 @@ const options = {
   logtostderr: { type: "boolean" },
 } as const;
 
-const units: Readonly<Record<string, number>> = { "": 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
+const bytesPerUnit: Readonly<Record<string, number>> = { "": 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
 
 function bytesOf(size: string): number {
   const [, digits = "", unit = ""] = /^(\d+)([kmg]?)i?b?$/i.exec(size) ?? [];
   if (digits === "") throw new UsageError(`bad size '${size}'`);
-  return Number(digits) * (units[unit.toLowerCase()] ?? 1);
+  return Number(digits) * (bytesPerUnit[unit.toLowerCase()] ?? 1);
 }
 
-const seconds: Readonly<Record<string, number>> = { "": 1, s: 1, m: 60, h: 3600, d: 86_400 };
+const secondsPerUnit: Readonly<Record<string, number>> = { "": 1, s: 1, m: 60, h: 3600, d: 86_400 };
 
 /** The longest time that a timer of Node.js can wait. */
 const MAX_MS = 2 ** 31 - 1;
@@ -34,7 +37,7 @@ const MAX_MS = 2 ** 31 - 1;
 export function msOf(time: string): number {
   const [, digits = "", unit = ""] = /^(\d+)([smhd]?)$/.exec(time) ?? [];
   if (digits === "") throw new UsageError(`bad time '${time}'`);
-  return Math.min(Number(digits) * (seconds[unit] ?? 1) * 1000, MAX_MS);
+  return Math.min(Number(digits) * (secondsPerUnit[unit] ?? 1) * 1000, MAX_MS);
 }
 
 const PIECE_BYTES = 2 ** 26;
@@ -47,6 +50,7 @@ function allocate(bytes: number): Buffer[] {
 
 export const stress: BuiltInProgram = {
   async run(args) {
+    // Go programs also accept long flags with one dash.
     const flags = args.map((arg) => arg.replace(/^-(?=[a-z][a-z-]+)/, "--"));
     const { values } = parseArgs({ args: flags, options });
     const cpus = Number(values.cpu) + Number(values.cpus);
@@ -56,6 +60,7 @@ export const stress: BuiltInProgram = {
     const buffers = allocate(bytes);
     const workers = Array.from({ length: cpus }, () => new Worker("for (;;);", { eval: true }));
     await new Promise<void>((resolve) => {
+      // Keeps the process alive, and the buffers from being garbage collected.
       const timer = setInterval(() => buffers.length, 2 ** 30);
       if (limitMs > 0) setTimeout(resolve, limitMs);
       process.once("SIGTERM", resolve);

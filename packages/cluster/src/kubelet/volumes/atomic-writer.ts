@@ -23,21 +23,21 @@ export async function writeAtomically(
   const current = await readlink(join(folder, DATA)).catch(() => undefined);
   const digest = fingerprint(files);
   if (current !== undefined && (await readFingerprint(folder, current)) === digest) return false;
-  const fresh = `..${new Date().toISOString().replace(/[-:T]/g, "_").replace("Z", "")}.${Math.random().toString(36).slice(2, 8)}`;
-  await writeFiles(join(folder, fresh), files);
+  const newFolder = `..${new Date().toISOString().replace(/[-:T]/g, "_").replace("Z", "")}.${Math.random().toString(36).slice(2, 8)}`;
+  await writeFiles(join(folder, newFolder), files);
   await prepare();
-  const next = join(folder, `${DATA}_tmp`);
-  await rm(next, { force: true }); // It exists if the process ended between the next two steps.
-  await symlink(fresh, next);
-  await rename(next, join(folder, DATA));
+  const newLink = join(folder, `${DATA}_tmp`);
+  await rm(newLink, { force: true }); // It exists if the process ended between the next two steps.
+  await symlink(newFolder, newLink);
+  await rename(newLink, join(folder, DATA));
   await linkVisible(folder, topLevel(files));
-  await writeFile(fingerprintFile(folder), `${fresh} ${digest}`);
-  await removeOthers(folder, fresh);
+  await writeFile(fingerprintFile(folder), `${newFolder} ${digest}`);
+  await removeOldFolders(folder, newFolder);
   return true;
 }
 
 /** Removes the folders of earlier sets, including those that were never finished. */
-async function removeOthers(folder: string, current: string): Promise<void> {
+async function removeOldFolders(folder: string, current: string): Promise<void> {
   for (const name of await readdir(folder))
     if (name.startsWith("..") && name !== DATA && name !== current)
       await rm(join(folder, name), { recursive: true, force: true });
@@ -47,8 +47,8 @@ async function removeOthers(folder: string, current: string): Promise<void> {
 const fingerprintFile = (folder: string) => `${folder}.print`;
 
 async function readFingerprint(folder: string, current: string): Promise<string | undefined> {
-  const [of, digest] = (await readFile(fingerprintFile(folder), "utf8").catch(() => "")).split(" ");
-  return of === current ? digest : undefined;
+  const [recordedFolder, digest] = (await readFile(fingerprintFile(folder), "utf8").catch(() => "")).split(" ");
+  return recordedFolder === current ? digest : undefined;
 }
 
 function fingerprint(files: ReadonlyMap<string, ProjectedFile>): string {

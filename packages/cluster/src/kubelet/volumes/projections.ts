@@ -25,12 +25,12 @@ const DEFAULT_MODE = 0o644;
 /** The files of a volume whose content comes from the API. Undefined for other kinds of volumes. */
 export async function project(volume: Volume, context: VolumeContext): Promise<Projection | undefined> {
   const { configMap, secret, downwardAPI, projected } = volume;
-  if (configMap) return fixed(configMapFiles(configMap, configMap.defaultMode, context));
+  if (configMap) return withoutExpiry(configMapFiles(configMap, configMap.defaultMode, context));
   if (secret) {
     const { secretName: name, ...rest } = secret;
-    return fixed(secretFiles({ name, ...rest }, secret.defaultMode, context));
+    return withoutExpiry(secretFiles({ name, ...rest }, secret.defaultMode, context));
   }
-  if (downwardAPI) return fixed(downwardFiles(downwardAPI, downwardAPI.defaultMode, context));
+  if (downwardAPI) return withoutExpiry(downwardFiles(downwardAPI, downwardAPI.defaultMode, context));
   if (!projected) return undefined;
   const parts: Projection[] = [];
   for (const source of projected.sources ?? []) parts.push(await projectSource(source, projected.defaultMode, context));
@@ -40,7 +40,7 @@ export async function project(volume: Volume, context: VolumeContext): Promise<P
   };
 }
 
-const fixed = (files: ReadonlyMap<string, ProjectedFile>): Projection => ({ files, refreshAt: NEVER });
+const withoutExpiry = (files: ReadonlyMap<string, ProjectedFile>): Projection => ({ files, refreshAt: NEVER });
 
 async function projectSource(
   source: VolumeProjection,
@@ -48,12 +48,12 @@ async function projectSource(
   context: VolumeContext,
 ): Promise<Projection> {
   const { configMap, secret, downwardAPI, serviceAccountToken } = source;
-  if (configMap) return fixed(configMapFiles(configMap, mode, context));
-  if (secret) return fixed(secretFiles(secret, mode, context));
-  if (downwardAPI) return fixed(downwardFiles(downwardAPI, mode, context));
+  if (configMap) return withoutExpiry(configMapFiles(configMap, mode, context));
+  if (secret) return withoutExpiry(secretFiles(secret, mode, context));
+  if (downwardAPI) return withoutExpiry(downwardFiles(downwardAPI, mode, context));
   if (serviceAccountToken) return await tokenFile(serviceAccountToken, mode, context);
   const [kind] = Object.keys(source);
-  if (kind === undefined) return fixed(new Map());
+  if (kind === undefined) return withoutExpiry(new Map());
   throw new ContainerError("FailedMount", `projections of ${kind} are not supported on this cluster`);
 }
 
@@ -95,10 +95,10 @@ function keyFiles(
 ): Map<string, ProjectedFile> {
   const wanted: readonly KeyToPath[] = items ?? [...contents.keys()].map((key) => ({ key, path: key }));
   const files = new Map<string, ProjectedFile>();
-  for (const { key, path, mode: own } of wanted) {
+  for (const { key, path, mode: itemMode } of wanted) {
     const content = contents.get(key);
     if (content !== undefined)
-      files.set(safeRelativePath(path, "path"), { content, mode: own ?? mode ?? DEFAULT_MODE });
+      files.set(safeRelativePath(path, "path"), { content, mode: itemMode ?? mode ?? DEFAULT_MODE });
     else if (!optional) throw new ContainerError("FailedMount", `${missingKeyMessage}: ${key}`);
   }
   return files;
@@ -107,13 +107,13 @@ function keyFiles(
 function downwardFiles({ items = [] }: DownwardAPIProjection, mode: number | undefined, context: VolumeContext) {
   const { pod, addresses, sources } = context;
   const files = new Map<string, ProjectedFile>();
-  for (const { path, fieldRef, resourceFieldRef, mode: own } of items) {
+  for (const { path, fieldRef, resourceFieldRef, mode: itemMode } of items) {
     const content = fieldRef
       ? fieldValue(pod, fieldRef.fieldPath, addresses)
       : resourceFieldRef
         ? resourceValue(containerNamed(pod, resourceFieldRef.containerName ?? ""), resourceFieldRef, sources.node)
         : "";
-    files.set(safeRelativePath(path, "path"), { content, mode: own ?? mode ?? DEFAULT_MODE });
+    files.set(safeRelativePath(path, "path"), { content, mode: itemMode ?? mode ?? DEFAULT_MODE });
   }
   return files;
 }

@@ -71,7 +71,7 @@ export class BoundPolicies {
       for (const params of this.#paramsOf(each, attributes())) {
         const { spec, metadata } = each.policy;
         if (await matchConditionsHold({ ...spec, name: metadata?.name }, attributes(), params))
-          yield { ...each, value: await valuesOf(spec, attributes(), params) };
+          yield { ...each, value: await evaluatorOf(spec, attributes(), params) };
       }
     }
   }
@@ -80,12 +80,12 @@ export class BoundPolicies {
   #paramsOf({ policy, binding }: BoundPolicy, { namespace }: AdmissionAttributes): readonly (ApiObject | undefined)[] {
     const { paramKind } = policy.spec;
     if (!paramKind) return [undefined];
-    const { name, namespace: fixed, selector, parameterNotFoundAction } = binding.spec?.paramRef ?? {};
+    const { name, namespace: paramNamespace, selector, parameterNotFoundAction } = binding.spec?.paramRef ?? {};
     const key = this.#findKind(paramKind.apiVersion, paramKind.kind);
     const all = key === undefined ? [] : this.#storage.collection(key).list();
     const found = all.filter(
       ({ metadata }) =>
-        (metadata.namespace === undefined || metadata.namespace === (fixed ?? namespace)) &&
+        (metadata.namespace === undefined || metadata.namespace === (paramNamespace ?? namespace)) &&
         (name === undefined ? matchesSelector(selectorOf(selector), metadata.labels) : metadata.name === name),
     );
     if (found.length > 0) return found;
@@ -96,11 +96,13 @@ export class BoundPolicies {
 function bindingMatches({ policy, binding }: BoundPolicy, attributes: AdmissionAttributes): boolean {
   const { matchConstraints = {} } = policy.spec;
   const { matchResources } = binding.spec ?? {};
-  const narrows = matchResources && {
+  const bindingScope = matchResources && {
     ...scopeOf(matchResources),
     rules: items(matchResources.resourceRules ?? matchConstraints.resourceRules),
   };
-  return matchesScope(scopeOf(matchConstraints), attributes) && (!narrows || matchesScope(narrows, attributes));
+  return (
+    matchesScope(scopeOf(matchConstraints), attributes) && (!bindingScope || matchesScope(bindingScope, attributes))
+  );
 }
 
 const scopeOf = ({ resourceRules, excludeResourceRules, namespaceSelector, objectSelector }: ApiObject) => ({
@@ -110,7 +112,7 @@ const scopeOf = ({ resourceRules, excludeResourceRules, namespaceSelector, objec
   objectSelector,
 });
 
-async function valuesOf(
+async function evaluatorOf(
   spec: ApiObject,
   attributes: AdmissionAttributes,
   params: ApiObject | undefined,

@@ -57,11 +57,16 @@ export class AdmissionChain {
     const attributes = this.#attributesOf(resource, "CREATE", namespace, draft.metadata.name ?? "", options, draft);
     if (!this.#matches(attributes)) return this.#writer.create(resource, namespace, body, options);
     const warn = (text: string) => void warnings.push(text);
-    const wanted = (await this.#mutate(attributes, warn)) ?? draft;
-    const checked: WriteRequestOptions = { ...options, duplicates: [] };
-    const trial = await this.#writer.create(resource, namespace, jsonClone(wanted), { ...checked, dryRun: true });
-    await this.#validate({ ...attributes, object: trial.object }, warn);
-    const result = options.dryRun ? trial : await this.#writer.create(resource, namespace, wanted, checked);
+    const mutated = (await this.#mutate(attributes, warn)) ?? draft;
+    const withoutDuplicates: WriteRequestOptions = { ...options, duplicates: [] };
+    const dryRunResult = await this.#writer.create(resource, namespace, jsonClone(mutated), {
+      ...withoutDuplicates,
+      dryRun: true,
+    });
+    await this.#validate({ ...attributes, object: dryRunResult.object }, warn);
+    const result = options.dryRun
+      ? dryRunResult
+      : await this.#writer.create(resource, namespace, mutated, withoutDuplicates);
     return { ...result, warnings: [...warnings, ...result.warnings] };
   }
 
@@ -85,8 +90,8 @@ export class AdmissionChain {
     options: WriteRequestOptions,
   ): Promise<WriteResult> {
     // A conversion can force a retry, and the writer mutates its input, so each attempt gets a copy.
-    const make = resource.converter ? (old: StoredObject) => jsonClone(change(old)) : change;
-    return whenConverted(() => this.#replace(resource, namespace, name, make, options));
+    const makeDraft = resource.converter ? (old: StoredObject) => jsonClone(change(old)) : change;
+    return whenConverted(() => this.#replace(resource, namespace, name, makeDraft, options));
   }
 
   async #replace(
@@ -124,17 +129,22 @@ export class AdmissionChain {
     if (!old || !this.#matches(attributes)) return this.#writer.replace(resource, namespace, name, change, options);
     const warnings: string[] = [];
     const warn = (text: string) => void warnings.push(text);
-    const dryRun = (make: (old: StoredObject) => ApiObject) =>
-      this.#writer.replace(resource, namespace, name, (each) => jsonClone(make(each)), { ...options, dryRun: true });
-    let trial = await dryRun(change);
-    const wanted = (await this.#mutate({ ...attributes, object: trial.object }, warn)) ?? trial.object;
-    const isChanged = !jsonEqual(wanted, trial.object);
-    const make = isChanged ? () => jsonClone(wanted) : change;
-    if (isChanged) trial = await dryRun(make);
-    await this.#validate({ ...attributes, object: trial.object }, warn);
+    const dryRun = (makeDraft: (old: StoredObject) => ApiObject) =>
+      this.#writer.replace(resource, namespace, name, (each) => jsonClone(makeDraft(each)), {
+        ...options,
+        dryRun: true,
+      });
+    let dryRunResult = await dryRun(change);
+    const mutated = (await this.#mutate({ ...attributes, object: dryRunResult.object }, warn)) ?? dryRunResult.object;
+    const isChanged = !jsonEqual(mutated, dryRunResult.object);
+    const makeDraft = isChanged ? () => jsonClone(mutated) : change;
+    if (isChanged) dryRunResult = await dryRun(makeDraft);
+    await this.#validate({ ...attributes, object: dryRunResult.object }, warn);
     const current = this.#storage.latest(resource.key, namespace, name);
     if (current && current.metadata.resourceVersion !== old.metadata.resourceVersion) return undefined;
-    const result = options.dryRun ? trial : await this.#writer.replace(resource, namespace, name, make, options);
+    const result = options.dryRun
+      ? dryRunResult
+      : await this.#writer.replace(resource, namespace, name, makeDraft, options);
     return { ...result, warnings: [...warnings, ...result.warnings] };
   }
 

@@ -35,16 +35,19 @@ export class MutatingPolicies {
     return this.#round({ ...attributes, object: first }, ({ reinvocationPolicy }) => reinvocationPolicy === "IfNeeded");
   }
 
-  async #round(attributes: AdmissionAttributes, isAsked: (spec: ApiObject) => boolean): Promise<ApiObject | undefined> {
+  async #round(
+    attributes: AdmissionAttributes,
+    shouldRun: (spec: ApiObject) => boolean,
+  ): Promise<ApiObject | undefined> {
     let { object } = attributes;
     if (object === undefined) return undefined;
     for await (const matched of this.#policies.matching(() => ({ ...attributes, object })))
-      if (isAsked(matched.policy.spec)) object = changed(matched, object as ApiObject, attributes);
+      if (shouldRun(matched.policy.spec)) object = applyPolicy(matched, object as ApiObject, attributes);
     return object;
   }
 }
 
-function changed(matched: MatchedPolicy, object: ApiObject, attributes: AdmissionAttributes): ApiObject {
+function applyPolicy(matched: MatchedPolicy, object: ApiObject, attributes: AdmissionAttributes): ApiObject {
   const { policy, binding, value } = matched;
   try {
     return items(policy.spec.mutations).reduce<ApiObject>(
@@ -60,7 +63,7 @@ function changed(matched: MatchedPolicy, object: ApiObject, attributes: Admissio
 }
 
 /** Converts the value of an expression to plain JSON. */
-const plain = (value: unknown): unknown =>
+const toJson = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value, (_, inner: unknown) => (typeof inner === "bigint" ? Number(inner) : inner)));
 
 /** An apply configuration describes the wanted fields; a JSON patch lists operations. */
@@ -71,7 +74,7 @@ function applyMutation(
   { resource }: AdmissionAttributes,
 ): ApiObject {
   const isPatch = mutation.patchType === "JSONPatch";
-  const change = plain(value((isPatch ? mutation.jsonPatch : mutation.applyConfiguration).expression));
+  const change = toJson(value((isPatch ? mutation.jsonPatch : mutation.applyConfiguration).expression));
   const copy = jsonClone<ApiObject>(object);
   const result = isPatch ? applyJsonPatch(copy, change) : applyStrategicPatch(copy, change, resource.mergeSchema);
   if (!isObject(result)) throw new StatusError("Invalid", "the mutation leaves no object");

@@ -51,8 +51,8 @@ export function applyConfig(
   const applied = fieldsOf(ownableFields(resource, config, subresource), schema);
   const merged = mergeConfig(live ?? {}, config, schema) as JsonObject;
   const others = entries.filter((entry) => !isSameOwner(entry, owner));
-  const kept = others.reduce((sum, entry) => union(sum, entry.fields), applied);
-  prune(merged, subtract(fieldsOwnedBy(entries, owner), applied), kept, schema);
+  const stillOwned = others.reduce((sum, entry) => union(sum, entry.fields), applied);
+  prune(merged, subtract(fieldsOwnedBy(entries, owner), applied), stillOwned, schema);
   const before = live ? ownableFields(resource, live, subresource) : {};
   const { added, modified, removed } = differenceOf(
     before,
@@ -60,8 +60,8 @@ export function applyConfig(
     schema,
   );
   if (!force) refuseConflicts(entries, owner, union(added, modified));
-  const left = takeFromOthers(entries, owner, union(union(added, modified), removed));
+  const remainingEntries = takeFromOthers(entries, owner, union(union(added, modified), removed));
   const draft = merged as ApiObject;
-  setEntries(draft, withFields(left, owner, applied, timestamp(now)));
+  setEntries(draft, withFields(remainingEntries, owner, applied, timestamp(now)));
   return draft;
 }

@@ -41,7 +41,7 @@ function containsAddress({ address, bits }: CelRange, other: CelAddress): boolea
   return list.check(other.text, familyName(other));
 }
 
-/** As in Kubernetes, neither a zone nor an IPv4 address that is written as an IPv6 one. */
+/** As in Kubernetes, refuses addresses with a zone, and IPv4-mapped IPv6 addresses. */
 function parseAddress(text: string): CelAddress | undefined {
   const address = isIP(text) > 0 && !text.includes("%") ? new CelAddress(text) : undefined;
   return address && /^::ffff:[^:]+:[^:]+$/.test(address.text) ? undefined : address;
@@ -57,15 +57,15 @@ const isUnspecified = isWithin("0.0.0.0/32", "::/128");
 const isLoopback = isWithin("127.0.0.0/8", "::1/128");
 const isLinkLocalUnicast = isWithin("169.254.0.0/16", "fe80::/10");
 const isLinkLocalMulticast = isWithin("224.0.0.0/24", "ff02::/16");
-const isNoUnicast = isWithin("224.0.0.0/4", "255.255.255.255/32", "ff00::/8");
+const isMulticastOrBroadcast = isWithin("224.0.0.0/4", "255.255.255.255/32", "ff00::/8");
 
 /** The range with only zeros after its prefix. */
 function masked({ address, bits }: CelRange): CelRange {
-  const width = address.family === 4 ? 8 : 16;
+  const bitsPerPart = address.family === 4 ? 8 : 16;
   const radix = address.family === 4 ? 10 : 16;
   const parts = partsOf(address).map((part, index) => {
-    const kept = Math.min(width, Math.max(0, bits - index * width));
-    return (part >> (width - kept)) << (width - kept);
+    const keptBits = Math.min(bitsPerPart, Math.max(0, bits - index * bitsPerPart));
+    return (part >> (bitsPerPart - keptBits)) << (bitsPerPart - keptBits);
   });
   const text = parts.map((part) => part.toString(radix)).join(address.family === 4 ? "." : ":");
   return new CelRange(new CelAddress(text), bits);
@@ -102,7 +102,8 @@ const functions: readonly FunctionOverload[] = [
   ["IP.isLinkLocalMulticast(): bool", isLinkLocalMulticast],
   [
     "IP.isGlobalUnicast(): bool",
-    (ip: CelAddress) => ![isUnspecified, isLoopback, isLinkLocalUnicast, isNoUnicast].some((is) => is(ip)),
+    (ip: CelAddress) =>
+      ![isUnspecified, isLoopback, isLinkLocalUnicast, isMulticastOrBroadcast].some((test) => test(ip)),
   ],
   ["isCIDR(string): bool", (text: string) => parseRange(text) !== undefined],
   ["cidr(string): CIDR", readRange],

@@ -21,13 +21,14 @@ class CostError extends Error {
 /**
  * A single shared error. The library catches errors of single items and continues, so throwing it again must be cheap.
  */
-const exceeded = new CostError("operation cancelled: actual cost limit exceeded");
+const limitError = new CostError("operation cancelled: actual cost limit exceeded");
 
-let left = 0;
+/** What the running expression may still spend. */
+let remainingCost = 0;
 
 export function charge(cost: number): void {
-  left -= cost;
-  if (left < 0) throw exceeded;
+  remainingCost -= cost;
+  if (remainingCost < 0) throw limitError;
 }
 
 /**
@@ -36,14 +37,14 @@ export function charge(cost: number): void {
  */
 export function metered<T>(budget: CostBudget, run: () => T): T {
   const limit = Math.min(MAX_CALL_COST, budget.left);
-  left = limit;
+  remainingCost = limit;
   try {
     const value = run();
-    if (left < 0) throw exceeded;
+    if (remainingCost < 0) throw limitError;
     return value;
   } catch (error) {
-    throw left < 0 ? exceeded : error;
+    throw remainingCost < 0 ? limitError : error;
   } finally {
-    budget.left = left < 0 ? -1 : budget.left - (limit - left);
+    budget.left = remainingCost < 0 ? -1 : budget.left - (limit - remainingCost);
   }
 }

@@ -27,9 +27,9 @@ const limits = {
   maxCallArguments: 32,
 };
 
-const libraries = [addQuantities, addAddresses, addVersions, addFormats, addStrings, addLists, addMacros];
+const extensions = [addQuantities, addAddresses, addVersions, addFormats, addStrings, addLists, addMacros];
 
-const environment = libraries.reduce(
+const environment = extensions.reduce(
   (extended, add) => add(extended),
   new Environment({
     unlistedVariablesAreDyn: true,

@@ -9,11 +9,11 @@ import {
 } from "../name-formats.ts";
 import { register } from "./functions.ts";
 
-type Problems = (text: string) => readonly string[];
+type Validator = (text: string) => readonly string[];
 
 class CelFormat {
-  readonly problemsOf: Problems;
-  constructor(problemsOf: Problems) {
+  readonly problemsOf: Validator;
+  constructor(problemsOf: Validator) {
     this.problemsOf = problemsOf;
   }
 }
@@ -22,18 +22,18 @@ class CelFormat {
 class FormatLibrary {}
 
 /** A prefix of a name may end with a dash, since something will follow it. Kubernetes replaces the last two characters. */
-const prefix =
-  (problemsOf: Problems): Problems =>
+const asPrefix =
+  (problemsOf: Validator): Validator =>
   (text) =>
     problemsOf(text.length > 1 && text.endsWith("-") ? `${text.slice(0, -2)}a` : text);
 
 const matching =
-  (pattern: RegExp, problem: string): Problems =>
+  (pattern: RegExp, problem: string): Validator =>
   (text) =>
     pattern.test(text) ? [] : [problem];
 
 const DATE_TIME = /^\d{4}-\d{2}-\d{2}[Tt]\d{2}:\d{2}:\d{2}(?:\.\d+)?(?:[Zz]|[+-]\d{2}:\d{2})$/;
-const isDay = (text: string): boolean =>
+const isDate = (text: string): boolean =>
   /^\d{4}-\d{2}-\d{2}$/.test(text) && new Date(`${text}T00:00:00Z`).toJSON()?.startsWith(text) === true;
 
 function uriProblems(text: string): string[] {
@@ -48,8 +48,8 @@ function whyNoUri(text: string): string | undefined {
   if (character !== undefined) return `invalid character ${JSON.stringify(character)} in host name`;
   const port = /^(?:\[.*\]|[^:]*)(:.*)$/.exec(host)?.[1];
   if (port !== undefined && !/^:\d*$/.test(port)) return `invalid port ${JSON.stringify(port)} after host`;
-  const broken = /%(?![\da-f]{2}).{0,2}/i.exec(text)?.[0];
-  return broken === undefined ? undefined : `invalid URL escape ${JSON.stringify(broken)}`;
+  const badEscape = /%(?![\da-f]{2}).{0,2}/i.exec(text)?.[0];
+  return badEscape === undefined ? undefined : `invalid URL escape ${JSON.stringify(badEscape)}`;
 }
 
 const formats: Readonly<Record<string, CelFormat>> = Object.fromEntries(
@@ -58,15 +58,15 @@ const formats: Readonly<Record<string, CelFormat>> = Object.fromEntries(
     dns1123Subdomain: subdomainProblems,
     dns1035Label: label1035Problems,
     qualifiedName: qualifiedNameProblems,
-    dns1123LabelPrefix: prefix(labelProblems),
-    dns1123SubdomainPrefix: prefix(subdomainProblems),
-    dns1035LabelPrefix: prefix(label1035Problems),
+    dns1123LabelPrefix: asPrefix(labelProblems),
+    dns1123SubdomainPrefix: asPrefix(subdomainProblems),
+    dns1035LabelPrefix: asPrefix(label1035Problems),
     labelValue: labelValueProblems,
     uri: uriProblems,
     uuid: matching(/^[\da-f]{8}-?[\da-f]{4}-?[\da-f]{4}-?[\da-f]{4}-?[\da-f]{12}$/i, "does not match the UUID format"),
     byte: matching(/^(?:[\w+/-]{4})*(?:[\w+/-]{2}==|[\w+/-]{3}=)?$/, "invalid base64"),
-    date: (text: string) => (isDay(text) ? [] : ["invalid date"]),
-    datetime: (text: string) => (DATE_TIME.test(text) && isDay(text.slice(0, 10)) ? [] : ["invalid datetime"]),
+    date: (text: string) => (isDate(text) ? [] : ["invalid date"]),
+    datetime: (text: string) => (DATE_TIME.test(text) && isDate(text.slice(0, 10)) ? [] : ["invalid datetime"]),
   }).map(([name, problemsOf]) => [name, new CelFormat(problemsOf)]),
 );
 

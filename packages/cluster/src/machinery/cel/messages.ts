@@ -10,25 +10,25 @@ const MESSAGE_NAME = /(?:^|[^\w.])((?:Object|JSONPatch)(?:\s*\.\s*\w+)*)\s*$/;
 const WORD = /^[A-Za-z_]\w*$/;
 
 export function withoutMessages(expression: string): string {
-  let text = "";
+  let rewritten = "";
   /** The brackets that are open here: whether each belongs to a message, and whether a field name comes next. */
-  const open: { readonly isMessage: boolean; isNameNext: boolean }[] = [];
+  const openBrackets: { readonly isMessage: boolean; isNameNext: boolean }[] = [];
   for (const [token] of expression.replaceAll("jsonpatch.escapeKey(", "escapeKey(").matchAll(TOKENS)) {
-    const around = open.at(-1);
+    const innermost = openBrackets.at(-1);
     if (/^[{([]$/.test(token)) {
-      const name = token === "{" ? MESSAGE_NAME.exec(text)?.[1] : undefined;
-      if (name !== undefined) text = text.slice(0, text.lastIndexOf(name));
-      open.push({ isMessage: name !== undefined, isNameNext: true });
-    } else if (/^[})\]]$/.test(token)) open.pop();
-    else if (around && token === ",") around.isNameNext = true;
-    else if (around?.isNameNext && token.trim() !== "") {
-      around.isNameNext = false;
-      if (around.isMessage && WORD.test(token)) {
-        text += JSON.stringify(token);
+      const name = token === "{" ? MESSAGE_NAME.exec(rewritten)?.[1] : undefined;
+      if (name !== undefined) rewritten = rewritten.slice(0, rewritten.lastIndexOf(name));
+      openBrackets.push({ isMessage: name !== undefined, isNameNext: true });
+    } else if (/^[})\]]$/.test(token)) openBrackets.pop();
+    else if (innermost && token === ",") innermost.isNameNext = true;
+    else if (innermost?.isNameNext && token.trim() !== "") {
+      innermost.isNameNext = false;
+      if (innermost.isMessage && WORD.test(token)) {
+        rewritten += JSON.stringify(token);
         continue;
       }
     }
-    text += token;
+    rewritten += token;
   }
-  return text;
+  return rewritten;
 }

@@ -10,7 +10,7 @@ import { replacements } from "./replacements.ts";
 
 // These functions take named arguments rather than `...args`: expressions spend most of their time here.
 type Evaluate = (this: unknown, evaluator: unknown, node: unknown, context: unknown) => unknown;
-/** Implements an operator, whose operands are `a` and `b`, or a function, whose arguments are the list `a`. */
+/** An operator gets its operands as `a` and `b`, a function its argument list as `a`. The rest is passed through. */
 type Handle = (a: unknown, b?: unknown, c?: unknown, d?: unknown) => unknown;
 
 /** A node of the library's syntax tree, after type checking. */

@@ -15,12 +15,12 @@ class CelVersion {
 const NUMBER = "(0|[1-9]\\d*)";
 const PRERELEASE_PART = "(?:0|[1-9]\\d*|\\d*[A-Za-z-][\\dA-Za-z-]*)";
 /** From https://semver.org. */
-const pattern = new RegExp(
+const semverPattern = new RegExp(
   `^${NUMBER}\\.${NUMBER}\\.${NUMBER}(?:-(${PRERELEASE_PART}(?:\\.${PRERELEASE_PART})*))?(?:\\+[\\dA-Za-z-]+(?:\\.[\\dA-Za-z-]+)*)?$`,
 );
 
 function parse(text: string): CelVersion | undefined {
-  const [, major, minor, patch, prerelease] = pattern.exec(text) ?? [];
+  const [, major, minor, patch, prerelease] = semverPattern.exec(text) ?? [];
   if (major === undefined || minor === undefined || patch === undefined) return undefined;
   return new CelVersion([major, minor, patch].map(BigInt), prerelease?.split(".") ?? []);
 }
@@ -36,15 +36,15 @@ function parseLoosely(text: string): CelVersion | undefined {
 
 const parseAs = (text: string, isLoose: boolean) => (isLoose ? parseLoosely(text) : parse(text));
 
-const order = <T extends bigint | string>(a: T, b: T): bigint => (a < b ? -1n : a > b ? 1n : 0n);
+const compareValues = <T extends bigint | string>(a: T, b: T): bigint => (a < b ? -1n : a > b ? 1n : 0n);
 
 function compare(a: CelVersion, b: CelVersion): bigint {
   for (const [i, left] of a.numbers.entries()) {
-    const found = order(left, b.numbers[i] ?? 0n);
-    if (found !== 0n) return found;
+    const order = compareValues(left, b.numbers[i] ?? 0n);
+    if (order !== 0n) return order;
   }
   if (a.prerelease.length === 0 || b.prerelease.length === 0)
-    return order(BigInt(b.prerelease.length), BigInt(a.prerelease.length));
+    return compareValues(BigInt(b.prerelease.length), BigInt(a.prerelease.length));
   return comparePrerelease(a.prerelease, b.prerelease);
 }
 
@@ -55,8 +55,8 @@ function comparePrerelease(a: readonly string[], b: readonly string[]): bigint {
     const [isLeftNumber, isRightNumber] = [/^\d+$/.test(left), /^\d+$/.test(right)];
     // Numbers come before words.
     if (isLeftNumber !== isRightNumber) return isLeftNumber ? -1n : 1n;
-    const found = isLeftNumber ? order(BigInt(left), BigInt(right)) : order(left, right);
-    if (found !== 0n) return found;
+    const order = isLeftNumber ? compareValues(BigInt(left), BigInt(right)) : compareValues(left, right);
+    if (order !== 0n) return order;
   }
   return a.length < b.length ? -1n : 0n;
 }

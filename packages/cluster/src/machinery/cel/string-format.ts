@@ -5,25 +5,25 @@ const VERB = /%(?:%|(?:\.(\d{1,4}))?([sdfexXbo])|[\s\S]?)/g;
 const MAX_DIGITS = 100;
 
 export function formatText(text: string, values: readonly unknown[]): string {
-  let next = 0;
-  return text.replace(VERB, (found, precision: string | undefined, name: string | undefined) => {
-    if (found === "%%") return "%";
+  let argumentIndex = 0;
+  return text.replace(VERB, (clause, precision: string | undefined, name: string | undefined) => {
+    if (clause === "%%") return "%";
     const write = name === undefined ? undefined : verbs[name];
-    if (write === undefined) throw new SyntaxError(`unrecognized formatting clause "${found.slice(1)}"`);
-    if (next >= values.length) throw new RangeError(`index ${next} out of range`);
-    return write(values[next++], Math.min(Number(precision ?? 6), MAX_DIGITS));
+    if (write === undefined) throw new SyntaxError(`unrecognized formatting clause "${clause.slice(1)}"`);
+    if (argumentIndex >= values.length) throw new RangeError(`index ${argumentIndex} out of range`);
+    return write(values[argumentIndex++], Math.min(Number(precision ?? 6), MAX_DIGITS));
   });
 }
 
 const verbs: Readonly<Record<string, (value: unknown, digits: number) => string>> = {
   s: textOf,
-  d: (value) => String(wholeOf(value)),
-  f: (value, digits) => fixed(realOf(value), digits),
-  e: (value) => scientific(realOf(value)),
+  d: (value) => String(integerOf(value)),
+  f: (value, digits) => fixed(doubleOf(value), digits),
+  e: (value) => scientific(doubleOf(value)),
   x: (value) => hexOf(value),
   X: (value) => hexOf(value).toUpperCase(),
-  b: (value) => (typeof value === "boolean" ? String(Number(value)) : wholeOf(value).toString(2)),
-  o: (value) => wholeOf(value).toString(8),
+  b: (value) => (typeof value === "boolean" ? String(Number(value)) : integerOf(value).toString(2)),
+  o: (value) => integerOf(value).toString(8),
 };
 
 /** Cached by the number of digits, since they are slow to create. */
@@ -38,7 +38,7 @@ function fixed(value: number, digits: number): string {
   return format.format(value);
 }
 
-/** As people write it, such as `1.500000×10⁰³`, and always with six digits, as cel-go does. */
+/** Scientific notation as cel-go writes it, always with six digits: `1.500000×10⁰³`. */
 function scientific(value: number): string {
   const [mantissa, exponent = ""] = value.toExponential(6).split("e");
   const digits = exponent.slice(1).padStart(2, "0");
@@ -46,13 +46,13 @@ function scientific(value: number): string {
 }
 
 /** An integer, signed or not. */
-function wholeOf(value: unknown): bigint {
+function integerOf(value: unknown): bigint {
   const whole = (value as object | null)?.valueOf();
   if (typeof whole === "bigint") return whole;
   throw new TypeError("a whole number is needed to format it so");
 }
 
-function realOf(value: unknown): number {
+function doubleOf(value: unknown): number {
   if (typeof value === "number") return value;
   throw new TypeError("a double is needed to format it so");
 }
@@ -60,7 +60,7 @@ function realOf(value: unknown): number {
 const hexOf = (value: unknown): string =>
   typeof value === "string" || value instanceof Uint8Array
     ? Buffer.from(value as string).toString("hex")
-    : wholeOf(value).toString(16);
+    : integerOf(value).toString(16);
 
 /** What `%s` writes. */
 export function textOf(value: unknown): string {
@@ -71,7 +71,7 @@ export function textOf(value: unknown): string {
   return isMap(value) ? mapText(value) : String(value);
 }
 
-/** Values in lists and maps are written as expressions have them. */
+/** Values inside lists and maps are written as CEL literals. */
 function innerText(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(value);
   if (typeof value === "number") return value.toFixed(6);

@@ -26,12 +26,12 @@ export function schemasOfModels(readModel: ModelReader): SchemaSource {
   };
   return {
     schemaOf({ group, version, kind }) {
-      const plain = `${capitalized(version)}${kind}`;
+      const modelName = `${capitalized(version)}${kind}`;
       // If two groups have a kind of the same name, its model's name starts with the group. So try that name first: the
       // name without the group may belong to the other kind.
-      const ofGroup = struct(`${capitalized(group.split(".")[0] || "core")}${plain}`) ?? struct(plain);
+      const stableModel = struct(`${capitalized(group.split(".")[0] || "core")}${modelName}`) ?? struct(modelName);
       // A kind that Kubernetes has just made stable may still be a beta to the client, with the same fields.
-      return ofGroup ?? struct(`${capitalized(version)}beta1${kind}`);
+      return stableModel ?? struct(`${capitalized(version)}beta1${kind}`);
     },
   };
 }
@@ -51,19 +51,19 @@ const newerFields: Readonly<Record<string, Readonly<Record<string, string>>>> = 
 
 type ResolveModel = (model: string) => FieldSchema;
 
-function structOf(model: string, readModel: ModelReader, refer: ResolveModel): FieldSchema | undefined {
+function structOf(model: string, readModel: ModelReader, resolveModel: ResolveModel): FieldSchema | undefined {
   const found = readModel(model);
   if (!found) return undefined;
   const newer = Object.entries(newerFields[model] ?? {}).map(([name, type]) => ({ name, type, format: "int64" }));
   const types = new Map([...found.properties, ...newer].map((property) => [property.name, property]));
-  const known = new Map<string, FieldSchema>();
+  const fieldCache = new Map<string, FieldSchema>();
   return {
     type: "struct",
     goType: goName(model),
     field(name) {
       const property = types.get(name);
-      if (property && !known.has(name)) known.set(name, fieldType(model, property, refer));
-      return known.get(name);
+      if (property && !fieldCache.has(name)) fieldCache.set(name, fieldType(model, property, resolveModel));
+      return fieldCache.get(name);
     },
   };
 }
@@ -89,11 +89,11 @@ const quantityFields = new Set([
 ]);
 const quantity: FieldSchema = { type: "quantity", goType: "resource.Quantity" };
 
-function fieldType(model: string, { name, type, format }: ModelField, refer: ResolveModel): FieldSchema {
+function fieldType(model: string, { name, type, format }: ModelField, resolveModel: ResolveModel): FieldSchema {
   const isQuantity = quantityFields.has(name) || (name === "value" && model.startsWith("V2Metric"));
   if (isQuantity && type === "string") return quantity;
   if (isQuantity && type.endsWith(": string; }")) return { type: "map", values: quantity, goType: "v1.ResourceList" };
-  return typeOf(type, format, refer);
+  return typeOf(type, format, resolveModel);
 }
 
 /** `V1PodSpec` is Go's `v1.PodSpec`. */
@@ -110,19 +110,19 @@ const scalars: Readonly<Record<string, FieldSchema>> = {
   object: any,
 };
 
-function typeOf(type: string, format: string, refer: ResolveModel): FieldSchema {
+function typeOf(type: string, format: string, resolveModel: ResolveModel): FieldSchema {
   const list = /^Array<(.*)>$/.exec(type)?.[1];
   if (list !== undefined) {
-    const items = typeOf(list, format, refer);
+    const items = typeOf(list, format, resolveModel);
     return { type: "array", items, goType: `[]${goTypeOf(items)}` };
   }
   const map = /^\{ \[key: string\]: (.*); \}$/.exec(type)?.[1];
   if (map !== undefined) {
-    const values = typeOf(map, format, refer);
+    const values = typeOf(map, format, resolveModel);
     return { type: "map", values, goType: `map[string]${goTypeOf(values)}` };
   }
   if (type === "number") return numberOf(format);
-  return scalars[type] ?? refer(type);
+  return scalars[type] ?? resolveModel(type);
 }
 
 const goTypeOf = (schema: FieldSchema) => (schema.type === "any" ? "interface {}" : schema.goType);

@@ -71,7 +71,7 @@ function defaults(set: ApiObject): void {
 
 const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
 
-const begin = initStatus({
+const setInitialStatus = initStatus({
   currentNumberScheduled: 0,
   numberMisscheduled: 0,
   desiredNumberScheduled: 0,
@@ -84,9 +84,12 @@ const begin = initStatus({
 function prepare(set: ApiObject, _context: WriteContext, old?: ApiObject): void {
   const metadata = set.metadata!;
   const before = Number(old?.metadata?.annotations?.[TEMPLATE_GENERATION] ?? 0);
-  const isNew = !old || !jsonEqual(set.spec.template, old.spec.template);
-  metadata.annotations = { ...metadata.annotations, [TEMPLATE_GENERATION]: String(isNew ? before + 1 : before) };
-  begin(set);
+  const hasNewTemplate = !old || !jsonEqual(set.spec.template, old.spec.template);
+  metadata.annotations = {
+    ...metadata.annotations,
+    [TEMPLATE_GENERATION]: String(hasNewTemplate ? before + 1 : before),
+  };
+  setInitialStatus(set);
 }
 
 function validate({ spec }: ApiObject): FieldError[] {
@@ -97,7 +100,7 @@ function validate({ spec }: ApiObject): FieldError[] {
   ];
 }
 
-const isNone = (amount: unknown): boolean => amount === undefined || Number.parseInt(String(amount), 10) === 0;
+const isZero = (amount: unknown): boolean => amount === undefined || Number.parseInt(String(amount), 10) === 0;
 
 /** A node updates either by ending its old pod first, or by starting the new one first. */
 function validateNodeUpdates(path: string, { maxUnavailable, maxSurge }: ApiObject): FieldError[] {
@@ -105,9 +108,9 @@ function validateNodeUpdates(path: string, { maxUnavailable, maxSurge }: ApiObje
     ...validateAmount(`${path}.maxUnavailable`, maxUnavailable, true),
     ...validateAmount(`${path}.maxSurge`, maxSurge, true),
   ];
-  if (!isNone(maxUnavailable) && !isNone(maxSurge))
+  if (!isZero(maxUnavailable) && !isZero(maxSurge))
     errors.push(invalid(`${path}.maxSurge`, maxSurge, "may not be set when maxUnavailable is non-zero"));
-  if (maxUnavailable !== undefined && isNone(maxUnavailable) && isNone(maxSurge))
+  if (maxUnavailable !== undefined && isZero(maxUnavailable) && isZero(maxSurge))
     errors.push(required(`${path}.maxUnavailable`, "cannot be 0 when maxSurge is 0"));
   return errors;
 }

@@ -56,7 +56,7 @@ export const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-c
 export const isDefaultClass = ({ metadata }: ApiObject) => metadata?.annotations?.[DEFAULT_CLASS_ANNOTATION] === "true";
 
 /** Both fields name the same source, unless it is in another namespace. */
-function mirrorSource(spec: ApiObject): void {
+function syncDataSources(spec: ApiObject): void {
   const { dataSource, dataSourceRef } = spec;
   if (dataSource && !dataSourceRef) spec.dataSourceRef = { ...dataSource };
   if (dataSourceRef && !dataSource && !dataSourceRef.namespace) spec.dataSource = { ...dataSourceRef };
@@ -66,7 +66,7 @@ function mirrorSource(spec: ApiObject): void {
 function prepare(claim: ApiObject, context: WriteContext, old?: ApiObject): void {
   if (!old) initVolume(claim, "kubernetes.io/pvc-protection");
   const { spec } = claim;
-  mirrorSource(spec);
+  syncDataSources(spec);
   if (old && spec.volumeName === undefined && old.spec.volumeName) spec.volumeName = old.spec.volumeName;
   if (spec.storageClassName !== undefined) return;
   const name = old
@@ -88,25 +88,26 @@ export function validateClaimSpec(path: string, spec: ApiObject = {}): FieldErro
   ];
 }
 
-const IS_FIXED =
+const SPEC_IMMUTABLE_MESSAGE =
   "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims";
 
 /** A claim can only change by being bound and, after that, by growing. */
 function validateUpdate({ metadata, spec }: ApiObject, old: ApiObject, context: WriteContext): FieldError[] {
   const isBound = old.spec.volumeName !== undefined;
-  const fixed = ({ resources, volumeName, volumeAttributesClassName: _, ...rest }: ApiObject) => ({
+  const immutablePart = ({ resources, volumeName, volumeAttributesClassName: _, ...rest }: ApiObject) => ({
     ...rest,
     ...(isBound ? { volumeName } : { resources }),
   });
-  if (!jsonEqual(fixed(spec), fixed(old.spec))) return [forbidden("spec", IS_FIXED)];
+  if (!jsonEqual(immutablePart(spec), immutablePart(old.spec))) return [forbidden("spec", SPEC_IMMUTABLE_MESSAGE)];
   const [wanted, present] = [spec.resources?.requests?.storage, old.spec.resources?.requests?.storage];
   const growth = isQuantity(wanted) && isQuantity(present) ? compareQuantities(wanted, present) : 0;
-  if (growth > 0 && !allowsGrowth(spec, context)) throw forbiddenObject(claims, metadata?.name ?? "", FIXED_SIZE);
+  if (growth > 0 && !allowsGrowth(spec, context))
+    throw forbiddenObject(claims, metadata?.name ?? "", NOT_RESIZABLE_MESSAGE);
   return growth < 0 ? [forbidden("spec.resources.requests.storage", "field can not be less than status.capacity")] : [];
 }
 
 const claims = { group: "", plural: "persistentvolumeclaims" };
-const FIXED_SIZE =
+const NOT_RESIZABLE_MESSAGE =
   "only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize";
 
 const allowsGrowth = ({ storageClassName = "" }: ApiObject, context: WriteContext): boolean =>

@@ -31,18 +31,18 @@ const cidrsOf = ({ spec }: ApiObject): readonly string[] =>
   ((spec?.cidrs ?? []) as readonly unknown[]).map((cidr) => String(cidr ?? ""));
 
 /** The range that the server itself creates. */
-const OWN_NAME = "kubernetes";
+const DEFAULT_RANGE_NAME = "kubernetes";
 
 /** Sets the Ready condition on creation: whether Services can use the ranges. */
 function prepare(object: ApiObject, context: WriteContext, old?: ApiObject): void {
   if (old) return;
   const { plan } = context;
-  const isOwn = object.metadata?.name === OWN_NAME;
-  const unused = isOwn ? [] : cidrsOf(object).filter((cidr) => !serviceRange(plan, cidr));
-  if (unused.length === 0) object.status = statusWith("Ready", "", "Kubernetes Service CIDR is ready", context);
+  const isDefaultRange = object.metadata?.name === DEFAULT_RANGE_NAME;
+  const unusable = isDefaultRange ? [] : cidrsOf(object).filter((cidr) => !serviceRange(plan, cidr));
+  if (unusable.length === 0) object.status = statusWith("Ready", "", "Kubernetes Service CIDR is ready", context);
   else {
     const { at, size } = plan.moreServices;
-    const why = `Services get no address of ${unused.join(", ")}: this cluster can only use ${at(0)}-${at(size - 1)}`;
+    const why = `Services get no address of ${unusable.join(", ")}: this cluster can only use ${at(0)}-${at(size - 1)}`;
     object.status = statusWith("Ready", "OutsideNetwork", why, context, "False");
     context.warn(`spec.cidrs: ${why}`);
   }
@@ -55,8 +55,8 @@ function validate(object: ApiObject): FieldError[] {
   if (cidrs.length > 2) return [invalid("spec.cidrs", { CIDRs: cidrs }, "may only hold up to 2 values")];
   const problems = cidrs.flatMap((cidr, index) => validateNetwork(`spec.cidrs[${index}]`, cidr));
   const families = new Set(cidrs.map((cidr) => cidr.includes(":")));
-  const isDouble = problems.length === 0 && families.size < cidrs.length;
-  return isDouble ? [...problems, invalid("spec.cidrs", cidrs, ONE_OF_EACH_FAMILY)] : problems;
+  const repeatsFamily = problems.length === 0 && families.size < cidrs.length;
+  return repeatsFamily ? [...problems, invalid("spec.cidrs", cidrs, ONE_OF_EACH_FAMILY)] : problems;
 }
 
 function validateNetwork(field: string, text: string): FieldError[] {
@@ -71,6 +71,6 @@ const ONE_OF_EACH_FAMILY = "may specify no more than one IP for each IP family, 
 /** A second family may be added later. */
 function validateUpdate(object: ApiObject, old: ApiObject): FieldError[] {
   const [before, after] = [cidrsOf(old), cidrsOf(object)];
-  const isLonger = before.length === 1 && after.length === 2 && before[0] === after[0];
-  return isLonger ? [] : immutable("spec.cidrs", after, before);
+  const addsSecondFamily = before.length === 1 && after.length === 2 && before[0] === after[0];
+  return addsSecondFamily ? [] : immutable("spec.cidrs", after, before);
 }

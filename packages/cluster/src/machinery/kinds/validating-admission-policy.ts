@@ -50,10 +50,12 @@ export const validatingAdmissionPolicyBinding: Kind = {
 function validate({ spec }: ApiObject): FieldError[] {
   const { validations, auditAnnotations } = spec;
   const hasRules = items(validations).length + items(auditAnnotations).length > 0;
-  const mustJudge = "validations or auditAnnotations must be specified";
+  const noRulesMessage = "validations or auditAnnotations must be specified";
   return [
     ...validatePolicy(spec),
-    ...(hasRules ? [] : [required("spec.validations", mustJudge), required("spec.auditAnnotations", mustJudge)]),
+    ...(hasRules
+      ? []
+      : [required("spec.validations", noRulesMessage), required("spec.auditAnnotations", noRulesMessage)]),
     ...each("spec.validations", items(validations), (path, { expression, reason }) => [
       ...(isSet(expression)
         ? celSyntaxErrors(`${path}.expression`, expression)

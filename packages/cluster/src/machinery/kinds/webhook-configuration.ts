@@ -58,7 +58,7 @@ const reviewVersions = ["v1", "v1beta1"];
 function validateWebhook(path: string, hook: ApiObject): FieldError[] {
   const versions = (hook.admissionReviewVersions as string[] | undefined) ?? [];
   const isKnown = versions.some((version) => reviewVersions.includes(version));
-  const mustKnow = `must include at least one of ${reviewVersions.join(", ")}`;
+  const unknownVersionMessage = `must include at least one of ${reviewVersions.join(", ")}`;
   return [
     ...validateHookName(`${path}.name`, hook.name),
     ...each(`${path}.rules`, items(hook.rules), validateRule),
@@ -76,7 +76,7 @@ function validateWebhook(path: string, hook: ApiObject): FieldError[] {
       ? [required(`${path}.admissionReviewVersions`, `must specify one of ${reviewVersions.join(", ")}`)]
       : isKnown
         ? []
-        : [invalid(`${path}.admissionReviewVersions`, versions, mustKnow)]),
+        : [invalid(`${path}.admissionReviewVersions`, versions, unknownVersionMessage)]),
     ...validateConditions(`${path}.matchConditions`, hook.matchConditions),
   ];
 }

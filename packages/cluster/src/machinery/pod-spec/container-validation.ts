@@ -96,9 +96,9 @@ function validateVariable(path: string, { name, value, valueFrom }: ApiObject): 
   const errors = isSet(name) ? variableName(`${path}.name`, name) : [required(`${path}.name`)];
   if (!valueFrom) return errors;
   if (valueFrom.fieldRef) errors.push(...unknownFieldPath(`${path}.valueFrom.fieldRef`, valueFrom.fieldRef.fieldPath));
-  const named = sources.filter((source) => valueFrom[source] !== undefined);
+  const setSources = sources.filter((source) => valueFrom[source] !== undefined);
   const field = `${path}.valueFrom`;
-  if (named.length === 0)
+  if (setSources.length === 0)
     errors.push(
       invalid(
         field,
@@ -106,7 +106,7 @@ function validateVariable(path: string, { name, value, valueFrom }: ApiObject): 
         "must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, `secretKeyRef` or `fileKeyRef`",
       ),
     );
-  if (named.length > 1) errors.push(invalid(field, "", "may not have more than one field specified at a time"));
+  if (setSources.length > 1) errors.push(invalid(field, "", "may not have more than one field specified at a time"));
   if (value) errors.push(invalid(field, "", "may not be specified when `value` is not empty"));
   for (const source of ["configMapKeyRef", "secretKeyRef"])
     if (valueFrom[source]) errors.push(...validateKeyReference(`${field}.${source}`, valueFrom[source]));
@@ -178,11 +178,11 @@ export function validateResources(path: string, { requests = {}, limits = {} }: 
     ...Object.entries(requests).map(withResourcePath(`${path}.requests`)),
   ];
   const names = [...Object.keys(limits).map(withPath("limits")), ...Object.keys(requests).map(withPath("requests"))];
-  const bad = [
+  const errors = [
     ...names.flatMap(([kind, name]) => resourceName(`${path}.${kind}`, name)),
     ...amounts.flatMap(([field, amount]) => notNegativeQuantity(field, amount)),
   ];
-  if (bad.length > 0) return bad;
+  if (errors.length > 0) return errors;
   return Object.entries(requests as Record<string, string>)
     .filter(([name, amount]) => limits[name] !== undefined && compareQuantities(amount, limits[name]) > 0)
     .map(([name, amount]) =>
@@ -212,20 +212,20 @@ const handlers = ["exec", "httpGet", "tcpSocket", "grpc"];
 const hooks = ["exec", "httpGet", "tcpSocket", "sleep"];
 const timings = ["initialDelaySeconds", "timeoutSeconds", "periodSeconds", "successThreshold", "failureThreshold"];
 
-function validateProbe(path: string, probe: ApiObject | undefined, mustSucceedOnce: boolean): FieldError[] {
+function validateProbe(path: string, probe: ApiObject | undefined, isLivenessOrStartup: boolean): FieldError[] {
   if (!probe) return [];
-  const once = mustSucceedOnce && probe.successThreshold !== 1;
+  const hasBadSuccessThreshold = isLivenessOrStartup && probe.successThreshold !== 1;
   return [
     ...validateHandler(path, probe, handlers),
     ...timings.flatMap((timing) => notNegative(`${path}.${timing}`, probe[timing])),
-    ...(probe.terminationGracePeriodSeconds === undefined || mustSucceedOnce
+    ...(probe.terminationGracePeriodSeconds === undefined || isLivenessOrStartup
       ? positive(`${path}.terminationGracePeriodSeconds`, probe.terminationGracePeriodSeconds)
-      : [invalid(`${path}.terminationGracePeriodSeconds`, probe.terminationGracePeriodSeconds, ONLY_FOR_KILLING)]),
-    ...(once ? [invalid(`${path}.successThreshold`, probe.successThreshold, "must be 1")] : []),
+      : [invalid(`${path}.terminationGracePeriodSeconds`, probe.terminationGracePeriodSeconds, NOT_FOR_READINESS)]),
+    ...(hasBadSuccessThreshold ? [invalid(`${path}.successThreshold`, probe.successThreshold, "must be 1")] : []),
   ];
 }
 
-const ONLY_FOR_KILLING = "must not be set for readinessProbes";
+const NOT_FOR_READINESS = "must not be set for readinessProbes";
 
 const validateHook = (path: string, hook: ApiObject | undefined): FieldError[] =>
   hook ? validateHandler(path, hook, hooks) : [];

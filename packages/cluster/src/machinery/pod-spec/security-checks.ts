@@ -25,16 +25,21 @@ const quoted = (names: readonly unknown[]): string => names.map((name) => JSON.s
 const distinct = <T>(values: readonly T[]): T[] => [...new Set(values)].sort();
 const plural = (count: number, one: string, many = `${one}s`) => (count === 1 ? one : many);
 
-/** Returns `container "a" SAYS` or `containers "a", "b" SAYS`; nothing if no container matches. */
-function containersThat(spec: ApiObject, test: (container: ApiObject) => boolean, says: string, before = ""): string[] {
+/** Returns `container "a" COMPLAINT` or `containers "a", "b" COMPLAINT`; nothing if no container matches. */
+function containersThat(
+  spec: ApiObject,
+  test: (container: ApiObject) => boolean,
+  complaint: string,
+  prefix = "",
+): string[] {
   const names = containersOf(spec)
     .filter(test)
     .map(({ name }) => name);
-  return names.length === 0 ? [] : [`${before}${plural(names.length, "container")} ${quoted(names)} ${says}`];
+  return names.length === 0 ? [] : [`${prefix}${plural(names.length, "container")} ${quoted(names)} ${complaint}`];
 }
 
-const security = ({ securityContext }: ApiObject): ApiObject => securityContext ?? {};
-const added = (container: ApiObject): string[] => security(container).capabilities?.add ?? [];
+const securityContextOf = ({ securityContext }: ApiObject): ApiObject => securityContext ?? {};
+const addedCapabilities = (container: ApiObject): string[] => securityContextOf(container).capabilities?.add ?? [];
 
 const baselineCapabilities = new Set(
   "AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID SYS_CHROOT".split(
@@ -43,10 +48,10 @@ const baselineCapabilities = new Set(
 );
 
 function refusedCapabilities(spec: ApiObject, allows: (name: string) => boolean): string[] {
-  const refused = (container: ApiObject) => added(container).filter((name) => !allows(name));
+  const refused = (container: ApiObject) => addedCapabilities(container).filter((name) => !allows(name));
   const names = distinct(containersOf(spec).flatMap(refused));
-  const says = `must not include ${quoted(names)} in securityContext.capabilities.add`;
-  return containersThat(spec, (container) => refused(container).length > 0, says);
+  const complaint = `must not include ${quoted(names)} in securityContext.capabilities.add`;
+  return containersThat(spec, (container) => refused(container).length > 0, complaint);
 }
 
 function hostNamespaces(spec: ApiObject): string[] {
@@ -63,72 +68,73 @@ function hostPorts(spec: ApiObject): string[] {
   const portsOf = (container: ApiObject) => items(container.ports).flatMap(({ hostPort }) => hostPort || []);
   const ports = distinct(containersOf(spec).flatMap(portsOf));
   const count = containersOf(spec).filter((container) => portsOf(container).length > 0).length;
-  const says = `${plural(count, "uses", "use")} ${plural(ports.length, "hostPort")} ${ports.join(", ")}`;
-  return containersThat(spec, (container) => portsOf(container).length > 0, says);
+  const complaint = `${plural(count, "uses", "use")} ${plural(ports.length, "hostPort")} ${ports.join(", ")}`;
+  return containersThat(spec, (container) => portsOf(container).length > 0, complaint);
 }
 
 const unrestrictedVolumes =
   "name configMap csi downwardAPI emptyDir ephemeral persistentVolumeClaim projected secret image".split(" ");
 
 function restrictedVolumes(spec: ApiObject): string[] {
-  const bad = items(spec.volumes).flatMap((volume) => {
+  const violating = items(spec.volumes).flatMap((volume) => {
     const type = Object.keys(volume).find((key) => !unrestrictedVolumes.includes(key));
     return type ? [{ name: volume.name, type }] : [];
   });
-  if (bad.length === 0) return [];
-  const types = distinct(bad.map(({ type }) => type));
-  const names = quoted(bad.map(({ name }) => name));
+  if (violating.length === 0) return [];
+  const types = distinct(violating.map(({ type }) => type));
+  const names = quoted(violating.map(({ name }) => name));
   return [
-    `${plural(bad.length, "volume")} ${names} ${plural(bad.length, "uses", "use")} restricted volume ${plural(types.length, "type")} ${quoted(types)}`,
+    `${plural(violating.length, "volume")} ${names} ${plural(violating.length, "uses", "use")} restricted volume ${plural(types.length, "type")} ${quoted(types)}`,
   ];
 }
 
 function runAsNonRoot(spec: ApiObject): string[] {
-  const ofPod = security(spec).runAsNonRoot;
+  const podSetting = securityContextOf(spec).runAsNonRoot;
   const explicit = containersThat(
     spec,
-    (container) => security(container).runAsNonRoot === false,
+    (container) => securityContextOf(container).runAsNonRoot === false,
     "must not set securityContext.runAsNonRoot=false",
   );
-  const unset = (container: ApiObject) => security(container).runAsNonRoot === undefined && ofPod !== true;
-  if (ofPod === false && containersOf(spec).some(unset))
+  const unset = (container: ApiObject) =>
+    securityContextOf(container).runAsNonRoot === undefined && podSetting !== true;
+  if (podSetting === false && containersOf(spec).some(unset))
     return ["pod must not set securityContext.runAsNonRoot=false", ...explicit];
   if (explicit.length > 0) return explicit;
   return containersThat(spec, unset, "must set securityContext.runAsNonRoot=true", "pod or ");
 }
 
 const runAsUser = (spec: ApiObject): string[] => [
-  ...(security(spec).runAsUser === 0 ? ["pod must not set runAsUser=0"] : []),
-  ...containersThat(spec, (container) => security(container).runAsUser === 0, "must not set runAsUser=0"),
+  ...(securityContextOf(spec).runAsUser === 0 ? ["pod must not set runAsUser=0"] : []),
+  ...containersThat(spec, (container) => securityContextOf(container).runAsUser === 0, "must not set runAsUser=0"),
 ];
 
-const seccompOf = (part: ApiObject): string | undefined => security(part).seccompProfile?.type;
+const seccompOf = (part: ApiObject): string | undefined => securityContextOf(part).seccompProfile?.type;
 
-const unconfined = (spec: ApiObject): string[] => {
-  const says = 'must not set securityContext.seccompProfile.type to "Unconfined"';
+const unconfinedSeccomp = (spec: ApiObject): string[] => {
+  const complaint = 'must not set securityContext.seccompProfile.type to "Unconfined"';
   return [
-    ...(seccompOf(spec) === "Unconfined" ? [`pod ${says}`] : []),
-    ...containersThat(spec, (container) => seccompOf(container) === "Unconfined", says),
+    ...(seccompOf(spec) === "Unconfined" ? [`pod ${complaint}`] : []),
+    ...containersThat(spec, (container) => seccompOf(container) === "Unconfined", complaint),
   ];
 };
 
 function seccompRestricted(spec: ApiObject): string[] {
-  const explicit = unconfined(spec);
+  const explicit = unconfinedSeccomp(spec);
   if (explicit.length > 0) return explicit;
-  const says = 'must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"';
-  return containersThat(spec, (container) => !seccompOf(container) && !seccompOf(spec), says, "pod or ");
+  const complaint = 'must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"';
+  return containersThat(spec, (container) => !seccompOf(container) && !seccompOf(spec), complaint, "pod or ");
 }
 
 const capabilitiesRestricted = (spec: ApiObject): string[] => [
   ...containersThat(
     spec,
-    (container) => !(security(container).capabilities?.drop ?? []).includes("ALL"),
+    (container) => !(securityContextOf(container).capabilities?.drop ?? []).includes("ALL"),
     'must set securityContext.capabilities.drop=["ALL"]',
   ),
   ...refusedCapabilities(spec, (name) => name === "NET_BIND_SERVICE"),
 ];
 
-const always: readonly Check[] = [
+const commonChecks: readonly Check[] = [
   { reason: "host namespaces", find: hostNamespaces },
   { reason: "hostPort", find: hostPorts },
   {
@@ -136,7 +142,7 @@ const always: readonly Check[] = [
     find: (spec) =>
       containersThat(
         spec,
-        (each) => security(each).privileged === true,
+        (each) => securityContextOf(each).privileged === true,
         "must not set securityContext.privileged=true",
       ),
   },
@@ -150,19 +156,19 @@ const checks: Readonly<Record<Level, readonly Check[]>> = {
       reason: "non-default capabilities",
       find: (spec) => refusedCapabilities(spec, (name) => baselineCapabilities.has(name)),
     },
-    always[0] as Check,
+    commonChecks[0] as Check,
     { reason: "hostPath volumes", find: hostPathVolumes },
-    ...always.slice(1),
-    { reason: "seccompProfile", find: unconfined },
+    ...commonChecks.slice(1),
+    { reason: "seccompProfile", find: unconfinedSeccomp },
   ],
   restricted: [
-    ...always,
+    ...commonChecks,
     {
       reason: "allowPrivilegeEscalation != false",
       find: (spec) =>
         containersThat(
           spec,
-          (each) => security(each).allowPrivilegeEscalation !== false,
+          (each) => securityContextOf(each).allowPrivilegeEscalation !== false,
           "must set securityContext.allowPrivilegeEscalation=false",
         ),
     },

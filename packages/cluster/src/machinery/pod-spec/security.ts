@@ -10,7 +10,7 @@ import { type Level, type Violation, violationsOf } from "./security-checks.ts";
 
 const PREFIX = "pod-security.kubernetes.io/";
 const levels: readonly string[] = ["privileged", "baseline", "restricted"];
-const MAX_PODS_NAMED = 3000;
+const MAX_PODS_CHECKED = 3000;
 
 interface Policy {
   readonly level: Level;
@@ -63,19 +63,19 @@ export const warnOfTemplate =
 export function admitNamespace(namespace: ApiObject, context: WriteContext, old?: ApiObject): void {
   const { level, name } = policyOf("enforce", namespace);
   if (!old || policyOf("enforce", old).name === name) return;
-  const called = namespace.metadata?.name ?? "";
-  const groups = new Map<string, string[]>();
-  for (const { metadata, spec } of context.listLatest("pods", called).slice(0, MAX_PODS_NAMED)) {
+  const namespaceName = namespace.metadata?.name ?? "";
+  const podsByReasons = new Map<string, string[]>();
+  for (const { metadata, spec } of context.listLatest("pods", namespaceName).slice(0, MAX_PODS_CHECKED)) {
     const reasons = violationsOf(spec, level).map(({ reason }) => reason);
     if (reasons.length === 0) continue;
     const key = reasons.join(", ");
-    groups.set(key, [...(groups.get(key) ?? []), metadata.name]);
+    podsByReasons.set(key, [...(podsByReasons.get(key) ?? []), metadata.name]);
   }
-  if (groups.size === 0) return;
+  if (podsByReasons.size === 0) return;
   context.warn(
-    `existing pods in namespace ${JSON.stringify(called)} violate the new PodSecurity enforce level ${JSON.stringify(name)}`,
+    `existing pods in namespace ${JSON.stringify(namespaceName)} violate the new PodSecurity enforce level ${JSON.stringify(name)}`,
   );
-  for (const [reasons, pods] of groups) context.warn(`${podsNamed(pods.sort())}: ${reasons}`);
+  for (const [reasons, pods] of podsByReasons) context.warn(`${podsNamed(pods.sort())}: ${reasons}`);
 }
 
 function podsNamed([first, ...others]: readonly string[]): string {

@@ -22,18 +22,18 @@ import { validateSysctls } from "./sysctls.ts";
 export const validateSettings = (path: string, spec: ApiObject): FieldError[] => [
   ...optionalLabel(`${path}.hostname`, spec.hostname),
   ...optionalLabel(`${path}.subdomain`, spec.subdomain),
-  ...named(`${path}.serviceAccountName`, spec.serviceAccountName),
-  ...named(`${path}.nodeName`, spec.nodeName),
+  ...optionalName(`${path}.serviceAccountName`, spec.serviceAccountName),
+  ...optionalName(`${path}.nodeName`, spec.nodeName),
   ...validateLabels(`${path}.nodeSelector`, spec.nodeSelector ?? {}),
   ...validateDns(path, spec),
   ...validateSecurity(`${path}.securityContext`, spec.securityContext ?? {}),
   ...validateSysctls(path, spec),
-  ...each(`${path}.hostAliases`, items(spec.hostAliases), (at, { ip, hostnames = [] }) => [
-    ...ipAddress(`${at}.ip`, ip),
-    ...(hostnames as unknown[]).flatMap((name, index) => objectName(`${at}.hostnames[${index}]`, name)),
+  ...each(`${path}.hostAliases`, items(spec.hostAliases), (itemPath, { ip, hostnames = [] }) => [
+    ...ipAddress(`${itemPath}.ip`, ip),
+    ...(hostnames as unknown[]).flatMap((name, index) => objectName(`${itemPath}.hostnames[${index}]`, name)),
   ]),
-  ...each(`${path}.readinessGates`, items(spec.readinessGates), (at, { conditionType = "" }) =>
-    qualifiedNameProblems(conditionType).map((problem) => invalid(`${at}.conditionType`, conditionType, problem)),
+  ...each(`${path}.readinessGates`, items(spec.readinessGates), (itemPath, { conditionType = "" }) =>
+    qualifiedNameProblems(conditionType).map((problem) => invalid(`${itemPath}.conditionType`, conditionType, problem)),
   ),
   ...each(`${path}.topologySpreadConstraints`, items(spec.topologySpreadConstraints), validateSpread),
   ...validateDistinctSpreads(`${path}.topologySpreadConstraints`, items(spec.topologySpreadConstraints)),
@@ -42,7 +42,7 @@ export const validateSettings = (path: string, spec: ApiObject): FieldError[] =>
 
 const optionalLabel = (field: string, value: unknown): FieldError[] => (isSet(value) ? labelName(field, value) : []);
 
-const named = (field: string, value: unknown): FieldError[] =>
+const optionalName = (field: string, value: unknown): FieldError[] =>
   isSet(value) ? subdomainProblems(String(value)).map((problem) => invalid(field, value, problem)) : [];
 
 function validateDns(path: string, { dnsPolicy, dnsConfig }: ApiObject): FieldError[] {
@@ -61,7 +61,7 @@ function validateDns(path: string, { dnsPolicy, dnsConfig }: ApiObject): FieldEr
 
 const MAX_ID = 2147483647;
 
-const userId = (field: string, id: unknown): FieldError[] =>
+const validateId = (field: string, id: unknown): FieldError[] =>
   id === undefined || (Number(id) >= 0 && Number(id) <= MAX_ID)
     ? []
     : [invalid(field, id, `must be between 0 and ${MAX_ID}, inclusive`)];
@@ -70,8 +70,8 @@ const profiles = ["Localhost", "RuntimeDefault", "Unconfined"];
 
 /** The security settings that pods and containers share. */
 export const validateIdentity = (path: string, context: ApiObject): FieldError[] => [
-  ...userId(`${path}.runAsUser`, context.runAsUser),
-  ...userId(`${path}.runAsGroup`, context.runAsGroup),
+  ...validateId(`${path}.runAsUser`, context.runAsUser),
+  ...validateId(`${path}.runAsGroup`, context.runAsGroup),
   ...(context.seccompProfile ? oneOf(`${path}.seccompProfile.type`, context.seccompProfile.type ?? "", profiles) : []),
   ...(context.seccompProfile?.type === "Localhost"
     ? present(`${path}.seccompProfile.localhostProfile`, context.seccompProfile.localhostProfile, LOCAL_PROFILE)
@@ -82,9 +82,9 @@ const LOCAL_PROFILE = "must be set when seccomp type is Localhost";
 
 const validateSecurity = (path: string, context: ApiObject): FieldError[] => [
   ...validateIdentity(path, context),
-  ...userId(`${path}.fsGroup`, context.fsGroup),
+  ...validateId(`${path}.fsGroup`, context.fsGroup),
   ...((context.supplementalGroups as unknown[] | undefined) ?? []).flatMap((id, index) =>
-    userId(`${path}.supplementalGroups[${index}]`, id),
+    validateId(`${path}.supplementalGroups[${index}]`, id),
   ),
   ...oneOf(`${path}.fsGroupChangePolicy`, context.fsGroupChangePolicy, ["Always", "OnRootMismatch"]),
 ];
@@ -105,21 +105,21 @@ function validateDistinctSpreads(field: string, constraints: readonly ApiObject[
   );
 }
 
-const topologyKey = (path: string, key: unknown): FieldError[] =>
+const validateTopologyKey = (path: string, key: unknown): FieldError[] =>
   isSet(key)
     ? qualifiedNameProblems(String(key)).map((problem) => invalid(`${path}.topologyKey`, key, problem))
     : [required(`${path}.topologyKey`, "can not be empty")];
 
-const SOFT = "preferredDuringSchedulingIgnoredDuringExecution";
-const HARD = "requiredDuringSchedulingIgnoredDuringExecution";
+const PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution";
+const REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution";
 
 function validateAffinity(path: string, affinity: ApiObject): FieldError[] {
   const { nodeAffinity = {}, podAffinity = {}, podAntiAffinity = {} } = affinity;
   return [
-    ...(nodeAffinity[HARD] ? validateNodeSelector(`${path}.nodeAffinity.${HARD}`, nodeAffinity[HARD]) : []),
-    ...each(`${path}.nodeAffinity.${SOFT}`, items(nodeAffinity[SOFT]), (at, { weight, preference }) => [
-      ...weighted(at, weight),
-      ...validateNodeTerm(`${at}.preference`, preference ?? {}, true),
+    ...(nodeAffinity[REQUIRED] ? validateNodeSelector(`${path}.nodeAffinity.${REQUIRED}`, nodeAffinity[REQUIRED]) : []),
+    ...each(`${path}.nodeAffinity.${PREFERRED}`, items(nodeAffinity[PREFERRED]), (itemPath, { weight, preference }) => [
+      ...validateWeight(itemPath, weight),
+      ...validateNodeTerm(`${itemPath}.preference`, preference ?? {}, true),
     ]),
     ...validatePodTerms(`${path}.podAffinity`, podAffinity),
     ...validatePodTerms(`${path}.podAntiAffinity`, podAntiAffinity),
@@ -131,7 +131,7 @@ export const validateNodeSelector = (path: string, { nodeSelectorTerms: terms }:
   ...each(`${path}.nodeSelectorTerms`, items(terms), validateNodeTerm),
 ];
 
-const weighted = (path: string, weight: unknown): FieldError[] =>
+const validateWeight = (path: string, weight: unknown): FieldError[] =>
   Number(weight) >= 1 && Number(weight) <= 100
     ? []
     : [invalid(`${path}.weight`, weight ?? 0, "must be in the range 1-100")];
@@ -142,9 +142,9 @@ const validateNodeTerm = (
   { matchExpressions, matchFields }: ApiObject,
   isPreference = false,
 ): FieldError[] => [
-  ...each(`${path}.matchExpressions`, items(matchExpressions), (at, requirement) => [
-    ...validateNodeRequirement(at, requirement),
-    ...(isPreference ? [] : validateLabelValues(`${at}.values`, requirement)),
+  ...each(`${path}.matchExpressions`, items(matchExpressions), (itemPath, requirement) => [
+    ...validateNodeRequirement(itemPath, requirement),
+    ...(isPreference ? [] : validateLabelValues(`${itemPath}.values`, requirement)),
   ]),
   // The values of fields are names of nodes, which may be longer than those of labels.
   ...each(`${path}.matchFields`, items(matchFields), validateNodeRequirement),
@@ -157,11 +157,11 @@ const validateLabelValues = (field: string, { operator, values = [] }: ApiObject
     : [];
 
 const validateNodeRequirement = (path: string, { key = "", operator, values = [] }: ApiObject): FieldError[] => [
-  ...nodeValues(path, operator, values),
+  ...validateNodeValues(path, operator, values),
   ...qualifiedName(`${path}.key`, key),
 ];
 
-function nodeValues(path: string, operator: unknown, values: readonly unknown[]): FieldError[] {
+function validateNodeValues(path: string, operator: unknown, values: readonly unknown[]): FieldError[] {
   const field = `${path}.values`;
   if (operator === "In" || operator === "NotIn")
     return values.length > 0 ? [] : [required(field, "must be specified when `operator` is 'In' or 'NotIn'")];
@@ -177,14 +177,14 @@ function nodeValues(path: string, operator: unknown, values: readonly unknown[])
 }
 
 const validatePodTerms = (path: string, affinity: ApiObject): FieldError[] => [
-  ...each(`${path}.${HARD}`, items(affinity[HARD]), validatePodTerm),
-  ...each(`${path}.${SOFT}`, items(affinity[SOFT]), (at, { weight, podAffinityTerm }) => [
-    ...weighted(at, weight),
-    ...validatePodTerm(`${at}.podAffinityTerm`, podAffinityTerm ?? {}),
+  ...each(`${path}.${REQUIRED}`, items(affinity[REQUIRED]), validatePodTerm),
+  ...each(`${path}.${PREFERRED}`, items(affinity[PREFERRED]), (itemPath, { weight, podAffinityTerm }) => [
+    ...validateWeight(itemPath, weight),
+    ...validatePodTerm(`${itemPath}.podAffinityTerm`, podAffinityTerm ?? {}),
   ]),
 ];
 
 const validatePodTerm = (path: string, term: ApiObject): FieldError[] => [
   ...validateSelector(`${path}.labelSelector`, term.labelSelector),
-  ...topologyKey(path, term.topologyKey),
+  ...validateTopologyKey(path, term.topologyKey),
 ];

@@ -12,7 +12,7 @@ const isValid = (name: string): boolean =>
   name.length <= MAX_LENGTH && name.split(/[./]/).every((part) => WORD.test(part));
 
 /** The settings that belong to a namespace of the kernel. A pod can't have its own if it shares that namespace. */
-const shared = [
+const namespacedSysctls = [
   ["hostNetwork", /^net\./],
   ["hostIPC", /^(kernel\.(sem$|shm|msg)|fs\.mqueue\.)/],
 ] as const;
@@ -25,8 +25,10 @@ export function validateSysctls(path: string, spec: ApiObject): FieldError[] {
     if (name === "") return [required(field)];
     if (!isValid(name))
       return [invalid(field, name, `must have at most ${MAX_LENGTH} characters and match regex ${PATTERN}`)];
-    const sharing = shared.find(([host, own]) => spec[host] && own.test(name.replaceAll("/", ".")));
-    if (sharing) return [invalid(field, name, `may not be specified when '${sharing[0]}' is true`)];
+    const conflict = namespacedSysctls.find(
+      ([hostField, pattern]) => spec[hostField] && pattern.test(name.replaceAll("/", ".")),
+    );
+    if (conflict) return [invalid(field, name, `may not be specified when '${conflict[0]}' is true`)];
     return repeats.has(index) ? [duplicate(field, name)] : [];
   });
 }

@@ -17,7 +17,9 @@ export const validateTemplate = (path: string, template: ApiObject | undefined):
 export function validatePodSpec(path: string, spec: ApiObject): FieldError[] {
   const volumes = new Set(items(spec.volumes).map(({ name }) => name));
   const containers = (field: string) =>
-    each(`${path}.${field}`, items(spec[field]), (at, container) => validateContainer(at, container, volumes));
+    each(`${path}.${field}`, items(spec[field]), (itemPath, container) =>
+      validateContainer(itemPath, container, volumes),
+    );
   return [
     ...each(`${path}.volumes`, items(spec.volumes), validateVolume),
     ...distinct(`${path}.volumes`, items(spec.volumes), "name"),
@@ -38,7 +40,9 @@ export function validatePodSpec(path: string, spec: ApiObject): FieldError[] {
           ),
         ]
       : []),
-    ...each(`${path}.containers`, items(spec.containers), (at, container) => validateSleep(at, container, spec)),
+    ...each(`${path}.containers`, items(spec.containers), (itemPath, container) =>
+      validateSleep(itemPath, container, spec),
+    ),
     ...each(`${path}.tolerations`, items(spec.tolerations), validateToleration),
     ...validateSettings(path, spec),
   ];
@@ -81,15 +85,17 @@ const requiredOfSource: Readonly<Record<string, string>> = {
 function validateSource(path: string, kind: string, source: ApiObject): FieldError[] {
   const field = requiredOfSource[kind];
   const missing = field && !source[field] ? [required(`${path}.${kind}.${field}`)] : [];
-  const paths = each(`${path}.${kind}.items`, items(source.items), (at, item) => [
-    ...(kind === "downwardAPI" || item.key ? [] : [required(`${at}.key`)]),
-    ...(item.path ? localPath(`${at}.path`, String(item.path)) : [required(`${at}.path`)]),
-    ...fileMode(`${at}.mode`, item.mode),
+  const paths = each(`${path}.${kind}.items`, items(source.items), (itemPath, item) => [
+    ...(kind === "downwardAPI" || item.key ? [] : [required(`${itemPath}.key`)]),
+    ...(item.path ? localPath(`${itemPath}.path`, String(item.path)) : [required(`${itemPath}.path`)]),
+    ...fileMode(`${itemPath}.mode`, item.mode),
   ]);
   if (kind === "hostPath") missing.push(...oneOf(`${path}.hostPath.type`, source.type, hostPathTypes));
   if (kind === "projected")
     paths.push(
-      ...each(`${path}.projected.sources`, items(source.sources), (at, item) => validateToken(path, at, item)),
+      ...each(`${path}.projected.sources`, items(source.sources), (itemPath, item) =>
+        validateToken(path, itemPath, item),
+      ),
     );
   return [...missing, ...fileMode(`${path}.${kind}.defaultMode`, source.defaultMode), ...paths];
 }
@@ -123,13 +129,13 @@ const fileMode = (field: string, mode: unknown): FieldError[] =>
     ? []
     : [invalid(field, mode, "must be a number between 0 and 0777 (octal), both inclusive")];
 
-const MATCHES_ALL = 'operator must be Exists when `key` is empty, which means "match all values and all keys"';
+const EMPTY_KEY_MESSAGE = 'operator must be Exists when `key` is empty, which means "match all values and all keys"';
 
 const validateToleration = (path: string, toleration: ApiObject): FieldError[] => {
   const { key, operator, value, effect, tolerationSeconds } = toleration;
   return [
     ...(key ? qualifiedName(`${path}.key`, key) : []),
-    ...(!key && operator !== "Exists" ? [invalid(`${path}.operator`, operator ?? "", MATCHES_ALL)] : []),
+    ...(!key && operator !== "Exists" ? [invalid(`${path}.operator`, operator ?? "", EMPTY_KEY_MESSAGE)] : []),
     ...(tolerationSeconds !== undefined && effect !== "NoExecute"
       ? [invalid(`${path}.effect`, effect ?? "", "effect must be 'NoExecute' when `tolerationSeconds` is set")]
       : []),
@@ -137,11 +143,11 @@ const validateToleration = (path: string, toleration: ApiObject): FieldError[] =
       ? [invalid(`${path}.operator`, toleration, "value must be empty when `operator` is 'Exists'")]
       : []),
     ...(operator === "Exists" ? [] : labelValue(`${path}.operator`, value)),
-    ...validateTolerationWords(path, toleration),
+    ...validateOperatorAndEffect(path, toleration),
   ];
 };
 
-const validateTolerationWords = (path: string, { operator, effect }: ApiObject): FieldError[] => [
+const validateOperatorAndEffect = (path: string, { operator, effect }: ApiObject): FieldError[] => [
   ...oneOf(`${path}.operator`, operator || "Equal", ["Equal", "Exists"]),
   ...oneOf(`${path}.effect`, effect || undefined, ["NoSchedule", "PreferNoSchedule", "NoExecute"]),
 ];

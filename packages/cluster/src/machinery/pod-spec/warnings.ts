@@ -14,7 +14,7 @@ export const podWarnings = (pod: ApiObject, path = ""): string[] => checks.flatM
 type Check = (pod: ApiObject, path: string) => string[];
 
 /** Volume types whose drivers no longer exist. */
-const formerVolumes: Readonly<Record<string, string>> = {
+const removedVolumeTypes: Readonly<Record<string, string>> = {
   photonPersistentDisk: "deprecated in v1.11, non-functional in v1.16+",
   gitRepo: "deprecated in v1.11, and disabled by default in v1.33+",
   scaleIO: "deprecated in v1.16, non-functional in v1.22+",
@@ -26,7 +26,7 @@ const formerVolumes: Readonly<Record<string, string>> = {
   rbd: "deprecated in v1.28, non-functional in v1.31+",
 };
 
-const formerAnnotations: Readonly<Record<string, string>> = {
+const deprecatedAnnotations: Readonly<Record<string, string>> = {
   "scheduler.alpha.kubernetes.io/critical-pod": 'non-functional in v1.16+; use the "priorityClassName" field instead',
   "security.alpha.kubernetes.io/sysctls": 'non-functional in v1.11+; use the "sysctls" field instead',
   "security.alpha.kubernetes.io/unsafe-sysctls": 'non-functional in v1.11+; use the "sysctls" field instead',
@@ -63,7 +63,7 @@ const checks: readonly Check[] = [
     const fieldPath = (name: string) => `${path}metadata.annotations[${name}]`;
     return [
       ...annotations.flatMap((name) =>
-        formerAnnotations[name] ? [`${fieldPath(name)}: ${formerAnnotations[name]}`] : [],
+        deprecatedAnnotations[name] ? [`${fieldPath(name)}: ${deprecatedAnnotations[name]}`] : [],
       ),
       ...(annotations.includes(SECCOMP_ANNOTATION) && !isSeccompSet
         ? [`${fieldPath(SECCOMP_ANNOTATION)}: non-functional in v1.27+; use the "seccompProfile" field instead`]
@@ -72,14 +72,15 @@ const checks: readonly Check[] = [
   },
   ({ spec }, path) =>
     items(spec.volumes).flatMap((volume, i) =>
-      Object.entries(formerVolumes).flatMap(([kind, what]) =>
+      Object.entries(removedVolumeTypes).flatMap(([kind, what]) =>
         volume[kind] ? [`${path}spec.volumes[${i}].${kind}: ${what}`] : [],
       ),
     ),
   ({ spec }, path) => selectorlessTerms(spec, `${path}spec`),
-  ({ spec }, path) => repeated(`${path}spec.hostAliases`, items(spec.hostAliases), "ip"),
-  ({ spec }, path) => repeated(`${path}spec.imagePullSecrets`, items(spec.imagePullSecrets), "name"),
-  ({ spec }, path) => containersOf(spec, path).flatMap(([container, fieldPath]) => fractions(container, fieldPath)),
+  ({ spec }, path) => duplicateWarnings(`${path}spec.hostAliases`, items(spec.hostAliases), "ip"),
+  ({ spec }, path) => duplicateWarnings(`${path}spec.imagePullSecrets`, items(spec.imagePullSecrets), "name"),
+  ({ spec }, path) =>
+    containersOf(spec, path).flatMap(([container, fieldPath]) => fractionalByteWarnings(container, fieldPath)),
   ({ spec }, path) =>
     containersOf(spec, path).flatMap(([{ env }, fieldPath]) => hiddenVariables(items(env), fieldPath)),
   ({ spec }, path) => repeatedPorts(containersOf(spec, path)),
@@ -89,7 +90,7 @@ const checks: readonly Check[] = [
           `${path}spec.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1`,
         ]
       : [],
-  ({ spec }, path) => ignoredFieldWarnings(withoutEffect, spec, `${path}spec`),
+  ({ spec }, path) => ignoredFieldWarnings(ignoredFields, spec, `${path}spec`),
   ({ spec }, path) => ignoredFieldWarnings(unmountable, spec, `${path}spec`, NEVER_MOUNTED),
 ];
 
@@ -97,7 +98,7 @@ const checks: readonly Check[] = [
  * Security settings that only restrict a container are not listed: they are everywhere, and the guide says that they
  * are not applied.
  */
-const withoutEffect = [
+const ignoredFields = [
   "hostPID",
   "hostIPC",
   "shareProcessNamespace",
@@ -125,21 +126,21 @@ function selectorlessTerms(spec: ApiObject, path: string): string[] {
     const preferred = items(rest.preferredDuringSchedulingIgnoredDuringExecution);
     const fieldPath = `${path}.affinity.${kind}`;
     return [
-      ...listed(`${fieldPath}.requiredDuringSchedulingIgnoredDuringExecution`, items(required)),
-      ...listed(`${fieldPath}.preferredDuringSchedulingIgnoredDuringExecution`, preferred).map(
-        ([term, at]) => [term.podAffinityTerm ?? {}, `${at}.podAffinityTerm`] as const,
+      ...withPaths(`${fieldPath}.requiredDuringSchedulingIgnoredDuringExecution`, items(required)),
+      ...withPaths(`${fieldPath}.preferredDuringSchedulingIgnoredDuringExecution`, preferred).map(
+        ([term, termPath]) => [term.podAffinityTerm ?? {}, `${termPath}.podAffinityTerm`] as const,
       ),
     ];
   });
-  return [...terms, ...listed(`${path}.topologySpreadConstraints`, items(spec.topologySpreadConstraints))]
+  return [...terms, ...withPaths(`${path}.topologySpreadConstraints`, items(spec.topologySpreadConstraints))]
     .filter(([term]) => !term.labelSelector)
-    .map(([, at]) => `${at}.labelSelector: a null labelSelector results in matching no pod`);
+    .map(([, termPath]) => `${termPath}.labelSelector: a null labelSelector results in matching no pod`);
 }
 
-const listed = (path: string, list: readonly ApiObject[]): (readonly [ApiObject, string])[] =>
+const withPaths = (path: string, list: readonly ApiObject[]): (readonly [ApiObject, string])[] =>
   list.map((item, index) => [item, `${path}[${index}]`] as const);
 
-function repeated(path: string, list: readonly ApiObject[], key: string): string[] {
+function duplicateWarnings(path: string, list: readonly ApiObject[], key: string): string[] {
   const seen = new Set<unknown>();
   return list.flatMap(({ [key]: value }, i) => {
     const isSeen = seen.has(value);
@@ -148,7 +149,7 @@ function repeated(path: string, list: readonly ApiObject[], key: string): string
   });
 }
 
-function fractions({ resources = {} }: ApiObject, path: string): string[] {
+function fractionalByteWarnings({ resources = {} }: ApiObject, path: string): string[] {
   return ["limits", "requests"].flatMap((kind) =>
     ["memory", "ephemeral-storage"].flatMap((name) => {
       const amount = resources[kind]?.[name];
@@ -182,8 +183,8 @@ function repeatedPorts(containers: readonly [ApiObject, string][]): string[] {
   );
   return all.slice(0, MAX_PORTS).flatMap(({ port, fieldPath }, index) =>
     all.slice(0, index).flatMap((other) => {
-      const how = overlap(port, other.port);
-      return how ? [`${fieldPath}: ${how} port definition with ${other.fieldPath}`] : [];
+      const overlapKind = overlap(port, other.port);
+      return overlapKind ? [`${fieldPath}: ${overlapKind} port definition with ${other.fieldPath}`] : [];
     }),
   );
 }
@@ -194,6 +195,6 @@ function overlap(a: ApiObject, b: ApiObject): string | undefined {
   const [address, otherAddress] = [a.hostIP ?? "", b.hostIP ?? ""];
   if (hostPort === otherPort && address === otherAddress) return "duplicate";
   if (hostPort === 0 || otherPort === 0) return "overlapping";
-  const isOneOpen = (address === "") !== (otherAddress === "");
-  return hostPort === otherPort && isOneOpen ? "dangerously ambiguous" : undefined;
+  const isOneWildcard = (address === "") !== (otherAddress === "");
+  return hostPort === otherPort && isOneWildcard ? "dangerously ambiguous" : undefined;
 }

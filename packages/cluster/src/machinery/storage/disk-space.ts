@@ -38,9 +38,9 @@ export class DiskSpaceTracker {
   }
 
   async check(): Promise<void> {
-    const ended = this.#finishedBytes;
+    const finishedBytes = this.#finishedBytes;
     this.#space = await this.#spaceOf(this.#dir);
-    this.#finishedAtLastCheck = ended;
+    this.#finishedAtLastCheck = finishedBytes;
   }
 
   /** Counts the bytes of `write` from its beginning, since the free space may be checked before they reach the disk. */
@@ -68,14 +68,14 @@ export class DiskSpaceTracker {
   }
 
   get isLow(): boolean {
-    return this.isFull || this.#leftBytes < this.#marginBytes;
+    return this.isFull || this.#freeAfterSnapshotBytes < this.#marginBytes;
   }
 
   /** Whether the state may grow by this many bytes. */
   hasRoomFor(growthBytes: number): boolean {
     if (growthBytes <= 0) return true;
     if (this.isFull) return false;
-    if (this.#leftBytes - 2 * growthBytes >= this.#marginBytes) return true;
+    if (this.#freeAfterSnapshotBytes - 2 * growthBytes >= this.#marginBytes) return true;
     return growthBytes <= SLACK_BYTES && this.freeBytes + this.surplusBytes - growthBytes >= SMALL_MARGIN_BYTES;
   }
 
@@ -94,7 +94,7 @@ export class DiskSpaceTracker {
   }
 
   /** What stays free once the next snapshot is written. */
-  get #leftBytes(): number {
+  get #freeAfterSnapshotBytes(): number {
     return this.freeBytes + Math.min(0, this.surplusBytes);
   }
 }

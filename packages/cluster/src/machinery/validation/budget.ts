@@ -26,9 +26,7 @@ export function chargeForValue(budget: ValidationBudget, enumLength: number): bo
   return budget.steps >= 0;
 }
 
-/**
- * The text to follow "should" in Kubernetes' message if the text does not match the pattern. Undefined if it matches.
- */
+/** Undefined if the text matches the pattern. Otherwise the end of Kubernetes' message `FIELD should ...`. */
 export function mismatchOf(pattern: string, text: string, budget: ValidationBudget): string | undefined {
   try {
     budget.steps -= stepsOfMatch(compilePattern(pattern), text);

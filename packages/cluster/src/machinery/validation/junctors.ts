@@ -9,18 +9,20 @@ export function junctorErrors(
   { allOf, anyOf, oneOf, not }: JsonObject,
   errorsOf: (part: JsonObject) => readonly FieldError[],
 ): FieldError[] {
-  const refuse = (why: string) => [invalid("<nil>", "", `${JSON.stringify(path)} must ${why}`)];
+  const mustError = (why: string) => [invalid("<nil>", "", `${JSON.stringify(path)} must ${why}`)];
   const isValid = (part: JsonObject) => errorsOf(part).length === 0;
-  const wrong = items(allOf).flatMap(errorsOf);
+  const allOfErrors = items(allOf).flatMap(errorsOf);
   const alternatives = items(oneOf);
   const validCount = alternatives.filter(isValid).length;
   const found = validCount === 0 ? "Found none valid" : `Found ${validCount} valid alternatives`;
   return [
-    ...(wrong.length > 0 ? [...refuse("validate all the schemas (allOf)"), ...wrong] : []),
-    ...(items(anyOf).length === 0 || items(anyOf).some(isValid) ? [] : refuse("validate at least one schema (anyOf)")),
+    ...(allOfErrors.length > 0 ? [...mustError("validate all the schemas (allOf)"), ...allOfErrors] : []),
+    ...(items(anyOf).length === 0 || items(anyOf).some(isValid)
+      ? []
+      : mustError("validate at least one schema (anyOf)")),
     ...(alternatives.length === 0 || validCount === 1
       ? []
-      : refuse(`validate one and only one schema (oneOf). ${found}`)),
-    ...(isObject(not) && isValid(not) ? refuse("not validate the schema (not)") : []),
+      : mustError(`validate one and only one schema (oneOf). ${found}`)),
+    ...(isObject(not) && isValid(not) ? mustError("not validate the schema (not)") : []),
   ];
 }

@@ -40,13 +40,13 @@ export const portNumber = (field: string, value: unknown): FieldError[] =>
 
 /** A port number, or the name of a container's port. */
 export const portReference = (field: string, value: unknown): FieldError[] =>
-  typeof value === "string" ? serviceName(field, value) : portNumber(field, value);
+  typeof value === "string" ? ianaServiceName(field, value) : portNumber(field, value);
 
 export const portName = (field: string, value: unknown): FieldError[] =>
-  isSet(value) ? serviceName(field, String(value)) : [];
+  isSet(value) ? ianaServiceName(field, String(value)) : [];
 
 /** Container ports have names in the format of IANA service names. */
-function serviceName(field: string, name: string): FieldError[] {
+function ianaServiceName(field: string, name: string): FieldError[] {
   const problems = [
     ...(name.length > 15 ? ["must be no more than 15 characters"] : []),
     ...(/^[-a-z0-9]+$/.test(name) ? [] : ["must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)"]),
@@ -60,26 +60,28 @@ function serviceName(field: string, name: string): FieldError[] {
 const PERCENT_PROBLEM =
   "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')";
 
-/** A count or a percentage. With `isPart`, the percentage must not exceed 100%. */
-export function validateAmount(field: string, value: unknown, isPart = false): FieldError[] {
+/** A count or a percentage. With `isAtMost100Percent`, the percentage must not exceed 100%. */
+export function validateAmount(field: string, value: unknown, isAtMost100Percent = false): FieldError[] {
   if (typeof value !== "string") return notNegative(field, value);
   if (!/^\d+%$/.test(value)) return [invalid(field, value, PERCENT_PROBLEM)];
-  return isPart && Number.parseInt(value, 10) > 100 ? [invalid(field, value, "must not be greater than 100%")] : [];
+  return isAtMost100Percent && Number.parseInt(value, 10) > 100
+    ? [invalid(field, value, "must not be greater than 100%")]
+    : [];
 }
 
-const text =
+const textRule =
   (problemsOf: (value: string) => readonly string[]) =>
   (field: string, value: unknown): FieldError[] =>
     problemsOf(String(value ?? "")).map((problem) => invalid(field, value ?? "", problem));
 
-export const ipAddress = text((value) =>
+export const ipAddress = textRule((value) =>
   isIP(value) ? [] : ["must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"],
 );
 
 /** The name of another object. */
-export const objectName = text(subdomainProblems);
-export const qualifiedName = text(qualifiedNameProblems);
-export const labelValue = text(labelValueProblems);
+export const objectName = textRule(subdomainProblems);
+export const qualifiedName = textRule(qualifiedNameProblems);
+export const labelValue = textRule(labelValueProblems);
 
 /** A required DNS label. */
 export const labelName = (field: string, value: unknown): FieldError[] =>

@@ -22,9 +22,9 @@ type Check = (value: never, rule: never, context: FieldContext, schema: JsonObje
 export function violations(object: JsonObject, schema: unknown, old?: JsonObject): readonly FieldError[] {
   if (!isObject(schema)) return [];
   const properties = isObject(schema.properties) ? schema.properties : {};
-  const { apiVersion: _, kind: __, metadata: ___, ...own } = properties;
+  const { apiVersion: _, kind: __, metadata: ___, ...specificProperties } = properties;
   const budget = newBudget(ruleBudget());
-  const errors = check(object, { ...schema, properties: own }, { path: "", old, budget });
+  const errors = check(object, { ...schema, properties: specificProperties }, { path: "", old, budget });
   // The budget may have run out within an alternative (such as `anyOf`), whose errors are not reported.
   return errors.length === 0 && budget.steps < 0 ? [tooLarge("<nil>")] : errors;
 }
@@ -60,7 +60,9 @@ function ownErrors(value: unknown, schema: JsonObject, context: FieldContext): F
 
 function innerErrors(value: unknown, schema: JsonObject, { path, old, budget }: FieldContext): readonly FieldError[] {
   if (Array.isArray(value))
-    return value.flatMap((item, i) => check(item, schema.items, { path: `${path}[${i}]`, old: at(old, i), budget }));
+    return value.flatMap((item, i) =>
+      check(item, schema.items, { path: `${path}[${i}]`, old: childOf(old, i), budget }),
+    );
   if (!isObject(value)) return [];
   const properties = isObject(schema.properties) ? schema.properties : {};
   const missing = ((schema.required as string[] | undefined) ?? []).filter((name) => value[name] === undefined);
@@ -69,14 +71,14 @@ function innerErrors(value: unknown, schema: JsonObject, { path, old, budget }: 
     ...Object.entries(value).flatMap(([name, inner]) =>
       check(inner, properties[name] ?? schema.additionalProperties, {
         path: join(path, name),
-        old: at(old, name),
+        old: childOf(old, name),
         budget,
       }),
     ),
   ];
 }
 
-const at = (container: unknown, key: string | number): unknown =>
+const childOf = (container: unknown, key: string | number): unknown =>
   typeof container === "object" && container !== null ? (container as JsonObject)[key] : undefined;
 
 const join = (path: string, name: string): string => (path === "" ? name : `${path}.${name}`);
@@ -92,27 +94,27 @@ function kindOf(value: unknown): string {
 function typeError(value: unknown, schema: JsonObject, path: string): FieldError | undefined {
   const kind = kindOf(value);
   if (schema["x-kubernetes-int-or-string"] === true)
-    return kind === "integer" || kind === "string" ? undefined : mistyped(path, "integer,string", kind);
+    return kind === "integer" || kind === "string" ? undefined : wrongTypeError(path, "integer,string", kind);
   const { type } = schema;
   if (typeof type !== "string" || type === "" || type === kind || (type === "number" && kind === "integer"))
     return undefined;
-  return mistyped(path, type, kind);
+  return wrongTypeError(path, type, kind);
 }
 
-const mistyped = (path: string, wanted: string, kind: string): FieldError =>
+const wrongTypeError = (path: string, wanted: string, kind: string): FieldError =>
   invalid(path, kind, `${inBody(path)} must be of type ${wanted}: ${JSON.stringify(kind)}`);
 
 const inBody = (path: string): string => `${path} in body`;
 
 /** Returns an error that `value` breaks the rule, unless `isValid` is true. */
-const unless = (isValid: boolean, value: unknown, { path }: FieldContext, rule: string): FieldError | undefined =>
+const errorUnless = (isValid: boolean, value: unknown, { path }: FieldContext, rule: string): FieldError | undefined =>
   isValid ? undefined : invalid(path, value, `${inBody(path)} should ${rule}`);
 
 const length = (text: string): number => [...text].length;
 
 /**
  * The rules by keyword: the kind of value that each applies to, and its check. Rules for `number` also apply to
- * integers, through `numeric`.
+ * integers, through `numberError`.
  */
 const rules: Readonly<Record<string, readonly [kind: string, test: Check]>> = {
   enum: [
@@ -124,25 +126,25 @@ const rules: Readonly<Record<string, readonly [kind: string, test: Check]>> = {
     "any",
     (value: unknown, min: number, context, { exclusiveMinimum }) =>
       exclusiveMinimum
-        ? numeric(value, (n) => n > min, context, `be greater than ${min}`)
-        : numeric(value, (n) => n >= min, context, `be greater than or equal to ${min}`),
+        ? numberError(value, (number) => number > min, context, `be greater than ${min}`)
+        : numberError(value, (number) => number >= min, context, `be greater than or equal to ${min}`),
   ],
   maximum: [
     "any",
     (value: unknown, max: number, context, { exclusiveMaximum }) =>
       exclusiveMaximum
-        ? numeric(value, (n) => n < max, context, `be less than ${max}`)
-        : numeric(value, (n) => n <= max, context, `be less than or equal to ${max}`),
+        ? numberError(value, (number) => number < max, context, `be less than ${max}`)
+        : numberError(value, (number) => number <= max, context, `be less than or equal to ${max}`),
   ],
   multipleOf: [
     "any",
     (value: unknown, factor: number, context) =>
-      numeric(value, (n) => Number.isInteger(n / factor), context, `be a multiple of ${factor}`),
+      numberError(value, (number) => Number.isInteger(number / factor), context, `be a multiple of ${factor}`),
   ],
   minLength: [
     "string",
     (value: string, min: number, context) =>
-      unless(length(value) >= min, value, context, `be at least ${min} chars long`),
+      errorUnless(length(value) >= min, value, context, `be at least ${min} chars long`),
   ],
   maxLength: [
     "string",
@@ -152,7 +154,7 @@ const rules: Readonly<Record<string, readonly [kind: string, test: Check]>> = {
     "string",
     (value: string, pattern: string, context) => {
       const wanted = mismatchOf(pattern, value, context.budget);
-      return unless(wanted === undefined, value, context, wanted ?? "");
+      return errorUnless(wanted === undefined, value, context, wanted ?? "");
     },
   ],
   format: [
@@ -165,7 +167,7 @@ const rules: Readonly<Record<string, readonly [kind: string, test: Check]>> = {
   minItems: [
     "array",
     (value: unknown[], min: number, context) =>
-      unless(value.length >= min, value.length, context, `have at least ${min} items`),
+      errorUnless(value.length >= min, value.length, context, `have at least ${min} items`),
   ],
   maxItems: [
     "array",
@@ -174,12 +176,17 @@ const rules: Readonly<Record<string, readonly [kind: string, test: Check]>> = {
   uniqueItems: [
     "array",
     (value: unknown[], isUnique: boolean, context) =>
-      unless(!isUnique || isSet(value), value, context, "not contain duplicates"),
+      errorUnless(!isUnique || hasUniqueItems(value), value, context, "not contain duplicates"),
   ],
   minProperties: [
     "object",
     (value: object, min: number, context) =>
-      unless(Object.keys(value).length >= min, Object.keys(value).length, context, `have at least ${min} properties`),
+      errorUnless(
+        Object.keys(value).length >= min,
+        Object.keys(value).length,
+        context,
+        `have at least ${min} properties`,
+      ),
   ],
   maxProperties: [
     "object",
@@ -188,12 +195,12 @@ const rules: Readonly<Record<string, readonly [kind: string, test: Check]>> = {
   ],
 };
 
-const numeric = (value: unknown, holds: (value: number) => boolean, context: FieldContext, rule: string) =>
-  typeof value === "number" ? unless(holds(value), value, context, rule) : undefined;
+const numberError = (value: unknown, holds: (value: number) => boolean, context: FieldContext, rule: string) =>
+  typeof value === "number" ? errorUnless(holds(value), value, context, rule) : undefined;
 
 const enumText = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
 
-const isSet = (items: readonly unknown[]): boolean =>
+const hasUniqueItems = (items: readonly unknown[]): boolean =>
   new Set(items.map((item) => JSON.stringify(item))).size === items.length;
 
 const formats: Readonly<Record<string, (text: string) => boolean>> = {

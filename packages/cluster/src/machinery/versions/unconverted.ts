@@ -28,18 +28,18 @@ export async function whenConverted<T>(work: () => T | Promise<T>): Promise<T> {
  * `fail` is called if a conversion fails.
  */
 export function inOrder(fail: (error: Error) => void): (task: () => void) => void {
-  let last: Promise<void> | undefined;
+  let lastTaskDone: Promise<void> | undefined;
   return (task) => {
-    if (last === undefined)
+    if (lastTaskDone === undefined)
       try {
         return task();
       } catch (error) {
         if (!(error instanceof ConversionNeededError)) throw error;
       }
-    const mine = (last ?? Promise.resolve()).then(() => whenConverted(task));
-    last = mine;
-    mine.then(() => {
-      if (last === mine) last = undefined;
+    const taskDone = (lastTaskDone ?? Promise.resolve()).then(() => whenConverted(task));
+    lastTaskDone = taskDone;
+    taskDone.then(() => {
+      if (lastTaskDone === taskDone) lastTaskDone = undefined;
     }, fail);
   };
 }

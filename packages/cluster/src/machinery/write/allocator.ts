@@ -14,10 +14,10 @@ interface Pool {
   readonly at: (index: number) => string;
 }
 
-const never = (_key: string): boolean => false;
+const noneReserved = (_key: string): boolean => false;
 
 /** Starts at a random place, so that a freed address is not given out again at once. */
-function findFree({ holders, size, at }: Pool, first = 0, isReserved = never): string | undefined {
+function findFree({ holders, size, at }: Pool, first = 0, isReserved = noneReserved): string | undefined {
   const start = randomInt(size - first);
   for (let step = 0; step < size - first; step++) {
     const key = at(first + ((start + step) % (size - first)));

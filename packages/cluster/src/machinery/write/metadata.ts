@@ -54,7 +54,7 @@ function dropEmpty(metadata: object): void {
 
 /** Whether anything other than metadata and status differs. Such changes increase the generation. */
 export function differsInSpec(a: ApiObject, b: ApiObject): boolean {
-  const { metadata: _m, status: _s, ...restOfA } = a;
-  const { metadata: _n, status: _t, ...restOfB } = b;
+  const { metadata: _metadataA, status: _statusA, ...restOfA } = a;
+  const { metadata: _metadataB, status: _statusB, ...restOfB } = b;
   return !jsonEqual(restOfA, restOfB);
 }

@@ -306,9 +306,9 @@ export class ObjectWriter {
   }
 
   async #drop(resource: ResourceInfo, object: StoredObject): Promise<StoredObject> {
-    const gone = await this.#storage.drop(resource.key, object);
+    const deleted = await this.#storage.drop(resource.key, object);
     if (resource.key === "services") this.#allocator.releaseUnused(object.metadata.uid, object, undefined);
-    return gone;
+    return deleted;
   }
 
   #begin(options: WriteRequestOptions): Transaction {

@@ -144,8 +144,9 @@ export class SpdyConnection extends EventEmitter<Events> {
   }
 
   #accept(id: number, headers: Headers, fin: boolean): void {
-    const isPeers = (id % 2 === 1) === this.#isServer;
-    if (!isPeers || id <= this.#lastPeerId) throw new StreamError("Protocol", `SPDY stream id ${id} is out of order`);
+    const isPeerStream = (id % 2 === 1) === this.#isServer;
+    if (!isPeerStream || id <= this.#lastPeerId)
+      throw new StreamError("Protocol", `SPDY stream id ${id} is out of order`);
     this.#lastPeerId = id;
     if (this.#streams.size >= MAX_STREAMS) {
       this.#send({ type: "rstStream", streamId: id, status: rstStatus.refusedStream });
@@ -177,9 +178,9 @@ export class SpdyConnection extends EventEmitter<Events> {
   }
 
   readonly #streamTransport: StreamTransport = {
-    sendData: (streamId, data, fin, sent) => {
+    sendData: (streamId, data, fin, onSent) => {
       // Send it after the SYN_STREAM of this stream.
-      this.#sending = this.#sending.then(() => this.#sendThen({ type: "data", streamId, data, fin }, sent));
+      this.#sending = this.#sending.then(() => this.#sendWithCallback({ type: "data", streamId, data, fin }, onSent));
     },
     sendReset: (streamId) => {
       this.#sending = this.#sending.then(() => {
@@ -191,9 +192,9 @@ export class SpdyConnection extends EventEmitter<Events> {
     closed: (streamId) => void this.#streams.delete(streamId),
   };
 
-  #sendHeaders(make: () => Promise<Parameters<typeof encodeFrame>[0]>): void {
+  #sendHeaders(makeFrame: () => Promise<Parameters<typeof encodeFrame>[0]>): void {
     this.#sending = this.#sending.then(async () => {
-      if (!this.#isClosed) this.#send(await make());
+      if (!this.#isClosed) this.#send(await makeFrame());
     });
     this.#sending = this.#sending.catch(() => this.close());
   }
@@ -205,8 +206,8 @@ export class SpdyConnection extends EventEmitter<Events> {
     return hasRoom;
   }
 
-  #sendThen(frame: Parameters<typeof encodeFrame>[0], sent: () => void): void {
-    if (this.#send(frame) || this.#isClosed) sent();
-    else this.#transport.once("drain", sent);
+  #sendWithCallback(frame: Parameters<typeof encodeFrame>[0], onSent: () => void): void {
+    if (this.#send(frame) || this.#isClosed) onSent();
+    else this.#transport.once("drain", onSent);
   }
 }

@@ -32,7 +32,7 @@ export const FRAME_HEADER_BYTES = 8;
 const FIN_FLAG = 1;
 /** The id of SETTINGS_INITIAL_WINDOW_SIZE. */
 const INITIAL_WINDOW_SETTING = 7;
-const code = {
+const frameCodes = {
   synStream: 1,
   synReply: 2,
   rstStream: 3,
@@ -43,7 +43,8 @@ const code = {
   windowUpdate: 9,
 } as const;
 
-const streamIdAt = (payload: Buffer, offset: number): number => payload.readUInt32BE(offset) & 0x7fffffff;
+/** Stream ids and window sizes have 31 bits; the highest bit is reserved. */
+const uint31At = (payload: Buffer, offset: number): number => payload.readUInt32BE(offset) & 0x7fffffff;
 
 interface Decoder {
   readonly minBytes: number;
@@ -54,40 +55,40 @@ const withHeaders = (type: "synReply" | "headers"): Decoder => ({
   minBytes: 4,
   decode: (payload, flags) => ({
     type,
-    streamId: streamIdAt(payload, 0),
+    streamId: uint31At(payload, 0),
     fin: (flags & FIN_FLAG) !== 0,
     headers: payload.subarray(4),
   }),
 });
 
 const decoders: Readonly<Record<number, Decoder>> = {
-  [code.synStream]: {
+  [frameCodes.synStream]: {
     minBytes: 10,
     decode: (payload, flags) => ({
       type: "synStream",
-      streamId: streamIdAt(payload, 0),
+      streamId: uint31At(payload, 0),
       fin: (flags & FIN_FLAG) !== 0,
       headers: payload.subarray(10),
     }),
   },
-  [code.synReply]: withHeaders("synReply"),
-  [code.headers]: withHeaders("headers"),
-  [code.rstStream]: {
+  [frameCodes.synReply]: withHeaders("synReply"),
+  [frameCodes.headers]: withHeaders("headers"),
+  [frameCodes.rstStream]: {
     minBytes: 8,
-    decode: (payload) => ({ type: "rstStream", streamId: streamIdAt(payload, 0), status: payload.readUInt32BE(4) }),
+    decode: (payload) => ({ type: "rstStream", streamId: uint31At(payload, 0), status: payload.readUInt32BE(4) }),
   },
-  [code.settings]: { minBytes: 4, decode: decodeSettings },
-  [code.ping]: { minBytes: 4, decode: (payload) => ({ type: "ping", id: payload.readUInt32BE(0) }) },
-  [code.goAway]: {
+  [frameCodes.settings]: { minBytes: 4, decode: decodeSettings },
+  [frameCodes.ping]: { minBytes: 4, decode: (payload) => ({ type: "ping", id: payload.readUInt32BE(0) }) },
+  [frameCodes.goAway]: {
     minBytes: 8,
-    decode: (payload) => ({ type: "goAway", lastStreamId: streamIdAt(payload, 0), status: payload.readUInt32BE(4) }),
+    decode: (payload) => ({ type: "goAway", lastStreamId: uint31At(payload, 0), status: payload.readUInt32BE(4) }),
   },
-  [code.windowUpdate]: {
+  [frameCodes.windowUpdate]: {
     minBytes: 8,
     decode: (payload) => ({
       type: "windowUpdate",
-      streamId: streamIdAt(payload, 0),
-      deltaBytes: streamIdAt(payload, 4),
+      streamId: uint31At(payload, 0),
+      deltaBytes: uint31At(payload, 4),
     }),
   },
 };
@@ -107,7 +108,7 @@ function decodeSettings(payload: Buffer): Frame {
   for (let entry = 0; entry < count; entry++) {
     const offset = 4 + entry * 8;
     if (payload.readUIntBE(offset + 1, 3) === INITIAL_WINDOW_SETTING)
-      return { type: "settings", initialWindowBytes: streamIdAt(payload, offset + 4) };
+      return { type: "settings", initialWindowBytes: uint31At(payload, offset + 4) };
   }
   return { type: "settings" };
 }
@@ -121,36 +122,44 @@ export function checkVersion(word: number): void {
 export function encodeFrame(frame: Exclude<Frame, { type: "unknown" }>): Buffer {
   switch (frame.type) {
     case "data":
-      return Buffer.concat([words(frame.streamId, ((frame.fin ? FIN_FLAG : 0) << 24) | frame.data.length), frame.data]);
+      return Buffer.concat([
+        uint32s(frame.streamId, ((frame.fin ? FIN_FLAG : 0) << 24) | frame.data.length),
+        frame.data,
+      ]);
     case "synStream":
-      return control(code.synStream, frame.fin, words(frame.streamId, 0), Buffer.alloc(2), frame.headers);
+      return encodeControl(frameCodes.synStream, frame.fin, uint32s(frame.streamId, 0), Buffer.alloc(2), frame.headers);
     case "synReply":
     case "headers":
-      return control(code[frame.type], frame.fin, words(frame.streamId), frame.headers);
+      return encodeControl(frameCodes[frame.type], frame.fin, uint32s(frame.streamId), frame.headers);
     case "rstStream":
     case "goAway":
-      return control(
-        code[frame.type],
+      return encodeControl(
+        frameCodes[frame.type],
         false,
-        words(frame.type === "goAway" ? frame.lastStreamId : frame.streamId, frame.status),
+        uint32s(frame.type === "goAway" ? frame.lastStreamId : frame.streamId, frame.status),
       );
     case "settings": {
       const size = frame.initialWindowBytes;
-      return control(code.settings, false, size === undefined ? words(0) : words(1, INITIAL_WINDOW_SETTING, size));
+      return encodeControl(
+        frameCodes.settings,
+        false,
+        size === undefined ? uint32s(0) : uint32s(1, INITIAL_WINDOW_SETTING, size),
+      );
     }
     case "ping":
-      return control(code.ping, false, words(frame.id));
+      return encodeControl(frameCodes.ping, false, uint32s(frame.id));
     case "windowUpdate":
-      return control(code.windowUpdate, false, words(frame.streamId, frame.deltaBytes));
+      return encodeControl(frameCodes.windowUpdate, false, uint32s(frame.streamId, frame.deltaBytes));
   }
 }
 
-function control(type: number, fin: boolean, ...parts: Buffer[]): Buffer {
+function encodeControl(type: number, fin: boolean, ...parts: Buffer[]): Buffer {
   const length = parts.reduce((sum, part) => sum + part.length, 0);
-  return Buffer.concat([words((0x8000 | VERSION) * 0x10000 + type, ((fin ? FIN_FLAG : 0) << 24) | length), ...parts]);
+  // The header: control bit (1), version (15), type (16), flags (8), length (24 bits).
+  return Buffer.concat([uint32s((0x8000 | VERSION) * 0x10000 + type, ((fin ? FIN_FLAG : 0) << 24) | length), ...parts]);
 }
 
-function words(...values: number[]): Buffer {
+function uint32s(...values: number[]): Buffer {
   const bytes = Buffer.alloc(values.length * 4);
   values.forEach((value, index) => {
     bytes.writeUInt32BE(value >>> 0, index * 4);

@@ -26,7 +26,7 @@ export class HeaderCodec {
 
   /** @throws StreamError Protocol, TooLarge */
   async decode(block: Buffer): Promise<Headers> {
-    const bytes = await pass(this.#inflate, block).catch((error: unknown) => {
+    const bytes = await runCodec(this.#inflate, block).catch((error: unknown) => {
       if (error instanceof StreamError) throw error;
       throw new StreamError("Protocol", `SPDY header block cannot be unpacked: ${String(error)}`);
     });
@@ -34,7 +34,7 @@ export class HeaderCodec {
   }
 
   encode(headers: Headers): Promise<Buffer> {
-    return pass(this.#deflate, writeBlock(headers));
+    return runCodec(this.#deflate, writeBlock(headers));
   }
 
   close(): void {
@@ -47,7 +47,7 @@ export class HeaderCodec {
  * Returns everything that `codec` produces for `input`, flushed at the end. Rejects if the codec has failed or is
  * closed.
  */
-function pass(codec: Inflate | Deflate, input: Buffer): Promise<Buffer> {
+function runCodec(codec: Inflate | Deflate, input: Buffer): Promise<Buffer> {
   const output: Buffer[] = [];
   let size = 0;
   return new Promise((resolve, reject) => {
@@ -73,11 +73,11 @@ function writeBlock(headers: Headers): Buffer {
   const entries = Object.entries(headers);
   return Buffer.concat([
     uint32(entries.length),
-    ...entries.flatMap(([name, value]) => [text(name.toLowerCase()), text(value)]),
+    ...entries.flatMap(([name, value]) => [lengthPrefixed(name.toLowerCase()), lengthPrefixed(value)]),
   ]);
 }
 
-const text = (value: string): Buffer => Buffer.concat([uint32(Buffer.byteLength(value)), Buffer.from(value)]);
+const lengthPrefixed = (value: string): Buffer => Buffer.concat([uint32(Buffer.byteLength(value)), Buffer.from(value)]);
 
 function uint32(value: number): Buffer {
   const bytes = Buffer.alloc(4);
@@ -88,22 +88,22 @@ function uint32(value: number): Buffer {
 /** @throws StreamError Protocol */
 export function readBlock(bytes: Buffer): Headers {
   let offset = 0;
-  const number = (): number => {
+  const readUint32 = (): number => {
     if (offset + 4 > bytes.length) throw new StreamError("Protocol", "SPDY header block ends early");
     offset += 4;
     return bytes.readUInt32BE(offset - 4);
   };
-  const string = (): string => {
-    const length = number();
+  const readString = (): string => {
+    const length = readUint32();
     if (offset + length > bytes.length) throw new StreamError("Protocol", "SPDY header block ends early");
     offset += length;
     return bytes.toString("utf8", offset - length, offset);
   };
-  const count = number();
+  const count = readUint32();
   if (count > MAX_HEADERS) throw new StreamError("TooLarge", `${count} SPDY headers exceed ${MAX_HEADERS}`);
   const entries = Array.from({ length: count }, (): [string, string] => [
-    string().toLowerCase(),
-    string().split("\0", 1)[0] ?? "",
+    readString().toLowerCase(),
+    readString().split("\0", 1)[0] ?? "",
   ]);
   return Object.fromEntries(entries);
 }

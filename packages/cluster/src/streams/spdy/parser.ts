@@ -26,22 +26,23 @@ export class FrameParser {
   #next(): Frame | undefined {
     if (this.#data) return this.#dataPart(this.#data);
     if (this.#pending.length < FRAME_HEADER_BYTES) return undefined;
-    const first = this.#pending.readUInt32BE(0);
+    // The header: a control bit, then the version and type or else a stream id (31), flags (8), length (24 bits).
+    const firstWord = this.#pending.readUInt32BE(0);
     const length = this.#pending.readUIntBE(5, 3);
     const flags = this.#pending.readUInt8(4);
-    if ((first & 0x80000000) !== 0) return this.#control(first, flags, length);
+    if ((firstWord & 0x80000000) !== 0) return this.#control(firstWord, flags, length);
     this.#take(FRAME_HEADER_BYTES);
-    this.#data = { streamId: first, fin: (flags & 1) !== 0, left: length };
+    this.#data = { streamId: firstWord, fin: (flags & 1) !== 0, left: length };
     return this.#dataPart(this.#data);
   }
 
-  #control(first: number, flags: number, length: number): Frame | undefined {
-    checkVersion(first >>> 16);
+  #control(firstWord: number, flags: number, length: number): Frame | undefined {
+    checkVersion(firstWord >>> 16);
     if (length > MAX_CONTROL_BYTES)
       throw new StreamError("TooLarge", `SPDY control frame of ${length} bytes exceeds ${MAX_CONTROL_BYTES}`);
     if (this.#pending.length < FRAME_HEADER_BYTES + length) return undefined;
     const frame = this.#take(FRAME_HEADER_BYTES + length);
-    return decodeControl(first & 0xffff, flags, frame.subarray(FRAME_HEADER_BYTES));
+    return decodeControl(firstWord & 0xffff, flags, frame.subarray(FRAME_HEADER_BYTES));
   }
 
   #dataPart(frame: { readonly streamId: number; readonly fin: boolean; left: number }): Frame | undefined {

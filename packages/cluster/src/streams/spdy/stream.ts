@@ -32,8 +32,8 @@ export class SpdyStream extends Duplex {
   #unacknowledged = 0;
   #consumed = 0;
   #isFinished = { sending: false, receiving: false };
-  #windowOpened: (() => void) | undefined;
-  #drained: (() => void) | undefined;
+  #onWindowOpened: (() => void) | undefined;
+  #onDrained: (() => void) | undefined;
 
   constructor(id: number, headers: Headers, transport: StreamTransport) {
     super({ allowHalfOpen: true, readableHighWaterMark: RECEIVE_BUFFER_BYTES });
@@ -47,11 +47,11 @@ export class SpdyStream extends Duplex {
       done();
       return;
     }
-    const size = Math.min(chunk.length, MAX_PIECE_BYTES, this.#allowance());
+    const size = Math.min(chunk.length, MAX_PIECE_BYTES, this.#remainingWindowBytes());
     const rest = chunk.subarray(size);
     const next = rest.length === 0 ? () => done() : () => this._write(rest, "", done);
     if (size === 0) {
-      this.#windowOpened = next;
+      this.#onWindowOpened = next;
       return;
     }
     this.#unacknowledged += size;
@@ -64,8 +64,8 @@ export class SpdyStream extends Duplex {
   }
 
   override _read(): void {
-    const drained = this.#drained;
-    this.#drained = undefined;
+    const drained = this.#onDrained;
+    this.#onDrained = undefined;
     drained?.();
   }
 
@@ -81,13 +81,13 @@ export class SpdyStream extends Duplex {
     if (this.#isFinished.receiving || this.destroyed) return;
     const hasRoom = data.length === 0 || this.push(data);
     if (fin) return this.receiveEnd();
-    if (!hasRoom && !this.destroyed) await this.#room();
+    if (!hasRoom && !this.destroyed) await this.#waitForRoom();
     this.#acknowledge(data.length);
   }
 
-  #room(): Promise<void> {
+  #waitForRoom(): Promise<void> {
     return new Promise((resolve) => {
-      this.#drained = resolve;
+      this.#onDrained = resolve;
     });
   }
 
@@ -105,12 +105,12 @@ export class SpdyStream extends Duplex {
 
   receiveWindow(deltaBytes: number): void {
     this.#unacknowledged -= deltaBytes;
-    const resume = this.#windowOpened;
-    this.#windowOpened = undefined;
+    const resume = this.#onWindowOpened;
+    this.#onWindowOpened = undefined;
     resume?.();
   }
 
-  #allowance(): number {
+  #remainingWindowBytes(): number {
     const window = this.#transport.windowBytes();
     return window === undefined ? Number.POSITIVE_INFINITY : Math.max(0, window - this.#unacknowledged);
   }

@@ -14,7 +14,7 @@ const months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "
 const days = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 
 /** The fields are: minute, hour, day of month, month, day of week. */
-const fields: readonly Bounds[] = [
+const fieldBounds: readonly Bounds[] = [
   { min: 0, max: 59 },
   { min: 0, max: 23 },
   { min: 1, max: 31 },
@@ -30,9 +30,11 @@ function scheduleProblem(schedule: string): string | undefined {
   if (schedule === "") return "empty spec string";
   if (schedule.startsWith("@")) return descriptorProblem(schedule);
   const parts = schedule.trim().split(/\s+/);
-  if (parts.length !== fields.length)
-    return `expected exactly ${fields.length} fields, found ${parts.length}: [${parts.join(" ")}]`;
-  return firstOf(parts.flatMap((part, index) => part.split(",").map((range) => rangeProblem(range, fields[index]!))));
+  if (parts.length !== fieldBounds.length)
+    return `expected exactly ${fieldBounds.length} fields, found ${parts.length}: [${parts.join(" ")}]`;
+  return firstOf(
+    parts.flatMap((part, index) => part.split(",").map((range) => rangeProblem(range, fieldBounds[index]!))),
+  );
 }
 
 const firstOf = (problems: readonly (string | undefined)[]) => problems.find((problem) => problem !== undefined);
@@ -47,25 +49,25 @@ function descriptorProblem(schedule: string): string | undefined {
 function rangeProblem(text: string, { min, max, names = [] }: Bounds): string | undefined {
   const [span = "", step, ...surplusSteps] = text.split("/");
   const [low = "", high, ...surplusEnds] = span.split("-");
-  const isAll = low === "*" || low === "?";
-  if (!isAll && surplusEnds.length > 0) return `too many hyphens: ${text}`;
-  const start = isAll ? min : numberOf(low, names, min);
-  const end = isAll ? max : numberOf(high ?? low, names, min);
-  const every = step === undefined ? 1 : numberOf(step, [], 0);
-  for (const value of [start, end, every]) if (typeof value === "string") return value;
+  const isWildcard = low === "*" || low === "?";
+  if (!isWildcard && surplusEnds.length > 0) return `too many hyphens: ${text}`;
+  const start = isWildcard ? min : numberOf(low, names, min);
+  const end = isWildcard ? max : numberOf(high ?? low, names, min);
+  const parsedStep = step === undefined ? 1 : numberOf(step, [], 0);
+  for (const value of [start, end, parsedStep]) if (typeof value === "string") return value;
   if (surplusSteps.length > 0) return `too many slashes: ${text}`;
-  const [from, given, stride] = [start as number, end as number, every as number];
-  const to = step !== undefined && high === undefined ? max : given;
+  const [from, statedEnd, stepSize] = [start as number, end as number, parsedStep as number];
+  const to = step !== undefined && high === undefined ? max : statedEnd;
   if (from < min) return `beginning of range (${from}) below minimum (${min}): ${text}`;
   if (to > max) return `end of range (${to}) above maximum (${max}): ${text}`;
   if (from > to) return `beginning of range (${from}) beyond end of range (${to}): ${text}`;
-  return stride === 0 ? `step of range should be a positive number: ${text}` : undefined;
+  return stepSize === 0 ? `step of range should be a positive number: ${text}` : undefined;
 }
 
 /** The number that a text stands for, as digits or as a name. If it is invalid, returns what is wrong with it. */
-function numberOf(text: string, names: readonly string[], firstName: number): number | string {
+function numberOf(text: string, names: readonly string[], firstNameValue: number): number | string {
   const named = names.indexOf(text.toLowerCase());
-  if (named >= 0) return named + firstName;
+  if (named >= 0) return named + firstNameValue;
   if (!/^[-+]?\d+$/.test(text))
     return `failed to parse int from ${text}: strconv.Atoi: parsing ${JSON.stringify(text)}: invalid syntax`;
   return Number(text) < 0 ? `negative number (${Number(text)}) not allowed: ${text}` : Number(text);

@@ -70,14 +70,14 @@ function defaults(object: ApiObject): void {
   defaultTemplate(spec.template);
 }
 
-const begin = initStatus();
+const setInitialStatus = initStatus();
 
 function prepare(object: ApiObject, _context: WriteContext, old?: ApiObject): void {
   if (!old) {
     generateSelector(object);
     copyLabels(object);
   }
-  begin(object);
+  setInitialStatus(object);
 }
 
 /** As in Kubernetes, a job without labels has those of its pods. */
@@ -90,13 +90,13 @@ function copyLabels({ metadata, spec }: ApiObject): void {
 function generateSelector({ metadata: { uid, name } = {}, spec }: ApiObject): void {
   if (spec.manualSelector || !spec.template) return;
   const { metadata = {} } = spec.template;
-  const own = {
+  const generatedLabels = {
     "batch.kubernetes.io/controller-uid": uid,
     "batch.kubernetes.io/job-name": name,
     "controller-uid": uid,
     "job-name": name,
   };
-  spec.template.metadata = { ...metadata, labels: { ...metadata.labels, ...own } };
+  spec.template.metadata = { ...metadata, labels: { ...metadata.labels, ...generatedLabels } };
   spec.selector ??= { matchLabels: { "batch.kubernetes.io/controller-uid": uid } };
 }
 
@@ -116,7 +116,7 @@ function validate({ spec }: ApiObject): FieldError[] {
   ];
 }
 
-const endingPolicies = ["OnFailure", "Never"];
+const allowedRestartPolicies = ["OnFailure", "Never"];
 
 /**
  * The pods of a job must end, so the restart policy `Always` is not allowed. It is also the default of pods, so whoever
@@ -125,10 +125,10 @@ const endingPolicies = ["OnFailure", "Never"];
 export function validateJobTemplate(path: string, template: ApiObject | undefined): FieldError[] {
   const field = `${path}.spec.restartPolicy`;
   const policy = template?.spec?.restartPolicy;
-  const wanted = `valid values: ${endingPolicies.map((each) => JSON.stringify(each)).join(", ")}`;
+  const wanted = `valid values: ${allowedRestartPolicies.map((each) => JSON.stringify(each)).join(", ")}`;
   return [
     ...validateTemplate(path, template),
-    ...(policy === "Always" ? [required(field, wanted)] : oneOf(field, policy, endingPolicies)),
+    ...(policy === "Always" ? [required(field, wanted)] : oneOf(field, policy, allowedRestartPolicies)),
   ];
 }
 
@@ -145,7 +145,8 @@ function validateUpdate({ spec }: ApiObject, old: ApiObject): FieldError[] {
 const shownConditions = ["Complete", "Failed", "", "Suspended", "FailureTarget", "SuccessCriteriaMet"];
 
 function statusOf({ metadata, status }: Job): string {
-  const isTrue = (type: string) => status?.conditions?.some((c) => c.type === type && c.status === "True");
+  const isTrue = (type: string) =>
+    status?.conditions?.some((condition) => condition.type === type && condition.status === "True");
   for (const type of shownConditions) {
     if (type === "" && metadata?.deletionTimestamp) return "Terminating";
     if (type !== "" && isTrue(type)) return type;

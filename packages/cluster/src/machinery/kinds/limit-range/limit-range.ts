@@ -47,7 +47,7 @@ interface Comparison {
   readonly shown: string;
 }
 
-const words: Readonly<Record<string, string>> = {
+const fieldDescriptions: Readonly<Record<string, string>> = {
   min: "min value",
   max: "max value",
   default: "default value",
@@ -64,11 +64,12 @@ const comparisons: readonly Comparison[] = [
 ];
 
 function validateOrder(path: string, item: ApiObject, { lower, upper, field, shown }: Comparison): FieldError[] {
-  const upperWords = lower === "defaultRequest" && upper === "default" ? "default limit value" : words[upper];
+  const upperDescription =
+    lower === "defaultRequest" && upper === "default" ? "default limit value" : fieldDescriptions[upper];
   return Object.entries((item[lower] ?? {}) as Record<string, string>).flatMap(([name, amount]) => {
     const other: string | undefined = item[upper]?.[name];
     if (other === undefined || compareQuantities(amount, other) <= 0) return [];
-    const problem = `${words[lower]} ${amount} is greater than ${upperWords} ${other}`;
+    const problem = `${fieldDescriptions[lower]} ${amount} is greater than ${upperDescription} ${other}`;
     return [invalid(`${path}.${field}[${name}]`, item[shown][name], problem)];
   });
 }

@@ -1,22 +1,22 @@
-/** Quality of service: how a pod is treated when memory runs out. */
+/** Computes a pod's quality of service (QoS) class from its requests and limits. */
 
 import { items } from "../../defaulting.ts";
 import { compareQuantities, parseQuantity } from "../../quantity.ts";
 import type { ResourceList } from "../../resource-list.ts";
 import type { ApiObject } from "../../types.ts";
 
-const measured = ["cpu", "memory"];
+const qosResources = ["cpu", "memory"];
 
 export type QosClass = "Guaranteed" | "Burstable" | "BestEffort";
 
 const isPositive = (amount: string | undefined) => amount !== undefined && (parseQuantity(amount) ?? 0n) > 0n;
 
-const namesAny = (amounts: ResourceList = {}) => measured.some((name) => isPositive(amounts[name]));
+const hasQosResource = (amounts: ResourceList = {}) => qosResources.some((name) => isPositive(amounts[name]));
 
 /** Whether the container's requests equal its limits, for both CPU and memory. */
 const isGuaranteed = ({ resources = {} }: ApiObject) => {
   const { limits = {}, requests = limits } = resources as { limits?: ResourceList; requests?: ResourceList };
-  return measured.every(
+  return qosResources.every(
     (name) => isPositive(limits[name]) && compareQuantities(limits[name]!, requests[name] ?? limits[name]!) === 0,
   );
 };
@@ -31,7 +31,7 @@ export function qosClassOf(spec: ApiObject): QosClass {
   );
   const containers = hasPodLevelResources ? [spec] : [...items(spec.initContainers), ...items(spec.containers)];
   const isBestEffort = !containers.some(
-    ({ resources }) => namesAny(resources?.requests) || namesAny(resources?.limits),
+    ({ resources }) => hasQosResource(resources?.requests) || hasQosResource(resources?.limits),
   );
   if (isBestEffort) return "BestEffort";
   return containers.every(isGuaranteed) ? "Guaranteed" : "Burstable";

@@ -5,7 +5,7 @@ import type { WriteContext } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";
 import { type FieldError, forbidden } from "../../validation/field-error.ts";
 
-const ONLY_THESE =
+const IMMUTABLE_SPEC_MESSAGE =
   "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`," +
   "`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)";
 
@@ -19,7 +19,7 @@ export function validatePodUpdate(pod: ApiObject, old: ApiObject, context: Write
   const tolerated = new Set(items(pod.spec.tolerations).map(tolerationKey));
   if (!items(old.spec.tolerations).every((toleration) => tolerated.has(tolerationKey(toleration))))
     return [forbidden("spec.tolerations", "existing toleration can not be modified except its tolerationSeconds")];
-  return jsonEqual(fixed(pod.spec), fixed(old.spec)) ? [] : [forbidden("spec", ONLY_THESE)];
+  return jsonEqual(fixed(pod.spec), fixed(old.spec)) ? [] : [forbidden("spec", IMMUTABLE_SPEC_MESSAGE)];
 }
 
 /** The same text for all tolerations that differ only in tolerationSeconds. */

@@ -35,22 +35,22 @@ const hardOf = (quota: ApiObject): ResourceList => quota.spec?.hard ?? {};
 /** The usage of each resource that the quota limits. */
 export function usedOf(quota: ApiObject, list: ListKind): ResourceList {
   const names = Object.keys(hardOf(quota));
-  const none = Object.fromEntries(names.map((name) => [name, "0"]));
+  const zeroUsage = Object.fromEntries(names.map((name) => [name, "0"]));
   return countedKinds(names).reduce(
     (used, key) =>
       list(key)
         .filter((object) => isInScope(quota, key, object))
         .reduce((sum: ResourceList, object) => add(sum, pick(usageOf(key, object), names)), used),
-    none as ResourceList,
+    zeroUsage as ResourceList,
   );
 }
 
 /** How much more an object asks for than before. */
-const growth = (wanted: ResourceList, had: ResourceList): ResourceList =>
+const increaseOf = (wanted: ResourceList, previous: ResourceList): ResourceList =>
   Object.fromEntries(
     Object.entries(wanted)
-      .filter(([name, amount]) => isGreater(amount, had[name] ?? "0"))
-      .map(([name, amount]) => [name, subtractQuantities(amount, had[name] ?? "0")]),
+      .filter(([name, amount]) => isGreater(amount, previous[name] ?? "0"))
+      .map(([name, amount]) => [name, subtractQuantities(amount, previous[name] ?? "0")]),
   );
 
 /** Why the quota refuses a new object, or the increase of a changed one, in Kubernetes' words. Undefined if it fits. */
@@ -65,19 +65,19 @@ export function quotaViolationOf(
   const names = Object.keys(hard);
   const name = quota.metadata?.name;
   if (!isInScope(quota, key, object)) return undefined;
-  const missing = key === "pods" && !old ? unspecified(object, names) : "";
+  const missing = key === "pods" && !old ? describeUnspecified(object, names) : "";
   if (missing !== "") return `failed quota: ${name}: must specify ${missing}`;
   const wanted = pick(usageOf(key, object), names);
-  const requested = old && isInScope(quota, key, old) ? growth(wanted, usageOf(key, old)) : wanted;
+  const requested = old && isInScope(quota, key, old) ? increaseOf(wanted, usageOf(key, old)) : wanted;
   if (Object.keys(requested).length === 0) return undefined;
   const used = usedOf(quota, list);
-  const next = add(used, requested);
+  const usedAfter = add(used, requested);
   const exceeded = Object.keys(requested).filter(
-    (each) => isGreater(requested[each] ?? "0", "0") && isGreater(next[each] ?? "0", hard[each] ?? "0"),
+    (each) => isGreater(requested[each] ?? "0", "0") && isGreater(usedAfter[each] ?? "0", hard[each] ?? "0"),
   );
   if (exceeded.length === 0) return undefined;
-  const part = (amounts: ResourceList) => formatResourceList(pick(amounts, exceeded));
-  return `exceeded quota: ${name}, requested: ${part(requested)}, used: ${part(used)}, limited: ${part(hard)}`;
+  const formatExceeded = (amounts: ResourceList) => formatResourceList(pick(amounts, exceeded));
+  return `exceeded quota: ${name}, requested: ${formatExceeded(requested)}, used: ${formatExceeded(used)}, limited: ${formatExceeded(hard)}`;
 }
 
 const mustBeSpecified = ["cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory"];
@@ -86,15 +86,15 @@ const mustBeSpecified = ["cpu", "memory", "requests.cpu", "requests.memory", "li
  * Lists the requests and limits that the quota requires and containers leave out: `limits.cpu for: web; memory for:
  * web`.
  */
-function unspecified({ spec }: ApiObject, names: readonly string[]): string {
+function describeUnspecified({ spec }: ApiObject, names: readonly string[]): string {
   const wanted = mustBeSpecified.filter((name) => names.includes(name)).sort();
   const containers = [...items(spec?.containers), ...items(spec?.initContainers)];
   return wanted
     .map((name) => {
-      const without = containers
+      const containerNames = containers
         .filter(({ resources }) => computeUsage(resources?.requests ?? {}, resources?.limits ?? {})[name] === undefined)
         .map((container) => container.name as string);
-      return without.length > 0 ? `${name} for: ${without.sort().join(",")}` : "";
+      return containerNames.length > 0 ? `${name} for: ${containerNames.sort().join(",")}` : "";
     })
     .filter((text) => text !== "")
     .join("; ");

@@ -38,7 +38,7 @@ const scopes = [
 
 const amounts = ["cpu", "memory", "ephemeral-storage"];
 /** What a quota can limit, besides the resources whose names have a slash. */
-const limitable = new Set([
+const standardResources = new Set([
   ...amounts.flatMap((name) => [name, `requests.${name}`, `limits.${name}`]),
   "requests.storage",
   "pods",
@@ -55,7 +55,7 @@ const limitable = new Set([
 function validateResource(name: string): FieldError[] {
   const field = `spec.hard[${name}]`;
   const problems = qualifiedNameProblems(name).map((problem) => invalid(field, name, problem));
-  if (problems.length > 0 || name.includes("/") || limitable.has(name) || /^(requests\.)?hugepages-/.test(name))
+  if (problems.length > 0 || name.includes("/") || standardResources.has(name) || /^(requests\.)?hugepages-/.test(name))
     return problems;
   return [
     ...(name === "storage" ? [] : [invalid(field, name, "must be a standard resource type or fully qualified")]),
@@ -66,27 +66,30 @@ function validateResource(name: string): FieldError[] {
 const computeResources = new Set(["cpu", "memory"].flatMap((name) => [name, `requests.${name}`, `limits.${name}`]));
 
 /** Whether a scope is combined with a resource that it can't limit. BestEffort pods can only be limited in number. */
-const isMisplaced = (chosen: readonly string[], names: readonly string[]): boolean =>
-  chosen
+const hasUnsupportedResource = (quotaScopes: readonly string[], names: readonly string[]): boolean =>
+  quotaScopes
     .filter((scope) => scope !== "VolumeAttributesClass")
     .some((scope) =>
       names.some(
-        (name) => limitable.has(name) && name !== "pods" && (scope === "BestEffort" || !computeResources.has(name)),
+        (name) =>
+          standardResources.has(name) && name !== "pods" && (scope === "BestEffort" || !computeResources.has(name)),
       ),
     );
 
 function validate({ spec = {} }: ApiObject): FieldError[] {
-  const chosen: readonly string[] = spec.scopes ?? [];
+  const quotaScopes: readonly string[] = spec.scopes ?? [];
   const isConflict = ["BestEffort", "Terminating"].some(
-    (scope) => chosen.includes(scope) && chosen.includes(`Not${scope}`),
+    (scope) => quotaScopes.includes(scope) && quotaScopes.includes(`Not${scope}`),
   );
   return [
     ...Object.keys(spec.hard ?? {}).flatMap(validateResource),
-    ...(chosen.every((scope) => scopes.includes(scope)) ? [] : [invalid("spec.scopes", chosen, "unsupported scope")]),
-    ...(isMisplaced(chosen, Object.keys(spec.hard ?? {}))
-      ? [invalid("spec.scopes", chosen, "unsupported scope applied to resource")]
+    ...(quotaScopes.every((scope) => scopes.includes(scope))
+      ? []
+      : [invalid("spec.scopes", quotaScopes, "unsupported scope")]),
+    ...(hasUnsupportedResource(quotaScopes, Object.keys(spec.hard ?? {}))
+      ? [invalid("spec.scopes", quotaScopes, "unsupported scope applied to resource")]
       : []),
-    ...(isConflict ? [invalid("spec.scopes", chosen, "conflicting scopes")] : []),
+    ...(isConflict ? [invalid("spec.scopes", quotaScopes, "conflicting scopes")] : []),
   ];
 }
 

@@ -24,7 +24,7 @@ export function prepareService(service: ApiObject, _context: WriteContext, old?:
   if (old) preserveAllocations(spec, old.spec);
   if (spec.type === "ExternalName") dropAddressing(spec);
   else setFamilies(spec);
-  mirrorAddress(spec);
+  syncClusterIPs(spec);
 }
 
 /** Only load balancers may have these. */
@@ -48,21 +48,22 @@ function preserveAllocations(spec: ApiObject, old: ApiObject): void {
     for (const field of balancerFields) if (spec[field] === old[field]) delete spec[field];
   preserveHealthPort(spec, old);
   if (hasNodePorts(spec) && hasNodePorts(old)) preserveNodePorts(items(spec.ports), items(old.ports));
-  else if (!hasNodePorts(spec)) dropSamePorts(items(spec.ports), items(old.ports));
+  else if (!hasNodePorts(spec)) dropOldNodePorts(items(spec.ports), items(old.ports));
 }
 
 const portKey = ({ protocol, port }: ApiObject) => `${protocol}/${port}`;
 
 function preserveNodePorts(ports: ApiObject[], oldPorts: ApiObject[]): void {
   const known = new Map(oldPorts.map((port) => [portKey(port), port.nodePort]));
-  const named = new Set(ports.map(({ nodePort }) => nodePort));
+  const requestedPorts = new Set(ports.map(({ nodePort }) => nodePort));
   for (const port of ports) {
     const nodePort = known.get(portKey(port));
-    if (port.nodePort === undefined && nodePort !== undefined && !named.has(nodePort)) port.nodePort = nodePort;
+    if (port.nodePort === undefined && nodePort !== undefined && !requestedPorts.has(nodePort))
+      port.nodePort = nodePort;
   }
 }
 
-function dropSamePorts(ports: ApiObject[], oldPorts: ApiObject[]): void {
+function dropOldNodePorts(ports: ApiObject[], oldPorts: ApiObject[]): void {
   const known = new Set(oldPorts.map(({ nodePort }) => nodePort));
   for (const port of ports) if (known.has(port.nodePort)) delete port.nodePort;
 }
@@ -73,7 +74,7 @@ function dropAddressing(spec: ApiObject): void {
 }
 
 /** Keeps `clusterIP` equal to the first of `clusterIPs`. */
-function mirrorAddress(spec: ApiObject): void {
+function syncClusterIPs(spec: ApiObject): void {
   if (spec.clusterIP === "") delete spec.clusterIP;
   if (spec.clusterIP && !spec.clusterIPs?.length) spec.clusterIPs = [spec.clusterIP];
   if (!spec.clusterIP && spec.clusterIPs?.[0]) spec.clusterIP = spec.clusterIPs[0];
@@ -125,8 +126,8 @@ function allocateAddress(owner: string, spec: ApiObject, context: WriteContext):
   }
   // Whoever creates an IPAddress reserves that address.
   const isReserved = (address: string) => {
-    const kept = latest("ipaddresses.networking.k8s.io", "", address);
-    return kept !== undefined && !isOwnAddress(kept);
+    const ipAddress = latest("ipaddresses.networking.k8s.io", "", address);
+    return ipAddress !== undefined && !isOwnAddress(ipAddress);
   };
   const address = allocations.takeAddress(owner, ranges, isReserved, wanted);
   if (!address) return refuse(wanted ? "provided IP is already allocated" : "range is full");

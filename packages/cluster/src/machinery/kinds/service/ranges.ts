@@ -15,8 +15,11 @@ export function serviceRange(plan: AddressPlan, cidr: string): AddressRange | un
   if (address.includes(":")) return undefined;
   const first = toNumber(address);
   const size = 2 ** (32 - Number(prefix));
-  const ends = [first % 256 === 0 ? first + 1 : first, first + size - ((first + size) % 256 === 0 ? 2 : 1)].map(toText);
-  const pool = [plan.services, plan.moreServices].find(({ contains }) => ends.every(contains));
+  // The first and last usable address: those that end in .0 or .255 are skipped.
+  const firstAndLast = [first % 256 === 0 ? first + 1 : first, first + size - ((first + size) % 256 === 0 ? 2 : 1)].map(
+    toText,
+  );
+  const pool = [plan.services, plan.moreServices].find(({ contains }) => firstAndLast.every(contains));
   if (!pool) return undefined;
   const isInside = (number: number) => number >= first && number < first + size;
   return {

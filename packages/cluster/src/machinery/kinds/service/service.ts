@@ -71,20 +71,22 @@ function defaultAffinity(spec: ApiObject): void {
   });
 }
 
-const withoutEffect = ["externalIPs", "loadBalancerSourceRanges", "trafficDistribution"];
+const ignoredFields = ["externalIPs", "loadBalancerSourceRanges", "trafficDistribution"];
 
 function warnings({ spec = {} }: ApiObject): string[] {
   const { type, externalIPs, externalName, clusterIP, loadBalancerIP } = spec;
-  const outer: readonly string[] = Array.isArray(externalIPs) ? externalIPs : [];
+  const externalAddresses: readonly string[] = Array.isArray(externalIPs) ? externalIPs : [];
   const isHeadless = clusterIP === "None";
   const isExternal = type === "ExternalName";
   return [
     ...(isHeadless && loadBalancerIP ? ["spec.loadBalancerIP is ignored for headless services"] : []),
-    ...(isHeadless && outer.length > 0 ? ["spec.externalIPs is ignored for headless services"] : []),
-    ...outer.flatMap((address, i) => leadingZeroWarning(`spec.externalIPs[${i}]`, String(address))),
-    ...(isExternal && outer.length > 0 ? ['spec.externalIPs is ignored when spec.type is "ExternalName"'] : []),
+    ...(isHeadless && externalAddresses.length > 0 ? ["spec.externalIPs is ignored for headless services"] : []),
+    ...externalAddresses.flatMap((address, i) => leadingZeroWarning(`spec.externalIPs[${i}]`, String(address))),
+    ...(isExternal && externalAddresses.length > 0
+      ? ['spec.externalIPs is ignored when spec.type is "ExternalName"']
+      : []),
     ...(!isExternal && externalName ? ['spec.externalName is ignored when spec.type is not "ExternalName"'] : []),
-    ...ignoredFieldWarnings(withoutEffect, spec, "spec"),
+    ...ignoredFieldWarnings(ignoredFields, spec, "spec"),
   ];
 }
 
