@@ -16,7 +16,7 @@ const newMap = async (data: Record<string, string> = { a: "b" }) => {
   return { name, path: `${maps}/${name}`, body };
 };
 
-describe("the API server's verbs", () => {
+describe("the API server", () => {
   it("creates, reads, replaces, patches and deletes", async () => {
     const { name, path, body } = await newMap();
     expect(body).toMatchObject({ kind: "ConfigMap", apiVersion: "v1", metadata: { name }, data: { a: "b" } });

@@ -159,7 +159,7 @@ const rows: [what: string, pod: Pod, status: string, ready: string, restarts: st
   ["on a lost node", pod({ deleted: true, status: { phase: "Running", reason: "NodeLost" } }), "Unknown", "0/1", "0"],
 ];
 
-describe("summarizePod", () => {
+describe("the STATUS, READY and RESTARTS columns of kubectl get pods", () => {
   it.each(rows)("%s", (_what, object, expected, ready, restarts) => {
     expect(summarizePod(object, now)).toEqual({ status: expected, ready, restarts });
   });

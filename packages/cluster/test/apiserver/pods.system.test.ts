@@ -66,7 +66,7 @@ describe("a pod's log", () => {
       { container: "b", tailLines: 3, previous: true, timestamps: true },
     ],
     [pod(["a"], ["i"]), "container=i", { container: "i" }],
-  ])("parses the query options of case %#", (object, query, options) => {
+  ])("parses valid query options (case %#)", (object, query, options) => {
     expect(logOptions(new URLSearchParams(query), object)).toMatchObject(options);
   });
   it.each([
@@ -87,7 +87,7 @@ describe("a pod's log", () => {
       'PodLogOptions "p" is invalid: sinceSeconds: Invalid value: 0: must be greater than 0',
     ],
     [pod(["a"]), "tailLines=x", 'strconv.ParseInt: parsing "x": invalid syntax'],
-  ])("refuses the query options of case %#", (object, query, message) => {
+  ])("refuses invalid query options (case %#)", (object, query, message) => {
     expect(() => logOptions(new URLSearchParams(query), object)).toThrow(message);
   });
 });

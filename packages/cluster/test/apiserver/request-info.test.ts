@@ -25,7 +25,7 @@ const cases: [request: string, meaning: Record<string, unknown>][] = [
 ];
 
 describe("parseRequest", () => {
-  it.each(cases)("reads %s", (request, meaning) => {
+  it.each(cases)("finds the verb, resource and name in %s", (request, meaning) => {
     const [method = "", url = ""] = request.split(" ");
     expect(parseRequest(method, url)).toMatchObject(meaning);
   });

@@ -36,7 +36,7 @@ describe("service-account tokens", () => {
     });
   });
 
-  it("expire", async () => {
+  it("become invalid at their expiration time", async () => {
     const { token } = await tokens.issueToken({ ...account, expirationSeconds: 600 });
     now += 599_999;
     expect(tokens.authenticate(token)).toBeDefined();

@@ -24,7 +24,7 @@ async function take(path: string, count: number, headers: Record<string, string>
   return lines;
 }
 
-describe("watch", () => {
+describe("a watch over HTTP", () => {
   it("sends the existing objects and then every change", async () => {
     const first = await create("w1");
     const response = await call.open(`${maps}?watch=1&labelSelector=watched%3Dw1`);

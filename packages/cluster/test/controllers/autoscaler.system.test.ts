@@ -61,7 +61,7 @@ describe("the autoscaler's replica count for one metric", () => {
     expect(measure(metric, samples, replicas, nowMs)).toMatchObject({ replicas: expected });
   });
 
-  it("reports what is missing to compute it", () => {
+  it("is not computed if metrics or requests are missing, and the failure says which", () => {
     expect(measure(cpu(50), [sample(undefined)], 1, nowMs)).toEqual({
       failure:
         "failed to get cpu utilization: unable to get metrics for resource cpu: no metrics returned from resource metrics API",
@@ -211,7 +211,7 @@ describe("HorizontalPodAutoscaler", () => {
     );
   });
 
-  it("reports that there are no metrics", async () => {
+  it("reports missing metrics if its pods have none", async () => {
     const world = await worldWith(
       statefulSet("web", { replicas: 1, template: template({ containers: [requesting] }) }),
       scaler,

@@ -59,7 +59,7 @@ describe("CronJob", () => {
     ["Allow", 2, 2],
     ["Forbid", 1, 1],
     ["Replace", 1, 1],
-  ])("%s: %i jobs, %i running", async (concurrencyPolicy, count, running) => {
+  ])("with concurrencyPolicy %s has %i Jobs, %i of them running", async (concurrencyPolicy, count, running) => {
     const world = await worldWith(cronJob({ concurrencyPolicy }));
     await world.advance(10 * minute);
     expect(jobs(world)).toHaveLength(count);
@@ -129,7 +129,7 @@ describe("cron schedules", () => {
     expect(() => parseSchedule(schedule, undefined)).toThrow();
   });
 
-  it("find the last of very many missed times", () => {
+  it("yield the latest missed time, even if very many were missed", () => {
     const object = { metadata: { creationTimestamp: "2026-01-01T00:00:00Z" }, spec: {} } as Stored<CronJob>;
     const due = findDue(object, parseSchedule("* * * * *", "Etc/UTC"), at("2026-01-08T00:00:30Z"));
     expect(due).toMatchObject({ missed: 101, dueMs: at("2026-01-08T00:00:00Z"), nextInMs: 30_000 });

@@ -38,7 +38,7 @@ describe("DaemonSet", () => {
     expect(world.failures).toEqual([]);
   });
 
-  it("follows its node selector", async () => {
+  it("runs pods only on nodes that match its node selector", async () => {
     const world = await openWorld({ nodes: ["a"] });
     await world.apply(daemonSet({ template: template({ nodeSelector: { disk: "ssd" } }) }));
     expect(places(world)).toEqual([]);

@@ -35,7 +35,7 @@ const set = (name: string, replicas: number, available = replicas, desired = 4, 
     status: { replicas, availableReplicas: available },
   }) as unknown as OwnedSet;
 
-describe("planRollout", () => {
+describe("the next step of a Deployment's rollout", () => {
   const plan = (d: Deployment, newSet: OwnedSet, oldSets: OwnedSet[], hasOldPods = false) =>
     Object.fromEntries(
       [...planRollout({ deployment: d, newSet, oldSets, hasOldPods })].map(([each, n]) => [each.metadata.name, n]),
@@ -200,7 +200,7 @@ describe("Deployment", () => {
     expect(condition(world, "Progressing")).toMatchObject({ status: "True", reason: "NewReplicaSetAvailable" });
   });
 
-  it("scales without a new revision", async () => {
+  it("creates no new revision when it is scaled", async () => {
     const world = await worldWith(deployment());
     await edit(world, (spec) => {
       spec.replicas = 2;

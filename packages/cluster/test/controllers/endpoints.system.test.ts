@@ -45,7 +45,7 @@ describe("the endpoints controllers", () => {
     expect(addresses(world, "web")).toEqual(["a"]);
   });
 
-  it("follow a label that moves from one pod to another", async () => {
+  it("switch to another pod when the selected label moves to it", async () => {
     const world = await worldWith(
       service("master", { selector: { role: "master" }, ports: [{ port: 5555 }] }),
       web("a", { role: "master" }),

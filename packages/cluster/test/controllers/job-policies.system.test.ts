@@ -31,8 +31,8 @@ async function finish(world: World, phase: "Succeeded" | "Failed", indexes?: rea
   await world.settle();
 }
 
-describe("Job policies", () => {
-  it("fails an index beyond backoffLimitPerIndex, and the Job once the other indexes are done", async () => {
+describe("a Job with failure or success policies", () => {
+  it("fails an index that exceeds backoffLimitPerIndex, and fails itself once the other indexes are done", async () => {
     const world = await worldWith(job(indexed));
     await finish(world, "Failed", ["1"]);
     expect(statusOf(world)).toMatchObject({ failedIndexes: "1", failed: 1 });
@@ -68,7 +68,7 @@ describe("Job policies", () => {
     expect(statusOf(world).failedIndexes).toBe("1");
   });
 
-  it("fails the Job at once by a FailJob rule, and reports why", async () => {
+  it("fails at once if a FailJob rule matches, and reports why", async () => {
     const world = await openWorld();
     const rules = [
       { action: "Ignore", onPodConditions: [{ type: "DisruptionTarget", status: "True" }] },
@@ -85,7 +85,7 @@ describe("Job policies", () => {
     ]);
   });
 
-  it("replaces a pod whose failure it ignores, without counting it", async () => {
+  it("replaces a failed pod that matches an Ignore rule, without counting the failure", async () => {
     const world = await openWorld();
     const rules = [{ action: "Ignore", onExitCodes: { operator: "NotIn", values: [1] } }];
     await world.apply(job({ completions: 1, backoffLimit: 0, podFailurePolicy: { rules } }));
@@ -96,7 +96,7 @@ describe("Job policies", () => {
     expect(conditions(world).at(-1)).toContain("BackoffLimitExceeded");
   });
 
-  it("completes by a rule of its success policy", async () => {
+  it("completes when a rule of its successPolicy is met", async () => {
     const world = await openWorld();
     const rules = [{ succeededIndexes: "0,2", succeededCount: 1 }];
     await world.apply(job({ completionMode: "Indexed", successPolicy: { rules } }));

@@ -109,7 +109,7 @@ describe("Job", () => {
     expect(world.podNames()).toHaveLength(1);
   });
 
-  it("stops at its deadline", async () => {
+  it("stops when activeDeadlineSeconds is exceeded", async () => {
     const world = await worldWith(job({ activeDeadlineSeconds: 30 }));
     await world.advance(30_000);
     expect(conditions(world)).toEqual(["FailureTarget DeadlineExceeded", "Failed DeadlineExceeded"]);
@@ -157,7 +157,7 @@ describe("Job", () => {
     expect(world.podNames()).toEqual([]);
   });
 
-  it("releases the pods that it orphans", async () => {
+  it("removes its finalizer from the pods that it orphans", async () => {
     const world = await worldWith(job());
     await world.delete("jobs.batch", "default", "work", { propagationPolicy: "Orphan" });
     const [name = ""] = world.podNames();

@@ -49,7 +49,7 @@ function plan(spec: Spec, pods: Stored<Pod>[]): string[] {
   });
 }
 
-describe("planStatefulSet", () => {
+describe("the StatefulSet controller's plan", () => {
   const cases: [string, Spec, Stored<Pod>[], string[]][] = [
     ["starts with the first", {}, [], ["create 0 new"]],
     ["waits for the one before", {}, [pod(0, "unready")], []],

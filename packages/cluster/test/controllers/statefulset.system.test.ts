@@ -230,7 +230,7 @@ describe("StatefulSet", () => {
     expect(world.registry.list("controllerrevisions.apps")).toHaveLength(3);
   });
 
-  it("adopts the pods that an orphaning deletion left", async () => {
+  it("adopts the pods of a StatefulSet that was deleted with the policy Orphan", async () => {
     const world = await worldWith(statefulSet("web"));
     const uids = () => world.registry.list("pods").map(({ metadata }) => metadata.uid);
     const before = uids();

@@ -28,7 +28,7 @@ describe("image tags", () => {
     "3.12-slim-bookworm",
     "3.13rc1",
     "lts-alpine",
-  ])("%s is plausible", (tag) => expect(isPlausibleTag(tag)).toBe(true));
+  ])("%s is accepted as a tag that may exist", (tag) => expect(isPlausibleTag(tag)).toBe(true));
 
   it.each(["nonexistent", "1.161", "does-not-exist", "broken", "1.27-nope", "bad-tag", "latests"])(
     "%s is treated as not found",
@@ -59,9 +59,12 @@ describe("well-known images", () => {
     expect(commandLine({ name: "main" }, row).length).toBeGreaterThan(0);
   });
 
-  it.each(["busybox:1.36", "docker.io/library/alpine", "registry.k8s.io/pause:3.10"])("%s is known", (image) => {
-    expect(resolveImage(image, options).path).toContain("/programs:");
-  });
+  it.each(["busybox:1.36", "docker.io/library/alpine", "registry.k8s.io/pause:3.10"])(
+    "%s is in the table of images",
+    (image) => {
+      expect(resolveImage(image, options).path).toContain("/programs:");
+    },
+  );
 
   it("args go to the image's entry point, and a command replaces it", () => {
     const echo = wellKnownImages["http-echo"] ?? expect.fail();

@@ -12,7 +12,7 @@ import { tempDir } from "../temp-dir.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");
 
-describe("LogTimes", () => {
+describe("the index of a log's timestamps", () => {
   it("gives a byte the time of the first sample that includes it", () => {
     const times = new LogTimes();
     times.record(10, 100);
@@ -60,7 +60,7 @@ describe("readLog", () => {
   it.each([
     ["logs -f", (signal) => readLog(log, { follow: true }, now, signal)],
     ["attach", (signal) => followBytes(log, 0, signal)],
-  ])("%s gets output that comes between its last read and its wait", async (_, follow) => {
+  ])("%s does not miss output that is written just before it starts to wait", async (_, follow) => {
     const changed = log.changed.bind(log);
     log.changed = async (...args) => {
       log.changed = changed;

@@ -20,14 +20,14 @@ function mount(mountPath: string, volume: string) {
 
 const own = (path: string): string => join(dir, "own", path);
 
-it("the parent folder of mount paths links to the volumes, also after a container restart", async () => {
+it("without namespaces, the folder above a container's mounts has links to its volumes, also after a restart", async () => {
   const mounts = [mount("/coracle-app/home/config", "config"), mount("/coracle-app/home/data", "data")];
   await linkParents(mounts, own);
   const home = mapPaths("/coracle-app/home", [...(await linkParents(mounts, own)), ...mounts]);
   expect(["config", "data"].map((name) => readFileSync(join(home, name, "name"), "utf8"))).toEqual(["config", "data"]);
 });
 
-it("a parent folder of mount paths never hides a host folder or another volume", async () => {
+it("without namespaces, the folder above a container's mounts never hides a host folder or another volume", async () => {
   const mounts = [mount("/usr/coracle-app", "a"), mount("/coracle-app", "b"), mount("/coracle-app/x/y", "c")];
   expect(await linkParents(mounts, own)).toEqual([]);
 });

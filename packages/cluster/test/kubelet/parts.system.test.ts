@@ -85,7 +85,7 @@ describe("the downward API", () => {
     ["requests.memory", "1Mi", "64"],
     ["limits.memory", "1Gi", "8"],
     ["requests.ephemeral-storage", undefined, "0"],
-  ])("gives %s in units of %s", (resource, divisor, expected) => {
+  ])("gives the resource %s in units of the divisor %s", (resource, divisor, expected) => {
     const container = { name: "c", resources: { limits: { cpu: "250m" }, requests: { memory: "64Mi" } } };
     expect(resourceValue(container, { resource, ...(divisor && { divisor }) }, node)).toBe(expected);
   });

@@ -29,7 +29,7 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
 
   it("uses the requested isolation", () => expect(fixture.kubelet.isolation).toBe(isolation));
 
-  it("registers nodes with a spec, since clients read their taints without looking", () =>
+  it("registers nodes with a spec, since clients read spec.taints without a null check", () =>
     expect(fixture.registry.list("nodes").map(({ spec }) => spec)).toEqual([{}]));
 
   it("fails a pod that is too large with OutOfcpu, and reserves nothing for it", async () => {
@@ -163,7 +163,7 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
     expect(statusOf(pod)).toMatchObject({ restartCount: 0, state: { terminated: { reason: "Completed" } } });
   });
 
-  it("fills the environment and expands commands", async () => {
+  it("sets environment variables, and expands $(VAR) in commands", async () => {
     const { registry } = fixture;
     const metadata = { name: "settings", namespace: "default" };
     await registry.create("configmaps", { metadata, data: { MODE: "fast" } });

@@ -58,7 +58,7 @@ describe("server-side apply", () => {
     expect(object.data).toEqual({ y: "2" });
   });
 
-  it("drops a map that it emptied", async () => {
+  it("removes a map whose last field is no longer applied", async () => {
     await apply("configmaps", data({ x: "1" }));
     const { data: _, ...bare } = data({});
     expect((await apply("configmaps", bare)).object.data).toBeUndefined();
@@ -181,7 +181,7 @@ describe("server-side apply on lists with merge keys", () => {
   });
   const names = (object: ApiObject) => object.spec.template.spec.containers.map(({ name }: ApiObject) => name);
 
-  it("owns items by key and fields inside them", async () => {
+  it("tracks the ownership of each item by its key, and of the fields inside it", async () => {
     const { object } = await apply(
       "deployments.apps",
       deployment([{ name: "a", image: "a:1", ports: [{ containerPort: 80 }] }]),

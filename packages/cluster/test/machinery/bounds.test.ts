@@ -8,7 +8,7 @@ it.each([
   [{ maximum: 9, exclusiveMaximum: false }, 9, []],
   [{ maximum: 9, exclusiveMaximum: true }, 8, []],
   [{ maximum: 9, exclusiveMaximum: true }, 9, ["Invalid value: 9: size in body should be less than 9"]],
-])("a custom resource's schema %j checks the value %d", (bounds, size, errors) => {
+])("the bounds %j of a custom resource's schema accept or refuse %d as in Kubernetes", (bounds, size, errors) => {
   const schema = { type: "object", properties: { size: { type: "integer", ...bounds } } };
   expect(violations({ size }, schema).map(({ body }) => body)).toEqual(errors);
 });

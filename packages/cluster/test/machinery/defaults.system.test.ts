@@ -76,7 +76,7 @@ function claim(): ApiObject {
 }
 
 describe("defaults", () => {
-  it.each(cases)("of %s", async (resource, object, defaulted) => {
+  it.each(cases)("of %s are filled in", async (resource, object, defaulted) => {
     expect(await registry.create(resource, object)).toMatchObject(defaulted);
   });
 
@@ -290,7 +290,7 @@ it.each<[string, ApiObject, ApiObject]>([
 });
 
 describe("metadata.generation", () => {
-  it("counts changes of the spec only", async () => {
+  it("increases only when the spec changes", async () => {
     await registry.create<string>("deployments.apps", workload());
     const generation = async (change: (draft: ApiObject) => void, subresource?: "status" | "scale") =>
       (await registry.modify<string>("deployments.apps", "default", "x", change, subresource ? { subresource } : {}))

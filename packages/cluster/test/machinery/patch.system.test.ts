@@ -60,7 +60,7 @@ describe("JSON patch", () => {
     expect(() => applyJsonPatch({}, patch)).toThrow("objects and lists may be nested 500 deep");
   });
 
-  it("undoes an addition by a removal", () => {
+  it("restores the document if an add is followed by a remove of the same path", () => {
     const key = fc.string({ minLength: 1 }).filter((text) => text !== "__proto__");
     fc.assert(
       fc.property(fc.dictionary(key, fc.jsonValue()), key, fc.jsonValue(), (document, name, value) => {
@@ -193,13 +193,13 @@ describe("strategic merge patch", () => {
     });
   });
 
-  it("clears a union by $retainKeys", () => {
+  it("removes the fields that $retainKeys does not list", () => {
     const old = { spec: { strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1 } } } };
     const change = { spec: { strategy: { $retainKeys: ["type"], type: "Recreate" } } };
     expect(patch(old, change)).toEqual({ spec: { strategy: { type: "Recreate" } } });
   });
 
-  it("replaces lists without a key", () => {
+  it("replaces a whole list if it has no merge key", () => {
     const old = deployment({ name: "a", command: ["x", "y"] });
     expect(patch(old, deployment({ name: "a", command: ["z"] }))).toEqual(deployment({ name: "a", command: ["z"] }));
   });
@@ -211,7 +211,7 @@ describe("strategic merge patch", () => {
     });
   });
 
-  it("refuses an item without its key", () => {
+  it("refuses a list item that lacks its merge key", () => {
     expect(() => patch(deployment({ name: "a" }), deployment({ image: "b" }))).toThrow(
       "does not contain declared merge key: name",
     );

@@ -123,7 +123,7 @@ describe("a watch", () => {
     expect(seen).toEqual([`ADDED a ${registry.resourceVersion}`, `BOOKMARK ${registry.resourceVersion} end`]);
   });
 
-  it("sends bookmarks while it is quiet, until it is stopped", async () => {
+  it("sends bookmarks while nothing changes, until it is stopped", async () => {
     const clock = fixedClock();
     registry = await openRegistry({ plan, clock });
     const { seen, stop } = watch({ allowBookmarks: true });

@@ -71,7 +71,7 @@ describe.runIf(hasKubectl).each([
     expect(await kubectl(sh("true"))).toMatchObject({ code: 0, stderr: "" });
   });
 
-  test("exec -i pipes a megabyte through, and the end of input arrives", async () => {
+  test("exec -i passes a megabyte of stdin and its EOF to the process", async () => {
     const input = Buffer.alloc(1 << 20, "0123456789abcdef\n");
     const { code, stdout } = await kubectl(sh("cat", "-i"), input);
     expect(code).toBe(0);
