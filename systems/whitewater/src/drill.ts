@@ -24,9 +24,9 @@ import { messageOf, systemCode, type WhitewaterErrorCode } from "./errors.ts";
 
 const PORT = 8090;
 const TIMEOUT_MS = 1500;
-const HEAVY_MS = 120_000;
+const HEAVY_TIMEOUT_MS = 120_000;
 /** Timeout for requests about the members, which are made all the time. */
-const STATUS_MS = 500;
+const STATUS_TIMEOUT_MS = 500;
 /** The members' Secret. If it has `user` and `password`, the drill signs in with them. `ca.crt` is the CA for TLS. */
 const SECRET = "whitewater-members";
 /** The members with the lowest ordinals vote; see MAX_VOTERS. */
@@ -58,7 +58,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   processId: async (access, member) => (await statusOf(access, member)).pid,
   unsettled: whyNotSettled,
   heavy: (access, leader, prefix) =>
-    heavyWork(prefix, async (request) => sendRequest(await targetOf(access, leader, HEAVY_MS), request)),
+    heavyWork(prefix, async (request) => sendRequest(await targetOf(access, leader, HEAVY_TIMEOUT_MS), request)),
 };
 
 interface Status {
@@ -73,10 +73,10 @@ type Credentials = Pick<Target, "ca" | "session">;
 const credentials = new WeakMap<Access, Promise<Credentials>>();
 
 function credentialsOf(access: Access): Promise<Credentials> {
-  const known = credentials.get(access) ?? readCredentials(access);
-  credentials.set(access, known);
-  known.catch(() => credentials.delete(access));
-  return known;
+  const cached = credentials.get(access) ?? readCredentials(access);
+  credentials.set(access, cached);
+  cached.catch(() => credentials.delete(access));
+  return cached;
 }
 
 async function readCredentials(access: Access): Promise<Credentials> {
@@ -100,7 +100,7 @@ async function targetOf(access: Access, { host, port, servesTls }: Member, timeo
 }
 
 const statusOf = async (access: Access, member: Member): Promise<Status> =>
-  requestJson<Status>(await targetOf(access, member, STATUS_MS), { path: "/v1/status" });
+  requestJson<Status>(await targetOf(access, member, STATUS_TIMEOUT_MS), { path: "/v1/status" });
 
 const statuses = (access: Access): Promise<(Status | undefined)[]> =>
   Promise.all(access.members().map((member) => statusOf(access, member).catch(() => undefined)));
@@ -113,18 +113,19 @@ async function newestLeader(access: Access): Promise<Leader | undefined> {
   return newest && name !== undefined ? { name, term: newest.term } : undefined;
 }
 
+/** What the drill still waits for, as the end of "waiting for …"; undefined once the cluster has recovered. */
 async function whyNotSettled(access: Access, pods: number): Promise<string | undefined> {
   const found = access.members();
   if (found.length < pods) return `${pods} members to have an address`;
-  const all = await statuses(access);
-  const silent = found.find((_, n) => all[n] === undefined);
-  if (silent) throw unreachable(silent.name);
-  const outside = found.find((_, n) => all[n]?.raft === undefined);
-  if (outside) return `${outside.name} to take part`;
-  const rafts = all.flatMap((status) => status?.raft ?? []);
-  const leader = rafts.filter(({ role }) => role === "leader").sort((a, b) => b.term - a.term)[0];
+  const podStatuses = await statuses(access);
+  const unresponsive = found.find((_, n) => podStatuses[n] === undefined);
+  if (unresponsive) throw unreachable(unresponsive.name);
+  const notJoined = found.find((_, n) => podStatuses[n]?.raft === undefined);
+  if (notJoined) return `${notJoined.name} to take part`;
+  const raftStatuses = podStatuses.flatMap((status) => status?.raft ?? []);
+  const leader = raftStatuses.filter(({ role }) => role === "leader").sort((a, b) => b.term - a.term)[0];
   if (!leader) return "a leader to answer";
-  return rafts.map((raft) => whyNotRecovered(raft, leader, found)).find((reason) => reason !== undefined);
+  return raftStatuses.map((raft) => whyNotRecovered(raft, leader, found)).find((reason) => reason !== undefined);
 }
 
 /**
@@ -134,15 +135,15 @@ async function whyNotSettled(access: Access, pods: number): Promise<string | und
 function whyNotRecovered(
   { id, appliedIndex }: RaftStatus,
   leader: RaftStatus,
-  found: readonly Member[],
+  pods: readonly Member[],
 ): string | undefined {
   const member = leader.members.find((each) => each.id === id);
-  if (!member || !found.some(({ name }) => name === member.name)) return `${id} to be a member`;
+  if (!member || !pods.some(({ name }) => name === member.name)) return `${id} to be a member`;
   const ordinal = Number(/\d+$/.exec(member.name)?.[0] ?? 0);
   if (member.isLearner && ordinal < MAX_VOTERS) return `${member.name} to be promoted`;
   if (appliedIndex + LAG_ENTRIES < leader.commitIndex) return `${member.name} to catch up`;
-  const known = leader.progress.find((each) => each.id === id);
-  return id === leader.id || known?.isActive === true ? undefined : `${member.name} to be heard by the leader`;
+  const progress = leader.progress.find((each) => each.id === id);
+  return id === leader.id || progress?.isActive === true ? undefined : `${member.name} to be heard by the leader`;
 }
 
 /** How many entries may be committed between the answers of two members. */
@@ -151,7 +152,7 @@ const LAG_ENTRIES = 500;
 /** Uses one member until it fails, and then the next one, because every member serves clients. */
 class RoamingClient implements DrillClient<RegisterInput, RegisterOutput> {
   readonly #access: Access;
-  #turn = Math.floor(Math.random() * 100);
+  #memberIndex = Math.floor(Math.random() * 100);
 
   constructor(access: Access) {
     this.#access = access;
@@ -159,13 +160,13 @@ class RoamingClient implements DrillClient<RegisterInput, RegisterOutput> {
 
   async perform(key: string, input: RegisterInput): Promise<Outcome<RegisterOutput>> {
     const members = this.#access.members();
-    const member = members[this.#turn % members.length];
+    const member = members[this.#memberIndex % members.length];
     if (!member) return { kind: "refused", reason: "No member has an address." };
     try {
       return { kind: "done", output: await perform(this.#access, member, key, input) };
     } catch (error) {
       if (input.op === "get" && systemCode(error) === "not-found") return { kind: "done", output: null };
-      this.#turn++;
+      this.#memberIndex++;
       const hadNoEffect = DEFINITE_FAILURES.has(systemCode(error) ?? "");
       return { kind: hadNoEffect ? "refused" : "unknown", reason: messageOf(error) };
     }

@@ -53,12 +53,12 @@ export class PermissionChecker {
     this.#requireRange("write", key, rangeEnd);
   }
 
-  /** Access to a user's own record, or to any with the role root. */
+  /** Requires the sender to be this user, or to have the role root. */
   user(name: string): void {
     if ((this.#authInfo?.user ?? "") !== name) this.requireRoot();
   }
 
-  /** Access to a role that the sender has, or to any with the role root. */
+  /** Requires the sender to have this role, or the role root. */
   role(name: string): void {
     if (this.#permissions?.roles.includes(name) !== true) this.requireRoot();
   }

@@ -21,7 +21,7 @@ export interface AccountEvents {
 type Name = keyof typeof accountCommands;
 type Request<N extends Name> = (typeof accountCommands)[N][1] extends Message<infer T> ? T : never;
 
-type Change<N extends Name> = (
+type Applier<N extends Name> = (
   state: { readonly accounts: Accounts },
   request: Request<N>,
   events: AccountEvents,
@@ -31,7 +31,7 @@ type Change<N extends Name> = (
 const MAX_RECORDS = 100_000;
 const MAX_PERMISSIONS = 10_000;
 
-export const accountAppliers: { readonly [N in Name]: Change<N> } = {
+export const accountAppliers: { readonly [N in Name]: Applier<N> } = {
   authEnable({ accounts }, _, events) {
     if (accounts.isEnabled) return;
     const rootUser = accounts.users.get(ROOT);
@@ -45,7 +45,7 @@ export const accountAppliers: { readonly [N in Name]: Change<N> } = {
     if (!accounts.isEnabled) return;
     accounts.isEnabled = false;
     events.signedOut();
-    changed(accounts, events);
+    recordChange(accounts, events);
   },
   signIn({ accounts }, { name, token, revision }, events) {
     if (!accounts.isEnabled) throw new Refused("auth-not-enabled");
@@ -57,68 +57,69 @@ export const accountAppliers: { readonly [N in Name]: Change<N> } = {
     if (accounts.users.has(name)) throw new Refused("user-exists");
     checkRoom(accounts);
     putUser(accounts, { name, password, roles: [], options: { noPassword } });
-    changed(accounts, events);
+    recordChange(accounts, events);
   },
   userDelete({ accounts }, { name }, events) {
     if (accounts.isEnabled && name === ROOT) throw new Refused("invalid-auth-management");
     if (!accounts.users.delete(name)) throw new Refused("user-not-found");
     events.signedOut(name);
-    changed(accounts, events);
+    recordChange(accounts, events);
   },
   userPassword({ accounts }, { name, password }, events) {
     const user = userOf(accounts, name);
     if (user.options?.noPassword !== true) putUser(accounts, { ...user, password });
     events.signedOut(name);
-    changed(accounts, events);
+    recordChange(accounts, events);
   },
   userGrantRole({ accounts }, { user: name, role }, events) {
     const user = userOf(accounts, name);
     if (role !== ROOT) roleOf(accounts, role);
     if (user.roles.includes(role)) return;
     putUser(accounts, { ...user, roles: [...user.roles, role].sort(compareBytewise) });
-    changed(accounts, events);
+    recordChange(accounts, events);
   },
   userRevokeRole({ accounts }, { name, role }, events) {
     if (accounts.isEnabled && name === ROOT && role === ROOT) throw new Refused("invalid-auth-management");
     const user = userOf(accounts, name);
     if (!user.roles.includes(role)) throw new Refused("role-not-granted");
-    putUser(accounts, without(user, role));
-    changed(accounts, events);
+    putUser(accounts, withoutRole(user, role));
+    recordChange(accounts, events);
   },
   roleAdd({ accounts }, { name }, events) {
     if (name === "") throw new Refused("role-empty");
     if (accounts.roles.has(name)) throw new Refused("role-exists");
     checkRoom(accounts);
     accounts.roles.set(name, { name, keyPermission: [] });
-    changed(accounts, events);
+    recordChange(accounts, events);
   },
   roleDelete({ accounts }, { role }, events) {
     if (accounts.isEnabled && role === ROOT) throw new Refused("invalid-auth-management");
     if (!accounts.roles.delete(role)) throw new Refused("role-not-found");
-    for (const user of accounts.users.values()) if (user.roles.includes(role)) putUser(accounts, without(user, role));
-    changed(accounts, events);
+    for (const user of accounts.users.values())
+      if (user.roles.includes(role)) putUser(accounts, withoutRole(user, role));
+    recordChange(accounts, events);
   },
   roleGrantPermission({ accounts }, { name, perm }, events) {
     if (perm === undefined) throw new Refused("permission-not-given");
-    if (!isRange(perm)) throw new Refused("invalid-auth-management");
-    const { keyPermission: before } = roleOf(accounts, name);
-    const at = before.findIndex((each) => isSameRange(each, perm));
-    if (at < 0 && before.length >= MAX_PERMISSIONS) throw new Refused("no-space");
+    if (!isValidPermission(perm)) throw new Refused("invalid-auth-management");
+    const { keyPermission: granted } = roleOf(accounts, name);
+    const index = granted.findIndex((each) => isSameRange(each, perm));
+    if (index < 0 && granted.length >= MAX_PERMISSIONS) throw new Refused("no-space");
     const permissions =
-      at < 0 ? [...before, perm].sort((a, b) => compareBytewise(a.key, b.key)) : before.with(at, perm);
+      index < 0 ? [...granted, perm].sort((a, b) => compareBytewise(a.key, b.key)) : granted.with(index, perm);
     accounts.roles.set(name, { name, keyPermission: permissions });
-    changed(accounts, events);
+    recordChange(accounts, events);
   },
   roleRevokePermission({ accounts }, { role, key, rangeEnd }, events) {
     const { keyPermission } = roleOf(accounts, role);
     const kept = keyPermission.filter((each) => !isSameRange(each, { key, rangeEnd }));
     if (kept.length === keyPermission.length) throw new Refused("permission-not-granted");
     accounts.roles.set(role, { name: role, keyPermission: kept });
-    changed(accounts, events);
+    recordChange(accounts, events);
   },
 };
 
-function changed(accounts: Accounts, events: AccountEvents): void {
+function recordChange(accounts: Accounts, events: AccountEvents): void {
   accounts.revision++;
   accounts.invalidatePermissions();
   events.permissionsChanged();
@@ -144,10 +145,13 @@ function roleOf({ roles }: Accounts, name: string): Role {
   return role;
 }
 
-const without = (user: User, role: string): User => ({ ...user, roles: user.roles.filter((each) => each !== role) });
+const withoutRole = (user: User, role: string): User => ({
+  ...user,
+  roles: user.roles.filter((each) => each !== role),
+});
 
 /** Whether the permission is for a key or a range that can contain one, and has a known type. */
-const isRange = ({ key, rangeEnd, permType }: Permission): boolean =>
+const isValidPermission = ({ key, rangeEnd, permType }: Permission): boolean =>
   key !== "" && (rangeEnd === "" || rangeEnd === "\0" || rangeEnd > key) && permType >= 0 && permType <= 2;
 
 type Range = Pick<Permission, "key" | "rangeEnd">;

@@ -41,10 +41,10 @@ const signed = message("whitewater.Signed", { user: text(1), revision: int(2), c
 /** Adds the sender to a command. Whether the sender may do it is decided when the command is applied. */
 export function withAuthInfo(command: Uint8Array, authInfo: AuthInfo): Buffer {
   const body = signed.encode({ ...authInfo, command });
-  const made = Buffer.allocUnsafe(body.length + 1);
-  made[0] = SIGNED_NUMBER;
-  made.set(body, 1);
-  return made;
+  const wrapped = Buffer.allocUnsafe(body.length + 1);
+  wrapped[0] = SIGNED_NUMBER;
+  wrapped.set(body, 1);
+  return wrapped;
 }
 
 /** Throws WhitewaterError `malformed`. */

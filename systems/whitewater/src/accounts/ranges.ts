@@ -33,13 +33,13 @@ export class KeyRangeSet {
 
   /** Whether the set contains the whole interval. As in etcd, an empty one counts if its first key would. */
   covers({ begin, end }: KeyInterval): boolean {
-    const found = this.#lastUpTo(begin);
+    const found = this.#lastStartingAtOrBefore(begin);
     if (found === undefined) return false;
     if (found.end === undefined) return true;
     return begin < found.end && end !== undefined && end <= found.end;
   }
 
-  #lastUpTo(begin: string): KeyInterval | undefined {
+  #lastStartingAtOrBefore(begin: string): KeyInterval | undefined {
     let [low, high] = [0, this.#spans.length];
     while (low < high) {
       const middle = (low + high) >>> 1;

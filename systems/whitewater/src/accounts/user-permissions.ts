@@ -11,7 +11,7 @@ export interface UserPermissions {
   readonly write: KeyRangeSet;
 }
 
-/** The types of permission that allow reading and writing. */
+/** The permission types that allow reading and writing: etcd's READ is 0, WRITE 1 and READWRITE 2. */
 const permTypes = { read: [0, 2], write: [1, 2] } as const;
 
 export class PermissionCache {
@@ -24,18 +24,18 @@ export class PermissionCache {
 
   /** Undefined if there is no such user. */
   of(name: string): UserPermissions | undefined {
-    const known = this.#cache.get(name);
-    if (known !== undefined) return known;
+    const cached = this.#cache.get(name);
+    if (cached !== undefined) return cached;
     const user = this.#accounts.users.get(name);
     if (user === undefined) return undefined;
-    const made = permissionsOf(user, this.#accounts.roles);
-    this.#cache.set(name, made);
-    return made;
+    const permissions = permissionsOf(user, this.#accounts.roles);
+    this.#cache.set(name, permissions);
+    return permissions;
   }
 }
 
-function permissionsOf({ roles }: User, all: ReadonlyMap<string, Role>): UserPermissions {
-  const permissions = roles.flatMap((name) => all.get(name)?.keyPermission ?? []);
+function permissionsOf({ roles }: User, rolesByName: ReadonlyMap<string, Role>): UserPermissions {
+  const permissions = roles.flatMap((name) => rolesByName.get(name)?.keyPermission ?? []);
   const spans = (types: readonly number[]): KeyInterval[] =>
     permissions
       .filter(({ permType }) => types.includes(permType))

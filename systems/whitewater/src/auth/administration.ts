@@ -55,22 +55,22 @@ export class Administration {
   }
 
   async userRoles(name: string, signal?: AbortSignal): Promise<readonly string[]> {
-    await this.#mayRead(requireOwnUser, name, signal);
-    return found<User>(this.#accounts.users, name, "user-not-found").roles;
+    await this.#authorizeRead(requireOwnUser, name, signal);
+    return getOrRefuse<User>(this.#accounts.users, name, "user-not-found").roles;
   }
 
   async permissions(role: string, signal?: AbortSignal): Promise<readonly Permission[]> {
-    await this.#mayRead(requireOwnRole, role, signal);
-    return found<Role>(this.#accounts.roles, role, "role-not-found").keyPermission;
+    await this.#authorizeRead(requireOwnRole, role, signal);
+    return getOrRefuse<Role>(this.#accounts.roles, role, "role-not-found").keyPermission;
   }
 
   async users(signal?: AbortSignal): Promise<readonly string[]> {
-    await this.#mayRead(requireRoot, undefined, signal);
+    await this.#authorizeRead(requireRoot, undefined, signal);
     return [...this.#accounts.users.keys()].sort(compareBytewise);
   }
 
   async roles(signal?: AbortSignal): Promise<readonly string[]> {
-    await this.#mayRead(requireRoot, undefined, signal);
+    await this.#authorizeRead(requireRoot, undefined, signal);
     return [...this.#accounts.roles.keys()].sort(compareBytewise);
   }
 
@@ -78,14 +78,18 @@ export class Administration {
     return this.#options.guard.store.accounts;
   }
 
-  async #mayRead<T>(authorize: PermissionCheck<T>, what: T, signal: AbortSignal | undefined): Promise<void> {
+  async #authorizeRead<T>(authorize: PermissionCheck<T>, subject: T, signal: AbortSignal | undefined): Promise<void> {
     await this.#options.barrier(signal);
-    await this.#options.guard.admit(authorize, what, signal);
+    await this.#options.guard.admit(authorize, subject, signal);
   }
 }
 
-function found<T>(all: ReadonlyMap<string, T>, name: string, refusal: "user-not-found" | "role-not-found"): T {
-  const known = all.get(name);
-  if (known === undefined) throw refuse(refusal);
-  return known;
+function getOrRefuse<T>(
+  records: ReadonlyMap<string, T>,
+  name: string,
+  refusal: "user-not-found" | "role-not-found",
+): T {
+  const record = records.get(name);
+  if (record === undefined) throw refuse(refusal);
+  return record;
 }

@@ -69,10 +69,11 @@ export interface Auth {
 }
 
 const permissionChecks = { open: undefined, content: undefined, user: requireUser, root: requireRoot } as const;
+/** Refused once users and roles exceed `MAX_ACCOUNTS_BYTES`. */
 const GROWING_COMMANDS: ReadonlySet<string> = new Set(["userAdd", "userGrantRole", "roleAdd", "roleGrantPermission"]);
 const MAX_CACHED_CALLERS = 10_000;
 const DEFAULT_TTL_MS = 300_000;
-const DEFAULT_COST = 10;
+const DEFAULT_BCRYPT_COST = 10;
 
 export function createAuth(options: AuthOptions): Auth {
   const { kv, store, raft, checkMembers = async () => undefined } = options;
@@ -90,7 +91,7 @@ export function createAuth(options: AuthOptions): Auth {
     if (result instanceof Refused) throw result.toError();
   };
 
-  const passwords = new PasswordHasher(options.bcryptCost ?? DEFAULT_COST);
+  const passwords = new PasswordHasher(options.bcryptCost ?? DEFAULT_BCRYPT_COST);
   const watches = new GuardedWatches();
   const guardOptions: CallerGuardOptions = { store, barrier };
   const anonymous = createServices(undefined);
@@ -127,13 +128,13 @@ export function createAuth(options: AuthOptions): Auth {
   }
 
   function cachedServices(identity: Identity): GuardedServices {
-    const name = `${identity.revision ?? ""}/${identity.user}`;
-    const found = servicesByCaller.get(name);
-    if (found !== undefined) return found;
+    const cacheKey = `${identity.revision ?? ""}/${identity.user}`;
+    const cached = servicesByCaller.get(cacheKey);
+    if (cached !== undefined) return cached;
     if (servicesByCaller.size >= MAX_CACHED_CALLERS) servicesByCaller.clear();
-    const made = createServices(identity);
-    servicesByCaller.set(name, made);
-    return made;
+    const services = createServices(identity);
+    servicesByCaller.set(cacheKey, services);
+    return services;
   }
 
   /** Finds who a token belongs to. If this member does not know it yet, catches up and looks again. */

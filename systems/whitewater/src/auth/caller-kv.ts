@@ -114,14 +114,14 @@ export function callerKv(kv: Kv, guard: CallerGuard, watches: GuardedWatches): K
         signal,
       ),
     leases(signal) {
-      const all: PermissionCheck<undefined> = function* (access, leases) {
+      const authorizeAllLeases: PermissionCheck<undefined> = function* (access, leases) {
         access.requireSignedIn();
         for (const { id } of store.leases()) {
           yield* authorizeLease("read")(access, leases, { id });
           yield 1;
         }
       };
-      return read(all, undefined, () => kv.leases(signal), signal);
+      return read(authorizeAllLeases, undefined, () => kv.leases(signal), signal);
     },
     checkWatch,
     watch(options, sink) {

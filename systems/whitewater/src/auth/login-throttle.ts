@@ -30,19 +30,19 @@ export class LoginThrottle {
 
   /** Resolves when the password may be checked. Rejects with `too-many-requests`. */
   async waitForAttempt(key: string): Promise<void> {
-    const failed = this.#failures.get(key);
-    if (failed === undefined) return;
+    const failures = this.#failures.get(key);
+    if (failures === undefined) return;
     const now = this.#options.nowMs();
-    if (now > failed.nextMs + RESET_AFTER_MS) return void this.#failures.delete(key);
-    const waitMs = Math.max(0, failed.nextMs - now);
+    if (now > failures.nextMs + RESET_AFTER_MS) return void this.#failures.delete(key);
+    const waitMs = Math.max(0, failures.nextMs - now);
     if (waitMs > MAX_WAIT_MS) throw refuse("too-many-requests");
-    failed.nextMs = now + waitMs + pauseMs(failed.count);
+    failures.nextMs = now + waitMs + backoffMs(failures.count);
     if (waitMs > 0) await this.#options.wait(waitMs);
   }
 
   recordFailure(key: string): void {
     const count = (this.#failures.get(key)?.count ?? 0) + 1;
-    const soonest = this.#options.nowMs() + pauseMs(count);
+    const soonest = this.#options.nowMs() + backoffMs(count);
     const nextMs = Math.max(soonest, this.#failures.get(key)?.nextMs ?? 0);
     this.#failures.delete(key);
     this.#failures.set(key, { count, nextMs });
@@ -55,4 +55,4 @@ export class LoginThrottle {
   }
 }
 
-const pauseMs = (count: number): number => Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (count - 1));
+const backoffMs = (count: number): number => Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (count - 1));

@@ -14,7 +14,7 @@ export type Task = { readonly id: number; readonly password: string } & (
   | { readonly cost: number }
   | { readonly hash: string }
 );
-type HashCost = { readonly cost: number } | { readonly hash: string };
+type CostOrHash = { readonly cost: number } | { readonly hash: string };
 
 interface PendingTask {
   readonly resolve: (result: never) => void;
@@ -27,7 +27,7 @@ export class PasswordHasher {
   readonly #cost: number;
   readonly #waiting = new Map<number, PendingTask>();
   #thread: Worker | undefined;
-  #next = 0;
+  #nextId = 0;
 
   /** `cost` is the cost factor of bcrypt, from 4 to `MAX_COST`. */
   constructor(cost: number) {
@@ -37,7 +37,7 @@ export class PasswordHasher {
   /** Rejects with `password-too-long`, or with `too-many-requests` if too many passwords are waiting. */
   async hash(password: string): Promise<Uint8Array> {
     if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) throw refuse("password-too-long");
-    return Buffer.from(await this.#ask<string>(password, { cost: this.#cost }));
+    return Buffer.from(await this.#runTask<string>(password, { cost: this.#cost }));
   }
 
   /**
@@ -48,21 +48,21 @@ export class PasswordHasher {
     const text = Buffer.from(hash).toString();
     const isUsable = Number(BCRYPT_HASH.exec(text)?.[1]) <= MAX_COST;
     const compared = isUsable ? text : `$2b$${String(this.#cost).padStart(2, "0")}$${DUMMY_HASH}`;
-    const isSame = await this.#ask<boolean>(password.slice(0, MAX_PASSWORD_BYTES), { hash: compared });
+    const isSame = await this.#runTask<boolean>(password.slice(0, MAX_PASSWORD_BYTES), { hash: compared });
     return isSame && isUsable && password !== "";
   }
 
   /** Stops the thread. Waiting calls are refused. Idempotent. */
   async stop(): Promise<void> {
     const thread = this.#thread;
-    this.#fail();
+    this.#rejectAll();
     await thread?.terminate();
   }
 
-  #ask<T>(password: string, work: HashCost): Promise<T> {
+  #runTask<T>(password: string, work: CostOrHash): Promise<T> {
     if (this.#waiting.size >= MAX_WAITING) return Promise.reject(refuse("too-many-requests"));
     this.#thread ??= this.#start();
-    const id = this.#next++;
+    const id = this.#nextId++;
     this.#thread.postMessage({ id, password, ...work });
     return new Promise<T>((resolve, reject) => this.#waiting.set(id, { resolve, reject }));
   }
@@ -74,11 +74,11 @@ export class PasswordHasher {
       this.#waiting.get(id)?.resolve(result);
       this.#waiting.delete(id);
     });
-    thread.on("error", () => this.#fail());
+    thread.on("error", () => this.#rejectAll());
     return thread;
   }
 
-  #fail(): void {
+  #rejectAll(): void {
     this.#thread = undefined;
     for (const { reject } of this.#waiting.values()) reject(refuse("stopped"));
     this.#waiting.clear();

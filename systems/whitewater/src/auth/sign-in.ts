@@ -32,16 +32,16 @@ export class SignIn {
   async authenticate(name: string, password: string, address: string, signal?: AbortSignal): Promise<string> {
     const { accounts, barrier, tokens } = this.#deps;
     await barrier(signal);
-    let checked: User | undefined;
+    let verifiedUser: User | undefined;
     for (let attempt = 1; ; attempt++) {
       const { isEnabled, users, revision } = accounts();
       const user = users.get(name);
       if (!isEnabled) throw refuse("auth-not-enabled");
       if (user?.options?.noPassword === true) throw refuse("no-password-user");
-      if (user === undefined || user !== checked) {
+      if (user === undefined || user !== verifiedUser) {
         if (!(await this.#verifyPassword(user, name, password, address))) throw refuse("auth-failed");
         // The user may have changed meanwhile, so look it up again.
-        checked = user;
+        verifiedUser = user;
         continue;
       }
       try {

@@ -29,18 +29,18 @@ const MAX_TOKENS = 100_000;
 export function createSimpleTokens(options: SimpleTokensOptions): Tokens {
   const { store, signIn, ttlMs, startIndex, nowMs } = options;
   /** By hash, in the order in which they expire. */
-  const known = new Map<string, IssuedToken>();
+  const tokensByHash = new Map<string, IssuedToken>();
 
   const forgetOldest = (): void => {
     const now = nowMs();
-    for (const [token, { untilMs }] of known) {
-      if (untilMs > now && known.size <= MAX_TOKENS) return;
-      known.delete(token);
+    for (const [token, { untilMs }] of tokensByHash) {
+      if (untilMs > now && tokensByHash.size <= MAX_TOKENS) return;
+      tokensByHash.delete(token);
     }
   };
   const remember = (user: string, token: string): void => {
-    known.delete(token);
-    known.set(token, { user, untilMs: nowMs() + ttlMs });
+    tokensByHash.delete(token);
+    tokensByHash.set(token, { user, untilMs: nowMs() + ttlMs });
     forgetOldest();
   };
 
@@ -49,7 +49,7 @@ export function createSimpleTokens(options: SimpleTokensOptions): Tokens {
       if (store.applied() >= startIndex) remember(user, token);
     },
     signedOut(name) {
-      for (const [token, { user }] of known) if (name === undefined || user === name) known.delete(token);
+      for (const [token, { user }] of tokensByHash) if (name === undefined || user === name) tokensByHash.delete(token);
     },
     permissionsChanged: () => undefined,
   });
@@ -62,7 +62,7 @@ export function createSimpleTokens(options: SimpleTokensOptions): Tokens {
     },
     find(token): Identity | undefined {
       const hashed = hashOf(token);
-      const found = known.get(hashed);
+      const found = tokensByHash.get(hashed);
       if (found === undefined || found.untilMs <= nowMs()) return undefined;
       remember(found.user, hashed);
       return { user: found.user };

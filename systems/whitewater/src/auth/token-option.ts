@@ -13,7 +13,7 @@ export interface JwtOptions {
 }
 
 const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
-const known = ["sign-method", "priv-key", "pub-key", "ttl"];
+const optionNames = ["sign-method", "priv-key", "pub-key", "ttl"];
 const DEFAULT_TTL = "5m";
 
 const invalidOption = (why: string): WhitewaterError => new WhitewaterError("config", `--auth-token: ${why}`);
@@ -26,8 +26,10 @@ export function parseTokenOption(text: string): JwtOptions | undefined {
   const values = new Map<string, string>();
   for (const pair of rest) {
     const [name = "", value = "", ...more] = pair.split("=");
-    if (!known.includes(name) || value === "" || more.length > 0 || values.has(name))
-      throw invalidOption(`"${pair}" is not understood; once each: ${known.map((each) => `${each}=...`).join(",")}`);
+    if (!optionNames.includes(name) || value === "" || more.length > 0 || values.has(name))
+      throw invalidOption(
+        `"${pair}" is not understood; once each: ${optionNames.map((each) => `${each}=...`).join(",")}`,
+      );
     values.set(name, value);
   }
   return {

@@ -75,14 +75,15 @@ class PagedBucket implements Bucket {
 
   *entries(): Generator<Entry, void, void> {
     /** Pages that still have to be read, the next one last. */
-    const waiting = [this.#root];
+    const pendingPages = [this.#root];
     const order = new KeyOrderCheck();
-    for (let done = 0; waiting.length > 0; ) {
-      const page = pageAt(this.#file, waiting.pop()!);
-      done += page.pages;
-      if (page.kind === kinds.branch) for (let at = page.count - 1; at >= 0; at--) waiting.push(childOf(page, at));
+    for (let pagesRead = 0; pendingPages.length > 0; ) {
+      const page = pageAt(this.#file, pendingPages.pop()!);
+      pagesRead += page.pages;
+      if (page.kind === kinds.branch)
+        for (let index = page.count - 1; index >= 0; index--) pendingPages.push(childOf(page, index));
       // Every page is used only once. If there are more to read than the file has, some are used twice.
-      if (done + waiting.length > this.#file.pages) throw damaged("pages are in it more than once");
+      if (pagesRead + pendingPages.length > this.#file.pages) throw damaged("pages are in it more than once");
       if (page.kind === kinds.leaf) yield* leafEntries(this.#file, page, order, this.#depth);
     }
   }
@@ -129,8 +130,8 @@ function pageAt({ read, pageBytes, pages }: File, number: number): Page {
   if (number < 2 || number >= pages) throw outside();
   const first = read(number * pageBytes, pageBytes);
   if (first.length < pageBytes) throw outside();
-  const { number: own, overflow } = readHeader(first);
-  if (own !== number) throw damaged(`page ${number} says that it is page ${own}`);
+  const { number: statedNumber, overflow } = readHeader(first);
+  if (statedNumber !== number) throw damaged(`page ${number} says that it is page ${statedNumber}`);
   if (overflow === 0) return parse(first);
   const length = (overflow + 1) * pageBytes;
   if (number + overflow >= pages || length > MAX_PAGE_BYTES) throw damaged(`page ${number} is too long`);
@@ -146,7 +147,7 @@ function parse(bytes: Buffer): Page {
   return { kind, count, bytes, pages: overflow + 1 };
 }
 
-const childOf = ({ bytes }: Page, at: number): number => readNumber(bytes, HEADER_BYTES + at * ELEMENT_BYTES + 8);
+const childOf = ({ bytes }: Page, index: number): number => readNumber(bytes, HEADER_BYTES + index * ELEMENT_BYTES + 8);
 
 function* leafEntries(
   file: File,
@@ -154,15 +155,16 @@ function* leafEntries(
   order: KeyOrderCheck,
   depth: number,
 ): Generator<Entry, void, void> {
-  for (let at = 0; at < count; at++) {
-    const element = HEADER_BYTES + at * ELEMENT_BYTES;
-    const start = element + bytes.readUInt32LE(element + 4);
-    const middle = start + bytes.readUInt32LE(element + 8);
-    const end = middle + bytes.readUInt32LE(element + 12);
-    if (end > bytes.length) throw damaged("a value is longer than its page");
-    const key = bytes.subarray(start, middle);
+  for (let index = 0; index < count; index++) {
+    const element = HEADER_BYTES + index * ELEMENT_BYTES;
+    // A leaf element has four numbers of 32 bits: flags, offset of the key, length of the key, length of the value.
+    const keyStart = element + bytes.readUInt32LE(element + 4);
+    const keyEnd = keyStart + bytes.readUInt32LE(element + 8);
+    const valueEnd = keyEnd + bytes.readUInt32LE(element + 12);
+    if (valueEnd > bytes.length) throw damaged("a value is longer than its page");
+    const key = bytes.subarray(keyStart, keyEnd);
     order.check(key);
-    const value = bytes.subarray(middle, end);
+    const value = bytes.subarray(keyEnd, valueEnd);
     if ((bytes.readUInt32LE(element) & BUCKET_ELEMENT) === 0) yield { key, value, bucket: undefined };
     else yield { key, value: value.subarray(0, 0), bucket: bucketIn(file, value, depth + 1) };
   }

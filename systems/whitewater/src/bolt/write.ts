@@ -83,19 +83,19 @@ interface Page {
 
 /** Yields all pages. The root bucket begins at the last one. */
 function* layOut(items: Iterable<BucketItem>): Generator<Page, void, void> {
-  let next = FIRST_PAGE;
+  let nextPage = FIRST_PAGE;
   const allocate = (elements: readonly Element[], level: number): Page => {
-    const number = next;
+    const number = nextPage;
     const pages = Math.ceil(sizeOf(elements) / PAGE_BYTES);
-    next += pages;
+    nextPage += pages;
     return { number, pages, kind: level === 0 ? kinds.leaf : kinds.branch, elements };
   };
 
   function* add(levels: PageFiller[], level: number, element: Element): Generator<Page, void, void> {
     levels[level] ??= new PageFiller();
-    const full = levels[level].add(element);
-    if (full === undefined) return;
-    const page = allocate(full, level);
+    const fullPage = levels[level].add(element);
+    if (fullPage === undefined) return;
+    const page = allocate(fullPage, level);
     yield page;
     yield* add(levels, level + 1, branchElementFor(page));
   }
@@ -151,7 +151,7 @@ const sizeOf = (elements: readonly Element[]): number =>
 class PageFiller {
   #elements: Element[] = [];
   #bytes = HEADER_BYTES;
-  /** How many of them fill a page; undefined as long as they don't. */
+  /** How many of the elements fill a page; undefined until one is full. */
   #fullPageLength: number | undefined;
 
   /** Returns the elements of a full page once enough are left for another one. */

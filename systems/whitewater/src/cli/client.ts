@@ -108,7 +108,7 @@ function send(
 ): Promise<IncomingMessage> {
   const tls = tlsOf(target);
   const url = urlOf(endpoint, tls !== undefined);
-  const begin = url.protocol === "https:" ? httpsRequest : httpRequest;
+  const startRequest = url.protocol === "https:" ? httpsRequest : httpRequest;
   return new Promise((resolve, reject) => {
     let isSent = false;
     const headers = {
@@ -116,7 +116,7 @@ function send(
       ...(token !== undefined && { authorization: `Bearer ${token}` }),
     };
     const options = { method, timeout: target.timeoutMs, headers };
-    const request = begin(new URL(path, url), { ...options, ...tls }, resolve);
+    const request = startRequest(new URL(path, url), { ...options, ...tls }, resolve);
     request.on("socket", (socket) => {
       if (!socket.connecting) isSent = true;
       else

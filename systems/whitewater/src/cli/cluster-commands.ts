@@ -13,22 +13,22 @@ interface LeaderMove {
 /** A member that does not answer must not hold up what is known already. */
 const LEADER_TIMEOUT_MS = 2000;
 
-const knowsActive = (members: readonly MemberLine[]): boolean => members.some(({ isActive }) => isActive !== undefined);
+const hasActivity = (members: readonly MemberLine[]): boolean => members.some(({ isActive }) => isActive !== undefined);
 
 /**
- * Only the leader knows which members are active. If another member has answered with `seen`, the leader is looked for
- * among the endpoints, and then at its own address, whose name may only resolve inside the cluster.
+ * Only the leader knows which members are active. If another member has answered, the leader is looked for among the
+ * endpoints, and then at its own address, whose name may only resolve inside the cluster.
  */
-async function withActivity(target: Target, seen: readonly MemberLine[]): Promise<readonly MemberLine[]> {
-  const leader = seen.find(({ role }) => role === "leader");
-  if (!leader || knowsActive(seen)) return seen;
+async function withActivity(target: Target, members: readonly MemberLine[]): Promise<readonly MemberLine[]> {
+  const leader = members.find(({ role }) => role === "leader");
+  if (!leader || hasActivity(members)) return members;
   const timeoutMs = Math.min(target.timeoutMs, LEADER_TIMEOUT_MS);
   for (const endpoint of [...target.endpoints.slice(1), leader.address]) {
-    const one = { ...target, endpoints: [endpoint], timeoutMs };
-    const answer = await requestJson<ClusterAnswer>(one, { path: "/v1/members" }).catch(() => undefined);
-    if (answer && knowsActive(answer.members)) return answer.members;
+    const singleTarget = { ...target, endpoints: [endpoint], timeoutMs };
+    const answer = await requestJson<ClusterAnswer>(singleTarget, { path: "/v1/members" }).catch(() => undefined);
+    if (answer && hasActivity(answer.members)) return answer.members;
   }
-  return seen;
+  return members;
 }
 
 export function addClusterCommands(program: Command, globals: () => GlobalOptions): void {

@@ -69,12 +69,12 @@ function program(): Command {
     return { target: { endpoints, timeoutMs: timeout, caFile: cacert, ca, session: session() }, json };
   };
   /** One session for all requests of a command. */
-  let signedIn: Session | undefined;
+  let sharedSession: Session | undefined;
   const session = (): Session | undefined => {
     const { user, passwordFile } = command.opts<Options>();
-    const asks = user ? { user, passwordFile } : operatorIn(env);
-    if (asks) signedIn ??= new Session(asks.user, () => passwordOf(asks.user, asks.passwordFile, env));
-    return signedIn;
+    const login = user ? { user, passwordFile } : operatorIn(env);
+    if (login) sharedSession ??= new Session(login.user, () => passwordOf(login.user, login.passwordFile, env));
+    return sharedSession;
   };
   // Only for the help text. `main` runs this command, because it knows the server's own flags.
   command.command("server").description("run a member (whitewater server --help)");

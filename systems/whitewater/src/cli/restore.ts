@@ -46,21 +46,21 @@ export async function restore(
   file: string,
   isReplacing: boolean,
   timeoutMs = 60_000,
-  following: ChangeFollower = (content) => content,
+  follower: ChangeFollower = (content) => content,
 ): Promise<RestoreResult> {
   const client = new RetryingClient(target, timeoutMs);
   let id: string | undefined;
   try {
     await checkFile(file);
     if (!isReplacing) await checkEmpty(client);
-    const begun = await client.json<RestoreSession>({ method: "POST", path: "/v1/restore?copy" });
-    id = begun.id;
-    if (begun.isCopy !== true)
+    const session = await client.json<RestoreSession>({ method: "POST", path: "/v1/restore?copy" });
+    id = session.id;
+    if (session.isCopy !== true)
       throw new WhitewaterError(
         "conflict",
         "The members run an older version. Upgrade them, or use that version's command.",
       );
-    const { revision, ...sent } = await send(client, id, following(contentOf(file)), begun.partBytes);
+    const { revision, ...sent } = await send(client, id, follower(contentOf(file)), session.partBytes);
     const { keys } = await finish(client, id, { ...sent, isFirst: !isReplacing });
     return { keys, revision };
   } catch (error) {
@@ -68,7 +68,7 @@ export async function restore(
     // If this fails, the members remove the parts by themselves after a minute.
     if (id !== undefined)
       await sendRequest(target, { method: "DELETE", path: `/v1/restore/${id}` }).catch(() => undefined);
-    throw unchanged(error);
+    throw nothingChangedError(error);
   }
 }
 
@@ -120,10 +120,10 @@ async function send(
 async function finish(
   client: RetryingClient,
   id: string,
-  what: SentParts & { readonly isFirst: boolean },
+  request: SentParts & { readonly isFirst: boolean },
 ): Promise<{ readonly keys: number }> {
   try {
-    return await client.json({ method: "POST", path: `/v1/restore/${id}`, body: JSON.stringify(what) });
+    return await client.json({ method: "POST", path: `/v1/restore/${id}`, body: JSON.stringify(request) });
   } catch (error) {
     if (systemCode(error) === "not-empty")
       throw new WhitewaterError("conflict", "There are keys by now; --replace replaces them all.", { cause: error });
@@ -166,7 +166,7 @@ class RetryingClient {
   }
 }
 
-function unchanged(cause: unknown): WhitewaterError {
+function nothingChangedError(cause: unknown): WhitewaterError {
   const text = messageOf(cause).replace(/\.$/, "");
   return new WhitewaterError(
     cause instanceof WhitewaterError ? cause.code : "refused",

@@ -36,19 +36,19 @@ export async function restoreFrom(
   input: AsyncIterable<Buffer>,
   isReplacing: boolean,
   sizeBytes = Number.POSITIVE_INFINITY,
-  following?: ChangeFollower,
+  follower?: ChangeFollower,
 ): Promise<RestoreResult> {
   const dir = await mkdtemp(join(tmpdir(), "whitewater-"));
   try {
     const file = join(dir, "store");
-    await pipeline(firstOf(input, sizeBytes), createWriteStream(file, { mode: 0o600 }));
-    return await restore(target, file, isReplacing, undefined, following);
+    await pipeline(takeBytes(input, sizeBytes), createWriteStream(file, { mode: 0o600 }));
+    return await restore(target, file, isReplacing, undefined, follower);
   } finally {
     await rm(dir, { recursive: true, force: true });
   }
 }
 
-async function* firstOf(input: AsyncIterable<Buffer>, sizeBytes: number): AsyncGenerator<Buffer, void, void> {
+async function* takeBytes(input: AsyncIterable<Buffer>, sizeBytes: number): AsyncGenerator<Buffer, void, void> {
   let left = sizeBytes;
   for await (const chunk of input) {
     yield chunk.subarray(0, left);

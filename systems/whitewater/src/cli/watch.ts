@@ -21,8 +21,8 @@ export async function* watchEvents(
   // again, and its first `reported` changes are skipped: all members send them in the same order.
   let revision = firstRevision;
   let reported = 0;
-  for (let turn = 0, failures = 0; ; turn++) {
-    const endpoint = target.endpoints[turn % target.endpoints.length] as string;
+  for (let attempt = 0, failures = 0; ; attempt++) {
+    const endpoint = target.endpoints[attempt % target.endpoints.length] as string;
     try {
       const response = await open({ ...target, timeoutMs: 0 }, endpoint, { path: pathFrom(revision) });
       if (response.statusCode !== 200) throw responseError(await readResponse(endpoint, response));
@@ -33,9 +33,9 @@ export async function* watchEvents(
       for await (const line of linesOf(response)) {
         const event = JSON.parse(line) as WatchLine;
         // After `compacted`, the reader must read the keys again, and gets the changes that follow.
-        const at = event.modRevision ?? event.revision;
-        if (at !== undefined && (String(at) !== revision || event.modRevision === undefined))
-          [revision, reported, received] = [String(at), 0, 0];
+        const eventRevision = event.modRevision ?? event.revision;
+        if (eventRevision !== undefined && (String(eventRevision) !== revision || event.modRevision === undefined))
+          [revision, reported, received] = [String(eventRevision), 0, 0];
         if (event.modRevision !== undefined && ++received <= reported) continue;
         reported = Math.max(reported, received);
         yield { line, event };

@@ -17,10 +17,11 @@ const damaged = (why: string, cause?: unknown): WhitewaterError =>
 
 /** Yields one lease or one revision at a time. The totals come last, because they depend on the last revision. */
 export function* etcdContent(root: Bucket): Generator<Draft<BackupPart>, void, void> {
-  const found = new Map<string, Bucket>();
-  for (const { key, bucket } of root.entries()) if (bucket !== undefined) found.set(key.toString("latin1"), bucket);
-  const entriesOf: EntriesOf = (name) => found.get(name.toString("latin1"))?.entries() ?? [];
-  if (!found.has("key") || !found.has("meta")) throw damaged("it has no keys");
+  const bucketsByName = new Map<string, Bucket>();
+  for (const { key, bucket } of root.entries())
+    if (bucket !== undefined) bucketsByName.set(key.toString("latin1"), bucket);
+  const entriesOf: EntriesOf = (name) => bucketsByName.get(name.toString("latin1"))?.entries() ?? [];
+  if (!bucketsByName.has("key") || !bucketsByName.has("meta")) throw damaged("it has no keys");
   yield* accountsOf(entriesOf);
   for (const { key } of entriesOf(buckets.alarm)) yield { alarms: [decoded(() => alarmMember.decode(key))] };
   for (const { value } of entriesOf(buckets.lease)) {
@@ -53,9 +54,9 @@ function* accountsOf(entriesOf: EntriesOf): Generator<Draft<BackupPart>, void, v
 }
 
 function versionOf({ key, value }: Entry): VersionRow {
-  const at = decodeRevision(key);
-  if (at === undefined) throw damaged("a revision has no number");
-  const { revision: modRevision, sub, isTombstone } = at;
+  const revisionKey = decodeRevision(key);
+  if (revisionKey === undefined) throw damaged("a revision has no number");
+  const { revision: modRevision, sub, isTombstone } = revisionKey;
   const row = decoded(() => keyValue.decode(value));
   if (!isTombstone && row.key !== "" && row.version < 1) throw damaged("a revision has no version");
   if (!isTombstone) return { ...row, modRevision, sub };

@@ -98,8 +98,8 @@ const byId = ({ id: a }: { readonly id: bigint }, { id: b }: { readonly id: bigi
   (a < 0n === b < 0n ? a < b : b < 0n) ? -1 : 1;
 
 /** Each key is a whole alarm, and there are no values. */
-const alarms = ({ alarms: all }: CapturedState): BucketItem[] =>
-  inOrder(all.map((one) => pair(alarmMember.encode(one), Buffer.alloc(0))));
+const alarms = ({ alarms: active }: CapturedState): BucketItem[] =>
+  inOrder(active.map((alarm) => pair(alarmMember.encode(alarm), Buffer.alloc(0))));
 
 function auth({ accounts: { accounts } }: CapturedState): BucketItem[] {
   if (accounts === undefined) return [];
@@ -108,13 +108,13 @@ function auth({ accounts: { accounts } }: CapturedState): BucketItem[] {
   return [pair(names.authEnabled, Buffer.of(accounts.isEnabled ? 1 : 0)), pair(names.authRevision, revision)];
 }
 
-const recordsByName = <T extends { readonly name: string }>(all: readonly T[], record: Message<T>): BucketItem[] =>
-  inOrder(all.map((one) => pair(Buffer.from(one.name), record.encode(one as Draft<T>))));
+const recordsByName = <T extends { readonly name: string }>(entries: readonly T[], record: Message<T>): BucketItem[] =>
+  inOrder(entries.map((entry) => pair(Buffer.from(entry.name), record.encode(entry as Draft<T>))));
 
 /** Index and term are placeholders, which a restore overwrites. etcd 3.6 takes a file without a term for 3.4's. */
 function meta({ compactRevision }: CapturedState): BucketItem[] {
-  const first = Buffer.from("0000000000000001", "hex");
-  const items = [pair(names.consistentIndex, first), pair(names.term, first)];
+  const placeholder = Buffer.from("0000000000000001", "hex");
+  const items = [pair(names.consistentIndex, placeholder), pair(names.term, placeholder)];
   if (compactRevision >= 0) {
     const compacted = encodeRevision({ revision: compactRevision, sub: 0, isTombstone: false });
     items.push(pair(names.scheduledCompact, compacted), pair(names.finishedCompact, compacted));

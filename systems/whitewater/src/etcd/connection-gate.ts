@@ -6,24 +6,24 @@
  */
 import type { Socket } from "node:net";
 
-/** HTTP/2 begins with `PRI`, and no method of HTTP/1 that is served here with these two letters. */
+/** HTTP/2 begins with `PRI`. No HTTP/1 method that is served here begins with `PR`. */
 const HTTP2_START = "PR";
 
 export class ConnectionGate {
-  readonly #enter: (socket: Socket) => void;
+  readonly #accept: (socket: Socket) => void;
   /** The listener that waits for each connection's first bytes. */
   readonly #waiting = new Map<Socket, (first: Buffer) => void>();
   #isOpen = false;
 
-  /** Passes each connection on to `enter`, at once or as soon as `ready` resolves. It must not reject. */
-  constructor(ready: Promise<void>, enter: (socket: Socket) => void) {
-    this.#enter = enter;
+  /** Passes each connection on to `accept` once `ready` has resolved. `ready` must not reject. */
+  constructor(ready: Promise<void>, accept: (socket: Socket) => void) {
+    this.#accept = accept;
     void ready.then(() => this.#open());
   }
 
   readonly arrive = (socket: Socket): void => {
     if (this.#isOpen) {
-      this.#enter(socket);
+      this.#accept(socket);
       return;
     }
     const onData = (first: Buffer): void => {
@@ -48,7 +48,7 @@ export class ConnectionGate {
     this.#waiting.clear();
     for (const [socket, onData] of waiting) {
       socket.off("data", onData);
-      this.#enter(socket);
+      this.#accept(socket);
       socket.resume();
     }
   }

@@ -95,9 +95,15 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
   const limits = { ...defaultLimits, maxMessageBytes: maxRequestBytes + OVERHEAD_BYTES, ...options.limits };
   const { context, release } = contextOf(options, maxRequestBytes, onFault);
   const { admit, methods } = createAuthInterceptor(options.auth, context, methodsOf);
-  const open = dispatch(admit, callStats, onFault);
+  const openCall = dispatch(admit, callStats, onFault);
   const { maxMessageBytes, maxKeptBytes, prefaceTimeoutMs } = limits;
-  const web = gateway({ context, methods, open, guard: options.guard ?? requestGuard(), maxMessageBytes });
+  const serveHttp = gateway({
+    context,
+    methods,
+    open: openCall,
+    guard: options.guard ?? requestGuard(),
+    maxMessageBytes,
+  });
   const connections = new Set<LimitedConnection>();
   const budget = new MemoryBudget(maxKeptBytes);
   const limiter = new ConnectionLimiter(connections, budget);
@@ -110,8 +116,8 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
     const commonName = options.clientCertAuth === true ? certifiedName(socket) : undefined;
     const client = { address: socket.remoteAddress ?? "", commonName };
     const handlers = {
-      call: (call: Call) => open(call, client),
-      web: (exchange: Exchange) => web(exchange, client),
+      call: (call: Call) => openCall(call, client),
+      web: (exchange: Exchange) => serveHttp(exchange, client),
       callStats,
     };
     const connection = new ProtocolDetector(socket, prefaceTimeoutMs, (isHttp2, first) => {
@@ -125,22 +131,22 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
   };
   const { tls, ready = Promise.resolve() } = options;
   const gate = new ConnectionGate(ready, accept);
-  const secured =
+  const tlsServer =
     tls === undefined
       ? undefined
       : createTlsServer({ ...tlsOptions(tls, prefaceTimeoutMs), ALPNProtocols: ["h2", "http/1.1"] }, gate.arrive);
-  const server: Server = secured ?? createServer(gate.arrive);
+  const server: Server = tlsServer ?? createServer(gate.arrive);
   // Connections that are closed to make room still exist for a moment.
   server.maxConnections = maxConnections + MAX_DRAINING_CONNECTIONS;
-  secured?.on("tlsClientError", (_error, socket) => socket.destroy());
-  await listening(server, options);
+  tlsServer?.on("tlsClientError", (_error, socket) => socket.destroy());
+  await listen(server, options);
   const address = server.address();
 
   let stopping: Promise<void> | undefined;
   return {
     port: typeof address === "object" && address !== null ? address.port : options.port,
     connections: () => connections.size,
-    setTls: (renewed) => secured?.setSecureContext(tlsOptions(renewed, prefaceTimeoutMs)),
+    setTls: (renewed) => tlsServer?.setSecureContext(tlsOptions(renewed, prefaceTimeoutMs)),
     stop(graceMs = 1000) {
       limiter.stop();
       gate.close();
@@ -156,14 +162,14 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
 async function stop(server: Server, connections: ReadonlySet<LimitedConnection>, graceMs: number): Promise<void> {
   const closed = new Promise<void>((resolve) => server.close(() => resolve()));
   for (const connection of connections) connection.drain();
-  const cut = setTimeout(() => {
+  const deadline = setTimeout(() => {
     for (const connection of connections) connection.destroy();
   }, graceMs);
   await closed;
-  clearTimeout(cut);
+  clearTimeout(deadline);
 }
 
-function listening(server: Server, { host, port }: ServeEtcdOptions): Promise<void> {
+function listen(server: Server, { host, port }: ServeEtcdOptions): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once("error", (cause) =>
       reject(new WhitewaterError("listen", `cannot listen for etcd's clients on ${host}:${port}`, { cause })),
@@ -175,8 +181,8 @@ function listening(server: Server, { host, port }: ServeEtcdOptions): Promise<vo
 /** Throws at once if the files don't fit together, instead of when the first client connects. */
 function tlsOptions(files: SecureContextOptions, handshakeTimeout: number): TlsOptions {
   createSecureContext(files);
-  const asksClients = files.ca !== undefined;
-  return { ...files, requestCert: asksClients, rejectUnauthorized: asksClients, handshakeTimeout };
+  const requiresClientCert = files.ca !== undefined;
+  return { ...files, requestCert: requiresClientCert, rejectUnauthorized: requiresClientCert, handshakeTimeout };
 }
 
 const certifiedName = (socket: Socket): string | undefined =>
@@ -199,7 +205,7 @@ const methodsOf = (context: EtcdContext): Methods =>
 
 function contextOf(options: ServeEtcdOptions, maxRequestBytes: number, onFault: (error: unknown) => void) {
   const { kv, raft, clientUrls = defaultClientUrls, maxWatches = 100_000 } = options;
-  const { progressIntervalMs = 600_000, leaderlessMs = 3000, metrics = memory } = options;
+  const { progressIntervalMs = 600_000, leaderlessMs = 3000, metrics = memoryMetric } = options;
   const { id, clusterId, term } = raft.status();
   let raftTerm = term;
   const release = raft.subscribe((status) => {
@@ -228,7 +234,7 @@ function contextOf(options: ServeEtcdOptions, maxRequestBytes: number, onFault: 
   return { context, release };
 }
 
-const memory = async (): Promise<string> => `process_resident_memory_bytes ${process.memoryUsage.rss()}\n`;
+const memoryMetric = async (): Promise<string> => `process_resident_memory_bytes ${process.memoryUsage.rss()}\n`;
 
 const defaultClientUrls = ({ address }: Member): string[] => [
   `http://${address.slice(0, address.lastIndexOf(":"))}:2379`,

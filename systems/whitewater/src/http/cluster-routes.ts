@@ -16,17 +16,17 @@ export interface MemberJson {
   readonly isActive?: boolean;
 }
 
-function shownMembers(raft: Pick<Raft, "status">): MemberJson[] {
+function membersJson(raft: Pick<Raft, "status">): MemberJson[] {
   const { id: self, members, leader, progress } = raft.status();
   return members.map(({ id, name, address, isLearner }) => {
-    const own = progress.find((each) => each.id === id);
+    const memberProgress = progress.find((each) => each.id === id);
     return {
       id,
       name,
       address,
       role: id === leader ? "leader" : isLearner ? "learner" : "follower",
       ...(id === self && id === leader && { isActive: true }),
-      ...(own && { matchIndex: own.matchIndex, isActive: own.isActive }),
+      ...(memberProgress && { matchIndex: memberProgress.matchIndex, isActive: memberProgress.isActive }),
     };
   });
 }
@@ -34,7 +34,7 @@ function shownMembers(raft: Pick<Raft, "status">): MemberJson[] {
 /** Describes the cluster. Ask the leader if possible, because a follower does not know which members are active. */
 export function cluster({ raft, kv }: RunningMember): RouteResponse {
   const { clusterId, id, term, leader, role, commitIndex, appliedIndex, lastIndex } = raft.status();
-  const members = shownMembers(raft);
+  const members = membersJson(raft);
   return json({
     clusterId,
     leader: members.find((member) => member.id === leader) ?? null,
@@ -46,15 +46,15 @@ export function cluster({ raft, kv }: RunningMember): RouteResponse {
 }
 
 export const listMembers = ({ raft }: RunningMember): RouteResponse =>
-  json({ clusterId: raft.status().clusterId, members: shownMembers(raft) });
+  json({ clusterId: raft.status().clusterId, members: membersJson(raft) });
 
 /** Finds a member by id or by name. Throws `not-found`. */
-function memberNamed(raft: Pick<Raft, "status">, word: string): Member {
+function memberNamed(raft: Pick<Raft, "status">, idOrName: string): Member {
   const { members } = raft.status();
-  const member = members.find(({ id }) => id === word) ?? members.find(({ name }) => name === word);
+  const member = members.find(({ id }) => id === idOrName) ?? members.find(({ name }) => name === idOrName);
   if (member) return member;
   const known = members.map(({ name }) => name).join(", ");
-  throw new WhitewaterError("not-found", `There is no member ${word}. Members: ${known}.`);
+  throw new WhitewaterError("not-found", `There is no member ${idOrName}. Members: ${known}.`);
 }
 
 export async function addMember({ raft }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
@@ -82,15 +82,15 @@ export async function promoteMember({ raft }: RunningMember, call: RouteRequest)
 export async function moveLeader({ raft }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
   const { to } = await jsonBody(call);
   if (to !== undefined && typeof to !== "string") throw badRequest("to: a member's name or id.");
-  const before = raft.status().leader;
-  const wanted = to === undefined ? undefined : memberNamed(raft, to).id;
+  const oldLeader = raft.status().leader;
+  const targetId = to === undefined ? undefined : memberNamed(raft, to).id;
   const startedAt = performance.now();
-  await raft.transferLeadership(wanted, call.signal);
+  await raft.transferLeadership(targetId, call.signal);
   const { leader, members } = raft.status();
   const nameOf = (id: string | undefined): string | null => members.find((member) => member.id === id)?.name ?? null;
   return json({
-    from: nameOf(before),
-    to: nameOf(wanted ?? leader),
+    from: nameOf(oldLeader),
+    to: nameOf(targetId ?? leader),
     pauseMs: Math.round(performance.now() - startedAt),
   });
 }

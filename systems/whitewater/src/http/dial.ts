@@ -14,18 +14,18 @@ import { readTls, type TlsFiles } from "./tls.ts";
 /** A report names every member at most twice. */
 const MAX_REPORT_BYTES = 1 << 20;
 const REQUEST_TIMEOUT_MS = 1500;
-const DIAL_MS = 2000;
+const DIAL_TIMEOUT_MS = 2000;
 
 function open(address: string, tls: TlsFiles | undefined, options: RequestOptions): ClientRequest {
   const { hostname, port } = new URL(`http://${address}`);
-  const where = { host: hostname.replace(/^\[|\]$/g, ""), port, ...options };
-  if (!tls) return httpRequest({ ...where, agent: new Agent({ keepAlive: false }) });
+  const requestOptions = { host: hostname.replace(/^\[|\]$/g, ""), port, ...options };
+  if (!tls) return httpRequest({ ...requestOptions, agent: new Agent({ keepAlive: false }) });
   // The address is not compared with the certificate, because pods change their addresses.
   const checkServerIdentity = (_: string, certificate: PeerCertificate): Error | undefined =>
     isAllowed(tls.allowed, certificate)
       ? undefined
       : new WhitewaterError("unreachable", "its certificate has none of the names that members may have");
-  return httpsRequest({ ...where, ...readTls(tls), checkServerIdentity, agent: false });
+  return httpsRequest({ ...requestOptions, ...readTls(tls), checkServerIdentity, agent: false });
 }
 
 /**
@@ -34,9 +34,9 @@ function open(address: string, tls: TlsFiles | undefined, options: RequestOption
  * an address that no longer exists may never fail by itself.
  */
 function setDeadline(request: ClientRequest, address: string, ms: number): () => void {
-  const late = (): void =>
+  const onTimeout = (): void =>
     void request.destroy(new WhitewaterError("unreachable", `${address}: no answer in ${ms} ms`));
-  const timer = setTimeout(late, ms);
+  const timer = setTimeout(onTimeout, ms);
   return () => clearTimeout(timer);
 }
 
@@ -46,12 +46,12 @@ const unreachable = (address: string, cause: unknown): WhitewaterError =>
 /** Sends a membership request. Rejects with `unreachable` (also if the reply's MAC is invalid) or `malformed`. */
 export async function askMembership(
   address: string,
-  question: BootstrapRequest,
+  bootstrapRequest: BootstrapRequest,
   tls: TlsFiles | undefined,
   signal: AbortSignal,
   macs: MessageMacs = noMacs,
 ): Promise<PodReport> {
-  const body = JSON.stringify(question);
+  const body = JSON.stringify(bootstrapRequest);
   const text = await new Promise<string>((resolve, reject) => {
     const fail = (error: unknown): void => reject(unreachable(address, error));
     const headers = {
@@ -88,7 +88,7 @@ export function dialRaft(address: string, tls: TlsFiles | undefined, signal: Abo
     const fail = (error: unknown): void => reject(unreachable(address, error));
     const headers = { connection: "Upgrade", upgrade: RAFT_PROTOCOL };
     const request = open(address, tls, { path: RAFT_PATH, headers, signal });
-    const clearDeadline = setDeadline(request, address, DIAL_MS);
+    const clearDeadline = setDeadline(request, address, DIAL_TIMEOUT_MS);
     request.once("close", clearDeadline);
     request.on("error", fail);
     request.on("response", (response) => {

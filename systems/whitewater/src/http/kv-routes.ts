@@ -83,6 +83,7 @@ export async function getKey(kv: Kv, call: RouteRequest): Promise<RouteResponse>
 
 async function* listJson(result: RangeResult, encoding: Encoding): AsyncGenerator<Uint8Array, void, void> {
   const { header, count, more } = result;
+  // Cuts off the closing `]}`, so that the list can be continued.
   let text = JSON.stringify({ revision: header.revision, count, more, kvs: [] }).slice(0, -2);
   let comma = "";
   for (const group of grouped(rowsOf(result), (row) => row)) {
@@ -105,24 +106,24 @@ export async function putKey(kv: Kv, call: RouteRequest): Promise<RouteResponse>
   const body = await call.body();
   const value = isBase64 ? Buffer.from(body.toString("latin1"), "base64") : body;
   const requestPut = { key, value, lease: BigInt(wholeNumber(call.query, "lease") ?? 0) };
-  const condition = wholeNumber(call.query, "if-revision");
-  if (condition === undefined) return json({ revision: (await kv.put(requestPut, call.signal)).header.revision });
-  return conditional(kv, call, key, condition, { requestPut });
+  const ifRevision = wholeNumber(call.query, "if-revision");
+  if (ifRevision === undefined) return json({ revision: (await kv.put(requestPut, call.signal)).header.revision });
+  return writeIfUnchanged(kv, call, key, ifRevision, { requestPut });
 }
 
 export async function deleteKey(kv: Kv, call: RouteRequest): Promise<RouteResponse> {
   refuseUnknownParameters(call.query, DELETE_PARAMETERS);
   const { key, rangeEnd, isMany } = rangeOf(call);
-  const condition = wholeNumber(call.query, "if-revision");
-  if (condition !== undefined && isMany) throw badRequest("?if-revision takes one key, not a range.");
-  if (condition !== undefined) return conditional(kv, call, key, condition, { requestDeleteRange: { key } });
+  const ifRevision = wholeNumber(call.query, "if-revision");
+  if (ifRevision !== undefined && isMany) throw badRequest("?if-revision takes one key, not a range.");
+  if (ifRevision !== undefined) return writeIfUnchanged(kv, call, key, ifRevision, { requestDeleteRange: { key } });
   const { header, deleted } = await kv.deleteRange({ key, rangeEnd }, call.signal);
   return json({ revision: header.revision, deleted });
 }
 
 type Op = { readonly requestPut: object } | { readonly requestDeleteRange: object };
 
-/** The condition that the key's last change was at this revision: see etcd's Compare. */
+/** The condition that the key's last change was at this revision: etcd's target MOD (2) and result EQUAL (0). */
 const unchangedSince = (key: string, modRevision: number): Partial<Compare> => ({
   key,
   target: 2,
@@ -130,7 +131,13 @@ const unchangedSince = (key: string, modRevision: number): Partial<Compare> => (
   modRevision,
 });
 
-async function conditional(kv: Kv, call: RouteRequest, key: string, revision: number, op: Op): Promise<RouteResponse> {
+async function writeIfUnchanged(
+  kv: Kv,
+  call: RouteRequest,
+  key: string,
+  revision: number,
+  op: Op,
+): Promise<RouteResponse> {
   const request = {
     compare: [unchangedSince(key, revision)],
     success: [op],
@@ -151,9 +158,9 @@ const conflict = (key: string, wanted: number, actual: number): WhitewaterError 
 const printable = (key: string): string => JSON.stringify(bytesOfKey(key).toString());
 
 /** Shows key and value as text if both are valid UTF-8, and otherwise in base64, marked as such. */
-export function keyValueJson({ key, value, lease, ...each }: KeyValue, encoding: Encoding): object {
+export function keyValueJson({ key, value, lease, ...rest }: KeyValue, encoding: Encoding): object {
   // Copy field by field, because the store keeps further fields for itself.
-  const { createRevision, modRevision, version } = each;
+  const { createRevision, modRevision, version } = rest;
   const bytes = bytesOfKey(key);
   const isText = encoding === "text" && isUtf8(bytes) && isUtf8(value);
   const encode = (part: Uint8Array): string => Buffer.from(part).toString(isText ? "utf8" : "base64");

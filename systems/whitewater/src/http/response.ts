@@ -68,9 +68,9 @@ const statusOfCode: Readonly<Partial<Record<WhitewaterErrorCode, number>>> = {
 
 export function errorResponse(error: unknown): RouteResponse {
   const code = systemCode(error) ?? (error instanceof Error && error.name === "AbortError" ? "timeout" : "internal");
-  const own = statusOfCode[code as WhitewaterErrorCode];
-  const refused = isRefusal(code) ? statusOfGrpc[refusals[code][0]] : undefined;
-  const status = own ?? refused ?? 500;
+  const ownStatus = statusOfCode[code as WhitewaterErrorCode];
+  const refusalStatus = isRefusal(code) ? statusOfGrpc[refusals[code][0]] : undefined;
+  const status = ownStatus ?? refusalStatus ?? 500;
   return failure(status, code, messageOf(error), status === 503 || status === 429 ? { "retry-after": "1" } : {});
 }
 

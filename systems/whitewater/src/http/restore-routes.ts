@@ -17,10 +17,13 @@ export async function beginRestore({ raft, kv }: RunningMember, call: RouteReque
  * Refuses a restore if a member's version does not support it. Members that can't be reached don't prevent it: they
  * must be upgraded before they come back.
  */
-async function checkMembers(raft: Pick<Raft, "status" | "request">, isNew: (answer: string) => boolean): Promise<void> {
-  const old = (await membersWithoutFeature(raft, "knows-restore", isNew)).filter(({ isSilent }) => !isSilent);
-  if (old.length === 0) return;
-  const names = old.map(({ name }) => name).join(", ");
+async function checkMembers(
+  raft: Pick<Raft, "status" | "request">,
+  hasFeature: (answer: string) => boolean,
+): Promise<void> {
+  const outdated = (await membersWithoutFeature(raft, "knows-restore", hasFeature)).filter(({ isSilent }) => !isSilent);
+  if (outdated.length === 0) return;
+  const names = outdated.map(({ name }) => name).join(", ");
   throw new WhitewaterError("conflict", `${names}: an older version, which can't restore. Upgrade it first.`);
 }
 

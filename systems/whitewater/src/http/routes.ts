@@ -40,10 +40,10 @@ const withMember =
 const withRedirect =
   (run: MemberHandler): Route["run"] =>
   (context, call) => {
-    const wanted = call.query.get("redirect");
-    const address = wanted === null || wanted === "false" ? undefined : context.leaderAddress();
-    const isElsewhere = address !== undefined && context.member()?.raft.status().role !== "leader";
-    return isElsewhere ? redirect(address, call) : withMember(run)(context, call);
+    const redirectParameter = call.query.get("redirect");
+    const address = redirectParameter === null || redirectParameter === "false" ? undefined : context.leaderAddress();
+    const isLeaderElsewhere = address !== undefined && context.member()?.raft.status().role !== "leader";
+    return isLeaderElsewhere ? redirect(address, call) : withMember(run)(context, call);
   };
 
 const redirect = (address: string, { path, scheme }: RouteRequest): RouteResponse =>
@@ -72,13 +72,13 @@ const authenticate: MemberHandler = async ({ auth }, call) => {
 const askMembership = async (context: HttpContext, call: RouteRequest): Promise<RouteResponse> => {
   const { macs = noMacs } = context;
   const bytes = await call.body(JSON_BYTES);
-  const asked = bytes.toString();
-  if (!macs.isValid(macIn(call.headers), "asker", asked))
+  const requestText = bytes.toString();
+  if (!macs.isValid(macIn(call.headers), "asker", requestText))
     return failure(403, "forbidden", "This path is for members: it takes proof of the secret that they share.");
   const answer = JSON.stringify(
     await context.answer(parseBootstrapRequest(await jsonBody({ ...call, body: async () => bytes }))),
   );
-  const headers = { "content-type": "application/json", ...macHeader(macs.make("answerer", asked, answer)) };
+  const headers = { "content-type": "application/json", ...macHeader(macs.make("answerer", requestText, answer)) };
   return { status: 200, headers, body: Buffer.from(answer) };
 };
 
@@ -117,7 +117,7 @@ export interface RouteMatch {
 /** Returns the route, or an answer that says why there is none. */
 export function findRoute(method: string, path: string): RouteMatch | RouteResponse {
   const matching = routes.flatMap((route) => {
-    const rest = restOf(route.path, path);
+    const rest = matchWildcard(route.path, path);
     return rest === undefined ? [] : [{ route, rest }];
   });
   const found = matching.find(({ route }) => route.method === (method === "HEAD" ? "GET" : method));
@@ -127,7 +127,7 @@ export function findRoute(method: string, path: string): RouteMatch | RouteRespo
   return failure(405, "bad-request", `${path.slice(0, 200)} takes ${allow}.`, { allow });
 }
 
-function restOf(pattern: string, path: string): string | undefined {
+function matchWildcard(pattern: string, path: string): string | undefined {
   const [head = "", tail] = pattern.split("*");
   if (tail === undefined) return path === pattern ? "" : undefined;
   if (!path.startsWith(head) || !path.endsWith(tail) || path.length < head.length + tail.length) return undefined;

@@ -3,20 +3,20 @@ import type { KeyValue } from "../kv/types.ts";
 import type { LazyList } from "../proto/chunked.ts";
 import { STEP_KEYS } from "../store/steps.ts";
 
-const PIECE_BYTES = 256 * 1024;
+const GROUP_BYTES = 256 * 1024;
 
 /** Undefined items (filtered out) are skipped but count as work, so a group may be empty. */
 export function* grouped<T>(list: LazyList<T>, rowOf: (item: T) => KeyValue): Generator<T[], void, void> {
   let group: T[] = [];
-  let [seen, bytes] = [0, 0];
+  let [scanned, bytes] = [0, 0];
   for (const item of list) {
     if (item !== undefined) {
       group.push(item);
       bytes += rowOf(item).key.length + rowOf(item).value.length;
     }
-    if (++seen < STEP_KEYS && bytes < PIECE_BYTES) continue;
+    if (++scanned < STEP_KEYS && bytes < GROUP_BYTES) continue;
     yield group;
-    [group, seen, bytes] = [[], 0, 0];
+    [group, scanned, bytes] = [[], 0, 0];
   }
   if (group.length > 0) yield group;
 }

@@ -45,12 +45,12 @@ export interface HttpServer {
 }
 
 /** Time for sending a request's headers. A slower client would only occupy the connection. */
-const HEADERS_MS = 10_000;
+const HEADERS_TIMEOUT_MS = 10_000;
 const MAX_HEAD_BYTES = 16_384;
 /** How often Node looks for clients that are too slow. Its default is half a minute. */
-const CHECK_MS = 1000;
+const CHECK_INTERVAL_MS = 1000;
 /** Paths that the health checks of packages/pod answer. */
-const HEALTH = /^\/(healthz\/|metrics$)/;
+const HEALTH_PATHS = /^\/(healthz\/|metrics$)/;
 
 /** Starts the server. Rejects with `listen` if the address is taken. */
 export async function serveHttp(options: HttpOptions): Promise<HttpServer> {
@@ -64,18 +64,18 @@ class Listener implements HttpServer {
   readonly #server: Server;
   /** Connections of members, which the HTTP server no longer manages. */
   readonly #upgraded = new Set<Duplex>();
-  readonly #running = new Set<AbortController>();
+  readonly #runningRequests = new Set<AbortController>();
   #isStopping = false;
-  #unfollow = (): void => undefined;
+  #stopFollowingTls = (): void => undefined;
 
   constructor(options: HttpOptions) {
     this.#options = options;
     const { tls, limits } = options;
-    const headersTimeout = Math.min(HEADERS_MS, limits.requestMs);
+    const headersTimeout = Math.min(HEADERS_TIMEOUT_MS, limits.requestMs);
     const http = {
       requestTimeout: limits.requestMs + headersTimeout,
       headersTimeout,
-      connectionsCheckingInterval: Math.min(CHECK_MS, limits.requestMs),
+      connectionsCheckingInterval: Math.min(CHECK_INTERVAL_MS, limits.requestMs),
       maxHeaderSize: MAX_HEAD_BYTES,
     };
     this.#server = tls ? this.#createTlsServer(tls, http) : createServer(http);
@@ -88,7 +88,7 @@ class Listener implements HttpServer {
   /** Clients need no certificate. The paths for members check whether there is one. */
   #createTlsServer(tls: TlsFiles, http: ServerOptions): Server {
     const server = createTlsServer({ ...http, ...readTls(tls), requestCert: true, rejectUnauthorized: false });
-    this.#unfollow = followTls(tls, this.#options.logger, (renewed) => server.setSecureContext(renewed));
+    this.#stopFollowingTls = followTls(tls, this.#options.logger, (renewed) => server.setSecureContext(renewed));
     return server;
   }
 
@@ -97,7 +97,7 @@ class Listener implements HttpServer {
   }
 
   requests(): number {
-    return this.#running.size;
+    return this.#runningRequests.size;
   }
 
   listen(): Promise<void> {
@@ -113,8 +113,8 @@ class Listener implements HttpServer {
   async stop(): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;
-    this.#unfollow();
-    for (const call of this.#running) call.abort();
+    this.#stopFollowingTls();
+    for (const call of this.#runningRequests) call.abort();
     for (const socket of this.#upgraded) socket.destroy();
     await new Promise<void>((resolve) => {
       this.#server.close(() => resolve());
@@ -127,14 +127,15 @@ class Listener implements HttpServer {
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [path = ""] = (request.url ?? "/").split("?", 1);
     const { context, limits, logger } = this.#options;
-    if (HEALTH.test(path)) return context.health.handle(request, response);
+    if (HEALTH_PATHS.test(path)) return context.health.handle(request, response);
     const refused = this.#checkOrigin(request, path);
     if (refused) return this.#refuse(request, response, refused);
     const found = findRoute(request.method ?? "", path);
     if (!("route" in found)) return this.#refuse(request, response, found);
-    if (this.#running.size >= limits.maxRequests) return this.#refuse(request, response, tooMany(limits.maxRequests));
+    if (this.#runningRequests.size >= limits.maxRequests)
+      return this.#refuse(request, response, tooMany(limits.maxRequests));
     const controller = new AbortController();
-    this.#running.add(controller);
+    this.#runningRequests.add(controller);
     const end = (): void => controller.abort();
     response.once("close", end);
     const timer = found.route.isEndless ? undefined : setTimeout(end, limits.requestMs);
@@ -145,7 +146,7 @@ class Listener implements HttpServer {
       response.destroy();
     } finally {
       clearTimeout(timer);
-      this.#running.delete(controller);
+      this.#runningRequests.delete(controller);
     }
   }
 

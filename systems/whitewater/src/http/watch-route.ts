@@ -14,7 +14,7 @@ import { grouped } from "./row-groups.ts";
  * How many batches may wait for a slow client. The store keeps later ones in its history until the client has caught
  * up.
  */
-const MAX_WAITING = 8;
+const MAX_QUEUED_BATCHES = 8;
 
 export function watchKey(kv: Kv, call: RouteRequest): RouteResponse {
   refuseUnknownParameters(call.query, ["prefix", "revision", "encoding"]);
@@ -27,40 +27,40 @@ export function watchKey(kv: Kv, call: RouteRequest): RouteResponse {
   const startRevision = wholeNumber(call.query, "revision") || revision + 1;
   const range = { key: key === "" ? keyOf("\0") : key, ...(isPrefix && { rangeEnd: prefixEnd(key) }) };
   kv.checkWatch(range);
-  const line = ({ type, kv: each }: WatchEvent): object => ({ type, ...keyValueJson(each, encoding) });
+  const eventJson = ({ type, kv: keyValue }: WatchEvent): object => ({ type, ...keyValueJson(keyValue, encoding) });
   return {
     status: 200,
     headers: { "content-type": "application/x-ndjson", "x-whitewater-revision": String(revision) },
-    stream: lines(kv, { ...range, startRevision }, line, call.signal),
+    stream: watchLines(kv, { ...range, startRevision }, eventJson, call.signal),
   };
 }
 
-async function* lines(
+async function* watchLines(
   kv: Kv,
   options: Parameters<Kv["watch"]>[0],
-  line: (event: WatchEvent) => object,
+  eventJson: (event: WatchEvent) => object,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   /** For each batch, the objects of its lines, in groups that are made when they are sent. */
-  const waiting: Iterator<readonly object[], void>[] = [];
-  let release: (() => void) | undefined;
+  const batches: Iterator<readonly object[], void>[] = [];
+  let unpin: (() => void) | undefined;
   let isOver = false;
   let wake = (): void => undefined;
   const finish = (last: object): void => {
     isOver = true;
-    waiting.push([[last]].values());
+    batches.push([[last]].values());
     wake();
   };
   const abortSlowReader = (): void => {
     watcher.cancel();
-    waiting.length = 0;
+    batches.length = 0;
     finish({ type: "refused", message: refusals["answer-dropped"][1] });
   };
   const push = (events: LazyList<WatchEvent>): boolean => {
-    release ??= kv.pinRevisions(abortSlowReader);
-    waiting.push(objectsOf(events, line));
+    unpin ??= kv.pinRevisions(abortSlowReader);
+    batches.push(objectsOf(events, eventJson));
     wake();
-    return waiting.length < MAX_WAITING;
+    return batches.length < MAX_QUEUED_BATCHES;
   };
   const watcher: Watcher = kv.watch(options, {
     events: push,
@@ -75,29 +75,29 @@ async function* lines(
   signal.addEventListener("abort", end, { once: true });
   try {
     while (!signal.aborted) {
-      const next = waiting[0]?.next();
-      if (next?.done === true) waiting.shift();
+      const next = batches[0]?.next();
+      if (next?.done === true) batches.shift();
       else if (next !== undefined) {
         yield Buffer.from(next.value.map((object) => `${JSON.stringify(object)}\n`).join(""));
         await nextTurn();
       } else if (isOver) return;
       else {
-        release?.();
-        release = undefined;
+        unpin?.();
+        unpin = undefined;
         watcher.resume();
-        if (waiting.length === 0) await new Promise<void>((resolve) => (wake = resolve));
+        if (batches.length === 0) await new Promise<void>((resolve) => (wake = resolve));
       }
     }
   } finally {
     watcher.cancel();
-    release?.();
+    unpin?.();
     signal.removeEventListener("abort", end);
   }
 }
 
 function* objectsOf(
   events: LazyList<WatchEvent>,
-  line: (event: WatchEvent) => object,
+  eventJson: (event: WatchEvent) => object,
 ): Generator<object[], void, void> {
-  for (const group of grouped(events, ({ kv }) => kv)) yield group.map(line);
+  for (const group of grouped(events, ({ kv }) => kv)) yield group.map(eventJson);
 }

@@ -101,11 +101,11 @@ function addPut(put: string, puts: Set<string>, deletions: readonly Range[]): vo
 }
 
 function* branchesOf({ success, failure }: TxnRequest): Steps<Writes> {
-  const one = yield* writesOf(success);
-  const other = yield* writesOf(failure);
+  const successWrites = yield* writesOf(success);
+  const failureWrites = yield* writesOf(failure);
   return {
-    puts: new Set([...one.puts, ...other.puts]),
-    deletions: [...one.deletions, ...other.deletions],
+    puts: new Set([...successWrites.puts, ...failureWrites.puts]),
+    deletions: [...successWrites.deletions, ...failureWrites.deletions],
   };
 }
 

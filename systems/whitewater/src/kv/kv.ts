@@ -66,13 +66,13 @@ export function createKv(options: KvOptions): Kv {
   const pins = new RevisionPins(store, memory.peak);
   const restores = createStagedRestores({ store, proposer, quota, maxRequestBytes, quotaBytes, nowMs });
   const maintenance = new Maintenance({ store, proposer, quota, pins, hub, restores, keptHistoryMs, nowMs });
-  const parts = { store, proposer, quota };
+  const dependencies = { store, proposer, quota };
   return {
-    ...rangesOf(parts),
-    ...leasesOf(parts, maintenance),
+    ...keyMethods(dependencies),
+    ...leaseMethods(dependencies, maintenance),
     compact: (revision, signal) => proposer.propose("compact", { revision }, { signal }),
     checkWatch: () => undefined,
-    watch: (watched, sink) => hub.watch(watched, sink),
+    watch: (watchOptions, sink) => hub.watch(watchOptions, sink),
     alarms: () => store.alarms(),
     async setAlarm(alarm, isActive, signal) {
       if (isActive && store.alarms().length >= MAX_ALARMS) throw refuse("too-many-requests");
@@ -114,7 +114,7 @@ export function createKv(options: KvOptions): Kv {
 }
 
 /** Reads and writes of keys. */
-function rangesOf({
+function keyMethods({
   store,
   proposer,
   quota,
@@ -159,7 +159,7 @@ function rangesOf({
   };
 }
 
-function leasesOf(
+function leaseMethods(
   { store, proposer, quota }: KvDependencies,
   { clock }: Maintenance,
 ): Pick<Kv, "leaseGrant" | "leaseRevoke" | "leaseKeepAlive" | "leaseTimeToLive" | "leases"> {

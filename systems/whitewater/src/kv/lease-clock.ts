@@ -75,7 +75,7 @@ export class LeaseClock {
     const now = this.#options.nowMs();
     const leaderTerm = this.#options.leaderTerm();
     if (leaderTerm === undefined) return;
-    this.#addLeaderless(now);
+    this.#addLeaderlessTime(now);
     if (leaderTerm !== this.#leaderTerm) this.#extendAll(now);
     this.#leaderTerm = leaderTerm;
     if (!this.#options.isLeader() || this.#isExpiring) return;
@@ -91,11 +91,12 @@ export class LeaseClock {
       });
   }
 
-  #addLeaderless(now: number): void {
-    const lost = now - this.#leaderSeenMs;
+  #addLeaderlessTime(now: number): void {
+    const gapMs = now - this.#leaderSeenMs;
     this.#leaderSeenMs = now;
-    if (lost < 1000) return;
-    for (const deadline of this.#deadlines.values()) deadline.atMs += lost;
+    // A shorter gap is only the time between two ticks.
+    if (gapMs < 1000) return;
+    for (const deadline of this.#deadlines.values()) deadline.atMs += gapMs;
   }
 
   #extendAll(now: number): void {

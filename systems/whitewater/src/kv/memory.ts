@@ -43,8 +43,8 @@ export function processMemory(limitBytes = 0): Memory {
 function oldSpaceBytes(): number {
   const flags = [process.env.NODE_OPTIONS ?? "", ...process.execArgv].join(" ");
   const mib = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
-  const { heap_size_limit: bothBytes } = getHeapStatistics();
-  return Math.min(bothBytes, mib > 0 ? mib * MIB : bothBytes * 0.9);
+  const { heap_size_limit: bothGenerationsBytes } = getHeapStatistics();
+  return Math.min(bothGenerationsBytes, mib > 0 ? mib * MIB : bothGenerationsBytes * 0.9);
 }
 
 /**
@@ -53,21 +53,21 @@ function oldSpaceBytes(): number {
  */
 export function memoryLimits({ heapBytes, totalBytes }: Memory = processMemory()): MemoryLimits {
   const heap = Math.max(Math.min(heapBytes, totalBytes / 2) - PROGRAM_BYTES, PROGRAM_BYTES);
-  const upTo = (max: number, share: number): number => Math.floor(Math.min(max, share));
+  const capped = (max: number, share: number): number => Math.floor(Math.min(max, share));
   return {
     store: { heapBytes: 0.44 * heap, totalBytes: 0.4 * totalBytes },
     peak: { heapBytes: 0.8 * heap, totalBytes: 0.6 * totalBytes },
     pendingHeapBytes: 0.05 * heap,
     log: {
-      snapshotBytes: upTo(32 * MIB, totalBytes / 64),
-      snapshotEntries: upTo(100_000, heap / 8192),
+      snapshotBytes: capped(32 * MIB, totalBytes / 64),
+      snapshotEntries: capped(100_000, heap / 8192),
       catchUpBytes: Math.floor(totalBytes / 5),
       catchUpEntries: Math.floor(heap / 1024),
-      maxPendingBytes: upTo(128 * MIB, totalBytes / 16),
-      maxUncommittedBytes: upTo(128 * MIB, totalBytes / 16),
+      maxPendingBytes: capped(128 * MIB, totalBytes / 16),
+      maxUncommittedBytes: capped(128 * MIB, totalBytes / 16),
     },
-    clientBytes: upTo(512 * MIB, totalBytes / 4),
-    maxWatches: upTo(100_000, heap / 8192),
+    clientBytes: capped(512 * MIB, totalBytes / 4),
+    maxWatches: capped(100_000, heap / 8192),
   };
 }
 

@@ -34,7 +34,7 @@ export class Quota {
   /** What this member has admitted, and not yet applied. */
   readonly #pending = { sizeBytes: 0, heapBytes: 0, bufferBytes: 0, deletedKeys: 0, ops: 0 };
   #hasGrown = false;
-  #raising: Promise<unknown> | undefined;
+  #pendingAlarm: Promise<unknown> | undefined;
 
   constructor(options: QuotaOptions) {
     this.#options = options;
@@ -60,9 +60,9 @@ export class Quota {
     let { deletedKeys } = cost;
     if (cost.deletedRanges.length > 0) deletedKeys += await this.#keysIn(cost);
     if (deletedKeys > 0 && deletedKeys > this.deletableKeys) await this.#refuseIfStillTooMany(deletedKeys);
-    const before = inFlightHeapBytes(this.#pending);
-    const more = inFlightHeapBytes(cost);
-    if (before > 0 && more > 0 && before + more > this.#options.memory.pendingHeapBytes)
+    const pendingBytes = inFlightHeapBytes(this.#pending);
+    const addedBytes = inFlightHeapBytes(cost);
+    if (pendingBytes > 0 && addedBytes > 0 && pendingBytes + addedBytes > this.#options.memory.pendingHeapBytes)
       throw refuse("too-many-requests");
     // Deletions that are on their way can't delete more keys than there are, however much they overlap.
     if (deletedKeys > 0)
@@ -95,7 +95,7 @@ export class Quota {
   /** Raises NOSPACE if writes accepted by other members filled this one. They may have more memory, or be older. */
   tick(): void {
     const { store, proposer, onFull } = this.#options;
-    if (!this.#hasGrown || store.isReclaiming || this.#raising !== undefined) return;
+    if (!this.#hasGrown || store.isReclaiming || this.#pendingAlarm !== undefined) return;
     this.#hasGrown = false;
     if (this.memoryShare <= 1 || this.#isAlarmed()) return;
     // A member that replays its log may be full only at a point that is long past.
@@ -193,10 +193,10 @@ export class Quota {
 
   /** Runs `raise` unless it is already running, so that concurrent refusals propose only one alarm. */
   #raiseOnce(raise: () => Promise<unknown>): Promise<unknown> {
-    this.#raising ??= raise().finally(() => {
-      this.#raising = undefined;
+    this.#pendingAlarm ??= raise().finally(() => {
+      this.#pendingAlarm = undefined;
     });
-    return this.#raising;
+    return this.#pendingAlarm;
   }
 
   #proposeAlarm(): Promise<unknown> {

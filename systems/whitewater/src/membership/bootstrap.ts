@@ -63,20 +63,20 @@ export async function bootstrap(options: BootstrapOptions, signal: AbortSignal):
       clusterIdOf,
     };
     const step = nextStep({ ...view, others: options.others(), reports });
-    const isRepeated = action.kind === "join";
+    const wasJoining = action.kind === "join";
     action = step.kind === "ask" ? step.ask : { kind: "standing" };
     if (step.kind === "sit") await memberRecord.recordCluster(step.roster);
     if (step.kind === "renew") await memberRecord.renew();
-    const reason = reasonOf(step.kind === "wait" ? step.reason : step.kind === "ask" ? step.ask.kind : step.kind);
+    const reason = describeStep(step.kind === "wait" ? step.reason : step.kind === "ask" ? step.ask.kind : step.kind);
     if (reason !== lastReason) options.logger.info("no seat yet", { step: reason });
     lastReason = reason;
     options.onWaiting(reason);
     // Don't pause between the steps of forming a cluster, because the other pods wait for them.
-    if (step.kind === "wait" || (isRepeated && action.kind === "join")) await delay(pauseMs, undefined, { signal });
+    if (step.kind === "wait" || (wasJoining && action.kind === "join")) await delay(pauseMs, undefined, { signal });
   }
 }
 
-const reasonOf = (step: string): string =>
+const describeStep = (step: string): string =>
   ({
     join: "asks the cluster for a seat",
     prepare: "proposes a cluster",
@@ -118,7 +118,7 @@ export async function isRemoved(options: BootstrapOptions, signal: AbortSignal):
  * one.
  */
 async function waitForContacts({ locations }: BootstrapOptions, signal: AbortSignal): Promise<void> {
-  for (let left = MAX_FIRST_ANSWER_MS / PAUSE_MS; left > 0 && locations.contacts().length === 0; left--)
+  for (let triesLeft = MAX_FIRST_ANSWER_MS / PAUSE_MS; triesLeft > 0 && locations.contacts().length === 0; triesLeft--)
     await delay(PAUSE_MS, undefined, { signal });
 }
 
@@ -130,15 +130,17 @@ async function pollPods(
 ): Promise<Map<string, PodReport>> {
   const { memberRecord, locations, founderNames } = options;
   const reports = new Map<string, PodReport>();
-  const names = new Map(founderNames.flatMap((name) => locations.addressesOf(name).map((address) => [address, name])));
-  const askOne = async (address: string): Promise<void> => {
+  const founderByAddress = new Map(
+    founderNames.flatMap((name) => locations.addressesOf(name).map((address) => [address, name])),
+  );
+  const pollAddress = async (address: string): Promise<void> => {
     // Only the reply proves which pod is at an address. So Paxos requests go only to addresses known to be a founding
     // pod's.
     const { at } = locations.self;
     const request = {
       from: memberRecord.identity,
       ...(at && { at }),
-      ask: actionFor(names.get(address) ?? "", action, founderNames),
+      ask: actionFor(founderByAddress.get(address) ?? "", action, founderNames),
     };
     const report = await options.ask(address, request, signal).catch(() => undefined);
     if (!report) return;
@@ -147,7 +149,7 @@ async function pollPods(
     for (const location of report.known) locations.noteIndirect(location);
   };
   await memberRecord.ask(actionFor(memberRecord.identity.name, action, founderNames));
-  await Promise.all(locations.contacts().map(askOne));
+  await Promise.all(locations.contacts().map(pollAddress));
   reports.set(memberRecord.identity.name, await memberRecord.report(memberRecord.identity.id));
   return reports;
 }

@@ -21,7 +21,7 @@ export interface OutdatedMember {
 export async function membersWithoutFeature(
   raft: Pick<Raft, "status" | "request">,
   probe: FeatureProbe,
-  isNew: (answer: string) => boolean = (answer) => answer !== "",
+  hasFeature: (answer: string) => boolean = (answer) => answer !== "",
 ): Promise<readonly OutdatedMember[]> {
   const { id: self, members } = raft.status();
   const others = members.filter(({ id }) => id !== self);
@@ -30,9 +30,9 @@ export async function membersWithoutFeature(
       raft.request(id, probe, new Uint8Array(), AbortSignal.timeout(REQUEST_TIMEOUT_MS)).catch(() => undefined),
     ),
   );
-  return others.flatMap(({ name }, at): OutdatedMember[] => {
-    const answer = answers[at];
+  return others.flatMap(({ name }, index): OutdatedMember[] => {
+    const answer = answers[index];
     if (answer === undefined) return [{ name, isSilent: true }];
-    return isNew(Buffer.from(answer).toString()) ? [] : [{ name, isSilent: false }];
+    return hasFeature(Buffer.from(answer).toString()) ? [] : [{ name, isSilent: false }];
   });
 }

@@ -42,14 +42,14 @@ export type Step =
 
 export function nextStep(view: FormationView): Step {
   const reports = [...view.reports.values()];
-  const mismatched = reports.find((report) => isOfAnotherSet(view.self, report.self))?.self.name;
+  const foreignPod = reports.find((report) => isOfAnotherSet(view.self, report.self))?.self.name;
   const clusters = reports.flatMap(({ self, cluster }) =>
     cluster && !isOfAnotherSet(view.self, self) ? [cluster] : [],
   );
   const [cluster] = clusters;
-  if (!cluster && mismatched !== undefined)
+  if (!cluster && foreignPod !== undefined)
     return wait(
-      `${mismatched} is of another StatefulSet with the same labels; give this one labels and a Service of its own`,
+      `${foreignPod} is of another StatefulSet with the same labels; give this one labels and a Service of its own`,
     );
   if (!cluster) return formFirstCluster(view);
   const other = clusters.find(({ clusterId }) => clusterId !== cluster.clusterId);
@@ -57,7 +57,7 @@ export function nextStep(view: FormationView): Step {
     return wait(
       `peers belong to two clusters, ${cluster.clusterId} and ${other.clusterId}; one must be removed by hand`,
     );
-  return joinCluster(view, cluster, new Set(clusters.map(({ you }) => you)));
+  return joinCluster(view, cluster, new Set(clusters.map(({ you: status }) => status)));
 }
 
 /**
@@ -66,21 +66,21 @@ export function nextStep(view: FormationView): Step {
  * not be two clusters behind one Service. Names without an ordinal belong to no set.
  */
 function isOfAnotherSet(self: MemberIdentity, other: MemberIdentity): boolean {
-  const [own, others] = [self, other].map(({ name }) => /^(.*)-\d+$/.exec(name)?.[1]);
-  return own !== undefined && others !== undefined && own !== others;
+  const [ownSet, otherSet] = [self, other].map(({ name }) => /^(.*)-\d+$/.exec(name)?.[1]);
+  return ownSet !== undefined && otherSet !== undefined && ownSet !== otherSet;
 }
 
-function joinCluster(view: FormationView, roster: InitialCluster, statuses: ReadonlySet<MembershipStatus>): Step {
+function joinCluster(view: FormationView, cluster: InitialCluster, statuses: ReadonlySet<MembershipStatus>): Step {
   const { record, asked, self } = view;
   const isRemoved = statuses.has("removed");
-  const isMember = statuses.has("member") || hasMember(roster, self.id);
+  const isMember = statuses.has("member") || hasMember(cluster, self.id);
   if (!isMember && !isRemoved) return { kind: "ask", ask: { kind: "join" } };
   // Invariant 4 of `types.ts`: an answer from before this disk's last promise may come from a disk that no longer
   // exists.
   if (asked.record !== record) return wait("asks again after its own promise");
-  if (mayStillForm(view, roster)) return wait(`has accepted another cluster, ${record.accepted?.roster.clusterId}`);
+  if (mayStillForm(view, cluster)) return wait(`has accepted another cluster, ${record.accepted?.roster.clusterId}`);
   if (isRemoved) return { kind: "renew" };
-  return { kind: "sit", roster: { clusterId: roster.clusterId, seats: roster.seats } };
+  return { kind: "sit", roster: { clusterId: cluster.clusterId, seats: cluster.seats } };
 }
 
 /** Whether the proposal that this disk accepted could still become a cluster, although another one exists. */

@@ -83,11 +83,11 @@ export class MemberRecord {
     return this.#change(() => ({ disk: newDiskId(), promised: NO_BALLOT }));
   }
 
-  async report(asker: string): Promise<PodReport> {
+  async report(askerId: string): Promise<PodReport> {
     const { size, locations } = this.#options;
     const { promised, accepted, cluster } = this.#record;
     const hasLeader = this.#cluster?.hasLeader() ?? false;
-    const you = (await this.#cluster?.membershipStatusOf(asker)) ?? "unknown";
+    const askerStatus = (await this.#cluster?.membershipStatusOf(askerId)) ?? "unknown";
     return {
       self: this.identity,
       ...(locations.self.at && { at: locations.self.at }),
@@ -95,7 +95,7 @@ export class MemberRecord {
       promised,
       known: locations.known(),
       ...(accepted && { accepted }),
-      ...(cluster && { cluster: { ...cluster, hasLeader, you } }),
+      ...(cluster && { cluster: { ...cluster, hasLeader, you: askerStatus } }),
     };
   }
 

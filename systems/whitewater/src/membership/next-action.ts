@@ -36,7 +36,7 @@ export type Action =
   | { readonly kind: "hand-over"; readonly to: string; readonly reason: string };
 
 export function nextAction(view: ReconcileView): Action | undefined {
-  return replaceLostDisk(view) ?? removeScaledDown(view) ?? moveAddress(view) ?? promote(view) ?? admit(view);
+  return replaceLostDisk(view) ?? removeScaledDown(view) ?? moveAddress(view) ?? promote(view) ?? addLearner(view);
 }
 
 /** Whether all members are active, and nobody waits to join or to become a voter. */
@@ -51,8 +51,8 @@ export const isClusterComplete = (view: ReconcileView): boolean =>
 const isVoter = ({ isLearner }: Member): boolean => !isLearner;
 
 /** Whether, without this member, a majority of the remaining voters is active. */
-function keepsQuorum({ members, self, isActive }: ReconcileView, without: string): boolean {
-  const voters = members.filter((member) => isVoter(member) && member.id !== without);
+function keepsQuorum({ members, self, isActive }: ReconcileView, removedId: string): boolean {
+  const voters = members.filter((member) => isVoter(member) && member.id !== removedId);
   const active = voters.filter(({ id }) => id === self || isActive(id));
   return active.length * 2 > voters.length;
 }
@@ -66,17 +66,18 @@ const remove = (view: ReconcileView, { id, isLearner }: Member, reason: string):
  */
 function replaceLostDisk(view: ReconcileView): Action | undefined {
   for (const request of view.joinRequests) {
-    const old = view.members.find(({ name, id }) => name === request.name && id !== request.id);
-    if (!old || old.id === view.self || view.isActive(old.id) || isUnwanted(view, request.name)) continue;
-    const action = remove(view, old, `${request.name} came back with another disk`);
+    const oldMember = view.members.find(({ name, id }) => name === request.name && id !== request.id);
+    if (!oldMember || oldMember.id === view.self || view.isActive(oldMember.id) || isUnwanted(view, request.name))
+      continue;
+    const action = remove(view, oldMember, `${request.name} came back with another disk`);
     if (action) return action;
   }
   return undefined;
 }
 
 function removeScaledDown(view: ReconcileView): Action | undefined {
-  const away = view.members.filter(({ name }) => isScaledDown(view, name));
-  for (const member of away.sort((a, b) => ordinal(view, b) - ordinal(view, a))) {
+  const scaledDown = view.members.filter(({ name }) => isScaledDown(view, name));
+  for (const member of scaledDown.sort((a, b) => ordinal(view, b) - ordinal(view, a))) {
     const action = member.id === view.self ? handOver(view) : remove(view, member, `${member.name} is scaled away`);
     if (action) return action;
   }
@@ -109,10 +110,10 @@ function isScaledDown(view: ReconcileView, name: string): boolean {
 }
 
 function handOver(view: ReconcileView): Action | undefined {
-  const stays = (member: Member): boolean =>
+  const canLead = (member: Member): boolean =>
     isVoter(member) && member.id !== view.self && view.isActive(member.id) && !isScaledDown(view, member.name);
-  const to = view.members.find(stays);
-  return to && { kind: "hand-over", to: to.id, reason: "the leader's pod is scaled away" };
+  const successor = view.members.find(canLead);
+  return successor && { kind: "hand-over", to: successor.id, reason: "the leader's pod is scaled away" };
 }
 
 function moveAddress(view: ReconcileView): Action | undefined {
@@ -125,18 +126,18 @@ function moveAddress(view: ReconcileView): Action | undefined {
 }
 
 function promote(view: ReconcileView): Action | undefined {
-  const [ready] = view.members
+  const [learner] = view.members
     .filter(({ isLearner, id }) => isLearner && view.isActive(id) && view.isCaughtUp(id))
     .filter((member) => ordinal(view, member) < view.maxVoters && !isScaledDown(view, member.name))
     .sort((a, b) => ordinal(view, a) - ordinal(view, b));
-  if (!ready) return undefined;
+  if (!learner) return undefined;
   const voters = view.members.filter(isVoter);
   const active = voters.filter(({ id }) => id === view.self || view.isActive(id)).length + 1;
   if (active * 2 <= voters.length + 1) return undefined;
-  return { kind: "change", change: { kind: "promote", id: ready.id }, reason: `${ready.name} has caught up` };
+  return { kind: "change", change: { kind: "promote", id: learner.id }, reason: `${learner.name} has caught up` };
 }
 
-function admit(view: ReconcileView): Action | undefined {
+function addLearner(view: ReconcileView): Action | undefined {
   // If labels are shared, discovery also finds pods of another set. Such a pod would vote here, and disappear when its
   // own set is scaled.
   const isInSet = view.members.some(({ id, name }) => id === view.self && view.ordinalOf(name) !== undefined);

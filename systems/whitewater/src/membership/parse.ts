@@ -14,90 +14,103 @@ import type {
 } from "./types.ts";
 
 const MAX_LIST_LENGTH = 1000;
-const MAX_TEXT = 300;
+const MAX_TEXT_LENGTH = 300;
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const bad = (what: string): never => {
-  throw new WhitewaterError("malformed", `A peer's message is malformed: ${what}.`);
+const malformed = (label: string): never => {
+  throw new WhitewaterError("malformed", `A peer's message is malformed: ${label}.`);
 };
 
-const fieldsOf = (value: unknown, what: string): Fields =>
+const fieldsOf = (value: unknown, label: string): Fields =>
   typeof value === "object" && value !== null && !Array.isArray(value)
     ? (value as Fields)
-    : bad(`${what} is not an object`);
+    : malformed(`${label} is not an object`);
 
-const text = (value: unknown, what: string): string =>
-  typeof value === "string" && value.length <= MAX_TEXT ? value : bad(`${what} is not a short text`);
+const parseText = (value: unknown, label: string): string =>
+  typeof value === "string" && value.length <= MAX_TEXT_LENGTH ? value : malformed(`${label} is not a short text`);
 
-const name = (value: unknown, what: string): string =>
-  /^[\w][\w.:[\]-]*$/.test(text(value, what)) ? (value as string) : bad(`${what} is not a name`);
+const parseName = (value: unknown, label: string): string =>
+  /^[\w][\w.:[\]-]*$/.test(parseText(value, label)) ? (value as string) : malformed(`${label} is not a name`);
 
-const count = (value: unknown, what: string): number =>
-  Number.isSafeInteger(value) && (value as number) >= 0 ? (value as number) : bad(`${what} is not a number`);
+const parseCount = (value: unknown, label: string): number =>
+  Number.isSafeInteger(value) && (value as number) >= 0 ? (value as number) : malformed(`${label} is not a number`);
 
-function list<T>(value: unknown, what: string, parse: (item: unknown) => T): readonly T[] {
+function parseList<T>(value: unknown, label: string, parse: (item: unknown) => T): readonly T[] {
   return Array.isArray(value) && value.length <= MAX_LIST_LENGTH
     ? value.map(parse)
-    : bad(`${what} is not a short list`);
+    : malformed(`${label} is not a short list`);
 }
 
 /** `at` is a pod's address by IP. Older versions leave it out. */
-const atOf = (at: unknown): Pick<PodLocation, "at"> => (at === undefined ? {} : { at: address(at, "at") });
+const parseIpAddress = (at: unknown): Pick<PodLocation, "at"> =>
+  at === undefined ? {} : { at: parseAddress(at, "at") };
 
 /** A host name, or an IPv6 address in brackets, with its port. */
-const address = (value: unknown, what: string): string =>
-  /^(\w|\[)[\w.:[\]-]*$/.test(text(value, what)) ? (value as string) : bad(`${what} is not an address`);
+const parseAddress = (value: unknown, label: string): string =>
+  /^(\w|\[)[\w.:[\]-]*$/.test(parseText(value, label)) ? (value as string) : malformed(`${label} is not an address`);
 
-const location = (value: unknown): PodLocation => {
+const parseLocation = (value: unknown): PodLocation => {
   const fields = fieldsOf(value, "whereabouts");
-  return { name: name(fields.name, "name"), address: address(fields.address, "address"), ...atOf(fields.at) };
+  return {
+    name: parseName(fields.name, "name"),
+    address: parseAddress(fields.address, "address"),
+    ...parseIpAddress(fields.at),
+  };
 };
 
 export const parseMemberIdentity = (value: unknown): MemberIdentity => {
   const fields = fieldsOf(value, "seat");
-  return { id: name(fields.id, "id"), name: name(fields.name, "name"), address: address(fields.address, "address") };
+  return {
+    id: parseName(fields.id, "id"),
+    name: parseName(fields.name, "name"),
+    address: parseAddress(fields.address, "address"),
+  };
 };
 
-const ballot = (value: unknown): Ballot => {
+const parseBallot = (value: unknown): Ballot => {
   const { round, disk } = fieldsOf(value, "ballot");
-  return { round: count(round, "round"), disk: text(disk, "disk") };
+  return { round: parseCount(round, "round"), disk: parseText(disk, "disk") };
 };
 
-const roster = (value: unknown): InitialCluster => {
+const parseInitialCluster = (value: unknown): InitialCluster => {
   const { clusterId, seats } = fieldsOf(value, "roster");
-  return { clusterId: name(clusterId, "clusterId"), seats: list(seats, "seats", parseMemberIdentity) };
+  return { clusterId: parseName(clusterId, "clusterId"), seats: parseList(seats, "seats", parseMemberIdentity) };
 };
 
-const vote = (value: unknown): Vote => {
+const parseVote = (value: unknown): Vote => {
   const fields = fieldsOf(value, "vote");
-  return { ballot: ballot(fields.ballot), roster: roster(fields.roster) };
+  return { ballot: parseBallot(fields.ballot), roster: parseInitialCluster(fields.roster) };
 };
 
 const actionParsers: Readonly<Record<string, (fields: Fields) => BootstrapAction>> = {
   standing: () => ({ kind: "standing" }),
   join: () => ({ kind: "join" }),
-  prepare: (fields) => ({ kind: "prepare", ballot: ballot(fields.ballot) }),
-  accept: (fields) => ({ kind: "accept", vote: vote(fields.vote) }),
-  form: (fields) => ({ kind: "form", vote: vote(fields.vote) }),
+  prepare: (fields) => ({ kind: "prepare", ballot: parseBallot(fields.ballot) }),
+  accept: (fields) => ({ kind: "accept", vote: parseVote(fields.vote) }),
+  form: (fields) => ({ kind: "form", vote: parseVote(fields.vote) }),
 };
 
 /** Throws WhitewaterError `malformed`, like the other functions here. */
 export function parseBootstrapRequest(value: unknown): BootstrapRequest {
   const { from, at, ask: action } = fieldsOf(value, "question");
   const fields = fieldsOf(action, "ask");
-  const parse = actionParsers[text(fields.kind, "kind")];
-  return { from: parseMemberIdentity(from), ...atOf(at), ask: parse ? parse(fields) : bad("an unknown question") };
+  const parse = actionParsers[parseText(fields.kind, "kind")];
+  return {
+    from: parseMemberIdentity(from),
+    ...parseIpAddress(at),
+    ask: parse ? parse(fields) : malformed("an unknown question"),
+  };
 }
 
 const statuses: readonly MembershipStatus[] = ["member", "removed", "absent", "unknown"];
 
-const clusterOf = (value: unknown): NonNullable<PodReport["cluster"]> => {
-  const { hasLeader, you } = fieldsOf(value, "cluster");
+const parseClusterReport = (value: unknown): NonNullable<PodReport["cluster"]> => {
+  const { hasLeader, you: askerStatus } = fieldsOf(value, "cluster");
   return {
-    ...roster(value),
+    ...parseInitialCluster(value),
     hasLeader: hasLeader === true,
-    you: statuses.find((status) => status === you) ?? bad("an unknown verdict"),
+    you: statuses.find((status) => status === askerStatus) ?? malformed("an unknown verdict"),
   };
 };
 
@@ -105,21 +118,21 @@ export function parsePodReport(value: unknown): PodReport {
   const { self, at, size, promised, accepted, cluster, known } = fieldsOf(value, "report");
   return {
     self: parseMemberIdentity(self),
-    ...atOf(at),
-    size: count(size, "size"),
-    promised: ballot(promised),
-    known: list(known, "known", location),
-    ...(accepted !== undefined && { accepted: vote(accepted) }),
-    ...(cluster !== undefined && { cluster: clusterOf(cluster) }),
+    ...parseIpAddress(at),
+    size: parseCount(size, "size"),
+    promised: parseBallot(promised),
+    known: parseList(known, "known", parseLocation),
+    ...(accepted !== undefined && { accepted: parseVote(accepted) }),
+    ...(cluster !== undefined && { cluster: parseClusterReport(cluster) }),
   };
 }
 
 export function parseRecord(value: unknown): DiskRecord {
   const { disk, promised, accepted, cluster } = fieldsOf(value, "record");
   return {
-    disk: name(disk, "disk"),
-    promised: ballot(promised),
-    ...(accepted !== undefined && { accepted: vote(accepted) }),
-    ...(cluster !== undefined && { cluster: roster(cluster) }),
+    disk: parseName(disk, "disk"),
+    promised: parseBallot(promised),
+    ...(accepted !== undefined && { accepted: parseVote(accepted) }),
+    ...(cluster !== undefined && { cluster: parseInitialCluster(cluster) }),
   };
 }

@@ -10,7 +10,7 @@ import type { Peer } from "@coracle/pod";
 import type { PodLocation } from "./types.ts";
 
 /** Peers report these, so their number is limited. Those that were heard longest ago are dropped first. */
-const MAX_HEARD = 256;
+const MAX_REPORTED_PODS = 256;
 
 export class PodLocations {
   readonly #self: PodLocation;
@@ -36,7 +36,7 @@ export class PodLocations {
     this.#reported.delete(name);
     this.#reported.set(name, locationOf(location));
     const [oldest] = this.#reported.keys();
-    if (this.#reported.size > MAX_HEARD && oldest !== undefined) this.#reported.delete(oldest);
+    if (this.#reported.size > MAX_REPORTED_PODS && oldest !== undefined) this.#reported.delete(oldest);
   }
 
   /** Notes what a pod said about another one. What that one said itself takes precedence. */
@@ -69,8 +69,8 @@ export class PodLocations {
   /** Every address at which someone may answer, except this pod's own. */
   contacts(): readonly string[] {
     const discovered = this.#peers().filter(({ id, terminating }) => id !== this.#self.name && terminating !== true);
-    const heard = [...this.#reported.values()].flatMap(({ address, at }) => [address, at ?? address]);
-    const all = new Set([...discovered.map(addressOf), ...heard, ...(this.#rendezvous ? [this.#rendezvous] : [])]);
+    const reported = [...this.#reported.values()].flatMap(({ address, at }) => [address, at ?? address]);
+    const all = new Set([...discovered.map(addressOf), ...reported, ...(this.#rendezvous ? [this.#rendezvous] : [])]);
     all.delete(this.#self.address);
     return [...all];
   }

@@ -31,10 +31,10 @@ export interface ReconcilerOptions {
 
 const TICK_MS = 200;
 /** How long a join request counts. Pods repeat it as long as they need it. */
-const JOIN_REQUEST_MS = 5000;
+const JOIN_REQUEST_TTL_MS = 5000;
 const MAX_JOIN_REQUESTS = 64;
 /** Ignore absences once discovery has been silent this long. */
-const FRESH_MS = 60_000;
+const MAX_DISCOVERY_AGE_MS = 60_000;
 const CHANGE_TIMEOUT_MS = 10_000;
 
 export class Reconciler {
@@ -90,7 +90,7 @@ export class Reconciler {
 
   #view(status: RaftStatus): ReconcileView {
     const { discovery, wanted, now, ordinalOf, graceMs, maxVoters } = this.#options;
-    this.#absentSince = this.#absence(status, discovery);
+    this.#absentSince = this.#trackAbsence(status, discovery);
     this.#pruneJoinRequests(status.members);
     const progress = new Map(status.progress.map((each) => [each.id, each]));
     return {
@@ -118,19 +118,22 @@ export class Reconciler {
       members.some((member) => member.id === id && member.name === name && member.address === address);
     const now = this.#options.now();
     for (const [id, { identity, at }] of this.#joinRequests)
-      if (isGranted(identity) || now - at > JOIN_REQUEST_MS) this.#joinRequests.delete(id);
+      if (isGranted(identity) || now - at > JOIN_REQUEST_TTL_MS) this.#joinRequests.delete(id);
   }
 
   /**
    * Since when members have been missing. A file lists the pods that existed when this pod started. If a later one is
    * missing there, that means nothing.
    */
-  #absence({ members, role }: RaftStatus, discovery: ReconcilerOptions["discovery"]) {
-    if (role !== "leader" || discovery.staleMs() > FRESH_MS) return new Map<string, number>();
-    const known = discovery.source === "file" ? members.filter(({ id }) => this.#isActive(id)) : [];
+  #trackAbsence({ members, role }: RaftStatus, discovery: ReconcilerOptions["discovery"]) {
+    if (role !== "leader" || discovery.staleMs() > MAX_DISCOVERY_AGE_MS) return new Map<string, number>();
+    const activeMembers = discovery.source === "file" ? members.filter(({ id }) => this.#isActive(id)) : [];
     const { trustsListing = () => true } = this.#options;
     const listed = discovery.peers().map(({ id }) => id);
-    const discovered = new Set([...listed.filter((name) => trustsListing(name)), ...known.map(({ name }) => name)]);
+    const discovered = new Set([
+      ...listed.filter((name) => trustsListing(name)),
+      ...activeMembers.map(({ name }) => name),
+    ]);
     return trackAbsence(this.#absentSince, members, discovered, this.#options.now());
   }
 
@@ -154,13 +157,13 @@ export class Reconciler {
     try {
       if (action.kind === "hand-over") await raft.transferLeadership(action.to, signal);
       else await raft.changeMembers(action.change, signal);
-      logger.info("membership changed", { ...described(action), reason: action.reason });
+      logger.info("membership changed", { ...actionLogFields(action), reason: action.reason });
       this.#lastProblem = "";
     } catch (error) {
       this.#requeue(action);
       const problem = `${systemCode(error) ?? ""} ${messageOf(error)}`;
       if (problem !== this.#lastProblem)
-        logger.warn("a change of members did not take place; tried again", { ...described(action), error });
+        logger.warn("a change of members did not take place; tried again", { ...actionLogFields(action), error });
       this.#lastProblem = problem;
     }
   }
@@ -169,10 +172,10 @@ export class Reconciler {
 /** How many entries a learner may lack and still be promoted. Under load, some are always on their way. */
 const MAX_LAG_ENTRIES = 1000;
 
-const described = (action: Action): object =>
-  action.kind === "hand-over" ? { change: "hand-over", member: action.to } : describedChange(action.change);
+const actionLogFields = (action: Action): object =>
+  action.kind === "hand-over" ? { change: "hand-over", member: action.to } : changeLogFields(action.change);
 
-const describedChange = (change: MemberChange): object => ({
+const changeLogFields = (change: MemberChange): object => ({
   change: change.kind,
   member: change.kind === "add-learner" ? change.member.name : change.id,
 });

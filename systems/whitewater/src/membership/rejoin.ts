@@ -11,16 +11,17 @@ export type RejoinDecision =
  * `reports` are those of one round, without this pod's own. The pod may start even if nobody answers, because all
  * members may be starting at the same time.
  */
-export function decideRejoin(own: InitialCluster, reports: readonly PodReport[]): RejoinDecision {
+export function decideRejoin(ownCluster: InitialCluster, reports: readonly PodReport[]): RejoinDecision {
   const clusters = reports.flatMap(({ cluster }) => (cluster ? [cluster] : []));
-  const ours = clusters.filter(({ clusterId }) => clusterId === own.clusterId);
-  if (ours.some(({ you }) => you === "removed" || you === "absent")) return { kind: "rejoin" };
-  const [foreign] = clusters.filter(({ clusterId }) => clusterId !== own.clusterId);
-  if (ours.length > 0 || !foreign) return { kind: "start" };
+  const ownClusterReports = clusters.filter(({ clusterId }) => clusterId === ownCluster.clusterId);
+  if (ownClusterReports.some(({ you: status }) => status === "removed" || status === "absent"))
+    return { kind: "rejoin" };
+  const [foreign] = clusters.filter(({ clusterId }) => clusterId !== ownCluster.clusterId);
+  if (ownClusterReports.length > 0 || !foreign) return { kind: "start" };
   return {
     kind: "refuse",
     reason:
-      `This disk belongs to cluster ${own.clusterId}, but the peers form cluster ${foreign.clusterId}. Nothing was changed. ` +
+      `This disk belongs to cluster ${ownCluster.clusterId}, but the peers form cluster ${foreign.clusterId}. Nothing was changed. ` +
       "If the data on this disk is not needed, delete this pod's claim and then the pod: it joins the peers with an empty disk.",
   };
 }

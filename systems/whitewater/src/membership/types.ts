@@ -95,6 +95,7 @@ export interface PodReport {
   readonly size: number;
   readonly promised: Ballot;
   readonly accepted?: Vote;
+  /** The cluster that this pod belongs to. `you` is the status in it of the pod that asked. */
   readonly cluster?: InitialCluster & { readonly hasLeader: boolean; readonly you: MembershipStatus };
   /** The pods that it knows, for pods whose own list of peers is old. */
   readonly known: readonly PodLocation[];

@@ -31,7 +31,7 @@ const codes =
     " ",
   );
 
-const streams: Readonly<Record<string, string>> = {
+const streamTypes: Readonly<Record<string, string>> = {
   Watch: "bidi_stream",
   LeaseKeepAlive: "bidi_stream",
   Snapshot: "server_stream",
@@ -42,7 +42,7 @@ type Labels = Record<string, string>;
 
 function labelsOf(path: string): Labels {
   const [, service = "", method = ""] = path.split("/");
-  return { grpc_type: streams[method] ?? "unary", grpc_service: service, grpc_method: method };
+  return { grpc_type: streamTypes[method] ?? "unary", grpc_service: service, grpc_method: method };
 }
 
 function* started({ calls }: CallStats): Iterable<readonly [Labels, number]> {
@@ -57,7 +57,7 @@ function* handled({ calls }: CallStats): Iterable<readonly [Labels, number]> {
 const methodLabels = ["grpc_type", "grpc_service", "grpc_method"];
 
 export function registerCalls(registry: Registry, callStats: CallStats): void {
-  const total = (
+  const addCounter = (
     name: string,
     help: string,
     labelNames: readonly string[],
@@ -73,14 +73,14 @@ export function registerCalls(registry: Registry, callStats: CallStats): void {
         for (const [labels, value] of read()) this.inc(labels, value);
       },
     });
-  total("grpc_server_started_total", "gRPC calls started", methodLabels, () => started(callStats));
-  total("grpc_server_handled_total", "gRPC calls completed, by status code", [...methodLabels, "grpc_code"], () =>
+  addCounter("grpc_server_started_total", "gRPC calls started", methodLabels, () => started(callStats));
+  addCounter("grpc_server_handled_total", "gRPC calls completed, by status code", [...methodLabels, "grpc_code"], () =>
     handled(callStats),
   );
-  total("etcd_network_client_grpc_received_bytes_total", "Bytes received from gRPC clients", [], () => [
+  addCounter("etcd_network_client_grpc_received_bytes_total", "Bytes received from gRPC clients", [], () => [
     [{}, callStats.receivedBytes],
   ]);
-  total("etcd_network_client_grpc_sent_bytes_total", "Bytes sent to gRPC clients", [], () => [
+  addCounter("etcd_network_client_grpc_sent_bytes_total", "Bytes sent to gRPC clients", [], () => [
     [{}, callStats.sentBytes],
   ]);
 }

@@ -9,13 +9,13 @@ import type { Raft } from "@coracle/raft";
 export const ETCD_PORT = "etcd-port";
 
 const POLL_MS = 1000;
-const ANSWER_MS = 1000;
+const REQUEST_TIMEOUT_MS = 1000;
 /** Ask again after this time, because a restarted member may have another port. */
 const REFRESH_MS = 60_000;
 
 export class EtcdPorts {
   readonly #raft: Pick<Raft, "status" | "request">;
-  readonly #known = new Map<string, { readonly port: number | undefined; readonly at: number }>();
+  readonly #portsByMember = new Map<string, { readonly port: number | undefined; readonly at: number }>();
   readonly #timer: NodeJS.Timeout;
   #isAsking = false;
 
@@ -27,7 +27,7 @@ export class EtcdPorts {
 
   /** Undefined if the port is unknown, for example if the member does not answer. */
   of(id: string): number | undefined {
-    return this.#known.get(id)?.port;
+    return this.#portsByMember.get(id)?.port;
   }
 
   /** Asks all members that have not answered recently. Never rejects. */
@@ -36,10 +36,12 @@ export class EtcdPorts {
     this.#isAsking = true;
     const { id: self, members } = this.#raft.status();
     const now = performance.now();
-    const isDue = (id: string): boolean => now - (this.#known.get(id)?.at ?? Number.NEGATIVE_INFINITY) >= REFRESH_MS;
+    const isDue = (id: string): boolean =>
+      now - (this.#portsByMember.get(id)?.at ?? Number.NEGATIVE_INFINITY) >= REFRESH_MS;
     const due = members.filter(({ id }) => id !== self && isDue(id));
     await Promise.all(due.map(({ id }) => this.#ask(id, now)));
-    for (const id of this.#known.keys()) if (!members.some((member) => member.id === id)) this.#known.delete(id);
+    for (const id of this.#portsByMember.keys())
+      if (!members.some((member) => member.id === id)) this.#portsByMember.delete(id);
     this.#isAsking = false;
   }
 
@@ -48,11 +50,11 @@ export class EtcdPorts {
   }
 
   async #ask(id: string, at: number): Promise<void> {
-    const asked = this.#raft.request(id, ETCD_PORT, new Uint8Array(), AbortSignal.timeout(ANSWER_MS));
-    const answer = await asked.catch(() => undefined);
+    const reply = this.#raft.request(id, ETCD_PORT, new Uint8Array(), AbortSignal.timeout(REQUEST_TIMEOUT_MS));
+    const answer = await reply.catch(() => undefined);
     if (answer === undefined) return;
     const port = Number(Buffer.from(answer).toString());
     const isPort = Number.isInteger(port) && port > 0 && port < 65_536;
-    this.#known.set(id, { port: isPort ? port : undefined, at });
+    this.#portsByMember.set(id, { port: isPort ? port : undefined, at });
   }
 }

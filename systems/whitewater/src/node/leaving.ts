@@ -8,7 +8,7 @@ import type { Raft } from "@coracle/raft";
 import type { DesiredReplicas } from "../membership/desired-replicas.ts";
 
 /** Timeout for the removal. If it expires, the leader removes the member after the pod is gone. */
-const LEAVE_MS = 15_000;
+const REMOVAL_TIMEOUT_MS = 15_000;
 const POLL_MS = 50;
 
 /**
@@ -25,15 +25,21 @@ export async function leaveIfScaledDown(
   signal: AbortSignal,
 ): Promise<void> {
   const replicas = ordinal() === undefined ? undefined : await wanted.refresh();
-  const own = ordinal();
-  if (own === undefined || replicas === undefined || replicas === 0 || (own >= 0 && own < replicas)) return;
+  const ownOrdinal = ordinal();
+  if (
+    ownOrdinal === undefined ||
+    replicas === undefined ||
+    replicas === 0 ||
+    (ownOrdinal >= 0 && ownOrdinal < replicas)
+  )
+    return;
   logger.info("scaled away: waits to be removed", { wanted: replicas });
-  const giveUpAt = performance.now() + LEAVE_MS;
+  const deadline = performance.now() + REMOVAL_TIMEOUT_MS;
   const isMember = (): boolean => {
     const { id, members, role } = raft.status();
     return role !== "removed" && members.some((each) => each.id === id);
   };
-  while (isMember() && performance.now() < giveUpAt && !signal.aborted) await delay(POLL_MS);
+  while (isMember() && performance.now() < deadline && !signal.aborted) await delay(POLL_MS);
 }
 
 /** Leaves enough of the default grace period to stop cleanly. */
@@ -61,9 +67,9 @@ export async function waitForOthers(
 ) {
   const startMs = nowMs();
   for (let leaderSeenMs = startMs; !signal.aborted && nowMs() - startMs < WAIT_FOR_MEMBERS_MS; await pause()) {
-    const answer = await isClusterComplete();
-    if (answer === true) return;
-    if (answer === false) leaderSeenMs = nowMs();
+    const isComplete = await isClusterComplete();
+    if (isComplete === true) return;
+    if (isComplete === false) leaderSeenMs = nowMs();
     else if (nowMs() - leaderSeenMs >= LEADERLESS_MS) return;
   }
   logger.warn("stops although another member is missing; give the pods a readiness probe, so that restarts wait");

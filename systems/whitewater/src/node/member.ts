@@ -121,7 +121,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     tokens: options.tokens,
     tokenTtlMs: settings.authTokenTtl * 1000,
     bcryptCost: settings.bcryptCost,
-    checkMembers: () => checkUsersKnown(raft),
+    checkMembers: () => checkMembersSupportUsers(raft),
     onWrongPassword: (user, address) => logger.warn("a wrong password", { user, address }),
   });
   const ports = new EtcdPorts(raft);
@@ -215,7 +215,7 @@ const hostOf = (address: string): string => address.slice(0, address.lastIndexOf
  * Refuses unless every member's version supports users and roles. A member that does not answer may be of any version,
  * and a log entry can't be taken back.
  */
-async function checkUsersKnown(raft: Raft): Promise<void> {
+async function checkMembersSupportUsers(raft: Raft): Promise<void> {
   const outdated = await membersWithoutFeature(raft, "knows-users");
   if (outdated.length === 0) return;
   const reasons = outdated
@@ -264,8 +264,8 @@ async function forwardJoinRequest(
 /** Waits briefly for the step that may grant the request, so that the pod learns of it in the same answer. */
 async function requestJoinAndWait(reconciler: Reconciler, identity: MemberIdentity): Promise<void> {
   const controller = new AbortController();
-  const late = delay(JOIN_TIMEOUT_MS, undefined, { signal: controller.signal, ref: false }).catch(() => undefined);
-  await Promise.race([reconciler.requestJoin(identity), late]);
+  const timeout = delay(JOIN_TIMEOUT_MS, undefined, { signal: controller.signal, ref: false }).catch(() => undefined);
+  await Promise.race([reconciler.requestJoin(identity), timeout]);
   controller.abort();
 }
 
@@ -275,12 +275,12 @@ const memberOf = (raft: Raft, id: string): Member | undefined =>
 /** Tries each known address of the pod, the newest first. The one in the log may be outdated if the pod has moved. */
 async function dial(
   member: Member | undefined,
-  recorded: string,
+  recordedAddress: string,
   locations: PodLocations,
   tls: TlsFiles | undefined,
   signal: AbortSignal,
 ): ReturnType<typeof dialRaft> {
-  const addresses = new Set([...(member ? locations.addressesOf(member.name) : []), recorded]);
+  const addresses = new Set([...(member ? locations.addressesOf(member.name) : []), recordedAddress]);
   let failure: unknown;
   for (const address of addresses) {
     try {

@@ -43,19 +43,19 @@ export function membersSecret({
   if (file === undefined && shared === undefined) return undefined;
   return {
     values: () => {
-      const known = shared?.values() ?? [];
-      return [...new Set([...known, ...inFile(file, known.length > 0)])].slice(0, MAX_SECRETS);
+      const fromKubernetes = shared?.values() ?? [];
+      return [...new Set([...fromKubernetes, ...secretsInFile(file, fromKubernetes.length > 0)])].slice(0, MAX_SECRETS);
     },
     looked: async () => {
-      const late = new Promise<void>((resolve) => setTimeout(resolve, MAX_WAIT_MS).unref());
-      await Promise.race([shared?.looked(), late]);
+      const timeout = new Promise<void>((resolve) => setTimeout(resolve, MAX_WAIT_MS).unref());
+      await Promise.race([shared?.looked(), timeout]);
     },
     stop: () => shared?.stop(),
   };
 }
 
 /** Ignores an invalid file if `isOptional`: a bad edit of the mounted Secret must not split a running cluster. */
-function inFile(file: string | undefined, isOptional: boolean): readonly string[] {
+function secretsInFile(file: string | undefined, isOptional: boolean): readonly string[] {
   if (file === undefined) return [];
   try {
     return readSecrets(file);

@@ -31,13 +31,21 @@ const GAUGES: readonly GaugeRow[] = [
   ["whitewater_is_leader", "1 on the leader", ({ raft }) => Number(raft.status().role === "leader")],
   ["whitewater_has_leader", "1 where a leader is known", ({ raft }) => Number(raft.status().leader !== undefined)],
   ["whitewater_term", "Raft's term", ({ raft }) => raft.status().term],
-  ["whitewater_voters", "Members that vote", ({ raft }) => raft.status().members.filter((m) => !m.isLearner).length],
+  [
+    "whitewater_voters",
+    "Members that vote",
+    ({ raft }) => raft.status().members.filter((member) => !member.isLearner).length,
+  ],
   [
     "whitewater_learners",
     "Members that do not vote",
-    ({ raft }) => raft.status().members.filter((m) => m.isLearner).length,
+    ({ raft }) => raft.status().members.filter((member) => member.isLearner).length,
   ],
-  ["whitewater_inactive_members", "Members that do not answer the leader; reported by the leader", inactive],
+  [
+    "whitewater_inactive_members",
+    "Members that do not answer the leader; reported by the leader",
+    countInactiveMembers,
+  ],
   ["whitewater_last_index", "Index of this member's last log entry", ({ raft }) => raft.status().lastIndex],
   [
     "whitewater_commit_index",
@@ -62,16 +70,16 @@ const GAUGES: readonly GaugeRow[] = [
   ["whitewater_disk_free_bytes", "Free space on the data disk", ({ disk }) => disk.freeBytes()],
 ];
 
-function inactive({ raft }: MetricSources): number {
+function countInactiveMembers({ raft }: MetricSources): number {
   const { progress } = raft.status();
   return progress.filter(({ isActive }) => !isActive).length;
 }
 
-function countLeaders(raft: MetricSources["raft"], another: () => void): void {
-  let last: string | undefined;
+function onLeaderChange(raft: MetricSources["raft"], onChange: () => void): void {
+  let lastLeader: string | undefined;
   raft.subscribe(({ leader }) => {
-    if (leader !== undefined && leader !== last) another();
-    last = leader ?? last;
+    if (leader !== undefined && leader !== lastLeader) onChange();
+    lastLeader = leader ?? lastLeader;
   });
 }
 
@@ -91,7 +99,7 @@ export function registerMetrics(registry: Registry): Metrics {
   const syncs = histogram("whitewater_append_seconds", "Time to write and sync a batch of log entries");
   const proposed = counter("whitewater_proposals_total", "Commands acknowledged that were proposed here");
   const elections = counter("whitewater_elections_total", "Elections that this member began");
-  const questions = counter("whitewater_discovery_questions_total", "DNS queries made by discovery");
+  const dnsQueries = counter("whitewater_discovery_questions_total", "DNS queries made by discovery");
   const snapshots = new Counter({
     name: "whitewater_snapshots_total",
     help: "Snapshots written here, sent, and received",
@@ -99,7 +107,7 @@ export function registerMetrics(registry: Registry): Metrics {
     registers,
   });
   return {
-    asked: () => questions.inc(),
+    asked: () => dnsQueries.inc(),
     callStats,
     raft: {
       proposed: (count, ms) => {
@@ -117,7 +125,7 @@ export function registerMetrics(registry: Registry): Metrics {
       snapshotReceived: () => snapshots.inc({ what: "received" }),
     },
     observe: (member) => {
-      countLeaders(member.raft, () => leaderChanges.inc());
+      onLeaderChange(member.raft, () => leaderChanges.inc());
       for (const [name, help, read] of [...GAUGES, ...etcdGauges]) {
         const collect = function (this: Gauge): void {
           const value = read(member);

@@ -18,7 +18,7 @@ import { messageOf } from "../errors.ts";
 import type { MessageMacs } from "../http/message-macs.ts";
 import type { MembersSecret } from "./members-secret.ts";
 
-const FILE = "members-proof";
+const MARKER_FILE = "members-proof";
 const POLL_MS = 1000;
 
 export interface PeerAuthOptions {
@@ -46,7 +46,7 @@ export class PeerAuth {
 
   /** Rejects with WireError `refused` if the secret can't be used. */
   static async open(options: PeerAuthOptions): Promise<PeerAuth> {
-    const markerPath = join(options.dataDir, FILE);
+    const markerPath = join(options.dataDir, MARKER_FILE);
     if (options.isOptional) await rm(markerPath, { force: true });
     const [hasMarker, isOldDisk] = [existsSync(markerPath), existsSync(options.raftDir)];
     const peerAuth = new PeerAuth(options, hasMarker);
@@ -64,17 +64,17 @@ export class PeerAuth {
 
   /** HMACs for membership requests and replies, which use HTTP. */
   readonly macs: MessageMacs = {
-    make: (by, ...parts) => {
+    make: (sender, ...parts) => {
       const secrets = this.#options.secret.values();
-      return secrets.length > 0 ? sealAs(by, secrets, parts) : undefined;
+      return secrets.length > 0 ? sealAs(sender, secrets, parts) : undefined;
     },
-    isValid: (mac, by, ...parts) => {
+    isValid: (mac, sender, ...parts) => {
       const secrets = this.#options.secret.values();
       if (mac === undefined || secrets.length === 0) {
-        if (this.#isProofRequired && by === "answerer" && secrets.length > 0) this.#warn();
+        if (this.#isProofRequired && sender === "answerer" && secrets.length > 0) this.#warn();
         return !this.#isProofRequired;
       }
-      return isSeal(by, secrets, parts, mac);
+      return isSeal(sender, secrets, parts, mac);
     },
   };
 
@@ -92,9 +92,9 @@ export class PeerAuth {
   async check(raft: Pick<Raft, "status">): Promise<void> {
     if (this.#isProofRequired || this.#options.isOptional) return;
     const { id, members } = raft.status();
-    const isKnown = (member: string): boolean => member === id || this.#proven.get(member) === true;
+    const hasProven = (member: string): boolean => member === id || this.#proven.get(member) === true;
     const isMember = members.some((member) => member.id === id);
-    if (!isMember || !members.every((member) => isKnown(member.id))) return;
+    if (!isMember || !members.every((member) => hasProven(member.id))) return;
     const { logger } = this.#options;
     await this.#requireProof().then(
       (isProofRequired) =>
@@ -119,7 +119,7 @@ export class PeerAuth {
     // Operators take the file as the sign that proof is required, so it must be true before the file appears.
     this.#isProofRequired = true;
     try {
-      await replaceFile(join(dataDir, FILE), "");
+      await replaceFile(join(dataDir, MARKER_FILE), "");
     } catch (error) {
       this.#isProofRequired = false;
       throw error;

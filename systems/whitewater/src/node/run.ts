@@ -46,9 +46,9 @@ const NO_DISCOVERY: Pick<Discovery, "peers" | "staleMs" | "source"> = {
 };
 
 /** How often a member without a leader asks whether it has been removed. */
-const LEADERLESS_MS = 1000;
+const REMOVAL_POLL_MS = 1000;
 /** A pod whose readiness nobody has asked for in this time has no probe. */
-const PROBED_MS = 120_000;
+const MAX_PROBE_AGE_MS = 120_000;
 
 export async function runServer(argv: readonly string[]): Promise<PodRuntime> {
   const settings = loadConfig(SETTINGS, { argv });
@@ -104,7 +104,7 @@ class Server {
         {
           name: "member",
           start: (pod) =>
-            pod.supervise("member", (signal) => this.#attachCluster(resources, pod, signal).catch(ignoreAbort(signal))),
+            pod.supervise("member", (signal) => this.#runMember(resources, pod, signal).catch(ignoreAbort(signal))),
           stop: (signal) => this.#leave(signal),
         },
       ],
@@ -120,12 +120,12 @@ class Server {
     const health = await createHealth();
     const metrics = registerMetrics(health.metrics);
     const kube = await this.#kube();
-    const watched = this.#settings.labelSelector === undefined ? undefined : kube;
-    const discovery = startDiscovery(this.#settings, watched, logger, () => metrics.asked());
+    const discoveryKube = this.#settings.labelSelector === undefined ? undefined : kube;
+    const discovery = startDiscovery(this.#settings, discoveryKube, logger, () => metrics.asked());
     const source = discovery ?? NO_DISCOVERY;
     if (discovery) void announcePeers(discovery);
-    if (watched && self.set !== undefined)
-      this.#desiredReplicas = watchDesiredReplicas(watched, self.set, self.namespace, logger);
+    if (discoveryKube && self.set !== undefined)
+      this.#desiredReplicas = watchDesiredReplicas(discoveryKube, self.set, self.namespace, logger);
     const locations = new PodLocations(self, () => source.peers(), self.rendezvous);
     await privateFolder(dataDir);
     const memberRecord = await MemberRecord.open({
@@ -191,7 +191,7 @@ class Server {
       context: {
         member: () => this.#member,
         waitsFor: () => this.#waitsFor,
-        answer: (question) => memberRecord.answer(question),
+        answer: (request) => memberRecord.answer(request),
         peers: () => source.peers().map((peer) => ({ name: peer.id, address: addressOf(peer) })),
         macs: peerAuth?.macs,
         leaderAddress: () => this.#leaderAddress(locations),
@@ -202,7 +202,7 @@ class Server {
   }
 
   /** Forms or joins the cluster, and runs this member until the cluster removes it. */
-  async #attachCluster(resources: ProcessResources, pod: PodRuntime, signal: AbortSignal): Promise<void> {
+  async #runMember(resources: ProcessResources, pod: PodRuntime, signal: AbortSignal): Promise<void> {
     const { memberRecord, metrics, disk, health, guard } = resources;
     const bootstrapOptions = this.#bootstrapOptions(resources);
     const roster = await bootstrap(bootstrapOptions, signal);
@@ -241,7 +241,7 @@ class Server {
         return founderNames();
       },
       others: () => this.#otherPods(source),
-      ask: (address, question, within) => askMembership(address, question, tls, within, peerAuth?.macs),
+      ask: (address, request, signal) => askMembership(address, request, tls, signal, peerAuth?.macs),
       clusterIdOf,
       wipeData: () => rm(raftDir(this.#settings.dataDir), { recursive: true, force: true }),
       logger: this.#logger,
@@ -305,7 +305,7 @@ class Server {
     signal: AbortSignal,
   ): Promise<void> {
     while (!signal.aborted) {
-      await delay(LEADERLESS_MS, undefined, { signal }).catch(() => undefined);
+      await delay(REMOVAL_POLL_MS, undefined, { signal }).catch(() => undefined);
       const { role } = member.raft.status();
       const isGone = role === "removed" || (!member.hasLeader() && (await isRemoved(bootstrapOptions, signal)));
       if (isGone && !this.#isScaledDown()) return;
@@ -362,7 +362,11 @@ class Server {
       signal,
     );
     const nowMs = (): number => performance.now();
-    if (this.#self.inKubernetes && nowMs() - this.#probedAtMs > PROBED_MS && member.raft.status().role !== "removed")
+    if (
+      this.#self.inKubernetes &&
+      nowMs() - this.#probedAtMs > MAX_PROBE_AGE_MS &&
+      member.raft.status().role !== "removed"
+    )
       await waitForOthers(
         { isClusterComplete: member.isClusterComplete, nowMs, pause: () => delay(100) },
         this.#logger,

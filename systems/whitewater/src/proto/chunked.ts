@@ -28,8 +28,8 @@ type Type = Message<unknown>;
 type Values = Readonly<Record<string, unknown>>;
 
 /** A chunk ends once it has this many items or bytes. */
-const PIECE_ITEMS = 256;
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_ITEMS = 256;
+const CHUNK_BYTES = 256 * 1024;
 
 export interface MeasuredMessage {
   readonly sizeBytes: number;
@@ -38,19 +38,19 @@ export interface MeasuredMessage {
 
 /** Computes the encoded size, and returns it with a generator of the chunks. Yields only `PAUSE` meanwhile. */
 export function* measure(type: Type, draft: object): Generator<Buffer, MeasuredMessage, void> {
-  const { plainValues, listFields } = split(type, draft as Values);
+  const { plainValues, listFields } = splitListFields(type, draft as Values);
   const head = type.encode(plainValues);
   const parts: (() => Chunks)[] = [];
   let sizeBytes = head.length;
   for (const [field, list] of listFields) {
-    const inner = field.of?.();
-    if (inner !== undefined && hasLists(inner))
+    const itemType = field.of?.();
+    if (itemType !== undefined && hasLists(itemType))
       for (const item of list) {
-        const nested = yield* measure(inner, item as object);
-        const front = prefixOf(field, nested.sizeBytes);
-        sizeBytes += front.length + nested.sizeBytes;
+        const nested = yield* measure(itemType, item as object);
+        const prefix = prefixOf(field, nested.sizeBytes);
+        sizeBytes += prefix.length + nested.sizeBytes;
         parts.push(function* () {
-          yield front;
+          yield prefix;
           yield* nested.pieces();
         });
       }
@@ -61,7 +61,7 @@ export function* measure(type: Type, draft: object): Generator<Buffer, MeasuredM
       }
       parts.push(function* () {
         for (const { items } of groupsOf(type, field, list))
-          yield inner === keyValue
+          yield itemType === keyValue
             ? encodeRows(field.number, items as KeyValue[])
             : type.encode({ [field.name]: items });
       });
@@ -78,7 +78,7 @@ export function* measure(type: Type, draft: object): Generator<Buffer, MeasuredM
 
 /** The same JSON as `toJson` gives, except for the order of the fields. */
 export function* jsonChunks(type: Type, draft: object): Chunks {
-  const { plainValues, listFields } = split(type, draft as Values);
+  const { plainValues, listFields } = splitListFields(type, draft as Values);
   const head = JSON.stringify(toJson(type, plainValues)).slice(0, -1);
   yield Buffer.from(head);
   let comma = head === "{" ? "" : ",";
@@ -98,25 +98,25 @@ function* jsonItems(
   list: LazyList<unknown>,
   opening: string,
 ): Generator<Buffer, boolean, void> {
-  const inner = field.of?.();
-  let before = opening;
-  if (inner !== undefined && hasLists(inner))
+  const itemType = field.of?.();
+  let separator = opening;
+  if (itemType !== undefined && hasLists(itemType))
     for (const item of list) {
-      yield Buffer.from(before);
-      yield* jsonChunks(inner, item as object);
-      before = ",";
+      yield Buffer.from(separator);
+      yield* jsonChunks(itemType, item as object);
+      separator = ",";
     }
   else
     for (const { items } of groupsOf(type, field, list)) {
-      const written = toJson(type, { [field.name]: items })[field.documented];
-      yield written === undefined ? PAUSE : Buffer.from(before + JSON.stringify(written).slice(1, -1));
-      if (written !== undefined) before = ",";
+      const itemsJson = toJson(type, { [field.name]: items })[field.documented];
+      yield itemsJson === undefined ? PAUSE : Buffer.from(separator + JSON.stringify(itemsJson).slice(1, -1));
+      if (itemsJson !== undefined) separator = ",";
     }
-  return before !== opening;
+  return separator !== opening;
 }
 
 /** Separates the fields that are lists or may contain one. A single message counts as a list of one. */
-function split(type: Type, values: Values) {
+function splitListFields(type: Type, values: Values) {
   const plainValues: Record<string, unknown> = {};
   const listFields: (readonly [FieldEntry, LazyList<unknown>])[] = [];
   for (const field of type.rows) {
@@ -135,25 +135,25 @@ const hasLists = ({ ordered }: Type): boolean =>
 /** A group is empty if all of its items were left out. */
 function* groupsOf(type: Type, field: FieldEntry, list: LazyList<unknown>) {
   let group = { items: [] as unknown[], sizeBytes: 0 };
-  let seen = 0;
+  let scanned = 0;
   for (const item of list) {
     if (item !== undefined) {
       group.items.push(item);
       group.sizeBytes += sizeOfField(type, field, item);
     }
-    if (++seen < PIECE_ITEMS && group.sizeBytes < PIECE_BYTES) continue;
+    if (++scanned < CHUNK_ITEMS && group.sizeBytes < CHUNK_BYTES) continue;
     yield group;
     group = { items: [], sizeBytes: 0 };
-    seen = 0;
+    scanned = 0;
   }
   if (group.items.length > 0) yield group;
 }
 
 /** The size of one value with its tag. Only scalars are encoded to find it, so no key's value is copied. */
 function sizeOfField(type: Type, field: FieldEntry, value: unknown): number {
-  const inner = field.of?.();
-  if (inner === undefined) return type.encode({ [field.name]: field.isRepeated ? [value] : value }).length;
-  const size = inner === keyValue ? sizeOfRow(value as KeyValue) : sizeOfMessage(inner, value as Values);
+  const itemType = field.of?.();
+  if (itemType === undefined) return type.encode({ [field.name]: field.isRepeated ? [value] : value }).length;
+  const size = itemType === keyValue ? sizeOfRow(value as KeyValue) : sizeOfMessage(itemType, value as Values);
   return varintSize(field.number * 8) + varintSize(size) + size;
 }
 
@@ -163,11 +163,11 @@ const sizeOfMessage = (type: Type, values: Values): number =>
     return value === undefined || value === field.absent ? sum : sum + sizeOfField(type, field, value);
   }, 0);
 
-/** The tag and the length that stand before a nested message. */
+/** The tag and the length before a nested message. A tag is the field's number times 8, plus the wire type 2. */
 function prefixOf({ number }: FieldEntry, sizeBytes: number): Buffer {
-  const front = Buffer.allocUnsafe(varintSize(number * 8) + varintSize(sizeBytes));
-  writeVarint(front, writeVarint(front, 0, number * 8 + 2), sizeBytes);
-  return front;
+  const prefix = Buffer.allocUnsafe(varintSize(number * 8) + varintSize(sizeBytes));
+  writeVarint(prefix, writeVarint(prefix, 0, number * 8 + 2), sizeBytes);
+  return prefix;
 }
 
 /** A list of what `make` returns for each item. */

@@ -8,15 +8,15 @@ import type { FieldEntry, Message } from "./message.ts";
 type Values = Readonly<Record<string, unknown>>;
 
 export function toJson(type: Message<unknown>, values: Values): Record<string, unknown> {
-  const made: Record<string, unknown> = {};
+  const result: Record<string, unknown> = {};
   for (const field of type.rows) {
     const value = field && values[field.name];
     if (field === undefined || value === undefined || isDefault(field, value)) continue;
-    made[field.documented] = field.isRepeated
-      ? (value as unknown[]).map((one) => valueToJson(field, one))
+    result[field.documented] = field.isRepeated
+      ? (value as unknown[]).map((item) => valueToJson(field, item))
       : valueToJson(field, value);
   }
-  return made;
+  return result;
 }
 
 const isDefault = (field: FieldEntry, value: unknown): boolean =>
@@ -33,15 +33,15 @@ function valueToJson(field: FieldEntry, value: unknown): unknown {
   return field.kind === "text" || field.kind === "bool" || field.isShort === true ? value : String(value);
 }
 
-const bad = ({ documented }: FieldEntry, expected: string): WhitewaterError =>
+const badField = ({ documented }: FieldEntry, expected: string): WhitewaterError =>
   new WhitewaterError("bad-json", `whitewater: "${documented}" must be ${expected}`);
 
 /** Fields by each of the two names that JSON may use: `range_end` and `rangeEnd`. */
 const fieldsByJsonName = new WeakMap<Message<unknown>, ReadonlyMap<string, FieldEntry>>();
 
 function namesOf(type: Message<unknown>): ReadonlyMap<string, FieldEntry> {
-  const before = fieldsByJsonName.get(type);
-  if (before !== undefined) return before;
+  const cached = fieldsByJsonName.get(type);
+  if (cached !== undefined) return cached;
   const camel = (name: string): string => name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
   const names = new Map(
     type.ordered.flatMap((field) => [field.documented, camel(field.documented)].map((name) => [name, field] as const)),
@@ -55,25 +55,25 @@ export function fromJson(type: Message<unknown>, json: unknown): Record<string, 
   if (typeof json !== "object" || json === null || Array.isArray(json))
     throw new WhitewaterError("bad-json", `whitewater: an object is expected for ${type.name}`);
   const names = namesOf(type);
-  const made: Record<string, unknown> = {};
+  const result: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(json)) {
     const field = names.get(name);
     if (field === undefined || value === null) continue;
-    if (!field.isRepeated) made[field.name] = valueFromJson(field, value);
-    else if (Array.isArray(value)) made[field.name] = value.map((one) => valueFromJson(field, one));
-    else throw bad(field, "a list");
+    if (!field.isRepeated) result[field.name] = valueFromJson(field, value);
+    else if (Array.isArray(value)) result[field.name] = value.map((item) => valueFromJson(field, item));
+    else throw badField(field, "a list");
   }
-  return made;
+  return result;
 }
 
 function valueFromJson(field: FieldEntry, value: unknown): unknown {
   if (field.of !== undefined) return fromJson(field.of(), value);
   switch (field.kind) {
     case "bool":
-      if (typeof value !== "boolean") throw bad(field, "true or false");
+      if (typeof value !== "boolean") throw badField(field, "true or false");
       return value;
     case "text":
-      if (typeof value !== "string") throw bad(field, "text");
+      if (typeof value !== "string") throw badField(field, "text");
       return value;
     case "key":
       return readBytes(field, value).toString("latin1");
@@ -86,18 +86,18 @@ function valueFromJson(field: FieldEntry, value: unknown): unknown {
 
 /** Accepts both base64 alphabets, with and without padding. */
 function readBytes(field: FieldEntry, value: unknown): Buffer {
-  if (typeof value !== "string" || !/^[\w+/-]*={0,2}$/.test(value)) throw bad(field, "bytes in base64");
+  if (typeof value !== "string" || !/^[\w+/-]*={0,2}$/.test(value)) throw badField(field, "bytes in base64");
   return Buffer.from(value, "base64");
 }
 
-const [min, max] = [-(2n ** 63n), 2n ** 64n - 1n];
+const [minInteger, maxInteger] = [-(2n ** 63n), 2n ** 64n - 1n];
 
 function readInteger(field: FieldEntry, value: unknown): number | bigint {
-  const named = field.values?.indexOf(String(value)) ?? -1;
-  if (named >= 0) return named;
-  const isWhole = typeof value === "string" ? /^-?\d{1,20}$/.test(value) : Number.isSafeInteger(value);
-  const whole = isWhole ? BigInt(value as string | number) : undefined;
-  if (whole === undefined || whole < min || whole > max)
-    throw bad(field, field.values === undefined ? "a whole number" : `one of ${field.values.join(", ")}`);
-  return field.kind === "int" ? Number(whole) : whole;
+  const enumIndex = field.values?.indexOf(String(value)) ?? -1;
+  if (enumIndex >= 0) return enumIndex;
+  const isInteger = typeof value === "string" ? /^-?\d{1,20}$/.test(value) : Number.isSafeInteger(value);
+  const integer = isInteger ? BigInt(value as string | number) : undefined;
+  if (integer === undefined || integer < minInteger || integer > maxInteger)
+    throw badField(field, field.values === undefined ? "a whole number" : `one of ${field.values.join(", ")}`);
+  return field.kind === "int" ? Number(integer) : integer;
 }

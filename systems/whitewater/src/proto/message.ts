@@ -24,7 +24,9 @@ export interface Message<T> {
   encode(draft: Draft<T>): Buffer;
   /** Fields by their number, for the reader and the writer. */
   readonly rows: readonly (FieldEntry | undefined)[];
+  /** Fields from the highest number to the lowest, because the writer works from back to front. */
   readonly ordered: readonly FieldEntry[];
+  /** Returns a message in which every field has its default value. */
   make(): Record<string, unknown>;
 }
 
@@ -33,29 +35,29 @@ export interface FieldEntry extends Field<unknown> {
   readonly documented: string;
 }
 
-const underscored = (name: string): string => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+const snakeCase = (name: string): string => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 
 const writer = new Writer();
 
 /** Declares a message. `name` is its full name in the documented API; a test compares the table with it. */
 export function message<T>(name: string, shape: Shape<T>): Message<T> {
-  const ordered: FieldEntry[] = Object.entries<Field<unknown>>(shape).map(([field, row]) => ({
-    ...row,
-    name: field,
-    documented: row.documented ?? underscored(field),
+  const fields: FieldEntry[] = Object.entries<Field<unknown>>(shape).map(([fieldName, field]) => ({
+    ...field,
+    name: fieldName,
+    documented: field.documented ?? snakeCase(fieldName),
   }));
-  const rows: (FieldEntry | undefined)[] = [];
-  for (const row of ordered) rows[row.number] = row;
-  const absent = Object.fromEntries(ordered.map((row) => [row.name, row.absent]));
-  const lists = ordered.filter((row) => row.isRepeated).map((row) => row.name);
+  const fieldsByNumber: (FieldEntry | undefined)[] = [];
+  for (const field of fields) fieldsByNumber[field.number] = field;
+  const defaults = Object.fromEntries(fields.map((field) => [field.name, field.absent]));
+  const lists = fields.filter((field) => field.isRepeated).map((field) => field.name);
   const declared: Message<T> = {
     name,
-    rows,
-    ordered: ordered.toSorted((a, b) => b.number - a.number),
+    rows: fieldsByNumber,
+    ordered: fields.toSorted((a, b) => b.number - a.number),
     make() {
-      const made: Record<string, unknown> = { ...absent };
-      for (const list of lists) made[list] = [];
-      return made;
+      const values: Record<string, unknown> = { ...defaults };
+      for (const list of lists) values[list] = [];
+      return values;
     },
     decode(input, maxMessages) {
       const reader = new Reader(input, maxMessages);

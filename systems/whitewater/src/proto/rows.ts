@@ -14,11 +14,11 @@ export function encodeRows(field: number, rows: readonly KeyValue[]): Buffer {
   let total = 0;
   for (const size of sizes) total += 1 + varintSize(size) + size;
   const target = Buffer.allocUnsafe(total);
-  let at = 0;
+  let offset = 0;
   for (let index = 0; index < rows.length; index++) {
-    target[at] = field * 8 + 2;
-    at = writeVarint(target, at + 1, sizes[index]!);
-    at = writeRow(target, at, rows[index]!);
+    target[offset] = field * 8 + 2;
+    offset = writeVarint(target, offset + 1, sizes[index]!);
+    offset = writeRow(target, offset, rows[index]!);
   }
   return target;
 }
@@ -36,24 +36,24 @@ export const valueBytesOf = (row: KeyValue & { readonly length?: number }): numb
 
 function writeRow(target: Buffer, start: number, row: KeyValue): number {
   const { key, value, lease } = row;
-  let at = start;
+  let offset = start;
   if (key.length > 0) {
-    at = writeNumber(target, at, tags.key, key.length);
-    at += target.write(key, at, key.length, "latin1");
+    offset = writeNumber(target, offset, tags.key, key.length);
+    offset += target.write(key, offset, key.length, "latin1");
   }
-  at = writeNumber(target, at, tags.createRevision, row.createRevision);
-  at = writeNumber(target, at, tags.modRevision, row.modRevision);
-  at = writeNumber(target, at, tags.version, row.version);
+  offset = writeNumber(target, offset, tags.createRevision, row.createRevision);
+  offset = writeNumber(target, offset, tags.modRevision, row.modRevision);
+  offset = writeNumber(target, offset, tags.version, row.version);
   if (value.length > 0) {
-    at = writeNumber(target, at, tags.value, value.length);
-    target.set(value, at);
-    at += value.length;
+    offset = writeNumber(target, offset, tags.value, value.length);
+    target.set(value, offset);
+    offset += value.length;
   }
-  if (lease === 0n) return at;
-  const digits = varintOf(lease);
-  target[at] = tags.lease;
-  target.set(digits, at + 1);
-  return at + 1 + digits.length;
+  if (lease === 0n) return offset;
+  const leaseVarint = varintOf(lease);
+  target[offset] = tags.lease;
+  target.set(leaseVarint, offset + 1);
+  return offset + 1 + leaseVarint.length;
 }
 
 /** A field that is 0 or empty takes no bytes. */
@@ -66,16 +66,16 @@ export function varintSize(value: number): number {
   return size;
 }
 
-function writeNumber(target: Buffer, at: number, tag: number, value: number): number {
-  if (value === 0) return at;
-  target[at] = tag;
-  return writeVarint(target, at + 1, value);
+function writeNumber(target: Buffer, offset: number, tag: number, value: number): number {
+  if (value === 0) return offset;
+  target[offset] = tag;
+  return writeVarint(target, offset + 1, value);
 }
 
 export function writeVarint(target: Buffer, start: number, value: number): number {
-  let at = start;
+  let offset = start;
   let rest = value;
-  for (; rest >= 128; rest = Math.floor(rest / 128)) target[at++] = (rest % 128) | 128;
-  target[at] = rest;
-  return at + 1;
+  for (; rest >= 128; rest = Math.floor(rest / 128)) target[offset++] = (rest % 128) | 128;
+  target[offset] = rest;
+  return offset + 1;
 }

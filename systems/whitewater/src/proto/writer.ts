@@ -1,6 +1,6 @@
 /**
  * Encodes Protocol Buffers from back to front. When a message's length is needed, its content has already been written,
- * so one pass is enough and nothing is measured twice.
+ * so one pass is enough and nothing is measured twice. A field's tag is its number times 8, plus 2 if a length follows.
  */
 import type { FieldEntry, Message } from "./message.ts";
 
@@ -19,122 +19,122 @@ const MAX_KEPT_BYTES = 4 * 1024 * 1024;
 
 export class Writer {
   #scratch = Buffer.allocUnsafe(MIN_BUFFER_BYTES);
-  #at = MIN_BUFFER_BYTES;
+  #offset = MIN_BUFFER_BYTES;
 
   start(): void {
     if (this.#scratch.length > MAX_KEPT_BYTES) this.#scratch = Buffer.allocUnsafe(MIN_BUFFER_BYTES);
-    this.#at = this.#scratch.length;
+    this.#offset = this.#scratch.length;
   }
 
   finish(): Buffer {
-    return Buffer.from(this.#scratch.subarray(this.#at));
+    return Buffer.from(this.#scratch.subarray(this.#offset));
   }
 
   message(type: Message<unknown>, values: Values): void {
     for (const field of type.ordered) {
       const value = values[field.name];
       if (value === undefined) continue;
-      if (field.isRepeated) this.#list(field, value as readonly unknown[]);
-      else this.#field(field, value);
+      if (field.isRepeated) this.#writeList(field, value as readonly unknown[]);
+      else this.#writeField(field, value);
     }
   }
 
-  #list(field: FieldEntry, values: readonly unknown[]): void {
+  #writeList(field: FieldEntry, values: readonly unknown[]): void {
     if (values.length === 0) return;
-    if (field.kind === "int") this.#packed(field, values as readonly number[]);
-    else for (let index = values.length - 1; index >= 0; index--) this.#value(field, values[index]);
+    if (field.kind === "int") this.#writePacked(field, values as readonly number[]);
+    else for (let index = values.length - 1; index >= 0; index--) this.#writeValue(field, values[index]);
   }
 
-  #packed(field: FieldEntry, values: readonly number[]): void {
-    const stop = this.#fromEnd();
-    for (let index = values.length - 1; index >= 0; index--) this.#int(values[index]!);
-    this.#int(this.#fromEnd() - stop);
-    this.#int(field.number * 8 + 2);
+  #writePacked(field: FieldEntry, values: readonly number[]): void {
+    const writtenBefore = this.#writtenBytes();
+    for (let index = values.length - 1; index >= 0; index--) this.#writeInt(values[index]!);
+    this.#writeInt(this.#writtenBytes() - writtenBefore);
+    this.#writeInt(field.number * 8 + 2);
   }
 
   /** Does not write a scalar that has its default value. */
-  #field(field: FieldEntry, value: unknown): void {
-    if (field.kind === "message") this.#value(field, value);
+  #writeField(field: FieldEntry, value: unknown): void {
+    if (field.kind === "message") this.#writeValue(field, value);
     else if (field.kind === "bytes" || field.kind === "key" || field.kind === "text") {
-      if ((value as string | Uint8Array).length > 0) this.#value(field, value);
-    } else if (value !== field.absent) this.#value(field, value);
+      if ((value as string | Uint8Array).length > 0) this.#writeValue(field, value);
+    } else if (value !== field.absent) this.#writeValue(field, value);
   }
 
-  #value(field: FieldEntry, value: unknown): void {
-    const stop = this.#fromEnd();
-    if (field.kind === "int") this.#int(value as number);
-    else if (field.kind === "bool") this.#int(value === true ? 1 : 0);
-    else if (field.kind === "id" || field.kind === "uid") this.#bigint(value as bigint);
+  #writeValue(field: FieldEntry, value: unknown): void {
+    const writtenBefore = this.#writtenBytes();
+    if (field.kind === "int") this.#writeInt(value as number);
+    else if (field.kind === "bool") this.#writeInt(value === true ? 1 : 0);
+    else if (field.kind === "id" || field.kind === "uid") this.#writeBigint(value as bigint);
     else {
-      this.#content(field, value);
-      this.#int(this.#fromEnd() - stop);
-      this.#int(field.number * 8 + 2);
+      this.#writeContent(field, value);
+      this.#writeInt(this.#writtenBytes() - writtenBefore);
+      this.#writeInt(field.number * 8 + 2);
       return;
     }
-    this.#int(field.number * 8);
+    this.#writeInt(field.number * 8);
   }
 
-  #content(field: FieldEntry, value: unknown): void {
-    if (field.kind === "bytes") this.#bytes(value as Uint8Array);
+  #writeContent(field: FieldEntry, value: unknown): void {
+    if (field.kind === "bytes") this.#writeBytes(value as Uint8Array);
     else if (field.kind === "message") this.message(field.of!(), value as Values);
-    else this.#string(value as string, field.kind === "key" ? "latin1" : "utf8");
+    else this.#writeString(value as string, field.kind === "key" ? "latin1" : "utf8");
   }
 
-  #fromEnd(): number {
-    return this.#scratch.length - this.#at;
+  #writtenBytes(): number {
+    return this.#scratch.length - this.#offset;
   }
 
-  #bytes(value: Uint8Array): void {
+  #writeBytes(value: Uint8Array): void {
     this.#ensureRoom(value.length);
-    this.#at -= value.length;
-    this.#scratch.set(value, this.#at);
+    this.#offset -= value.length;
+    this.#scratch.set(value, this.#offset);
   }
 
-  #string(value: string, encoding: "latin1" | "utf8"): void {
+  #writeString(value: string, encoding: "latin1" | "utf8"): void {
     const size = encoding === "latin1" ? value.length : Buffer.byteLength(value);
     this.#ensureRoom(size);
-    this.#at -= size;
-    this.#scratch.write(value, this.#at, size, encoding);
+    this.#offset -= size;
+    this.#scratch.write(value, this.#offset, size, encoding);
   }
 
-  #int(value: number): void {
-    if (value < 0) this.#bigint(BigInt(Math.trunc(value)));
-    else this.#varint(value);
+  #writeInt(value: number): void {
+    if (value < 0) this.#writeBigint(BigInt(Math.trunc(value)));
+    else this.#writeVarint(value);
   }
 
-  #varint(value: number): void {
+  #writeVarint(value: number): void {
     let size = 1;
     for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) size++;
     this.#ensureRoom(size);
-    this.#at -= size;
-    let at = this.#at;
+    this.#offset -= size;
+    let offset = this.#offset;
     let rest = value;
-    for (; rest >= 128; rest = Math.floor(rest / 128)) this.#scratch[at++] = (rest % 128) | 128;
-    this.#scratch[at] = rest;
+    for (; rest >= 128; rest = Math.floor(rest / 128)) this.#scratch[offset++] = (rest % 128) | 128;
+    this.#scratch[offset] = rest;
   }
 
-  #bigint(value: bigint): void {
-    this.#bytes(varintOf(value));
+  #writeBigint(value: bigint): void {
+    this.#writeBytes(varintOf(value));
   }
 
   #ensureRoom(size: number): void {
-    if (this.#at >= size) return;
-    const used = this.#fromEnd();
+    if (this.#offset >= size) return;
+    const used = this.#writtenBytes();
     const grown = Buffer.allocUnsafe(Math.max(this.#scratch.length * 2, used + size + MIN_BUFFER_BYTES));
-    this.#scratch.copy(grown, grown.length - used, this.#at);
+    this.#scratch.copy(grown, grown.length - used, this.#offset);
     this.#scratch = grown;
-    this.#at = grown.length - used;
+    this.#offset = grown.length - used;
   }
 }
 
 /** An id as it is written after its tag. */
 export function varintOf(value: bigint): Uint8Array {
-  const known = encodedIds.get(value);
-  if (known !== undefined) return known;
-  const made = encodeVarint(value);
+  const cached = encodedIds.get(value);
+  if (cached !== undefined) return cached;
+  const encoded = encodeVarint(value);
   if (encodedIds.size >= MAX_ENCODED_IDS) encodedIds.clear();
-  encodedIds.set(value, made);
-  return made;
+  encodedIds.set(value, encoded);
+  return encoded;
 }
 
 function encodeVarint(value: bigint): Uint8Array {

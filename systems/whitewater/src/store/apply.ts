@@ -112,13 +112,13 @@ const appliers: Appliers = {
   alarm(state, { action, memberId, alarm }) {
     const requestedAlarm = { memberId, alarm };
     const matchingAlarms = [...state.alarms.values()].filter(
-      (one) => (alarm === 0 || one.alarm === alarm) && (memberId === 0n || one.memberId === memberId),
+      (active) => (alarm === 0 || active.alarm === alarm) && (memberId === 0n || active.memberId === memberId),
     );
     if (action === ACTIVATE) {
       state.alarms.set(alarmKey(requestedAlarm), requestedAlarm);
       return [requestedAlarm];
     }
-    for (const one of matchingAlarms) state.alarms.delete(alarmKey(one));
+    for (const active of matchingAlarms) state.alarms.delete(alarmKey(active));
     return matchingAlarms;
   },
   restoreBegin: stagedRestore.begin,

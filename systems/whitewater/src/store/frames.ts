@@ -57,7 +57,7 @@ export function lengthOf(content: Buffer): Buffer {
   return length;
 }
 
-const bad = (why: string): WhitewaterError =>
+const badSnapshot = (why: string): WhitewaterError =>
   new WhitewaterError("bad-snapshot", `the snapshot cannot be used: ${why}; take another one`);
 
 /**
@@ -68,16 +68,17 @@ export async function* framesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
   let count = 0;
   let sum = 0;
   for await (const content of contentsOf(chunks)) {
-    const each = decode(content);
-    if (each.end !== undefined) {
-      if (each.end.frames !== count || each.end.sum !== sum) throw bad("its checksum does not match its content");
+    const decoded = decode(content);
+    if (decoded.end !== undefined) {
+      if (decoded.end.frames !== count || decoded.end.sum !== sum)
+        throw badSnapshot("its checksum does not match its content");
       return;
     }
     count++;
     sum = crc32(content, sum);
-    yield each;
+    yield decoded;
   }
-  throw bad("it ends too early");
+  throw badSnapshot("it ends too early");
 }
 
 function decode(content: Buffer): Frame {
@@ -89,21 +90,22 @@ function decode(content: Buffer): Frame {
 }
 
 async function* contentsOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void, void> {
-  const input = new Input();
-  let isOpened = false;
+  const input = new ByteQueue();
+  let hasReadMagic = false;
   let length: number | undefined;
   for await (const chunk of chunks) {
     input.push(Buffer.from(chunk));
-    if (!isOpened) {
+    if (!hasReadMagic) {
       if (input.bytes < magic.length) continue;
       const opening = input.take(magic.length);
-      if (!opening.equals(magic) && !opening.equals(magicWithAccounts)) throw bad("it is not one of whitewater's");
-      isOpened = true;
+      if (!opening.equals(magic) && !opening.equals(magicWithAccounts))
+        throw badSnapshot("it is not one of whitewater's");
+      hasReadMagic = true;
     }
     while (input.bytes >= (length ?? 4)) {
       if (length === undefined) {
         length = input.take(4).readUInt32BE();
-        if (length > MAX_FRAME_BYTES) throw bad("a frame is too long");
+        if (length > MAX_FRAME_BYTES) throw badSnapshot("a frame is too long");
       } else {
         yield input.take(length);
         length = undefined;
@@ -113,7 +115,7 @@ async function* contentsOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Bu
 }
 
 /** Joins chunks only once enough bytes are there, because a long frame arrives in very many of them. */
-class Input {
+class ByteQueue {
   bytes = 0;
   #chunks: Buffer[] = [];
 

@@ -11,7 +11,7 @@ const BLOCK_LENGTH = 1024;
 /** Bytes that are read at once for a watch that catches up. */
 const MAX_BYTES = 4 * 1024 * 1024;
 /** A block's values are defragmented once the freed space between them exceeds this fraction of their size. */
-const MAX_GAPS = 1 / 8;
+const MAX_GAP_RATIO = 1 / 8;
 
 export type Block = readonly KeyVersion[];
 
@@ -44,16 +44,16 @@ export class History {
   }
 
   /**
-   * Returns revisions from `revision` to `last`: at most `limit` of them or 4 MiB, but always whole revisions.
+   * Returns revisions from `revision` to `lastRevision`: at most `limit` of them or 4 MiB, but always whole revisions.
    * Stops before a revision with more than `maxOfRevision` changes.
    */
-  from(revision: number, last: number, limit: number, maxOfRevision = Number.POSITIVE_INFINITY): Changes {
+  from(revision: number, lastRevision: number, limit: number, maxOfRevision = Number.POSITIVE_INFINITY): Changes {
     const versions: KeyVersion[] = [];
     let size = 0;
-    for (let at = this.#blockOf(revision); at < this.#blocks.length; at++) {
-      for (const version of this.#blocks[at]!) {
+    for (let blockIndex = this.#blockOf(revision); blockIndex < this.#blocks.length; blockIndex++) {
+      for (const version of this.#blocks[blockIndex]!) {
         if (version.modRevision < revision) continue;
-        if (version.modRevision > last) return { versions, isComplete: true };
+        if (version.modRevision > lastRevision) return { versions, isComplete: true };
         const isFull = versions.length >= limit || size > MAX_BYTES;
         if (isFull && versions.at(-1)!.modRevision !== version.modRevision) return { versions, isComplete: false };
         if (version.sub >= maxOfRevision) return this.#stopBeforeLarge(version.modRevision, versions);
@@ -71,16 +71,16 @@ export class History {
   }
 
   /**
-   * Drops revisions that nobody can see at `compactRevision`. Each step handles one block. `dropped` is called for each
-   * dropped revision, and `moved` for remaining ones whose values should be copied together.
+   * Drops revisions that nobody can see at `compactRevision`. Each step handles one block. `onDropped` is called for
+   * each dropped revision, and `onMoved` for remaining ones whose values should be copied together.
    */
   *reclaim(
     compactRevision: number,
-    dropped: (version: KeyVersion) => void,
-    moved: (version: KeyVersion) => void,
+    onDropped: (version: KeyVersion) => void,
+    onMoved: (version: KeyVersion) => void,
   ): Steps<void> {
-    for (let at = 0; at < this.#blocks.length; at++) {
-      const block = this.#blocks[at]!;
+    for (let blockIndex = 0; blockIndex < this.#blocks.length; blockIndex++) {
+      const block = this.#blocks[blockIndex]!;
       if (block[0]!.modRevision > compactRevision) return;
       for (const version of block) if (version.modRevision <= compactRevision) version.previous = undefined;
       const dead = block.filter((version) => version.isDeadAt(compactRevision));
@@ -88,13 +88,13 @@ export class History {
         yield block.length;
         continue;
       }
-      for (const version of dead) dropped(version);
+      for (const version of dead) onDropped(version);
       const kept = block.filter((version) => !version.isDeadAt(compactRevision));
-      const gaps = (this.#gaps.get(block) ?? 0) + slabBytesOf(dead);
+      const gapBytes = (this.#gaps.get(block) ?? 0) + slabBytesOf(dead);
       const keptBytes = slabBytesOf(kept);
-      const isSparse = gaps > keptBytes * MAX_GAPS;
-      if (isSparse) for (const version of kept) if (version.length <= MAX_SHARED) moved(version);
-      at = this.#replace(at, kept, isSparse ? 0 : gaps);
+      const isSparse = gapBytes > keptBytes * MAX_GAP_RATIO;
+      if (isSparse) for (const version of kept) if (version.length <= MAX_SHARED) onMoved(version);
+      blockIndex = this.#replace(blockIndex, kept, isSparse ? 0 : gapBytes);
       yield block.length + keptBytes / BYTES_PER_KEY;
     }
   }
@@ -103,20 +103,20 @@ export class History {
    * Merges the remaining revisions into the block before, if both fit into one. Returns the position of the last block
    * that is done.
    */
-  #replace(at: number, kept: KeyVersion[], gaps: number): number {
-    const before = this.#blocks[at - 1];
-    if (kept.length > 0 && (before === undefined || before.length + kept.length > BLOCK_LENGTH)) {
-      this.#blocks[at] = kept;
-      this.#gaps.set(kept, gaps);
-      return at;
+  #replace(blockIndex: number, kept: KeyVersion[], gapBytes: number): number {
+    const previousBlock = this.#blocks[blockIndex - 1];
+    if (kept.length > 0 && (previousBlock === undefined || previousBlock.length + kept.length > BLOCK_LENGTH)) {
+      this.#blocks[blockIndex] = kept;
+      this.#gaps.set(kept, gapBytes);
+      return blockIndex;
     }
-    if (kept.length > 0 && before !== undefined) {
-      const merged = [...before, ...kept];
-      this.#blocks[at - 1] = merged;
-      this.#gaps.set(merged, gaps + (this.#gaps.get(before) ?? 0));
+    if (kept.length > 0 && previousBlock !== undefined) {
+      const merged = [...previousBlock, ...kept];
+      this.#blocks[blockIndex - 1] = merged;
+      this.#gaps.set(merged, gapBytes + (this.#gaps.get(previousBlock) ?? 0));
     }
-    this.#blocks.splice(at, 1);
-    return at - 1;
+    this.#blocks.splice(blockIndex, 1);
+    return blockIndex - 1;
   }
 
   /** The last block that begins before `revision`, because a revision's changes may span blocks. */

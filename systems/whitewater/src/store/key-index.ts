@@ -15,7 +15,7 @@ const PAGE_BITS = 12;
 const PAGE_MASK = (1 << PAGE_BITS) - 1;
 /** The highest bits of a hash choose the table, and the lowest the bucket. */
 const TABLE_BITS = 6;
-const FIRST_BUCKETS = 8;
+const INITIAL_BUCKETS = 8;
 const EMPTY = 0;
 
 const tableOf = (hash: number): number => hash >>> (32 - TABLE_BITS);
@@ -27,7 +27,7 @@ export class KeyIndex {
   readonly #freeSlots: number[] = [];
   #slots = 0;
   /** Two numbers for each bucket: the slot plus one, and the key's hash. At most half of the buckets are used. */
-  readonly #tables = Array.from({ length: 1 << TABLE_BITS }, () => new Int32Array(2 * FIRST_BUCKETS));
+  readonly #tables = Array.from({ length: 1 << TABLE_BITS }, () => new Int32Array(2 * INITIAL_BUCKETS));
   /** The keys in each table. */
   readonly #counts = new Int32Array(1 << TABLE_BITS);
 
@@ -52,12 +52,12 @@ export class KeyIndex {
     const hash = this.#hash(key);
     const table = tableOf(hash);
     const buckets = this.#tables[table]!;
-    const at = this.#find(buckets, key, hash);
-    if (buckets[at] !== EMPTY) return buckets[at]! - 1;
+    const position = this.#find(buckets, key, hash);
+    if (buckets[position] !== EMPTY) return buckets[position]! - 1;
     const slot = this.#freeSlots.pop() ?? this.#newSlot();
-    buckets[at] = slot + 1;
-    buckets[at + 1] = hash;
-    if (++this.#counts[table]! * 4 > buckets.length) this.#tables[table] = grown(buckets);
+    buckets[position] = slot + 1;
+    buckets[position + 1] = hash;
+    if (++this.#counts[table]! * 4 > buckets.length) this.#tables[table] = doubleTable(buckets);
     return slot;
   }
 
@@ -70,12 +70,13 @@ export class KeyIndex {
     let gap = this.#find(buckets, key, hash);
     this.set(buckets[gap]! - 1, undefined);
     this.#freeSlots.push(buckets[gap]! - 1);
-    for (let at = (gap + 2) & mask; buckets[at] !== EMPTY; at = (at + 2) & mask) {
-      const home = (buckets[at + 1]! << 1) & mask;
-      if (((at - home) & mask) < ((at - gap) & mask)) continue;
-      buckets[gap] = buckets[at]!;
-      buckets[gap + 1] = buckets[at + 1]!;
-      gap = at;
+    for (let position = (gap + 2) & mask; buckets[position] !== EMPTY; position = (position + 2) & mask) {
+      const idealPosition = (buckets[position + 1]! << 1) & mask;
+      // An entry must not move to before its ideal position, where a search for it begins.
+      if (((position - idealPosition) & mask) < ((position - gap) & mask)) continue;
+      buckets[gap] = buckets[position]!;
+      buckets[gap + 1] = buckets[position + 1]!;
+      gap = position;
     }
     buckets[gap] = EMPTY;
   }
@@ -83,9 +84,9 @@ export class KeyIndex {
   /** The position of the key's bucket, or of the empty one that it would get. */
   #find(buckets: Int32Array, key: string, hash: number): number {
     const mask = buckets.length - 1;
-    for (let at = (hash << 1) & mask; ; at = (at + 2) & mask) {
-      const entry = buckets[at]!;
-      if (entry === EMPTY || (buckets[at + 1] === hash && this.at(entry - 1)!.key === key)) return at;
+    for (let position = (hash << 1) & mask; ; position = (position + 2) & mask) {
+      const entry = buckets[position]!;
+      if (entry === EMPTY || (buckets[position + 1] === hash && this.at(entry - 1)!.key === key)) return position;
     }
   }
 
@@ -97,26 +98,27 @@ export class KeyIndex {
   /** Mixes in three characters at a time, with the multipliers of MurmurHash3's finalizer. */
   #hash(key: string): number {
     let hash = this.#seed ^ key.length;
-    let at = 0;
-    for (; at + 2 < key.length; at += 3) {
-      const word = key.charCodeAt(at) | (key.charCodeAt(at + 1) << 8) | (key.charCodeAt(at + 2) << 16);
+    let position = 0;
+    for (; position + 2 < key.length; position += 3) {
+      const word =
+        key.charCodeAt(position) | (key.charCodeAt(position + 1) << 8) | (key.charCodeAt(position + 2) << 16);
       hash = mix(hash ^ word);
     }
-    for (; at < key.length; at++) hash = mix(hash ^ key.charCodeAt(at));
+    for (; position < key.length; position++) hash = mix(hash ^ key.charCodeAt(position));
     hash = Math.imul(hash, 0xc2b2ae35);
     return hash ^ (hash >>> 16);
   }
 }
 
-function grown(old: Int32Array): Int32Array<ArrayBuffer> {
+function doubleTable(old: Int32Array): Int32Array<ArrayBuffer> {
   const buckets = new Int32Array(2 * old.length);
   const mask = buckets.length - 1;
   for (let from = 0; from < old.length; from += 2) {
     if (old[from] === EMPTY) continue;
-    let at = (old[from + 1]! << 1) & mask;
-    while (buckets[at] !== EMPTY) at = (at + 2) & mask;
-    buckets[at] = old[from]!;
-    buckets[at + 1] = old[from + 1]!;
+    let position = (old[from + 1]! << 1) & mask;
+    while (buckets[position] !== EMPTY) position = (position + 2) & mask;
+    buckets[position] = old[from]!;
+    buckets[position + 1] = old[from + 1]!;
   }
   return buckets;
 }

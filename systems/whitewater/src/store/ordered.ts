@@ -21,24 +21,24 @@ export class OrderedKeys {
   /** The slot's key must not be here yet. */
   insert(slot: number): void {
     const key = this.#keyOf(slot);
-    const at = this.#runOf(key);
-    const run = this.#runs[at];
+    const runIndex = this.#runOf(key);
+    const run = this.#runs[runIndex];
     if (run === undefined) {
       this.#runs.push([slot]);
       return;
     }
     run.splice(this.#firstAtLeast(run, key), 0, slot);
-    if (run.length > RUN_LENGTH) this.#split(at, run);
+    if (run.length > RUN_LENGTH) this.#split(runIndex, run);
   }
 
   /** The key must be here, and still in the index. */
   remove(key: string): void {
-    const at = this.#runOf(key);
-    const run = this.#runs[at]!;
+    const runIndex = this.#runOf(key);
+    const run = this.#runs[runIndex]!;
     run.splice(this.#firstAtLeast(run, key), 1);
     if (run.length > 0) return;
-    this.#runs.splice(at, 1);
-    this.#starts.splice(Math.max(0, at - 1), 1);
+    this.#runs.splice(runIndex, 1);
+    this.#starts.splice(Math.max(0, runIndex - 1), 1);
   }
 
   /**
@@ -46,10 +46,10 @@ export class OrderedKeys {
    * order, until it returns false.
    */
   walk(from: string, end: string | undefined, visit: (newest: KeyVersion) => boolean): void {
-    let at = this.#runOf(from);
-    let index = this.#firstAtLeast(this.#runs[at] ?? [], from);
-    for (; at < this.#runs.length; at++, index = 0) {
-      const run = this.#runs[at]!;
+    let runIndex = this.#runOf(from);
+    let index = this.#firstAtLeast(this.#runs[runIndex] ?? [], from);
+    for (; runIndex < this.#runs.length; runIndex++, index = 0) {
+      const run = this.#runs[runIndex]!;
       for (; index < run.length; index++) {
         const newest = this.#index.at(run[index]!)!;
         if (end !== undefined && newest.key >= end) return;
@@ -92,10 +92,10 @@ export class OrderedKeys {
   }
 
   /** If keys arrive in order, a full run stays full. Otherwise it is split in half. */
-  #split(at: number, run: number[]): void {
-    const isLast = at === this.#runs.length - 1;
+  #split(runIndex: number, run: number[]): void {
+    const isLast = runIndex === this.#runs.length - 1;
     const upper = run.splice(isLast ? RUN_LENGTH - 1 : RUN_LENGTH >>> 1);
-    this.#runs.splice(at + 1, 0, upper);
-    this.#starts.splice(at, 0, this.#keyOf(upper[0]!));
+    this.#runs.splice(runIndex + 1, 0, upper);
+    this.#starts.splice(runIndex, 0, this.#keyOf(upper[0]!));
   }
 }

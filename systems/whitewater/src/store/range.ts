@@ -26,7 +26,7 @@ export function* range(keyspace: Keyspace, request: RangeRequest, current: numbe
       yield scanned;
     }
   if (request.countOnly) return { header, kvs: [], more: false, count: matches.count() };
-  const found = isKeyOrder(request) ? matches.found : yield* inOrder(matches.found, request);
+  const found = isKeyOrder(request) ? matches.found : yield* sortAsRequested(matches.found, request);
   const more = request.limit > 0 && found.length > request.limit;
   const kept = more ? found.slice(0, request.limit) : found;
   const count = matches.count();
@@ -63,12 +63,12 @@ export function* rangePart(keyspace: Keyspace, request: RangeRequest, current: n
 }
 
 function* rows(versions: readonly KeyVersion[], isWithoutValues: boolean): Steps<KeyValue[]> {
-  const made: KeyValue[] = [];
+  const result: KeyValue[] = [];
   for (const version of versions) {
-    made.push(isWithoutValues ? withoutValue(version) : rowOf(version));
-    if (made.length % STEP_KEYS === 0) yield STEP_KEYS;
+    result.push(isWithoutValues ? withoutValue(version) : rowOf(version));
+    if (result.length % STEP_KEYS === 0) yield STEP_KEYS;
   }
-  return made;
+  return result;
 }
 
 export function checkRevision(keyspace: Keyspace, revision: number, current: number): void {
@@ -81,13 +81,13 @@ export function checkRevision(keyspace: Keyspace, revision: number, current: num
 function collector(request: RangeRequest) {
   const found: KeyVersion[] = [];
   let count = 0;
-  // As in etcd, a sort target without a sort order does not count here, although `inOrder` then sorts by it. So only
-  // the keys within the limit are sorted.
-  const isWholeNeeded = (request.sortOrder !== 0 && !isKeyOrder(request)) || hasFilter(request);
-  const max = request.limit > 0 && !isWholeNeeded ? request.limit + 1 : Number.POSITIVE_INFINITY;
+  // As in etcd, a sort target without a sort order does not count here, although `sortAsRequested` then sorts by it. So
+  // only the keys within the limit are sorted.
+  const needsAllKeys = (request.sortOrder !== 0 && !isKeyOrder(request)) || hasFilter(request);
+  const max = request.limit > 0 && !needsAllKeys ? request.limit + 1 : Number.POSITIVE_INFINITY;
   const visit = (version: KeyVersion): void => {
     count++;
-    if (!request.countOnly && found.length < max && passes(version, request)) found.push(version);
+    if (!request.countOnly && found.length < max && passesFilters(version, request)) found.push(version);
   };
   return { visit, found, count: () => count };
 }
@@ -103,7 +103,7 @@ const hasFilter = (request: RangeRequest): boolean =>
 const within = (value: number, min: number, max: number): boolean =>
   (min === 0 || value >= min) && (max === 0 || value <= max);
 
-const passes = (version: KeyVersion, request: RangeRequest): boolean =>
+const passesFilters = (version: KeyVersion, request: RangeRequest): boolean =>
   within(version.modRevision, request.minModRevision, request.maxModRevision) &&
   within(version.createRevision, request.minCreateRevision, request.maxCreateRevision);
 
@@ -118,7 +118,7 @@ const orders: Readonly<Record<(typeof sortTargets)[number], Order>> = {
 };
 
 /** As in etcd, a sort target other than the key sorts even if no order is requested. Equal values stay in key order. */
-function inOrder(found: KeyVersion[], request: RangeRequest): Steps<KeyVersion[]> {
+function sortAsRequested(found: KeyVersion[], request: RangeRequest): Steps<KeyVersion[]> {
   const order = orders[sortTargets[request.sortTarget] ?? "key"];
   return sorted(found, request.sortOrder === DESCENDING ? (a, b) => order(b, a) : order);
 }

@@ -81,20 +81,20 @@ function* contents(index: number, captured: CapturedState): Generator<Buffer, vo
   const { revision, compactRevision } = captured;
   const hasBeenCompacted = compactRevision >= 0;
   yield frame.encode({ totals: { revision, index, hasBeenCompacted, compactRevision: Math.max(0, compactRevision) } });
-  for (let at = 0; at < captured.leases.length; at += KEYS_PER_FRAME)
-    yield frame.encode({ leases: captured.leases.slice(at, at + KEYS_PER_FRAME) });
+  for (let start = 0; start < captured.leases.length; start += KEYS_PER_FRAME)
+    yield frame.encode({ leases: captured.leases.slice(start, start + KEYS_PER_FRAME) });
   if (captured.alarms.length > 0) yield frame.encode({ alarms: captured.alarms });
   yield* accountsOf(captured.accounts);
-  for (const alive of visibleVersions(captured))
-    for (const versions of grouped(alive)) yield frame.encode({ versions });
+  for (const visible of visibleVersions(captured))
+    for (const versions of grouped(visible)) yield frame.encode({ versions });
   if (captured.finishedRestore !== undefined) yield frame.encode({ finishedRestore: captured.finishedRestore });
   yield* stagedRestoreFrames(captured);
 }
 
 function* accountsOf({ accounts, users, roles }: AccountRows): Generator<Buffer, void, void> {
   if (accounts !== undefined) yield frame.encode({ accounts });
-  for (let at = 0; at < users.length; at += KEYS_PER_FRAME)
-    yield frame.encode({ users: users.slice(at, at + KEYS_PER_FRAME) });
+  for (let start = 0; start < users.length; start += KEYS_PER_FRAME)
+    yield frame.encode({ users: users.slice(start, start + KEYS_PER_FRAME) });
   for (const role of roles) yield frame.encode({ roles: [role] });
 }
 
@@ -109,11 +109,11 @@ function* stagedRestoreFrames({ stagedRestore, stagedRows }: CapturedState): Gen
   if (stagedRestore === undefined) return;
   const { id, parts, sum, rowCount, metadata } = stagedRestore;
   yield frame.encode({ stagedRestore: { id, parts, sum, rowCount, metadata } });
-  let left = rowCount;
+  let rowsLeft = rowCount;
   for (const block of stagedRows) {
-    const own = block.slice(0, left);
-    left -= own.length;
-    for (const group of grouped(own))
+    const capturedRows = block.slice(0, rowsLeft);
+    rowsLeft -= capturedRows.length;
+    for (const group of grouped(capturedRows))
       yield frame.encode(
         metadata === undefined
           ? { stagedRows: group.map(({ key, value }) => ({ key, value })) }

@@ -12,8 +12,9 @@ export type Steps<T> = Generator<number, T, void>;
 export const STEP_KEYS = 256;
 /** This many bytes count as one key. */
 export const BYTES_PER_KEY = 4096;
-/** How many keys are handled at once before work is deferred. */
+/** How many keys are handled before the rest of the work is deferred. */
 export const FIRST_KEYS = 2 * STEP_KEYS;
+/** How many keys a deferred job handles in one turn of the event loop. */
 export const TURN_KEYS = 8 * STEP_KEYS;
 
 interface Job {

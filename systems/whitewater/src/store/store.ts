@@ -120,7 +120,7 @@ class ReplicatedStore implements Store {
   }
 
   apply(entries: readonly Entry[]): readonly unknown[] | Promise<readonly unknown[]> {
-    const results = runInSlices(this.#performAll(entries), "log", this.#countTurn);
+    const results = runInSlices(this.#applyAll(entries), "log", this.#countTurn);
     this.#applying = results instanceof Promise ? results : undefined;
     return results;
   }
@@ -130,7 +130,7 @@ class ReplicatedStore implements Store {
   }
 
   snapshot(): ReturnType<Store["snapshot"]> {
-    return { index: this.#applied, chunks: write(this.#applied, capture(this.#loaded)) };
+    return { index: this.#applied, chunks: write(this.#applied, capture(this.#loadedState)) };
   }
 
   async restore(index: number, chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -153,7 +153,7 @@ class ReplicatedStore implements Store {
   }
 
   capture(): CapturedState {
-    return capture({ ...this.#loaded, stagedRestore: undefined });
+    return capture({ ...this.#loadedState, stagedRestore: undefined });
   }
 
   range(request: RangeRequest): RangeResult | Promise<RangeResult> {
@@ -188,7 +188,7 @@ class ReplicatedStore implements Store {
   }
 
   hash(revision: number): number | Promise<number> {
-    const { keys } = this.#loaded;
+    const { keys } = this.#loadedState;
     checkRevision(keys, revision, keys.revision);
     if (revision < 0) throw new Refused("compacted");
     return runInSlices(hashOf(keys, revision === 0 ? keys.revision : revision));
@@ -214,7 +214,7 @@ class ReplicatedStore implements Store {
   }
 
   /** Throws Refused while the keys are not there. */
-  get #loaded(): State {
+  get #loadedState(): State {
     if (this.isLoading) throw new Refused("loading");
     return this.#state;
   }
@@ -240,7 +240,7 @@ class ReplicatedStore implements Store {
     for (const listener of this.#accountListeners) emit(listener);
   }
 
-  *#performAll(entries: readonly Entry[]): Steps<readonly unknown[]> {
+  *#applyAll(entries: readonly Entry[]): Steps<readonly unknown[]> {
     const results: unknown[] = [];
     let changed: KeyVersion[] = [];
     const notifyChanged = (): void => {
@@ -249,7 +249,7 @@ class ReplicatedStore implements Store {
       if (reported.length > 0) this.#notify((listener) => listener.changed(reported));
     };
     const { keys } = this.#state;
-    const before = keys.compactRevision;
+    const oldCompactRevision = keys.compactRevision;
     const allowance = new RowAllowance(keys.liveKeys);
     for (const { index, command } of entries) {
       const outcome = command.length === 0 ? undefined : applyCommand(this.#state, command, this.#events, allowance);
@@ -269,20 +269,20 @@ class ReplicatedStore implements Store {
       this.#retire(keys);
       this.#notify((listener) => listener.restored());
     }
-    if (this.#state.keys.compactRevision !== before) this.#reclaimer.start();
+    if (this.#state.keys.compactRevision !== oldCompactRevision) this.#reclaimer.start();
     this.#options.onApplied?.(this.#applied);
     return results;
   }
 
   #read<T>(read: (keys: Keyspace) => Steps<T>): T | Promise<T> {
     if (this.#loading !== undefined) return this.#loading.then(() => this.#read(read));
-    return runInSlices(this.#reading(read), "read");
+    return runInSlices(this.#readSteps(read), "read");
   }
 
   /** Runs a read at one revision, and restarts it if a compaction happens before it is done. */
-  *#reading<T>(read: (keys: Keyspace) => Steps<T>): Steps<T> {
+  *#readSteps<T>(read: (keys: Keyspace) => Steps<T>): Steps<T> {
     for (;;) {
-      const { keys } = this.#loaded;
+      const { keys } = this.#loadedState;
       const { compactRevision } = keys;
       const steps = read(keys);
       for (let step = steps.next(); ; step = steps.next()) {

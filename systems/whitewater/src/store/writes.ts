@@ -30,12 +30,12 @@ function checkPrevious({ keys }: State, { key, ignoreValue, ignoreLease }: PutRe
 export function put(state: State, request: PutRequest): PutResult {
   const { keys } = state;
   const { prevKv: wantsPrevious, ignoreValue, ignoreLease } = request;
-  const before = wantsPrevious || ignoreValue || ignoreLease ? keys.get(request.key, keys.openRevision) : undefined;
-  const value = ignoreValue && before !== undefined ? before.value : request.value;
-  const lease = ignoreLease && before !== undefined ? before.lease : request.lease;
+  const previous = wantsPrevious || ignoreValue || ignoreLease ? keys.get(request.key, keys.openRevision) : undefined;
+  const value = ignoreValue && previous !== undefined ? previous.value : request.value;
+  const lease = ignoreLease && previous !== undefined ? previous.lease : request.lease;
   const { modRevision } = putKey(state, request.key, value, lease);
   const header = { revision: modRevision };
-  return wantsPrevious && before !== undefined ? { header, prevKv: rowOf(before) } : { header };
+  return wantsPrevious && previous !== undefined ? { header, prevKv: rowOf(previous) } : { header };
 }
 
 export function* deleteRange(state: State, { key, rangeEnd, prevKv }: DeleteRangeRequest): Steps<DeleteRangeResult> {
@@ -62,34 +62,50 @@ export function* deleteRange(state: State, { key, rangeEnd, prevKv }: DeleteRang
 type Branches = ReadonlyMap<TxnRequest, boolean>;
 
 /**
- * For a transaction that only reads, `at` is the revision to read. A writing transaction sees its own changes, and
- * makes all of them even if its response exceeds `allowance`, the memory limit for responses.
+ * For a transaction that only reads, `readRevision` is the revision to read. A writing transaction sees its own
+ * changes, and makes all of them even if its response exceeds `allowance`, the memory limit for responses.
  */
-export function* txn(state: State, request: TxnRequest, allowance: RowAllowance, at?: number): Steps<TxnResult> {
+export function* txn(
+  state: State,
+  request: TxnRequest,
+  allowance: RowAllowance,
+  readRevision?: number,
+): Steps<TxnResult> {
   const branches = new Map<TxnRequest, boolean>();
-  yield* decide(state.keys, request, at ?? state.keys.revision, branches);
-  check(state, request, branches);
-  const execution = { state, branches, allowance, now: () => at ?? state.keys.openRevision, isTooLarge: false };
+  yield* chooseBranches(state.keys, request, readRevision ?? state.keys.revision, branches);
+  checkSelectedOps(state, request, branches);
+  const execution = {
+    state,
+    branches,
+    allowance,
+    now: () => readRevision ?? state.keys.openRevision,
+    isTooLarge: false,
+  };
   const result = yield* execute(execution, request);
-  if (execution.isTooLarge) throw new Refused(at === undefined ? "answer-left-out" : "answer-too-large");
+  if (execution.isTooLarge) throw new Refused(readRevision === undefined ? "answer-left-out" : "answer-too-large");
   return result;
 }
 
-const branch = (request: TxnRequest, branches: Branches): readonly RequestOp[] =>
+const chosenOps = (request: TxnRequest, branches: Branches): readonly RequestOp[] =>
   branches.get(request) === true ? request.success : request.failure;
 
-function* decide(keys: Keyspace, request: TxnRequest, at: number, branches: Map<TxnRequest, boolean>): Steps<void> {
+function* chooseBranches(
+  keys: Keyspace,
+  request: TxnRequest,
+  readRevision: number,
+  branches: Map<TxnRequest, boolean>,
+): Steps<void> {
   let isTrue = true;
-  for (const compare of request.compare) isTrue &&= yield* comparisonHolds(keys, compare, at);
+  for (const compare of request.compare) isTrue &&= yield* comparisonHolds(keys, compare, readRevision);
   branches.set(request, isTrue);
   if (request.compare.length > 1) yield request.compare.length;
-  for (const { requestTxn } of branch(request, branches))
-    if (requestTxn !== undefined) yield* decide(keys, requestTxn, at, branches);
+  for (const { requestTxn } of chosenOps(request, branches))
+    if (requestTxn !== undefined) yield* chooseBranches(keys, requestTxn, readRevision, branches);
 }
 
 /** The operations that will be performed, with those of nested transactions in their place. */
 function* selectedOps(request: TxnRequest, branches: Branches): Generator<RequestOp> {
-  for (const op of branch(request, branches)) {
+  for (const op of chosenOps(request, branches)) {
     if (op.requestTxn === undefined) yield op;
     else yield* selectedOps(op.requestTxn, branches);
   }
@@ -99,7 +115,7 @@ function* selectedOps(request: TxnRequest, branches: Branches): Generator<Reques
  * If several things are wrong, reports the same one as etcd. In a transaction, etcd checks a put's key before its
  * lease; outside of one, the lease comes first.
  */
-function check(state: State, request: TxnRequest, branches: Branches): void {
+function checkSelectedOps(state: State, request: TxnRequest, branches: Branches): void {
   let deletedFrom: string | undefined;
   for (const { requestPut, requestDeleteRange: deletion } of selectedOps(request, branches)) {
     if (deletion?.rangeEnd === "\0" && (deletedFrom === undefined || deletion.key < deletedFrom))
@@ -135,7 +151,7 @@ function* execute(execution: Execution, request: TxnRequest): Steps<TxnResult> {
   const { branches, now } = execution;
   const responses: OpResult[] = [];
   let workInKeys = 0;
-  for (const op of branch(request, branches)) {
+  for (const op of chosenOps(request, branches)) {
     responses.push(yield* perform(execution, op));
     workInKeys += 1 + copiedBytes(execution.state, op) / BYTES_PER_KEY;
     if (workInKeys < STEP_KEYS) continue;

@@ -148,20 +148,20 @@ export class ProcessGroup implements AsyncDisposable {
   }
 
   async #poll(
-    ask: () => Promise<ClusterAnswer>,
+    getStatus: () => Promise<ClusterAnswer>,
     isExpected: (answer: ClusterAnswer) => boolean,
     timeoutMs = 60_000,
   ): Promise<ClusterAnswer> {
     const deadline = performance.now() + timeoutMs;
     for (;;) {
-      const answer = await ask().catch(() => undefined);
+      const answer = await getStatus().catch(() => undefined);
       if (answer && isExpected(answer)) return answer;
-      if (performance.now() > deadline) throw new WhitewaterError("timeout", this.#described(answer));
+      if (performance.now() > deadline) throw new WhitewaterError("timeout", this.#timeoutMessage(answer));
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
   }
 
-  #described(answer: ClusterAnswer | undefined): string {
+  #timeoutMessage(answer: ClusterAnswer | undefined): string {
     const logs = this.members.map(({ name, output }) => `${name}:\n${output().slice(-2000)}`);
     return `The group did not get there. Last answer: ${JSON.stringify(answer)}\n${logs.join("\n")}`;
   }

@@ -108,7 +108,7 @@ class Http1Exchange implements Exchange {
   readonly #connection: Http1Connection;
   #reservedBytes = 0;
   /** Bytes that are written but not yet taken by the client. */
-  #waitingBytes = 0;
+  #unsentBytes = 0;
 
   constructor(request: IncomingMessage, response: ServerResponse, connection: Http1Connection) {
     this.method = request.method ?? "";
@@ -126,7 +126,7 @@ class Http1Exchange implements Exchange {
     request.on("error", () => undefined);
     response.on("drain", () => this.handler?.drained?.());
     response.on("error", () => undefined);
-    response.on("close", () => this.#closed());
+    response.on("close", () => this.#onClosed());
   }
 
   beginWork(): void {}
@@ -153,25 +153,25 @@ class Http1Exchange implements Exchange {
 
   write(bytes: Buffer): boolean {
     if (this.isClosed) return true;
-    this.#wait(bytes.length);
-    return this.#response.write(bytes, () => this.#wait(-bytes.length));
+    this.#addUnsent(bytes.length);
+    return this.#response.write(bytes, () => this.#addUnsent(-bytes.length));
   }
 
   end(bytes?: Buffer): void {
     if (this.isClosed) return;
-    this.#wait(bytes?.length ?? 0);
+    this.#addUnsent(bytes?.length ?? 0);
     this.#response.end(bytes);
   }
 
-  #wait(bytes: number): void {
+  #addUnsent(bytes: number): void {
     if (this.isClosed) return;
-    this.#waitingBytes += bytes;
+    this.#unsentBytes += bytes;
     this.#connection.budget.charge(bytes);
     if (bytes < 0) this.#connection.transferredBytes -= bytes;
   }
 
-  #closed(): void {
-    this.#wait(-this.#waitingBytes);
+  #onClosed(): void {
+    this.#addUnsent(-this.#unsentBytes);
     this.isClosed = true;
     this.handler?.closed();
     this.#connection.endExchange();

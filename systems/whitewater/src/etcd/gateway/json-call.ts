@@ -10,7 +10,7 @@ import { ResponseQueue } from "../response-queue.ts";
 import { JsonSplitter } from "./json-splitter.ts";
 import { errorJson, httpStatusFor, jsonChunksOf, messageJson, streamErrorJson } from "./responses.ts";
 
-const type = { "content-type": "application/json" };
+const jsonHeaders = { "content-type": "application/json" };
 /** Memory for a JSON response, as a multiple of its protobuf size: both exist at once, and base64 is longer. */
 const JSON_MEMORY_FACTOR = 3;
 
@@ -25,8 +25,8 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   readonly #isUnary: boolean;
   readonly #onFault: (error: unknown) => void;
   #hasRequest = false;
-  #hasBegun = false;
-  #isOver = false;
+  #hasSentHeaders = false;
+  #hasEnded = false;
   /** Made with the first long answer. */
   #responseQueue: ResponseQueue | undefined;
 
@@ -47,12 +47,12 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   }
 
   get isClosed(): boolean {
-    return this.#isOver || this.#exchange.isClosed;
+    return this.#hasEnded || this.#exchange.isClosed;
   }
 
   data(bytes: Buffer): void {
-    if (this.#isOver) return;
-    this.#orRefuse(() => {
+    if (this.#hasEnded) return;
+    this.#refuseOnError(() => {
       for (const value of this.#splitter.push(bytes)) this.#deliverRequest(value);
     });
   }
@@ -62,30 +62,30 @@ export class JsonCall implements ServerCall, ExchangeHandler {
    * counts as an empty one.
    */
   #deliverRequest(value: unknown): void {
-    if ((this.#isUnary && this.#hasRequest) || this.#isOver) return;
+    if ((this.#isUnary && this.#hasRequest) || this.#hasEnded) return;
     this.#hasRequest = true;
     this.handler?.message(this.#method.request.encode(fromJson(this.#method.request, value)));
   }
 
   ended(): void {
-    if (this.#isOver) return;
-    this.#orRefuse(() => {
+    if (this.#hasEnded) return;
+    this.#refuseOnError(() => {
       this.#splitter.finish();
       if (!this.#hasRequest && this.#isUnary) this.#deliverRequest({});
       this.handler?.ended();
     });
   }
 
-  #orRefuse(take: () => void): void {
+  #refuseOnError(action: () => void): void {
     try {
-      take();
+      action();
     } catch (error) {
       refuseCall(this, error, this.#onFault);
     }
   }
 
   closed(): void {
-    this.#isOver = true;
+    this.#hasEnded = true;
     this.#responseQueue?.close();
     this.handler?.closed();
   }
@@ -149,10 +149,10 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   #endNow(code: number, message: string): void {
     if (this.isClosed) return;
     this.outcome = code;
-    if (!this.#hasBegun && code !== grpc.ok) this.#finish(httpStatusFor(code), errorJson(code, message));
+    if (!this.#hasSentHeaders && code !== grpc.ok) this.#finish(httpStatusFor(code), errorJson(code, message));
     else {
       this.#begin(200);
-      this.#isOver = true;
+      this.#hasEnded = true;
       this.#exchange.end(code === grpc.ok ? undefined : Buffer.from(`${streamErrorJson(code, message)}\n`));
     }
   }
@@ -163,15 +163,15 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   }
 
   #begin(status: number): void {
-    if (!this.#hasBegun) this.#exchange.begin(status, type);
-    this.#hasBegun = true;
+    if (!this.#hasSentHeaders) this.#exchange.begin(status, jsonHeaders);
+    this.#hasSentHeaders = true;
   }
 
   #finish(status: number, text: string): void {
     if (this.isClosed) return;
     const body = Buffer.from(text);
-    this.#isOver = true;
-    this.#exchange.begin(status, { ...type, "content-length": String(body.length) });
+    this.#hasEnded = true;
+    this.#exchange.begin(status, { ...jsonHeaders, "content-length": String(body.length) });
     this.#exchange.end(body);
   }
 }

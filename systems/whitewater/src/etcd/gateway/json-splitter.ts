@@ -13,11 +13,11 @@ const MAX_DEPTH = 200;
 const LONG_DIGITS = 16;
 
 const [quote, backslash, minus, zero, nine] = [0x22, 0x5c, 0x2d, 0x30, 0x39];
-const opens = new Set([0x7b, 0x5b]);
-const closes = new Set([0x7d, 0x5d]);
-/** The characters that show that a number is not an integer: a point or an exponent. */
+const openingBrackets = new Set([0x7b, 0x5b]); // { [
+const closingBrackets = new Set([0x7d, 0x5d]); // } ]
+/** The characters that show that a number is not an integer: `.`, `e`, `E` and `+`. */
 const fractional = new Set([0x2e, 0x65, 0x45, 0x2b]);
-const blank = new Set([0x20, 0x0a, 0x0d, 0x09]);
+const whitespace = new Set([0x20, 0x0a, 0x0d, 0x09]);
 
 const badJson = (why: string, cause?: unknown): WhitewaterError =>
   new WhitewaterError("bad-json", `whitewater: the request is not valid JSON: ${why}`, { cause });
@@ -76,14 +76,14 @@ export class JsonSplitter {
       else if (byte === quote) this.#isInString = false;
       return false;
     }
-    if (this.#depth === 0 && !opens.has(byte)) {
-      if (blank.has(byte)) return false;
+    if (this.#depth === 0 && !openingBrackets.has(byte)) {
+      if (whitespace.has(byte)) return false;
       throw badJson("an object is expected");
     }
     this.#readNumber(byte, index);
     if (byte === quote) this.#isInString = true;
-    else if (opens.has(byte)) this.#open();
-    else if (closes.has(byte)) return --this.#depth === 0;
+    else if (openingBrackets.has(byte)) this.#open();
+    else if (closingBrackets.has(byte)) return --this.#depth === 0;
     if (this.#depth > MAX_DEPTH) throw badJson("it is nested too deep");
     return false;
   }
@@ -108,16 +108,16 @@ export class JsonSplitter {
   }
 
   #parse(): unknown {
-    const longs = this.#longIntegers;
+    const longIntegers = this.#longIntegers;
     this.#longIntegers = [];
     const bytes = this.#buffered.take();
-    let text = longs.length === 0 ? bytes.toString() : "";
+    let text = longIntegers.length === 0 ? bytes.toString() : "";
     let from = 0;
-    for (const [start, end] of longs) {
+    for (const [start, end] of longIntegers) {
       text += `${bytes.toString("utf8", from, start)}"${bytes.toString("latin1", start, end)}"`;
       from = end;
     }
-    if (longs.length > 0) text += bytes.toString("utf8", from);
+    if (longIntegers.length > 0) text += bytes.toString("utf8", from);
     try {
       return JSON.parse(text);
     } catch (cause) {

@@ -10,7 +10,7 @@ export interface Page {
   readonly text: string;
 }
 
-/** Resolves with undefined if all is well. */
+/** Resolves with the reason why the check failed; undefined if it passed. */
 type Check = (context: MemberContext) => Promise<string | undefined>;
 
 const json = (value: object, status = 200): Page => ({
@@ -23,13 +23,13 @@ const plain = (text: string, status = 200): Page => ({ status, type: "text/plain
 const readCheck =
   (serializable: boolean): Check =>
   ({ kv }) =>
-    kv.range({ key: "\0", keysOnly: true, limit: 1, serializable }, AbortSignal.timeout(READ_MS)).then(
+    kv.range({ key: "\0", keysOnly: true, limit: 1, serializable }, AbortSignal.timeout(READ_TIMEOUT_MS)).then(
       () => undefined,
       (error: unknown) => messageOf(error),
     );
-const READ_MS = 5000;
+const READ_TIMEOUT_MS = 5000;
 
-const isIntact: Check = async ({ kv }) => {
+const corruptionCheck: Check = async ({ kv }) => {
   const isCorrupt = kv.alarms().some(({ alarm }) => alarmTypes[alarm] === "corrupt");
   return isCorrupt ? "alarm activated: CORRUPT" : undefined;
 };
@@ -37,15 +37,19 @@ const isIntact: Check = async ({ kv }) => {
 /** The checks of etcd's probes, by the names that `exclude` and paths such as `/readyz/linearizable_read` use. */
 const probes: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
   "/livez": { serializable_read: readCheck(true) },
-  "/readyz": { data_corruption: isIntact, serializable_read: readCheck(true), linearizable_read: readCheck(false) },
+  "/readyz": {
+    data_corruption: corruptionCheck,
+    serializable_read: readCheck(true),
+    linearizable_read: readCheck(false),
+  },
 };
 
 async function probe(checks: readonly (readonly [string, Check])[], context: MemberContext, isVerbose: boolean) {
-  const found = await Promise.all(checks.map(async ([name, check]) => ({ name, reason: await check(context) })));
-  const lines = found.map(({ name, reason }) =>
+  const results = await Promise.all(checks.map(async ([name, check]) => ({ name, reason: await check(context) })));
+  const lines = results.map(({ name, reason }) =>
     reason === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${reason}\n`,
   );
-  if (found.some(({ reason }) => reason !== undefined)) return plain(lines.join(""), 503);
+  if (results.some(({ reason }) => reason !== undefined)) return plain(lines.join(""), 503);
   return plain(`${isVerbose ? lines.join("") : ""}ok\n`);
 }
 
@@ -59,7 +63,9 @@ async function health(context: MemberContext, query: URLSearchParams): Promise<P
     alarm !== undefined
       ? `ALARM ${alarm}`
       : hasLeader
-        ? await readCheck(serializable)(context).then((failed) => (failed === undefined ? "" : `RANGE ERROR:${failed}`))
+        ? await readCheck(serializable)(context).then((problem) =>
+            problem === undefined ? "" : `RANGE ERROR:${problem}`,
+          )
         : "RAFT NO LEADER";
   return json({ health: String(reason === ""), reason }, reason === "" ? 200 : 503);
 }
@@ -71,16 +77,16 @@ export async function pageAt(path: string, query: URLSearchParams, context: Memb
   if (path === "/metrics") return { status: 200, type: "text/plain; version=0.0.4", text: await context.metrics() };
   const isVerbose = query.has("verbose");
   for (const [root, checks] of Object.entries(probes)) {
-    const all = Object.entries(checks);
+    const namedChecks = Object.entries(checks);
     const excluded = query.getAll("exclude");
     if (path === root)
       return probe(
-        all.filter(([name]) => !excluded.includes(name)),
+        namedChecks.filter(([name]) => !excluded.includes(name)),
         context,
         isVerbose,
       );
-    const one = all.find(([name]) => path === `${root}/${name}`);
-    if (one !== undefined) return probe([one], context, isVerbose);
+    const namedCheck = namedChecks.find(([name]) => path === `${root}/${name}`);
+    if (namedCheck !== undefined) return probe([namedCheck], context, isVerbose);
   }
   return undefined;
 }

@@ -14,6 +14,7 @@ export interface CallHandler extends StreamHandler {
   message(body: Buffer): void;
 }
 
+/** Before each message: one byte that says whether it is compressed, and four for its length. */
 const PREFIX_BYTES = 5;
 /** The longest message that gRPC's clients accept. */
 const MAX_ANSWER_BYTES = 2 ** 31 - 1;
@@ -46,10 +47,10 @@ export class Call extends Stream<CallHandler> {
     const before = this.#buffered.sizeBytes;
     this.#buffered.add(bytes, this.#neededBytes);
     this.connection.charge(this.#buffered.sizeBytes - before);
-    if (!this.connection.hasRoomFor(0)) this.#refuseMore();
+    if (!this.connection.hasRoomFor(0)) this.#refuseOverBudget();
   }
 
-  #refuseMore(): void {
+  #refuseOverBudget(): void {
     this.end(...refusals["answers-unread"]);
   }
 
@@ -102,7 +103,7 @@ export class Call extends Stream<CallHandler> {
       drained: () => super.drained(),
       fail: (error) => this.end(statusOf(error).code, statusOf(error).message),
     });
-    return this.#responseQueue.add(piecesOf(large), large.pinRevisions);
+    return this.#responseQueue.add(chunksOf(large), large.pinRevisions);
   }
 
   #sendHeaders(): void {
@@ -130,7 +131,7 @@ export class Call extends Stream<CallHandler> {
 
   #respondInParts(message: Buffer): void {
     if (!this.connection.hasRoomFor(message.length)) {
-      this.#refuseMore();
+      this.#refuseOverBudget();
       return;
     }
     this.send(message);
@@ -165,19 +166,19 @@ export class Call extends Stream<CallHandler> {
 
 /** A message in one frame. `size` includes its prefix. */
 function framed(stream: number, parts: readonly Buffer[], size: number): Buffer {
-  const made = Buffer.allocUnsafe(HEAD_BYTES + size);
-  writeHead(made, size, frameType.data, 0, stream);
-  made[HEAD_BYTES] = 0;
-  made.writeUInt32BE(size - PREFIX_BYTES, HEAD_BYTES + 1);
-  let at = HEAD_BYTES + PREFIX_BYTES;
+  const buffer = Buffer.allocUnsafe(HEAD_BYTES + size);
+  writeHead(buffer, size, frameType.data, 0, stream);
+  buffer[HEAD_BYTES] = 0;
+  buffer.writeUInt32BE(size - PREFIX_BYTES, HEAD_BYTES + 1);
+  let offset = HEAD_BYTES + PREFIX_BYTES;
   for (const part of parts) {
-    made.set(part, at);
-    at += part.length;
+    buffer.set(part, offset);
+    offset += part.length;
   }
-  return made;
+  return buffer;
 }
 
-function* piecesOf({ type, messages }: LargeResponse): Chunks {
+function* chunksOf({ type, messages }: LargeResponse): Chunks {
   for (const draft of messages) {
     if (draft === undefined) {
       yield PAUSE;
@@ -201,15 +202,15 @@ function unaryResponse(stream: number, message: Buffer): Buffer {
   const head = responseHeaders(stream);
   const tail = trailers(stream, 0, "", false);
   const size = PREFIX_BYTES + message.length;
-  const made = Buffer.allocUnsafe(head.length + HEAD_BYTES + size + tail.length);
-  head.copy(made);
-  const data = made.subarray(head.length);
+  const buffer = Buffer.allocUnsafe(head.length + HEAD_BYTES + size + tail.length);
+  head.copy(buffer);
+  const data = buffer.subarray(head.length);
   writeHead(data, size, frameType.data, 0, stream);
   data[HEAD_BYTES] = 0;
   data.writeUInt32BE(message.length, HEAD_BYTES + 1);
   data.set(message, HEAD_BYTES + PREFIX_BYTES);
   data.set(tail, HEAD_BYTES + size);
-  return made;
+  return buffer;
 }
 
 export const endsStream = (flags: number): boolean => (flags & flag.endStream) !== 0;

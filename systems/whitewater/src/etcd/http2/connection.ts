@@ -61,18 +61,18 @@ export class Connection implements StreamConnection, LimitedConnection {
   readonly #blocks: HeaderBlocks;
   readonly #writeBatcher: WriteBatcher;
   #initialWindow = DEFAULT_WINDOW;
-  #unacknowledged = 0;
-  #lastStream = 0;
+  #unacknowledgedBytes = 0;
+  #lastStreamId = 0;
   readonly #budget: ConnectionBudget;
   readonly #controlFrames = new ControlFrameLimiter();
   /** Number of calls that were cancelled while work on them was under way. */
   #cancelledInFlight = 0;
   /** Whether a call was told to wait until there is room. */
   #hasBlockedCalls = false;
-  #rest: Buffer | undefined;
+  #unparsed: Buffer | undefined;
   #hasPreface = false;
   readonly #prefaceTimer: NodeJS.Timeout;
-  #isOver = false;
+  #isClosed = false;
   #isDraining = false;
 
   constructor(socket: Duplex, limits: Http2Limits, budget: MemoryBudget, handlers: RequestHandlers) {
@@ -86,7 +86,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     this.#prefaceTimer = setTimeout(() => socket.destroy(), limits.prefaceTimeoutMs).unref();
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("error", () => socket.destroy());
-    socket.on("close", () => this.#closed());
+    socket.on("close", () => this.#onClosed());
   }
 
   get isCongested(): boolean {
@@ -105,7 +105,7 @@ export class Connection implements StreamConnection, LimitedConnection {
 
   /** Accepts no new calls. Those under way may finish, then the connection ends. */
   drain(): void {
-    if (this.#isOver || this.#isDraining) return;
+    if (this.#isClosed || this.#isDraining) return;
     this.#isDraining = true;
     this.#sendGoaway(http2Error.none);
     this.#endIfIdle();
@@ -164,8 +164,8 @@ export class Connection implements StreamConnection, LimitedConnection {
     for (const call of [...this.#calls.values()]) call.pump();
   }
 
-  #closed(): void {
-    this.#isOver = true;
+  #onClosed(): void {
+    this.#isClosed = true;
     clearTimeout(this.#prefaceTimer);
     this.#writeBatcher.close();
     for (const call of [...this.#calls.values()]) call.abandon();
@@ -174,9 +174,9 @@ export class Connection implements StreamConnection, LimitedConnection {
   }
 
   #receive(chunk: Buffer): void {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     try {
-      this.#read(this.#rest === undefined ? chunk : Buffer.concat([this.#rest, chunk]));
+      this.#read(this.#unparsed === undefined ? chunk : Buffer.concat([this.#unparsed, chunk]));
     } catch (error) {
       if (error instanceof ConnectionError) this.#fail(error.code);
       else if (error instanceof HpackError) this.#fail(http2Error.compression);
@@ -185,28 +185,29 @@ export class Connection implements StreamConnection, LimitedConnection {
   }
 
   #read(input: Buffer): void {
-    let at = 0;
-    this.#rest = undefined;
+    let offset = 0;
+    this.#unparsed = undefined;
     if (!this.#hasPreface) {
       const start = input.subarray(0, preface.length);
       if (!preface.subarray(0, start.length).equals(start)) throw new ConnectionError(http2Error.protocol);
       if (start.length === preface.length) {
-        at = preface.length;
+        offset = preface.length;
         this.#hasPreface = true;
         clearTimeout(this.#prefaceTimer);
         this.write(serverPreface(this.limits));
       }
     }
-    while (this.#hasPreface && !this.#isOver && input.length - at >= HEAD_BYTES) {
-      const length = input.readUIntBE(at, 3);
+    while (this.#hasPreface && !this.#isClosed && input.length - offset >= HEAD_BYTES) {
+      // A frame's header: length (3 bytes), type, flags, and stream id (31 bits of 4 bytes).
+      const length = input.readUIntBE(offset, 3);
       if (length > FRAME_BYTES) throw new ConnectionError(http2Error.frameSize);
-      const stop = at + HEAD_BYTES + length;
-      if (stop > input.length) break;
-      const stream = input.readUInt32BE(at + 5) & 0x7fffffff;
-      this.#onFrame(input[at + 3]!, input[at + 4]!, stream, input.subarray(at + HEAD_BYTES, stop));
-      at = stop;
+      const frameEnd = offset + HEAD_BYTES + length;
+      if (frameEnd > input.length) break;
+      const stream = input.readUInt32BE(offset + 5) & 0x7fffffff;
+      this.#onFrame(input[offset + 3]!, input[offset + 4]!, stream, input.subarray(offset + HEAD_BYTES, frameEnd));
+      offset = frameEnd;
     }
-    if (at < input.length) this.#rest = input.subarray(at);
+    if (offset < input.length) this.#unparsed = input.subarray(offset);
   }
 
   #onFrame(type: number, flags: number, stream: number, payload: Buffer): void {
@@ -227,7 +228,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   }
 
   #onData(flags: number, stream: number, payload: Buffer): void {
-    if (stream === 0 || stream > this.#lastStream) throw new ConnectionError(http2Error.protocol);
+    if (stream === 0 || stream > this.#lastStreamId) throw new ConnectionError(http2Error.protocol);
     const call = this.#calls.get(stream);
     if (call?.isEndedByClient === true) throw new ConnectionError(http2Error.streamClosed);
     const content = unpadded(flags, payload);
@@ -244,10 +245,10 @@ export class Connection implements StreamConnection, LimitedConnection {
    * matters.
    */
   #replenishWindows(call: Stream | undefined, bytes: number): void {
-    this.#unacknowledged += bytes;
-    if (this.#unacknowledged >= CONNECTION_WINDOW / 2) {
-      this.write(numberFrame(frameType.windowUpdate, 0, this.#unacknowledged));
-      this.#unacknowledged = 0;
+    this.#unacknowledgedBytes += bytes;
+    if (this.#unacknowledgedBytes >= CONNECTION_WINDOW / 2) {
+      this.write(numberFrame(frameType.windowUpdate, 0, this.#unacknowledgedBytes));
+      this.#unacknowledgedBytes = 0;
     }
     if (call === undefined || call.isClosed) return;
     call.unacknowledged += bytes;
@@ -259,14 +260,14 @@ export class Connection implements StreamConnection, LimitedConnection {
 
   #onHeaders({ stream, flags, bytes }: HeaderBlock): void {
     const { headers, isTooLarge } = this.#hpack.decode(bytes, this.limits.maxHeaderBytes);
-    if (stream > this.#lastStream) this.#beginStream(stream, flags, headers, isTooLarge);
+    if (stream > this.#lastStreamId) this.#beginStream(stream, flags, headers, isTooLarge);
     else if (!endsStream(flags)) throw new ConnectionError(http2Error.protocol);
     // A client's trailers end its side of the call. Their content is ignored.
     else this.#calls.get(stream)?.endedByClient();
   }
 
   #beginStream(stream: number, flags: number, headers: Map<string, string>, isTooLarge: boolean): void {
-    this.#lastStream = stream;
+    this.#lastStreamId = stream;
     // Cancelled calls count until work on them has ended. Otherwise a client could exceed its limit by cancelling.
     if (this.#isDraining || this.#calls.size + this.#cancelledInFlight >= this.limits.maxStreams) {
       this.write(numberFrame(frameType.reset, stream, http2Error.refused));
@@ -302,7 +303,7 @@ export class Connection implements StreamConnection, LimitedConnection {
 
   #onWindowUpdate(stream: number, payload: Buffer): void {
     this.#controlFrames.spend();
-    const increment = numberIn(payload) & 0x7fffffff;
+    const increment = readUint32Payload(payload) & 0x7fffffff;
     if (increment === 0) throw new ConnectionError(http2Error.protocol);
     if (stream === 0) this.#growWindow(increment);
     else this.#growStreamWindow(this.#calls.get(stream), increment);
@@ -328,8 +329,8 @@ export class Connection implements StreamConnection, LimitedConnection {
   }
 
   #resetByClient(stream: number, payload: Buffer): void {
-    numberIn(payload);
-    if (stream === 0 || stream > this.#lastStream) throw new ConnectionError(http2Error.protocol);
+    readUint32Payload(payload);
+    if (stream === 0 || stream > this.#lastStreamId) throw new ConnectionError(http2Error.protocol);
     const call = this.#calls.get(stream);
     // Cancelling a stream that was already answered is free: etcd's clients do that for each lease that they renew
     // once.
@@ -370,7 +371,7 @@ export class Connection implements StreamConnection, LimitedConnection {
 
   #sendGoaway(code: number): void {
     const payload = Buffer.alloc(8);
-    payload.writeUInt32BE(this.#lastStream, 0);
+    payload.writeUInt32BE(this.#lastStreamId, 0);
     payload.writeUInt32BE(code, 4);
     this.write(frame(frameType.goaway, 0, 0, payload));
   }
@@ -382,7 +383,7 @@ export class Connection implements StreamConnection, LimitedConnection {
 
   #closeGracefully(): void {
     this.#writeBatcher.flush();
-    this.#closed();
+    this.#onClosed();
     this.#socket.end();
     setTimeout(() => this.#socket.destroy(), CLOSE_TIMEOUT_MS).unref();
   }
@@ -391,7 +392,7 @@ export class Connection implements StreamConnection, LimitedConnection {
 const isGrpc = (headers: ReadonlyMap<string, string>): boolean =>
   headers.get(":method") === "POST" && headers.get("content-type")?.startsWith("application/grpc") === true;
 
-function numberIn(payload: Buffer): number {
+function readUint32Payload(payload: Buffer): number {
   if (payload.length !== 4) throw new ConnectionError(http2Error.frameSize);
   return payload.readUInt32BE();
 }

@@ -53,10 +53,10 @@ export function writeHead(target: Buffer, length: number, type: number, flags: n
 }
 
 export function frame(type: number, flags: number, stream: number, payload: Uint8Array): Buffer {
-  const made = Buffer.allocUnsafe(HEAD_BYTES + payload.length);
-  writeHead(made, payload.length, type, flags, stream);
-  made.set(payload, HEAD_BYTES);
-  return made;
+  const buffer = Buffer.allocUnsafe(HEAD_BYTES + payload.length);
+  writeHead(buffer, payload.length, type, flags, stream);
+  buffer.set(payload, HEAD_BYTES);
+  return buffer;
 }
 
 export function numberFrame(type: number, stream: number, value: number): Buffer {

@@ -37,16 +37,16 @@ const staticTable: readonly Header[] = [
 ];
 
 const TABLE_BYTES = 4096;
-const OVERHEAD = 32;
-const sizeOf = ([name, value]: Header): number => name.length + value.length + OVERHEAD;
+const ENTRY_OVERHEAD_BYTES = 32;
+const sizeOf = ([name, value]: Header): number => name.length + value.length + ENTRY_OVERHEAD_BYTES;
 
 export class HpackDecoder {
   /** The dynamic table, newest entry first. */
   readonly #table: Header[] = [];
-  #used = 0;
-  #limit = TABLE_BYTES;
+  #tableBytes = 0;
+  #maxTableBytes = TABLE_BYTES;
   #input: Uint8Array = new Uint8Array();
-  #at = 0;
+  #offset = 0;
 
   /**
    * Decodes a header block. Throws HpackError. If the headers exceed `maxBytes`, they are reported as too large, but
@@ -54,11 +54,11 @@ export class HpackDecoder {
    */
   decode(block: Uint8Array, maxBytes: number): { headers: Map<string, string>; isTooLarge: boolean } {
     this.#input = block;
-    this.#at = 0;
+    this.#offset = 0;
     const headers = new Map<string, string>();
     let size = 0;
-    while (this.#at < block.length) {
-      const header = this.#field();
+    while (this.#offset < block.length) {
+      const header = this.#readField();
       if (header === undefined) continue;
       size += sizeOf(header);
       if (size <= maxBytes) headers.set(header[0], header[1]);
@@ -66,71 +66,76 @@ export class HpackDecoder {
     return { headers, isTooLarge: size > maxBytes };
   }
 
-  #field(): Header | undefined {
-    const first = this.#input[this.#at]!;
-    if (first >= 128) return this.#entry(this.#int(127));
-    if (first >= 64) return this.#remember(this.#literal(63));
+  /**
+   * The first byte's leading bits give the kind (section 6): `1` a table entry, `01` a literal to add to the table,
+   * `001` a new table size, `000` a literal that is not added.
+   */
+  #readField(): Header | undefined {
+    const first = this.#input[this.#offset]!;
+    if (first >= 128) return this.#tableEntry(this.#readInteger(127));
+    if (first >= 64) return this.#addToTable(this.#readLiteral(63));
     if (first >= 32) {
-      this.#resize(this.#int(31));
+      this.#resize(this.#readInteger(31));
       return undefined;
     }
-    return this.#literal(15);
+    return this.#readLiteral(15);
   }
 
-  #literal(mask: number): Header {
-    const index = this.#int(mask);
-    const name = index === 0 ? this.#text() : this.#entry(index)[0];
-    return [name, this.#text()];
+  #readLiteral(prefixMask: number): Header {
+    const index = this.#readInteger(prefixMask);
+    const name = index === 0 ? this.#readString() : this.#tableEntry(index)[0];
+    return [name, this.#readString()];
   }
 
-  #entry(index: number): Header {
+  #tableEntry(index: number): Header {
     const found = index <= staticTable.length ? staticTable[index - 1] : this.#table[index - staticTable.length - 1];
     if (found === undefined) throw new HpackError("a header that was never sent");
     return found;
   }
 
-  #remember(header: Header): Header {
+  #addToTable(header: Header): Header {
     this.#table.unshift(header);
-    this.#used += sizeOf(header);
+    this.#tableBytes += sizeOf(header);
     this.#evict();
     return header;
   }
 
   #resize(limit: number): void {
     if (limit > TABLE_BYTES) throw new HpackError("a header table larger than allowed");
-    this.#limit = limit;
+    this.#maxTableBytes = limit;
     this.#evict();
   }
 
   #evict(): void {
-    while (this.#used > this.#limit) this.#used -= sizeOf(this.#table.pop()!);
+    while (this.#tableBytes > this.#maxTableBytes) this.#tableBytes -= sizeOf(this.#table.pop()!);
   }
 
-  #text(): string {
-    const isHuffman = (this.#input[this.#at] ?? 0) >= 128;
-    const length = this.#int(127);
-    const stop = this.#at + length;
-    if (stop > this.#input.length) throw new HpackError("a header that ends too early");
-    const bytes = this.#input.subarray(this.#at, stop);
-    this.#at = stop;
+  #readString(): string {
+    const isHuffman = (this.#input[this.#offset] ?? 0) >= 128;
+    const length = this.#readInteger(127);
+    const end = this.#offset + length;
+    if (end > this.#input.length) throw new HpackError("a header that ends too early");
+    const bytes = this.#input.subarray(this.#offset, end);
+    this.#offset = end;
     return isHuffman ? decodeHuffman(bytes) : Buffer.from(bytes).toString("latin1");
   }
 
-  #int(mask: number): number {
-    const first = this.#next() & mask;
-    if (first < mask) return first;
-    let value = mask;
+  /** Section 5.1: the low bits of the first byte, and if those are all ones, further bytes of seven bits each. */
+  #readInteger(prefixMask: number): number {
+    const first = this.#readByte() & prefixMask;
+    if (first < prefixMask) return first;
+    let value = prefixMask;
     for (let shift = 0; shift <= 21; shift += 7) {
-      const byte = this.#next();
+      const byte = this.#readByte();
       value += (byte & 127) * 2 ** shift;
       if (byte < 128) return value;
     }
     throw new HpackError("a header with a number too large");
   }
 
-  #next(): number {
-    if (this.#at >= this.#input.length) throw new HpackError("a header that ends too early");
-    return this.#input[this.#at++]!;
+  #readByte(): number {
+    if (this.#offset >= this.#input.length) throw new HpackError("a header that ends too early");
+    return this.#input[this.#offset++]!;
   }
 }
 
@@ -139,10 +144,10 @@ export class HpackDecoder {
  * short.
  */
 export function encodeHeaders(headers: readonly Header[]): Buffer {
-  return Buffer.concat(headers.flatMap(([name, value]) => [Buffer.from([0]), plain(name), plain(value)]));
+  return Buffer.concat(headers.flatMap(([name, value]) => [Buffer.from([0]), encodeString(name), encodeString(value)]));
 }
 
-function plain(text: string): Buffer {
+function encodeString(text: string): Buffer {
   const bytes = Buffer.from(text, "latin1");
   const { length } = bytes;
   if (length < 127) return Buffer.concat([Buffer.from([length]), bytes]);

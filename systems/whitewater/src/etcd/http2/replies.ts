@@ -3,8 +3,8 @@ import { flag, frame, frameType } from "./frames.ts";
 import { encodeHeaders } from "./hpack.ts";
 
 const status = [":status", "200"] as const;
-const kind = ["content-type", "application/grpc"] as const;
-const openingBlock = frame(frameType.headers, flag.endHeaders, 0, encodeHeaders([status, kind]));
+const contentType = ["content-type", "application/grpc"] as const;
+const openingBlock = frame(frameType.headers, flag.endHeaders, 0, encodeHeaders([status, contentType]));
 const successBlock = frame(
   frameType.headers,
   flag.endHeaders | flag.endStream,
@@ -20,11 +20,11 @@ const withStreamId = (block: Buffer, stream: number): Buffer => {
 
 export const responseHeaders = (stream: number): Buffer => withStreamId(openingBlock, stream);
 
-/** `isOnly`: nothing was sent before them. */
-export function trailers(stream: number, code: number, message: string, isOnly: boolean): Buffer {
-  if (code === 0 && !isOnly) return withStreamId(successBlock, stream);
+/** The frame that ends a call. `isTrailersOnly`: no headers were sent before it. */
+export function trailers(stream: number, code: number, message: string, isTrailersOnly: boolean): Buffer {
+  if (code === 0 && !isTrailersOnly) return withStreamId(successBlock, stream);
   const headers = [
-    ...(isOnly ? [status, kind] : []),
+    ...(isTrailersOnly ? [status, contentType] : []),
     ["grpc-status", String(code)] as const,
     ...(message === "" ? [] : [["grpc-message", percentEncode(message)] as const]),
   ];

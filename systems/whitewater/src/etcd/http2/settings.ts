@@ -1,4 +1,4 @@
-/** The settings that we send to a client at the start, and those that it sends. */
+/** The HTTP/2 settings that we send to a client at the start, and those that it sends. */
 import { DEFAULT_WINDOW, frame, frameType, numberFrame, setting } from "./frames.ts";
 import type { Http2Limits } from "./limits.ts";
 
@@ -7,18 +7,19 @@ export const CALL_WINDOW: number = 1024 * 1024;
 export const CONNECTION_WINDOW: number = 8 * 1024 * 1024;
 
 export function serverPreface(limits: Http2Limits): Buffer {
-  const rows = [
+  const settings = [
     [setting.maxStreams, limits.maxStreams],
     [setting.initialWindow, CALL_WINDOW],
     [setting.maxHeaderList, limits.maxHeaderBytes],
   ] as const;
-  const payload = Buffer.alloc(rows.length * 6);
-  for (const [at, [name, value]] of rows.entries()) {
+  // Each setting takes six bytes: two for its id, and four for its value.
+  const payload = Buffer.alloc(settings.length * 6);
+  for (const [at, [name, value]] of settings.entries()) {
     payload.writeUInt16BE(name, at * 6);
     payload.writeUInt32BE(value, at * 6 + 2);
   }
-  const widened = numberFrame(frameType.windowUpdate, 0, CONNECTION_WINDOW - DEFAULT_WINDOW);
-  return Buffer.concat([frame(frameType.settings, 0, 0, payload), widened]);
+  const windowUpdate = numberFrame(frameType.windowUpdate, 0, CONNECTION_WINDOW - DEFAULT_WINDOW);
+  return Buffer.concat([frame(frameType.settings, 0, 0, payload), windowUpdate]);
 }
 
 /**

@@ -64,7 +64,7 @@ export function clusterMethods(context: EtcdContext): Service {
   });
 }
 
-/** Returns the address in a list of URLs, which must have exactly one. Throws `member-bad-urls`. */
+/** Returns `host:port` of the first URL. Throws `member-bad-urls`. */
 function addressOf(urls: readonly string[]): string {
   const [first] = urls;
   if (first === undefined || !URL.canParse(first)) throw refuse("member-bad-urls");

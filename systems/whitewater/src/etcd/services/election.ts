@@ -17,11 +17,11 @@ export function electionMethods(context: EtcdContext): Service {
   const { kv, header } = context;
 
   /** Sets the leader's value. Throws if the caller is not the leader that it claims to be. */
-  async function asLeader(leader: LeaderKey | undefined, value: Uint8Array) {
+  async function proclaim(leader: LeaderKey | undefined, value: Uint8Array) {
     if (leader === undefined) throw refuse("no-leader-key");
-    const { succeeded, header: at } = await changeIfOwner(kv, leader, value);
+    const { succeeded, header: storeHeader } = await changeIfOwner(kv, leader, value);
     if (!succeeded) throw refuse("not-election-leader");
-    return { header: header(at.revision) };
+    return { header: header(storeHeader.revision) };
   }
 
   return service("v3electionpb.Election", {
@@ -29,23 +29,23 @@ export function electionMethods(context: EtcdContext): Service {
       const signal = call.signal();
       const entry = await joinQueue(kv, name, lease, value);
       const leader = { name, key: entry.key, rev: entry.revision, lease: entry.lease };
-      if (entry.before !== undefined && Buffer.compare(entry.before.value, value) !== 0) await asLeader(leader, value);
+      if (entry.before !== undefined && Buffer.compare(entry.before.value, value) !== 0) await proclaim(leader, value);
       await waitUntilFirst(kv, name, entry, signal);
       return { header: header(entry.header.revision), leader };
     }),
     Proclaim: unary(messages.proclaimRequest, messages.proclaimResponse, ({ leader, value }) =>
-      asLeader(leader, value),
+      proclaim(leader, value),
     ),
     Leader: unary(messages.leaderRequest, messages.leaderResponse, async ({ name }) => {
-      const { holder, header: at } = await firstInQueue(kv, name);
+      const { holder, header: storeHeader } = await firstInQueue(kv, name);
       if (holder === undefined) throw refuse("no-election-leader");
-      return { header: header(at.revision), kv: holder };
+      return { header: header(storeHeader.revision), kv: holder };
     }),
     Observe: observe(context),
     Resign: unary(messages.resignRequest, messages.resignResponse, async ({ leader }) => {
       if (leader === undefined) throw refuse("no-leader-key");
-      const { header: at } = await changeIfOwner(kv, leader);
-      return { header: header(at.revision) };
+      const { header: storeHeader } = await changeIfOwner(kv, leader);
+      return { header: header(storeHeader.revision) };
     }),
   });
 }

@@ -11,22 +11,22 @@ interface SizedEvent {
 const OVERHEAD_BYTES = 128;
 
 export const sizeOfEvent = ({ kv, prevKv }: SizedEvent): number =>
-  [kv, prevKv].reduce((sum, one) => sum + (one?.key?.length ?? 0) + (one?.value?.length ?? 0), OVERHEAD_BYTES);
+  [kv, prevKv].reduce((sum, pair) => sum + (pair?.key?.length ?? 0) + (pair?.value?.length ?? 0), OVERHEAD_BYTES);
 
 /** `fragment` is true if another part follows. Yields undefined now and then, so that the caller can pause. */
 export function* fragmentsOf<T extends SizedEvent>(events: LazyList<T>, maxBytes: number) {
   let part: T[] = [];
-  let [size, seen] = [0, 0];
+  let [size, scanned] = [0, 0];
   for (const event of events) {
-    if (++seen % STEP_KEYS === 0) yield undefined;
+    if (++scanned % STEP_KEYS === 0) yield undefined;
     if (event === undefined) continue;
-    const more = sizeOfEvent(event);
-    if (size + more > maxBytes && part.length > 0) {
+    const eventBytes = sizeOfEvent(event);
+    if (size + eventBytes > maxBytes && part.length > 0) {
       yield { events: part, fragment: true };
       [part, size] = [[], 0];
     }
     part.push(event);
-    size += more;
+    size += eventBytes;
   }
   yield { events: part, fragment: false };
 }

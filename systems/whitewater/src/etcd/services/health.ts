@@ -7,14 +7,14 @@ const SERVING = 1;
 const NOT_SERVING = 2;
 
 export function healthMethods({ raft }: EtcdContext): Service {
-  const now = () => ({ status: raft.status().leader === undefined ? NOT_SERVING : SERVING });
+  const currentStatus = () => ({ status: raft.status().leader === undefined ? NOT_SERVING : SERVING });
   const watch = streaming(healthCheckRequest, healthCheckResponse, (call) => {
     let unsubscribe = (): void => {};
-    let reported = 0;
+    let lastStatus = 0;
     const notify = (): void => {
-      const { status } = now();
-      if (status !== reported) call.send(healthCheckResponse.encode({ status }));
-      reported = status;
+      const { status } = currentStatus();
+      if (status !== lastStatus) call.send(healthCheckResponse.encode({ status }));
+      lastStatus = status;
     };
     return {
       message() {},
@@ -25,7 +25,7 @@ export function healthMethods({ raft }: EtcdContext): Service {
     };
   });
   return service("grpc.health.v1.Health", {
-    Check: unary(healthCheckRequest, healthCheckResponse, async () => now()),
+    Check: unary(healthCheckRequest, healthCheckResponse, async () => currentStatus()),
     Watch: watch,
   });
 }

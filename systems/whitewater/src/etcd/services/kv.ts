@@ -24,8 +24,8 @@ export const kvMethods = (context: EtcdContext): Service => {
     ),
     RangeStream: rangeStream(context),
     Put: unary(putRequest, putResponse, async (request, encoded) => {
-      const { prevKv, header: at } = await kv.put(request, undefined, encoded);
-      return { header: header(at.revision), prevKv };
+      const { prevKv, header: storeHeader } = await kv.put(request, undefined, encoded);
+      return { header: header(storeHeader.revision), prevKv };
     }),
     DeleteRange: unaryLarge(deleteRangeRequest, deleteRangeResponse, async (request, encoded) =>
       encodeDeletion(context, await kv.deleteRange(request, undefined, encoded)),
@@ -34,8 +34,8 @@ export const kvMethods = (context: EtcdContext): Service => {
       encodeTxn(context, await kv.txn(request, undefined, encoded)),
     ),
     Compact: unary(compactionRequest, compactionResponse, async ({ revision }) => {
-      const at = await kv.compact(revision);
-      return { header: header(at.revision) };
+      const storeHeader = await kv.compact(revision);
+      return { header: header(storeHeader.revision) };
     }),
   });
 };

@@ -26,23 +26,23 @@ export function leaseMethods(context: EtcdContext): Service {
   const { kv, header } = context;
   return service("etcdserverpb.Lease", {
     LeaseGrant: unary(leaseGrantRequest, leaseGrantResponse, async (request) => {
-      const { id, ttl, header: at } = await kv.leaseGrant(request);
-      return { header: header(at.revision), id, ttl };
+      const { id, ttl, header: storeHeader } = await kv.leaseGrant(request);
+      return { header: header(storeHeader.revision), id, ttl };
     }),
     LeaseRevoke: unary(leaseRevokeRequest, leaseRevokeResponse, async ({ id }) => {
-      const at = await kv.leaseRevoke(id);
-      return { header: header(at.revision) };
+      const storeHeader = await kv.leaseRevoke(id);
+      return { header: header(storeHeader.revision) };
     }),
     LeaseKeepAlive: requiringLeader(context, keepAlive(context)),
     LeaseTimeToLive: unaryLarge(leaseTimeToLiveRequest, leaseTimeToLiveResponse, async ({ id, keys: withKeys }) => {
-      const { ttl, grantedTtl, keys, header: at } = await kv.leaseTimeToLive(id, withKeys);
-      const draft = { header: header(at.revision), id, ttl, grantedTtl, keys };
+      const { ttl, grantedTtl, keys, header: storeHeader } = await kv.leaseTimeToLive(id, withKeys);
+      const draft = { header: header(storeHeader.revision), id, ttl, grantedTtl, keys };
       if (!withKeys) return leaseTimeToLiveResponse.encode(draft);
       return LargeResponse.of(leaseTimeToLiveResponse, [draft], kv, keys.length);
     }),
     LeaseLeases: unaryLarge(leaseLeasesRequest, leaseLeasesResponse, async () => {
-      const { ids, header: at } = await kv.leases();
-      const draft = { header: header(at.revision), leases: mapLazily(ids, (id) => ({ id })) };
+      const { ids, header: storeHeader } = await kv.leases();
+      const draft = { header: header(storeHeader.revision), leases: mapLazily(ids, (id) => ({ id })) };
       return LargeResponse.of(leaseLeasesResponse, [draft], kv, ids.length);
     }),
   });
@@ -57,8 +57,8 @@ const keepAlive = ({ kv, header, onFault }: EtcdContext): Streaming =>
     };
     const renew = async (body: Buffer): Promise<void> => {
       const { id } = leaseKeepAliveRequest.decode(body);
-      const { ttl, header: at } = await kv.leaseKeepAlive(id);
-      call.send(leaseKeepAliveResponse.encode({ header: header(at.revision), id, ttl }));
+      const { ttl, header: storeHeader } = await kv.leaseKeepAlive(id);
+      call.send(leaseKeepAliveResponse.encode({ header: header(storeHeader.revision), id, ttl }));
     };
     return {
       message(body) {

@@ -14,12 +14,12 @@ export const lockMethods = ({ kv, header }: EtcdContext): Service =>
       const entry = await joinQueue(kv, name, lease, noBytes);
       await waitUntilFirst(kv, name, entry, signal);
       // The lease may have expired during the wait, and the key with it.
-      const { kvs, header: at } = await kv.range({ key: entry.key }, signal);
+      const { kvs, header: storeHeader } = await kv.range({ key: entry.key }, signal);
       if (kvs.length === 0) throw refuse("session-expired");
-      return { header: header(at.revision), key: entry.key };
+      return { header: header(storeHeader.revision), key: entry.key };
     }),
     Unlock: unary(unlockRequest, unlockResponse, async ({ key }) => {
-      const { header: at } = await kv.deleteRange({ key });
-      return { header: header(at.revision) };
+      const { header: storeHeader } = await kv.deleteRange({ key });
+      return { header: header(storeHeader.revision) };
     }),
   });

@@ -24,8 +24,8 @@ export function maintenanceMethods(context: EtcdContext): Service {
       hash: (await kv.hash(0)).hash,
     })),
     HashKV: unary(messages.hashKvRequest, messages.hashKvResponse, async ({ revision }) => {
-      const { hash, compactRevision, revision: at } = await kv.hash(revision);
-      return { header: header(), hash, compactRevision, hashRevision: revision === 0 ? at : revision };
+      const { hash, compactRevision, revision: currentRevision } = await kv.hash(revision);
+      return { header: header(), hash, compactRevision, hashRevision: revision === 0 ? currentRevision : revision };
     }),
     Snapshot: snapshot(context),
     MoveLeader: unary(messages.moveLeaderRequest, messages.moveLeaderResponse, async ({ targetId }) => {
@@ -50,11 +50,11 @@ async function downgrade({ action, version }: { readonly action: number; readonl
 
 const alarm = ({ kv, header }: EtcdContext): Method =>
   unary(messages.alarmRequest, messages.alarmResponse, async ({ action, memberId, alarm }) => {
-    const wanted = messages.alarmActions[action];
-    if (wanted === undefined || messages.alarmTypes[alarm] === undefined) throw refuse("unknown-alarm");
-    if (wanted === "get")
-      return { header: header(), alarms: kv.alarms().filter((one) => alarm === 0 || one.alarm === alarm) };
-    const alarms = await kv.setAlarm({ memberId, alarm }, wanted === "activate");
+    const actionName = messages.alarmActions[action];
+    if (actionName === undefined || messages.alarmTypes[alarm] === undefined) throw refuse("unknown-alarm");
+    if (actionName === "get")
+      return { header: header(), alarms: kv.alarms().filter((active) => alarm === 0 || active.alarm === alarm) };
+    const alarms = await kv.setAlarm({ memberId, alarm }, actionName === "activate");
     return { header: header(), alarms };
   });
 

@@ -13,7 +13,7 @@ export interface QueueEntry {
   /** The revision at which the key was created. Participants ahead have a lower one. */
   readonly revision: number;
   readonly lease: bigint;
-  /** The store's revision when the place was taken, or found to be taken already. */
+  /** The store's revision when the participant joined. */
   readonly header: { readonly revision: number };
 }
 
@@ -52,13 +52,13 @@ export async function waitUntilFirst(
   { key, revision }: QueueEntry,
   signal: AbortSignal,
 ): Promise<void> {
-  const older = { ...prefixRange(prefixOf(name)), ...newestFirst, maxCreateRevision: revision - 1 };
+  const olderKeys = { ...prefixRange(prefixOf(name)), ...newestFirst, maxCreateRevision: revision - 1 };
   try {
     for (;;) {
-      const { kvs, header } = await kv.range(older, signal);
-      const next = kvs[0];
-      if (next === undefined) return;
-      await waitForEvent(kv, next.key, "", header.revision + 1, signal, ({ type }) => type === "delete");
+      const { kvs, header } = await kv.range(olderKeys, signal);
+      const predecessor = kvs[0];
+      if (predecessor === undefined) return;
+      await waitForEvent(kv, predecessor.key, "", header.revision + 1, signal, ({ type }) => type === "delete");
     }
   } catch (error) {
     // If this fails, the key disappears with its lease.

@@ -19,17 +19,17 @@ async function* parts(
   request: RangeRequest,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer, void, void> {
-  checkPlain(request);
+  refuseSortAndFilters(request);
   if (request.countOnly) {
-    const { count, header: at } = await kv.range(request, signal);
-    yield rangeStreamResponse.encode({ rangeResponse: { header: header(at.revision), count } });
+    const { count, header: storeHeader } = await kv.range(request, signal);
+    yield rangeStreamResponse.encode({ rangeResponse: { header: header(storeHeader.revision), count } });
     return;
   }
   let part = await kv.rangePart(request, signal);
   const { revision } = part.header;
   for (let sent = part.kvs.length; ; sent += part.kvs.length) {
     const { kvs, more } = part;
-    const rest = {
+    const restRequest = {
       ...request,
       key: `${kvs.at(-1)?.key ?? request.key}\0`,
       revision: request.revision > 0 ? request.revision : revision,
@@ -37,18 +37,18 @@ async function* parts(
       serializable: true,
     };
     if (!more || sent === request.limit) {
-      const left = more ? (await kv.range({ ...rest, limit: 0, countOnly: true }, signal)).count : 0;
-      const last = { header: header(revision), kvs, more, count: sent + left };
+      const unsentCount = more ? (await kv.range({ ...restRequest, limit: 0, countOnly: true }, signal)).count : 0;
+      const last = { header: header(revision), kvs, more, count: sent + unsentCount };
       yield rangeStreamResponse.encode({ rangeResponse: last });
       return;
     }
     yield rangeStreamResponse.encode({ rangeResponse: { kvs } });
-    part = await kv.rangePart(rest, signal);
+    part = await kv.rangePart(restRequest, signal);
   }
 }
 
 /** As in etcd, a streamed range supports neither sorting nor revision filters. */
-function checkPlain(request: RangeRequest): void {
+function refuseSortAndFilters(request: RangeRequest): void {
   const { sortOrder, sortTarget, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   const isInOrder = sortOrder === 0 || (sortOrder === 1 && sortTarget === 0);
   if (!isInOrder) throw refuse("stream-sorted");

@@ -23,8 +23,8 @@ export function encodeRange({ kv, header }: Context, result: RangeResult): Buffe
   return Buffer.concat([rangeResponse.encode(head), encodeRows(KVS_FIELD, kvs)]);
 }
 
-export function encodeDeletion({ kv, header }: Context, { header: at, deleted, prevKvs }: DeleteRangeResult) {
-  const draft = { header: header(at.revision), deleted, prevKvs };
+export function encodeDeletion({ kv, header }: Context, { header: storeHeader, deleted, prevKvs }: DeleteRangeResult) {
+  const draft = { header: header(storeHeader.revision), deleted, prevKvs };
   const size = new ResponseSize().add(prevKvs);
   return size.isLong
     ? LargeResponse.of(deleteRangeResponse, [draft], kv, size.rows)
@@ -33,18 +33,18 @@ export function encodeDeletion({ kv, header }: Context, { header: at, deleted, p
 
 export function encodeTxn(
   { kv, header }: Context,
-  { header: at, succeeded, responses }: TxnResult,
+  { header: storeHeader, succeeded, responses }: TxnResult,
 ): Buffer | LargeResponse {
-  const head = { header: header(at.revision), succeeded };
+  const head = { header: header(storeHeader.revision), succeeded };
   const size = new ResponseSize().addOps(responses);
   if (!size.isLong) return txnResponse.encode({ ...head, responses });
-  return LargeResponse.of(txnResponse, [{ ...head, responses: responses.map(longOp) }], kv, size.rows);
+  return LargeResponse.of(txnResponse, [{ ...head, responses: responses.map(lazyOp) }], kv, size.rows);
 }
 
-function longOp(op: OpResult): LazyDraft<ResponseOp> {
+function lazyOp(op: OpResult): LazyDraft<ResponseOp> {
   const { responseRange: range, responseTxn: txn } = op;
   if (range !== undefined) return { responseRange: { ...range, kvs: rowsOf(range) } };
-  return txn === undefined ? op : { responseTxn: { ...txn, responses: txn.responses.map(longOp) } };
+  return txn === undefined ? op : { responseTxn: { ...txn, responses: txn.responses.map(lazyOp) } };
 }
 
 /** Adds up an answer's rows, and their bytes until it is known to be long. */

@@ -33,18 +33,18 @@ interface OpenWatch {
 class WatchStream implements CallHandler {
   readonly #context: EtcdContext;
   readonly #call: ServerCall;
-  readonly #shared: SharedEvents;
+  readonly #sharedEvents: SharedEvents;
   readonly #watches = new Map<bigint, OpenWatch>();
   /** Ids of watches that ended because of a compaction. As in etcd, each stays taken until the client cancels it. */
-  readonly #compacted = new Set<bigint>();
+  readonly #compactedIds = new Set<bigint>();
   #nextId = 0n;
   #progressTimer: NodeJS.Timeout | undefined;
   #progressRetry: NodeJS.Timeout | undefined;
 
-  constructor(context: EtcdContext, call: ServerCall, shared: SharedEvents) {
+  constructor(context: EtcdContext, call: ServerCall, sharedEvents: SharedEvents) {
     this.#context = context;
     this.#call = call;
-    this.#shared = shared;
+    this.#sharedEvents = sharedEvents;
   }
 
   message(body: Buffer): void {
@@ -97,7 +97,7 @@ class WatchStream implements CallHandler {
     if (request.watchId !== 0n && this.#isTaken(request.watchId))
       return "mvcc: duplicate watch ID provided on the WatchStream";
     const { watchers, watchedBytes } = this.#context.kv.status();
-    const count = watchers + this.#compacted.size + Math.floor(watchedBytes / WATCH_BYTES);
+    const count = watchers + this.#compactedIds.size + Math.floor(watchedBytes / WATCH_BYTES);
     return count >= this.#context.maxWatches ? "etcdserver: too many requests" : undefined;
   }
 
@@ -111,7 +111,7 @@ class WatchStream implements CallHandler {
   }
 
   #isTaken(watchId: bigint): boolean {
-    return this.#watches.has(watchId) || this.#compacted.has(watchId);
+    return this.#watches.has(watchId) || this.#compactedIds.has(watchId);
   }
 
   #begin(watchId: bigint, request: CreateRequest): OpenWatch {
@@ -128,7 +128,7 @@ class WatchStream implements CallHandler {
       manyEvents: (events, revision) => this.#manyEvents(watchId, events, revision),
       compacted: (compactRevision) => {
         this.#watches.delete(watchId);
-        this.#compacted.add(watchId);
+        this.#compactedIds.add(watchId);
         this.#send({ watchId, canceled: true, compactRevision });
       },
       refused: (error) => {
@@ -145,7 +145,7 @@ class WatchStream implements CallHandler {
   }
 
   #events(watchId: bigint, events: readonly WatchEvent[], revision: number): boolean {
-    const encoded = this.#shared.encode(events);
+    const encoded = this.#sharedEvents.encode(events);
     if (encoded === undefined) return this.#manyEvents(watchId, events, revision);
     return this.#call.send(encoded, watchResponse.encode(this.#headOf(watchId, revision)));
   }
@@ -163,8 +163,8 @@ class WatchStream implements CallHandler {
 
   /** The fields of a response besides its events. Also sets `hasSent`, which skips the next progress report. */
   #headOf(watchId: bigint, revision: number) {
-    const open = this.#watches.get(watchId);
-    if (open !== undefined) open.hasSent = true;
+    const watch = this.#watches.get(watchId);
+    if (watch !== undefined) watch.hasSent = true;
     return { header: this.#context.header(revision), watchId };
   }
 
@@ -172,7 +172,7 @@ class WatchStream implements CallHandler {
     if (!this.#isTaken(watchId)) return;
     this.#watches.get(watchId)?.watcher.cancel();
     this.#watches.delete(watchId);
-    this.#compacted.delete(watchId);
+    this.#compactedIds.delete(watchId);
     this.#send({ watchId, canceled: true });
   }
 
@@ -190,9 +190,9 @@ class WatchStream implements CallHandler {
 
   #startProgress(): NodeJS.Timeout {
     return setInterval(() => {
-      for (const [watchId, open] of this.#watches) {
-        if (open.wantsProgress && !open.hasSent && open.watcher.isCurrent()) this.#send({ watchId });
-        open.hasSent = false;
+      for (const [watchId, watch] of this.#watches) {
+        if (watch.wantsProgress && !watch.hasSent && watch.watcher.isCurrent()) this.#send({ watchId });
+        watch.hasSent = false;
       }
     }, this.#context.progressIntervalMs).unref();
   }

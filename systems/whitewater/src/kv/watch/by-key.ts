@@ -17,13 +17,13 @@ export class WatchesByKey {
   }
 
   add(watch: WatchState): void {
-    if (watch.isSingle) group(this.#byExactKey, watch.key).add(watch);
+    if (watch.isSingle) getOrCreateGroup(this.#byExactKey, watch.key).add(watch);
     else if (!isPrefix(watch)) this.#otherRanges.add(watch);
     else {
       const { length } = watch.key;
       if (!this.#byPrefix.has(watch.key))
         this.#prefixCountByLength.set(length, (this.#prefixCountByLength.get(length) ?? 0) + 1);
-      group(this.#byPrefix, watch.key).add(watch);
+      getOrCreateGroup(this.#byPrefix, watch.key).add(watch);
     }
   }
 
@@ -53,12 +53,12 @@ export class WatchesByKey {
 
 const isPrefix = ({ key, end }: WatchState): boolean => end !== undefined && key !== "" && prefixEnd(key) === end;
 
-function group(groups: Map<string, Set<WatchState>>, key: string): Set<WatchState> {
+function getOrCreateGroup(groups: Map<string, Set<WatchState>>, key: string): Set<WatchState> {
   const watches = groups.get(key);
   if (watches !== undefined) return watches;
-  const made = new Set<WatchState>();
-  groups.set(key, made);
-  return made;
+  const created = new Set<WatchState>();
+  groups.set(key, created);
+  return created;
 }
 
 /** Returns true if that was the last watch of the key. */

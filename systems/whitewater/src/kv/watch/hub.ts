@@ -1,7 +1,7 @@
 /**
- * All watches of this member. Watches that are up to date are told of changes as they are applied. Those that start in
- * the past, or whose reader was slow, read the store's history in limited steps until they are up to date. Nothing is
- * buffered for a slow reader. The generators yield the work done, in keys, to the scheduler of `steps.ts`.
+ * All watches of this member. Watches that are up to date are notified of changes as they are applied. Those that start
+ * in the past, or whose reader was slow, read the store's history in limited steps until they are up to date. Nothing
+ * is buffered for a slow reader. The generators yield the work done, in keys, to the scheduler of `steps.ts`.
  */
 import type { LazyList } from "../../proto/chunked.ts";
 import type { Changes } from "../../store/history.ts";
@@ -30,7 +30,7 @@ export class WatchHub {
   #isCatchingUp = false;
   #lastLargeRevision: WeakRef<LargeRevision> | undefined;
   #keyBytes = 0;
-  /** Changes that some watches have not been told of yet. */
+  /** Changes that not all watches have received yet. */
   readonly #pendingNotifications: (readonly KeyVersion[])[] = [];
 
   constructor(store: WatchedStore) {
@@ -146,7 +146,7 @@ export class WatchHub {
     const { sink } = watch;
     const events = large.eventsFor(watch, this.#store.compactRevision);
     // A sink with `manyEvents` reads the list itself, so it is enough to check that the list is not empty.
-    const first = yield* firstOf(events, sink.manyEvents === undefined ? Number.POSITIVE_INFINITY : 1);
+    const first = yield* takeEvents(events, sink.manyEvents === undefined ? Number.POSITIVE_INFINITY : 1);
     if (watch.state !== "behind" || watch.nextRevision < this.#store.compactRevision) return;
     watch.nextRevision = revision + 1;
     if (sink.manyEvents === undefined || first.length === 0) this.#send(watch, first);
@@ -218,12 +218,12 @@ function eventsFor(watch: WatchState, versions: readonly KeyVersion[], compactRe
   return events;
 }
 
-function* firstOf(events: LazyList<WatchEvent>, count: number): Steps<WatchEvent[]> {
+function* takeEvents(events: LazyList<WatchEvent>, count: number): Steps<WatchEvent[]> {
   const first: WatchEvent[] = [];
-  let seen = 0;
+  let scanned = 0;
   for (const event of events) {
     if (event !== undefined && first.push(event) >= count) break;
-    if (++seen % STEP_KEYS === 0) yield STEP_KEYS;
+    if (++scanned % STEP_KEYS === 0) yield STEP_KEYS;
   }
   return first;
 }

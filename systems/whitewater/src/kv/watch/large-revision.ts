@@ -14,7 +14,10 @@ export const LARGE_CHANGES = 4096;
 
 interface Part {
   readonly versions: Block;
-  /** Noted at the beginning, because a compaction removes these links, and events must be the same when read again. */
+  /**
+   * Each version's `previous`, copied because a compaction removes these links, and events must be the same when read
+   * again.
+   */
   readonly previous: readonly (KeyVersion | undefined)[];
 }
 
