@@ -72,16 +72,16 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
     await run.begin();
     const running = startLoad(load);
     const endProgress = followProgress(options.progress, recorder, run, terms);
-    let early: EarlyEnd | undefined;
+    let earlyEnd: EarlyEnd | undefined;
     try {
-      early = await run.injectAll().then(() => undefined, earlyEndOf);
+      earlyEnd = await run.injectAll().then(() => undefined, earlyEndOf);
     } finally {
       await running.stop();
       endProgress();
     }
     const slices = recorder.slices();
-    if (!early) options.report("reading back what was written");
-    const unread = early ? [] : await readBack(load);
+    if (!earlyEnd) options.report("reading back what was written");
+    const unread = earlyEnd ? [] : await readBack(load);
     options.report(`checking ${recorder.history.length} operations`);
     const { system, cluster, seed, clients } = options;
     const facts = {
@@ -100,7 +100,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
       unread,
       slices,
       ...(run.reports.length === 0 && run.skipped.length > 0 && { noVerdict: NOTHING_SHOWN }),
-      ...early,
+      ...earlyEnd,
     };
     return { ...facts, broken: violatedGuarantees(facts) };
   } finally {
@@ -124,9 +124,9 @@ function loadOf(
   recorder: HistoryRecorder<unknown, unknown>,
   prefix: string,
 ): LoadOptions<unknown, unknown, unknown> {
-  const shares = Object.entries(plugin.operations).map(([name, { weight }]) => [name, weight] as const);
-  const chosen = Object.keys(mix).length > 0 ? mix : Object.fromEntries(shares);
-  return { plugin, access, recorder, random: new Random(seed), clients, mix: chosen, prefix, signal };
+  const defaultWeights = Object.entries(plugin.operations).map(([name, { weight }]) => [name, weight] as const);
+  const weights = Object.keys(mix).length > 0 ? mix : Object.fromEntries(defaultWeights);
+  return { plugin, access, recorder, random: new Random(seed), clients, mix: weights, prefix, signal };
 }
 
 export function downtimeOf(reports: readonly FaultReport[]): DowntimeReport[] {

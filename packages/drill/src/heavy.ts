@@ -52,7 +52,7 @@ async function sendAll(context: HeavyContext, requests: readonly HeavyRequest[])
 /** Waits through the context, which knows the drill's time limit and whether it was aborted. */
 async function sendOne({ waitFor, log }: HeavyContext, { name, send }: HeavyRequest): Promise<HeavyResult> {
   log(name);
-  const begun = performance.now();
+  const startedAt = performance.now();
   let isDone = false;
   const result = send()
     .then(
@@ -61,7 +61,7 @@ async function sendOne({ waitFor, log }: HeavyContext, { name, send }: HeavyRequ
     )
     .then((outcome) => {
       isDone = true;
-      return { name, tookMs: performance.now() - begun, ...outcome };
+      return { name, tookMs: performance.now() - startedAt, ...outcome };
     });
   await waitFor(`the answer to ${name}`, () => isDone);
   return result;
@@ -73,10 +73,10 @@ export const failuresOf = (results: readonly HeavyResult[]): string[] =>
 /** One sentence for each pod of `before` that has been replaced or restarted, or no longer runs. */
 export function restartsOf(before: readonly Pod[], after: readonly Pod[]): string[] {
   return before.flatMap(({ metadata = {}, status }) => {
-    const now = after.find((pod) => pod.metadata?.uid === metadata.uid);
-    if (!now) return [`${metadata.name} was replaced.`];
+    const podAfter = after.find((pod) => pod.metadata?.uid === metadata.uid);
+    if (!podAfter) return [`${metadata.name} was replaced.`];
     return (status?.containerStatuses ?? []).flatMap(({ name, restartCount, state }) => {
-      const container = now.status?.containerStatuses?.find((each) => each.name === name);
+      const container = podAfter.status?.containerStatuses?.find((each) => each.name === name);
       if (!state?.running || (container?.restartCount === restartCount && container.state?.running)) return [];
       const { reason = "for an unknown reason" } =
         container?.state?.terminated ?? container?.lastState?.terminated ?? {};

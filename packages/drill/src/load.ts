@@ -77,10 +77,10 @@ export function operationPicker<In>(
     throw new DrillError("bad-plan", `The mix of operations has no write. Add one of: ${writes.join(", ")}.`);
   }
   return (random) => {
-    let left = random.next() * total;
+    let remainingWeight = random.next() * total;
     for (const { operation, share } of shares) {
-      left -= share;
-      if (left < 0) return operation;
+      remainingWeight -= share;
+      if (remainingWeight < 0) return operation;
     }
     return (shares.at(-1) as (typeof shares)[number]).operation;
   };
@@ -124,9 +124,9 @@ async function retryUntilAnswered<Out>(
   call: () => Promise<Outcome<Out>>,
   signal: AbortSignal | undefined,
 ): Promise<Outcome<Out>> {
-  for (let left = MAX_READ_BACK_TRIES; ; left--) {
+  for (let triesLeft = MAX_READ_BACK_TRIES; ; triesLeft--) {
     const outcome = await call();
-    if (outcome.kind === "done" || left === 0 || signal?.aborted) return outcome;
+    if (outcome.kind === "done" || triesLeft === 0 || signal?.aborted) return outcome;
     await delay(RETRY_MS);
   }
 }

@@ -9,12 +9,12 @@ const SHARED_KEYS = 16;
 const OPERATIONS_PER_GENERATION = 2000;
 
 export function createNames(prefix: string, random: Random): Names {
-  let shared = 0;
-  let fresh = 0;
-  let values = 0;
+  let sharedCount = 0;
+  let freshCount = 0;
+  let valueCount = 0;
   return {
-    shared: () => `${prefix}:g${Math.floor(shared++ / OPERATIONS_PER_GENERATION)}:k${random.int(SHARED_KEYS)}`,
-    fresh: () => `${prefix}:n${fresh++}`,
-    value: () => `v${values++}`,
+    shared: () => `${prefix}:g${Math.floor(sharedCount++ / OPERATIONS_PER_GENERATION)}:k${random.int(SHARED_KEYS)}`,
+    fresh: () => `${prefix}:n${freshCount++}`,
+    value: () => `v${valueCount++}`,
   };
 }

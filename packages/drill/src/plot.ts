@@ -27,28 +27,29 @@ export function plot({
 }: Pick<DrillReport, "slices" | "faults" | "lostWrites">): string {
   const { points, widthMs } = downsample(slices);
   const perSecond = 1000 / widthMs;
-  const top = roundUp(Math.max(1, ...points.map(({ reads, writes }) => (reads + writes) * perSecond)));
+  const maxRate = roundUp(Math.max(1, ...points.map(({ reads, writes }) => (reads + writes) * perSecond)));
   const endMs = Math.max(widthMs, points.length * widthMs);
-  const scale = scaleOf(endMs, top);
+  const scale = scaleOf(endMs, maxRate);
   const area = (value: (slice: TimeSlice) => number, colour: string): string => {
     const line = points.map((slice) => `${scale.x(slice.atMs + widthMs / 2)},${scale.y(value(slice) * perSecond)}`);
     return `<polygon fill="var(${colour})" points="${scale.x(0)},${scale.y(0)} ${line.join(" ")} ${scale.x(endMs)},${scale.y(0)}"/>`;
   };
-  const losses = new Set(lostWrites.map(({ acknowledgedAtMs: ms }) => ms - (ms % widthMs)).map(Math.round));
-  const lostKey = losses.size === 0 ? "" : '<span><i style="background:var(--lost)"></i>acknowledged, and lost</span>';
-  const named = faultsWithLabelSpace(scale, faults);
+  const lossTimesMs = new Set(lostWrites.map(({ acknowledgedAtMs: ms }) => ms - (ms % widthMs)).map(Math.round));
+  const lostLegend =
+    lossTimesMs.size === 0 ? "" : '<span><i style="background:var(--lost)"></i>acknowledged, and lost</span>';
+  const labelled = faultsWithLabelSpace(scale, faults);
   return `<div class="scroll"><svg viewBox="0 0 ${SIZE.width} ${SIZE.height}" role="img" aria-label="operations per second over time">
-${grid(scale, endMs, top)}
+${grid(scale, endMs, maxRate)}
 ${area(({ reads, writes }) => reads + writes, "--read")}
 ${area(({ writes }) => writes, "--write")}
 ${points
   .filter(({ failures }) => failures > 0)
   .map(({ atMs }) => tick(scale, atMs, widthMs, "fail"))
   .join("")}
-${[...losses].map((atMs) => tick(scale, atMs, widthMs, "lost")).join("")}
-${faults.map((fault) => faultMarker(scale, fault, named.has(fault))).join("\n")}
+${[...lossTimesMs].map((atMs) => tick(scale, atMs, widthMs, "lost")).join("")}
+${faults.map((fault) => faultMarker(scale, fault, labelled.has(fault))).join("\n")}
 </svg></div>
-<p class="legend"><span><i style="background:var(--write)"></i>writes per second</span><span><i style="background:var(--read)"></i>reads per second</span><span><i style="background:var(--fail)"></i>failed operations</span><span><i style="background:var(--fault)"></i>fault, to the first write after it</span>${lostKey}</p>`;
+<p class="legend"><span><i style="background:var(--write)"></i>writes per second</span><span><i style="background:var(--read)"></i>reads per second</span><span><i style="background:var(--fail)"></i>failed operations</span><span><i style="background:var(--fault)"></i>fault, to the first write after it</span>${lostLegend}</p>`;
 }
 
 /** Rounds up to a number whose quarters are round, too. */
@@ -57,12 +58,12 @@ function roundUp(value: number): number {
   return ([1, 1.2, 1.6, 2, 2.4, 3.2, 4, 6, 8].find((digit) => digit * unit >= value) ?? 10) * unit;
 }
 
-function scaleOf(endMs: number, top: number): Scale {
+function scaleOf(endMs: number, maxRate: number): Scale {
   const width = SIZE.width - SIZE.left - SIZE.right;
   const height = SIZE.height - SIZE.top - SIZE.bottom;
   return {
     x: (ms) => (SIZE.left + (ms / endMs) * width).toFixed(1),
-    y: (value) => (SIZE.top + (1 - value / top) * height).toFixed(1),
+    y: (value) => (SIZE.top + (1 - value / maxRate) * height).toFixed(1),
   };
 }
 
@@ -79,10 +80,10 @@ function downsample(slices: readonly TimeSlice[]): { points: TimeSlice[]; widthM
   return { points, widthMs: step * SLICE_MS };
 }
 
-function grid(scale: Scale, endMs: number, top: number): string {
+function grid(scale: Scale, endMs: number, maxRate: number): string {
   const bottom = SIZE.height - SIZE.bottom;
   const rows = Array.from({ length: GRID_LINES + 1 }, (_, n) => {
-    const value = (top * n) / GRID_LINES;
+    const value = (maxRate * n) / GRID_LINES;
     const y = scale.y(value);
     return `<line x1="${SIZE.left}" x2="${SIZE.width - SIZE.right}" y1="${y}" y2="${y}" stroke="var(--line)"/><text x="${SIZE.left - 6}" y="${y}" dy="4" text-anchor="end">${Math.round(value)}</text>`;
   });
@@ -103,22 +104,22 @@ type Fault = DrillReport["faults"][number];
 
 /** The faults that get a label. One that would overlap the previous label only gets a tooltip. */
 function faultsWithLabelSpace(scale: Scale, faults: readonly Fault[]): ReadonlySet<Fault> {
-  const named = new Set<Fault>();
-  let takenTo = 0;
+  const labelled = new Set<Fault>();
+  let lastLabelEnd = 0;
   for (const fault of faults) {
-    const half = (fault.fault.length * LETTER_WIDTH) / 2;
+    const halfWidth = (fault.fault.length * LETTER_WIDTH) / 2;
     const middle = Number(scale.x(fault.atMs));
-    if (middle - half < takenTo) continue;
-    named.add(fault);
-    takenTo = middle + half + LABEL_GAP;
+    if (middle - halfWidth < lastLabelEnd) continue;
+    labelled.add(fault);
+    lastLabelEnd = middle + halfWidth + LABEL_GAP;
   }
-  return named;
+  return labelled;
 }
 
-function faultMarker(scale: Scale, { atMs, fault, firstWriteMs = 0 }: Fault, isNamed: boolean): string {
+function faultMarker(scale: Scale, { atMs, fault, firstWriteMs = 0 }: Fault, hasLabel: boolean): string {
   const [x, end] = [scale.x(atMs), scale.x(atMs + firstWriteMs)];
   const height = SIZE.height - SIZE.bottom - SIZE.top;
-  const name = isNamed ? `<text x="${x}" y="${SIZE.top - 8}" text-anchor="middle">${fault}</text>` : "";
+  const name = hasLabel ? `<text x="${x}" y="${SIZE.top - 8}" text-anchor="middle">${fault}</text>` : "";
   const band = `<rect x="${x}" y="${SIZE.top}" width="${(Number(end) - Number(x)).toFixed(1)}" height="${height}" fill="var(--fault)" opacity=".25"/>`;
   const tooltip = `<title>${fault} at ${(atMs / 1000).toFixed(1)} s: ${Math.round(firstWriteMs)} ms to the first write</title>`;
   return `<g>${tooltip}${band}<line x1="${x}" x2="${x}" y1="${SIZE.top}" y2="${SIZE.height - SIZE.bottom}" stroke="var(--fault)"/>${name}</g>`;

@@ -51,35 +51,35 @@ export class HistoryRecorder<In, Out> {
     isWrite: boolean,
     outcome: Outcome<Out>,
   ) {
-    const at = this.now();
+    const atMs = this.now();
     if (outcome.kind === "done") {
-      this.#count(at, isWrite ? "writes" : "reads");
-      const operation = { ...call, returnedAt: at, output: outcome.output };
+      this.#count(atMs, isWrite ? "writes" : "reads");
+      const operation = { ...call, returnedAt: atMs, output: outcome.output };
       this.history.push(operation);
-      if (isWrite && !outcome.shard) this.writeTimes.push(at);
+      if (isWrite && !outcome.shard) this.writeTimes.push(atMs);
       if (isWrite) this.lastWrites.set(call.key, operation);
       return;
     }
     this.counts[outcome.kind]++;
-    this.failureTimes.push(at);
-    this.#slice(at).failures++;
+    this.failureTimes.push(atMs);
+    this.#slice(atMs).failures++;
     if (outcome.kind === "unknown" && isWrite) this.history.push({ ...call, returnedAt: Infinity, output: undefined });
   }
 
   /** All slices from the one with that number until now, without gaps. */
   slices(from = 0): TimeSlice[] {
     this.#slice(this.now());
-    return this.#slices.slice(from).map((slice, n) => ({ atMs: (from + n) * SLICE_MS, ...slice }));
+    return this.#slices.slice(from).map((slice, index) => ({ atMs: (from + index) * SLICE_MS, ...slice }));
   }
 
-  #count(at: number, what: "reads" | "writes"): void {
-    this.counts[what]++;
-    this.#slice(at)[what]++;
+  #count(atMs: number, kind: "reads" | "writes"): void {
+    this.counts[kind]++;
+    this.#slice(atMs)[kind]++;
   }
 
-  #slice(at: number): { reads: number; writes: number; failures: number } {
-    const n = Math.floor(at / SLICE_MS);
-    while (this.#slices.length <= n) this.#slices.push({ reads: 0, writes: 0, failures: 0 });
-    return this.#slices[n] as { reads: number; writes: number; failures: number };
+  #slice(atMs: number): { reads: number; writes: number; failures: number } {
+    const index = Math.floor(atMs / SLICE_MS);
+    while (this.#slices.length <= index) this.#slices.push({ reads: 0, writes: 0, failures: 0 });
+    return this.#slices[index] as { reads: number; writes: number; failures: number };
   }
 }

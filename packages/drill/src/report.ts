@@ -73,7 +73,7 @@ export function violatedGuarantees(report: Omit<DrillReport, "broken">): string[
       : []),
     ...(unread.length > 0 ? [`${unread.length} keys can't be read back, such as ${unread[0]}.`] : []),
     ...(isLinearizable ? [] : [`The history of ${badHistory[0]?.key} is not linearizable.`]),
-    ...faults.flatMap(({ fault, broken = [] }) => broken.map((promise) => `Under ${fault}: ${promise}`)),
+    ...faults.flatMap(({ fault, broken = [] }) => broken.map((violation) => `Under ${fault}: ${violation}`)),
     ...(gaveUp === undefined ? [] : [`The drill gave up: ${gaveUp}`]),
   ];
 }
@@ -81,17 +81,17 @@ export function violatedGuarantees(report: Omit<DrillReport, "broken">): string[
 export const NOTHING_SHOWN = "No fault could take effect here, so nothing was shown.";
 
 /** The reason for a `noVerdict` after a wait has ended with `unreachable`. */
-export const unreachableMessage = (waited: string): string =>
-  `${waited} Kubernetes calls it ready: check the port, and the connection from this machine.`;
+export const unreachableMessage = (timeoutMessage: string): string =>
+  `${timeoutMessage} Kubernetes calls it ready: check the port, and the connection from this machine.`;
 
 export const skippedText = (fault: string, reason: string): string => `${fault} can't take effect here: ${reason}`;
 
 /** Names the kills after which the same member led again, so that their short downtime isn't taken for a failover. */
 export function withoutFailover({ faults }: Pick<DrillReport, "faults">): string[] {
-  const same = faults.filter(
+  const withSameLeader = faults.filter(
     ({ fault, target, newLeader = target }) => (fault === "kill" || fault === "kill-pod") && newLeader === target,
   );
-  return [...new Set(same.map(({ fault, target }) => `${fault} of ${target}`))].map(
+  return [...new Set(withSameLeader.map(({ fault, target }) => `${fault} of ${target}`))].map(
     (what) => `After ${what}, no other member took over: that tested a restart. For a failover, use --fault pause.`,
   );
 }

@@ -23,23 +23,23 @@ export async function waitUntilNone(
   missing: PendingReason,
   { timeoutMs, pollMs, signal, log }: WaitLimits,
 ): Promise<void> {
-  const begun = performance.now();
-  let loggedAt = begun;
+  const startedAt = performance.now();
+  let loggedAt = startedAt;
   for (;;) {
     let code: "not-settled" | "unreachable" = "not-settled";
-    let what: string | undefined;
+    let reason: string | undefined;
     try {
-      what = await missing();
+      reason = await missing();
     } catch (error) {
       if (!isDrillError(error, "unreachable")) throw error;
-      [code, what] = ["unreachable", error.message];
+      [code, reason] = ["unreachable", error.message];
     }
-    if (what === undefined) return;
+    if (reason === undefined) return;
     const now = performance.now();
-    if (now - begun > timeoutMs) throw new DrillError(code, `Waited ${timeoutMs / 1000} s in vain for ${what}.`);
+    if (now - startedAt > timeoutMs) throw new DrillError(code, `Waited ${timeoutMs / 1000} s in vain for ${reason}.`);
     if (now - loggedAt > LOG_EVERY_MS) {
       loggedAt = now;
-      log?.(`waiting for ${what}`);
+      log?.(`waiting for ${reason}`);
     }
     await delay(pollMs, undefined, signal && { signal });
   }

@@ -13,18 +13,21 @@ export const heavy: Fault = {
   async inject({ plugin, context, leader, pods, newLeaders, waitFor, log }) {
     const work = plugin.heavy?.(context.access, leader, `drill:heavy:${randomUUID().slice(0, 8)}:`);
     if (!work) throw new DrillError("impossible", "this system names no heavy requests");
-    const before = pods();
-    let found: HeavyFindings = { requests: [], peakMemoryBytes: {} };
+    const podsBefore = pods();
+    let findings: HeavyFindings = { requests: [], peakMemoryBytes: {} };
     return {
       how: `${work.requests.length} heavy requests to ${leader.name}`,
       async completed() {
-        found = await sendHeavy({ ...context, waitFor, log }, before, work.requests);
+        findings = await sendHeavy({ ...context, waitFor, log }, podsBefore, work.requests);
       },
       heal: () => work.cleanUp().catch((error: unknown) => log(`its data was not deleted: ${String(error)}`)),
       findings() {
-        const other = newLeaders().find((name) => name !== leader.name);
-        const deposed = other === undefined ? [] : [`${other} took the lead from ${leader.name}.`];
-        return { ...found, broken: [...failuresOf(found.requests), ...restartsOf(before, pods()), ...deposed] };
+        const newLeader = newLeaders().find((name) => name !== leader.name);
+        const deposed = newLeader === undefined ? [] : [`${newLeader} took the lead from ${leader.name}.`];
+        return {
+          ...findings,
+          broken: [...failuresOf(findings.requests), ...restartsOf(podsBefore, pods()), ...deposed],
+        };
       },
     };
   },

@@ -77,11 +77,11 @@ const faultOf = ({ summary, endsTerm, pods, allowed }: PartitionPlan): Fault => 
   endsTerm,
   summary,
   async inject(input) {
-    const cut = pods(input);
+    const isolatedPods = pods(input);
     // A failover proves that the partition works, and a test connection would add to the measured times.
-    const heal = await (endsTerm ? restrict : cutOff)(input.context, cut, [input.pod], allowed(cut));
+    const heal = await (endsTerm ? restrict : cutOff)(input.context, isolatedPods, [input.pod], allowed(isolatedPods));
     const kind = endsTerm ? { isCut: true as const } : { lasts: true as const };
-    return { how: `${cut.join(", ")} isolated by NetworkPolicy`, heal, ...kind };
+    return { how: `${isolatedPods.join(", ")} isolated by NetworkPolicy`, heal, ...kind };
   },
 });
 
@@ -120,7 +120,8 @@ async function restrict(
   const affected = all.filter(({ spec }) => similarPods.some((pod) => selects(spec?.podSelector ?? {}, pod)));
   const heal = () => restore(context, affected);
   try {
-    for (const policy of affected) await setSelector(context, policy, without(policy.spec?.podSelector ?? {}, names));
+    for (const policy of affected)
+      await setSelector(context, policy, excludingPods(policy.spec?.podSelector ?? {}, names));
     await kube.create(policies, isolationOf({ podSelector: selectorOf(names), ...allowed }), { namespace });
   } catch (error) {
     await heal();
@@ -176,7 +177,7 @@ function setSelector({ kube, namespace }: PolicyContext, policy: NetworkPolicy, 
   return kube.patch(policies, policy.metadata?.name ?? "", { spec: { podSelector } }, { namespace });
 }
 
-const without = (selector: LabelSelector, pods: readonly string[]): LabelSelector => ({
+const excludingPods = (selector: LabelSelector, pods: readonly string[]): LabelSelector => ({
   ...selector,
   matchExpressions: [...(selector.matchExpressions ?? []), { key: POD_NAME, operator: "NotIn", values: [...pods] }],
 });

@@ -71,7 +71,7 @@ class Resharding {
     const prefix = `drill:reshard:${randomUUID().slice(0, 8)}:`;
     log("writing keys, so that moves take time");
     const verifyAndDeleteKeys = await this.#plugin.fill(context.access, prefix);
-    const stopCounting = this.#plugin.count(context.access, prefix, (each) => this.#increments.push(each));
+    const stopCounting = this.#plugin.count(context.access, prefix, (item) => this.#increments.push(item));
     try {
       for (const shards of steps) await this.#scaleUnderAttack(shards);
     } catch (error) {
@@ -104,7 +104,7 @@ class Resharding {
         `An increment usually took ${Math.round(usualMs)} ms. Each pause below includes two of them.`,
         pausesText(
           "without an attack",
-          handovers.filter((each) => !isDisturbed(each)),
+          handovers.filter((item) => !isDisturbed(item)),
         ),
         pausesText("during an attack", handovers.filter(isDisturbed)),
       ].filter((note) => note !== undefined),
@@ -114,24 +114,25 @@ class Resharding {
   async #scaleUnderAttack(shards: number): Promise<void> {
     const { context, pods, wait, log } = this.#input;
     log(`setting the number of shards to ${shards}`);
-    let isOver = false;
+    let isScaled = false;
     const scaling = scaleShards({ ...context, pods, wait }, this.#plugin.rule, { shards }).finally(() => {
-      isOver = true;
+      isScaled = true;
     });
     const attacking = async (): Promise<void> => {
-      for (let left = ATTACKS_PER_STEP; left > 0 && !isOver; left--) await this.#attackNext(() => isOver);
+      for (let attacksLeft = ATTACKS_PER_STEP; attacksLeft > 0 && !isScaled; attacksLeft--)
+        await this.#attackNext(() => isScaled);
     };
     // Both must have ended before anything else happens: an attack is undone only by its own loop.
     for (const result of await Promise.allSettled([scaling, attacking()]))
       if (result.status === "rejected") throw result.reason;
   }
 
-  async #attackNext(isOver: () => boolean): Promise<void> {
+  async #attackNext(isScaled: () => boolean): Promise<void> {
     let chosen: ReturnType<typeof choose>;
     await this.#input.wait(async () => {
-      const report = isOver() ? undefined : await this.#coordinatorReport();
+      const report = isScaled() ? undefined : await this.#coordinatorReport();
       chosen = report && choose(this.#queue, report);
-      return chosen || isOver() ? undefined : "slots to move";
+      return chosen || isScaled() ? undefined : "slots to move";
     });
     if (!chosen) return;
     this.#queue.push(...this.#queue.splice(this.#queue.indexOf(chosen.attack), 1));
@@ -184,7 +185,7 @@ export function choose(
   for (const attack of queue)
     for (const { from, to } of moves) {
       const shard = { source: from, target: to, coordinator: 0 }[attack.role];
-      const { primary, readyMembers } = shards.find((each) => each.shard === shard) ?? {};
+      const { primary, readyMembers } = shards.find((item) => item.shard === shard) ?? {};
       if (primary && readyMembers === layout?.membersPerShard)
         return { attack, shard, primary, isAlone: readyMembers === 1 };
     }

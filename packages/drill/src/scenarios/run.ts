@@ -35,14 +35,14 @@ export async function runScenarios(options: ScenarioOptions): Promise<ScenarioRe
   const random = new Random(seed);
   const results: ScenarioResult[] = [];
   const run = async (scenario: string, runScenario: () => Promise<ScenarioVerdict>): Promise<boolean> => {
-    const begun = performance.now();
+    const beganMs = performance.now();
     const { gaveUp = false, ...verdict } = await runOrSkip(runScenario);
-    results.push({ scenario, durationMs: Math.round(performance.now() - begun), ...verdict });
+    results.push({ scenario, durationMs: Math.round(performance.now() - beganMs), ...verdict });
     return !gaveUp;
   };
   const outerContext = contextOf(options, random, options.report);
   const shared = await plugin.begin?.(outerContext);
-  let isOver = false;
+  let hasFinished = false;
   try {
     for (const [n, name] of scenarios.entries()) {
       const scenario = plugin.scenarios[name];
@@ -52,18 +52,20 @@ export async function runScenarios(options: ScenarioOptions): Promise<ScenarioRe
       const context = contextOf(options, random, (line) => options.report(`${title}: ${line}`));
       if (!(await run(name, () => scenario.run(context, shared)))) break;
     }
-    isOver = true;
+    hasFinished = true;
   } finally {
     // If a scenario has failed, ignore errors of `end`: the user must see why the scenario failed.
-    const ending =
+    const finalCheck =
       plugin.end && run(FINAL_CHECK_NAME, () => plugin.end?.(outerContext, shared) as Promise<ScenarioVerdict>);
-    await (isOver ? ending : ending?.catch(() => undefined));
+    await (hasFinished ? finalCheck : finalCheck?.catch(() => undefined));
   }
-  const broken = results.flatMap(({ scenario, broken: promises }) => promises.map((text) => `${scenario}: ${text}`));
-  const isNothingShown = results.every(
+  const broken = results.flatMap(({ scenario, broken: violations }) =>
+    violations.map((text) => `${scenario}: ${text}`),
+  );
+  const areAllSkipped = results.every(
     ({ scenario, skipped }) => skipped !== undefined || scenario === FINAL_CHECK_NAME,
   );
-  const noVerdict = results.find((each) => each.noVerdict)?.noVerdict ?? (isNothingShown ? NOTHING_SHOWN : undefined);
+  const noVerdict = results.find((each) => each.noVerdict)?.noVerdict ?? (areAllSkipped ? NOTHING_SHOWN : undefined);
   return { system, cluster, startedAt, seed, results, broken, ...(noVerdict !== undefined && { noVerdict }) };
 }
 
@@ -107,7 +109,7 @@ export function scenarioSummary(report: ScenarioReport): string {
   const lines = results.flatMap((result) => [
     `  ${result.scenario.padEnd(14)} ${resultLabel(result)}  ${(result.durationMs / 1000).toFixed(1)} s`,
     ...Object.entries(result.facts).map(([name, value]) => `    ${name}: ${value}`),
-    ...result.broken.map((promise) => `    BROKEN: ${promise}`),
+    ...result.broken.map((violation) => `    BROKEN: ${violation}`),
     ...(result.skipped === undefined ? [] : [`    ${skippedText("it", result.skipped)}`]),
   ]);
   return [`${system} on ${cluster}, seed ${seed}: ${scenarioVerdict(report)}`, "", ...lines].join("\n");

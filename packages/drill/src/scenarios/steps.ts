@@ -65,18 +65,18 @@ export async function measureRecovery(
   what: string,
   missing: () => Promise<string | undefined>,
 ): Promise<number> {
-  const begun = performance.now();
-  let last: string | undefined;
+  const startedAt = performance.now();
+  let lastReason: string | undefined;
   try {
     await context.waitFor(what, async () => {
-      last = await missing();
-      return last === undefined;
+      lastReason = await missing();
+      return lastReason === undefined;
     });
   } catch (error) {
     if (!isDrillError(error, "not-settled")) throw error;
-    throw new DrillError("not-settled", `${error.message} In the end, ${last}.`, { cause: error });
+    throw new DrillError("not-settled", `${error.message} In the end, ${lastReason}.`, { cause: error });
   }
-  return Math.round(performance.now() - begun);
+  return Math.round(performance.now() - startedAt);
 }
 
 /** A member that is asked by JSON-RPC. */
@@ -93,8 +93,8 @@ const answerOf = <T>({ name, call }: RpcMember, method: string, params: readonly
 /** For use in a wait: names a member of an EVM chain that lacks a block. Rejects with `unreachable` for a silent one. */
 export async function findLaggingMember(members: readonly RpcMember[], height: number): Promise<string | undefined> {
   const heights = await Promise.all(members.map((member) => answerOf<string>(member, "eth_blockNumber", [])));
-  const late = members.find((_, n) => Number(heights[n] ?? 0) < height);
-  return late && `${late.name} has not reached block ${height}`;
+  const lagging = members.find((_, n) => Number(heights[n] ?? 0) < height);
+  return lagging && `${lagging.name} has not reached block ${height}`;
 }
 
 /** Wraps a member so that calls are retried until it answers: a timeout must not count as a wrong answer. */

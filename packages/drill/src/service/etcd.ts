@@ -11,15 +11,17 @@ class EtcdConnection implements Connection {
   #session: ClientHttp2Session | undefined;
 
   async read(target: ServiceTarget, key: string): Promise<string | null> {
-    const pair = field(await this.#call(target, "KV/Range", key), 2);
-    return pair ? (field(pair, 5)?.toString() ?? "") : null;
+    // RangeResponse.kvs is field 2, and KeyValue.value field 5.
+    const pair = fieldOf(await this.#call(target, "KV/Range", key), 2);
+    return pair ? (fieldOf(pair, 5)?.toString() ?? "") : null;
   }
 
   write = (target: ServiceTarget, key: string, value: string) => this.#call(target, "KV/Put", key, value);
 
   async isLeader(target: ServiceTarget): Promise<boolean> {
     const status = await this.#call(target, "Maintenance/Status");
-    const [memberId, leaderId] = [field(field(status, 1), 2), field(status, 4)];
+    // StatusResponse.header (1) has member_id (2); StatusResponse.leader is field 4.
+    const [memberId, leaderId] = [fieldOf(fieldOf(status, 1), 2), fieldOf(status, 4)];
     return memberId !== undefined && leaderId !== undefined && memberId.equals(leaderId);
   }
 
@@ -52,22 +54,22 @@ class EtcdConnection implements Connection {
 }
 
 /** The bytes of a protobuf message's field. etcd's replies have only varints and fields with a length. */
-function field(message: Buffer = Buffer.alloc(0), number: number): Buffer | undefined {
-  let at = 0;
+function fieldOf(message: Buffer = Buffer.alloc(0), number: number): Buffer | undefined {
+  let offset = 0;
   const varint = (): number => {
     let value = 0;
     for (let scale = 1, byte = 0x80; byte >= 0x80; scale *= 0x80) {
-      byte = message[at++] ?? 0;
+      byte = message[offset++] ?? 0;
       value += (byte & 0x7f) * scale;
     }
     return value;
   };
-  while (at < message.length) {
+  while (offset < message.length) {
     const tag = varint();
-    let start = at;
+    let start = offset;
     const size = varint();
-    if ((tag & 7) === 2) [start, at] = [at, at + size];
-    if (tag >>> 3 === number) return message.subarray(start, at);
+    if ((tag & 7) === 2) [start, offset] = [offset, offset + size];
+    if (tag >>> 3 === number) return message.subarray(start, offset);
   }
   return undefined;
 }

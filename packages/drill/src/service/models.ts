@@ -22,9 +22,9 @@ export const store: ServiceModel = {
   operations,
   // Each value is written once. So a failed write whose value nobody has read may as well not have happened.
   simplify(history) {
-    const seen = new Set(history.map(({ output }) => output));
+    const outputs = new Set(history.map(({ output }) => output));
     return history.filter(
-      ({ input, returnedAt }) => returnedAt < Infinity || (input.op === "set" && seen.has(input.value)),
+      ({ input, returnedAt }) => returnedAt < Infinity || (input.op === "set" && outputs.has(input.value)),
     );
   },
 };
@@ -35,7 +35,7 @@ interface CounterState {
   readonly unknown: number;
 }
 
-const counting = (op: "get" | "add"): OperationKind<ServiceInput> => ({
+const counterOperation = (op: "get" | "add"): OperationKind<ServiceInput> => ({
   isWrite: op === "add",
   weight: 1,
   plan: () => ({ key: "counter", input: { op } }),
@@ -43,7 +43,7 @@ const counting = (op: "get" | "add"): OperationKind<ServiceInput> => ({
 
 export const counter: ServiceModel = {
   readBack: { op: "get" },
-  operations: { read: counting("get"), write: counting("add") },
+  operations: { read: counterOperation("get"), write: counterOperation("add") },
   model: {
     initial: { value: undefined, unknown: 0 },
     step({ value, unknown }: CounterState, { op }, output) {
@@ -58,7 +58,9 @@ export const counter: ServiceModel = {
   // A failed increment may apply at any time after its call, which `unknown` models. So treat it as returning at once:
   // the checker then has only one order to try.
   simplify: (history) =>
-    history.map((each) => (each.returnedAt < Infinity ? each : { ...each, returnedAt: each.calledAt })),
+    history.map((operation) =>
+      operation.returnedAt < Infinity ? operation : { ...operation, returnedAt: operation.calledAt },
+    ),
   // An increment is lost if a later operation found the counter below that increment's result.
   lostWrites(history) {
     const answered = history.filter(({ output }) => typeof output === "number");

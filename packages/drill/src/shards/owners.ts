@@ -26,9 +26,13 @@ export interface OwnersVerdict {
 
 export function checkOwners(increments: readonly Increment[]): OwnersVerdict {
   const byKey = new Map<string, Increment[]>();
-  for (const each of increments) byKey.get(each.key)?.push(each) ?? byKey.set(each.key, [each]);
-  const counters = [...byKey.values()].map((all) => all.sort((a, b) => a.value - b.value));
-  return { broken: counters.flatMap((all) => contradictionIn(all) ?? []), handovers: counters.flatMap(handoversIn) };
+  for (const increment of increments)
+    byKey.get(increment.key)?.push(increment) ?? byKey.set(increment.key, [increment]);
+  const counters = [...byKey.values()].map((counter) => counter.sort((a, b) => a.value - b.value));
+  return {
+    broken: counters.flatMap((counter) => contradictionIn(counter) ?? []),
+    handovers: counters.flatMap(handoversIn),
+  };
 }
 
 function contradictionIn(byValue: readonly Increment[]): string | undefined {

@@ -37,7 +37,7 @@ export async function scaleShards(
   const workload = await findWorkload({ kube, namespace, waitFor }, statefulSet);
   if (!(await context.pods()).every(knowsShards))
     throw new DrillError("impossible", "Not all pods know shards. Apply the manifests of this version first.");
-  const before = await reportWhen(context, rule, () => undefined);
+  const before = await waitForReport(context, rule, () => undefined);
   const configMap = await kube.get(resources.configMaps, rule.configMap, { namespace });
   const configured = configMap.data?.MEMBERS_PER_SHARD;
   const members = membersPerShardOf(rule, { ...request, before, configured, replicas: workload.replicas });
@@ -59,7 +59,7 @@ export async function scaleShards(
     async () => (await context.pods()).length <= replicas,
   );
   await deleteUnusedLeases(context, rule, members, replicas);
-  return reportWhen(context, rule, () => undefined);
+  return waitForReport(context, rule, () => undefined);
 }
 
 interface SizeFacts extends ScaleRequest {
@@ -89,13 +89,13 @@ export function membersPerShardOf(rule: ShardsRule, facts: SizeFacts): number {
 export function unfinished(report: ShardsReport, shards: number, replicas: number): string | undefined {
   const { layout, isBalanced, minReplicas, slotsLeft, moves, problems } = report;
   if (layout?.shards === shards && isBalanced && minReplicas === replicas) return undefined;
-  const why = problems.length === 0 ? "" : ` (${problems.join(" ")})`;
-  if (layout?.shards !== shards) return `the members to accept ${shards} as the number of shards${why}`;
-  if (slotsLeft === 0) return `the shards to remove the keys that have moved away, and to settle${why}`;
-  const ways = moves
+  const problemsText = problems.length === 0 ? "" : ` (${problems.join(" ")})`;
+  if (layout?.shards !== shards) return `the members to accept ${shards} as the number of shards${problemsText}`;
+  if (slotsLeft === 0) return `the shards to remove the keys that have moved away, and to settle${problemsText}`;
+  const movesText = moves
     .map(({ from, to, keysCopied }) => `, from shard ${from} to ${to} (${keysCopied} keys copied)`)
     .join("");
-  return `${slotsLeft} slots to move${ways}${why}`;
+  return `${slotsLeft} slots to move${movesText}${problemsText}`;
 }
 
 /** Waits until the slots have moved. That may take any time, so the timeout restarts whenever there is progress. */
@@ -104,17 +104,17 @@ async function waitForSlotMigration(
   rule: ShardsRule,
   missing: (report: ShardsReport) => string | undefined,
 ) {
-  let fewest = Number.POSITIVE_INFINITY;
-  const hasAdvanced = ({ slotsLeft }: ShardsReport): boolean => slotsLeft > 0 && slotsLeft < fewest;
+  let fewestSlotsLeft = Number.POSITIVE_INFINITY;
+  const hasAdvanced = ({ slotsLeft }: ShardsReport): boolean => slotsLeft > 0 && slotsLeft < fewestSlotsLeft;
   for (;;) {
-    const report = await reportWhen(context, rule, (now) => (hasAdvanced(now) ? undefined : missing(now)));
+    const report = await waitForReport(context, rule, (latest) => (hasAdvanced(latest) ? undefined : missing(latest)));
     if (missing(report) === undefined) return;
-    fewest = report.slotsLeft;
+    fewestSlotsLeft = report.slotsLeft;
   }
 }
 
 /** Waits for a report of the coordinator (shard 0's primary) for which `missing` returns undefined. */
-async function reportWhen(
+async function waitForReport(
   context: ScaleContext,
   rule: ShardsRule,
   missing: (report: ShardsReport) => string | undefined,

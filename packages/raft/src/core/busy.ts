@@ -9,6 +9,6 @@ export function onPeerBusy(node: Node, id: string): void {
   const peer = node.leading?.peers.get(id);
   if (peer && !peer.isDown) peer.busyAt = node.ticks;
   // Bounded here too, because the signal has a connection of its own, which may work when the leader's does not.
-  const isAwaited = node.ticks - node.leaderHeardAt < node.config.maxStallTicks;
-  if (node.role === "follower" && node.leader === id && !node.hasLostLeader && isAwaited) node.elapsed = 0;
+  const isWithinStallLimit = node.ticks - node.leaderHeardAt < node.config.maxStallTicks;
+  if (node.role === "follower" && node.leader === id && !node.hasLostLeader && isWithinStallLimit) node.elapsed = 0;
 }

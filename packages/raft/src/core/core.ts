@@ -77,7 +77,7 @@ export class Core {
     const step: Step = { node, out: new PendingEffects() };
     const { role, term, leader, log } = node;
     const { membershipIndex } = log;
-    INPUTS[input.type](step, input as never);
+    INPUT_HANDLERS[input.type](step, input as never);
     persist(step);
     step.out.isChanged =
       node.role !== role || node.term !== term || node.leader !== leader || log.membershipIndex !== membershipIndex;
@@ -154,10 +154,10 @@ export class Core {
 }
 
 type Handlers<U extends { readonly type: string }, A extends unknown[]> = {
-  readonly [T in U["type"]]: (step: Step, it: Extract<U, { readonly type: T }>, ...more: A) => void;
+  readonly [T in U["type"]]: (step: Step, event: Extract<U, { readonly type: T }>, ...rest: A) => void;
 };
 
-const INPUTS: Handlers<Input, []> = {
+const INPUT_HANDLERS: Handlers<Input, []> = {
   tick: (step, { progress }) => {
     step.node.ticks++;
     trackStall(step, progress ?? { applied: step.node.applyRequested, steps: 0 });
@@ -191,7 +191,7 @@ const INPUTS: Handlers<Input, []> = {
   compact: (step, { index }) => compact(step.node, index),
 };
 
-const MESSAGES: Handlers<Message, [from: string]> = {
+const MESSAGE_HANDLERS: Handlers<Message, [from: string]> = {
   vote: (step, vote, from) => onVote(step, from, vote),
   "vote-reply": (step, reply, from) => onVoteReply(step, from, reply),
   append: (step, append, from) => onAppend(step, from, append),
@@ -232,15 +232,15 @@ function onMessage(step: Step, from: string, message: Message): void {
     return;
   }
   if (message.term > node.term && !isPreVote(message)) {
-    const isLeaders = message.type === "append" || message.type === "heartbeat";
-    becomeFollower(step, message.term, isLeaders ? from : undefined);
+    const isFromLeader = message.type === "append" || message.type === "heartbeat";
+    becomeFollower(step, message.term, isFromLeader ? from : undefined);
   }
   const peer = node.leading?.peers.get(from);
   if (peer) {
     peer.heardAt = node.ticks;
     peer.isDown = false;
   }
-  MESSAGES[message.type](step, message as never, from);
+  MESSAGE_HANDLERS[message.type](step, message as never, from);
 }
 
 /** Whether the message names a term that nobody has entered yet, as pre-votes do. */
@@ -251,7 +251,7 @@ function onStale(step: Step, from: string, message: Message): void {
   const { term } = step.node;
   if (message.type === "vote") send(step, from, { type: "vote-reply", term, isPre: message.isPre, isGranted: false });
   else if (message.type === "append" || message.type === "heartbeat") send(step, from, { type: "stale", term });
-  else if (message.type === "removed") MESSAGES.removed(step, message, from);
+  else if (message.type === "removed") MESSAGE_HANDLERS.removed(step, message, from);
 }
 
 function onDurable(step: Step, write: number): void {

@@ -35,8 +35,8 @@ export function tickElection(step: Step): void {
 
 export function onLeaderLost(node: Node): void {
   node.hasLostLeader = true;
-  const soon = node.elapsed + 1 + Math.floor(node.config.random() * LOST_LEADER_TICKS);
-  node.timeout = Math.min(node.timeout, soon);
+  const earlyTimeout = node.elapsed + 1 + Math.floor(node.config.random() * LOST_LEADER_TICKS);
+  node.timeout = Math.min(node.timeout, earlyTimeout);
 }
 
 /** With `isPre`, only asks whether an election would be won; otherwise holds one. */
@@ -112,8 +112,8 @@ function isUpToDate(node: Node, { lastIndex, lastTerm }: Vote): boolean {
 
 export function onVoteReply(step: Step, from: string, { term, isPre, isGranted }: VoteReply): void {
   const { node } = step;
-  const asked = isPre ? "pre-candidate" : "candidate";
-  if (node.role !== asked || (isGranted && term !== node.term + (isPre ? 1 : 0))) return;
+  const expectedRole = isPre ? "pre-candidate" : "candidate";
+  if (node.role !== expectedRole || (isGranted && term !== node.term + (isPre ? 1 : 0))) return;
   // Only the first answer counts, so a late duplicate changes nothing.
   if (!node.votes.has(from)) node.votes.set(from, isGranted);
   tallyVotes(step);

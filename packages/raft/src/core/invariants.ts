@@ -18,28 +18,31 @@ export const monotonicStateOf = ({ term, vote, commit }: Node): MonotonicState =
 /** Throws InvariantError if `node` breaks an invariant after a step. */
 export function checkInvariants(node: Node, before: MonotonicState): void {
   const { log, leading, config } = node;
-  const isKept = node.term > before.term || before.vote === undefined || before.vote === node.vote;
-  assert(node.term >= before.term && node.commit >= before.commit && isKept, "1: term, commit and vote never go back");
-  const held = Math.min(node.commit, node.durable);
+  const isVoteKept = node.term > before.term || before.vote === undefined || before.vote === node.vote;
   assert(
-    log.base.index <= node.applyRequested && node.applyRequested <= held,
+    node.term >= before.term && node.commit >= before.commit && isVoteKept,
+    "1: term, commit and vote never go back",
+  );
+  const committedAndDurable = Math.min(node.commit, node.durable);
+  assert(
+    log.base.index <= node.applyRequested && node.applyRequested <= committedAndDurable,
     "2: what is applied is committed and durable",
   );
   assert(node.commit <= log.last && node.durable <= log.last, "2: nothing is committed or durable that is not held");
   assert(log.lastTerm <= node.term, "3: no entry is of a later term");
   assert((node.role === "leader") === (leading !== undefined), "4: who leads knows its followers");
   assert(!leading || node.leader === config.id, "4: a leader follows nobody");
-  const campaigns = node.role === "candidate" || node.role === "pre-candidate";
-  assert(!campaigns || mayCampaign(node), "5: who campaigns may vote");
+  const isCampaigning = node.role === "candidate" || node.role === "pre-candidate";
+  assert(!isCampaigning || mayCampaign(node), "5: who campaigns may vote");
   if (leading) checkLeading(node, leading);
-  const isOwn = node.commit === before.commit || log.termAt(node.commit) === node.term;
-  assert(!leading || isOwn, "8: a leader commits by an entry of its own term");
+  const isCommitOfOwnTerm = node.commit === before.commit || log.termAt(node.commit) === node.term;
+  assert(!leading || isCommitOfOwnTerm, "8: a leader commits by an entry of its own term");
 }
 
 function checkLeading(node: Node, leading: LeaderState): void {
   const { log, config } = node;
-  const open = log.membershipsAfter(Math.max(node.commit, leading.termStartIndex - 1));
-  assert(open <= 1, "6: one change of membership at a time");
+  const uncommittedChanges = log.membershipsAfter(Math.max(node.commit, leading.termStartIndex - 1));
+  assert(uncommittedChanges <= 1, "6: one change of membership at a time");
   for (const peer of leading.peers.values()) {
     assert(peer.match < peer.next && peer.next <= log.last + 1, "7: what a member is sent follows what it holds");
     assert(peer.inflightCount <= config.maxInflight, "7: no more is on its way to a member than may be");

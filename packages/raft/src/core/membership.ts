@@ -60,10 +60,10 @@ const invalid = (message: string): Refusal => ({ code: "invalid", message });
 
 function withMember(membership: Membership, { id, name, address }: Omit<Member, "isLearner">, maxMembers: number) {
   const { members, removed } = membership;
-  const present = memberOf(membership, id);
-  if (present) {
-    if (present.name === name && present.address === address) return undefined;
-    return invalid(`${id} is a member already, as ${present.name} at ${present.address}`);
+  const existing = memberOf(membership, id);
+  if (existing) {
+    if (existing.name === name && existing.address === address) return undefined;
+    return invalid(`${id} is a member already, as ${existing.name} at ${existing.address}`);
   }
   if (removed.includes(id)) return invalid(`${id} was removed; a member comes back under a new id`);
   const sameName = members.find((member) => member.name === name);
@@ -79,18 +79,19 @@ function withUpdatedMember(membership: Membership, { id, name, address }: Extrac
 }
 
 function withEditedMember(membership: Membership, id: string, edit: (member: Member) => Member) {
-  const present = memberOf(membership, id);
-  if (!present) return invalid(`${id} is not a member`);
-  const next = edit(present);
-  const isSame = next.name === present.name && next.address === present.address && next.isLearner === present.isLearner;
+  const existing = memberOf(membership, id);
+  if (!existing) return invalid(`${id} is not a member`);
+  const next = edit(existing);
+  const isSame =
+    next.name === existing.name && next.address === existing.address && next.isLearner === existing.isLearner;
   if (isSame) return undefined;
-  return { ...membership, members: membership.members.map((member) => (member === present ? next : member)) };
+  return { ...membership, members: membership.members.map((member) => (member === existing ? next : member)) };
 }
 
 function withoutMember(membership: Membership, id: string) {
   const { members, removed } = membership;
   if (!memberOf(membership, id)) return undefined;
-  const left = members.filter((member) => member.id !== id);
-  if (left.every((member) => member.isLearner)) return invalid("the last voter can't be removed");
-  return { members: left, removed: [...removed, id].slice(-MAX_REMOVED) };
+  const remaining = members.filter((member) => member.id !== id);
+  if (remaining.every((member) => member.isLearner)) return invalid("the last voter can't be removed");
+  return { members: remaining, removed: [...removed, id].slice(-MAX_REMOVED) };
 }

@@ -39,8 +39,8 @@ export function confirmReads(step: Step, leading: LeaderState): void {
   const isConfirmed = (id: string) => id === config.id || (leading.peers.get(id)?.round ?? 0) >= leading.round;
   if (leading.confirmedRound === leading.round || !hasQuorum(log.membership, isConfirmed)) return;
   leading.confirmedRound = leading.round;
-  const later = leading.reads.findIndex((read) => read.round > leading.round);
-  for (const { id, index } of leading.reads.splice(0, later < 0 ? leading.reads.length : later))
+  const firstUnconfirmed = leading.reads.findIndex((read) => read.round > leading.round);
+  for (const { id, index } of leading.reads.splice(0, firstUnconfirmed < 0 ? leading.reads.length : firstUnconfirmed))
     out.reads.push({ id, index });
   if (leading.reads.length > 0) heartbeat(step, leading);
 }
@@ -49,8 +49,8 @@ export function confirmReads(step: Step, leading: LeaderState): void {
 export function heartbeat(step: Step, leading: LeaderState): void {
   const { node } = step;
   leading.heartbeatElapsed = 0;
-  const wanted = leading.reads.at(-1)?.round ?? 0;
-  leading.round = Math.max(leading.round, wanted);
+  const neededRound = leading.reads.at(-1)?.round ?? 0;
+  leading.round = Math.max(leading.round, neededRound);
   for (const [to, peer] of leading.peers) {
     const commit = Math.min(peer.match, node.commit);
     send(step, to, { type: "heartbeat", term: node.term, commit, round: leading.round });

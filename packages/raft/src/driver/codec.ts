@@ -18,14 +18,14 @@ export function encodeEntries(entries: readonly LogEntry[], headBytes = 0): Buff
   let size = headBytes + 4;
   for (const content of contents) size += ENTRY_HEADER_BYTES + content.length;
   const bytes = Buffer.allocUnsafe(size);
-  let at = bytes.writeUInt32BE(entries.length, headBytes);
+  let offset = bytes.writeUInt32BE(entries.length, headBytes);
   for (const [i, entry] of entries.entries()) {
     const content = contents[i] as Uint8Array;
-    at = bytes.writeUIntBE(entry.term, at, 6);
-    at = bytes.writeUInt8(kindOf(entry), at);
-    at = bytes.writeUInt32BE(content.length, at);
-    bytes.set(content, at);
-    at += content.length;
+    offset = bytes.writeUIntBE(entry.term, offset, 6);
+    offset = bytes.writeUInt8(kindOf(entry), offset);
+    offset = bytes.writeUInt32BE(content.length, offset);
+    bytes.set(content, offset);
+    offset += content.length;
   }
   return bytes;
 }
@@ -45,19 +45,19 @@ const kindOf = ({ command, membership }: LogEntry): number =>
 export function decodeEntries(bytes: Buffer, start: number, first: number): LogEntry[] {
   const count = bytes.readUInt32BE(start);
   const entries: LogEntry[] = [];
-  let at = start + 4;
+  let offset = start + 4;
   for (let index = first; index < first + count; index++) {
-    const term = bytes.readUIntBE(at, 6);
-    const kind = bytes.readUInt8(at + 6);
-    const end = at + ENTRY_HEADER_BYTES + bytes.readUInt32BE(at + 7);
+    const term = bytes.readUIntBE(offset, 6);
+    const kind = bytes.readUInt8(offset + 6);
+    const end = offset + ENTRY_HEADER_BYTES + bytes.readUInt32BE(offset + 7);
     if (end > bytes.length || kind > MEMBERSHIP_KIND) throw new RangeError("a malformed entry");
-    const content = bytes.subarray(at + ENTRY_HEADER_BYTES, end);
+    const content = bytes.subarray(offset + ENTRY_HEADER_BYTES, end);
     if (kind === COMMAND_KIND) entries.push({ index, term, command: content });
     else if (kind === MEMBERSHIP_KIND) entries.push({ index, term, membership: readMembership(content) });
     else entries.push({ index, term });
-    at = end;
+    offset = end;
   }
-  if (at !== bytes.length) throw new RangeError("bytes after the last entry");
+  if (offset !== bytes.length) throw new RangeError("bytes after the last entry");
   return entries;
 }
 
@@ -96,7 +96,7 @@ const SHAPES = [
   shapeOf("removed", { term: "number" }),
 ];
 
-const KINDS = new Map<string, number>(SHAPES.map(([type], at) => [type, at + 1]));
+const KINDS = new Map<string, number>(SHAPES.map(([type], index) => [type, index + 1]));
 
 const sizeOfField = ([, type]: Field): number => (type === "number" ? NUMBER_BYTES : 1);
 const SIZES = SHAPES.map(([, fields]) => fields.reduce((sum, field) => sum + sizeOfField(field), 1));
@@ -104,9 +104,9 @@ const SIZES = SHAPES.map(([, fields]) => fields.reduce((sum, field) => sum + siz
 export function encodeMessage(message: Message): Buffer {
   if (message.type !== "append") return encodeSmall(message);
   const bytes = encodeEntries(message.entries, APPEND_HEAD_BYTES);
-  let at = bytes.writeUInt8(APPEND_KIND, 0);
+  let offset = bytes.writeUInt8(APPEND_KIND, 0);
   for (const number of [message.term, message.prevIndex, message.prevTerm, message.commit])
-    at = bytes.writeUIntBE(number, at, NUMBER_BYTES);
+    offset = bytes.writeUIntBE(number, offset, NUMBER_BYTES);
   return bytes;
 }
 
@@ -115,12 +115,12 @@ function encodeSmall(message: Message): Buffer {
   const [, fields] = SHAPES[kind - 1] as Shape;
   const bytes = Buffer.allocUnsafe(SIZES[kind - 1] as number);
   const values = message as unknown as Readonly<Record<string, number | boolean>>;
-  let at = bytes.writeUInt8(kind, 0);
+  let offset = bytes.writeUInt8(kind, 0);
   for (const [name, type] of fields)
-    at =
+    offset =
       type === "number"
-        ? bytes.writeUIntBE(Number(values[name]), at, NUMBER_BYTES)
-        : bytes.writeUInt8(values[name] ? 1 : 0, at);
+        ? bytes.writeUIntBE(Number(values[name]), offset, NUMBER_BYTES)
+        : bytes.writeUInt8(values[name] ? 1 : 0, offset);
   return bytes;
 }
 
@@ -139,12 +139,12 @@ export function decodeMessage(bytes: Buffer): Message {
 
 function decodeSmall(bytes: Buffer, [type, fields]: Shape): Message {
   const message: Record<string, unknown> = { type };
-  let at = 1;
+  let offset = 1;
   for (const field of fields) {
     const isNumber = field[1] === "number";
-    if (!isNumber && (bytes[at] ?? 2) > 1) throw new WireError("protocol", "a malformed message");
-    message[field[0]] = isNumber ? bytes.readUIntBE(at, NUMBER_BYTES) : bytes[at] === 1;
-    at += sizeOfField(field);
+    if (!isNumber && (bytes[offset] ?? 2) > 1) throw new WireError("protocol", "a malformed message");
+    message[field[0]] = isNumber ? bytes.readUIntBE(offset, NUMBER_BYTES) : bytes[offset] === 1;
+    offset += sizeOfField(field);
   }
   return message as unknown as Message;
 }

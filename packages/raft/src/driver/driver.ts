@@ -46,10 +46,10 @@ export class RaftDriver implements OpenRaft {
   readonly #snapshotter: Snapshotter;
   readonly #listeners = new Set<(status: RaftStatus) => void>();
   /** Path of a snapshot that was received and checked, and waits for the core's decision. */
-  #incoming: string | undefined;
+  #incomingSnapshotPath: string | undefined;
   #ticker: NodeJS.Timeout | undefined;
   #expiryTimer: NodeJS.Timeout | undefined;
-  #isFull = false;
+  #isDiskFull = false;
   #error: RaftError | undefined;
   #starting: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
@@ -69,7 +69,7 @@ export class RaftDriver implements OpenRaft {
     this.#endpoint = this.#createEndpoint();
     this.#peers = new Peers(settings.id, this.#endpoint);
     this.#applier = new Applier(core, settings.stateMachine, settings.stateMachine.applied(), {
-      applied: (entries, results) => this.#applied(entries, results),
+      applied: (entries, results) => this.#onApplied(entries, results),
       restored: (meta) => this.#proposals.giveUpThrough(meta.term),
       fail: (error) =>
         this.#fail(new RaftError("failed", `the state machine failed: ${String(error)}`, { cause: error })),
@@ -96,7 +96,7 @@ export class RaftDriver implements OpenRaft {
     );
     this.#exchange = new SnapshotExchange(
       snapshots,
-      { now, term: () => core.term, received: (...it) => this.#received(...it) },
+      { now, term: () => core.term, received: (...args) => this.#onSnapshotReceived(...args) },
       metrics,
       logger,
     );
@@ -140,7 +140,7 @@ export class RaftDriver implements OpenRaft {
       );
     clearInterval(this.#ticker);
     clearInterval(this.#expiryTimer);
-    this.#end(new RaftError("stopped", "this member was stopped"));
+    this.#rejectPending(new RaftError("stopped", "this member was stopped"));
     this.#peers.stop();
     await this.#exchange.stop(() => this.#endpoint.stop());
     // The step under way may be waiting for room on a full disk. Only closing the storage ends that wait, so don't
@@ -192,7 +192,7 @@ export class RaftDriver implements OpenRaft {
   refusal(): RaftError | undefined {
     if (this.#error) return this.#error;
     if (this.#core.role === "removed") return new RaftError("removed", "this member was removed from the group");
-    if (this.#isFull)
+    if (this.#isDiskFull)
       return new RaftError("disk-full", `nothing was written: the disk that holds ${this.#settings.dir} is full`);
     return undefined;
   }
@@ -226,7 +226,7 @@ export class RaftDriver implements OpenRaft {
 
   /** Called when the disk becomes full or has room again. A leader without room hands over to another member. */
   onFull(isFull: boolean): void {
-    this.#isFull = isFull;
+    this.#isDiskFull = isFull;
     const { logger, dir } = this.#settings;
     if (isFull) logger.error({ dir }, "the disk is full: writes wait, reads continue");
     else logger.info({ dir }, "the disk has room again: writes continue");
@@ -306,7 +306,7 @@ export class RaftDriver implements OpenRaft {
    * next start notices.
    */
   async #install(meta: SnapshotMeta | undefined): Promise<void> {
-    if (meta && this.#incoming !== undefined) await this.#snapshots.adopt(this.#incoming, meta);
+    if (meta && this.#incomingSnapshotPath !== undefined) await this.#snapshots.adopt(this.#incomingSnapshotPath, meta);
   }
 
   #perform(batch: Batch): void {
@@ -319,7 +319,7 @@ export class RaftDriver implements OpenRaft {
     if (reads.length > 0 || lostReads.length > 0) this.#calls.settleReads(reads, lostReads);
     if (transferFailed !== undefined) this.#calls.transferFailed(transferFailed);
     if (batch.stalled) warnOfStall(this.#settings, batch.stalled, this.status());
-    if (batch.isChanged) this.#changed();
+    if (batch.isChanged) this.#onStatusChanged();
   }
 
   #append({ write, entries }: NonNullable<Batch["append"]>, isDurable: boolean): void {
@@ -342,13 +342,13 @@ export class RaftDriver implements OpenRaft {
     this.#submit({ type: "snapshot-sent", to, index: index ?? 0, isInstalled: index !== undefined });
   }
 
-  #received(from: string, term: number, meta: SnapshotMeta, path: string): Promise<void> {
-    this.#incoming = path;
+  #onSnapshotReceived(from: string, term: number, meta: SnapshotMeta, path: string): Promise<void> {
+    this.#incomingSnapshotPath = path;
     const performed = new Promise<void>((resolve) => {
       this.#submit({ type: "snapshot", from, term, meta }, () => resolve());
     });
     return this.#calls.unlessEnded(performed).finally(() => {
-      this.#incoming = undefined;
+      this.#incomingSnapshotPath = undefined;
     });
   }
 
@@ -364,7 +364,7 @@ export class RaftDriver implements OpenRaft {
     await this.#storage.compact(this.#core.base.index, { term, vote });
   }
 
-  #applied(entries: readonly LogEntry[], results: readonly unknown[]): void {
+  #onApplied(entries: readonly LogEntry[], results: readonly unknown[]): void {
     const { metrics } = this.#settings;
     const { count, since } = this.#proposals.applied(entries, results);
     if (count > 0) metrics.proposed?.(count, performance.now() - since);
@@ -372,7 +372,7 @@ export class RaftDriver implements OpenRaft {
     this.#snapshotter.applied(entries);
   }
 
-  #changed(): void {
+  #onStatusChanged(): void {
     this.#peers.set(this.#core.membership.members as readonly Member[]);
     this.#calls.changed();
     this.#forwarder.schedule();
@@ -384,12 +384,12 @@ export class RaftDriver implements OpenRaft {
   #fail(error: RaftError): void {
     if (this.#error) return;
     this.#settings.logger.error({ error: error.message }, "this member no longer takes part");
-    this.#end(error);
+    this.#rejectPending(error);
     void this.#stepper.halt();
     void this.#endpoint.stop();
   }
 
-  #end(error: RaftError): void {
+  #rejectPending(error: RaftError): void {
     this.#error ??= error;
     this.#proposals.end(this.#error);
     this.#reads.end(this.#error);

@@ -66,7 +66,7 @@ export class Forwarder {
         for (const proposal of proposals) proposal.term = accepted?.term ?? term;
         if (!refused) return;
         isAccepted = false;
-        this.#refused(proposals, term, new RaftError(refused.code, refused.message));
+        this.#onRefused(proposals, term, new RaftError(refused.code, refused.message));
       },
     );
     return isAccepted;
@@ -82,11 +82,11 @@ export class Forwarder {
       await this.#endpoint.request(leader, "propose", payload, { timeoutMs: this.#timeoutMs });
     } catch (error) {
       // If the answer was lost, the outcome is unknown until the log shows it.
-      this.#refused(proposals, term, fromWireError(error, "indeterminate"));
+      this.#onRefused(proposals, term, fromWireError(error, "indeterminate"));
     }
   }
 
-  #refused(proposals: readonly Proposal[], term: number, error: RaftError): void {
+  #onRefused(proposals: readonly Proposal[], term: number, error: RaftError): void {
     if (error.code === "no-leader" || error.code === "busy") this.#proposals.putBack(proposals, term);
     else if (error.code !== "indeterminate") this.#proposals.refuse(proposals, term, error);
   }

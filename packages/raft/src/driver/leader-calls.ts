@@ -28,7 +28,7 @@ export class LeaderCalls {
   readonly #endListeners = new Set<(error: RaftError) => void>();
   #nextRead = 1;
   #transferProblem: string | undefined;
-  #ended: RaftError | undefined;
+  #endError: RaftError | undefined;
 
   constructor(
     { core, stepper, endpoint, applier }: { core: Core; stepper: Stepper; endpoint: WireEndpoint; applier: Applier },
@@ -76,7 +76,7 @@ export class LeaderCalls {
   async changeAsLeader(change: MemberChange): Promise<number> {
     // A new leader may change nothing before it has committed an entry of its own term. A read waits for just that.
     if (this.#core.termAt(this.#core.commit) !== this.#core.term) await this.readIndexAsLeader();
-    const { index, term } = await this.#accepted({ type: "change", change });
+    const { index, term } = await this.#submitToCore({ type: "change", change });
     await this.#withTimeout(this.#applier.waitFor(index), "indeterminate", "the change was not committed in time");
     if (this.#core.termAt(index) !== term && index > this.#core.base.index)
       throw new RaftError("no-leader", "leadership was lost, and the change was dropped");
@@ -92,7 +92,7 @@ export class LeaderCalls {
   async transferAsLeader(to: string | undefined): Promise<void> {
     const oldLeader = this.#core.leader;
     this.#transferProblem = undefined;
-    await this.#accepted({ type: "transfer", to });
+    await this.#submitToCore({ type: "transfer", to });
     const isDone = () => this.#core.leader !== undefined && this.#core.leader !== oldLeader;
     await this.#waitUntil(
       () => isDone() || this.#transferProblem !== undefined,
@@ -128,13 +128,13 @@ export class LeaderCalls {
   }
 
   end(error: RaftError): void {
-    this.#ended = error;
+    this.#endError = error;
     for (const reject of [...this.#endListeners]) reject(error);
   }
 
   /** Settles like `promise`, or rejects if this member stops first. */
   async unlessEnded<T>(promise: Promise<T>): Promise<T> {
-    if (this.#ended) throw this.#ended;
+    if (this.#endError) throw this.#endError;
     let onEnd: (error: RaftError) => void = () => {};
     const ended = new Promise<never>((_, reject) => {
       onEnd = reject;
@@ -147,7 +147,7 @@ export class LeaderCalls {
     }
   }
 
-  #accepted(input: { type: "change"; change: MemberChange } | { type: "transfer"; to: string | undefined }) {
+  #submitToCore(input: { type: "change"; change: MemberChange } | { type: "transfer"; to: string | undefined }) {
     const answered = new Promise<{ index: number; term: number }>((resolve, reject) => {
       this.#stepper.submit(input, ({ accepted, refused }) => {
         if (refused) reject(new RaftError(refused.code, refused.message));
@@ -160,7 +160,7 @@ export class LeaderCalls {
   async #forwardToLeader(
     method: string,
     payload: Uint8Array,
-    lost: "no-leader" | "indeterminate" | "not-transferred",
+    codeIfLost: "no-leader" | "indeterminate" | "not-transferred",
     signal?: AbortSignal,
   ): Promise<Buffer> {
     const { leader } = this.#core;
@@ -175,7 +175,7 @@ export class LeaderCalls {
         ...(signal && { signal }),
       });
     } catch (error) {
-      throw fromWireError(error, lost);
+      throw fromWireError(error, codeIfLost);
     }
   }
 
@@ -191,11 +191,11 @@ export class LeaderCalls {
   ): Promise<void> {
     if (condition()) return Promise.resolve();
     let check = () => {};
-    const met = new Promise<void>((resolve) => {
+    const conditionMet = new Promise<void>((resolve) => {
       check = () => condition() && resolve();
       this.#changeListeners.add(check);
     });
-    return this.#withTimeout(met, code, problem, signal).finally(() => this.#changeListeners.delete(check));
+    return this.#withTimeout(conditionMet, code, problem, signal).finally(() => this.#changeListeners.delete(check));
   }
 
   #withTimeout<T>(

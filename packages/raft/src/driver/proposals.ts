@@ -106,9 +106,9 @@ export class Proposals {
    * are left alone.
    */
   putBack(proposals: readonly Proposal[], term: number): void {
-    const left = this.#sentIn(proposals, term);
-    for (const proposal of left) proposal.term = undefined;
-    this.#waiting = [...left, ...this.#waiting];
+    const unanswered = this.#sentIn(proposals, term);
+    for (const proposal of unanswered) proposal.term = undefined;
+    this.#waiting = [...unanswered, ...this.#waiting];
   }
 
   /** Like `putBack`, but rejects them, because they would only be refused again. */

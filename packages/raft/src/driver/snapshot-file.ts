@@ -15,7 +15,7 @@ import { RaftError } from "../errors.ts";
 import { syncPiecewise } from "./files.ts";
 
 const MAGIC = Buffer.from("CRAFTSN1", "latin1");
-const HEAD_AT = MAGIC.length + 8;
+const PREFIX_BYTES = MAGIC.length + 8;
 const CHUNK_HEAD_BYTES = 8;
 const CHUNK_BYTES = 256 << 10;
 const MAX_HEAD_BYTES = 1 << 20;
@@ -31,16 +31,16 @@ export async function writeSnapshot(
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<void> {
   const json = Buffer.from(JSON.stringify(head));
-  const front = Buffer.alloc(HEAD_AT);
-  front.set(MAGIC);
-  front.writeUInt32BE(json.length, MAGIC.length);
-  front.writeUInt32BE(crc32(json), MAGIC.length + 4);
-  await file.writev([front, json]);
+  const prefix = Buffer.alloc(PREFIX_BYTES);
+  prefix.set(MAGIC);
+  prefix.writeUInt32BE(json.length, MAGIC.length);
+  prefix.writeUInt32BE(crc32(json), MAGIC.length + 4);
+  await file.writev([prefix, json]);
   let checksum = 0;
   const syncIfDue = syncPiecewise(file);
   for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; at += CHUNK_BYTES) {
-      const part = chunk.subarray(at, at + CHUNK_BYTES);
+    for (let offset = 0; offset < chunk.length; offset += CHUNK_BYTES) {
+      const part = chunk.subarray(offset, offset + CHUNK_BYTES);
       const partHead = chunkHead(part.length, crc32(part));
       checksum = crc32(partHead.subarray(4), checksum);
       await file.writev([partHead, part]);
@@ -93,7 +93,7 @@ export async function checkSnapshot(path: string): Promise<void> {
 class Reader {
   readonly #path: string;
   readonly #file: FileHandle;
-  #at = 0;
+  #offset = 0;
 
   private constructor(path: string, file: FileHandle) {
     this.#path = path;
@@ -105,12 +105,12 @@ class Reader {
   }
 
   async head(): Promise<SnapshotHead> {
-    const front = await this.#read(HEAD_AT);
-    const length = front.readUInt32BE(MAGIC.length);
-    if (!front.subarray(0, MAGIC.length).equals(MAGIC) || length > MAX_HEAD_BYTES)
+    const prefix = await this.#read(PREFIX_BYTES);
+    const length = prefix.readUInt32BE(MAGIC.length);
+    if (!prefix.subarray(0, MAGIC.length).equals(MAGIC) || length > MAX_HEAD_BYTES)
       throw this.#corruptError("no snapshot begins so");
     const json = await this.#read(length);
-    if (crc32(json) !== front.readUInt32BE(MAGIC.length + 4)) throw this.#corruptError("its head is damaged");
+    if (crc32(json) !== prefix.readUInt32BE(MAGIC.length + 4)) throw this.#corruptError("its head is damaged");
     return JSON.parse(json.toString("utf8")) as SnapshotHead;
   }
 
@@ -130,7 +130,7 @@ class Reader {
   }
 
   async expectEnd(): Promise<void> {
-    const { bytesRead } = await this.#file.read(Buffer.alloc(1), 0, 1, this.#at);
+    const { bytesRead } = await this.#file.read(Buffer.alloc(1), 0, 1, this.#offset);
     if (bytesRead > 0) throw this.#corruptError("bytes follow its end");
   }
 
@@ -140,13 +140,13 @@ class Reader {
 
   async #read(length: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafe(length);
-    const { bytesRead } = await this.#file.read(bytes, 0, length, this.#at);
+    const { bytesRead } = await this.#file.read(bytes, 0, length, this.#offset);
     if (bytesRead < length) throw this.#corruptError("it ends too early");
-    this.#at += length;
+    this.#offset += length;
     return bytes;
   }
 
   #corruptError(what: string): RaftError {
-    return new RaftError("corrupt", `the snapshot ${this.#path} is damaged before byte ${this.#at}: ${what}`);
+    return new RaftError("corrupt", `the snapshot ${this.#path} is damaged before byte ${this.#offset}: ${what}`);
   }
 }

@@ -50,10 +50,10 @@ export class Snapshotter {
   applied(entries: readonly LogEntry[]): void {
     for (const entry of entries) this.#bytesSinceSnapshot += sizeOf(entry);
     this.#entriesSinceSnapshot += entries.length;
-    this.#check();
+    this.#snapshotIfDue();
   }
 
-  #check(): void {
+  #snapshotIfDue(): void {
     const { snapshotBytes, snapshotEntries } = this.#settings.limits;
     const growth = Math.min(MAX_GROWTH, Math.max(1, (this.#store.newest?.sizeBytes ?? 0) / snapshotBytes));
     const factor = growth * this.#jitter;
@@ -62,7 +62,7 @@ export class Snapshotter {
     if (this.#running || this.#retryTimer || this.#isStopped || !isDue) return;
     this.#running = this.#write().then(() => {
       this.#running = undefined;
-      this.#check();
+      this.#snapshotIfDue();
     });
   }
 
@@ -91,7 +91,7 @@ export class Snapshotter {
       // Retry without waiting for a write: on a full disk there may be none until the snapshot has made room.
       this.#retryTimer = setTimeout(() => {
         this.#retryTimer = undefined;
-        this.#check();
+        this.#snapshotIfDue();
       }, RETRY_MS).unref();
       logger.warn({ error: String(error) }, "no snapshot could be written; the log grows until one can");
     }
@@ -103,8 +103,8 @@ export class Snapshotter {
     let bytes = 0;
     const oldest = Math.max(base.index, index - maxEntries);
     const tail = index > oldest ? this.#core.entries(oldest + 1, index) : [];
-    for (let at = tail.length - 1; at >= 0; at--) {
-      const entry = tail[at] as LogEntry;
+    for (let position = tail.length - 1; position >= 0; position--) {
+      const entry = tail[position] as LogEntry;
       bytes += sizeOf(entry);
       if (bytes > maxBytes) return entry.index;
     }

@@ -62,9 +62,9 @@ export class Storage {
 
   #replay(replay: LogReplay, record: number, bytes: Uint8Array): void {
     try {
-      const read = decodeRecord(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
-      replay.add(read);
-      const first = read.entries?.[0]?.index;
+      const decoded = decodeRecord(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
+      replay.add(decoded);
+      const first = decoded.entries?.[0]?.index;
       if (first !== undefined) this.#recordPosition(first, record);
     } catch (cause) {
       throw new RaftError("corrupt", `record ${record} of the log is corrupt: ${String(cause)}. ${CORRUPT_ADVICE}`, {
@@ -80,8 +80,8 @@ export class Storage {
     entries: readonly LogEntry[],
   ): Promise<void> {
     const records: Uint8Array[] = [];
-    if (base) records.push(json(BASE_KIND, base));
-    if (hardState) records.push(json(HARD_STATE_KIND, hardState));
+    if (base) records.push(jsonRecord(BASE_KIND, base));
+    if (hardState) records.push(jsonRecord(HARD_STATE_KIND, hardState));
     const first = entries[0]?.index;
     if (first !== undefined) {
       this.#recordPosition(first, this.#wal.lastIndex + records.length + 1);
@@ -101,11 +101,11 @@ export class Storage {
 
   /** Drops, in whole segments, records that are needed only for entries up to `index`. */
   async compact(index: number, hardState: HardState): Promise<void> {
-    const keep = this.#positions.findLast((position) => position.first <= index + 1);
-    if (!keep) return;
+    const firstKept = this.#positions.findLast((position) => position.first <= index + 1);
+    if (!firstKept) return;
     await this.append(hardState, undefined, []);
-    await this.#wal.dropBefore(keep.record);
-    this.#positions = this.#positions.filter((position) => position.record >= keep.record);
+    await this.#wal.dropBefore(firstKept.record);
+    this.#positions = this.#positions.filter((position) => position.record >= firstKept.record);
   }
 
   close(): Promise<void> {
@@ -113,7 +113,7 @@ export class Storage {
   }
 }
 
-function json(kind: number, value: object): Buffer {
+function jsonRecord(kind: number, value: object): Buffer {
   return Buffer.concat([Buffer.of(kind), Buffer.from(JSON.stringify(value))]);
 }
 
