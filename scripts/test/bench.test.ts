@@ -7,7 +7,7 @@ import { recordAll } from "../../bench/harness/record.ts";
 import { spread } from "../../bench/harness/report.ts";
 import { withFigures } from "../reference/figures.mjs";
 
-it("contenders take turns, and the warm-up round does not count", async () => {
+it("a benchmark runs its contenders in turn, and discards the warm-up round", async () => {
   let turn = 0;
   const results = await alternate(["ours", "peer"], { rounds: 2 }, (name) => `${name} ${turn++}`);
   expect(results).toEqual([
@@ -16,7 +16,7 @@ it("contenders take turns, and the warm-up round does not count", async () => {
   ]);
 });
 
-it("a figure is the median with its range, or alone if there was one round", () => {
+it("a benchmark figure is the median with its range; after a single round it has no range", () => {
   expect(spread([900, 2000, 1000, 1200])).toBe("1,100 (900–2,000)");
   expect(spread([0.456], 2)).toBe("0.46");
 });

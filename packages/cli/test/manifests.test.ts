@@ -45,7 +45,7 @@ describe("readManifests", () => {
     await expect(readManifests(dir)).rejects.toThrow(/namePrefix.*kubectl apply -k/);
   });
 
-  it("reads modes of files as kubectl does", async () => {
+  it("parses file modes in manifests as kubectl does", async () => {
     await writeFile(join(dir, "x.yaml"), `${object("Secret", "x")}\nmodes: [0440, 288, "0440"]\n`);
     expect(await readManifests(dir)).toMatchObject([{ modes: [0o440, 288, "0440"] }]);
   });

@@ -85,7 +85,7 @@ it("percentiles use the nearest-rank method", () => {
   expect([percentile(values, 0.5), percentile(values, 0.99), percentile([], 0.5)]).toEqual([10, 20, 0]);
 });
 
-it("uninterrupted writes show that a partitioned leader still serves; writes for a short time or with a gap don't", () => {
+it("a partition counts as not enforced only if writes continue for long and without a gap", () => {
   const writes = (from: number, to: number) => Array.from({ length: (to - from) / 100 }, (_, n) => from + n * 100);
   expect(writesContinue(writes(0, 31_000), 1000, 31_000)).toBe(true);
   // It is too early to tell; writes have stopped; or another member led for a while.

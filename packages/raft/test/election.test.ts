@@ -5,7 +5,7 @@ import { Cores, entry, membershipOf } from "./support/cores.ts";
 const vote = { type: "vote", isPre: false, isTransfer: false, lastIndex: 1, lastTerm: 1 } as const;
 
 describe("5.1: terms", () => {
-  it("a later term in any message makes a follower of everyone", () => {
+  it("a member in any role becomes a follower on a message with a later term", () => {
     const group = new Cores("abc");
     const leader = group.elect("a");
     group.say("b", "a", { type: "append-reply", term: leader.term + 3, match: 0 });
@@ -145,7 +145,7 @@ describe("thesis 9.6: pre-vote", () => {
     expect([leader.isLeading, leader.term]).toEqual([true, 2]);
   });
 
-  it("still carries terms: a member that is behind learns a later one from the rejection", () => {
+  it("a member with an old term learns the current one from a rejected pre-vote", () => {
     const group = new Cores("abc");
     group.say("c", "b", { ...vote, term: 7, isTransfer: true, lastIndex: 0, lastTerm: 0 });
     group.tick("a", 10);
@@ -178,7 +178,7 @@ describe("thesis 4.2.3: stickiness", () => {
     expect(group.say("b", "c", { ...ask, isPre: true })).toMatchObject([{ isGranted: true }]);
   });
 
-  it("stickiness resumes with the leader's next message", () => {
+  it("a follower ignores candidates again after the leader's next message", () => {
     const group = new Cores("abc");
     group.elect("a");
     group.step("c", { type: "peer-down", id: "a" });

@@ -29,7 +29,7 @@ const get = async (group: ProcessGroup, key: string) =>
 const idOf = async (group: ProcessGroup, name: string): Promise<string> =>
   JSON.parse(await readFile(join(group.dirOf(name), "membership.json"), "utf8")).disk;
 
-it("no port is given out twice, although nobody listens on it yet", async () => {
+it("freePort never returns the same port twice, even if nobody listens on it yet", async () => {
   const ports = new Set<number>();
   for (let n = 0; n < 500; n++) ports.add(await freePort());
   expect(ports.size).toBe(500);

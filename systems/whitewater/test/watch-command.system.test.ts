@@ -42,6 +42,6 @@ it.each([
   expect(await keysSeen(breaks)).toBe("abcde");
 });
 
-it("watch keeps to the revision that it was given if its connection breaks before the first change", async () => {
+it("watch resumes at its start revision if its connection breaks before the first change", async () => {
   expect(await keysSeen([0], "6")).toBe("bcde");
 });

@@ -136,7 +136,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("users and roles, c
     for (const name of ["root", "ann", "ben"]) await login(name, "one");
   }
 
-  it("any sequence of requests by anybody is answered identically", async () => {
+  it("any sequence of requests, from any user, gets the same answers as from etcd", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 60, size: "max" }), async (steps) => {
         await begin();
@@ -160,7 +160,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("users and roles, c
     );
   }, 120_000);
 
-  it("a watch is refused with the same response", async () => {
+  it("a forbidden watch is refused with the same response as in etcd", async () => {
     await begin();
     const refusals = await Promise.all(
       clients.map(async (client, at) => {

@@ -184,7 +184,7 @@ describe.skipIf(etcd === undefined)("compared with a real etcd", () => {
     expect([ours?.hash, ours?.compactRevision]).toEqual([theirs?.hash, theirs?.compactRevision]);
   }
 
-  it("any sequence of requests is answered identically", async () => {
+  it("any sequence of requests gets the same answers as from etcd", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(request, { minLength: 10, maxLength: 40, size: "max" }), async (requests) => {
         for (const [path, body] of requests) {
@@ -201,7 +201,7 @@ describe.skipIf(etcd === undefined)("compared with a real etcd", () => {
     );
   }, 120_000);
 
-  it("a history without any key has the same checksum", async () => {
+  it("a history without any key has the same checksum as in etcd", async () => {
     await both("KV/Put", { key: bytes("gone") });
     await both("KV/Compact", { revision: ours.store.revision, physical: true });
     await both("KV/DeleteRange", { key: bytes("\0"), rangeEnd: bytes("\0") });
@@ -210,7 +210,7 @@ describe.skipIf(etcd === undefined)("compared with a real etcd", () => {
     await sameHash();
   });
 
-  it("oversized requests and other edge cases are answered identically", async () => {
+  it("oversized requests and other edge cases get the same answers as from etcd", async () => {
     const big = Buffer.alloc(1.6 * 1024 * 1024);
     await both("KV/Put", { key: bytes("big"), value: big });
     await both("KV/Put", { key: bytes("big"), value: Buffer.alloc(3 * 1024 * 1024) });

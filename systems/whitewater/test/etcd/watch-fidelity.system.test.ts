@@ -135,7 +135,7 @@ describe.skipIf(etcd === undefined)("watches, compared with a real etcd", () => 
 
   // etcd serves watches that begin in the past only ten times a second. Whether a cancellation or compaction comes
   // before that is chance.
-  it("any watches on one stream get the same responses", async () => {
+  it("any watches on one stream get the same responses as from etcd", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 30, size: "max" }), async (steps) => {
         const streams = clients.map((client) => new Watches(client));

@@ -105,7 +105,7 @@ it("a store frees its keys for a snapshot that would not fit beside them, and re
   expect((await reading).count).toBe(10);
 });
 
-it("a transaction that would walk all keys thousands of times is refused, and as many narrow ranges are not", async () => {
+it("a transaction that scans all keys thousands of times is refused; one with as many narrow ranges is accepted", async () => {
   const { kv, fill } = open({ memory: manifests });
   await fill(12_000);
   const counting = (range: object) => {
@@ -116,7 +116,7 @@ it("a transaction that would walk all keys thousands of times is refused, and as
   expect((await counting({ key: keyAt(1), rangeEnd: keyAt(3) })).responses).toHaveLength(60);
 });
 
-it("alarms for members that don't exist are limited", async () => {
+it("the number of alarms is limited, even for members that don't exist", async () => {
   const { kv } = open();
   for (let id = 1n; id <= 256n; id++) await kv.setAlarm({ memberId: id, alarm: 1 }, true);
   await expect(kv.setAlarm({ memberId: 999n, alarm: 1 }, true)).rejects.toMatchObject({ code: "too-many-requests" });

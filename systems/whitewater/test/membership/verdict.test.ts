@@ -37,7 +37,7 @@ it("a removed member is told so once a majority confirms it", async () => {
   expect(await verdict("c", gone)).toBe("unknown");
 });
 
-it("a removal that is not committed removes nobody: the next leader may undo it", async () => {
+it("a pod is not reported as removed before its removal is committed", async () => {
   const underWay = { inForce: ["a", "b"], committed: ["a", "b", "c"] };
   expect(await verdict("c", underWay, underWay)).toBe("member");
 });
