@@ -14,10 +14,10 @@ const tags = {
 
 export function tagged(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts);
-  return Buffer.concat([Buffer.from([tag]), length(content.length), content]);
+  return Buffer.concat([Buffer.from([tag]), encodeLength(content.length), content]);
 }
 
-function length(size: number): Buffer {
+function encodeLength(size: number): Buffer {
   if (size < 0x80) return Buffer.from([size]);
   const bytes = Buffer.from(size.toString(16).padStart(size > 0xffff ? 6 : size > 0xff ? 4 : 2, "0"), "hex");
   return Buffer.from([0x80 | bytes.length, ...bytes]);
@@ -43,7 +43,7 @@ export function oid(dotted: string): Buffer {
 
 function base128(value: number): number[] {
   const bytes = [value & 0x7f];
-  for (let left = value >> 7; left > 0; left >>= 7) bytes.unshift((left & 0x7f) | 0x80);
+  for (let rest = value >> 7; rest > 0; rest >>= 7) bytes.unshift((rest & 0x7f) | 0x80);
   return bytes;
 }
 

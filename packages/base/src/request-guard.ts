@@ -44,10 +44,12 @@ export type RequestGuard = (request: GuardedRequest) => RefusedRequest | undefin
  * else.
  */
 export function requestGuard({ env = process.env, hosts = [], origins = [] }: RequestGuardOptions = {}): RequestGuard {
-  const isOwnHost = hostRule([...hosts, ...list(env.ALLOWED_HOSTS)], env);
-  const isAllowedOrigin = originRule([...origins, ...list(env.ALLOWED_ORIGINS)]);
+  const isOwnHost = hostRule([...hosts, ...splitList(env.ALLOWED_HOSTS)], env);
+  const isAllowedOrigin = originRule([...origins, ...splitList(env.ALLOWED_ORIGINS)]);
   return (request) =>
-    refuseUnknownHost(request, isOwnHost) ?? refuseUnknownOrigin(request, isAllowedOrigin) ?? unmarkedForm(request);
+    refuseUnknownHost(request, isOwnHost) ??
+    refuseUnknownOrigin(request, isAllowedOrigin) ??
+    refuseFormWithoutOrigin(request);
 }
 
 /** Returns a function that tells whether an origin is listed. `*` stands for any. */
@@ -105,7 +107,7 @@ const CORS_SAFELISTED_TYPES = /^\s*(?:text\/plain|multipart\/form-data|applicati
  * Refuses forms from browsers that are too old to send an origin. Even those can't send JSON to other sites without a
  * preflight request.
  */
-function unmarkedForm({ method = "GET", headers }: GuardedRequest): RefusedRequest | undefined {
+function refuseFormWithoutOrigin({ method = "GET", headers }: GuardedRequest): RefusedRequest | undefined {
   const isBrowser = headers.referer !== undefined || /^Mozilla\//.test(headers["user-agent"] ?? "");
   const hasOrigin = headers.origin !== undefined || headers["sec-fetch-site"] !== undefined;
   if (!isBrowser || hasOrigin || method === "GET" || method === "HEAD") return undefined;
@@ -127,14 +129,14 @@ function authorityOf(headers: IncomingHttpHeaders): string | undefined {
  * Compares names and ports. A proxy in front may have ended TLS, so the scheme is used only to find the default port.
  */
 function isSameOrigin(origin: string, authority: string | undefined): boolean {
-  const [, scheme, from] = /^(https?):\/\/([^/]+)$/.exec(origin) ?? [];
-  if (from === undefined || authority === undefined) return false;
+  const [, scheme, originAuthority] = /^(https?):\/\/([^/]+)$/.exec(origin) ?? [];
+  if (originAuthority === undefined || authority === undefined) return false;
   const port = scheme === "https" ? ":443" : ":80";
-  const short = (name: string) => (name.endsWith(port) ? name.slice(0, -port.length) : name);
-  return short(from) === short(authority.trim().toLowerCase());
+  const withoutDefaultPort = (name: string) => (name.endsWith(port) ? name.slice(0, -port.length) : name);
+  return withoutDefaultPort(originAuthority) === withoutDefaultPort(authority.trim().toLowerCase());
 }
 
-const list = (text = ""): string[] => text.split(/[\s,;]+/).filter(Boolean);
+const splitList = (text = ""): string[] => text.split(/[\s,;]+/).filter(Boolean);
 
 /** Text from an unknown sender is shortened and kept on one line wherever it is shown. */
 export const quote = (text: string): string => JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}...` : text);

@@ -35,13 +35,13 @@ export function parseJson(text: string): unknown {
       // Replace twice: there may have been a comment between the comma and the end.
       return JSON.parse(plain.replace(STRING_OR_EXTRA, (_, string?: string) => string ?? " "));
     } catch (error) {
-      throw located(error as Error, plain);
+      throw withPosition(error as Error, plain);
     }
   }
 }
 
 /** Adds line and column to the error. Never quotes the text, which may be a secret. */
-function located({ message }: Error, text: string): SyntaxError {
+function withPosition({ message }: Error, text: string): SyntaxError {
   if (/end of JSON/.test(message)) return new SyntaxError("no valid JSON: it ends too early");
   const [, position] = /position (\d+)/.exec(message) ?? [];
   if (position === undefined) return new SyntaxError("no valid JSON");

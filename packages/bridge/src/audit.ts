@@ -77,17 +77,17 @@ interface TransferEnd {
 
 export function audit(snapshot: ChainsSnapshot): AuditReport {
   const { deposits, credits, withdrawals, payouts, returns, held, circulating, unbacked } = snapshot;
-  const inward = compare("deposit", deposits, credits);
-  const outward = compare("withdrawal", withdrawals, [
+  const depositCheck = compare("deposit", deposits, credits);
+  const withdrawalCheck = compare("withdrawal", withdrawals, [
     ...payouts.map(({ id, to, amount, fee = 0n }) => ({ id, to, amount: amount + fee })),
     ...returns.map(({ id, amount }) => ({ id, to: undefined, amount })),
   ]);
-  const open = [...inward.open, ...outward.open];
+  const open = [...depositCheck.open, ...withdrawalCheck.open];
   const owed = open.reduce((sum, { amount }) => sum + amount, 0n);
-  const lacking = circulating + owed - unbacked - held;
-  const differences = [...inward.differences, ...outward.differences];
+  const deficit = circulating + owed - unbacked - held;
+  const differences = [...depositCheck.differences, ...withdrawalCheck.differences];
   return {
-    isClean: differences.length === 0 && lacking <= 0n,
+    isClean: differences.length === 0 && deficit <= 0n,
     deposits: deposits.length,
     withdrawals: withdrawals.length,
     waiting: open.length,
@@ -95,15 +95,15 @@ export function audit(snapshot: ChainsSnapshot): AuditReport {
     circulating: String(circulating),
     unbacked: String(unbacked),
     owed: String(owed),
-    shortfall: String(lacking > 0n ? lacking : 0n),
+    shortfall: String(deficit > 0n ? deficit : 0n),
     differences,
   };
 }
 
-function compare(direction: Direction, begun: readonly Entry[], ends: readonly TransferEnd[]) {
+function compare(direction: Direction, starts: readonly Entry[], ends: readonly TransferEnd[]) {
   const differences: Difference[] = [];
   const byId = new Map<string, Entry>();
-  for (const entry of begun) {
+  for (const entry of starts) {
     if (byId.has(entry.id)) differences.push({ direction, id: entry.id, problem: "has begun more than once" });
     byId.set(entry.id, entry);
   }
@@ -113,12 +113,12 @@ function compare(direction: Direction, begun: readonly Entry[], ends: readonly T
     if (problem) differences.push({ direction, id: end.id, problem });
     ended.add(end.id);
   }
-  return { differences, open: begun.filter(({ id }) => !ended.has(id)) };
+  return { differences, open: starts.filter(({ id }) => !ended.has(id)) };
 }
 
-function mismatch(begun: Entry | undefined, end: TransferEnd): string | undefined {
-  if (!begun) return "has ended, but is not on the chain where it should have begun";
-  if (end.amount !== begun.amount) return `began with ${begun.amount} and ended with ${end.amount} (in 1e-18 BTC)`;
-  if (end.to !== undefined && end.to !== begun.to) return `was for ${begun.to}, and went to ${end.to}`;
+function mismatch(start: Entry | undefined, end: TransferEnd): string | undefined {
+  if (!start) return "has ended, but is not on the chain where it should have begun";
+  if (end.amount !== start.amount) return `began with ${start.amount} and ended with ${end.amount} (in 1e-18 BTC)`;
+  if (end.to !== undefined && end.to !== start.to) return `was for ${start.to}, and went to ${end.to}`;
   return undefined;
 }

@@ -15,7 +15,7 @@ export function btc(amount: bigint | string): string {
 
 /** Users choose the recipient, so it may contain terminal escape codes. */
 const printable = (text: string): string =>
-  text.replace(/\p{C}/gu, (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`);
+  text.replace(/\p{C}/gu, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`);
 
 const aligned = (rows: readonly (readonly [string, string | undefined])[]): string[] =>
   rows.flatMap(([name, value]) => (value === undefined ? [] : [`  ${name.padEnd(12)} ${printable(value)}`]));

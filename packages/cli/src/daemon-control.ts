@@ -34,9 +34,9 @@ export async function ensureDaemon(
     if (running) return { ...running, started: false };
     if ((await startDaemon(home, options)) === "started") break;
     // Another command is just starting or stopping the cluster.
-    const next = performance.now() + RETRY_MS;
-    while (performance.now() < next && !(await runningDaemon(home))) await delay(POLL_MS);
-    if (next > deadline)
+    const retryAt = performance.now() + RETRY_MS;
+    while (performance.now() < retryAt && !(await runningDaemon(home))) await delay(POLL_MS);
+    if (retryAt > deadline)
       throw new CliError(`Another process uses ${home.clusterDir}, and no cluster answers there. Nothing was started.`);
   }
   const record = await runningDaemon(home);
@@ -132,8 +132,8 @@ export async function stopDaemon(home: Home): Promise<boolean> {
       process.kill(running.pid, "SIGTERM");
       signalledPid = running.pid;
     }
-    const left = running ? "in-use" : await endLeftoverPods(home);
-    if (left !== "in-use") return signalledPid !== undefined || left > 0;
+    const leftoverPods = running ? "in-use" : await endLeftoverPods(home);
+    if (leftoverPods !== "in-use") return signalledPid !== undefined || leftoverPods > 0;
     if (performance.now() > deadline)
       throw new CliError(
         `The cluster${running ? ` (process ${running.pid})` : ""} did not end within ${STOP_TIMEOUT_MS / 1000} s; look at ${home.daemonLog}.`,

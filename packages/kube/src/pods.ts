@@ -3,15 +3,16 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 
 /** Whether the pod's condition `Ready` is true. That may still be so for a pod that is being deleted. */
 export const isPodReady = ({ status }: Pod): boolean =>
-  status?.conditions?.some(({ type, status: is }) => type === "Ready" && is === "True") ?? false;
+  status?.conditions?.some(({ type, status: conditionStatus }) => type === "Ready" && conditionStatus === "True") ??
+  false;
 
 /** Tells from the pod's HTTP probes whether the port speaks TLS. Undefined if no probe asks that port. */
 export function servesTls({ spec }: Pod, port: number): boolean | undefined {
   const schemes = (spec?.containers ?? []).flatMap(({ ports, startupProbe, readinessProbe, livenessProbe }) =>
     [startupProbe, readinessProbe, livenessProbe].flatMap((probe) => {
-      const { port: probed, scheme = "HTTP" } = probe?.httpGet ?? {};
-      const named = ports?.find(({ name }) => name === probed)?.containerPort;
-      return Number(named ?? probed) === port ? [scheme] : [];
+      const { port: probedPort, scheme = "HTTP" } = probe?.httpGet ?? {};
+      const namedPort = ports?.find(({ name }) => name === probedPort)?.containerPort;
+      return Number(namedPort ?? probedPort) === port ? [scheme] : [];
     }),
   );
   return schemes.length === 0 ? undefined : schemes.includes("HTTPS");

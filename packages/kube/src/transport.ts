@@ -56,25 +56,25 @@ class HttpTransport implements Transport {
   }
 
   async exchange(request: WireRequest): Promise<Buffer> {
-    const limit = this.#deadline(request);
+    const requestDeadline = this.#deadline(request);
     try {
-      return await readAll(await this.#sendAndCheckStatus(request, limit));
+      return await readAll(await this.#sendAndCheckStatus(request, requestDeadline));
     } catch (error) {
-      throw explain(request, limit, error);
+      throw toKubeError(request, requestDeadline, error);
     } finally {
-      limit.clear();
+      requestDeadline.clear();
     }
   }
 
   async open(request: WireRequest): Promise<StreamingResponse> {
-    const limit = this.#deadline(request);
+    const requestDeadline = this.#deadline(request);
     try {
-      const message = await this.#sendAndCheckStatus(request, limit);
-      limit.clearTimer();
-      return streamingResponse(message, request, limit);
+      const message = await this.#sendAndCheckStatus(request, requestDeadline);
+      requestDeadline.clearTimer();
+      return streamingResponse(message, request, requestDeadline);
     } catch (error) {
-      limit.clear();
-      throw explain(request, limit, error);
+      requestDeadline.clear();
+      throw toKubeError(request, requestDeadline, error);
     }
   }
 
@@ -86,8 +86,8 @@ class HttpTransport implements Transport {
     return deadline({ what: describe(request), timeoutMs: request.timeoutMs, signal: request.signal });
   }
 
-  async #sendAndCheckStatus(request: WireRequest, limit: Deadline): Promise<IncomingMessage> {
-    const message = await this.#send(request, limit.signal);
+  async #sendAndCheckStatus(request: WireRequest, requestDeadline: Deadline): Promise<IncomingMessage> {
+    const message = await this.#send(request, requestDeadline.signal);
     const status = message.statusCode ?? 0;
     if (status >= 200 && status < 300) return message;
     if (status === 401) this.#connection.credentials.refresh();
@@ -169,14 +169,18 @@ function sendOnce(
   });
 }
 
-function streamingResponse(message: IncomingMessage, request: WireRequest, limit: Deadline): StreamingResponse {
+function streamingResponse(
+  message: IncomingMessage,
+  request: WireRequest,
+  requestDeadline: Deadline,
+): StreamingResponse {
   async function* chunks(): AsyncGenerator<Uint8Array> {
     try {
       yield* message;
     } catch (error) {
-      throw explain(request, limit, error);
+      throw toKubeError(request, requestDeadline, error);
     } finally {
-      limit.clear();
+      requestDeadline.clear();
       message.destroy();
     }
   }
@@ -196,8 +200,8 @@ async function readAll(message: IncomingMessage): Promise<Buffer> {
 }
 
 /** Finds the real reason of a failure: an aborted request otherwise looks like a reset connection. */
-function explain(request: WireRequest, limit: Deadline, error: unknown): KubeError {
-  if (limit.signal.aborted) return limit.signal.reason as KubeError;
+function toKubeError(request: WireRequest, requestDeadline: Deadline, error: unknown): KubeError {
+  if (requestDeadline.signal.aborted) return requestDeadline.signal.reason as KubeError;
   return errorFromConnection(describe(request), error);
 }
 

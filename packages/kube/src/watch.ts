@@ -120,8 +120,8 @@ class Watch<T extends KubeObject> {
     if (type === "ERROR") throw errorFromStatus("watch", object);
     this.#markAlive();
     this.#resourceVersion = object?.metadata?.resourceVersion ?? this.#resourceVersion;
-    const known = eventTypes[type];
-    return known && { type: known, object };
+    const eventType = eventTypes[type];
+    return eventType && { type: eventType, object };
   }
 
   #markAlive(): void {
@@ -131,8 +131,8 @@ class Watch<T extends KubeObject> {
 
   async #recover(error: unknown): Promise<void> {
     if (isKubeError(error, "gone")) this.#resourceVersion = undefined;
-    const asked = isKubeError(error) ? (error.retryAfterSeconds ?? 0) * 1000 : 0;
-    const waitMs = Math.max(asked, this.#backoff.next());
+    const retryAfterMs = isKubeError(error) ? (error.retryAfterSeconds ?? 0) * 1000 : 0;
+    const waitMs = Math.max(retryAfterMs, this.#backoff.next());
     this.#timing.onInterrupt?.(error as Error, waitMs);
     await pause(waitMs, this.#signal);
   }

@@ -6,7 +6,7 @@ export class JobThread<Job, Answer> {
   readonly #start: () => Worker;
   readonly #idleMs: number | undefined;
   #worker: Worker | undefined;
-  #idle: NodeJS.Timeout | undefined;
+  #idleTimer: NodeJS.Timeout | undefined;
 
   /** The thread must answer each message with one. After `idleMs` without a job it ends, which returns its memory. */
   constructor(start: () => Worker, { idleMs }: { readonly idleMs?: number } = {}) {
@@ -19,15 +19,15 @@ export class JobThread<Job, Answer> {
     job: Job,
     options: WaitOptions & { readonly transfer?: readonly ArrayBuffer[] } = {},
   ): Promise<Answer | Error> {
-    clearTimeout(this.#idle);
-    this.#worker ??= this.#started();
+    clearTimeout(this.#idleTimer);
+    this.#worker ??= this.#startWorker();
     const worker = this.#worker;
     worker.postMessage(job, [...(options.transfer ?? [])]);
     const answer = await nextMessage<Answer>(worker, options);
     if (this.#worker !== worker) return answer;
     // Don't wait for the end: a thread that hangs in a system call ends only when that returns.
     if (answer instanceof Error) void this.end();
-    else if (this.#idleMs !== undefined) this.#idle = setTimeout(() => void this.end(), this.#idleMs).unref();
+    else if (this.#idleMs !== undefined) this.#idleTimer = setTimeout(() => void this.end(), this.#idleMs).unref();
     return answer;
   }
 
@@ -35,11 +35,11 @@ export class JobThread<Job, Answer> {
   async end(): Promise<void> {
     const worker = this.#worker;
     this.#worker = undefined;
-    clearTimeout(this.#idle);
+    clearTimeout(this.#idleTimer);
     await worker?.terminate();
   }
 
-  #started(): Worker {
+  #startWorker(): Worker {
     const worker = this.#start();
     const forget = (): void => {
       if (this.#worker === worker) this.#worker = undefined;

@@ -14,17 +14,18 @@ export interface WaitOptions {
   readonly watchdog?: Watchdog | undefined;
 }
 
-const POLLS = 10;
+const POLLS_PER_STALL = 10;
 
 /** Counts polls instead of time, so that the thread is not blamed while the whole process is paused. */
 export function watch({ progress, maxStallMs }: Watchdog, fail: (error: ThreadError) => void): NodeJS.Timeout {
   const read = (): number => (progress ? Atomics.load(progress, 0) : 0);
-  let [seen, idlePolls] = [read(), 0];
+  let [lastProgress, idlePolls] = [read(), 0];
   return setInterval(() => {
-    const now = read();
-    [seen, idlePolls] = [now, now === seen ? idlePolls + 1 : 0];
-    if (idlePolls === POLLS) fail(new ThreadError("stalled", `it has made no progress for ${maxStallMs / 1000} s`));
-  }, maxStallMs / POLLS);
+    const currentProgress = read();
+    [lastProgress, idlePolls] = [currentProgress, currentProgress === lastProgress ? idlePolls + 1 : 0];
+    if (idlePolls === POLLS_PER_STALL)
+      fail(new ThreadError("stalled", `it has made no progress for ${maxStallMs / 1000} s`));
+  }, maxStallMs / POLLS_PER_STALL);
 }
 
 /**

@@ -61,16 +61,16 @@ export function geometryOf(
   const bottom = size.height - size.bottom;
   const x = (ms: number): number => round(size.left + ((ms - startMs) / lengthMs) * width);
   const points = downsample(slices, Math.max(1, Math.ceil(lengthMs / SLICE_MS / (width / PIXELS_PER_POINT))));
-  const highest = roundUp(Math.max(1, ...points.map(({ reads, writes }) => reads + writes)));
-  const y = (perSecond: number): number => round(bottom - (perSecond / highest) * (bottom - size.top));
+  const maxRate = roundUp(Math.max(1, ...points.map(({ reads, writes }) => reads + writes)));
+  const y = (perSecond: number): number => round(bottom - (perSecond / maxRate) * (bottom - size.top));
   const xOf = ({ fromMs, toMs }: Point): number => x(startMs + (fromMs + toMs) / 2);
   const line = (value: (point: Point) => number): string[] => points.map((point) => `${xOf(point)},${y(value(point))}`);
   const writes = line((point) => point.writes);
-  const all = line((point) => point.reads + point.writes);
+  const totals = line((point) => point.reads + point.writes);
   const [from, to] = [points[0], points.at(-1)].map((point) => (point ? xOf(point) : size.left));
   return {
     writes: points.length === 0 ? "" : `M${from},${bottom}L${writes.join(" ")}L${to},${bottom}Z`,
-    reads: points.length === 0 ? "" : `M${all.join(" ")}L${writes.reverse().join(" ")}Z`,
+    reads: points.length === 0 ? "" : `M${totals.join(" ")}L${writes.reverse().join(" ")}Z`,
     failures: points
       .filter(({ failures }) => failures > 0)
       .map(({ fromMs, toMs }) => spanOf(x(startMs + fromMs), x(startMs + toMs))),
@@ -79,7 +79,7 @@ export function geometryOf(
       .map(({ atMs, firstWriteMs = 0 }) => spanOf(x(atMs), x(atMs + firstWriteMs))),
     marks: faults.flatMap((fault) => marksOf(fault, x)),
     times: timesOf(startMs, lengthMs, width).map((ms) => ({ at: x(ms), label: timeText(ms) })),
-    rates: [highest / 2, highest].map((rate) => ({ at: y(rate), label: rateText(rate) })),
+    rates: [maxRate / 2, maxRate].map((rate) => ({ at: y(rate), label: rateText(rate) })),
   };
 }
 
@@ -87,10 +87,10 @@ function marksOf(
   { fault, target, atMs, detectedMs, electedMs, firstWriteMs }: DrillFaultRow,
   x: (ms: number) => number,
 ): Mark[] {
-  const later = [detectedMs, electedMs, firstWriteMs].flatMap((ms, n) =>
+  const laterMarks = [detectedMs, electedMs, firstWriteMs].flatMap((ms, n) =>
     ms === undefined ? [] : [{ line: n + 1, x: x(atMs + ms) }],
   );
-  return [{ line: 0, x: x(atMs), label: `${fault} ${target}` }, ...later];
+  return [{ line: 0, x: x(atMs), label: `${fault} ${target}` }, ...laterMarks];
 }
 
 interface Point {

@@ -14,45 +14,48 @@ const layout = { height: 240, left: 72, top: markLines.length * LINE_HEIGHT + 10
 
 export function axis(): Component<AxisValue> {
   const element = h("div", { class: "axis" });
-  let last: AxisValue | undefined;
+  let latestValue: AxisValue | undefined;
   const draw = (): void => {
     const width = element.clientWidth;
-    if (!last || width === 0) return;
+    if (!latestValue || width === 0) return;
     const size = { ...layout, width };
-    element.replaceChildren(drawn(geometryOf(last.seconds, last.faults, size, last.isFinished), size));
+    element.replaceChildren(
+      renderChart(geometryOf(latestValue.seconds, latestValue.faults, size, latestValue.isFinished), size),
+    );
   };
   new ResizeObserver(draw).observe(element);
   return {
     element,
     show(value) {
-      last = value;
+      latestValue = value;
       draw();
     },
   };
 }
 
-function drawn(drawing: ChartGeometry, size: Size): SVGElement {
+function renderChart(drawing: ChartGeometry, size: Size): SVGElement {
   const { width, height, left, top } = size;
   const bottom = height - size.bottom;
   const yOf = (line: number): number => (line + 0.5) * LINE_HEIGHT;
   const text = (x: number, y: number, label: string, name = ""): SVGElement =>
     svg("text", { x, y, class: name }, label);
-  const across = (y: number, name: string): SVGElement => svg("path", { class: name, d: `M${left},${y}H${width}` });
+  const horizontalLine = (y: number, name: string): SVGElement =>
+    svg("path", { class: name, d: `M${left},${y}H${width}` });
   return svg(
     "svg",
     { viewBox: `0 0 ${width} ${height}`, width, height, role: "img", "aria-label": "Operations per second over time" },
     ...markLines.map((name, line) => text(0, yOf(line) + 4, name)),
-    ...markLines.map((_, line) => across(yOf(line), "lane")),
-    ...drawing.rates.flatMap(({ at, label }) => [across(at, "grid"), text(0, at + 4, label)]),
-    ...drawing.pauses.map(({ x, width: wide }) =>
-      svg("rect", { class: "pause", x, y: yOf(0), width: wide, height: bottom - yOf(0) }),
+    ...markLines.map((_, line) => horizontalLine(yOf(line), "lane")),
+    ...drawing.rates.flatMap(({ at, label }) => [horizontalLine(at, "grid"), text(0, at + 4, label)]),
+    ...drawing.pauses.map(({ x, width: widthPx }) =>
+      svg("rect", { class: "pause", x, y: yOf(0), width: widthPx, height: bottom - yOf(0) }),
     ),
     svg("path", { class: "reads", d: drawing.reads }),
     svg("path", { class: "writes", d: drawing.writes }),
-    ...drawing.failures.map(({ x, width: wide }) =>
-      svg("rect", { class: "failure", x, y: bottom - 3, width: wide, height: 3 }),
+    ...drawing.failures.map(({ x, width: widthPx }) =>
+      svg("rect", { class: "failure", x, y: bottom - 3, width: widthPx, height: 3 }),
     ),
-    across(bottom, "ground"),
+    horizontalLine(bottom, "ground"),
     ...drawing.times.map(({ at, label }) => text(at, height - 4, label, "time")),
     ...drawing.marks
       .filter(({ line }) => line === 0)
@@ -74,9 +77,9 @@ const GAP = 8;
 function labels({ marks }: ChartGeometry, { width }: Size) {
   const faults = marks.filter(({ label }) => label !== undefined);
   return faults.flatMap(({ x, label = "" }, n) => {
-    const wide = label.length * LETTER_WIDTH + 2 * GAP;
-    const before = faults[n - 1]?.x ?? 0;
-    if (x + wide < (faults[n + 1]?.x ?? width)) return [{ x: x + GAP, label, anchor: "start" }];
-    return x - wide > before && n === faults.length - 1 ? [{ x: x - GAP, label, anchor: "end" }] : [];
+    const widthPx = label.length * LETTER_WIDTH + 2 * GAP;
+    const previousX = faults[n - 1]?.x ?? 0;
+    if (x + widthPx < (faults[n + 1]?.x ?? width)) return [{ x: x + GAP, label, anchor: "start" }];
+    return x - widthPx > previousX && n === faults.length - 1 ? [{ x: x - GAP, label, anchor: "end" }] : [];
   });
 }

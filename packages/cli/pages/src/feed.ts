@@ -13,13 +13,13 @@ export function feed(): Component<State> {
   const search = h("input", { type: "search", placeholder: "Filter", "aria-label": "Filter", input: () => draw() });
   const events = h("input", { type: "checkbox", change: () => draw() });
   const empty = h("p", { class: "muted" }, "Nothing yet.");
-  let all: readonly FeedLine[] = [];
+  let allLines: readonly FeedLine[] = [];
   const draw = (): void => {
     const isAtEnd = list.scrollHeight - list.scrollTop - list.clientHeight < NEAR_PIXELS;
-    const words = search.value.toLowerCase();
-    const shown = all.filter(
-      ({ kind, from, text: said }) =>
-        (!events.checked || kind !== "log") && (words === "" || `${from} ${said}`.toLowerCase().includes(words)),
+    const query = search.value.toLowerCase();
+    const shown = allLines.filter(
+      ({ kind, from, text: message }) =>
+        (!events.checked || kind !== "log") && (query === "" || `${from} ${message}`.toLowerCase().includes(query)),
     );
     lines.show(shown.map((each) => [String(each.id), each]));
     empty.hidden = shown.length > 0;
@@ -29,8 +29,8 @@ export function feed(): Component<State> {
   return {
     element: h("section", { class: "feed" }, h("header", {}, h("h2", {}, "Events and logs"), controls), empty, list),
     show(state) {
-      if (all === state.lines) return;
-      all = state.lines;
+      if (allLines === state.lines) return;
+      allLines = state.lines;
       draw();
     },
   };
@@ -39,15 +39,15 @@ export function feed(): Component<State> {
 function line(): Component<FeedLine> {
   const time = h("time");
   const from = h("b");
-  const said = h("span");
-  const element = h("li", {}, time, from, said);
+  const message = h("span");
+  const element = h("li", {}, time, from, message);
   return {
     element,
     show(value) {
       attribute(element, "data-kind", value.kind);
       text(time, clock(value.at));
       text(from, value.from);
-      text(said, value.text);
+      text(message, value.text);
     },
   };
 }

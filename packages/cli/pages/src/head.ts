@@ -8,7 +8,7 @@ const WELCOME = "Nothing runs on this cluster yet. Bring a system up: coracle up
 export function head(choose: (group: string) => void): Component<State> {
   const tabs = h("nav", { "aria-label": "Systems" });
   let view = "";
-  const parts = new KeyedList<GroupRow>(tabs, (id) =>
+  const tabList = new KeyedList<GroupRow>(tabs, (id) =>
     tab(
       () => choose(id),
       () => id === view,
@@ -21,13 +21,13 @@ export function head(choose: (group: string) => void): Component<State> {
     show(state) {
       const groups = state.one("groups") ?? [];
       view = state.one("view") ?? "";
-      parts.show(groups.map((group) => [group.id, group]));
-      const { state: word, text: sentence } = state.one("health") ?? { state: "waiting", text: "Connecting…" };
-      const isEmpty = state.one("groups") !== undefined && groups.length === 0 && word !== "ill";
+      tabList.show(groups.map((group) => [group.id, group]));
+      const { state: healthState, text: sentence } = state.one("health") ?? { state: "waiting", text: "Connecting…" };
+      const isEmpty = state.one("groups") !== undefined && groups.length === 0 && healthState !== "ill";
       text(health, isEmpty ? WELCOME : sentence);
-      attribute(health, "data-state", word);
+      attribute(health, "data-state", healthState);
       text(notice, state.notice);
-      document.title = `${word === "well" ? "" : "! "}${groups.find(({ id }) => id === view)?.title ?? "Coracle"}`;
+      document.title = `${healthState === "well" ? "" : "! "}${groups.find(({ id }) => id === view)?.title ?? "Coracle"}`;
     },
   };
 }

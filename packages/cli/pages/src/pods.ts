@@ -31,17 +31,17 @@ function cardsOf(state: State): Cards {
   const faults = state.many("fault");
   const actions = state.one("actions") ?? [];
   return state.many("pod").map(([key, pod]) => {
-    const own = faults.filter(([, { affected }]) => affected.includes(key) || affected.includes(pod.node));
-    return [key, { pod, faults: own, actions }];
+    const podFaults = faults.filter(([, { affected }]) => affected.includes(key) || affected.includes(pod.node));
+    return [key, { pod, faults: podFaults, actions }];
   });
 }
 
 function byNode(cards: Cards): ReadonlyMap<string, Cards> {
-  const found = new Map<string, (readonly [string, CardValue])[]>();
+  const cardsByNode = new Map<string, (readonly [string, CardValue])[]>();
   const names = [...new Set(cards.map(([, { pod }]) => pod.node))].sort(byName);
-  for (const name of names) found.set(name, []);
-  for (const entry of cards) found.get(entry[1].pod.node)?.push(entry);
-  return found;
+  for (const name of names) cardsByNode.set(name, []);
+  for (const entry of cards) cardsByNode.get(entry[1].pod.node)?.push(entry);
+  return cardsByNode;
 }
 
 /** Pods without a node come last. */
@@ -66,10 +66,10 @@ const steps: Readonly<Record<string, number>> = { ArrowRight: 1, ArrowDown: 1, A
 /** Arrow keys move from one pod's name to the next. */
 function moveFocus(event: KeyboardEvent): void {
   const names = [...(event.currentTarget as Element).querySelectorAll<HTMLElement>(".name")];
-  const at = names.indexOf(event.target as HTMLElement);
+  const index = names.indexOf(event.target as HTMLElement);
   const step = steps[event.key];
-  const next = step === undefined ? undefined : names[at + step];
-  if (at < 0 || !next) return;
+  const next = step === undefined ? undefined : names[index + step];
+  if (index < 0 || !next) return;
   event.preventDefault();
   next.focus();
 }

@@ -57,7 +57,7 @@ export function jobBackups({ name, restore: rules }: System, options: OptionValu
 function jobFrom(
   { metadata, spec }: CronJob,
   { verb, from }: BackupTask,
-  words: Record<BackupTask["verb"], readonly string[]>,
+  argsByVerb: Record<BackupTask["verb"], readonly string[]>,
 ): Job {
   const { template, ...rest } = spec?.jobTemplate.spec ?? {};
   const pod = template?.spec;
@@ -65,8 +65,8 @@ function jobFrom(
   if (!pod || !container) throw new CliError(`cronjob/${metadata?.name} has no container.`);
   const args =
     verb === "backup"
-      ? [...(container.args ?? []), ...words.backup]
-      : [...words.restore, ...(from === undefined ? [] : ["--from", from])];
+      ? [...(container.args ?? []), ...argsByVerb.backup]
+      : [...argsByVerb.restore, ...(from === undefined ? [] : ["--from", from])];
   return {
     apiVersion: "batch/v1",
     kind: "Job",

@@ -97,27 +97,27 @@ async function waitUntilGone(
   const deadline = performance.now() + timeoutMs;
   let last = "";
   for (;;) {
-    const left = [
+    const remainingNames = [
       ...(await podsOf(deployment)).map((pod) => `pod/${pod.metadata?.name}`),
       ...(await remaining(deployment.kube, toDelete)),
     ];
-    if (left.length === 0) return;
-    if (left.join() !== last) report(left.join(", "));
-    last = left.join();
+    if (remainingNames.length === 0) return;
+    if (remainingNames.join() !== last) report(remainingNames.join(", "));
+    last = remainingNames.join();
     if (performance.now() > deadline) throw new CliError(`Not all ended in time; still there: ${last}.`);
     await delay(100);
   }
 }
 
 async function remaining(kube: KubeClient, toDelete: readonly DeployedObject[]): Promise<string[]> {
-  const lasting = toDelete.filter(({ object }) => ["Namespace", "PersistentVolumeClaim"].includes(object.kind));
-  const left = await Promise.all(
-    lasting.map((item) =>
+  const slowToDelete = toDelete.filter(({ object }) => ["Namespace", "PersistentVolumeClaim"].includes(object.kind));
+  const remainingNames = await Promise.all(
+    slowToDelete.map((item) =>
       kube.get(item.resource, item.object.metadata.name, { namespace: item.namespace }).then(
         () => [itemName(item)],
         () => [],
       ),
     ),
   );
-  return left.flat();
+  return remainingNames.flat();
 }

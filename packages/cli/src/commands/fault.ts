@@ -33,11 +33,11 @@ function durationOf(seconds: string | boolean | undefined): { readonly durationM
 }
 
 function addedText({ id, spec, status }: FaultReport): string {
-  const hit = status?.affected?.length ? `: ${status.affected.join(", ")}` : "";
+  const affectedText = status?.affected?.length ? `: ${status.affected.join(", ")}` : "";
   const caveat = status?.message === undefined ? "" : `\nIt was forced: ${status.message}`;
-  if (status?.phase === "Over") return `${spec.kind} is done${hit}.${caveat}`;
+  if (status?.phase === "Over") return `${spec.kind} is done${affectedText}.${caveat}`;
   const end = spec.durationMs === undefined ? "" : ` for ${spec.durationMs / 1000} s`;
-  return `${id} is in force${end}${hit}.${caveat}\nEnd it: coracle fault clear ${id}`;
+  return `${id} is in force${end}${affectedText}.${caveat}\nEnd it: coracle fault clear ${id}`;
 }
 
 export async function list({ home, output }: CommandContext): Promise<void> {

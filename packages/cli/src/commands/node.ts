@@ -53,13 +53,13 @@ interface NodeReport {
 }
 
 async function nodeReports(kube: KubeClient): Promise<NodeReport[]> {
-  const [all, pods, present] = await Promise.all([
+  const [nodeList, pods, activeFaults] = await Promise.all([
     kube.list(nodes),
     kube.list(resources.pods, { namespace: "*" }),
     kube.list(faults),
   ]);
-  const stopped = new Set(present.items.map(({ metadata }) => metadata?.name));
-  return all.items.map((node) => reportOf(node, stopped.has(nodeFaultName(nameOf(node))), pods.items));
+  const stopped = new Set(activeFaults.items.map(({ metadata }) => metadata?.name));
+  return nodeList.items.map((node) => reportOf(node, stopped.has(nodeFaultName(nameOf(node))), pods.items));
 }
 
 function reportOf(node: Node, isNodeStopped: boolean, pods: readonly Pod[]): NodeReport {

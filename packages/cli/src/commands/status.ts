@@ -14,7 +14,7 @@ import type { CommandContext } from "./types.ts";
 
 const PAUSE_MS = 2_000;
 /** Moves to the top of the terminal and clears it. */
-const CLEAR = "\u001b[H\u001b[J";
+const CLEAR_SCREEN = "\u001b[H\u001b[J";
 
 /** Shows one system, or every system and known folder that has pods on the cluster. With `--watch`, again and again until Ctrl-C. */
 export async function status(call: CommandContext, [name]: readonly string[]): Promise<void> {
@@ -24,7 +24,7 @@ export async function status(call: CommandContext, [name]: readonly string[]): P
   do {
     const summaries = name === undefined ? await allSummaries(kube, call) : await summariesOf(kube, name, call);
     const activeFaults = isWatching && context === undefined ? await activeFaultsText(kube) : "";
-    const start = isWatching && process.stdout.isTTY ? CLEAR : "";
+    const start = isWatching && process.stdout.isTTY ? CLEAR_SCREEN : "";
     output.result(
       name === undefined ? summaries : summaries[0],
       () => `${start}${statusText(summaries, name, sameCluster(context))}${activeFaults}`,
@@ -34,8 +34,12 @@ export async function status(call: CommandContext, [name]: readonly string[]): P
 }
 
 async function activeFaultsText(kube: KubeClient): Promise<string> {
-  const reports = (await kube.list(faults)).items.map(reportOf).filter(({ status: now }) => now?.phase === "Active");
-  const lines = reports.map(({ id, status: now }) => `  ${id}: ${now?.affected?.join(", ") || "everybody"}`);
+  const reports = (await kube.list(faults)).items
+    .map(reportOf)
+    .filter(({ status: faultStatus }) => faultStatus?.phase === "Active");
+  const lines = reports.map(
+    ({ id, status: faultStatus }) => `  ${id}: ${faultStatus?.affected?.join(", ") || "everybody"}`,
+  );
   return lines.length === 0 ? "" : `\n\nFaults in force\n${lines.join("\n")}`;
 }
 

@@ -50,9 +50,9 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
   const summary = await summarize(deployment, call);
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   // Pods of manifests without settings are shown by namespace.
-  const own = system.service ? encodeURIComponent(system.manifests) : `${summary.namespaces[0] ?? "default"}/`;
-  const view = system.folder === undefined ? system.name : own;
-  const page = daemon?.dashboard;
-  const dashboard = page === undefined ? "" : `\n\nWatch it\n  ${page.replace("#", `?view=${view}#`)}`;
+  const folderView = system.service ? encodeURIComponent(system.manifests) : `${summary.namespaces[0] ?? "default"}/`;
+  const view = system.folder === undefined ? system.name : folderView;
+  const dashboardUrl = daemon?.dashboard;
+  const dashboard = dashboardUrl === undefined ? "" : `\n\nWatch it\n  ${dashboardUrl.replace("#", `?view=${view}#`)}`;
   output.result(summary, () => `\n${summaryText(summary)}${dashboard}\n\nUp after ${seconds} s.`);
 }

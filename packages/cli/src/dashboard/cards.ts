@@ -23,7 +23,7 @@ export function podRow(
   pod: Pod,
   system: System | undefined,
   reports: PodReports,
-  cuts: readonly NetworkPolicy[],
+  partitionPolicies: readonly NetworkPolicy[],
 ): PodRow {
   const { phase, details, ...line } = summarizePod(reports.roles, reports.details, pod);
   const { role, details: rule } = system ?? {};
@@ -38,7 +38,7 @@ export function podRow(
       ...shardFacts(pod, reports.shards),
       ...titles.map((title, n) => [title, cells[n] ?? ""] as const).filter(([, value]) => value !== ""),
     ],
-    isCut: cuts.some((policy) => isIsolatedBy(policy, pod)),
+    isCut: partitionPolicies.some((policy) => isIsolatedBy(policy, pod)),
   };
 }
 

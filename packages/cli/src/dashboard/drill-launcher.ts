@@ -16,20 +16,20 @@ const program = join(programsRoot, "packages/cli/bin/coracle.js");
 /** Few, since the browser needs this machine too. */
 const CLIENTS = 4;
 
-const wordsOf = (system: string, fault: string): readonly string[] => [
+const drillArguments = (system: string, fault: string): readonly string[] => [
   ...["drill", system, "--fault", fault],
   ...["--clients", String(CLIENTS)],
 ];
 
 export async function drillChoice(system: System, clusterRef: ClusterRef): Promise<DrillChoice> {
   const plugin = await drillPluginOf(system);
-  const known = isScenarioPlugin(plugin)
+  const availableFaults = isScenarioPlugin(plugin)
     ? Object.entries(plugin.scenarios).map(([name, { summary }]) => ({ name, summary }))
     : faultNames
         .filter((name) => (name !== "heavy" || plugin.heavy) && (name !== "reshard" || plugin.shards))
         .map((name) => ({ name, summary: faults[name].summary }));
-  const words = [coracleCommand(clusterRef.home), ...wordsOf(quoted(system.name), "{fault}")];
-  return { faults: known, command: `${words.join(" ")}${sameCluster(clusterRef.context)}` };
+  const words = [coracleCommand(clusterRef.home), ...drillArguments(quoted(system.name), "{fault}")];
+  return { faults: availableFaults, command: `${words.join(" ")}${sameCluster(clusterRef.context)}` };
 }
 
 export class DrillLauncher {
@@ -49,7 +49,7 @@ export class DrillLauncher {
     if (this.#child) throw new CliError("A drill is running already. Stop it first.");
     const { home, context } = this.#clusterRef;
     const cluster = context === undefined ? [] : ["--context", context];
-    const child = spawn(process.execPath, [program, ...wordsOf(system, fault), ...cluster], {
+    const child = spawn(process.execPath, [program, ...drillArguments(system, fault), ...cluster], {
       stdio: "ignore",
       // Ctrl-C in a terminal reaches all processes of a group. The drill must only get the signal from `stop`.
       detached: true,

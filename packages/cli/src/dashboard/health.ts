@@ -2,20 +2,25 @@
 import type { ShardsReport } from "@coracle/drill/shards";
 import type { Health, PodRow } from "./protocol.ts";
 
-/** `wanted`: how many pods there should be. `elects`: whether one of them should lead. */
-export function healthOf(pods: readonly PodRow[], wanted: number, elects: boolean, shards?: ShardsReport): Health {
+/** `wanted`: how many pods there should be. */
+export function healthOf(
+  pods: readonly PodRow[],
+  wanted: number,
+  shouldHaveLeader: boolean,
+  shards?: ShardsReport,
+): Health {
   const unready = pods.filter(({ ready }) => !ready);
   const leader = pods.find(({ leads }) => leads);
   if (pods.length === 0) return { state: "waiting", text: "No pod runs here." };
-  if (elects && !leader)
+  if (shouldHaveLeader && !leader)
     return { state: "ill", text: `Nobody leads; ${countText(pods.length - unready.length, wanted)}.` };
   const problem = shards && shardsProblem(shards);
   if (problem) return problem;
   const count = shards?.layout?.shards ?? 1;
-  const end = count > 1 ? `; there are ${count} shards.` : leader ? `, and ${leader.name} leads.` : ".";
-  if (unready.length > 0) return { state: "waiting", text: `${unreadyText(unready)}${end}` };
-  if (pods.length < wanted) return { state: "waiting", text: `${countText(pods.length, wanted)}${end}` };
-  return { state: "well", text: `${allText(pods.length)}${end}` };
+  const sentenceEnd = count > 1 ? `; there are ${count} shards.` : leader ? `, and ${leader.name} leads.` : ".";
+  if (unready.length > 0) return { state: "waiting", text: `${unreadyText(unready)}${sentenceEnd}` };
+  if (pods.length < wanted) return { state: "waiting", text: `${countText(pods.length, wanted)}${sentenceEnd}` };
+  return { state: "well", text: `${allText(pods.length)}${sentenceEnd}` };
 }
 
 function shardsProblem({ slotsUnavailable, slotsLeft, shards, problems }: ShardsReport): Health | undefined {

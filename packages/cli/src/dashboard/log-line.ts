@@ -3,14 +3,14 @@ import type { FeedLine } from "./protocol.ts";
 
 const MAX_LENGTH = 1_000;
 /** What other columns show already. */
-const known = new Set(["time", "level", "msg", "message", "pod", "hostname", "pid"]);
+const omittedFields = new Set(["time", "level", "msg", "message", "pod", "hostname", "pid"]);
 
 /** Lines of JSON become a sentence with its fields behind it. Others are left as they are. */
 export function formatLogLine(line: string): Pick<FeedLine, "text" | "kind"> {
   const fields = fieldsOf(line);
   const message = fields?.msg ?? fields?.message;
   if (!fields || typeof message !== "string") return { kind: "log", text: line.slice(0, MAX_LENGTH) };
-  const others = Object.entries(fields).filter(([name]) => !known.has(name));
+  const others = Object.entries(fields).filter(([name]) => !omittedFields.has(name));
   const text = [message, ...others.map(([name, value]) => `${name}=${textOf(value)}`)].join(" ");
   return {
     kind: /^(warn|error|fatal)/i.test(String(fields.level)) ? "warning" : "log",

@@ -17,9 +17,9 @@ const PAUSE_MS = 1_000;
 export class Logs {
   readonly #kube: KubeClient;
   readonly #notify: (line: Omit<FeedLine, "id">) => void;
-  readonly #open = new Map<string, AbortController>();
+  readonly #readers = new Map<string, AbortController>();
   /** When the newest line of each pod was written. */
-  readonly #last = new Map<string, string>();
+  readonly #lastLineTimes = new Map<string, string>();
 
   constructor(kube: KubeClient, publish: (line: Omit<FeedLine, "id">) => void) {
     this.#kube = kube;
@@ -29,35 +29,35 @@ export class Logs {
   /** Begins to follow pods that are new, and stops with those that have gone. */
   follow(pods: readonly Pod[]): void {
     const wanted = new Map(pods.slice(0, MAX_PODS).map((pod) => [pod.metadata?.uid ?? "", pod]));
-    for (const uid of [...this.#open.keys()].filter((each) => !wanted.has(each))) {
+    for (const uid of [...this.#readers.keys()].filter((each) => !wanted.has(each))) {
       this.#close(uid);
-      this.#last.delete(uid);
+      this.#lastLineTimes.delete(uid);
     }
     for (const [uid, pod] of wanted) {
-      if (this.#open.has(uid)) continue;
+      if (this.#readers.has(uid)) continue;
       const stop = new AbortController();
-      this.#open.set(uid, stop);
+      this.#readers.set(uid, stop);
       void this.#read(uid, pod, stop.signal);
     }
   }
 
   stop(): void {
-    for (const uid of this.#open.keys()) this.#close(uid);
+    for (const uid of this.#readers.keys()) this.#close(uid);
   }
 
   #close(uid: string): void {
-    this.#open.get(uid)?.abort();
-    this.#open.delete(uid);
+    this.#readers.get(uid)?.abort();
+    this.#readers.delete(uid);
   }
 
   async #read(uid: string, pod: Pod, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       // The newest lines come again when the log is opened again. Lines that were written together have the same time.
-      const known = this.#last.get(uid) ?? "";
+      const lastSeenTime = this.#lastLineTimes.get(uid) ?? "";
       try {
         for await (const { at, text } of this.#lines(pod, signal)) {
-          if (at <= known) continue;
-          this.#last.set(uid, at);
+          if (at <= lastSeenTime) continue;
+          this.#lastLineTimes.set(uid, at);
           this.#notify({ at, from: pod.metadata?.name ?? "", ...formatLogLine(text) });
         }
       } catch {

@@ -8,12 +8,12 @@ const CHECK_MS = 5_000;
 /** How long to stay after the last page was closed. */
 const IDLE_TIMEOUT_MS = 60_000;
 
-const ends = Promise.race(["SIGTERM", "SIGINT", "disconnect"].map((event) => once(process, event)));
+const stopRequested = Promise.race(["SIGTERM", "SIGINT", "disconnect"].map((event) => once(process, event)));
 const [token] = await once(process, "message");
 const dashboard = await Dashboard.open({ home: coracleHome(), context: undefined });
 const server = new DashboardServer(dashboard, String(token));
 process.send?.(Number(new URL(await server.listen()).port));
-await Promise.race([ends, untilUnused()]);
+await Promise.race([stopRequested, untilUnused()]);
 await server.stop();
 process.exit(0);
 
