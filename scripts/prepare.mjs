@@ -8,7 +8,7 @@ import { withBuildLock } from "./build/lock.mjs";
 import { CURRENT_LINK, publishBuild } from "./build/programs.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
-const minimum = [20, 19];
+const minimumNode = [20, 19];
 const lock = join(root, ".coracle-prepare.lock");
 const builds = join(root, "node_modules/.cache/coracle");
 
@@ -21,36 +21,42 @@ export async function prepare({ packages = true, pages = false, programs = true 
   requireNode();
   // Hide npm's warnings, which are about other people's packages and which the user cannot fix.
   if (packages)
-    await once("packages", [join(root, "package-lock.json")], readFileSync, (run) =>
-      make(run, "npm", ["ci", "--no-audit", "--no-fund", "--loglevel=error"]),
+    await buildIfChanged("packages", [join(root, "package-lock.json")], readFileSync, (run) =>
+      runOrExit(run, "npm", ["ci", "--no-audit", "--no-fund", "--loglevel=error"]),
     );
-  await once("compiled", sources(), stamp, async (run) => {
-    await make(run, process.execPath, [join(root, "node_modules/typescript/bin/tsc"), "-b"]);
-    await make(run, process.execPath, [join(root, "scripts/build/bundle.mjs")]);
+  await buildIfChanged("compiled", sources(), mtimeAndSize, async (run) => {
+    await runOrExit(run, process.execPath, [join(root, "node_modules/typescript/bin/tsc"), "-b"]);
+    await runOrExit(run, process.execPath, [join(root, "scripts/build/bundle.mjs")]);
   });
   const declarations = join(root, "packages/cluster/scripts/declarations.mjs");
-  await once(
+  await buildIfChanged(
     "declarations",
     [join(root, "package-lock.json"), declarations],
     readFileSync,
-    (run) => make(run, process.execPath, [declarations]),
+    (run) => runOrExit(run, process.execPath, [declarations]),
     () => existsSync(join(root, "packages/cluster/dist/declarations.bin")),
   );
-  await once("evm-core", [join(root, "package-lock.json"), curves, ...files(assembly)], readFileSync, makeModules, () =>
-    [...Object.values(modules), "mcl.wasm"].every((name) => existsSync(compiledModule(name))),
+  await buildIfChanged(
+    "evm-core",
+    [join(root, "package-lock.json"), curvesScript, ...files(assembly)],
+    readFileSync,
+    makeModules,
+    () => [...Object.values(modules), "mcl.wasm"].every((name) => existsSync(compiledModule(name))),
   );
   const built = join(dashboard, "dist/index.html");
   const page = files(dashboard).filter((file) => !file.startsWith(dirname(built)));
-  await once(
+  await buildIfChanged(
     "dashboard",
     [join(root, "package-lock.json"), ...page],
     readFileSync,
-    (run) => make(run, process.execPath, [join(dashboard, "build.mjs")]),
+    (run) => runOrExit(run, process.execPath, [join(dashboard, "build.mjs")]),
     () => existsSync(built),
   );
   if (pages) for (const folder of pageFolders()) await preparePages(folder);
   if (programs)
-    await once("programs", programSources(), readFileSync, makePrograms, () => existsSync(join(builds, CURRENT_LINK)));
+    await buildIfChanged("programs", programSources(), readFileSync, makePrograms, () =>
+      existsSync(join(builds, CURRENT_LINK)),
+    );
 }
 
 /** The page of `coracle dashboard`. It takes little time to build, and every `up` shows its address. */
@@ -73,7 +79,9 @@ const programSources = () => [
 ];
 
 const makePrograms = (run) =>
-  publishBuild(builds, (folder) => make(run, process.execPath, [join(root, "scripts/build/assemble.mjs"), folder]));
+  publishBuild(builds, (folder) =>
+    runOrExit(run, process.execPath, [join(root, "scripts/build/assemble.mjs"), folder]),
+  );
 
 /** The EVM's core is written in AssemblyScript, which TypeScript's compiler cannot compile. */
 const assembly = join(root, "packages/evm/assembly");
@@ -87,16 +95,16 @@ const modules = {
 const compiledModule = (name) => join(root, "packages/evm/dist", name);
 
 /** Takes the elliptic curves out of the package that has them. */
-const curves = join(root, "packages/evm/scripts/mcl.mjs");
+const curvesScript = join(root, "packages/evm/scripts/mcl.mjs");
 
 async function makeModules(run) {
   for (const [source, name] of Object.entries(modules))
-    await make(run, process.execPath, [
+    await runOrExit(run, process.execPath, [
       join(root, "node_modules/assemblyscript/bin/asc.js"),
       join(assembly, source),
       ...["--config", join(assembly, "asconfig.json"), "--outFile", compiledModule(name)],
     ]);
-  await make(run, process.execPath, [curves]);
+  await runOrExit(run, process.execPath, [curvesScript]);
 }
 
 /** The page folders of all systems that have web pages. */
@@ -111,12 +119,12 @@ const pagesOf = (folder) => `pages-${systemOf(folder)}`;
 async function preparePages(folder) {
   const built = join(folder, "dist", "index.html");
   const source = files(folder).filter((file) => !file.startsWith(join(folder, "dist")));
-  await once(
+  await buildIfChanged(
     pagesOf(folder),
     [join(root, "package-lock.json"), ...source],
     readFileSync,
     (run) =>
-      make(
+      runOrExit(
         run,
         "npm",
         ["run", "--silent", "build:pages", "-w", `systems/${systemOf(folder)}`],
@@ -128,8 +136,8 @@ async function preparePages(folder) {
 
 function requireNode() {
   const [major, minor] = process.versions.node.split(".").map(Number);
-  if (major > minimum[0] || (major === minimum[0] && minor >= minimum[1])) return;
-  process.stderr.write(`Coracle needs Node.js ${minimum.join(".")} or later; this is ${process.version}.\n`);
+  if (major > minimumNode[0] || (major === minimumNode[0] && minor >= minimumNode[1])) return;
+  process.stderr.write(`Coracle needs Node.js ${minimumNode.join(".")} or later; this is ${process.version}.\n`);
   process.exit(1);
 }
 
@@ -139,13 +147,13 @@ const recordOf = (what) => join(root, "node_modules", `.coracle-${what}`);
  * Runs `work`, unless its result exists and the files are unchanged since it last succeeded. The record holds a digest
  * of the files.
  */
-async function once(what, files, read, work, isThere = () => true) {
+async function buildIfChanged(what, files, read, work, hasOutput = () => true) {
   const record = recordOf(what);
   // Leave out the checkout's own path, so that the checkout can be moved and copied.
   const digest = files
     .reduce((hash, file) => hash.update(file.slice(root.length)).update(read(file)), createHash("sha256"))
     .digest("hex");
-  const isDone = () => isThere() && existsSync(record) && readFileSync(record, "utf8") === digest;
+  const isDone = () => hasOutput() && existsSync(record) && readFileSync(record, "utf8") === digest;
   if (isDone()) return;
   await withBuildLock(lock, async (run) => {
     if (isDone()) return;
@@ -174,7 +182,7 @@ function files(folder) {
     .sort();
 }
 
-function stamp(file) {
+function mtimeAndSize(file) {
   const { mtimeMs, size } = statSync(file);
   return `${mtimeMs}:${size}`;
 }
@@ -182,7 +190,12 @@ function stamp(file) {
 const reported = new Set();
 
 /** Runs a command. If it fails, ends this process, since nothing works without its result. */
-async function make(run, command, args, what = command === "npm" ? "Installing packages (once)..." : "Compiling...") {
+async function runOrExit(
+  run,
+  command,
+  args,
+  what = command === "npm" ? "Installing packages (once)..." : "Compiling...",
+) {
   if (!reported.has(what)) process.stderr.write(`${what}\n`);
   reported.add(what);
   // Send all output to stderr, since stdout belongs to the command that the user has called.

@@ -18,8 +18,8 @@ const workspaceDirs = ["packages", "systems"].flatMap((kind) =>
 );
 
 /** Files and folders that are copied to the same path, because programs read or run them there. */
-const parts = ["package.json", "k8s", "pages/dist", "shell"];
-const isData = /\.(bin|wasm|cjs)$/;
+const copiedPaths = ["package.json", "k8s", "pages/dist", "shell"];
+const dataFile = /\.(bin|wasm|cjs)$/;
 
 /**
  * Placeholders for `import.meta.url` and `__dirname`. They are replaced once it is known which file the code ends up
@@ -37,7 +37,7 @@ const imports = /\b(from|import)\s*\(?\s*["'][^"']+["']/g;
 const moduleName = /["'`]([\w./-]+)\.[jt]s["'`]/g;
 
 /** Makes code find its own files at their paths in the checkout, whichever bundled file the code itself is in. */
-const places = {
+const preserveFilePaths = {
   name: "places",
   transform(code, id) {
     const path = relative(root, id);
@@ -45,17 +45,17 @@ const places = {
     const isOurs = workspaceDirs.some((home) => path.startsWith(`${home}/`));
     if (!isOurs || !/\bimport\.meta\.url\b/.test(code)) return null;
     const names = [...code.replace(imports, "").matchAll(moduleName)];
-    const named = names.map(([, name]) => resolve(dirname(id), `${name}.js`)).filter(existsSync);
+    const loadedByPath = names.map(([, name]) => resolve(dirname(id), `${name}.js`)).filter(existsSync);
     // Include the module itself, since it may be loaded again in a thread.
-    for (const file of new Set([...named, id]))
+    for (const file of new Set([...loadedByPath, id]))
       this.emitFile({ type: "chunk", id: file, fileName: relative(root, file) });
     return { code: code.replace(/\bimport\.meta\.url\b/g, placeOf(path)) };
   },
   renderChunk(code, { fileName }) {
     const find = (_, kind, path) => {
-      const way = posix.relative(posix.dirname(fileName), path);
-      if (kind === "folder") return `(import.meta.dirname+${JSON.stringify(`/${way}`)})`;
-      return `new URL(${JSON.stringify(way.startsWith(".") ? way : `./${way}`)},import.meta.url).href`;
+      const relativePath = posix.relative(posix.dirname(fileName), path);
+      if (kind === "folder") return `(import.meta.dirname+${JSON.stringify(`/${relativePath}`)})`;
+      return `new URL(${JSON.stringify(relativePath.startsWith(".") ? relativePath : `./${relativePath}`)},import.meta.url).href`;
     };
     return { code: code.replace(placeholder, find) };
   },
@@ -75,7 +75,7 @@ async function bundle(folder, entries) {
     input: Object.fromEntries(entries.map((entry) => [entry.replace(/\.js$/, ""), join(root, entry)])),
     platform: "node",
     external: installed.flatMap((name) => [name, new RegExp(`^${name}/`)]),
-    plugins: [places],
+    plugins: [preserveFilePaths],
   });
   const { output } = await build.write({
     dir: folder,
@@ -97,10 +97,10 @@ function entriesOf(home) {
 }
 
 function copyParts(folder, home) {
-  for (const part of parts.filter((each) => existsSync(join(root, home, each))))
+  for (const part of copiedPaths.filter((each) => existsSync(join(root, home, each))))
     cpSync(join(root, home, part), join(folder, home, part), { recursive: true });
   const compiled = join(root, home, "dist");
-  for (const path of readdirSync(compiled, { recursive: true }).filter((each) => isData.test(each)))
+  for (const path of readdirSync(compiled, { recursive: true }).filter((each) => dataFile.test(each)))
     cpSync(join(compiled, path), join(folder, home, "dist", path));
 }
 
@@ -120,8 +120,8 @@ function writeCommand(path, program) {
 
 /** Copies the licences, which must be distributed with the code, and the files that some libraries read. */
 function copyLibraries(folder, modules) {
-  const homesOfLibraries = modules.map((id) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(id)?.[0]);
-  const licences = [...new Set(homesOfLibraries)]
+  const libraryDirs = modules.map((id) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(id)?.[0]);
+  const licences = [...new Set(libraryDirs)]
     .filter(Boolean)
     .sort()
     .map((library) => {
@@ -136,10 +136,12 @@ function copyLibraries(folder, modules) {
 
 /** Bundles the named systems, or everything, into `folder`; see the top of this file. */
 export async function assemble(folder, systems = []) {
-  const isWhole = systems.length === 0;
-  const wanted = workspaceDirs.filter((home) => isWhole || systems.includes(home.replace("systems/", "")));
+  const isEverything = systems.length === 0;
+  const wanted = workspaceDirs.filter((home) => isEverything || systems.includes(home.replace("systems/", "")));
   // The commands that `coracle env` puts on the PATH run these programs.
-  const commands = isWhole ? ["system-command", "stand-in"].map((name) => `packages/cli/dist/${name}/main.js`) : [];
+  const commands = isEverything
+    ? ["system-command", "stand-in"].map((name) => `packages/cli/dist/${name}/main.js`)
+    : [];
   rmSync(folder, { recursive: true, force: true });
   const modules = await bundle(folder, [...commands, ...wanted.flatMap(entriesOf)]);
   // Its WebAssembly is among the files of packages/evm.
@@ -149,7 +151,7 @@ export async function assemble(folder, systems = []) {
   for (const home of workspaceDirs.filter((each) => modules.some((id) => id.startsWith(join(root, each, "/")))))
     copyParts(folder, home);
   for (const home of wanted) writeCommands(folder, home);
-  if (isWhole) writeCommand(join(folder, "coracle"), "packages/cli/bin/coracle.js");
+  if (isEverything) writeCommand(join(folder, "coracle"), "packages/cli/bin/coracle.js");
   copyLibraries(folder, modules);
 }
 

@@ -18,24 +18,26 @@ import { setTimeout as delay } from "node:timers/promises";
  * nobody can take the lock away from a living owner, which could happen with a single lock file.
  */
 export async function withBuildLock(folder, work) {
-  let own;
+  let lockFile;
   const holders = [identityOf(process.pid)];
-  const release = () => own && rmSync(own, { force: true });
+  const release = () => lockFile && rmSync(lockFile, { force: true });
   process.once("exit", release);
   try {
     for (;;) {
       // Use a new name each time: another process that found the old file without living owners may be about to remove
       // it.
-      own = join(folder, randomUUID());
-      write(folder, own, holders);
-      if (others(folder, own).length === 0) break;
+      lockFile = join(folder, randomUUID());
+      writeLockFile(folder, lockFile, holders);
+      if (otherLockFiles(folder, lockFile).length === 0) break;
       release();
       // Wait for a random time, or two processes could give way to each other for ever.
       do await delay(50 + Math.random() * 100);
-      while (others(folder, own).length > 0);
+      while (otherLockFiles(folder, lockFile).length > 0);
     }
     return await work((command, args, options) =>
-      run(command, args, options, (pid) => write(folder, own, [...holders, { ...identityOf(pid), isGroup: true }])),
+      run(command, args, options, (pid) =>
+        writeLockFile(folder, lockFile, [...holders, { ...identityOf(pid), isGroup: true }]),
+      ),
     );
   } finally {
     release();
@@ -44,20 +46,20 @@ export async function withBuildLock(folder, work) {
 }
 
 /** Writes the whole file at once, so that nobody reads half of it. */
-function write(folder, own, holders) {
+function writeLockFile(folder, lockFile, holders) {
   // Earlier versions used a file of this name as their lock.
   if (statSync(folder, { throwIfNoEntry: false })?.isFile()) rmSync(folder);
   mkdirSync(folder, { recursive: true });
-  writeFileSync(`${own}.new`, JSON.stringify(holders));
-  renameSync(`${own}.new`, own);
+  writeFileSync(`${lockFile}.new`, JSON.stringify(holders));
+  renameSync(`${lockFile}.new`, lockFile);
 }
 
 /** The files of other living owners. Files whose owners have ended are removed. */
-function others(folder, own) {
+function otherLockFiles(folder, lockFile) {
   const files = readdirSync(folder)
     .filter((name) => !name.endsWith(".new"))
     .map((name) => join(folder, name))
-    .filter((file) => file !== own);
+    .filter((file) => file !== lockFile);
   return files.filter((file) => {
     const isHeld = holdersOf(file).some(isAlive);
     if (!isHeld) rmSync(file, { force: true });
@@ -77,7 +79,7 @@ const signals = ["SIGINT", "SIGTERM", "SIGHUP"];
 /** How often the programs that are left behind receive SIGTERM before they are killed. */
 const GRACE_TURNS = 40;
 
-function endGroup(pid, signal) {
+function signalGroup(pid, signal) {
   try {
     process.kill(-pid, signal);
   } catch {
@@ -97,16 +99,16 @@ function run(command, args, options, announce) {
     detached: true,
     stdio: ["pipe", ...(options?.stdio ?? ["inherit", "inherit"])],
   });
-  const pass = (signal) => endGroup(child.pid, signal);
-  for (const signal of signals) process.on(signal, pass);
+  const forwardSignal = (signal) => signalGroup(child.pid, signal);
+  for (const signal of signals) process.on(signal, forwardSignal);
   return new Promise((resolve, reject) => {
     child.once("error", reject);
     child.once("exit", async (code) => {
       for (let turn = 0; isGroupAlive(child.pid); turn++) {
-        endGroup(child.pid, turn < GRACE_TURNS ? "SIGTERM" : "SIGKILL");
+        signalGroup(child.pid, turn < GRACE_TURNS ? "SIGTERM" : "SIGKILL");
         await delay(50);
       }
-      for (const signal of signals) process.off(signal, pass);
+      for (const signal of signals) process.off(signal, forwardSignal);
       resolve(code ?? 128);
     });
     child.stdin.on("error", () => undefined);
@@ -118,18 +120,18 @@ function run(command, args, options, announce) {
 }
 
 /** Pids are reused, so a process is identified by its pid and its start time. */
-const identityOf = (pid) => ({ pid, start: startOf(pid) });
+const identityOf = (pid) => ({ pid, start: startTimeOf(pid) });
 
 function isAlive({ pid, start, isGroup = false }) {
-  const now = startOf(pid);
-  return now === "" ? isGroup && isGroupAlive(pid) : now === start;
+  const currentStart = startTimeOf(pid);
+  return currentStart === "" ? isGroup && isGroupAlive(pid) : currentStart === start;
 }
 
 /** Whether a process of the group is still running. On Linux, zombies do not count. */
 function isGroupAlive(group) {
   if (process.platform === "linux")
     return readdirSync("/proc").some((pid) => {
-      const [state, , itsGroup] = /^\d+$/.test(pid) ? fieldsOf(pid) : [];
+      const [state, , itsGroup] = /^\d+$/.test(pid) ? procStatFields(pid) : [];
       return Number(itsGroup) === group && state !== "Z";
     });
   try {
@@ -139,14 +141,15 @@ function isGroupAlive(group) {
   }
 }
 
-function startOf(pid) {
-  if (process.platform !== "linux") return startByPs(pid);
-  const fields = fieldsOf(pid);
+function startTimeOf(pid) {
+  if (process.platform !== "linux") return startTimeByPs(pid);
+  const fields = procStatFields(pid);
+  // The start time is field 22 of /proc/PID/stat; `fields` begins with field 3.
   return fields[0] === "Z" ? "" : (fields[19] ?? "");
 }
 
 /** The fields of /proc/PID/stat, beginning with the state. Empty if the process does not exist. */
-function fieldsOf(pid) {
+function procStatFields(pid) {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
     return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
@@ -155,7 +158,7 @@ function fieldsOf(pid) {
   }
 }
 
-function startByPs(pid) {
+function startTimeByPs(pid) {
   try {
     const env = { PATH: process.env.PATH, LC_ALL: "C", TZ: "UTC0" };
     return execFileSync("ps", ["-o", "lstart=", "-p", String(pid)], { env, encoding: "utf8" }).trim();

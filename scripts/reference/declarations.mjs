@@ -1,27 +1,30 @@
-/** Metrics, error codes and exports. */
+/** Generates the pages of docs/reference on metrics, error codes and exports, by reading the sources. */
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { byFirstCell, code, compiled, exported, prose, root, SYSTEMS, sources, table } from "./tables.mjs";
 
-/** Stands for a registry, for a list of them, and for the member that is measured. It notes what is registered. */
-function recorder(rows) {
+/**
+ * A proxy that accepts any call or property, so that it can stand in for a registry, a list of them, and the member
+ * that is measured. It adds each registered metric to `rows`.
+ */
+function recordingStub(rows) {
   const known = {
     registerMetric: ({ name, help, labelNames }) => rows.set(name, [labelNames.join(", "), help]),
-    forEach: (visit) => visit(anything),
-    [Symbol.iterator]: () => [anything].values(),
+    forEach: (visit) => visit(stub),
+    [Symbol.iterator]: () => [stub].values(),
     // Options of mezo's metrics. The first is the default of `instrumentation.namespace`.
     namespace: "cometbft",
     publicKey: "00",
     [Symbol.toPrimitive]: () => "",
   };
-  const anything = new Proxy(() => {}, { get: (_, key) => known[key] ?? anything, apply: () => anything });
-  return anything;
+  const stub = new Proxy(() => {}, { get: (_, key) => known[key] ?? stub, apply: () => stub });
+  return stub;
 }
 
 /** Runs the `register` and `observe` functions of each `*metrics.ts`. Metrics in other files are found by their names. */
 async function metricsOf(system) {
   const rows = new Map();
-  const anything = recorder(rows);
+  const stub = recordingStub(rows);
   for (const file of sources(`systems/${system}`).filter(({ text }) =>
     /new (Counter|Gauge|Histogram)|addGauges/.test(text),
   )) {
@@ -29,10 +32,10 @@ async function metricsOf(system) {
       if (!rows.has(name)) rows.set(name, ["", help]);
     if (!file.path.endsWith("metrics.ts")) continue;
     for (const [name, register] of Object.entries(await compiled(file)))
-      if (/^(register|observe)/.test(name)) register(...Array(4).fill(anything))?.observe?.(anything, anything);
+      if (/^(register|observe)/.test(name)) register(...Array(4).fill(stub))?.observe?.(stub, stub);
   }
   if (sources(`systems/${system}`).some(({ text }) => text.includes("registerRpcMetrics(")))
-    (await import("@coracle/pod")).registerRpcMetrics(anything, system);
+    (await import("@coracle/pod")).registerRpcMetrics(stub, system);
   return [...rows].map(([name, rest]) => [code(name), ...rest]);
 }
 
@@ -105,11 +108,11 @@ function exportsOf(home, path) {
     [...text.matchAll(DECLARATION)].map(([, comment, kind, name]) => [name, [kind, summary(comment)]]),
   );
   for (const [, names, from] of text.matchAll(/^export (?:type )?(\*|\{[^}]*\})(?: from "(.+)")?/gm)) {
-    const there = from?.startsWith(".") ? exportsOf(home, join(dirname(path), from)) : new Map();
+    const reexported = from?.startsWith(".") ? exportsOf(home, join(dirname(path), from)) : new Map();
     const items =
-      names === "*" ? [...there.keys()] : names.replace(/\/\*[\s\S]*?\*\/|\/\/.*|\btype |[{}]/g, "").split(",");
+      names === "*" ? [...reexported.keys()] : names.replace(/\/\*[\s\S]*?\*\/|\/\/.*|\btype |[{}]/g, "").split(",");
     for (const [name, alias] of items.map((item) => item.trim().split(" as ")).filter(([name]) => name)) {
-      const [kind, about] = there.get(name) ?? ["", from?.startsWith("@") ? `From ${code(from)}.` : ""];
+      const [kind, about] = reexported.get(name) ?? ["", from?.startsWith("@") ? `From ${code(from)}.` : ""];
       found.set(alias ?? name, [kind, alias ? `Another name of ${code(name)}.` : about]);
     }
   }
@@ -119,10 +122,11 @@ function exportsOf(home, path) {
 export const libraries = () => [
   "The first sentence of each doc comment; your editor shows the rest. Each library's README has an example.",
   ...manifests.flatMap(({ home, name, exports }) => {
-    const at = (target) => exportsOf(home, (target.default ?? target).replace("./dist/", "").replace(/\.js$/, ".ts"));
-    const main = exports["."] ? at(exports["."]) : new Map();
+    const exportsAt = (target) =>
+      exportsOf(home, (target.default ?? target).replace("./dist/", "").replace(/\.js$/, ".ts"));
+    const main = exports["."] ? exportsAt(exports["."]) : new Map();
     return Object.entries(exports).flatMap(([entry, target]) => {
-      const found = [...at(target)].sort(byFirstCell);
+      const found = [...exportsAt(target)].sort(byFirstCell);
       const rows = found.map(([name, rest]) => [code(name), ...rest]);
       const isPart = entry !== "." && found.every(([name]) => main.has(name));
       const body = isPart

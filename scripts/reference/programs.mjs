@@ -1,4 +1,4 @@
-/** The commands and settings of each program, as its `--help` tells them. */
+/** Generates the pages of docs/reference on each program's commands and settings, from its `--help`. */
 import { execFileSync } from "node:child_process";
 import { createRequire } from "node:module";
 import { homedir } from "node:os";
@@ -85,8 +85,8 @@ async function commands(file) {
   return describe(program, [], new Map());
 }
 
-/** `seen` has the first command with each long table of options, so that it is shown once. */
-function describe(command, parents, seen) {
+/** A long table of options is shown only for the first command that has it. */
+function describe(command, parents, firstCommandByOptions) {
   const words = [...parents, command.name()];
   const help = command.createHelp();
   const args = command.registeredArguments.map((arg) => {
@@ -100,15 +100,15 @@ function describe(command, parents, seen) {
       .map((option) => [code(option.flags), help.optionDescription(option)]),
   ];
   const options = table(["option", "meaning"], rows).replaceAll(`${homedir()}/`, "~/");
-  const same = rows.length > 5 && seen.get(options);
-  if (!same) seen.set(options, words.join(" "));
+  const sameAs = rows.length > 5 && firstCommandByOptions.get(options);
+  if (!sameAs) firstCommandByOptions.set(options, words.join(" "));
   return [
     `${parents.length === 0 ? "##" : "###"} ${code([...words, ...args].join(" "))}`,
     prose(command.description()),
-    same ? `The options are those of ${code(same)}.` : options,
+    sameAs ? `The options are those of ${code(sameAs)}.` : options,
     ...help
       .visibleCommands(command)
-      .filter((below) => below.name() !== "help")
-      .flatMap((below) => describe(below, words, seen)),
+      .filter((subcommand) => subcommand.name() !== "help")
+      .flatMap((subcommand) => describe(subcommand, words, firstCommandByOptions)),
   ];
 }

@@ -1,4 +1,4 @@
-/** What clients can call. */
+/** Generates the pages of docs/reference on Redis commands and RPC methods, from the tables in the code. */
 import { byFirstCell, code, exported, list, table } from "./tables.mjs";
 
 export async function redisCommands() {
@@ -29,7 +29,10 @@ const ethereumMethods = async (name, within) => Object.keys(await exported("pack
 function byNamespace(names) {
   const namespaceOf = (name) => name.split("_")[0];
   const namespaces = [...new Set(names.map(namespaceOf))].sort();
-  const rows = namespaces.map((one) => [one, list(names.filter((name) => namespaceOf(name) === one).sort())]);
+  const rows = namespaces.map((namespace) => [
+    namespace,
+    list(names.filter((name) => namespaceOf(name) === namespace).sort()),
+  ]);
   return table(["namespace", "methods"], rows);
 }
 

@@ -1,4 +1,4 @@
-/** Finds the code's tables, and writes Markdown's. */
+/** Helpers for generating docs/reference: loads exports of the compiled code, and formats Markdown tables. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";

@@ -9,20 +9,23 @@ import { join } from "node:path";
  */
 export function releasePlan(root, url, rootName) {
   const all = workspacesOf(root);
-  const byName = new Map(all.map((each) => [each.manifest.name, each]));
-  const needs = ({ manifest }) => Object.keys(manifest.dependencies ?? {}).flatMap((name) => byName.get(name) ?? []);
-  const withNeeds = (each) => [...needs(each).flatMap(withNeeds), each];
+  const byName = new Map(all.map((workspace) => [workspace.manifest.name, workspace]));
+  const dependenciesOf = ({ manifest }) =>
+    Object.keys(manifest.dependencies ?? {}).flatMap((name) => byName.get(name) ?? []);
+  const withDependencies = (workspace) => [...dependenciesOf(workspace).flatMap(withDependencies), workspace];
   const published = all.filter(({ manifest }) => !manifest.private);
   const { version } = all.at(-1).manifest;
-  const problems = published.flatMap((each) => {
-    const { name, version: own } = each.manifest;
-    const hidden = needs(each).filter(({ manifest }) => manifest.private);
+  const problems = published.flatMap((workspace) => {
+    const { name, version: packageVersion } = workspace.manifest;
+    const privateDependencies = dependenciesOf(workspace).filter(({ manifest }) => manifest.private);
     return [
-      ...(own === version ? [] : [`${name} has the version ${own}, but the release has ${version}.`]),
-      ...hidden.map(({ manifest }) => `${name} depends on ${manifest.name}, which is private.`),
+      ...(packageVersion === version
+        ? []
+        : [`${name} has the version ${packageVersion}, but the release has ${version}.`]),
+      ...privateDependencies.map(({ manifest }) => `${name} depends on ${manifest.name}, which is private.`),
     ];
   });
-  const packages = [...new Set(published.flatMap(withNeeds))].map(({ folder, manifest }) => ({
+  const packages = [...new Set(published.flatMap(withDependencies))].map(({ folder, manifest }) => ({
     folder,
     manifest: {
       ...manifest,

@@ -45,11 +45,11 @@ export async function drillPluginOf(system: System): Promise<Plugin> {
 /** What to check if a user's own service does not serve before the first fault. */
 export function startupAdvice(system: System): string {
   const { drill = "" } = system;
-  const own = drill === "http" ? ', "path"' : drill === "redis" ? ', "password"' : "";
+  const protocolSetting = drill === "http" ? ', "path"' : drill === "redis" ? ', "password"' : "";
   const module = isProtocol(drill)
     ? "If it speaks another protocol, write a module: see docs/guides/testing-failover.md."
     : `Check ${drill} too.`;
-  return `If the service works, check "leader", "port"${own} in ${settingsFile(system)}. ${module}`;
+  return `If the service works, check "leader", "port"${protocolSetting} in ${settingsFile(system)}. ${module}`;
 }
 
 /** The module is loaded by its path, because the command must not import systems. */
@@ -61,8 +61,8 @@ async function moduleAt(file: string): Promise<ServiceClient & { readonly drill?
 }
 
 async function serviceOf(system: System, client: ServiceOptions["client"]): Promise<DrillPlugin> {
-  const usual = typeof client === "string" ? protocols[client].port : undefined;
-  const { port, container } = await serverOf(system, usual);
+  const usualPort = typeof client === "string" ? protocols[client].port : undefined;
+  const { port, container } = await serverOf(system, usualPort);
   if (port === undefined)
     throw usageError(`The pods declare no port. Add the clients' port to ${settingsFile(system)}: "port": NUMBER`);
   try {

@@ -33,14 +33,14 @@ export function coracleHome(env: NodeJS.ProcessEnv = process.env): Home {
   };
 }
 
-const own = fileURLToPath(new URL("../../..", import.meta.url)).replace(/\/$/, "");
-const [, checkout] = /^(.+)\/node_modules\/\.cache\/coracle\/[^/]+$/.exec(own) ?? [];
+const installRoot = fileURLToPath(new URL("../../..", import.meta.url)).replace(/\/$/, "");
+const [, checkout] = /^(.+)\/node_modules\/\.cache\/coracle\/[^/]+$/.exec(installRoot) ?? [];
 
 /** The checkout or the installed package that this command belongs to. */
-export const workspaceRoot = checkout ?? own;
+export const workspaceRoot = checkout ?? installRoot;
 
 /**
  * The folder with all programs. In a checkout they are bundled, and this is a link to the latest build
  * (scripts/build/programs.mjs).
  */
-export const programsRoot = checkout === undefined ? own : join(dirname(own), "current");
+export const programsRoot = checkout === undefined ? installRoot : join(dirname(installRoot), "current");

@@ -21,9 +21,13 @@ export interface PodCommand {
  * Runs a command in a container. Rejects with CliError if it could not be run. If the container ends meanwhile, the
  * exit code is 137. `signal` ends the command.
  */
-export async function execInPod(config: OfficialConfig, what: PodCommand, signal?: AbortSignal): Promise<ExecResult> {
+export async function execInPod(
+  config: OfficialConfig,
+  podCommand: PodCommand,
+  signal?: AbortSignal,
+): Promise<ExecResult> {
   const { Exec } = await import("@kubernetes/client-node/dist/exec.js");
-  const { namespace, pod, container, command } = what;
+  const { namespace, pod, container, command } = podCommand;
   const sink = new PassThrough();
   const chunks: Buffer[] = [];
   sink.on("data", (chunk: Buffer) => chunks.push(chunk));
@@ -66,9 +70,9 @@ export interface PodPipe extends PodCommand {
 const MAX_BUFFERED = 4 << 20;
 
 /** Runs a command in a container, with streams of any length. Resolves with its exit code and its output on stderr. */
-export async function pipeInPod(config: OfficialConfig, what: PodPipe): Promise<ExecResult> {
+export async function pipeInPod(config: OfficialConfig, podCommand: PodPipe): Promise<ExecResult> {
   const { Exec } = await import("@kubernetes/client-node/dist/exec.js");
-  const { namespace, pod, container, command, input, output } = what;
+  const { namespace, pod, container, command, input, output } = podCommand;
   const errors = new PassThrough();
   const stderr: Buffer[] = [];
   errors.on("data", (chunk: Buffer) => stderr.push(chunk));

@@ -11,12 +11,12 @@ export type ResourceFinder = (object: { readonly apiVersion: string; readonly ki
 export function resourceFinder(kube: KubeClient): ResourceFinder {
   const lists = new Map<string, Promise<ResourceList>>();
   const list = (apiVersion: string): Promise<ResourceList> => {
-    const known = lists.get(apiVersion);
-    if (known) return known;
+    const cached = lists.get(apiVersion);
+    if (cached) return cached;
     const path = apiVersion.includes("/") ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
-    const asked = kube.raw<ResourceList>({ method: "GET", path });
-    lists.set(apiVersion, asked);
-    return asked;
+    const requested = kube.raw<ResourceList>({ method: "GET", path });
+    lists.set(apiVersion, requested);
+    return requested;
   };
   return async ({ apiVersion, kind }) => {
     const { resources } = await list(apiVersion).catch((cause) => {

@@ -120,7 +120,7 @@ export function worstBridgeHealth(pods: readonly Pick<PodSummary, "details">[]):
 }
 
 export function summarizePod(roles: Roles, details: ReadonlyMap<string, Details>, pod: Pod): PodSummary {
-  const own = details.get(pod.metadata?.name ?? "");
+  const podDetails = details.get(pod.metadata?.name ?? "");
   return {
     name: pod.metadata?.name ?? "",
     namespace: pod.metadata?.namespace ?? "",
@@ -131,7 +131,7 @@ export function summarizePod(roles: Roles, details: ReadonlyMap<string, Details>
     address: pod.status?.podIP ?? "",
     ...(isTranslated(pod.status?.podIP ?? "") && { reachedAt: firstOpenPort(pod) }),
     node: pod.spec?.nodeName ?? "",
-    ...(own && { details: own }),
+    ...(podDetails && { details: podDetails }),
   };
 }
 
@@ -155,9 +155,9 @@ async function serviceAddresses(deployment: SystemDeployment, onThisMachine: boo
   const services = await getExisting<Service>(deployment, isInternal ? forClients : balancers);
   const lines = [...(await ingressAddresses(deployment)), ...services.flatMap(addressesOf)];
   const open = lines.map(async (line): Promise<ServiceAddress[]> => {
-    const isName = isTranslated(line.host);
-    const actual = onThisMachine || isName ? await openAddress(line.host, line.port) : line;
-    return actual ? [{ ...line, ...actual, ...(isName && { servicePort: line.port }) }] : [];
+    const isTranslatedHost = isTranslated(line.host);
+    const actual = onThisMachine || isTranslatedHost ? await openAddress(line.host, line.port) : line;
+    return actual ? [{ ...line, ...actual, ...(isTranslatedHost && { servicePort: line.port }) }] : [];
   });
   return (await Promise.all(open)).flat();
 }
@@ -246,15 +246,15 @@ export function summaryText(summary: Summary): string {
 
 /** One line for each Service, with its address, ports and name, and its own ports if they are reached at others. */
 function connectLines(addresses: readonly ServiceAddress[]): string[] {
-  const found = new Map<string, [ServiceAddress, ...ServiceAddress[]]>();
+  const addressesByService = new Map<string, [ServiceAddress, ...ServiceAddress[]]>();
   for (const line of addresses) {
     const key = `${line.service} ${line.host}`;
-    found.set(key, [...(found.get(key) ?? []), line]);
+    addressesByService.set(key, [...(addressesByService.get(key) ?? []), line]);
   }
-  return [...found.values()].map((lines) => {
+  return [...addressesByService.values()].map((lines) => {
     const [{ service, host }] = lines;
-    const own = lines.flatMap(({ servicePort }) => servicePort ?? []).join(", ");
-    return `  ${host}:${lines.map(({ port }) => port).join(", ")}  (${service}${own && `:${own}`})`;
+    const servicePorts = lines.flatMap(({ servicePort }) => servicePort ?? []).join(", ");
+    return `  ${host}:${lines.map(({ port }) => port).join(", ")}  (${service}${servicePorts && `:${servicePorts}`})`;
   });
 }
 

@@ -69,16 +69,16 @@ async function waitFor(
 ): Promise<void> {
   let last: string | undefined;
   let settling = { containers: "", since: 0 };
-  const jobsNow = followJobs(deployment, report);
+  const checkJobs = followJobs(deployment, report);
   const isUsersOwn = deployment.system.bin === undefined;
   const mustSettle = isUsersOwn ? containerStates : statesWithoutProbe;
   for (let pauseMs = pollBackoff.firstMs; ; pauseMs = Math.min(pauseMs * pollBackoff.growth, pollBackoff.maxMs)) {
-    const jobs = await jobsNow();
+    const jobs = await checkJobs();
     if (jobs.failure) return giveUp(jobs.failure);
     const unready = (await firstPending(deployment)) ?? jobs.pending;
     const pods = await podsOf(deployment);
-    const shared = isEmbedded && isUsersOwn && sharedSocket(pods, await socketTable());
-    if (shared) return giveUp(shared);
+    const sharedSocketProblem = isEmbedded && isUsersOwn && sharedSocket(pods, await socketTable());
+    if (sharedSocketProblem) return giveUp(sharedSocketProblem);
     const containers = pods.flatMap(mustSettle).join();
     if (containers !== settling.containers) settling = { containers, since: performance.now() };
     const isSettled = containers === "" || performance.now() - settling.since >= SETTLE_MS;
@@ -98,10 +98,12 @@ async function waitFor(
 export async function missingParts(deployment: SystemDeployment): Promise<string[]> {
   const optional = optionalPart(deployment);
   const lines = ofKind(optional, "StatefulSet", "Deployment", "DaemonSet").map(async (item) => {
-    const one = { ...optional, items: [item] };
-    const pending = await firstPending(one);
+    const singleWorkload = { ...optional, items: [item] };
+    const pending = await firstPending(singleWorkload);
     if (pending === undefined) return [];
-    return [`${firstFatalReason(await podsOf(one)) ?? `waiting for ${pending}`}; ${optionalNote(item.object)}`];
+    return [
+      `${firstFatalReason(await podsOf(singleWorkload)) ?? `waiting for ${pending}`}; ${optionalNote(item.object)}`,
+    ];
   });
   return (await Promise.all(lines)).flat();
 }

@@ -101,20 +101,20 @@ function hasLinearization<State, In, Out>(
   operations: readonly Operation<In, Out>[],
   model: Model<State, In, Out>,
 ): boolean {
-  const head = listOf(operations);
+  const head = eventListOf(operations);
   const linearized = new Uint32Array(Math.ceil(operations.length / 32));
-  const seen = new Set<string>();
+  const visited = new Set<string>();
   const stack: { readonly event: Event<In, Out>; readonly state: State }[] = [];
   let { initial: state } = model;
-  let waiting = operations.filter((operation) => Number.isFinite(operation.returnedAt)).length;
+  let returnsLeft = operations.filter((operation) => Number.isFinite(operation.returnedAt)).length;
   let event = head.next;
-  while (waiting > 0) {
+  while (returnsLeft > 0) {
     const stepped = event?.isCall ? model.step(state, event.operation.input, event.operation.output) : undefined;
-    if (event && stepped && isNew(linearized, event.id, model.print(stepped.state), seen)) {
+    if (event && stepped && markIfUnvisited(linearized, event.id, model.print(stepped.state), visited)) {
       stack.push({ event, state });
       state = stepped.state;
       flip(linearized, event.id);
-      if (event.end) waiting--;
+      if (event.end) returnsLeft--;
       lift(event);
       event = head.next;
     } else if (event?.isCall) event = event.next;
@@ -124,7 +124,7 @@ function hasLinearization<State, In, Out>(
       if (!last) return false;
       state = last.state;
       flip(linearized, last.event.id);
-      if (last.event.end) waiting++;
+      if (last.event.end) returnsLeft++;
       unlift(last.event);
       event = last.event.next;
     }
@@ -133,7 +133,7 @@ function hasLinearization<State, In, Out>(
 }
 
 /** Calls and returns in order of time. At equal times, calls come first, which treats the operations as concurrent. */
-function listOf<In, Out>(operations: readonly Operation<In, Out>[]): Event<In, Out> {
+function eventListOf<In, Out>(operations: readonly Operation<In, Out>[]): Event<In, Out> {
   const events: Event<In, Out>[] = [];
   for (const [id, operation] of operations.entries()) {
     const links = { previous: undefined, next: undefined };
@@ -163,6 +163,7 @@ function listOf<In, Out>(operations: readonly Operation<In, Out>[]): Event<In, O
   return head;
 }
 
+/** Takes a call and its return out of the list. `unlift` puts them back; both names are the paper's. */
 function lift<In, Out>(event: Event<In, Out>): void {
   unlink(event);
   if (event.end) unlink(event.end);
@@ -183,6 +184,7 @@ function relink<In, Out>(event: Event<In, Out>): void {
   if (event.next) event.next.previous = event;
 }
 
+/** Toggles the operation's bit in the set. */
 function flip(linearized: Uint32Array, id: number): void {
   linearized[id >> 5] = (linearized[id >> 5] as number) ^ (1 << (id & 31));
 }
@@ -196,17 +198,17 @@ function bitsetKey(linearized: Uint32Array): string {
   while (linearized[from] === 0xffffffff) from++;
   let to = linearized.length;
   while (to > from && linearized[to - 1] === 0) to--;
-  let name = `${from}`;
-  for (let at = from; at < to; at++) name += `,${linearized[at]}`;
-  return name;
+  let cacheKey = `${from}`;
+  for (let at = from; at < to; at++) cacheKey += `,${linearized[at]}`;
+  return cacheKey;
 }
 
-function isNew(linearized: Uint32Array, id: number, state: string, seen: Set<string>): boolean {
+function markIfUnvisited(linearized: Uint32Array, id: number, state: string, visited: Set<string>): boolean {
   flip(linearized, id);
-  const name = `${bitsetKey(linearized)}|${state}`;
+  const cacheKey = `${bitsetKey(linearized)}|${state}`;
   flip(linearized, id);
-  if (seen.has(name)) return false;
-  seen.add(name);
+  if (visited.has(cacheKey)) return false;
+  visited.add(cacheKey);
   return true;
 }
 

@@ -25,7 +25,7 @@ type Session = (() => void)[];
 export class Network {
   readonly #scheduler: Scheduler;
   readonly #random: Random;
-  readonly #cut = new Set<string>();
+  readonly #cutLinks = new Set<string>();
   readonly #sessions = new Map<string, Session[]>();
   faults: NetworkFaults;
 
@@ -47,7 +47,7 @@ export class Network {
     for (let i = 0; i < copies; i++) {
       const delayMs = this.#random.between(this.faults.minDelayMs, this.faults.maxDelayMs);
       this.#scheduler.after(delayMs, () => {
-        if (!this.#cut.has(name)) deliver();
+        if (!this.#cutLinks.has(name)) deliver();
       });
     }
   }
@@ -81,7 +81,7 @@ export class Network {
 
   /** From now on, nothing from `from` arrives at `to`. The other direction is not affected. */
   cut(from: string, to: string): void {
-    this.#cut.add(link(from, to));
+    this.#cutLinks.add(link(from, to));
   }
 
   isolate(node: string, others: readonly string[]): void {
@@ -92,7 +92,7 @@ export class Network {
   }
 
   heal(): void {
-    this.#cut.clear();
+    this.#cutLinks.clear();
   }
 }
 

@@ -54,7 +54,7 @@ export class RegisterClients<Target> {
   }
 
   start(count: number): void {
-    for (let i = 0; i < count; i++) this.#client(`c${i}`);
+    for (let i = 0; i < count; i++) this.#runClient(`c${i}`);
   }
 
   stop(): void {
@@ -67,7 +67,7 @@ export class RegisterClients<Target> {
   }
 
   /** Runs one client, which does one operation after the other. */
-  #client(name: string): void {
+  #runClient(name: string): void {
     const random = this.#random.fork();
     const { pauseMs, staysWithGood } = this.#options;
     let target: Target | undefined;
@@ -99,9 +99,9 @@ export class RegisterClients<Target> {
       (outcome = "unknown") => {
         const isOk = outcome === "ok";
         if (isOk) this.acknowledged.add(id);
-        const seen = { returnedAt: isOk ? this.#scheduler.now : Infinity, output: isOk ? "ok" : undefined };
+        const response = { returnedAt: isOk ? this.#scheduler.now : Infinity, output: isOk ? "ok" : undefined };
         if (outcome !== "refused")
-          this.history.push({ client, key, input: { type: "write", value }, calledAt, ...seen });
+          this.history.push({ client, key, input: { type: "write", value }, calledAt, ...response });
         scheduleNext(isOk);
       },
     );

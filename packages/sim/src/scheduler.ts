@@ -38,30 +38,30 @@ export class Scheduler {
 
   #push(task: Task): void {
     const heap = this.#heap;
-    let at = heap.push(task) - 1;
-    while (at > 0) {
-      const parent = (at - 1) >> 1;
+    let index = heap.push(task) - 1;
+    while (index > 0) {
+      const parent = (index - 1) >> 1;
       if (!isBefore(task, heap[parent] as Task)) break;
-      heap[at] = heap[parent] as Task;
-      at = parent;
+      heap[index] = heap[parent] as Task;
+      index = parent;
     }
-    heap[at] = task;
+    heap[index] = task;
   }
 
   #pop(): void {
     const heap = this.#heap;
     const last = heap.pop() as Task;
     if (heap.length === 0) return;
-    let at = 0;
+    let index = 0;
     while (true) {
-      let child = at * 2 + 1;
+      let child = index * 2 + 1;
       if (child >= heap.length) break;
       if (child + 1 < heap.length && isBefore(heap[child + 1] as Task, heap[child] as Task)) child++;
       if (!isBefore(heap[child] as Task, last)) break;
-      heap[at] = heap[child] as Task;
-      at = child;
+      heap[index] = heap[child] as Task;
+      index = child;
     }
-    heap[at] = last;
+    heap[index] = last;
   }
 }
 

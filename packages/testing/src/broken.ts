@@ -20,15 +20,15 @@ export interface Mutation {
 /** Loads the module at `url`, which is in the folder `test` or `src` of a package, with all changes made. */
 export async function loadBroken<Module>(url: URL, changes: readonly Mutation[]): Promise<Module> {
   const input = fileURLToPath(url);
-  const home = input.replace(/\/(?:test|src)\/.*$/, "");
-  const left = new Set(changes);
+  const packageDir = input.replace(/\/(?:test|src)\/.*$/, "");
+  const unapplied = new Set(changes);
   const breakSources = {
     name: "break-sources",
     transform(code: string, id: string) {
-      const own = changes.filter(({ file }) => file === relative(home, id));
-      return own.reduce((text, change) => {
-        left.delete(change);
-        return changed(text, change);
+      const fileChanges = changes.filter(({ file }) => file === relative(packageDir, id));
+      return fileChanges.reduce((text, change) => {
+        unapplied.delete(change);
+        return mutate(text, change);
       }, code);
     },
   };
@@ -37,7 +37,7 @@ export async function loadBroken<Module>(url: URL, changes: readonly Mutation[])
   const file = join(CACHE, `${randomUUID()}.mjs`);
   try {
     await bundle.write({ file, codeSplitting: false });
-    for (const change of left) throw new TypeError(`${relative(home, input)} does not load ${change.file}.`);
+    for (const change of unapplied) throw new TypeError(`${relative(packageDir, input)} does not load ${change.file}.`);
     return (await import(pathToFileURL(file).href)) as Module;
   } finally {
     await bundle.close();
@@ -45,7 +45,7 @@ export async function loadBroken<Module>(url: URL, changes: readonly Mutation[])
   }
 }
 
-function changed(text: string, { file, from, to }: Mutation): string {
+function mutate(text: string, { file, from, to }: Mutation): string {
   const parts = text.split(from);
   if (parts.length !== 2) throw new TypeError(`${file} has ${parts.length - 1} places with: ${from}`);
   return parts.join(to);

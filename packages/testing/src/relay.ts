@@ -11,11 +11,11 @@ export interface Relay {
 /** Listens on a free port of 127.0.0.1. `port` is called for each connection. */
 export async function startRelay(port: () => number, host = "127.0.0.1"): Promise<Relay> {
   const sockets = new Set<Socket>();
-  const heard: Buffer[] = [];
-  const join = (from: Socket, to: Socket): void => {
+  const recorded: Buffer[] = [];
+  const forward = (from: Socket, to: Socket): void => {
     sockets.add(from);
     from.on("data", (chunk) => {
-      heard.push(chunk);
+      recorded.push(chunk);
       to.write(chunk);
     });
     from.on("error", () => {});
@@ -25,15 +25,15 @@ export async function startRelay(port: () => number, host = "127.0.0.1"): Promis
       to.destroy();
     });
   };
-  const server = createServer({ allowHalfOpen: true }, (near) => {
-    const far = connect({ port: port(), host, allowHalfOpen: true });
-    join(near, far);
-    join(far, near);
+  const server = createServer({ allowHalfOpen: true }, (incoming) => {
+    const outgoing = connect({ port: port(), host, allowHalfOpen: true });
+    forward(incoming, outgoing);
+    forward(outgoing, incoming);
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   return {
     port: (server.address() as { port: number }).port,
-    heard: () => Buffer.concat(heard),
+    heard: () => Buffer.concat(recorded),
     stop: () => {
       for (const socket of sockets) socket.destroy();
       return new Promise((resolve) => server.close(() => resolve()));

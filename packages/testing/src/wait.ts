@@ -47,19 +47,19 @@ async function repeat<T>(
   explain: (last: T) => string,
   timeoutMs = DEFAULT_TIMEOUT_MS,
 ): Promise<T> {
-  const began = performance.now();
+  const startedAt = performance.now();
   for (;;) {
-    const asked = performance.now();
+    const calledAt = performance.now();
     const answer = await call();
     if (isWanted(answer)) return answer;
     const now = performance.now();
-    if (now - began > timeoutMs) throw new RangeError(`Timed out after ${timeoutMs} ms: ${explain(answer)}`);
-    await sleep(pauseMs(now - asked, now - began));
+    if (now - startedAt > timeoutMs) throw new RangeError(`Timed out after ${timeoutMs} ms: ${explain(answer)}`);
+    await sleep(pauseMs(now - calledAt, now - startedAt));
   }
 }
 
 /** Polls cheap checks often. Backs off for slow ones, such as those that start processes, to leave CPU time. */
-const pauseMs = (askingMs: number, waitedMs: number): number =>
-  Math.max(MIN_PAUSE_MS, askingMs, Math.min(5 * askingMs, waitedMs / 4, MAX_PAUSE_MS));
+const pauseMs = (callMs: number, waitedMs: number): number =>
+  Math.max(MIN_PAUSE_MS, callMs, Math.min(5 * callMs, waitedMs / 4, MAX_PAUSE_MS));
 
 const show = (value: unknown): string => inspect(value, { depth: 6, breakLength: 120, maxStringLength: 4_000 });

@@ -13,7 +13,7 @@ const MIN_FREE_BYTES = 1 << 30;
 
 /** Vitest's `globalSetup`. The returned function is the teardown. */
 export function setup(): () => Promise<void> {
-  const memory = read(() => statfsSync(TMPFS), undefined);
+  const memory = tryOr(() => statfsSync(TMPFS), undefined);
   const teardowns = [createRunDir("TMPDIR", tmpdir())];
   if (memory && memory.bavail * memory.bsize >= MIN_FREE_BYTES) teardowns.push(createRunDir("MEMORY_TMPDIR", TMPFS));
   return async () => {
@@ -53,10 +53,10 @@ const pollMs = 100;
 
 /** Waits a moment, because a process that was just killed may still be ending. */
 export async function leftovers(dir: string): Promise<Leftovers> {
-  const limit = Date.now() + settleMs;
+  const deadline = Date.now() + settleMs;
   for (;;) {
     const found = { files: readdirSync(dir), processes: processesNaming(dir) };
-    if ((found.processes.length === 0 && found.files.length === 0) || Date.now() > limit) return found;
+    if ((found.processes.length === 0 && found.files.length === 0) || Date.now() > deadline) return found;
     await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
 }
@@ -66,7 +66,7 @@ export async function leftovers(dir: string): Promise<Leftovers> {
  * only.
  */
 function processesNaming(dir: string): Leftovers["processes"] {
-  const pids = read(() => readdirSync("/proc"), [])
+  const pids = tryOr(() => readdirSync("/proc"), [])
     .filter((name) => /^\d+$/.test(name))
     .map(Number);
   return pids
@@ -78,11 +78,11 @@ function processesNaming(dir: string): Leftovers["processes"] {
 /** Vitest's workers end after the teardown. */
 const isOfThisRun = (pid: number): boolean => pid === process.pid || /vitest/.test(textOf(pid, "cmdline"));
 
-const textOf = (pid: number, file: string): string => read(() => readFileSync(`/proc/${pid}/${file}`, "utf8"), "");
+const textOf = (pid: number, file: string): string => tryOr(() => readFileSync(`/proc/${pid}/${file}`, "utf8"), "");
 
-function read<T>(from: () => T, otherwise: T): T {
+function tryOr<T>(action: () => T, otherwise: T): T {
   try {
-    return from();
+    return action();
   } catch {
     return otherwise;
   }

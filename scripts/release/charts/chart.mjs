@@ -20,14 +20,14 @@ const rows = {
     const { name } = object.metadata;
     const pod = podOf(object);
     const [container] = pod.containers;
-    const own = { resources: container.resources };
+    const defaults = { resources: container.resources };
     template.set(container, "resources", `toJson ${valueAt("workloads", name, "resources")}`);
     if (pod.affinity) {
-      own.affinity = pod.affinity;
+      defaults.affinity = pod.affinity;
       template.setOptional(pod, "affinity", valueAt("workloads", name, "affinity"));
     }
     if (object.spec.replicas !== undefined) {
-      own.replicas = object.spec.replicas;
+      defaults.replicas = object.spec.replicas;
       const wanted = valueAt("workloads", name, "replicas");
       // Keep the present number of replicas, so that an upgrade does not undo the autoscaler's decision.
       const running = `lookup "apps/v1" "${object.kind}" .Release.Namespace "${name}"`;
@@ -35,15 +35,15 @@ const rows = {
       template.set(object.spec, "replicas", shards ? shardedReplicas(wanted, running, shards) : plain);
     }
     for (const { metadata, spec } of object.spec.volumeClaimTemplates ?? []) {
-      own.storage = { ...own.storage, [metadata.name]: spec.resources.requests.storage };
-      claim(template, spec, valueAt("workloads", name, "storage", metadata.name));
+      defaults.storage = { ...defaults.storage, [metadata.name]: spec.resources.requests.storage };
+      templateClaim(template, spec, valueAt("workloads", name, "storage", metadata.name));
     }
-    put(values, "workloads", name, own);
+    setDefault(values, "workloads", name, defaults);
   },
   PersistentVolumeClaim({ template, object, values }) {
     const { name } = object.metadata;
-    put(values, "volumes", name, object.spec.resources.requests.storage);
-    claim(template, object.spec, valueAt("volumes", name));
+    setDefault(values, "volumes", name, object.spec.resources.requests.storage);
+    templateClaim(template, object.spec, valueAt("volumes", name));
     // Keep the data when the release is deleted.
     object.metadata.annotations = { ...object.metadata.annotations, "helm.sh/resource-policy": "keep" };
   },
@@ -51,7 +51,11 @@ const rows = {
     const { metadata, spec } = object;
     if (spec.clusterIP === "None") return;
     const { type = "ClusterIP", loadBalancerSourceRanges = [] } = spec;
-    put(values, "services", metadata.name, { type, annotations: metadata.annotations ?? {}, loadBalancerSourceRanges });
+    setDefault(values, "services", metadata.name, {
+      type,
+      annotations: metadata.annotations ?? {},
+      loadBalancerSourceRanges,
+    });
     const at = (key) => valueAt("services", metadata.name, key);
     template.set(spec, "type", `toJson ${at("type")}`);
     template.setOptional(metadata, "annotations", at("annotations"));
@@ -59,19 +63,19 @@ const rows = {
   },
   Ingress({ template, object, values }) {
     const { metadata, spec } = object;
-    put(values, "ingresses", metadata.name, { className: "", annotations: metadata.annotations ?? {} });
+    setDefault(values, "ingresses", metadata.name, { className: "", annotations: metadata.annotations ?? {} });
     template.setOptional(spec, "ingressClassName", valueAt("ingresses", metadata.name, "className"));
     template.setOptional(metadata, "annotations", valueAt("ingresses", metadata.name, "annotations"));
   },
   HorizontalPodAutoscaler({ template, object, values }) {
     const { metadata, spec } = object;
     const { minReplicas, maxReplicas } = spec;
-    put(values, "autoscalers", metadata.name, { minReplicas, maxReplicas });
+    setDefault(values, "autoscalers", metadata.name, { minReplicas, maxReplicas });
     for (const key of ["minReplicas", "maxReplicas"])
       template.set(spec, key, `toJson ${valueAt("autoscalers", metadata.name, key)}`);
   },
   ConfigMap({ template, object, values }) {
-    put(values, "config", object.metadata.name, object.data);
+    setDefault(values, "config", object.metadata.name, object.data);
     template.set(object, "data", `include "strings" ${valueAt("config", object.metadata.name)}`);
   },
 };
@@ -91,20 +95,21 @@ function shardedReplicas(wanted, running, { configMap, lease, defaultMembersPerS
   return `ternary 0 (${needed} | default (int ${wanted})) (eq (int ${wanted}) 0)`;
 }
 
-const put = (values, section, name, value) => {
+const setDefault = (values, section, name, value) => {
   values[section] = { ...values[section], [name]: value };
 };
 
-function claim(template, spec, size) {
+function templateClaim(template, spec, size) {
   template.set(spec.resources.requests, "storage", `toJson ${size}`);
   template.setOptional(spec, "storageClassName", ".Values.storageClassName");
 }
 
 /**
- * Returns the templates by file name, and the default values, which result in `objects`. `ours` are the project's own
- * images, which a registry of the user's choice can provide. `shards` is `coracle.shards` of the system's package.json.
+ * Returns the templates by file name, and the default values, which result in `objects`. `ownImages` are the project's
+ * own images, which a registry of the user's choice can provide. `shards` is `coracle.shards` of the system's
+ * package.json.
  */
-export function chartOf(objects, ours, shards) {
+export function chartOf(objects, ownImages, shards) {
   const values = {
     image: { registry: "", tag: "", pullSecrets: [] },
     images: {},
@@ -121,7 +126,7 @@ export function chartOf(objects, ours, shards) {
     const template = new Template(given);
     const { object } = template;
     const context = { template, object, values, shards, isScaled: scaled.includes(object.metadata.name) };
-    nameImages(context, ours);
+    templateImages(context, ownImages);
     rows["*"](context);
     if (["StatefulSet", "Deployment"].includes(object.kind)) rows.workloads(context);
     rows[object.kind]?.(context);
@@ -129,21 +134,25 @@ export function chartOf(objects, ours, shards) {
     files[`${object.kind}-${object.metadata.name}.yaml`.toLowerCase()] = template.text();
   }
   for (const { name, keys, text } of secretsOf(objects, objects.map(podOf).filter(Boolean))) {
-    if (keys.length > 0) put(values, "secrets", name, Object.fromEntries(keys.map((key) => [key, ""])));
+    if (keys.length > 0) setDefault(values, "secrets", name, Object.fromEntries(keys.map((key) => [key, ""])));
     files[`secret-${name}.yaml`] = text;
   }
   files["_helpers.tpl"] = helpers;
   return { files, values };
 }
 
-function nameImages({ template, object, values }, ours) {
+function templateImages({ template, object, values }, ownImages) {
   const pod = podOf(object);
   for (const container of [...(pod?.initContainers ?? []), ...(pod?.containers ?? [])]) {
-    const command = ours.find(({ names }) => names.includes(container.image))?.command;
+    const command = ownImages.find(({ names }) => names.includes(container.image))?.command;
     const key = command ?? container.image.split("/").at(-1).replace(/:.*/, "");
     values.images[key] = container.image;
-    const own = valueAt("images", key);
-    template.set(container, "image", command ? `include "image" (list . "${command}" ${own})` : `toJson ${own}`);
+    const imageValue = valueAt("images", key);
+    template.set(
+      container,
+      "image",
+      command ? `include "image" (list . "${command}" ${imageValue})` : `toJson ${imageValue}`,
+    );
   }
 }
 

@@ -12,7 +12,7 @@ import { createGzip } from "node:zlib";
 
 const oci = "application/vnd.oci.image";
 /** Options that make archives reproducible: equal files result in equal images. */
-const stable = ["--sort=name", "--mtime=@0", "--numeric-owner", "--format=posix"];
+const reproducibleOptions = ["--sort=name", "--mtime=@0", "--numeric-owner", "--format=posix"];
 const noTimes = "--pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime";
 
 /**
@@ -21,7 +21,7 @@ const noTimes = "--pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=c
  */
 export async function layerOf(folder, blobs, owner = 0) {
   const args = [
-    ...stable,
+    ...reproducibleOptions,
     noTimes,
     `--owner=${owner}`,
     `--group=${owner}`,
@@ -32,11 +32,11 @@ export async function layerOf(folder, blobs, owner = 0) {
   ];
   const tar = spawn("tar", args, { stdio: ["ignore", "pipe", "inherit"] });
   const ended = new Promise((resolve) => tar.once("close", resolve));
-  const [plain, packed] = [createHash("sha256"), createHash("sha256")];
+  const [plain, compressedHash] = [createHash("sha256"), createHash("sha256")];
   const part = join(blobs, ".part");
-  await pipeline(tar.stdout, tee(plain), createGzip({ level: 9 }), tee(packed), createWriteStream(part));
+  await pipeline(tar.stdout, tee(plain), createGzip({ level: 9 }), tee(compressedHash), createWriteStream(part));
   if ((await ended) !== 0) throw new TypeError(`tar could not read ${folder}`);
-  const digest = packed.digest("hex");
+  const digest = compressedHash.digest("hex");
   renameSync(part, join(blobs, digest));
   const size = statSync(join(blobs, digest)).size;
   return { diffId: `sha256:${plain.digest("hex")}`, ...descriptor("layer.v1.tar+gzip", digest, size) };
@@ -85,7 +85,7 @@ export async function writeArchive(folder, file, images) {
   );
   writeFileSync(join(folder, "manifest.json"), JSON.stringify(docker));
   await run("tar", [
-    ...stable,
+    ...reproducibleOptions,
     noTimes,
     "--owner=0",
     "--group=0",

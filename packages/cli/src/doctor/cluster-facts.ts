@@ -30,19 +30,29 @@ export async function inspectCluster(
 ): Promise<ClusterFacts> {
   const list = async <T extends KubeObject>(kind: Parameters<typeof kube.list<T>>[0]) =>
     (await ifAllowed(kube.list(kind, EVERYWHERE)))?.items;
-  const [version, isEmbedded, hasMetrics, storageClasses, ingressClasses, nodes, pods, services, daemons, deploys] =
-    await Promise.all([
-      kube.raw<{ readonly major: string; readonly minor: string }>({ method: "GET", path: "/version" }),
-      isServed(kube, EMBEDDED_API),
-      isServed(kube, "/apis/metrics.k8s.io/v1beta1"),
-      list(kinds.storageClasses),
-      list(kinds.ingressClasses),
-      list(nodeResource),
-      list(resources.pods),
-      list(resources.services),
-      list(kinds.daemonSets),
-      list(resources.deployments),
-    ]);
+  const [
+    version,
+    isEmbedded,
+    hasMetrics,
+    storageClasses,
+    ingressClasses,
+    nodes,
+    pods,
+    services,
+    daemonSets,
+    kubeDeployments,
+  ] = await Promise.all([
+    kube.raw<{ readonly major: string; readonly minor: string }>({ method: "GET", path: "/version" }),
+    isServed(kube, EMBEDDED_API),
+    isServed(kube, "/apis/metrics.k8s.io/v1beta1"),
+    list(kinds.storageClasses),
+    list(kinds.ingressClasses),
+    list(nodeResource),
+    list(resources.pods),
+    list(resources.services),
+    list(kinds.daemonSets),
+    list(resources.deployments),
+  ]);
   const plans = await Promise.all(systems.map((system) => plan(kube, system)));
   const deployments = plans.flatMap((each) => ("kube" in each ? [each] : []));
   return {
@@ -54,7 +64,8 @@ export async function inspectCluster(
     missingRights: await missingRights(kube, deployments),
     storageClasses,
     nodes: nodes?.map((node) => nodeFacts(node, pods ?? [])),
-    controllers: daemons && deploys && [...daemons, ...deploys].map(({ metadata }) => metadata?.name ?? ""),
+    controllers:
+      daemonSets && kubeDeployments && [...daemonSets, ...kubeDeployments].map(({ metadata }) => metadata?.name ?? ""),
     hasLoadBalancer: services && (nodes?.some(isOfCloud) || services.some(hasAddress)),
     ingressClasses,
     hasMetrics,
@@ -90,10 +101,10 @@ async function plan(kube: KubeClient, system: System) {
 
 function nodeFacts(node: Node, pods: readonly Pod[]): NodeFacts {
   const { metadata, spec, status } = node;
-  const own = pods.filter(
+  const podsOnNode = pods.filter(
     (pod) => pod.spec?.nodeName === metadata?.name && !/Succeeded|Failed/.test(pod.status?.phase ?? ""),
   );
-  const taken = requestedBy(own.flatMap((pod) => pod.spec?.containers ?? []));
+  const requested = requestedBy(podsOnNode.flatMap((pod) => pod.spec?.containers ?? []));
   return {
     name: metadata?.name ?? "",
     images: (status?.images ?? []).flatMap(({ names = [] }) => names),
@@ -101,8 +112,8 @@ function nodeFacts(node: Node, pods: readonly Pod[]): NodeFacts {
     isSchedulable: !spec?.unschedulable && !spec?.taints?.some(({ effect }) => effect !== "PreferNoSchedule"),
     architecture: status?.nodeInfo?.architecture ?? "",
     free: {
-      cpu: quantity(status?.allocatable?.cpu) * 1000 - taken.cpu,
-      memoryBytes: quantity(status?.allocatable?.memory) - taken.memoryBytes,
+      cpu: quantity(status?.allocatable?.cpu) * 1000 - requested.cpu,
+      memoryBytes: quantity(status?.allocatable?.memory) - requested.memoryBytes,
     },
   };
 }

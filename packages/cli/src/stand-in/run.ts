@@ -7,12 +7,17 @@ import type { StandIn, StandInCommand, Values } from "./types.ts";
 /** Resolves with what to print. Rejects with CliError. */
 export async function runStandIn(
   program: string,
-  { options: known, commands }: StandIn,
+  { options: knownOptions, commands }: StandIn,
   args: readonly string[],
   home: Home,
   note: (text: string) => void,
 ): Promise<string | undefined> {
-  const { values, positionals } = parseArgs({ args: [...args], options: known, strict: false, allowPositionals: true });
+  const { values, positionals } = parseArgs({
+    args: [...args],
+    options: knownOptions,
+    strict: false,
+    allowPositionals: true,
+  });
   const command = commands
     .filter(({ words }) => `${positionals.join(" ")} `.startsWith(`${words} `))
     .sort((a, b) => b.words.length - a.words.length)[0];
