@@ -1,6 +1,9 @@
 import { inSlices, type Steps, TimeSlicer } from "./time-slices.ts";
 
-/** Handles items in order and in slices, from the event loop's next turn on. For events that come by the thousand. */
+/**
+ * A queue for events that come by the thousand. Handles them in order, from the event loop's next turn on, and in time slices so that the loop is not
+ * blocked.
+ */
 export class Backlog<T> {
   readonly #handle: (item: T) => void;
   #items: T[] = [];

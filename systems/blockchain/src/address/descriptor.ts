@@ -2,27 +2,27 @@
 
 const CHARACTERS = "0123456789()[],'/*abcdefgh@:$%{}IJKLMNOPQRSTUVWXYZ&+-.;<=>?!^_|~ijklmnopqrstuvwxyzABCDEFGH`#\"\\ ";
 const CHECKSUM_CHARACTERS = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
-const INDEXES = new Map([...CHARACTERS].map((character, index) => [character, index]));
+const CHARACTER_INDEXES = new Map([...CHARACTERS].map((character, index) => [character, index]));
 const HALF_BITS = 20;
-const HALF = 2 ** HALF_BITS - 1;
-/** The generators of the code in two halves, since JavaScript's bit operations have 32 bits and a sum has 40. */
+const HALF_MASK = 2 ** HALF_BITS - 1;
+/** The generators of BIP 380's BCH code, each in two halves: the state has 40 bits, and JavaScript's bit operations have 32. */
 const GENERATORS = [0xf5dee51989, 0xa9fdca3312, 0x1bab10e32d, 0x3706b1677a, 0x644d626ffd].map(
   (generator) => [Math.floor(generator / 2 ** HALF_BITS), generator % 2 ** HALF_BITS] as const,
 );
-/** For each five bits that leave the sum, their generators combined. */
-const COMBINED = Array.from({ length: 32 }, (_, top) =>
+/** For each value of the five bits that are shifted out of the state, the XOR of the generators that they select. */
+const GENERATOR_XORS = Array.from({ length: 32 }, (_, top) =>
   GENERATORS.filter((_, bit) => (top >>> bit) & 1).reduce(([a, b], [high, low]) => [a ^ high, b ^ low], [0, 0]),
 );
 
-/** The 40 bits of the code, which takes symbols of 5 bits. */
+/** The running checksum, `descsum_polymod` in BIP 380: a state of 40 bits, fed with symbols of 5 bits. */
 class Polymod {
   #high = 0;
   #low = 1;
 
   add(symbol: number): void {
-    const generator = COMBINED[this.#high >>> 15]!;
-    this.#high = (((this.#high << 5) & HALF) | (this.#low >>> 15)) ^ generator[0];
-    this.#low = ((this.#low << 5) & HALF) ^ symbol ^ generator[1];
+    const generator = GENERATOR_XORS[this.#high >>> 15]!;
+    this.#high = (((this.#high << 5) & HALF_MASK) | (this.#low >>> 15)) ^ generator[0];
+    this.#low = ((this.#low << 5) & HALF_MASK) ^ symbol ^ generator[1];
   }
 
   /** The eight symbols of the sum, the highest first. */
@@ -33,7 +33,8 @@ class Polymod {
 }
 
 /** Whether a text has only characters that BIP 380 allows. */
-export const isDescriptorText = (text: string): boolean => [...text].every((character) => INDEXES.has(character));
+export const isDescriptorText = (text: string): boolean =>
+  [...text].every((character) => CHARACTER_INDEXES.has(character));
 
 /**
  * The checksum of a descriptor that is given in pieces. It must have none yet, and only characters that BIP 380 allows.
@@ -47,7 +48,7 @@ export class DescriptorChecksum {
 
   add(piece: string): this {
     for (const character of piece) {
-      const index = INDEXES.get(character) ?? 0;
+      const index = CHARACTER_INDEXES.get(character) ?? 0;
       this.#sum.add(index & 31);
       this.#groups = this.#groups * 3 + (index >>> 5);
       if (++this.#count < 3) continue;

@@ -6,9 +6,9 @@ import type { WifKey } from "./wif.ts";
 
 /** Starts every signed message, so that no signature of a message is one of a transaction. */
 const MAGIC = Buffer.from("Bitcoin Signed Message:\n");
-/** The first byte of a signature is this, plus the number of the recovered key, plus 4 for a compressed one. */
-const FIRST = 27;
-const COMPRESSED = 4;
+/** The first byte of a signature is this, plus the recovery id (0 to 3), plus 4 for a compressed key. */
+const HEADER_BASE = 27;
+const COMPRESSED_FLAG = 4;
 
 function messageHash(message: string): Buffer {
   const bytes = Buffer.from(message, "utf8");
@@ -17,15 +17,15 @@ function messageHash(message: string): Buffer {
 
 export function signMessage(message: string, { privateKey, compressed }: WifKey): Buffer {
   const { signature, recoveryId } = signRecoverable(messageHash(message), privateKey);
-  return Buffer.concat([Buffer.of(FIRST + recoveryId + (compressed ? COMPRESSED : 0)), signature]);
+  return Buffer.concat([Buffer.of(HEADER_BASE + recoveryId + (compressed ? COMPRESSED_FLAG : 0)), signature]);
 }
 
 /** Whether the owner of the key with this hash signed the message. */
 export function isSignedBy(keyHash: Buffer, message: string, signature: Buffer): boolean {
-  const code = (signature[0] ?? 0) - FIRST;
+  const code = (signature[0] ?? 0) - HEADER_BASE;
   if (signature.length !== 65 || code < 0 || code > 7) return false;
   try {
-    const isCompressed = (code & COMPRESSED) !== 0;
+    const isCompressed = (code & COMPRESSED_FLAG) !== 0;
     const key = recover(messageHash(message), signature.subarray(1), (code & 3) as 0 | 1 | 2 | 3, isCompressed);
     return key !== null && hash160(key).equals(keyHash);
   } catch {

@@ -8,7 +8,7 @@ import { BlockchainError, messageOf } from "../errors.ts";
 import { type ConfigLine, configLines } from "./config-file.ts";
 import { isOption, type Kind, NETWORK_OPTIONS, OPTIONS, type OptionName, REASONS } from "./options.ts";
 
-interface Types {
+interface ValueTypes {
   readonly flag: boolean;
   readonly integer: number;
   /** In satoshis. */
@@ -21,7 +21,7 @@ interface Types {
 }
 
 /** Undefined for what is not set; an empty list if `-noNAME` was said. */
-export type Options = { readonly [N in OptionName]: Types[(typeof OPTIONS)[N]] | undefined };
+export type Options = { readonly [N in OptionName]: ValueTypes[(typeof OPTIONS)[N]] | undefined };
 
 export interface ReadOptions {
   readonly options: Options;
@@ -44,13 +44,13 @@ const configError = (message: string): BlockchainError => new BlockchainError("c
 
 /** Throws BlockchainError `config`, which names the option. */
 export function readOptions(argv: readonly string[]): ReadOptions {
-  const commandLine = argv.map(flag);
+  const commandLine = argv.map(parseArgument);
   const notes = new Set<string>();
   const first = mergeOptions(commandLine, [], notes);
   const datadir = resolve(first.datadir ?? missing("datadir"));
   const main = configLines(readFile(datadir, first.conf));
-  const { included, warnings } = includedLines(commandLine, sections(main, notes), datadir);
-  const options = mergeOptions(commandLine, sections([...main, ...included], notes), notes);
+  const { included, warnings } = includedLines(commandLine, valuesForNetwork(main, notes), datadir);
+  const options = mergeOptions(commandLine, valuesForNetwork([...main, ...included], notes), notes);
   if (!options.regtest && options.chain !== "regtest")
     throw configError("this node has no main network and no public test network: start it with -regtest");
   return { options: { ...options, datadir }, notes: [...notes], warnings };
@@ -60,15 +60,15 @@ const missing = (name: string): never => {
   throw configError(`-${name} is missing: name a folder of this node's own`);
 };
 
-function flag(text: string): GivenValue {
+function parseArgument(text: string): GivenValue {
   const [, name, value = ""] = /^--?([^=]+)(?:=(.*))?$/s.exec(text) ?? [];
   if (name === undefined)
     throw configError(`Command line contains unexpected token '${text}', see bitcoind -h for a list of options.`);
-  return given(name, value);
+  return parseGivenValue(name, value);
 }
 
 /** `noNAME` turns an option off, and `noNAME=0` on. */
-function given(name: string, value: string): GivenValue {
+function parseGivenValue(name: string, value: string): GivenValue {
   const plain = name.startsWith("no") && !isKnown(name) ? name.slice(2) : undefined;
   if (plain === undefined) return { name, value, isOff: false };
   return isTrue(value) ? { name: plain, value: "0", isOff: true } : { name: plain, value: "1", isOff: false };
@@ -95,11 +95,11 @@ function includedLines(
 ): { readonly included: readonly ConfigLine[]; readonly warnings: readonly string[] } {
   const namesIn = (all: readonly { readonly name: string; readonly value: string }[]): readonly string[] =>
     all.filter(({ name }) => name === "includeconf").map(({ value }) => value);
-  const given = commandLine.find(({ name }) => name === "includeconf");
-  if (given?.isOff) return { included: [], warnings: [] };
-  if (given)
+  const onCommandLine = commandLine.find(({ name }) => name === "includeconf");
+  if (onCommandLine?.isOff) return { included: [], warnings: [] };
+  if (onCommandLine)
     throw configError(
-      `Error parsing command line arguments: -includeconf cannot be used from commandline; -includeconf=${given.value === "1" ? "true" : JSON.stringify(given.value)}`,
+      `Error parsing command line arguments: -includeconf cannot be used from commandline; -includeconf=${onCommandLine.value === "1" ? "true" : JSON.stringify(onCommandLine.value)}`,
     );
   const included = namesIn(main).flatMap((name) => configLines(readIncluded(datadir, name)));
   const warnings = namesIn(included).map(
@@ -121,23 +121,25 @@ function readIncluded(datadir: string, name: string): string {
 }
 
 /** The lines for this network, those of its section first. */
-function sections(lines: readonly ConfigLine[], notes: Set<string>): readonly GivenValue[] {
-  const own: GivenValue[] = [];
+function valuesForNetwork(lines: readonly ConfigLine[], notes: Set<string>): readonly GivenValue[] {
+  const inSection: GivenValue[] = [];
   const general: GivenValue[] = [];
   for (const { section, name, value } of lines) {
-    const each = given(name, value);
-    if (section === SECTION) own.push(each);
-    else if (section === undefined && NETWORK_OPTIONS.has(each.name))
-      notes.add(`Config setting for -${each.name} only applied on ${SECTION} network when in [${SECTION}] section.`);
-    else if (section === undefined) general.push(each);
+    const option = parseGivenValue(name, value);
+    if (section === SECTION) inSection.push(option);
+    else if (section === undefined && NETWORK_OPTIONS.has(option.name))
+      notes.add(`Config setting for -${option.name} only applied on ${SECTION} network when in [${SECTION}] section.`);
+    else if (section === undefined) general.push(option);
     else if (!OTHER_NETWORKS.has(section)) notes.add(`Section [${section}] is not recognized.`);
   }
-  return [...own, ...general];
+  return [...inSection, ...general];
 }
 
 function mergeOptions(commandLine: readonly GivenValue[], file: readonly GivenValue[], notes: Set<string>): Options {
   for (const { name, isOff, value } of [...commandLine, ...file]) checkSupported(name, isOff || value === "0", notes);
-  const entries = Object.entries(OPTIONS).map(([name, kind]) => [name, read(name, kind, commandLine, file)] as const);
+  const entries = Object.entries(OPTIONS).map(
+    ([name, kind]) => [name, readOption(name, kind, commandLine, file)] as const,
+  );
   return Object.fromEntries(entries) as Options;
 }
 
@@ -148,26 +150,36 @@ function checkSupported(name: string, isOff: boolean, notes: Set<string>): void 
   else if (!isOption(name) && !isOff) throw configError(`-${name} is not supported`);
 }
 
-function read(name: string, kind: Kind, commandLine: readonly GivenValue[], file: readonly GivenValue[]): unknown {
-  const [given, written] = [commandLine, file].map((all) => all.filter((each) => each.name === name)) as [
+function readOption(
+  name: string,
+  kind: Kind,
+  commandLine: readonly GivenValue[],
+  file: readonly GivenValue[],
+): unknown {
+  const [fromCommandLine, fromFile] = [commandLine, file].map((all) => all.filter((each) => each.name === name)) as [
     GivenValue[],
     GivenValue[],
   ];
-  if (kind === "list") return list(given, written);
+  if (kind === "list") return readList(fromCommandLine, fromFile);
   // As in Bitcoin Core, the last value counts on the command line, and the first in the file.
-  const chosen = given.at(-1) ?? written[0];
+  const chosen = fromCommandLine.at(-1) ?? fromFile[0];
   return chosen && READERS[kind](chosen.value, name);
 }
 
-function list(given: readonly GivenValue[], written: readonly GivenValue[]): readonly string[] | undefined {
-  if (given.length + written.length === 0) return undefined;
-  const afterOff = (all: readonly GivenValue[]): readonly GivenValue[] =>
+function readList(
+  fromCommandLine: readonly GivenValue[],
+  fromFile: readonly GivenValue[],
+): readonly string[] | undefined {
+  if (fromCommandLine.length + fromFile.length === 0) return undefined;
+  const afterLastNegation = (all: readonly GivenValue[]): readonly GivenValue[] =>
     all.slice(all.findLastIndex(({ isOff }) => isOff) + 1);
-  const isCutOff = given.some(({ isOff }) => isOff);
-  return [...afterOff(given), ...(isCutOff ? [] : afterOff(written))].map(({ value }) => value);
+  const ignoresFile = fromCommandLine.some(({ isOff }) => isOff);
+  return [...afterLastNegation(fromCommandLine), ...(ignoresFile ? [] : afterLastNegation(fromFile))].map(
+    ({ value }) => value,
+  );
 }
 
-const READERS: { readonly [K in Exclude<Kind, "list">]: (value: string, name: string) => Types[K] } = {
+const READERS: { readonly [K in Exclude<Kind, "list">]: (value: string, name: string) => ValueTypes[K] } = {
   flag: isTrue,
   text: (value) => value,
   integer(value, name) {

@@ -19,7 +19,7 @@ const NETWORK_FOLDER = "regtest";
 const P2P_PORT = 18_444;
 const RPC_PORT = 18_443;
 /** How many connections Bitcoin Core keeps for peers that it dials. */
-const OWN_CONNECTIONS = 11;
+const OUTBOUND_CONNECTIONS = 11;
 /** Node.js' timers can't wait longer. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
@@ -39,7 +39,7 @@ export function settingsOf(options: Options): NodeSettings {
     "rpc-host": options.rpcallowip && options.rpcbind?.[0] ? hostOf(options.rpcbind[0]) : undefined,
     "rpc-port": portOf(options.rpcbind?.[0]) ?? options.rpcport ?? RPC_PORT,
     "rpc-user": options.rpcuser,
-    "max-inbound-peers": options.maxconnections && Math.max(0, options.maxconnections - OWN_CONNECTIONS),
+    "max-inbound-peers": options.maxconnections && Math.max(0, options.maxconnections - OUTBOUND_CONNECTIONS),
     "ban-seconds": options.bantime,
     "verification-threads": options.par && options.par > 0 ? options.par : undefined,
     v2transport: flagText(options.v2transport),
@@ -170,12 +170,13 @@ const defined = <T extends object>(values: T): { [K in keyof T]?: Exclude<T[K], 
 
 /** The addresses of -bind and -whitebind. Throws if there are some despite -listen=0. */
 function addressesOf({ bind = [], whitebind = [], listen }: Options): readonly string[] {
-  const trusting = whitebind.map((entry) => entry.slice(entry.indexOf("@") + 1));
-  const unclear = trusting.find((address) => !isIP(hostOf(address)));
-  if (unclear !== undefined) throw new BlockchainError("config", `Cannot resolve -whitebind address: '${unclear}'`);
+  const whitebindAddresses = whitebind.map((entry) => entry.slice(entry.indexOf("@") + 1));
+  const unresolved = whitebindAddresses.find((address) => !isIP(hostOf(address)));
+  if (unresolved !== undefined)
+    throw new BlockchainError("config", `Cannot resolve -whitebind address: '${unresolved}'`);
   if (listen === false && bind.length + whitebind.length > 0)
     throw new BlockchainError("config", "Cannot set -bind or -whitebind together with -listen=0");
-  return [...bind.filter((each) => !each.endsWith("=onion")), ...trusting];
+  return [...bind.filter((each) => !each.endsWith("=onion")), ...whitebindAddresses];
 }
 
 function listenAddress(options: Options): readonly [string, number] {

@@ -62,8 +62,8 @@ function checkFees({ paytxfee, maxtxfee, minrelaytxfee: min = defaultPolicy.minR
     refuse("maxtxfee", maxtxfee, `the minrelay fee of ${rate} to prevent stuck transactions`);
 }
 
-/** In satoshis: what counts as very high, and what it means. */
-const HIGH: readonly (readonly [name: OptionName, above: number, meaning: string])[] = [
+/** For each fee option: the amount in satoshis above which it counts as very high, and the rest of the warning. */
+const HIGH_FEE_WARNINGS: readonly (readonly [name: OptionName, above: number, meaning: string])[] = [
   ["mintxfee", 1_000_000, "This is the minimum transaction fee you pay on every transaction."],
   [
     "maxapsfee",
@@ -77,6 +77,6 @@ const HIGH: readonly (readonly [name: OptionName, above: number, meaning: string
 
 /** Warnings about fees that are probably a mistake. */
 export const highFees = (options: Options): readonly string[] =>
-  HIGH.filter(([name, above]) => Number(options[name] ?? 0) > above).map(
+  HIGH_FEE_WARNINGS.filter(([name, above]) => Number(options[name] ?? 0) > above).map(
     ([name, , meaning]) => `-${name} is set very high! ${meaning}`,
   );

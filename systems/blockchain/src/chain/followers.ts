@@ -14,31 +14,31 @@ const MAX_STEPS_AT_ONCE = 128;
 /** As with listeners, an error in one follower is logged, and the others are still called. */
 export class Followers {
   readonly #logger: Logger;
-  readonly #all = new Set<ChainFollower>();
+  readonly #followers = new Set<ChainFollower>();
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
   add(follower: ChainFollower): () => void {
-    this.#all.add(follower);
-    return () => void this.#all.delete(follower);
+    this.#followers.add(follower);
+    return () => void this.#followers.delete(follower);
   }
 
   prepare(change: TipChange): Promise<void> {
-    return inSlices(this.#each((follower) => follower.prepare(change)));
+    return inSlices(this.#runEach((follower) => follower.prepare(change)));
   }
 
   /** Runs the first steps at once, which is enough for a small block. Yields to the event loop before the rest. */
   async cleanUp(): Promise<void> {
-    const steps = this.#each((follower) => follower.cleanUp?.());
+    const steps = this.#runEach((follower) => follower.cleanUp?.());
     for (let step = 0; step < MAX_STEPS_AT_ONCE; step++) if (steps.next().done) return;
     await new TimeSlicer().next();
     await inSlices(steps);
   }
 
-  *#each(work: (follower: ChainFollower) => Steps<void> | undefined): Steps<void> {
-    for (const follower of this.#all) {
+  *#runEach(work: (follower: ChainFollower) => Steps<void> | undefined): Steps<void> {
+    for (const follower of this.#followers) {
       try {
         yield* work(follower) ?? [];
       } catch (error) {

@@ -4,7 +4,7 @@ import type { Logger } from "@coracle/pod";
 export class Listeners<A extends readonly unknown[]> {
   readonly #logger: Logger;
   /** Replaced and never changed, so that a listener may unsubscribe while it is called. */
-  #all: readonly ((...args: A) => void)[] = [];
+  #listeners: readonly ((...args: A) => void)[] = [];
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -12,15 +12,15 @@ export class Listeners<A extends readonly unknown[]> {
 
   add(listener: (...args: A) => void): () => void {
     // Wrap the listener, so that the same function can subscribe twice.
-    const own = (...args: A): void => listener(...args);
-    this.#all = [...this.#all, own];
+    const wrapper = (...args: A): void => listener(...args);
+    this.#listeners = [...this.#listeners, wrapper];
     return () => {
-      this.#all = this.#all.filter((other) => other !== own);
+      this.#listeners = this.#listeners.filter((other) => other !== wrapper);
     };
   }
 
   notify(...args: A): void {
-    for (const listener of this.#all) {
+    for (const listener of this.#listeners) {
       try {
         listener(...args);
       } catch (error) {

@@ -13,11 +13,11 @@ const LOW_MASK = (1n << BITS) - 1n;
 
 const zeros = Buffer.alloc(BYTES);
 /** Counter and nonce are always zero, since every element has its own key. */
-const start = Buffer.alloc(16);
+const counterAndNonce = Buffer.alloc(16);
 
 /** The number of an element: the ChaCha20 key stream whose key is the element's SHA-256. */
 export const muHashElement = (bytes: Buffer): bigint =>
-  numberOf(createCipheriv("chacha20", sha256(bytes), start).update(zeros));
+  numberOf(createCipheriv("chacha20", sha256(bytes), counterAndNonce).update(zeros));
 
 /** Folds the overflow back instead of dividing, since 2^3072 equals `PRIME_DIFF` modulo the prime. */
 export function muHashProduct(a: bigint, b: bigint): bigint {

@@ -35,18 +35,18 @@ type RewoundCoins = Map<string, Coin | undefined>;
  * snapshot. Each block is queued separately, so the tip may move meanwhile. Rejects with the signal's reason.
  */
 export async function verifyChain(
-  parts: VerifyContext,
+  context: VerifyContext,
   { level, blocks, signal }: VerifyOptions,
 ): Promise<string | undefined> {
-  const { tree, serial, events, logger } = parts;
-  const undone: RewoundCoins = new Map();
+  const { tree, serial, events, logger } = context;
+  const rewound: RewoundCoins = new Map();
   const check = async (entry: Entry, parent: Entry): Promise<string | undefined> => {
-    if (undone.size > limits.coins) return `the coins after block ${entry.height} are too many to check at once`;
-    const fault = await inspectBlock(parts, entry, parent, level, undone).catch(faultOf);
+    if (rewound.size > limits.coins) return `the coins after block ${entry.height} are too many to check at once`;
+    const fault = await inspectBlock(context, entry, parent, level, rewound).catch(faultOf);
     return fault && `block ${entry.height}: ${fault}`;
   };
   const onMove = (event: ChainEvent): void => {
-    if (level >= 3 && undone.size <= limits.coins) recordTipChange(undone, event);
+    if (level >= 3 && rewound.size <= limits.coins) recordTipChange(rewound, event);
   };
   const [tip, stop] = await serial.run(async () => [tree.tip, events.add(onMove)] as const);
   try {
@@ -66,9 +66,9 @@ export async function verifyChain(
 }
 
 /** Records the old state of the coins that a tip change touched, so that the check keeps its consistent view. */
-function recordTipChange(undone: RewoundCoins, { kind, block, height, spent }: ChainEvent): void {
+function recordTipChange(rewound: RewoundCoins, { kind, block, height, spent }: ChainEvent): void {
   for (const [key, { before, after }] of runToEnd(disconnectChanges(block, height, spent)))
-    if (!undone.has(key)) undone.set(key, kind === "connected" ? after : before);
+    if (!rewound.has(key)) rewound.set(key, kind === "connected" ? after : before);
 }
 
 /** Reports a `damaged` error as a finding of the check. Rethrows all others. */
@@ -82,7 +82,7 @@ async function inspectBlock(
   entry: Entry,
   parent: Entry,
   level: number,
-  undone: RewoundCoins,
+  rewound: RewoundCoins,
 ): Promise<string | undefined> {
   const slicer = new TimeSlicer();
   const block = await store.block(entry);
@@ -94,9 +94,9 @@ async function inspectBlock(
   if (level < 2) return undefined;
   const spent = await store.spent(entry);
   if (!spent) return "the data that undoes it is missing";
-  const wrong = level >= 3 ? await undo(coins, block, entry.height, spent, undone) : undefined;
+  const undoFault = level >= 3 ? await undo(coins, block, entry.height, spent, rewound) : undefined;
   if (slicer.isOver) await slicer.next();
-  return wrong ?? (level >= 4 ? (await rules.checkInputs(block, parent, spent))?.reason : undefined);
+  return undoFault ?? (level >= 4 ? (await rules.checkInputs(block, parent, spent))?.reason : undefined);
 }
 
 /** Undoes the block in memory. */
@@ -105,19 +105,19 @@ async function undo(
   block: Block,
   height: number,
   spent: readonly (readonly Coin[])[],
-  undone: RewoundCoins,
+  rewound: RewoundCoins,
 ): Promise<string | undefined> {
   const changes = await inSlices(disconnectChanges(block, height, spent));
-  const stored = await coins.load([...changes.keys()].filter((key) => !undone.has(key)));
+  const stored = await coins.load([...changes.keys()].filter((key) => !rewound.has(key)));
   for (const [key, { before, after }] of changes) {
-    const now = undone.has(key) ? undone.get(key) : stored.get(key);
-    if (!isSame(now, before)) return "the coins do not match it";
-    undone.set(key, after);
+    const now = rewound.has(key) ? rewound.get(key) : stored.get(key);
+    if (!isSameCoin(now, before)) return "the coins do not match it";
+    rewound.set(key, after);
   }
   return undefined;
 }
 
-const isSame = (a: Coin | undefined, b: Coin | undefined): boolean =>
+const isSameCoin = (a: Coin | undefined, b: Coin | undefined): boolean =>
   a === b ||
   (a !== undefined &&
     b !== undefined &&

@@ -22,9 +22,9 @@ export async function sendHeavyCall(target: RpcTarget, name: string): Promise<He
   let [isOver, silenceMs] = [false, 0];
   const probe = async (): Promise<void> => {
     for (; !isOver; await setTimeout(PROBE_EVERY_MS)) {
-      const begun = performance.now();
+      const startMs = performance.now();
       await callRpc(target, "getmemoryinfo", []);
-      silenceMs = Math.max(silenceMs, performance.now() - begun);
+      silenceMs = Math.max(silenceMs, performance.now() - startMs);
     }
   };
   const sent = sendAll(target, body, heavy).finally(() => {
@@ -48,10 +48,10 @@ async function sendAll(target: RpcTarget, body: Buffer, { clients = 1, isUnread,
 }
 
 async function post({ host, port, credentials: auth }: RpcTarget, body: Buffer): Promise<IncomingMessage> {
-  const asked = request({ host, port, auth, method: "POST", agent: false }).end(body);
-  const [response] = (await once(asked, "response")) as [IncomingMessage];
+  const outgoing = request({ host, port, auth, method: "POST", agent: false }).end(body);
+  const [response] = (await once(outgoing, "response")) as [IncomingMessage];
   // The node disconnects clients that don't read.
-  asked.on("error", () => undefined);
+  outgoing.on("error", () => undefined);
   if (response.statusCode === 200 || response.statusCode === 500) return response;
   response.destroy();
   throw new BlockchainError("refused", `HTTP ${response.statusCode}`);

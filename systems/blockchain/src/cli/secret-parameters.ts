@@ -34,13 +34,13 @@ export async function parametersOf(
   input: StandardInput,
   warn: (line: string) => void,
 ): Promise<readonly unknown[]> {
-  const asked = stdinwalletpassphrase ? await askPassphrases(method, words.length, input) : [];
-  const shown = words.map((word, index) => parameterOf(method, asked.length + index, word));
-  if (shown.some((value, index) => value && SECRETS[method]?.[asked.length + index]))
+  const passphrases = stdinwalletpassphrase ? await askPassphrases(method, words.length, input) : [];
+  const fromCommandLine = words.map((word, index) => parameterOf(method, passphrases.length + index, word));
+  if (fromCommandLine.some((value, index) => value && SECRETS[method]?.[passphrases.length + index]))
     warn(
       `${method}: other users of this machine can read a secret on a command line. Leave it out, and say --stdin or --stdinwalletpassphrase.`,
     );
-  const given = [...asked, ...shown];
+  const given = [...passphrases, ...fromCommandLine];
   const rest = stdin ? await input.rest(`parameters of ${method}`) : [];
   return [...given, ...rest.map((line, index) => parameterOf(method, given.length + index, line))];
 }
@@ -55,13 +55,14 @@ function parameterOf(method: string, position: number, word: string): unknown {
  * Asks for the passphrases that are missing on the command line, but always for at least one: as with `bitcoin-cli`,
  * the old passphrase is asked for even if the new one is on the command line.
  */
-async function askPassphrases(method: string, given: number, input: StandardInput): Promise<readonly string[]> {
+async function askPassphrases(method: string, givenCount: number, input: StandardInput): Promise<readonly string[]> {
   if (!PASSPHRASE_METHODS.includes(method))
     throw new BlockchainError("config", `--stdinwalletpassphrase is for ${PASSPHRASE_METHODS.join(", ")}`);
-  const all = Object.values(SECRETS[method] ?? {});
-  const asked: string[] = [];
-  for (const what of all.slice(0, Math.max(1, all.length - given))) asked.push(await askSecret(what, input));
-  return asked;
+  const prompts = Object.values(SECRETS[method] ?? {});
+  const passphrases: string[] = [];
+  for (const what of prompts.slice(0, Math.max(1, prompts.length - givenCount)))
+    passphrases.push(await askSecret(what, input));
+  return passphrases;
 }
 
 /**

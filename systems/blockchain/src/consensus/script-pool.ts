@@ -75,10 +75,10 @@ export class ScriptPool {
 
   /** A thread that can take a batch. Starts a new one if none is idle and the limit allows it. */
   #leastBusy(): Thread | undefined {
-    const [min] = this.#threads.toSorted((a, b) => a.running.length - b.running.length);
-    if (min?.running.length === 0) return min;
+    const [leastBusy] = this.#threads.toSorted((a, b) => a.running.length - b.running.length);
+    if (leastBusy?.running.length === 0) return leastBusy;
     if (this.#threads.length < this.#size) return this.#start();
-    return min !== undefined && min.running.length < BATCHES_PER_THREAD ? min : undefined;
+    return leastBusy !== undefined && leastBusy.running.length < BATCHES_PER_THREAD ? leastBusy : undefined;
   }
 
   #assign(thread: Thread, task: Task): void {

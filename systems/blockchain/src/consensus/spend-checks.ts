@@ -84,9 +84,11 @@ export function* checkBlockSpends(
     sigOps += sigOpCost(tx, scriptsOf(coins), flags);
     if (sigOps > MAX_BLOCK_SIG_OP_COST) return rejection("bad-blk-sigops", "too many signature operations");
   }
-  const max = fees + blockSubsidy(network, parent.height + 1);
-  const taken = valueOut(block.transactions[0] as Transaction);
-  return taken > max ? rejection("bad-cb-amount", `coinbase takes ${taken} of ${max}`) : undefined;
+  const maxReward = fees + blockSubsidy(network, parent.height + 1);
+  const coinbaseValue = valueOut(block.transactions[0] as Transaction);
+  return coinbaseValue > maxReward
+    ? rejection("bad-cb-amount", `coinbase takes ${coinbaseValue} of ${maxReward}`)
+    : undefined;
 }
 
 function spendInBlock(

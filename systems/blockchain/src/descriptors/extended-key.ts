@@ -14,14 +14,14 @@ export class ExtendedKey implements KeyExpression {
   readonly #root: HDKey;
   readonly #path: readonly number[];
   readonly #wildcard: Wildcard;
-  readonly #mark: string;
+  readonly #hardenedMark: string;
   #parent: { readonly key: HDKey; readonly node: PublicNode } | undefined;
 
   constructor(root: HDKey, path: readonly number[], wildcard: Wildcard, mark: string) {
     this.#root = root;
     this.#path = path;
     this.#wildcard = wildcard;
-    this.#mark = mark;
+    this.#hardenedMark = mark;
   }
 
   get isRange(): boolean {
@@ -36,19 +36,26 @@ export class ExtendedKey implements KeyExpression {
     if (form === "normalized") return this.#normalized();
     if (form === "private" && !this.hasPrivateKey) return undefined;
     const root = form === "private" ? this.#root.privateExtendedKey : this.#root.publicExtendedKey;
-    return root + pathText(this.#path, this.#mark) + this.#wildcardText(this.#mark);
+    return root + pathText(this.#path, this.#hardenedMark) + this.#wildcardText(this.#hardenedMark);
   }
 
   derive(index: number): DerivedKey | undefined {
     const publicKey = this.#publicKeyAt(index);
     return (
-      publicKey && { publicKey, fingerprint: fingerprintOf(this.#root), path: [...this.#path, ...this.#last(index)] }
+      publicKey && {
+        publicKey,
+        fingerprint: fingerprintOf(this.#root),
+        path: [...this.#path, ...this.#wildcardStep(index)],
+      }
     );
   }
 
   derivePrivate(index: number): Buffer | undefined {
     if (!this.hasPrivateKey) return undefined;
-    const key = this.#last(index).reduce((parent, step) => parent?.deriveChild(step), this.#derivedParent()?.key);
+    const key = this.#wildcardStep(index).reduce(
+      (parent, step) => parent?.deriveChild(step),
+      this.#derivedParent()?.key,
+    );
     return key?.privateKey ? Buffer.from(key.privateKey) : undefined;
   }
 
@@ -61,7 +68,7 @@ export class ExtendedKey implements KeyExpression {
   }
 
   /** The step that an index stands for. */
-  #last(index: number): readonly number[] {
+  #wildcardStep(index: number): readonly number[] {
     if (this.#wildcard === "none") return [];
     return [this.#wildcard === "hardened" ? index + HARDENED : index];
   }
@@ -82,14 +89,14 @@ export class ExtendedKey implements KeyExpression {
 
   /** Shows the key at the last hardened step of the path. From there on, no private keys are needed. */
   #normalized(): string | undefined {
-    const hardened = this.#path.findLastIndex((step) => step >= HARDENED) + 1;
-    if (this.#wildcard === "hardened" || hardened === 0)
+    const hardenedLength = this.#path.findLastIndex((step) => step >= HARDENED) + 1;
+    if (this.#wildcard === "hardened" || hardenedLength === 0)
       return this.#root.publicExtendedKey + pathText(this.#path, "h") + this.#wildcardText("h");
-    const done = this.#path.slice(0, hardened);
-    const key = this.#deriveParent(done)?.key;
+    const hardenedPath = this.#path.slice(0, hardenedLength);
+    const key = this.#deriveParent(hardenedPath)?.key;
     if (key === undefined) return undefined;
-    const origin = fingerprintOf(this.#root).toString("hex") + pathText(done, "h");
-    return `[${origin}]${key.publicExtendedKey}${pathText(this.#path.slice(hardened), "h")}${this.#wildcardText("h")}`;
+    const origin = fingerprintOf(this.#root).toString("hex") + pathText(hardenedPath, "h");
+    return `[${origin}]${key.publicExtendedKey}${pathText(this.#path.slice(hardenedLength), "h")}${this.#wildcardText("h")}`;
   }
 
   #wildcardText(mark: string): string {

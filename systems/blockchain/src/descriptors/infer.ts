@@ -67,34 +67,38 @@ function inferMiniscript(script: Buffer, provider: SolvingProvider): string | un
 function inferDestination(to: Destination, context: ScriptContext, provider: SolvingProvider): string | undefined {
   switch (to.kind) {
     case "pubkeyhash":
-      return call("pkh", keyText(provider.publicKey(to.hash), context, provider));
+      return functionText("pkh", keyText(provider.publicKey(to.hash), context, provider));
     case "witness_v0_keyhash":
-      return context === "wsh" ? undefined : call("wpkh", keyText(provider.publicKey(to.program), "wsh", provider));
+      return context === "wsh"
+        ? undefined
+        : functionText("wpkh", keyText(provider.publicKey(to.program), "wsh", provider));
     case "scripthash":
-      return context === "top" ? call("sh", innerText(provider.script(to.hash), "sh", provider)) : undefined;
+      return context === "top" ? functionText("sh", innerText(provider.script(to.hash), "sh", provider)) : undefined;
     case "witness_v0_scripthash":
       return context === "wsh"
         ? undefined
-        : call("wsh", innerText(provider.script(ripemd160(to.program)), "wsh", provider));
+        : functionText("wsh", innerText(provider.script(ripemd160(to.program)), "wsh", provider));
     case "witness_v1_taproot":
       return context === "top" && isXOnlyPoint(to.program)
-        ? call("rawtr", originText(provider.origin(to.program)) + to.program.toString("hex"))
+        ? functionText("rawtr", originText(provider.origin(to.program)) + to.program.toString("hex"))
         : undefined;
     default:
       return undefined;
   }
 }
 
-const call = (name: string, inner: string | undefined): string | undefined => inner && `${name}(${inner})`;
+const functionText = (name: string, inner: string | undefined): string | undefined => inner && `${name}(${inner})`;
 
 const innerText = (script: Buffer | undefined, context: ScriptContext, provider: SolvingProvider): string | undefined =>
   script && inferText(script, context, provider);
 
 /** Undefined for a key that descriptors don't take at this place, such as an uncompressed one in segwit. */
 function keyText(key: Buffer | undefined, context: ScriptContext, provider: SolvingProvider): string | undefined {
-  if (key === undefined || !isPlain(key) || (context === "wsh" && key.length !== 33)) return undefined;
+  if (key === undefined || !isCompressedOrUncompressed(key) || (context === "wsh" && key.length !== 33))
+    return undefined;
   return originText(provider.origin(key)) + key.toString("hex");
 }
 
 /** Whether a key is compressed or uncompressed. The old hybrid form is neither. */
-const isPlain = ({ 0: first, length }: Buffer): boolean => (length === 33 ? first === 2 || first === 3 : first === 4);
+const isCompressedOrUncompressed = ({ 0: first, length }: Buffer): boolean =>
+  length === 33 ? first === 2 || first === 3 : first === 4;

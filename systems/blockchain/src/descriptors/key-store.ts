@@ -1,4 +1,4 @@
-/** What a signer knows: keys with their origins, and scripts. All are found by their hashes, as scripts name them. */
+/** The keys, key origins and scripts that a signer knows. Each is looked up by its HASH160, which is how scripts refer to it. */
 
 import { pointFromScalar } from "tiny-secp256k1";
 import { hash160, hashKey } from "../primitives/hash.ts";
@@ -6,7 +6,7 @@ import { type DerivedKey, type KeyOrigin, xOnly } from "./key.ts";
 import type { Expansion } from "./scripts.ts";
 import type { TaprootOutput } from "./taproot-output.ts";
 
-const nameOf = (bytes: Buffer): string => hashKey(hash160(bytes));
+const hashKeyOf = (bytes: Buffer): string => hashKey(hash160(bytes));
 
 export class KeyStore {
   readonly #publicKeys = new Map<string, Buffer>();
@@ -18,24 +18,24 @@ export class KeyStore {
   /** Adds what a descriptor stands for at one index. */
   addExpansion({ keys, redeemScript, witnessScript, taproot }: Expansion): void {
     for (const key of keys) {
-      this.#publicKeys.set(nameOf(key.publicKey), key.publicKey);
-      this.#origins.set(nameOf(key.publicKey), key);
+      this.#publicKeys.set(hashKeyOf(key.publicKey), key.publicKey);
+      this.#origins.set(hashKeyOf(key.publicKey), key);
       // Tapscript hashes keys of 32 bytes.
-      if (taproot) this.#publicKeys.set(nameOf(xOnly(key.publicKey)), key.publicKey);
+      if (taproot) this.#publicKeys.set(hashKeyOf(xOnly(key.publicKey)), key.publicKey);
     }
     for (const script of [redeemScript, witnessScript]) if (script) this.addScript(script);
     if (taproot) this.#taproot.set(hashKey(taproot.outputKey), taproot);
   }
 
   addScript(script: Buffer): void {
-    this.#scripts.set(nameOf(script), script);
+    this.#scripts.set(hashKeyOf(script), script);
   }
 
   /** Adds a valid private key, with its public key in compressed form or not. */
   addPrivateKey(privateKey: Buffer, isCompressed = true): void {
     const publicKey = Buffer.from(pointFromScalar(privateKey, isCompressed)!);
-    this.#publicKeys.set(nameOf(publicKey), publicKey);
-    this.#privateKeys.set(nameOf(publicKey), privateKey);
+    this.#publicKeys.set(hashKeyOf(publicKey), publicKey);
+    this.#privateKeys.set(hashKeyOf(publicKey), privateKey);
   }
 
   /** Forgets where keys come from. */
@@ -49,12 +49,12 @@ export class KeyStore {
 
   /** Takes keys of 32 bytes too. */
   origin(publicKey: Buffer): KeyOrigin | undefined {
-    return firstOf(publicKey, (key) => this.#origins.get(nameOf(key)));
+    return findWithEitherParity(publicKey, (key) => this.#origins.get(hashKeyOf(key)));
   }
 
   /** Takes keys of 32 bytes too. */
   privateKey(publicKey: Buffer): Buffer | undefined {
-    return firstOf(publicKey, (key) => this.#privateKeys.get(nameOf(key)));
+    return findWithEitherParity(publicKey, (key) => this.#privateKeys.get(hashKeyOf(key)));
   }
 
   /** The script with this hash (RIPEMD-160 of SHA-256). */
@@ -68,7 +68,7 @@ export class KeyStore {
 }
 
 /** A key of 32 bytes stands for two: with an even and with an odd y. */
-function firstOf<T>(key: Buffer, find: (key: Buffer) => T | undefined): T | undefined {
+function findWithEitherParity<T>(key: Buffer, find: (key: Buffer) => T | undefined): T | undefined {
   if (key.length !== 32) return find(key);
   return find(Buffer.concat([Buffer.of(2), key])) ?? find(Buffer.concat([Buffer.of(3), key]));
 }

@@ -20,7 +20,7 @@ interface Reader {
 
 interface Rule {
   readonly contexts: readonly ScriptContext[];
-  /** The error at all other places. */
+  /** The error message in any other context. */
   readonly otherwise: string;
   read(name: string, reader: Reader): Expression | LeafExpression;
 }
@@ -51,10 +51,10 @@ function readKey(name: string, text: string, forms: KeyForms, prefixes: Descript
   }
 }
 
-const single = (name: string, { text, context, prefixes }: Reader): Expression =>
+const readSingleKey = (name: string, { text, context, prefixes }: Reader): Expression =>
   ({ name, key: readKey(`${name}()`, text, KEY_FORMS[context], prefixes) }) as Expression;
 
-function multisig(name: string, { text, context, prefixes }: Reader): Expression {
+function readMultisig(name: string, { text, context, prefixes }: Reader): Expression {
   const [threshold = "", ...texts] = splitList(text) ?? fail("Multi: expected ',', got ')'");
   const required = /^\d{1,9}$/.test(threshold)
     ? Number(threshold)
@@ -80,14 +80,14 @@ function checkCount(count: number, context: ScriptContext): void {
     fail(`Cannot have ${count} pubkeys in bare multisig; only at most ${MAX_KEYS_BARE} pubkeys`);
 }
 
-const wrapper =
+const wrapperReader =
   (context: "sh" | "wsh") =>
   (_: string, { text, prefixes }: Reader): Expression => ({
     name: context,
     inner: parseExpression({ text, context, prefixes }) as Expression,
   });
 
-function taproot(_: string, { text, prefixes }: Reader): Expression {
+function readTaproot(_: string, { text, prefixes }: Reader): Expression {
   const [keyText, rest] = splitExpression(text);
   const key = readKey("tr()", keyText, "taproot", prefixes);
   if (rest === "") return { name: "tr", key, tree: undefined };
@@ -95,7 +95,7 @@ function taproot(_: string, { text, prefixes }: Reader): Expression {
   return { name: "tr", key, tree: parseTree(rest.slice(1), prefixes, 0) };
 }
 
-function rawTaproot(_: string, { text, prefixes }: Reader): Expression {
+function readRawTaproot(_: string, { text, prefixes }: Reader): Expression {
   if (splitExpression(text)[1] !== "") return fail("rawtr(): only one key expected.");
   return { name: "rawtr", key: parseKey(text, "taproot", prefixes) };
 }
@@ -110,7 +110,7 @@ function parseTree(text: string, prefixes: DescriptorPrefixes, depth: number): T
   return [parseTree(left, prefixes, depth + 1), parseTree(right, prefixes, depth + 1)];
 }
 
-function address(_: string, { text, prefixes }: Reader): Expression {
+function readAddress(_: string, { text, prefixes }: Reader): Expression {
   try {
     const destination = parseAddress(text, prefixes);
     return { name: "addr", text: formatAddress(destination, prefixes), script: scriptOf(destination) };
@@ -119,42 +119,46 @@ function address(_: string, { text, prefixes }: Reader): Expression {
   }
 }
 
-function raw(_: string, { text }: Reader): Expression {
+function readRaw(_: string, { text }: Reader): Expression {
   if (text === "" || text.length % 2 !== 0 || !/^[0-9a-fA-F]+$/.test(text)) return fail("Raw script is not hex");
   return { name: "raw", text: text.toLowerCase(), script: Buffer.from(text, "hex") };
 }
 
 const RULES: Readonly<Record<string, Rule>> = {
-  pk: { contexts: ["top", "sh", "wsh", "tr"], otherwise: "", read: single },
+  pk: { contexts: ["top", "sh", "wsh", "tr"], otherwise: "", read: readSingleKey },
   pkh: {
     contexts: ["top", "sh", "wsh"],
     otherwise: "Can only have pkh at top level, in sh(), or in wsh()",
-    read: single,
+    read: readSingleKey,
   },
-  combo: { contexts: ["top"], otherwise: "Can only have combo() at top level", read: single },
+  combo: { contexts: ["top"], otherwise: "Can only have combo() at top level", read: readSingleKey },
   multi: {
     contexts: ["top", "sh", "wsh"],
     otherwise: "Can only have multi/sortedmulti at top level, in sh(), or in wsh()",
-    read: multisig,
+    read: readMultisig,
   },
   sortedmulti: {
     contexts: ["top", "sh", "wsh"],
     otherwise: "Can only have multi/sortedmulti at top level, in sh(), or in wsh()",
-    read: multisig,
+    read: readMultisig,
   },
-  multi_a: { contexts: ["tr"], otherwise: "Can only have multi_a/sortedmulti_a inside tr()", read: multisig },
-  sortedmulti_a: { contexts: ["tr"], otherwise: "Can only have multi_a/sortedmulti_a inside tr()", read: multisig },
+  multi_a: { contexts: ["tr"], otherwise: "Can only have multi_a/sortedmulti_a inside tr()", read: readMultisig },
+  sortedmulti_a: { contexts: ["tr"], otherwise: "Can only have multi_a/sortedmulti_a inside tr()", read: readMultisig },
   wpkh: {
     contexts: ["top", "sh"],
     otherwise: "Can only have wpkh() at top level or inside sh()",
     read: (name, { text, prefixes }) => ({ name, key: readKey("wpkh()", text, "compressed", prefixes) }) as Expression,
   },
-  sh: { contexts: ["top"], otherwise: "Can only have sh() at top level", read: wrapper("sh") },
-  wsh: { contexts: ["top", "sh"], otherwise: "Can only have wsh() at top level or inside sh()", read: wrapper("wsh") },
-  addr: { contexts: ["top"], otherwise: "Can only have addr() at top level", read: address },
-  tr: { contexts: ["top"], otherwise: "Can only have tr at top level", read: taproot },
-  rawtr: { contexts: ["top"], otherwise: "Can only have rawtr at top level", read: rawTaproot },
-  raw: { contexts: ["top"], otherwise: "Can only have raw() at top level", read: raw },
+  sh: { contexts: ["top"], otherwise: "Can only have sh() at top level", read: wrapperReader("sh") },
+  wsh: {
+    contexts: ["top", "sh"],
+    otherwise: "Can only have wsh() at top level or inside sh()",
+    read: wrapperReader("wsh"),
+  },
+  addr: { contexts: ["top"], otherwise: "Can only have addr() at top level", read: readAddress },
+  tr: { contexts: ["top"], otherwise: "Can only have tr at top level", read: readTaproot },
+  rawtr: { contexts: ["top"], otherwise: "Can only have rawtr at top level", read: readRawTaproot },
+  raw: { contexts: ["top"], otherwise: "Can only have raw() at top level", read: readRaw },
 };
 
 const WITHOUT_FUNCTION: Readonly<Partial<Record<ScriptContext, string>>> = {

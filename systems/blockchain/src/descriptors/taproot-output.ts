@@ -48,7 +48,7 @@ export function taprootOutput(
 ): TaprootOutput {
   const { hash: merkleRoot, leaves } = foldTree<Subtree>(tree, (leaf) => leafOf(scriptOf(leaf)), join);
   const { outputKey, parity } = tweak(internalKey, merkleRoot);
-  const start = Buffer.concat([Buffer.of(TAPSCRIPT_LEAF_VERSION + parity), internalKey]);
+  const controlBlockPrefix = Buffer.concat([Buffer.of(TAPSCRIPT_LEAF_VERSION + parity), internalKey]);
   return {
     internalKey,
     outputKey,
@@ -57,7 +57,7 @@ export function taprootOutput(
       script,
       depth: path.length,
       hash,
-      controlBlock: Buffer.concat([start, ...path]),
+      controlBlock: Buffer.concat([controlBlockPrefix, ...path]),
     })),
   };
 }
@@ -68,9 +68,12 @@ function leafOf(script: Buffer): Subtree {
 }
 
 function join(a: Subtree, b: Subtree): Subtree {
-  const beside = (leaves: readonly LeafWithPath[], hash: Buffer) =>
+  const withSibling = (leaves: readonly LeafWithPath[], hash: Buffer) =>
     leaves.map((leaf) => ({ ...leaf, path: [...leaf.path, hash] }));
-  return { hash: tapBranchHash(a.hash, b.hash), leaves: [...beside(a.leaves, b.hash), ...beside(b.leaves, a.hash)] };
+  return {
+    hash: tapBranchHash(a.hash, b.hash),
+    leaves: [...withSibling(a.leaves, b.hash), ...withSibling(b.leaves, a.hash)],
+  };
 }
 
 function tweak(internalKey: Buffer, root?: Buffer): { readonly outputKey: Buffer; readonly parity: number } {

@@ -13,15 +13,15 @@ export interface CommonBlock {
 
 /** Waits until all nodes have the same block at the height of the lowest tip. That height must be at least `min`. */
 export async function waitForCommonBlock(context: ScenarioContext, min = 0): Promise<CommonBlock> {
-  let agreed: CommonBlock | undefined;
+  let common: CommonBlock | undefined;
   await context.waitFor("the nodes to agree on a chain", async () => {
-    agreed = await agreedNow(await checkedNodesOf(context), min);
-    return agreed !== undefined;
+    common = await findCommonBlock(await checkedNodesOf(context), min);
+    return common !== undefined;
   });
-  return agreed as CommonBlock;
+  return common as CommonBlock;
 }
 
-async function agreedNow(nodes: readonly DrillNode[], min: number): Promise<CommonBlock | undefined> {
+async function findCommonBlock(nodes: readonly DrillNode[], min: number): Promise<CommonBlock | undefined> {
   if (nodes.length === 0 || !nodes.every(({ pod }) => isPodReady(pod))) return undefined;
   const heights = (await Promise.all(nodes.map((node) => node.ask<number>("getblockcount")))).filter(isAnswer);
   const height = Math.min(...heights);
@@ -37,9 +37,9 @@ export async function checkGuarantees(
   before: CommonBlock,
   payments: Payments,
 ): Promise<ScenarioVerdict> {
-  const begun = performance.now();
+  const startMs = performance.now();
   const after = await waitForCommonBlock(context, before.height);
-  const agreedMs = Math.round(performance.now() - begun);
+  const agreedMs = Math.round(performance.now() - startMs);
   const nodes = await checkedNodesOf(context);
   context.log(`${nodes.length} nodes agree on block ${after.height}`);
   const broken = [
@@ -60,7 +60,7 @@ export async function checkGuarantees(
 
 async function checkBlockKept(nodes: readonly DrillNode[], { height, hash }: CommonBlock): Promise<string[]> {
   const hashes = await Promise.all(nodes.map((node) => node.ask<string>("getblockhash", height)));
-  return nodes.flatMap(({ name }, n) => (hashes[n] === hash ? [] : [`${name} lost block ${height}, agreed on before`]));
+  return nodes.flatMap(({ name }, i) => (hashes[i] === hash ? [] : [`${name} lost block ${height}, agreed on before`]));
 }
 
 /**
@@ -73,8 +73,8 @@ const MAX_AHEAD_SECONDS = 240;
 async function checkTipTimes(nodes: readonly DrillNode[]): Promise<string[]> {
   const infos = await Promise.all(nodes.map((node) => node.ask<{ readonly time: number }>("getblockchaininfo")));
   const now = Date.now() / 1000;
-  return nodes.flatMap(({ name }, n) => {
-    const info = infos[n];
+  return nodes.flatMap(({ name }, i) => {
+    const info = infos[i];
     const aheadSeconds = info && isAnswer(info) ? Math.round(info.time - now) : 0;
     return aheadSeconds > MAX_AHEAD_SECONDS ? [`the tip of ${name} is ${aheadSeconds} s ahead of time`] : [];
   });
@@ -112,17 +112,18 @@ async function checkWalletRescans(context: ScenarioContext, nodes: readonly Dril
     const wallets = await node.ask<readonly string[]>("listwallets");
     // Webservers create their wallet only when it is needed.
     if (isAnswer(wallets) && wallets.length === 0) continue;
-    let pair: readonly WalletBalances[] = [];
+    let balances: readonly WalletBalances[] = [];
     await context.waitFor(`the wallet of ${node.name} between two blocks`, async () => {
       const before = await node.ask<WalletBalances>("getbalances");
       const scanned = await node.ask<object>("rescanblockchain");
       const after = await node.ask<WalletBalances>("getbalances");
-      pair = [before, after].filter(isAnswer);
-      const [height, same] = pair.map(({ lastprocessedblock }) => lastprocessedblock.height);
-      return isAnswer(scanned) && pair.length === 2 && height === same;
+      balances = [before, after].filter(isAnswer);
+      const [height, heightAfter] = balances.map(({ lastprocessedblock }) => lastprocessedblock.height);
+      return isAnswer(scanned) && balances.length === 2 && height === heightAfter;
     });
-    const [shown, replayed] = pair.map(({ mine }) => JSON.stringify(mine));
-    if (shown !== replayed) broken.push(`the wallet of ${node.name} shows ${shown}, a replay gives ${replayed}`);
+    const [beforeRescan, afterRescan] = balances.map(({ mine }) => JSON.stringify(mine));
+    if (beforeRescan !== afterRescan)
+      broken.push(`the wallet of ${node.name} shows ${beforeRescan}, a replay gives ${afterRescan}`);
   }
   return broken;
 }

@@ -18,8 +18,8 @@ const SILENT_SECONDS = 2;
 
 /** Takes every second node, so that both sides have miners if there are several. */
 export const partition: FaultStep = async ({ context, nodes, before }) => {
-  const cut = nodes.filter((_, n) => n % 2 === 0);
-  const sides = [cut, nodes.filter((node) => !cut.includes(node))] as const;
+  const isolated = nodes.filter((_, i) => i % 2 === 0);
+  const sides = [isolated, nodes.filter((node) => !isolated.includes(node))] as const;
   const [names, others] = sides.map(namesOf) as [string[], string[]];
   const pods = nodes.map(({ pod }) => pod);
   const heal = await cutOff(context, names, pods, onlyEachOtherPolicy(names));
@@ -29,7 +29,7 @@ export const partition: FaultStep = async ({ context, nodes, before }) => {
     await context.pause(context.holdMs);
     const isForked = await bothMined(context, sides);
     const tips = await Promise.all(sides.map(tipOf));
-    const facts = { "at the end of the partition": `blocks ${tips.map(textOf).join(" and ")}` };
+    const facts = { "at the end of the partition": `blocks ${tips.map(tipText).join(" and ")}` };
     return { facts, afterwards: () => reorganisations(context, before.height, isForked) };
   } finally {
     await heal();
@@ -37,11 +37,12 @@ export const partition: FaultStep = async ({ context, nodes, before }) => {
 };
 
 /**
- * Waits until the halves no longer hear each other. Some networks never close open connections, and then the drill is
+ * Waits until the halves no longer reach each other. Some networks never close open connections, and then the drill is
  * impossible.
  */
-async function waitUntilApart(context: ScenarioContext, [one, two]: readonly [Side, Side]): Promise<void> {
-  const areLinked = async (): Promise<boolean> => (await hears(one, two)) || (await hears(two, one));
+async function waitUntilApart(context: ScenarioContext, [left, right]: readonly [Side, Side]): Promise<void> {
+  const areLinked = async (): Promise<boolean> =>
+    (await hasLivePeerIn(left, right)) || (await hasLivePeerIn(right, left));
   try {
     await context.waitFor("the halves to be apart", async () => !(await areLinked()));
   } catch (error) {
@@ -54,16 +55,16 @@ async function waitUntilApart(context: ScenarioContext, [one, two]: readonly [Si
 }
 
 /**
- * Whether a node of the first side hears a peer on the second. Callers check both directions: if a connection goes
- * through a Service, only one end sees the other's address.
+ * Whether a node of the first side has a responsive peer on the second. Callers check both directions: if a connection goes through a Service, only one end
+ * sees the other's address.
  */
-async function hears(side: Side, other: Side): Promise<boolean> {
+async function hasLivePeerIn(side: Side, other: Side): Promise<boolean> {
   const addresses = new Set(other.map(({ pod }) => pod.status?.podIP));
   const lists = await Promise.all(side.map((node) => node.ask<readonly PeerInfo[]>("getpeerinfo")));
   await Promise.all(side.map((node) => node.ask<null>("ping")));
-  const isHeard = ({ addr, pingwait = 0 }: PeerInfo): boolean =>
+  const isLive = ({ addr, pingwait = 0 }: PeerInfo): boolean =>
     addresses.has(addr.replace(/:\d+$/, "")) && pingwait < SILENT_SECONDS;
-  return lists.filter(isAnswer).some((peers) => peers.some(isHeard));
+  return lists.filter(isAnswer).some((peers) => peers.some(isLive));
 }
 
 const isNotSettled = (error: unknown): boolean => error instanceof DrillError && error.code === "not-settled";
@@ -75,7 +76,7 @@ interface Tip {
 
 const namesOf = (side: Side): string[] => side.map(({ name }) => name);
 
-const textOf = (tip: Tip | undefined): string => (tip ? `${tip.height} (${tip.hash.slice(-8)})` : "unknown");
+const tipText = (tip: Tip | undefined): string => (tip ? `${tip.height} (${tip.hash.slice(-8)})` : "unknown");
 
 async function tipOf([first]: Side): Promise<Tip | undefined> {
   const hash = await first?.ask<string>("getbestblockhash");
@@ -88,11 +89,13 @@ async function tipOf([first]: Side): Promise<Tip | undefined> {
  * Waits until neither side knows the other's tip, even longer than the hold time. False if a side finds no block in
  * time.
  */
-async function bothMined(context: ScenarioContext, [one, two]: readonly [Side, Side]): Promise<boolean> {
+async function bothMined(context: ScenarioContext, [left, right]: readonly [Side, Side]): Promise<boolean> {
   try {
     await context.waitFor("a block on each side", async () => {
-      const [a, b] = [await tipOf(one), await tipOf(two)];
-      return a !== undefined && b !== undefined && !(await knows(one, b.hash)) && !(await knows(two, a.hash));
+      const [a, b] = [await tipOf(left), await tipOf(right)];
+      return (
+        a !== undefined && b !== undefined && !(await hasHeader(left, b.hash)) && !(await hasHeader(right, a.hash))
+      );
     });
     return true;
   } catch (error) {
@@ -101,7 +104,7 @@ async function bothMined(context: ScenarioContext, [one, two]: readonly [Side, S
   }
 }
 
-const knows = async ([first]: Side, hash: string): Promise<boolean> =>
+const hasHeader = async ([first]: Side, hash: string): Promise<boolean> =>
   first !== undefined && isAnswer(await first.ask<object>("getblockheader", hash));
 
 interface Branch {
@@ -117,18 +120,18 @@ async function reorganisations(
   isForked: boolean,
 ): Promise<StepFindings> {
   const nodes = await nodesOf(context);
-  const depths = await Promise.all(nodes.map((node) => lostBranch(node, agreedHeight)));
+  const depths = await Promise.all(nodes.map((node) => staleBranchLength(node, agreedHeight)));
   const depth = Math.max(...depths);
-  const who = namesOf(nodes.filter((_, n) => depths[n] === depth)).join(", ");
-  if (depth > 0) return { facts: { reorganised: `${depth} blocks deep at ${who}` } };
+  const deepestNodes = namesOf(nodes.filter((_, i) => depths[i] === depth)).join(", ");
+  if (depth > 0) return { facts: { reorganised: `${depth} blocks deep at ${deepestNodes}` } };
   if (!isForked) return { facts: { reorganised: "nothing: one side found no block" } };
   return { broken: ["both sides had a branch of their own, and no node gave its up"] };
 }
 
-async function lostBranch(node: DrillNode, agreedHeight: number): Promise<number> {
+async function staleBranchLength(node: DrillNode, agreedHeight: number): Promise<number> {
   const tips = await node.ask<readonly Branch[]>("getchaintips");
-  const lost = isAnswer(tips)
+  const staleTips = isAnswer(tips)
     ? tips.filter(({ status, height }) => status === "valid-fork" && height > agreedHeight)
     : [];
-  return Math.max(0, ...lost.map(({ branchlen }) => branchlen));
+  return Math.max(0, ...staleTips.map(({ branchlen }) => branchlen));
 }

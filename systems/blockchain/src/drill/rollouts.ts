@@ -7,7 +7,7 @@ import { waitForCommonBlock } from "./check.ts";
 import { nodesOf } from "./nodes.ts";
 import type { FaultStep } from "./scenario.ts";
 
-const scalers = resource<HorizontalPodAutoscaler>("autoscaling/v2", "horizontalpodautoscalers");
+const autoscalers = resource<HorizontalPodAutoscaler>("autoscaling/v2", "horizontalpodautoscalers");
 
 /** The StatefulSets that own the nodes' pods. */
 async function setsOf(context: ScenarioContext): Promise<readonly StatefulSet[]> {
@@ -19,10 +19,10 @@ async function setsOf(context: ScenarioContext): Promise<readonly StatefulSet[]>
 const patchSet = ({ kube, namespace }: ScenarioContext, set: string, change: object): Promise<unknown> =>
   kube.patch(resources.statefulSets, set, change, { namespace });
 
-const patchScaler = ({ kube, namespace }: ScenarioContext, name: string, spec: object): Promise<unknown> =>
-  kube.patch(scalers, name, { spec }, { namespace });
+const patchAutoscaler = ({ kube, namespace }: ScenarioContext, name: string, spec: object): Promise<unknown> =>
+  kube.patch(autoscalers, name, { spec }, { namespace });
 
-const rolledOut = (context: ScenarioContext, what: string, isSized: (set: StatefulSet) => boolean = () => true) =>
+const waitForRollout = (context: ScenarioContext, what: string, isSized: (set: StatefulSet) => boolean = () => true) =>
   context.waitFor(what, async () => {
     const sets = await setsOf(context);
     return sets.every((set) => isSized(set) && isRolledOut(set));
@@ -38,19 +38,19 @@ export const restart: FaultStep = async ({ context }) => restartWorkloads(contex
 export const scale: FaultStep = async ({ context }) => {
   const before = await setsOf(context);
   const sizeOf = new Map(before.map((set) => [nameOf(set), set.spec?.replicas ?? 1]));
-  const list = (await context.kube.list(scalers, { namespace: context.namespace })).items;
-  const scalerOf = new Map(list.map((scaler) => [scaler.spec?.scaleTargetRef.name ?? "", scaler]));
-  const resize = async (by: number): Promise<void> => {
+  const list = (await context.kube.list(autoscalers, { namespace: context.namespace })).items;
+  const autoscalerOf = new Map(list.map((autoscaler) => [autoscaler.spec?.scaleTargetRef.name ?? "", autoscaler]));
+  const resize = async (extraReplicas: number): Promise<void> => {
     for (const [set, size] of sizeOf) {
-      const scaler = scalerOf.get(set);
-      const bounds = { minReplicas: size + by, maxReplicas: size + by };
-      if (scaler) await patchScaler(context, nameOf(scaler), bounds);
-      else await patchSet(context, set, { spec: { replicas: size + by } });
+      const autoscaler = autoscalerOf.get(set);
+      const bounds = { minReplicas: size + extraReplicas, maxReplicas: size + extraReplicas };
+      if (autoscaler) await patchAutoscaler(context, nameOf(autoscaler), bounds);
+      else await patchSet(context, set, { spec: { replicas: size + extraReplicas } });
     }
-    await rolledOut(
+    await waitForRollout(
       context,
-      `${by} replicas more`,
-      (set) => set.spec?.replicas === (sizeOf.get(nameOf(set)) ?? 1) + by,
+      `${extraReplicas} replicas more`,
+      (set) => set.spec?.replicas === (sizeOf.get(nameOf(set)) ?? 1) + extraReplicas,
     );
   };
   try {
@@ -60,9 +60,9 @@ export const scale: FaultStep = async ({ context }) => {
     return { facts: { "agreed with one more of each": `block ${height}` } };
   } finally {
     await resize(0);
-    for (const [set, scaler] of scalerOf) {
-      const { minReplicas = 1, maxReplicas } = scaler.spec ?? {};
-      if (sizeOf.has(set)) await patchScaler(context, nameOf(scaler), { minReplicas, maxReplicas });
+    for (const [set, autoscaler] of autoscalerOf) {
+      const { minReplicas = 1, maxReplicas } = autoscaler.spec ?? {};
+      if (sizeOf.has(set)) await patchAutoscaler(context, nameOf(autoscaler), { minReplicas, maxReplicas });
     }
   }
 };

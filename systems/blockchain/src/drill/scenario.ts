@@ -34,24 +34,24 @@ export const scenario = (summary: string, step: FaultStep): Scenario => ({
     const node = nodes[Math.floor(context.random() * nodes.length)] as DrillNode;
     const payments = new Payments();
     const stop = keepPaying(context, payments, nodes);
-    const seen = await step({ context, before, nodes, node }).finally(stop);
+    const findings = await step({ context, before, nodes, node }).finally(stop);
     await payments.pay(await nodesOf(context));
-    return verdictOf(seen, await checkGuarantees(context, before, payments), await seen?.afterwards?.());
+    return verdictOf(findings, await checkGuarantees(context, before, payments), await findings?.afterwards?.());
   },
 });
 
 const verdictOf = (...all: readonly (StepFindings | undefined)[]): ScenarioVerdict => ({
-  facts: Object.assign({}, ...all.map((seen) => seen?.facts ?? {})),
-  broken: all.flatMap((seen) => seen?.broken ?? []),
+  facts: Object.assign({}, ...all.map((findings) => findings?.facts ?? {})),
+  broken: all.flatMap((findings) => findings?.broken ?? []),
 });
 
 /** Pays now and then, each time from another node, so that both sides of a partition make payments. */
 function keepPaying(context: ScenarioContext, payments: Payments, nodes: readonly DrillNode[]): () => Promise<void> {
   let isOver = false;
   const loop = async (): Promise<void> => {
-    for (let first = 0; !isOver; first++) {
-      const turn = first % nodes.length;
-      await payments.pay([...nodes.slice(turn), ...nodes.slice(0, turn)]);
+    for (let round = 0; !isOver; round++) {
+      const firstPayer = round % nodes.length;
+      await payments.pay([...nodes.slice(firstPayer), ...nodes.slice(0, firstPayer)]);
       await context.pause(PAY_EVERY_MS);
     }
   };

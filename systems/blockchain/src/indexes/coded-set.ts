@@ -29,35 +29,39 @@ function* numbersOf(members: readonly Buffer[], key: Buffer, count: number): Ste
 export function* encodeSet(members: readonly Buffer[], key: Buffer): Steps<Buffer> {
   const numbers = yield* numbersOf(members, key, members.length);
   const differences = numbers.map((number, i) => number - (numbers[i - 1] ?? 0));
-  const bits = differences.reduce((sum, each) => sum + Math.floor(each / DIVISOR) + 1 + REMAINDER_BITS, 0);
-  const writer = new ByteWriter(compactSizeLength(members.length) + Math.ceil(bits / 8));
+  const totalBits = differences.reduce(
+    (sum, difference) => sum + Math.floor(difference / DIVISOR) + 1 + REMAINDER_BITS,
+    0,
+  );
+  const writer = new ByteWriter(compactSizeLength(members.length) + Math.ceil(totalBits / 8));
   writer.compactSize(members.length);
-  let waiting = 0;
-  let count = 0;
-  const put = (value: number, size: number): void => {
-    waiting = (waiting << size) | value;
-    for (count += size; count >= 8; count -= 8) writer.u8((waiting >>> (count - 8)) & 0xff);
+  let pendingBits = 0;
+  let pendingCount = 0;
+  const writeBits = (value: number, size: number): void => {
+    pendingBits = (pendingBits << size) | value;
+    for (pendingCount += size; pendingCount >= 8; pendingCount -= 8)
+      writer.u8((pendingBits >>> (pendingCount - 8)) & 0xff);
   };
   yield* eachSteps(differences, (difference) => {
-    for (let ones = Math.floor(difference / DIVISOR); ones > 0; ones--) put(1, 1);
-    put(0, 1);
-    put(difference % DIVISOR, REMAINDER_BITS);
+    for (let ones = Math.floor(difference / DIVISOR); ones > 0; ones--) writeBits(1, 1);
+    writeBits(0, 1);
+    writeBits(difference % DIVISOR, REMAINDER_BITS);
   });
-  if (count > 0) put(0, 8 - count);
+  if (pendingCount > 0) writeBits(0, 8 - pendingCount);
   return writer.take();
 }
 
 /** The numbers in an encoded set, in ascending order. */
 function* decodeNumbers(reader: ByteReader, count: number): Generator<number> {
-  let [byte, left, number] = [0, 0, 0];
-  const bit = (): number => {
-    if (left === 0) [byte, left] = [reader.u8(), 8];
-    return (byte >>> --left) & 1;
+  let [byte, bitsLeft, number] = [0, 0, 0];
+  const readBit = (): number => {
+    if (bitsLeft === 0) [byte, bitsLeft] = [reader.u8(), 8];
+    return (byte >>> --bitsLeft) & 1;
   };
   for (let i = 0; i < count; i++) {
-    while (bit() === 1) number += DIVISOR;
+    while (readBit() === 1) number += DIVISOR;
     let remainder = 0;
-    for (let at = 0; at < REMAINDER_BITS; at++) remainder = (remainder << 1) | bit();
+    for (let at = 0; at < REMAINDER_BITS; at++) remainder = (remainder << 1) | readBit();
     number += remainder;
     yield number;
   }

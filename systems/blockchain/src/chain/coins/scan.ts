@@ -83,20 +83,23 @@ export async function countCoins(
   return { entry, ...total, hash: hash.digest() };
 }
 
-/** A coin in the form that Bitcoin Core hashes. */
+/**
+ * A coin in the form that Bitcoin Core hashes: txid (32 bytes), index (4), height and coinbase flag (4), amount (8), the script's length as a compact size,
+ * and the script.
+ */
 export function serializeCoin({ hash, index }: { readonly hash: Buffer; readonly index: number }, coin: Coin): Buffer {
   const { length } = coin.script;
-  const prefix = length < 0xfd ? 1 : 3;
-  const bytes = Buffer.allocUnsafe(48 + prefix + length);
+  const lengthBytes = length < 0xfd ? 1 : 3;
+  const bytes = Buffer.allocUnsafe(48 + lengthBytes + length);
   hash.copy(bytes);
   bytes.writeUInt32LE(index, 32);
   bytes.writeUInt32LE(coin.height * 2 + (coin.isCoinbase ? 1 : 0), 36);
   bytes.writeBigInt64LE(BigInt(coin.value), 40);
-  if (prefix === 1) bytes[48] = length;
+  if (lengthBytes === 1) bytes[48] = length;
   else {
     bytes[48] = 0xfd;
     bytes.writeUInt16LE(length, 49);
   }
-  coin.script.copy(bytes, 48 + prefix);
+  coin.script.copy(bytes, 48 + lengthBytes);
   return bytes;
 }

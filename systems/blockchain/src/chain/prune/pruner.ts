@@ -1,7 +1,4 @@
-/**
- * Prunes blocks, the lowest first, each in one atomic write. So after a crash, the lowest kept block shows how far it
- * came, and nothing needs to be repaired.
- */
+/** Prunes blocks, the lowest first, each in one atomic write. After a crash, the lowest kept block shows how far pruning came, so nothing needs repair. */
 import { type Block, blockTotalSize } from "../../primitives/block.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { outPointKey, type Transaction, txid } from "../../primitives/transaction.ts";
@@ -92,8 +89,10 @@ function retentionFilterOf(holders: readonly BlockHolder[]): (tx: Transaction, c
   const isWatched = (tx: Transaction): boolean => {
     if (watched.size === 0) return false;
     const hash = txid(tx);
-    const made = tx.outputs.map((_, index) => ({ hash, index }));
-    return [...made, ...tx.inputs.map(({ prevout }) => prevout)].some((outpoint) => watched.has(outPointKey(outpoint)));
+    const created = tx.outputs.map((_, index) => ({ hash, index }));
+    return [...created, ...tx.inputs.map(({ prevout }) => prevout)].some((outpoint) =>
+      watched.has(outPointKey(outpoint)),
+    );
   };
   return (tx, coins) =>
     [...tx.outputs, ...coins].some(({ script }) => holders.some((holder) => holder.keeps?.(script))) || isWatched(tx);

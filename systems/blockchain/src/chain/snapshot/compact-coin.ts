@@ -5,20 +5,23 @@
 import { isPoint, pointCompress } from "tiny-secp256k1";
 import type { Coin } from "../types.ts";
 
-/** Scripts with a short form. Other scripts follow their length plus this number. */
+/**
+ * The number of short forms: 0 is P2PKH, 1 P2SH, 2 and 3 a compressed key, 4 and 5 an uncompressed one. Any other script is stored after its length plus this
+ * number.
+ */
 const SHORT_FORMS = 6;
 const P2PKH = { head: Buffer.from([0x76, 0xa9, 20]), tail: Buffer.from([0x88, 0xac]) };
 const P2SH = { head: Buffer.from([0xa9, 20]), tail: Buffer.from([0x87]) };
 const CHECKSIG = Buffer.from([0xac]);
 
-/** Highest group first. One is subtracted from all groups but the last, so that each number has only one form. */
+/** Bitcoin Core's VARINT: seven bits per byte, the highest first. One is subtracted from all groups but the last, so that each number has only one form. */
 export function encodeNumber(value: bigint): Buffer {
   const groups = [Number(value & 0x7fn)];
   for (let rest = value >> 7n; rest > 0n; rest = (rest - 1n) >> 7n) groups.unshift(Number((rest - 1n) & 0x7fn) | 0x80);
   return Buffer.from(groups);
 }
 
-/** Amounts are mostly round: the number of trailing zeros (at most 9) takes the place of these. */
+/** Bitcoin Core's `CompressAmount`. Amounts are mostly round, so their trailing zeros (at most 9) are replaced by their count. */
 export function compressAmount(amount: bigint): bigint {
   if (amount === 0n) return 0n;
   let zeros = 0n;
@@ -34,7 +37,7 @@ export function decompressAmount(compressed: bigint): bigint {
   return (zeros < 9n ? (rest / 9n) * 10n + (rest % 9n) + 1n : rest + 1n) * 10n ** zeros;
 }
 
-const between = (script: Buffer, { head, tail }: typeof P2PKH): Buffer | undefined =>
+const hashInTemplate = (script: Buffer, { head, tail }: typeof P2PKH): Buffer | undefined =>
   script.length === head.length + 20 + tail.length &&
   script.subarray(0, head.length).equals(head) &&
   script.subarray(-tail.length).equals(tail)
@@ -43,9 +46,9 @@ const between = (script: Buffer, { head, tail }: typeof P2PKH): Buffer | undefin
 
 /** The first byte says which form follows. */
 export function compressScript(script: Buffer): Buffer {
-  const keyHash = between(script, P2PKH);
+  const keyHash = hashInTemplate(script, P2PKH);
   if (keyHash) return Buffer.concat([Buffer.from([0]), keyHash]);
-  const scriptHash = between(script, P2SH);
+  const scriptHash = hashInTemplate(script, P2SH);
   if (scriptHash) return Buffer.concat([Buffer.from([1]), scriptHash]);
   const isKey = script[0] === script.length - 2 && script.at(-1) === CHECKSIG[0];
   const key = script.subarray(1, -1);

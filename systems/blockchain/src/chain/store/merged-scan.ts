@@ -9,7 +9,7 @@ export function mergedScan(
   { limit = Number.POSITIVE_INFINITY, ...range }: Range,
   changes: readonly Operation[],
 ): Rows {
-  // A change may remove an entry, so ask for one more each.
+  // Each buffered change may delete an entry, so read one more entry for each.
   const max = limit + changes.length;
   const rows = database.scan(Number.isFinite(max) ? { ...range, limit: max } : range);
   const order = range.reverse ? -1 : 1;

@@ -24,7 +24,7 @@ const MAX_WAITING_OPERATIONS = 20_000;
 const MAX_WAIT_MS = 1_000;
 
 type Batch = ReadonlyMap<string, Operation>;
-const NOTHING: Batch = new Map();
+const EMPTY_BATCH: Batch = new Map();
 const ignore = (): void => undefined;
 
 const sizeOf = (operation: Operation): number =>
@@ -37,7 +37,7 @@ export class WriteBehind implements Database {
   #buffer = new Map<string, Operation>();
   #bufferedBytes = 0;
   /** The batch that is being written. */
-  #flushing = NOTHING;
+  #flushing = EMPTY_BATCH;
   readonly #enqueue = createSerialQueue();
   /** The error of the write that failed since the database was opened. */
   #failure: unknown;
@@ -72,7 +72,7 @@ export class WriteBehind implements Database {
 
   async write(operations: readonly Operation[], { durable, canWait = false }: WriteOptions): Promise<void> {
     if (durable || !canWait || operations.length > MAX_WAITING_OPERATIONS) return this.#startWrite(operations, durable);
-    // Before adding to it: if this fails, the caller's operations must not be written later.
+    // Flush before buffering these operations: if the flush fails, they must not be written later.
     if (this.#bufferedBytes >= MAX_BYTES) await this.flush();
     for (const operation of operations) {
       this.#buffer.set(hashKey(operation.key), operation);
@@ -147,13 +147,13 @@ export class WriteBehind implements Database {
     } catch (error) {
       const isReopening = error instanceof BlockchainError && error.code === "busy";
       if (!isReopening) this.#failure = error;
-      const former = isReopening ? [] : await this.#undoOperations(operations ?? []);
-      this.#buffer = new Map([...former, ...batch, ...this.#buffer]);
+      const undoOperations = isReopening ? [] : await this.#undoOperations(operations ?? []);
+      this.#buffer = new Map([...undoOperations, ...batch, ...this.#buffer]);
       // Make the next write flush first, so that the buffer can't grow while writes fail.
       this.#bufferedBytes = MAX_BYTES;
       throw error;
     } finally {
-      this.#flushing = NOTHING;
+      this.#flushing = EMPTY_BATCH;
     }
   }
 

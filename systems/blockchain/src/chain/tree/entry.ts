@@ -16,7 +16,7 @@ const skipHeight = (height: number): number =>
 const HAS_BLOCK = 1;
 const IS_FAILED = 2;
 const IS_INVALID = 4;
-/** The largest number that V8 keeps in a field itself. */
+/** Sorts after every real arrival. It is the largest integer that V8 stores without allocating an object. */
 const NOT_ARRIVED = 2 ** 31 - 1;
 
 /**
@@ -48,8 +48,9 @@ export class Entry implements ChainEntry {
     this.#bits = header.bits | 0;
     // Reuse the parent's work where the target is the same, as it mostly is: dividing big integers is the slowest step
     // here.
-    const own = parent?.parent && parent.bits === header.bits ? parent.work - parent.parent.work : workOf(header.bits);
-    this.work = (parent?.work ?? 0n) + own;
+    const blockWork =
+      parent?.parent && parent.bits === header.bits ? parent.work - parent.parent.work : workOf(header.bits);
+    this.work = (parent?.work ?? 0n) + blockWork;
     this.parent = parent;
     this.#skip = parent?.ancestor(skipHeight(this.height));
     this.isInvalid = parent?.isInvalid ?? false;
@@ -97,9 +98,9 @@ export class Entry implements ChainEntry {
   /** The ancestor at this height, or the entry itself; undefined if the height is above its own. */
   ancestor(height: number): Entry | undefined {
     if (height < 0 || height > this.height) return undefined;
-    let at: Entry = this;
-    while (at.height > height) at = (skipsWell(at.height, height) ? at.#skip : at.parent) as Entry;
-    return at;
+    let entry: Entry = this;
+    while (entry.height > height) entry = (shouldSkip(entry.height, height) ? entry.#skip : entry.parent) as Entry;
+    return entry;
   }
 }
 
@@ -109,7 +110,7 @@ const withFlag = (flags: number, flag: number, isSet: boolean): number => (isSet
  * Whether to follow the skip pointer on the way down to `height`: it must not lead below, and going to the parent and
  * skipping from there must not lead further.
  */
-function skipsWell(from: number, height: number): boolean {
+function shouldSkip(from: number, height: number): boolean {
   const skip = skipHeight(from);
   if (skip < height) return false;
   const next = skipHeight(from - 1);

@@ -21,13 +21,13 @@ export class HeaderTree {
    */
   readonly #candidates = new Set<Entry>();
   /** Blocks that were stored before their parents, by parent. */
-  readonly #waiting = new Map<Entry, Entry[]>();
+  readonly #blocksAwaitingParent = new Map<Entry, Entry[]>();
   readonly #active: Entry[] = [];
   #best: Entry;
   #assumed: Entry | undefined;
-  #arrivals = 0;
-  /** Preferred blocks have negative arrivals, the last one the lowest. */
-  #preferences = 0;
+  #lastArrival = 0;
+  /** Blocks given to `prefer` get negative arrival numbers, so that they win ties. The latest gets the lowest. */
+  #lastPreferredArrival = 0;
 
   constructor(genesis: Entry) {
     this.genesis = genesis;
@@ -98,7 +98,11 @@ export class HeaderTree {
     entry.transactionCount = transactionCount;
     const isLinked = entry.parent === undefined || entry.parent.chainTransactionCount > 0;
     if (isLinked) this.#link(entry);
-    else this.#waiting.set(entry.parent as Entry, [...(this.#waiting.get(entry.parent as Entry) ?? []), entry]);
+    else
+      this.#blocksAwaitingParent.set(entry.parent as Entry, [
+        ...(this.#blocksAwaitingParent.get(entry.parent as Entry) ?? []),
+        entry,
+      ]);
   }
 
   /**
@@ -110,8 +114,8 @@ export class HeaderTree {
     if (entry.chainTransactionCount > 0) return;
     // Each block has at least one transaction.
     entry.chainTransactionCount = entry.height + 1;
-    for (const child of this.#waiting.get(entry) ?? []) this.#link(child);
-    this.#waiting.delete(entry);
+    for (const child of this.#blocksAwaitingParent.get(entry) ?? []) this.#link(child);
+    this.#blocksAwaitingParent.delete(entry);
   }
 
   /** The last block before the snapshot, while older ones may be missing. */
@@ -167,7 +171,7 @@ export class HeaderTree {
   /** Treats the entry as if its block had come before all others with as much work. */
   prefer(entry: Entry): void {
     if (isWorse(entry, this.tip)) return;
-    entry.arrival = --this.#preferences;
+    entry.arrival = --this.#lastPreferredArrival;
     if (!entry.isInvalid && entry.chainTransactionCount > 0) this.#candidates.add(entry);
   }
 
@@ -182,15 +186,16 @@ export class HeaderTree {
    * themselves.
    */
   reconsider(entry: Entry): Entry[] {
-    const freed = new Set<Entry>();
-    for (let at: Entry | undefined = entry; at?.isInvalid; at = at.parent) if (at.isFailed) freed.add(at);
+    const revalidated = new Set<Entry>();
+    for (let at: Entry | undefined = entry; at?.isInvalid; at = at.parent) if (at.isFailed) revalidated.add(at);
     for (const other of this.#entries.values()) {
-      if (other.isFailed && other.height > entry.height && other.ancestor(entry.height) === entry) freed.add(other);
+      if (other.isFailed && other.height > entry.height && other.ancestor(entry.height) === entry)
+        revalidated.add(other);
     }
-    for (const other of freed) other.isFailed = false;
-    const lowest = [...freed].reduce((low, other) => (other.height < low.height ? other : low), entry);
+    for (const other of revalidated) other.isFailed = false;
+    const lowest = [...revalidated].reduce((low, other) => (other.height < low.height ? other : low), entry);
     this.#propagateInvalid(lowest, (other) => other.isFailed || (other.parent?.isInvalid ?? false));
-    return [...freed];
+    return [...revalidated];
   }
 
   /**
@@ -245,14 +250,15 @@ export class HeaderTree {
     this.rebuild();
   }
 
+  /** Marks a stored block, and the stored descendants that waited for it, as having all ancestors stored. */
   #link(first: Entry): void {
     for (const queue = [first]; queue.length > 0; ) {
       const entry = queue.pop() as Entry;
       entry.chainTransactionCount = (entry.parent?.chainTransactionCount ?? 0) + entry.transactionCount;
-      entry.arrival = ++this.#arrivals;
+      entry.arrival = ++this.#lastArrival;
       if (!entry.isInvalid && !isWorse(entry, this.tip)) this.#candidates.add(entry);
-      const waiting = this.#waiting.get(entry);
-      this.#waiting.delete(entry);
+      const waiting = this.#blocksAwaitingParent.get(entry);
+      this.#blocksAwaitingParent.delete(entry);
       for (const child of waiting?.reverse() ?? []) queue.push(child);
     }
   }

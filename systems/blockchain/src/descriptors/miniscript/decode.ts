@@ -1,4 +1,7 @@
-/** Decodes a script to its Miniscript expression. Reads from the end, where the opcodes identify each fragment. */
+/**
+ * Decodes a script to its Miniscript expression (BIP 379). It reads from the end, where the opcodes identify each fragment, so the opcodes below are matched
+ * in reverse order.
+ */
 import { op } from "../../script/opcodes.ts";
 import { decodeNumber, isMinimalNumber, isMinimalPush, ScriptCursor } from "../../script/parse.ts";
 import type { KeyExpression } from "../key.ts";
@@ -86,7 +89,7 @@ const HASH_FRAGMENTS = new Map<number, "sha256" | "hash256" | "ripemd160" | "has
 class Decoder {
   readonly #operations: readonly Operation[];
   readonly #reader: ScriptReader;
-  #at = 0;
+  #position = 0;
   #depth = 0;
   #nodeCount = 0;
 
@@ -96,13 +99,13 @@ class Decoder {
   }
 
   get isAtEnd(): boolean {
-    return this.#at >= this.#operations.length;
+    return this.#position >= this.#operations.length;
   }
 
   expression(): Miniscript {
     const all = [this.#singleExpression()];
     while (!this.isAtEnd && !DELIMITERS.has(this.#peek(0).code)) all.push(this.#singleExpression());
-    return all.reduceRight((first, next) => this.#make({ fragment: "and_v", subs: [first, next] }));
+    return all.reduceRight((first, next) => this.#createNode({ fragment: "and_v", subs: [first, next] }));
   }
 
   /** Any expression but `and_v()`. */
@@ -115,27 +118,29 @@ class Decoder {
   }
 
   #constant(): Miniscript | undefined {
-    if (this.#consume(op.OP_1)) return this.#make({ fragment: "1" });
-    return this.#consume(op.OP_0) ? this.#make({ fragment: "0" }) : undefined;
+    if (this.#consume(op.OP_1)) return this.#createNode({ fragment: "1" });
+    return this.#consume(op.OP_0) ? this.#createNode({ fragment: "0" }) : undefined;
   }
 
   #key(): Miniscript | undefined {
     const { data } = this.#peek(0);
     if (data && data.length === (this.#reader.isTapscript ? 32 : 33)) {
-      this.#at++;
-      return this.#make({ fragment: "pk_k", keys: [requireKey(this.#reader.key(data))] });
+      this.#position++;
+      return this.#createNode({ fragment: "pk_k", keys: [requireKey(this.#reader.key(data))] });
     }
     const hash = this.#peek(2).data;
     if (hash?.length !== 20 || !this.#consume(op.OP_VERIFY, op.OP_EQUAL, undefined, op.OP_HASH160, op.OP_DUP))
       return undefined;
-    return this.#make({ fragment: "pk_h", keys: [requireKey(this.#reader.keyWithHash(hash))] });
+    return this.#createNode({ fragment: "pk_h", keys: [requireKey(this.#reader.keyWithHash(hash))] });
   }
 
   #timelock(): Miniscript | undefined {
     const number = this.#peekNumber(1);
     if (number === undefined || number < 1) return undefined;
-    if (this.#consume(op.OP_CHECKSEQUENCEVERIFY, undefined)) return this.#make({ fragment: "older", number });
-    return this.#consume(op.OP_CHECKLOCKTIMEVERIFY, undefined) ? this.#make({ fragment: "after", number }) : undefined;
+    if (this.#consume(op.OP_CHECKSEQUENCEVERIFY, undefined)) return this.#createNode({ fragment: "older", number });
+    return this.#consume(op.OP_CHECKLOCKTIMEVERIFY, undefined)
+      ? this.#createNode({ fragment: "after", number })
+      : undefined;
   }
 
   #hash(): Miniscript | undefined {
@@ -146,45 +151,46 @@ class Decoder {
     if (!fragment || hash?.length !== bytes || this.#peekNumber(5) !== 32) return undefined;
     if (!this.#consume(op.OP_EQUAL, undefined, code, op.OP_VERIFY, op.OP_EQUAL, undefined, op.OP_SIZE))
       return undefined;
-    return this.#make({ fragment, hash });
+    return this.#createNode({ fragment, hash });
   }
 
   #multisig(): Miniscript | undefined {
     const { isTapscript } = this.#reader;
     if (!this.#consume(isTapscript ? op.OP_NUMEQUAL : op.OP_CHECKMULTISIG)) return undefined;
-    const first = this.#consumeNumber();
+    // The script's last number is the threshold in `multi_a`, and the number of keys in `multi`.
+    const lastNumber = this.#consumeNumber();
     const keys: KeyExpression[] = [];
     for (let isLast = false; !isLast; ) {
       if (isTapscript) {
         isLast = this.#consume(op.OP_CHECKSIG);
         if (!isLast && !this.#consume(op.OP_CHECKSIGADD)) throw new NotMiniscriptError();
-      } else isLast = keys.length + 1 >= first;
+      } else isLast = keys.length + 1 >= lastNumber;
       const { data } = this.#peek(0);
       if (data?.length !== (isTapscript ? 32 : 33)) throw new NotMiniscriptError();
       keys.push(requireKey(this.#reader.key(data)));
-      this.#at++;
+      this.#position++;
     }
-    const number = isTapscript ? first : this.#consumeNumber();
+    const number = isTapscript ? lastNumber : this.#consumeNumber();
     if (number < 1 || number > keys.length || keys.length > (isTapscript ? 999 : 20)) throw new NotMiniscriptError();
-    return this.#make({ fragment: isTapscript ? "multi_a" : "multi", number, keys: keys.reverse() });
+    return this.#createNode({ fragment: isTapscript ? "multi_a" : "multi", number, keys: keys.reverse() });
   }
 
   #compound(): Miniscript {
-    if (this.#consume(op.OP_CHECKSIG)) return this.#make({ fragment: "c", subs: [this.#singleExpression()] });
-    if (this.#consume(op.OP_VERIFY)) return this.#make({ fragment: "v", subs: [this.#singleExpression()] });
+    if (this.#consume(op.OP_CHECKSIG)) return this.#createNode({ fragment: "c", subs: [this.#singleExpression()] });
+    if (this.#consume(op.OP_VERIFY)) return this.#createNode({ fragment: "v", subs: [this.#singleExpression()] });
     if (this.#consume(op.OP_0NOTEQUAL)) return this.#zeroNotEqual();
     if (this.#consume(op.OP_EQUAL)) return this.#threshold();
     if (this.#consume(op.OP_ENDIF)) return this.#condition();
     const fragment = this.#consume(op.OP_BOOLAND) ? "and_b" : this.#consume(op.OP_BOOLOR) ? "or_b" : undefined;
     if (!fragment) throw new NotMiniscriptError();
     const second = this.#wrapped();
-    return this.#make({ fragment, subs: [this.#singleExpression(), second] });
+    return this.#createNode({ fragment, subs: [this.#singleExpression(), second] });
   }
 
   #zeroNotEqual(): Miniscript {
     let number = 1;
     while (this.#consume(op.OP_0NOTEQUAL)) number++;
-    return this.#make({ fragment: "n", subs: [this.#singleExpression()], number });
+    return this.#createNode({ fragment: "n", subs: [this.#singleExpression()], number });
   }
 
   #threshold(): Miniscript {
@@ -193,7 +199,7 @@ class Decoder {
     while (this.#consume(op.OP_ADD)) subs.push(this.#wrapped());
     subs.push(this.#singleExpression());
     if (number < 1 || number > subs.length) throw new NotMiniscriptError();
-    return this.#make({ fragment: "thresh", number, subs: subs.reverse() });
+    return this.#createNode({ fragment: "thresh", number, subs: subs.reverse() });
   }
 
   /** An expression of type W, which is wrapped in `a:` or `s:`. */
@@ -201,25 +207,25 @@ class Decoder {
     const fragment = this.#consume(op.OP_FROMALTSTACK) ? "a" : "s";
     const inner = this.expression();
     if (!this.#consume(fragment === "a" ? op.OP_TOALTSTACK : op.OP_SWAP)) throw new NotMiniscriptError();
-    return this.#make({ fragment, subs: [inner] });
+    return this.#createNode({ fragment, subs: [inner] });
   }
 
   #condition(): Miniscript {
     const last = this.expression();
     if (this.#consume(op.OP_ELSE)) {
       const other = this.expression();
-      if (this.#consume(op.OP_IF)) return this.#make({ fragment: "or_i", subs: [other, last] });
+      if (this.#consume(op.OP_IF)) return this.#createNode({ fragment: "or_i", subs: [other, last] });
       if (!this.#consume(op.OP_NOTIF)) throw new NotMiniscriptError();
-      return this.#make({ fragment: "andor", subs: [this.#singleExpression(), last, other] });
+      return this.#createNode({ fragment: "andor", subs: [this.#singleExpression(), last, other] });
     }
-    if (this.#consume(op.OP_IF, op.OP_DUP)) return this.#make({ fragment: "d", subs: [last] });
-    if (this.#consume(op.OP_IF, op.OP_0NOTEQUAL, op.OP_SIZE)) return this.#make({ fragment: "j", subs: [last] });
+    if (this.#consume(op.OP_IF, op.OP_DUP)) return this.#createNode({ fragment: "d", subs: [last] });
+    if (this.#consume(op.OP_IF, op.OP_0NOTEQUAL, op.OP_SIZE)) return this.#createNode({ fragment: "j", subs: [last] });
     if (!this.#consume(op.OP_NOTIF)) throw new NotMiniscriptError();
     const fragment = this.#consume(op.OP_IFDUP) ? "or_d" : "or_c";
-    return this.#make({ fragment, subs: [this.#singleExpression(), last] });
+    return this.#createNode({ fragment, subs: [this.#singleExpression(), last] });
   }
 
-  #make(parts: Omit<MiniscriptFields, "isTapscript">): Miniscript {
+  #createNode(parts: Omit<MiniscriptFields, "isTapscript">): Miniscript {
     if (++this.#nodeCount > MAX_EXPRESSIONS) throw new TooLargeError();
     const node = miniscript({ ...parts, isTapscript: this.#reader.isTapscript });
     if (node.properties === 0) throw new NotMiniscriptError();
@@ -227,13 +233,13 @@ class Decoder {
   }
 
   #peek(ahead: number): Operation {
-    return this.#operations[this.#at + ahead] ?? { code: -1, data: undefined };
+    return this.#operations[this.#position + ahead] ?? { code: -1, data: undefined };
   }
 
   /** Consumes these opcodes if they are next. Undefined matches any opcode. */
   #consume(...codes: readonly (number | undefined)[]): boolean {
     const isNext = codes.every((code, ahead) => code === undefined || this.#peek(ahead).code === code);
-    if (isNext) this.#at += codes.length;
+    if (isNext) this.#position += codes.length;
     return isNext;
   }
 
@@ -245,7 +251,7 @@ class Decoder {
   #consumeNumber(): number {
     const number = this.#peekNumber(0);
     if (number === undefined) throw new NotMiniscriptError();
-    this.#at++;
+    this.#position++;
     return number;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * How many operations and stack items it takes to satisfy a Miniscript expression, at most.
+ * The most operations and stack items that it takes to satisfy a Miniscript expression (BIP 379).
  *
  * The formulas are the same for every kind of cost, so they are written once, over a `CostAlgebra`: `join` is the cost
  * of one step after another, `max` that of the worse of two alternatives, and undefined means impossible.
@@ -7,7 +7,7 @@
 import type { Fragment } from "./fragments.ts";
 import { has, type Properties } from "./properties.ts";
 
-/** `items` are those that it takes from the stack, and `peak` the most that are there at once. */
+/** `items` is the number of stack items consumed (negative if more are pushed), and `peak` the most that are there at once. */
 interface StackUse {
   readonly items: number;
   readonly peak: number;
@@ -22,7 +22,7 @@ export interface SatisfactionCosts<T> {
 export interface Costs {
   /** Operations that count whichever branch runs. */
   readonly fixed: number;
-  /** Further ones: the keys of OP_CHECKMULTISIG. */
+  /** The keys of each executed OP_CHECKMULTISIG, which count as operations too. */
   readonly keys: SatisfactionCosts<number>;
   readonly stack: SatisfactionCosts<StackUse>;
 }
@@ -47,7 +47,7 @@ const stackAlgebra: CostAlgebra<StackUse> = {
   max: (a, b) => ({ items: Math.max(a.items, b.items), peak: Math.max(a.peak, b.peak) }),
 };
 
-const push: StackUse = { items: -1, peak: 0 };
+const pushOne: StackUse = { items: -1, peak: 0 };
 const noChange: StackUse = { items: 0, peak: 0 };
 /** An operation that pops one more item than it pushes. */
 const popOne: StackUse = { items: 1, peak: 1 };
@@ -116,6 +116,7 @@ export function combinedCosts<T>(
   }
 }
 
+/** What `thresh` costs when exactly `needed` of its subexpressions are satisfied. */
 export function thresholdCosts<T>(
   algebra: CostAlgebra<T>,
   subs: readonly SatisfactionCosts<T>[],
@@ -163,7 +164,7 @@ export function costsOf(fragment: Fragment, parts: CostInputs): Costs {
         stackAlgebra,
         fragment,
         subs.map(({ stack }) => stack),
-        { opIf: popOne, opBool: popOne, ifDupTrue: push, ifDupFalse: noChange },
+        { opIf: popOne, opBool: popOne, ifDupTrue: pushOne, ifDupFalse: noChange },
       ) ?? stackCosts(fragment, subs, number, keys),
   };
 }
@@ -195,15 +196,15 @@ function stackCosts(
   const { satisfy, dissatisfy } = subs[0]?.stack ?? both(undefined);
   switch (fragment) {
     case "0":
-      return { satisfy: undefined, dissatisfy: push };
+      return { satisfy: undefined, dissatisfy: pushOne };
     case "1":
     case "older":
     case "after":
-      return { satisfy: push, dissatisfy: undefined };
+      return { satisfy: pushOne, dissatisfy: undefined };
     case "pk_k":
-      return both(push);
+      return both(pushOne);
     case "pk_h":
-      return both(sum(push, push, popTwo));
+      return both(sum(pushOne, pushOne, popTwo));
     case "multi":
       return both({ items: number, peak: number + keys + 2 });
     case "multi_a":
@@ -214,20 +215,21 @@ function stackCosts(
       return { satisfy: sum(satisfy, popOne), dissatisfy: undefined };
     case "d":
     case "j":
-      return { satisfy: sum(push, popOne, satisfy), dissatisfy: sum(push, popOne) };
+      return { satisfy: sum(pushOne, popOne, satisfy), dissatisfy: sum(pushOne, popOne) };
     case "thresh":
       return thresholdCosts(
         stackAlgebra,
         subs.map(({ stack }) => stack),
         number,
         popOne,
-        sum(push, popOne) as StackUse,
+        sum(pushOne, popOne) as StackUse,
       );
     case "a":
     case "s":
     case "n":
       return { satisfy, dissatisfy };
     default:
-      return { satisfy: sum(push, push, popTwo, push, popOne), dissatisfy: undefined };
+      // The hash locks.
+      return { satisfy: sum(pushOne, pushOne, popTwo, pushOne, popOne), dissatisfy: undefined };
   }
 }

@@ -1,4 +1,4 @@
-/** Miniscript expressions as a tree: their keys, text, and what is wrong with them. */
+/** The syntax tree of Miniscript (BIP 379): builds its nodes, prints them as text, and checks that they are sane. */
 import type { KeyExpression, TextForm } from "../key.ts";
 import { type Fragment, WRAPPERS } from "./fragments.ts";
 import { type Costs, costsOf } from "./limits.ts";
@@ -10,7 +10,7 @@ export interface MiniscriptFields {
   readonly subs?: readonly Miniscript[];
   /** Keys of this expression itself. */
   readonly keys?: readonly KeyExpression[];
-  /** A threshold, a time, or how many `n` stand in a row, which are one expression: more of them change nothing. */
+  /** The threshold or the timelock. For the wrapper `n:`, how often it is repeated: a run of them is one node. */
   readonly number?: number;
   readonly hash?: Buffer;
 }
@@ -22,7 +22,7 @@ export interface Miniscript extends Required<Omit<MiniscriptFields, "hash">> {
   readonly depth: number;
   /** The number of expressions in it. */
   readonly count: number;
-  /** What tells its keys from others, to find repeated ones. */
+  /** An identifier for each key in the expression, to find duplicates. */
   readonly keyNames: readonly string[];
   readonly repeatsKeys: boolean;
 }
@@ -50,13 +50,13 @@ export function miniscript({
   const count = subs.reduce((sum, sub) => sum + sub.count, 1);
   if (depth > MAX_DEPTH || count > MAX_EXPRESSIONS || subs.length > MAX_SUBS) throw new TooLargeError();
   const properties = subs.map((sub) => sub.properties);
-  const found = subs.every((sub) => sub.properties !== 0)
+  const inferred = subs.every((sub) => sub.properties !== 0)
     ? propertiesOf(fragment, { subs: properties, number, isTapscript })
     : 0;
   const keyNames = subs.length === 0 ? keys.map(nameOf) : subs.flatMap((sub) => sub.keyNames);
   return {
     ...{ fragment, isTapscript, subs, keys, number, hash, depth, count },
-    properties: ["B", "V", "K", "W"].some((type) => has(found, type)) ? found : 0,
+    properties: ["B", "V", "K", "W"].some((type) => has(inferred, type)) ? inferred : 0,
     costs: costsOf(fragment, { subs: subs.map(({ costs }) => costs), properties, number, keys: keys.length }),
     keyNames,
     repeatsKeys: subs.some(({ repeatsKeys }) => repeatsKeys) || new Set(keyNames).size < keyNames.length,
@@ -83,7 +83,7 @@ export function miniscriptText(node: Miniscript, form: TextForm): string | undef
   return wrappers === "" || text === undefined ? text : `${wrappers}:${text}`;
 }
 
-/** The wrappers around an expression, as letters. `t`, `l` and `u` are short for expressions with a constant. */
+/** The wrappers around an expression, as letters. `t:X` is `and_v(X,1)`, `l:X` is `or_i(0,X)`, and `u:X` is `or_i(X,0)`. */
 function wrappersOf(node: Miniscript): readonly [wrappers: string, inner: Miniscript] {
   let letters = "";
   for (let inner = node; ; ) {
@@ -108,25 +108,25 @@ function plainText(node: Miniscript, form: TextForm): string | undefined {
   const { fragment, subs, keys, number, hash } = node;
   if (fragment === "0" || fragment === "1") return fragment;
   if (isKeyCheck(node))
-    return call(subs[0]?.fragment === "pk_k" ? "pk" : "pkh", subs[0]?.keys.map((key) => key.text(form)) ?? []);
-  const isShort = fragment === "andor" && subs[2]?.fragment === "0";
-  return call(isShort ? "and_n" : fragment, [
+    return functionText(subs[0]?.fragment === "pk_k" ? "pk" : "pkh", subs[0]?.keys.map((key) => key.text(form)) ?? []);
+  const isAndN = fragment === "andor" && subs[2]?.fragment === "0";
+  return functionText(isAndN ? "and_n" : fragment, [
     ...(number > 0 ? [String(number)] : []),
     ...(hash ? [hash.toString("hex")] : []),
     ...keys.map((key) => key.text(form)),
-    ...(isShort ? subs.slice(0, 2) : subs).map((sub) => miniscriptText(sub, form)),
+    ...(isAndN ? subs.slice(0, 2) : subs).map((sub) => miniscriptText(sub, form)),
   ]);
 }
 
-const call = (name: string, parts: readonly (string | undefined)[]): string | undefined =>
+const functionText = (name: string, parts: readonly (string | undefined)[]): string | undefined =>
   parts.includes(undefined) ? undefined : `${name}(${parts.join()})`;
 
 function isWithinLimits({ costs, isTapscript, properties }: Miniscript): boolean {
   const { satisfy } = costs.stack;
-  const left = has(properties, "V") ? 0 : 1;
-  if (isTapscript) return satisfy === undefined || satisfy.peak + left <= MAX_STACK_ITEMS;
+  const resultItems = has(properties, "V") ? 0 : 1;
+  if (isTapscript) return satisfy === undefined || satisfy.peak + resultItems <= MAX_STACK_ITEMS;
   const operations = costs.keys.satisfy === undefined ? 0 : costs.fixed + costs.keys.satisfy;
-  return operations <= MAX_OPERATIONS && (satisfy === undefined || satisfy.items + left <= MAX_WITNESS_ITEMS);
+  return operations <= MAX_OPERATIONS && (satisfy === undefined || satisfy.items + resultItems <= MAX_WITNESS_ITEMS);
 }
 
 const isSaneSubexpression = (node: Miniscript): boolean =>

@@ -19,101 +19,108 @@ const MAX_KEYS = { multi: 20, multi_a: 999 } as const;
 /** Larger scripts are not relayed. In tapscript, this leaves space for the largest witness. */
 export const MAX_SCRIPT_BYTES = { witness: 3600, tapscript: 329_482 } as const;
 
-const includes = <T extends string>(all: readonly T[], text: string): text is T =>
+const isOneOf = <T extends string>(all: readonly T[], text: string): text is T =>
   (all as readonly string[]).includes(text);
 
 /** Undefined if the text is not Miniscript. `sanityError` checks whether the expression is sane. */
 export function parseMiniscript(text: string, reader: Reader): Miniscript | undefined {
-  const node = readOrNothing(text, reader);
+  const node = parseWithinLimits(text, reader);
   if (!node) return undefined;
   const placeholder = Buffer.alloc(reader.isTapscript ? 32 : 33);
   const size = miniscriptScript(node, () => placeholder).length;
   return size <= MAX_SCRIPT_BYTES[reader.isTapscript ? "tapscript" : "witness"] ? node : undefined;
 }
 
-function readOrNothing(text: string, reader: Reader): Miniscript | undefined {
+function parseWithinLimits(text: string, reader: Reader): Miniscript | undefined {
   if (text.length > MAX_LENGTH || (text.match(/[(,]/g)?.length ?? 0) > MAX_PARTS) return undefined;
   try {
-    return read(text, reader, 0);
+    return parseNode(text, reader, 0);
   } catch (error) {
     if (error instanceof TooLargeError) return undefined;
     throw error;
   }
 }
 
-function read(text: string, reader: Reader, depth: number): Miniscript | undefined {
+function parseNode(text: string, reader: Reader, depth: number): Miniscript | undefined {
   const letters = /^([a-z]+):/.exec(text)?.[1] ?? "";
   const wrappers = letters.match(/n+|./g) ?? [];
-  const inside = depth + wrappers.length + 1;
-  if (inside > MAX_DEPTH || letters.includes("vv")) return undefined;
-  const make = (parts: Omit<MiniscriptFields, "isTapscript">): Miniscript =>
+  const innerDepth = depth + wrappers.length + 1;
+  if (innerDepth > MAX_DEPTH || letters.includes("vv")) return undefined;
+  const createNode = (parts: Omit<MiniscriptFields, "isTapscript">): Miniscript =>
     miniscript({ ...parts, isTapscript: reader.isTapscript });
-  const inner = readPlain(letters === "" ? text : text.slice(letters.length + 1), reader, inside, make);
-  return wrappers.reduceRight<Miniscript | undefined>((node, wrapper) => node && wrap(wrapper, node, make), inner);
+  const inner = parseFragment(letters === "" ? text : text.slice(letters.length + 1), reader, innerDepth, createNode);
+  return wrappers.reduceRight<Miniscript | undefined>(
+    (node, wrapper) => node && applyWrapper(wrapper, node, createNode),
+    inner,
+  );
 }
 
-type Make = (parts: Omit<MiniscriptFields, "isTapscript">) => Miniscript;
+type CreateNode = (parts: Omit<MiniscriptFields, "isTapscript">) => Miniscript;
 
 /** A wrapper is one letter, or several `n`. */
-function wrap(letter: string, node: Miniscript, make: Make): Miniscript | undefined {
-  if (letter.startsWith("n")) return make({ fragment: "n", subs: [node], number: letter.length });
-  if (includes(WRAPPERS, letter)) return make({ fragment: letter, subs: [node] });
-  if (letter === "t") return make({ fragment: "and_v", subs: [node, make({ fragment: "1" })] });
-  if (letter === "l") return make({ fragment: "or_i", subs: [make({ fragment: "0" }), node] });
-  return letter === "u" ? make({ fragment: "or_i", subs: [node, make({ fragment: "0" })] }) : undefined;
+function applyWrapper(letter: string, node: Miniscript, createNode: CreateNode): Miniscript | undefined {
+  if (letter.startsWith("n")) return createNode({ fragment: "n", subs: [node], number: letter.length });
+  if (isOneOf(WRAPPERS, letter)) return createNode({ fragment: letter, subs: [node] });
+  if (letter === "t") return createNode({ fragment: "and_v", subs: [node, createNode({ fragment: "1" })] });
+  if (letter === "l") return createNode({ fragment: "or_i", subs: [createNode({ fragment: "0" }), node] });
+  return letter === "u" ? createNode({ fragment: "or_i", subs: [node, createNode({ fragment: "0" })] }) : undefined;
 }
 
-function readPlain(text: string, reader: Reader, depth: number, make: Make): Miniscript | undefined {
-  if (text === "0" || text === "1") return make({ fragment: text });
+/** Parses an expression without wrappers, such as `pk(KEY)` or `and_v(X,Y)`. */
+function parseFragment(text: string, reader: Reader, depth: number, createNode: CreateNode): Miniscript | undefined {
+  if (text === "0" || text === "1") return createNode({ fragment: text });
   const [, name = "", inner] = /^([a-z_0-9]+)\((.*)\)$/s.exec(text) ?? [];
   const items = inner === undefined ? undefined : splitList(inner);
   if (!items) return undefined;
   const [first = "", ...rest] = items;
-  const subs = (texts: readonly string[], count = texts.length): readonly Miniscript[] | undefined => {
+  const parseSubs = (texts: readonly string[], count = texts.length): readonly Miniscript[] | undefined => {
     if (texts.length !== count) return undefined;
-    const found: Miniscript[] = [];
+    const subs: Miniscript[] = [];
     for (const each of texts) {
-      const sub = read(each, reader, depth);
+      const sub = parseNode(each, reader, depth);
       if (!sub) return undefined;
-      found.push(sub);
+      subs.push(sub);
     }
-    return found;
+    return subs;
   };
-  if (includes(["pk", "pkh", "pk_k", "pk_h"], name)) {
+  if (isOneOf(["pk", "pkh", "pk_k", "pk_h"], name)) {
     if (rest.length > 0) return undefined;
-    const key = make({ fragment: name === "pk" || name === "pk_k" ? "pk_k" : "pk_h", keys: [reader.readKey(first)] });
-    return name.includes("_") ? key : make({ fragment: "c", subs: [key] });
+    const key = createNode({
+      fragment: name === "pk" || name === "pk_k" ? "pk_k" : "pk_h",
+      keys: [reader.readKey(first)],
+    });
+    return name.includes("_") ? key : createNode({ fragment: "c", subs: [key] });
   }
   if (name === "older" || name === "after") {
-    const number = numberOf(first, 2 ** 31 - 1);
-    return number && rest.length === 0 ? make({ fragment: name, number }) : undefined;
+    const number = parseNumber(first, 2 ** 31 - 1);
+    return number && rest.length === 0 ? createNode({ fragment: name, number }) : undefined;
   }
-  if (includes(Object.keys(HASHES) as (keyof typeof HASHES)[], name)) {
+  if (isOneOf(Object.keys(HASHES) as (keyof typeof HASHES)[], name)) {
     const isHash = rest.length === 0 && first.length === HASHES[name] * 2 && /^[0-9a-fA-F]*$/.test(first);
-    return isHash ? make({ fragment: name, hash: Buffer.from(first, "hex") }) : undefined;
+    return isHash ? createNode({ fragment: name, hash: Buffer.from(first, "hex") }) : undefined;
   }
   if (name === "multi" || name === "multi_a") {
-    const number = numberOf(first, rest.length);
+    const number = parseNumber(first, rest.length);
     if (!number || rest.length > MAX_KEYS[name] || reader.isTapscript !== (name === "multi_a")) return undefined;
-    return make({ fragment: name, number, keys: rest.map(reader.readKey) });
+    return createNode({ fragment: name, number, keys: rest.map(reader.readKey) });
   }
   if (name === "thresh") {
-    const number = numberOf(first, rest.length);
-    const found = number ? subs(rest) : undefined;
-    return number && found ? make({ fragment: name, number, subs: found }) : undefined;
+    const number = parseNumber(first, rest.length);
+    const subs = number ? parseSubs(rest) : undefined;
+    return number && subs ? createNode({ fragment: name, number, subs }) : undefined;
   }
   if (name === "and_n") {
-    const found = subs(items, 2);
-    return found && make({ fragment: "andor", subs: [...found, make({ fragment: "0" })] });
+    const subs = parseSubs(items, 2);
+    return subs && createNode({ fragment: "andor", subs: [...subs, createNode({ fragment: "0" })] });
   }
-  const isPair = includes(PAIRS, name);
+  const isPair = isOneOf(PAIRS, name);
   if (!isPair && name !== "andor") return undefined;
-  const found = subs(items, isPair ? 2 : 3);
-  return found && make({ fragment: name, subs: found });
+  const subs = parseSubs(items, isPair ? 2 : 3);
+  return subs && createNode({ fragment: name, subs });
 }
 
 /** A number from 1 to `max`. */
-function numberOf(text: string, max: number): number | undefined {
+function parseNumber(text: string, max: number): number | undefined {
   const number = /^\d{1,10}$/.test(text) ? Number(text) : 0;
   return number >= 1 && number <= max ? number : undefined;
 }

@@ -1,12 +1,16 @@
 /**
- * The type system of Miniscript (BIP 379): which expressions fit together, and what holds for every way to satisfy
- * them.
- *
- * The types are B (leaves a value), V (verifies), K (leaves a key) and W (works below the top of the stack). The other
- * letters are properties, such as s (always needs a signature) and m (can't be changed by others).
+ * The type system of Miniscript: which expressions fit together. The rules below are the tables of BIP 379, with its letters, and x, y and z for a fragment's
+ * first, second and third argument.
  */
 import type { Fragment } from "./fragments.ts";
 
+/**
+ * Types: B pushes a value, V verifies, K pushes a key, W works below the top of the stack.
+ * Stack: z consumes no item, o exactly one, n needs a non-zero top item, u pushes exactly 1 when satisfied.
+ * Dissatisfaction: d is always possible, e is unique, f needs a signature.
+ * Satisfaction: s needs a signature, m is non-malleable. x means that the last opcode has no VERIFY form.
+ * Timelocks: g relative time, h relative height, i absolute time, j absolute height, k no mix of times and heights.
+ */
 const LETTERS = "BVKWzonduefsmxghijk";
 
 /** A set of letters, as a bit mask: bit i stands for `LETTERS[i]`. */
@@ -15,7 +19,7 @@ export type Properties = number;
 const maskCache = new Map<string, Properties>();
 
 /** The set of these letters. */
-function set(letters: string): Properties {
+function maskOf(letters: string): Properties {
   const cached = maskCache.get(letters);
   if (cached !== undefined) return cached;
   const mask = [...letters].reduce((all, letter) => all | (1 << LETTERS.indexOf(letter)), 0);
@@ -23,14 +27,16 @@ function set(letters: string): Properties {
   return mask;
 }
 
-export const has = (all: Properties, letters: string): boolean => (all & set(letters)) === set(letters);
-const only = (all: Properties, letters: string): Properties => all & set(letters);
+export const has = (all: Properties, letters: string): boolean => (all & maskOf(letters)) === maskOf(letters);
+/** Keeps only these letters of a set. */
+const only = (all: Properties, letters: string): Properties => all & maskOf(letters);
+/** These letters if the condition holds, otherwise none. */
 const when = (condition: boolean, letters: Properties | string): Properties => {
   if (!condition) return 0;
-  return typeof letters === "string" ? set(letters) : letters;
+  return typeof letters === "string" ? maskOf(letters) : letters;
 };
 
-/** Whether nothing needs a time in blocks and one in seconds at once. g and h are relative times, i and j absolute. */
+/** Whether `x` and `y` together don't need both a height and a time in the same kind of timelock. */
 const hasNoTimelockMix = (x: Properties, y: Properties): boolean =>
   !["gh", "hg", "ij", "ji"].some(([one = "", other = ""]) => has(x, one) && has(y, other));
 
@@ -45,42 +51,42 @@ interface PropertyInputs {
   readonly isTapscript: boolean;
 }
 
-/** The properties of the parts, those of the first also as `x`, and so on. */
+/** `x`, `y` and `z` are the properties of the first three subexpressions. */
 interface SubProperties extends PropertyInputs {
   readonly x: Properties;
   readonly y: Properties;
   readonly z: Properties;
 }
 
-const always = (letters: string) => (): Properties => set(letters);
-const hash = always("Bonudmk");
+const always = (letters: string) => (): Properties => maskOf(letters);
+const hashLock = always("Bonudmk");
 
 const PROPERTIES: Readonly<Record<Fragment, (given: SubProperties) => Properties>> = {
   0: always("Bzudemsxk"),
   1: always("Bzufmxk"),
   pk_k: always("Konudemsxk"),
   pk_h: always("Knudemsxk"),
-  older: ({ number }) => set("Bzfmxk") | set((number & LOCK_TYPE_FLAG) !== 0 ? "g" : "h"),
-  after: ({ number }) => set("Bzfmxk") | set(number >= LOCK_TIME_THRESHOLD ? "i" : "j"),
-  sha256: hash,
-  hash256: hash,
-  ripemd160: hash,
-  hash160: hash,
+  older: ({ number }) => maskOf("Bzfmxk") | maskOf((number & LOCK_TYPE_FLAG) !== 0 ? "g" : "h"),
+  after: ({ number }) => maskOf("Bzfmxk") | maskOf(number >= LOCK_TIME_THRESHOLD ? "i" : "j"),
+  sha256: hashLock,
+  hash256: hashLock,
+  ripemd160: hashLock,
+  hash160: hashLock,
   multi: always("Bnudemsk"),
   multi_a: always("Budemsk"),
-  a: ({ x }) => when(has(x, "B"), "W") | only(x, `${TIMELOCKS_AND_K}udfems`) | set("x"),
+  a: ({ x }) => when(has(x, "B"), "W") | only(x, `${TIMELOCKS_AND_K}udfems`) | maskOf("x"),
   s: ({ x }) => when(has(x, "Bo"), "W") | only(x, `${TIMELOCKS_AND_K}udfemsx`),
-  c: ({ x }) => when(has(x, "K"), "B") | only(x, `${TIMELOCKS_AND_K}ondfem`) | set("us"),
+  c: ({ x }) => when(has(x, "K"), "B") | only(x, `${TIMELOCKS_AND_K}ondfem`) | maskOf("us"),
   d: ({ x, isTapscript }) =>
     when(has(x, "Vz"), "B") |
     when(has(x, "z"), "o") |
     when(has(x, "f"), "e") |
     only(x, `${TIMELOCKS_AND_K}ms`) |
     when(isTapscript, "u") |
-    set("ndx"),
-  v: ({ x }) => when(has(x, "B"), "V") | only(x, `${TIMELOCKS_AND_K}zonms`) | set("fx"),
-  j: ({ x }) => when(has(x, "Bn"), "B") | when(has(x, "f"), "e") | only(x, `${TIMELOCKS_AND_K}oums`) | set("ndx"),
-  n: ({ x }) => only(x, `${TIMELOCKS_AND_K}Bzondfems`) | set("ux"),
+    maskOf("ndx"),
+  v: ({ x }) => when(has(x, "B"), "V") | only(x, `${TIMELOCKS_AND_K}zonms`) | maskOf("fx"),
+  j: ({ x }) => when(has(x, "Bn"), "B") | when(has(x, "f"), "e") | only(x, `${TIMELOCKS_AND_K}oums`) | maskOf("ndx"),
+  n: ({ x }) => only(x, `${TIMELOCKS_AND_K}Bzondfems`) | maskOf("ux"),
   and_v: ({ x, y }) =>
     when(has(x, "V"), only(y, "KVB")) |
     andInputProperties(x, y) |
@@ -96,24 +102,24 @@ const PROPERTIES: Readonly<Record<Fragment, (given: SubProperties) => Properties
     only(x & y, "dzm") |
     when(has(x & y, "f") || has(x, "sf") || has(y, "sf"), "f") |
     only(x | y, "s") |
-    set("ux") |
+    maskOf("ux") |
     andTimelocks(x, y),
   or_b: ({ x, y }) =>
     when(has(x, "Bd") && has(y, "Wd"), "B") |
     when(has(x | y, "z"), only(x | y, "o")) |
     when(has(x | y, "s") && has(x & y, "e"), only(x & y, "m")) |
     only(x & y, "zse") |
-    set("dux") |
+    maskOf("dux") |
     orTimelocks(x, y),
-  or_c: ({ x, y }) => when(has(x, "Bdu"), only(y, "V")) | set("fx") | orCOrDProperties(x, y),
-  or_d: ({ x, y }) => when(has(x, "Bdu"), only(y, "B")) | only(y, "ufde") | set("x") | orCOrDProperties(x, y),
+  or_c: ({ x, y }) => when(has(x, "Bdu"), only(y, "V")) | maskOf("fx") | orCOrDProperties(x, y),
+  or_d: ({ x, y }) => when(has(x, "Bdu"), only(y, "B")) | only(y, "ufde") | maskOf("x") | orCOrDProperties(x, y),
   or_i: ({ x, y }) =>
     only(x & y, "VBKufs") |
     when(has(x & y, "z"), "o") |
     when(has(x | y, "f"), only(x | y, "e")) |
     when(has(x | y, "s"), only(x & y, "m")) |
     only(x | y, "d") |
-    set("x") |
+    maskOf("x") |
     orTimelocks(x, y),
   andor: ({ x, y, z }) =>
     when(has(x, "Bdu"), only(y & z, "BKV")) |
@@ -124,7 +130,7 @@ const PROPERTIES: Readonly<Record<Fragment, (given: SubProperties) => Properties
     only(z, "d") |
     when(has(x, "e") && has(x | y | z, "s"), only(x & y & z, "m")) |
     only(z & (x | y), "s") |
-    set("x") |
+    maskOf("x") |
     only(x | y | z, TIMELOCKS) |
     when(has(x & y & z, "k") && hasNoTimelockMix(x, y), "k"),
   thresh: ({ subs, number }) => thresholdProperties(subs, number),
@@ -159,10 +165,10 @@ function thresholdProperties(subs: readonly Properties[], needed: number): Prope
   const timelocks = subs.reduce(
     (all, sub) =>
       only(all | sub, TIMELOCKS) | when(has(all & sub, "k") && (needed <= 1 || hasNoTimelockMix(all, sub)), "k"),
-    set("k"),
+    maskOf("k"),
   );
   return (
-    set("Bdu") |
+    maskOf("Bdu") |
     when(items === 0, "z") |
     when(items === 1, "o") |
     when(allE && unsigned === 0, "e") |

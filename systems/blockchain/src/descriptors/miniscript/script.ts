@@ -1,4 +1,4 @@
-/** Compiles Miniscript expressions to Bitcoin script. */
+/** Compiles Miniscript expressions to Bitcoin script, by the translation table of BIP 379. */
 import { hash160 } from "../../primitives/hash.ts";
 import { op } from "../../script/opcodes.ts";
 import { pushNumber, pushOf } from "../../script/parse.ts";
@@ -16,26 +16,26 @@ interface ScriptInputs {
   readonly keys: readonly Buffer[];
   readonly number: number;
   readonly hash: Buffer;
-  /** Whether the first part is followed by an own OP_VERIFY, since its last operation has no form that verifies. */
+  /** Whether the first subexpression needs a separate OP_VERIFY, since its last opcode has no …VERIFY form. */
   readonly needsVerify: boolean;
-  /** The form that verifies, if the expression is to end with it. */
+  /** Returns the opcode itself, or its …VERIFY form if the expression is wrapped in `v:`. */
   readonly last: (operation: number) => number;
 }
 
 type ScriptItems = readonly (number | Buffer)[];
 
-const hashed =
+const hashLock =
   (operation: number) =>
-  ({ hash, last }: ScriptInputs): ScriptItems => [
+  ({ hash, last: finalOpcode }: ScriptInputs): ScriptItems => [
     op.OP_SIZE,
     pushNumber(32),
     op.OP_EQUALVERIFY,
     operation,
     pushOf(hash),
-    last(op.OP_EQUAL),
+    finalOpcode(op.OP_EQUAL),
   ];
 
-const around =
+const enclose =
   (before: readonly number[], after: readonly number[]) =>
   ({ scripts }: ScriptInputs): ScriptItems => [...before, ...scripts, ...after];
 
@@ -46,48 +46,49 @@ const SCRIPTS: Readonly<Record<Fragment, (parts: ScriptInputs) => ScriptItems>> 
   pk_h: ({ keys }) => [op.OP_DUP, op.OP_HASH160, ...keys.map((key) => pushOf(hash160(key))), op.OP_EQUALVERIFY],
   older: ({ number }) => [pushNumber(number), op.OP_CHECKSEQUENCEVERIFY],
   after: ({ number }) => [pushNumber(number), op.OP_CHECKLOCKTIMEVERIFY],
-  sha256: hashed(op.OP_SHA256),
-  hash256: hashed(op.OP_HASH256),
-  ripemd160: hashed(op.OP_RIPEMD160),
-  hash160: hashed(op.OP_HASH160),
-  a: around([op.OP_TOALTSTACK], [op.OP_FROMALTSTACK]),
-  s: around([op.OP_SWAP], []),
-  c: ({ scripts, last }) => [...scripts, last(op.OP_CHECKSIG)],
-  d: around([op.OP_DUP, op.OP_IF], [op.OP_ENDIF]),
+  sha256: hashLock(op.OP_SHA256),
+  hash256: hashLock(op.OP_HASH256),
+  ripemd160: hashLock(op.OP_RIPEMD160),
+  hash160: hashLock(op.OP_HASH160),
+  a: enclose([op.OP_TOALTSTACK], [op.OP_FROMALTSTACK]),
+  s: enclose([op.OP_SWAP], []),
+  c: ({ scripts, last: finalOpcode }) => [...scripts, finalOpcode(op.OP_CHECKSIG)],
+  d: enclose([op.OP_DUP, op.OP_IF], [op.OP_ENDIF]),
   v: ({ scripts, needsVerify }) => [...scripts, ...(needsVerify ? [op.OP_VERIFY] : [])],
-  j: around([op.OP_SIZE, op.OP_0NOTEQUAL, op.OP_IF], [op.OP_ENDIF]),
+  j: enclose([op.OP_SIZE, op.OP_0NOTEQUAL, op.OP_IF], [op.OP_ENDIF]),
   n: ({ scripts, number }) => [...scripts, Buffer.alloc(number, op.OP_0NOTEQUAL)],
-  and_v: around([], []),
-  and_b: around([], [op.OP_BOOLAND]),
-  or_b: around([], [op.OP_BOOLOR]),
+  and_v: enclose([], []),
+  and_b: enclose([], [op.OP_BOOLAND]),
+  or_b: enclose([], [op.OP_BOOLOR]),
   or_c: ({ scripts: [x, y] }) => [x!, op.OP_NOTIF, y!, op.OP_ENDIF],
   or_d: ({ scripts: [x, y] }) => [x!, op.OP_IFDUP, op.OP_NOTIF, y!, op.OP_ENDIF],
   or_i: ({ scripts: [x, y] }) => [op.OP_IF, x!, op.OP_ELSE, y!, op.OP_ENDIF],
   andor: ({ scripts: [x, y, z] }) => [x!, op.OP_NOTIF, z!, op.OP_ELSE, y!, op.OP_ENDIF],
-  multi: ({ keys, number, last }) => [
+  multi: ({ keys, number, last: finalOpcode }) => [
     pushNumber(number),
     ...keys.map(pushOf),
     pushNumber(keys.length),
-    last(op.OP_CHECKMULTISIG),
+    finalOpcode(op.OP_CHECKMULTISIG),
   ],
-  multi_a: ({ keys, number, last }) => [
-    ...keys.flatMap((key, at) => [pushOf(key), at === 0 ? op.OP_CHECKSIG : op.OP_CHECKSIGADD]),
+  multi_a: ({ keys, number, last: finalOpcode }) => [
+    ...keys.flatMap((key, index) => [pushOf(key), index === 0 ? op.OP_CHECKSIG : op.OP_CHECKSIGADD]),
     pushNumber(number),
-    last(op.OP_NUMEQUAL),
+    finalOpcode(op.OP_NUMEQUAL),
   ],
-  thresh: ({ scripts, number, last }) => [
-    ...scripts.flatMap((sub, at) => (at === 0 ? [sub] : [sub, op.OP_ADD])),
+  thresh: ({ scripts, number, last: finalOpcode }) => [
+    ...scripts.flatMap((sub, index) => (index === 0 ? [sub] : [sub, op.OP_ADD])),
     pushNumber(number),
-    last(op.OP_EQUAL),
+    finalOpcode(op.OP_EQUAL),
   ],
 };
 
 /** With `verifies`, the last opcode takes its …VERIFY form if it has one. */
 export function miniscriptScript(node: Miniscript, keyBytes: KeyBytes, verifies = false): Buffer {
   const { fragment, subs, keys, number, hash = Buffer.alloc(0) } = node;
-  const inherits = (at: number): boolean => verifies && (fragment === "s" || (fragment === "and_v" && at === 1));
-  const written = SCRIPTS[fragment]({
-    scripts: subs.map((sub, at) => miniscriptScript(sub, keyBytes, fragment === "v" || inherits(at))),
+  const passesVerifyOn = (index: number): boolean =>
+    verifies && (fragment === "s" || (fragment === "and_v" && index === 1));
+  const items = SCRIPTS[fragment]({
+    scripts: subs.map((sub, index) => miniscriptScript(sub, keyBytes, fragment === "v" || passesVerifyOn(index))),
     keys: keys.map(keyBytes),
     number,
     hash,
@@ -95,5 +96,5 @@ export function miniscriptScript(node: Miniscript, keyBytes: KeyBytes, verifies 
     // The …VERIFY form of an opcode has the next number.
     last: (operation) => (verifies ? operation + 1 : operation),
   });
-  return Buffer.concat(written.map((part) => (typeof part === "number" ? Buffer.of(part) : part)));
+  return Buffer.concat(items.map((part) => (typeof part === "number" ? Buffer.of(part) : part)));
 }

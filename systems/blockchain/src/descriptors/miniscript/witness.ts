@@ -1,10 +1,10 @@
-/** How many bytes the witness for a Miniscript expression has at most, each item with its length. */
+/** The maximum size in bytes of the witness for a Miniscript expression (BIP 379), for estimating fees. Each item counts with its length byte. */
 import { combinedCosts, countAlgebra, type SatisfactionCosts, thresholdCosts } from "./limits.ts";
 import type { Miniscript } from "./node.ts";
 
 /** The same numbers as Bitcoin Core's, which counts one byte more for signatures than most have. */
 export function witnessBytes({ fragment, subs, keys, number, isTapscript }: Miniscript): SatisfactionCosts<number> {
-  const [signature, key] = isTapscript ? [1 + 65, 1 + 32] : [1 + 72, 1 + 33];
+  const [signatureBytes, keyBytes] = isTapscript ? [1 + 65, 1 + 32] : [1 + 72, 1 + 33];
   const inner = subs.map(witnessBytes);
   const [x, y] = inner;
   switch (fragment) {
@@ -15,13 +15,13 @@ export function witnessBytes({ fragment, subs, keys, number, isTapscript }: Mini
     case "after":
       return { satisfy: 0, dissatisfy: undefined };
     case "pk_k":
-      return { satisfy: signature, dissatisfy: 1 };
+      return { satisfy: signatureBytes, dissatisfy: 1 };
     case "pk_h":
-      return { satisfy: signature + key, dissatisfy: 1 + key };
+      return { satisfy: signatureBytes + keyBytes, dissatisfy: 1 + keyBytes };
     case "multi":
-      return { satisfy: number * signature + 1, dissatisfy: number + 1 };
+      return { satisfy: number * signatureBytes + 1, dissatisfy: number + 1 };
     case "multi_a":
-      return { satisfy: number * signature + keys.length - number, dissatisfy: keys.length };
+      return { satisfy: number * signatureBytes + keys.length - number, dissatisfy: keys.length };
     case "sha256":
     case "ripemd160":
     case "hash256":
@@ -30,7 +30,7 @@ export function witnessBytes({ fragment, subs, keys, number, isTapscript }: Mini
     case "thresh":
       return thresholdCosts(countAlgebra, inner, number, 0, 0);
     case "or_i":
-      return { satisfy: larger(x?.satisfy, y?.satisfy), dissatisfy: larger(x?.dissatisfy, y?.dissatisfy) };
+      return { satisfy: largerBranch(x?.satisfy, y?.satisfy), dissatisfy: largerBranch(x?.dissatisfy, y?.dissatisfy) };
     case "v":
       return { satisfy: x?.satisfy, dissatisfy: undefined };
     case "d":
@@ -45,6 +45,6 @@ export function witnessBytes({ fragment, subs, keys, number, isTapscript }: Mini
   }
 }
 
-/** OP_IF takes a one for the first choice, which has two bytes, and an empty item for the second. */
-const larger = (first: number | undefined, second: number | undefined): number | undefined =>
+/** The larger branch of `or_i`, with the item that selects it: two bytes for the first branch, one for the second. */
+const largerBranch = (first: number | undefined, second: number | undefined): number | undefined =>
   first === undefined && second === undefined ? undefined : Math.max((first ?? -2) + 2, (second ?? -1) + 1);
