@@ -36,7 +36,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   wire: {},
   http2: {},
   up: { needs: ["kubectl", "redis-benchmark"] },
-  kvstore: { needs: ["redis-server", "redis-benchmark"] },
+  kvstore: { args: ["--keys", ""], needs: ["valkey-server", "redis-benchmark"] },
   "kvstore-shards": { needs: ["valkey-server"] },
   whitewater: { args: ["--wide", "--large", "200000"], needs: ["etcd", "etcdctl"] },
   discovery: { args: ["3"], needs: ["kubectl"] },

@@ -1,6 +1,6 @@
 /**
  * Jobs of BullMQ, whose Lua scripts change a hash, lists, sorted sets and a stream for each job. BullMQ is not a
- * dependency of this repository: `BULLMQ` names a folder in which it was installed (`npm install bullmq`).
+ * dependency of this repository: `BULLMQ` names a folder in which it was installed (`npm install bullmq ioredis`).
  */
 
 import { createRequire } from "node:module";

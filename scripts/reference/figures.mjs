@@ -54,12 +54,14 @@ function upRow(page) {
 }
 
 function kvstoreRow(page) {
-  const ratios = (workloads) => range(medians(page, new RegExp(`^(${workloads}).*\\| kvstore sync`), "to Redis"), 2);
-  const [, redis, ours] = /After the load: Redis (.*?); kvstore sync (.*?);/.exec(page).map(numbersIn);
-  const memory = ours.map((mb, member) => mb / redis[member]);
+  const [, peer, version] = /(\w+) server v=(\d+)/.exec(page);
+  const ratios = (workloads) => range(medians(page, new RegExp(`^(${workloads}).*\\| kvstore sync`), `to ${peer}`), 2);
+  const [, theirs, ours] = /After the load: \w+ (.*?); kvstore sync (.*?);/.exec(page).map(numbersIn);
+  const memory = ours.map((mb, member) => mb / theirs[member]);
+  const samePromise = page.includes("WAITAOF") ? `, and ${ratios("SET on three")} if it waits for three too` : "";
   return [
-    "[kvstore](bench/results/kvstore.md) beside Redis 7 with `appendfsync always`",
-    `reads ${ratios("GET|HGET|ZRANGE")}; writes ${ratios("SET,|SET of|HSET|SADD|ZADD|RPUSH|LPOP|XADD")}, each on three disks where Redis waits for one; scripts ${ratios("EVAL")}; ${range(memory, 1)} times the memory`,
+    `[kvstore](bench/results/kvstore.md) beside ${peer} ${version} with \`appendfsync always\``,
+    `reads ${ratios("GET|HGET|ZRANGE")}; writes ${ratios("SET,|SET of|HSET|SADD|ZADD|RPUSH|LPOP|XADD")}, each on three disks where ${peer} waits for one${samePromise}; scripts ${ratios("EVAL")}; ${range(memory, 1)} times the memory`,
   ];
 }
 

@@ -1,0 +1,82 @@
+/** Starts the systems that are compared, and connects to them. This process holds kvstore's Lease. */
+import { execFileSync } from "node:child_process";
+import { connect, type Socket } from "node:net";
+import { eventually } from "@coracle/testing";
+import { type MemberProcess, ProcessGroup } from "../../systems/kvstore/dist/testing/process-group.js";
+import { defer, tempDir } from "../harness/cleanup.ts";
+import { inParallel, pluck } from "../harness/measure.ts";
+import { findProgram, forkProcess, nextMessage } from "../harness/processes.ts";
+import { callRedis, DURABLE, startRedis } from "../parts/redis.ts";
+
+export const HOST = "127.0.0.1";
+const VALKEY = findProgram("valkey-server", "VALKEY") ?? "valkey-server";
+/** What a pod gets with the manifest's memory limit of 1 GiB. */
+const HEAP_FLAG = "--max-old-space-size=512";
+
+export interface System {
+  readonly name: "Valkey" | "kvstore sync" | "kvstore async" | "bare Node.js";
+  readonly port: number;
+  /** The primary's process comes first. */
+  readonly pids: readonly number[];
+}
+
+export const valkeyVersion = (): string => String(execFileSync(VALKEY, ["--version"])).trim();
+
+export async function startValkey(): Promise<System> {
+  const settings = { ...DURABLE, "repl-diskless-sync-delay": 0 };
+  const { port, pid } = await startRedis(settings, VALKEY);
+  const replicas = await inParallel(2, () => startRedis({ ...settings, replicaof: `${HOST} ${port}` }, VALKEY));
+  await eventually(async () => String(await callRedis(port, "WAIT", "2", "100")) === "2", Boolean);
+  return { name: "Valkey", port, pids: [pid, ...pluck(replicas, "pid")] };
+}
+
+export async function startKvstore(
+  mode: "sync" | "async",
+  members = 3,
+): Promise<System & { readonly group: ProcessGroup }> {
+  const group = new ProcessGroup({
+    dir: tempDir(),
+    leaseMs: 15_000,
+    flags: ["--replication-mode", mode],
+    nodeFlags: [HEAP_FLAG],
+  });
+  defer(() => group[Symbol.asyncDispose]());
+  for (let i = 0; i < members; i++) await group.start(`kvstore-${i}`);
+  let primary: MemberProcess | undefined;
+  await eventually(async () => {
+    primary = await group.holder();
+    const status = JSON.parse(String(await callRedis(primary?.port ?? 0, "STATUS")));
+    return status.role === "primary" && status.inSync.length === members;
+  }, Boolean);
+  const first = primary as MemberProcess;
+  return {
+    name: `kvstore ${mode}`,
+    port: first.port,
+    pids: [first, ...group.members.filter((member) => member !== first)].map(({ pid }) => pid),
+    group,
+  };
+}
+
+export async function startBareServer(): Promise<System> {
+  const child = forkProcess(new URL("./bare-server.js", import.meta.url));
+  return { name: "bare Node.js", port: await nextMessage<number>(child), pids: [child.pid ?? 0] };
+}
+
+export const open = (port: number): Promise<Socket> =>
+  new Promise((resolve, reject) => {
+    const socket = connect({ host: HOST, port, noDelay: true }, () => resolve(socket));
+    socket.once("error", reject);
+  });
+
+export function linesOf(socket: Socket, count: number): Promise<void> {
+  return new Promise((resolve) => {
+    let missing = count;
+    const take = (chunk: Buffer): void => {
+      for (const byte of chunk) if (byte === 10) missing--;
+      if (missing > 0) return;
+      socket.off("data", take);
+      resolve();
+    };
+    socket.on("data", take);
+  });
+}

@@ -1,0 +1,86 @@
+/** The work that each system does in a round. Unless a name says otherwise, there are 50 clients. */
+import { inParallel, type Throughput, throughput, timed } from "../harness/measure.ts";
+import { hasBullMq, runJobs } from "../parts/bullmq.ts";
+import { redisBenchmark } from "../parts/redis.ts";
+import { HOST, linesOf, open, type System } from "./systems.ts";
+
+type Result = Pick<Throughput, "perSecond" | "p50Ms" | "p99Ms">;
+
+export interface Workload {
+  readonly name: string;
+  readonly operations: number;
+  /** The system that takes part beside Valkey and kvstore in sync mode. */
+  readonly also?: System["name"];
+  run(system: System): Promise<Result>;
+}
+
+const CLIENTS = 50;
+const KEYS = 100_000;
+const SAFE_WRITES = 15_000;
+const JOBS = 2000;
+
+/** Each client has one write under way. Valkey gets SET and WAITAOF in one packet, and both replies are waited for. */
+async function safeWrites({ name, port }: System): Promise<Result> {
+  const [barrier, lines] = name === "Valkey" ? ["WAITAOF 1 2 0\r\n", 4] : ["", 1];
+  const latencies: number[] = [];
+  let left = SAFE_WRITES;
+  const one = async (): Promise<void> => {
+    const socket = await open(port);
+    while (left-- > 0) {
+      const key = `key:${String(Math.floor(Math.random() * KEYS)).padStart(12, "0")}`;
+      const sentAt = performance.now();
+      socket.write(`*3\r\n$3\r\nSET\r\n$${key.length}\r\n${key}\r\n$3\r\nxxx\r\n${barrier}`);
+      await linesOf(socket, lines);
+      latencies.push(performance.now() - sentAt);
+    }
+    socket.destroy();
+  };
+  const { seconds } = await timed(() => inParallel(CLIENTS, one));
+  return throughput(latencies, seconds);
+}
+
+async function jobs({ port }: System): Promise<Result> {
+  const { result, seconds } = await timed(() => runJobs(port, JOBS));
+  return throughput(result, seconds);
+}
+
+/** `flags` are those of redis-benchmark, and override the defaults. `words` follow them. */
+const workload = (name: string, operations: number, flags: string, ...words: string[]): Workload => ({
+  name,
+  operations,
+  run: ({ port }) =>
+    redisBenchmark(HOST, port, [...`-n ${operations} -c ${CLIENTS} -r ${KEYS} ${flags}`.split(" "), ...words]),
+});
+
+/** Strings of 3 bytes, a hash and a sorted set, each with up to 100,000 random names. */
+export const COMMON: readonly Workload[] = [
+  { name: "SET on three disks: Valkey with `WAITAOF 1 2`", operations: SAFE_WRITES, run: safeWrites },
+  { ...workload("SET, 50 clients", 30_000, "-t set"), also: "kvstore async" },
+  { ...workload("SET, 16 at once", 150_000, "-t set -P 16"), also: "kvstore async" },
+  workload("SET, 2 clients", 2000, "-t set -c 2"),
+  { ...workload("GET, 50 clients", 80_000, "-t get"), also: "bare Node.js" },
+  { ...workload("GET, 16 at once", 500_000, "-t get -P 16"), also: "bare Node.js" },
+  { ...workload("GET, 2 clients", 25_000, "-t get -c 2"), also: "bare Node.js" },
+  workload("HSET", 25_000, "hset hash field:__rand_int__ value"),
+  workload("ZADD", 25_000, "zadd scores __rand_int__ member:__rand_int__"),
+  workload("EVAL of one INCR", 20_000, "eval", "return redis.call('incr', KEYS[1])", "1", "counter:__rand_int__"),
+  ...(hasBullMq() ? [{ name: "job of BullMQ, added and processed", operations: JOBS, run: jobs }] : []),
+];
+
+/** More keys than kvstore caches, and the other types. */
+export const MORE_DATA: readonly Workload[] = [
+  workload("SET of 500,000 keys, 16 at once", 200_000, "-t set -P 16 -r 500000"),
+  workload("GET of 500,000 keys, 50 clients", 50_000, "-t get -r 500000"),
+  workload("GET of 500,000 keys, 16 at once", 300_000, "-t get -P 16 -r 500000"),
+  workload("SADD, 4 at once", 30_000, "-P 4 sadd set member:__rand_int__"),
+  workload("RPUSH, 4 at once", 30_000, "-P 4 rpush list item"),
+  workload("LPOP, 4 at once", 30_000, "-P 4 lpop list"),
+  workload("XADD, 4 at once", 20_000, "-P 4 xadd stream MAXLEN ~ 10000 * field value"),
+  workload("HGET, 4 at once", 80_000, "-P 4 hget hash field:__rand_int__"),
+  workload("ZRANGE of 10 in the midst, 4 at once", 50_000, "-P 4 zrange scores 10000 10009"),
+];
+
+export const LARGE_VALUES: readonly Workload[] = [
+  workload("SET of 16 KiB, 5,000 keys", 3000, "-t set -d 16384 -r 5000"),
+  workload("GET of 16 KiB, 5,000 keys", 20_000, "-t get -r 5000"),
+];
