@@ -18,36 +18,37 @@ export class BufferBudget {
   readonly #maxBytes: number;
   #bytes = 0;
   /** The reservations that wait for their clients, oldest first, each with the function that disconnects it. */
-  readonly #slow = new Map<BufferReservation, () => void>();
+  readonly #waitingForClient = new Map<BufferReservation, () => void>();
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 
   open(): BufferReservation {
-    let own: number | undefined = 0;
+    // Undefined once the reservation is released.
+    let reservedBytes: number | undefined = 0;
     const reservation: BufferReservation = {
       add: (bytes) => {
-        if (own === undefined) return false;
-        own += bytes;
+        if (reservedBytes === undefined) return false;
+        reservedBytes += bytes;
         this.#bytes += bytes;
         return this.#makeRoom(reservation);
       },
       waitForClient: (disconnect) => {
-        if (disconnect && own !== undefined) this.#slow.set(reservation, disconnect);
-        else this.#slow.delete(reservation);
+        if (disconnect && reservedBytes !== undefined) this.#waitingForClient.set(reservation, disconnect);
+        else this.#waitingForClient.delete(reservation);
       },
       release: () => {
-        this.#bytes -= own ?? 0;
-        own = undefined;
-        this.#slow.delete(reservation);
+        this.#bytes -= reservedBytes ?? 0;
+        reservedBytes = undefined;
+        this.#waitingForClient.delete(reservation);
       },
     };
     return reservation;
   }
 
   #makeRoom(growing: BufferReservation): boolean {
-    for (const [reservation, disconnect] of this.#slow) {
+    for (const [reservation, disconnect] of this.#waitingForClient) {
       if (this.#bytes <= this.#maxBytes) break;
       if (reservation === growing) continue;
       reservation.release();

@@ -1,3 +1,5 @@
+// Opens the node's mempool: the `Pool`, connected to the chain and to the file that keeps it across restarts.
+
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { createSerialQueue } from "@coracle/base/async";
@@ -74,11 +76,11 @@ export class NodeMempool extends Pool implements api.Mempool {
   }
 
   ancestorsOf(entry: api.MempoolEntry): ReadonlySet<api.MempoolEntry> {
-    return others(withAncestors([entry as PoolEntry]), entry);
+    return without(withAncestors([entry as PoolEntry]), entry);
   }
 
   descendantsOf(entry: api.MempoolEntry): ReadonlySet<api.MempoolEntry> {
-    return others(withDescendants([entry as PoolEntry]), entry);
+    return without(withDescendants([entry as PoolEntry]), entry);
   }
 
   explainFee(blocks: number, share: number): RawEstimate {
@@ -158,7 +160,7 @@ export class NodeMempool extends Pool implements api.Mempool {
   }
 }
 
-function others(entries: Set<PoolEntry>, entry: api.MempoolEntry): ReadonlySet<api.MempoolEntry> {
+function without(entries: Set<PoolEntry>, entry: api.MempoolEntry): ReadonlySet<api.MempoolEntry> {
   entries.delete(entry as PoolEntry);
   return entries;
 }

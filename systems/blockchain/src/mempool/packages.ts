@@ -21,16 +21,16 @@ export function packageProblem(transactions: readonly Transaction[]): string | u
   if (transactions.length > MAX_IN_PACKAGE) return "package-too-many-transactions";
   const weight = transactions.reduce((sum, tx) => sum + txWeight(tx), 0);
   if (transactions.length > 1 && weight > MAX_PACKAGE_WEIGHT) return "package-too-large";
-  const later = new Set(transactions.map((tx) => hashKey(txid(tx))));
-  if (later.size < transactions.length) return "package-contains-duplicates";
+  const remainingTxids = new Set(transactions.map((tx) => hashKey(txid(tx))));
+  if (remainingTxids.size < transactions.length) return "package-contains-duplicates";
   const spent = new Set<string>();
   let conflicts = false;
   for (const tx of transactions) {
-    if (tx.inputs.some(({ prevout }) => later.has(hashKey(prevout.hash)))) return "package-not-sorted";
-    later.delete(hashKey(txid(tx)));
-    const own = tx.inputs.map(({ prevout }) => outPointKey(prevout));
-    conflicts ||= own.length === 0 || own.some((key) => spent.has(key));
-    for (const key of own) spent.add(key);
+    if (tx.inputs.some(({ prevout }) => remainingTxids.has(hashKey(prevout.hash)))) return "package-not-sorted";
+    remainingTxids.delete(hashKey(txid(tx)));
+    const outpoints = tx.inputs.map(({ prevout }) => outPointKey(prevout));
+    conflicts ||= outpoints.length === 0 || outpoints.some((key) => spent.has(key));
+    for (const key of outpoints) spent.add(key);
   }
   return conflicts ? "conflict-in-package" : undefined;
 }
@@ -40,9 +40,12 @@ export function isChildWithParents(transactions: readonly Transaction[]): boolea
   const child = transactions.at(-1);
   const parents = new Set(transactions.slice(0, -1).map((tx) => hashKey(txid(tx))));
   if (!child || parents.size === 0) return false;
-  const needed = new Set(child.inputs.map(({ prevout }) => hashKey(prevout.hash)));
-  const isFree = (tx: Transaction): boolean => !tx.inputs.some(({ prevout }) => parents.has(hashKey(prevout.hash)));
-  return [...parents].every((parent) => needed.has(parent)) && transactions.slice(0, -1).every(isFree);
+  const childInputTxids = new Set(child.inputs.map(({ prevout }) => hashKey(prevout.hash)));
+  const spendsNoOtherParent = (tx: Transaction): boolean =>
+    !tx.inputs.some(({ prevout }) => parents.has(hashKey(prevout.hash)));
+  return (
+    [...parents].every((parent) => childInputTxids.has(parent)) && transactions.slice(0, -1).every(spendsNoOtherParent)
+  );
 }
 
 export interface PackageDependencies {
@@ -89,7 +92,7 @@ export function validatePackage(
 ): PackageResult & { readonly entries: readonly PoolEntry[] } {
   const outcomes = new Map<Transaction, PackageOutcome>();
   const entries: PoolEntry[] = [];
-  const stop = (tx: Transaction, outcome: PackageOutcome) => ({
+  const failAt = (tx: Transaction, outcome: PackageOutcome) => ({
     message: "transaction failed",
     isPolicy: false,
     outcomes: new Map([...outcomes, [tx, outcome]]),
@@ -97,8 +100,8 @@ export function validatePackage(
   });
   for (const [index, tx] of transactions.entries()) {
     const result = admission.validateWith(transactions.slice(0, index), tx, { ignoreRollingMinimum: payTogether });
-    if (!result.ok) return stop(tx, rejection(result));
-    if (result.replaced.size > 0) return stop(tx, rejected("bip125-replacement-disallowed"));
+    if (!result.ok) return failAt(tx, rejection(result));
+    if (result.replaced.size > 0) return failAt(tx, rejected("bip125-replacement-disallowed"));
     entries.push(result.entry);
   }
   const violation = trucFault(graph, entries);
@@ -108,19 +111,19 @@ export function validatePackage(
   const last = transactions.at(-1);
   const minimums = { "mempool min fee not met": rollingMinimum(), "min relay fee not met": policy.minRelayFeeRate };
   for (const [reason, rate] of Object.entries(minimums)) {
-    const needed = feeAt(rate, vsize);
-    if (payTogether && last && fees < needed) return stop(last, rejected(reason, `${fees} < ${needed}`));
+    const minFee = feeAt(rate, vsize);
+    if (payTogether && last && fees < minFee) return failAt(last, rejected(reason, `${fees} < ${minFee}`));
   }
   const ancestors = new Set(transactions.flatMap(({ inputs }) => [...(graph.ancestorsOf(inputs) ?? [])]));
-  const excess = entries.length > 1 ? excessOf(policy, ancestors, entries.length, vsize) : undefined;
-  if (excess) return { ...packageFailure(`package-mempool-limits, ${excess}`), entries: [] };
-  const all = entries.map((entry) => entry.wtxid);
+  const exceededLimit = entries.length > 1 ? exceededLimitOf(policy, ancestors, entries.length, vsize) : undefined;
+  if (exceededLimit) return { ...packageFailure(`package-mempool-limits, ${exceededLimit}`), entries: [] };
+  const wtxids = entries.map((entry) => entry.wtxid);
   for (const [index, entry] of entries.entries()) {
     const fault = admission.validateScripts(entry);
-    if (fault) return stop(entry.tx, rejection(fault));
+    if (fault) return failAt(entry.tx, rejection(fault));
     const [paid, size] = payTogether ? [fees, vsize] : [entry.modifiedFee, entry.vsize];
     const feeRate = Math.trunc((paid * 1000) / size);
-    const includes = payTogether ? all : [entry.wtxid];
+    const includes = payTogether ? wtxids : [entry.wtxid];
     outcomes.set(transactions[index] as Transaction, { kind: "accepted", entry, feeRate, includes, replaced: [] });
   }
   return { message: "success", isPolicy: false, outcomes, entries };
@@ -147,7 +150,7 @@ export function withoutEvicted(result: PackageResult, graph: PoolGraph): Package
  * Bitcoin Core's message for the ancestor or descendant limit that a package exceeds. As there, the whole package
  * counts as descendants of each ancestor in the pool.
  */
-function excessOf(
+function exceededLimitOf(
   policy: MempoolPolicy,
   ancestors: ReadonlySet<PoolEntry>,
   count: number,

@@ -18,7 +18,7 @@ export interface FindOptions {
  * Up to this many hashes on average, the calling thread searches itself. That takes a few milliseconds, so waking
  * another thread is not worth it.
  */
-const EASY_WORK = 30_000n;
+const MAX_INLINE_WORK = 30_000n;
 const NONCES_PER_SLICE = 4096;
 
 /**
@@ -45,7 +45,7 @@ export class NonceFinder {
   }: FindOptions): Promise<{ readonly block: Block | undefined; readonly hashes: number }> {
     const next = (): Block => blockOf(this.#extraNonce++);
     const first = next();
-    if (workOf(first.header.bits) <= EASY_WORK) return this.#findHere(first, maxHashes, signal);
+    if (workOf(first.header.bits) <= MAX_INLINE_WORK) return this.#findHere(first, maxHashes, signal);
     const before = this.#hashPool.hashes;
     const block = await this.#hashPool.search({ next, cpuShare: 1, signal, maxHashes });
     return { block, hashes: this.#hashPool.hashes - before };
@@ -99,14 +99,15 @@ export function* feesOf(
   transactions: readonly Transaction[],
   coin: (outpoint: { hash: Buffer; index: number }) => Coin | undefined,
 ): Steps<number> {
-  const made = new Map<string, number>();
+  const valuesCreatedInBlock = new Map<string, number>();
   let fees = 0;
   for (const tx of transactions) {
-    for (const { prevout } of tx.inputs) fees += made.get(outPointKey(prevout)) ?? coin(prevout)?.value ?? 0;
+    for (const { prevout } of tx.inputs)
+      fees += valuesCreatedInBlock.get(outPointKey(prevout)) ?? coin(prevout)?.value ?? 0;
     const hash = txid(tx);
     for (const [index, { value }] of tx.outputs.entries()) {
       fees -= value;
-      made.set(outPointKey({ hash, index }), value);
+      valuesCreatedInBlock.set(outPointKey({ hash, index }), value);
     }
     yield;
   }

@@ -196,18 +196,18 @@ class NodeMiner implements Miner {
   /** Once a second, measures the hash rate and checks whether to start again with a new template. */
   #tick(template: BlockTemplate): () => void {
     const { clock, mempool } = this.#options;
-    const begun = clock.now();
-    let seen = mempool.sequence;
+    const startedAtMs = clock.now();
+    let lastPoolSequence = mempool.sequence;
     let cancel = (): void => undefined;
     let isStopped = false;
     const paysMore = async (): Promise<boolean> => (await this.template()).fees > template.fees;
     const onTick = async (): Promise<void> => {
       this.#rate.record(this.#hashPool.hashes, clock.now());
-      const isOld = clock.now() - begun > MAX_AGE_MS;
-      const isPoolNew = mempool.sequence !== seen;
-      seen = mempool.sequence;
+      const isOld = clock.now() - startedAtMs > MAX_AGE_MS;
+      const hasPoolChanged = mempool.sequence !== lastPoolSequence;
+      lastPoolSequence = mempool.sequence;
       // If no template can be made, the next round reports why.
-      const isOutdated = isOld || this.#reasonNotToMine() || (isPoolNew && (await paysMore().catch(() => true)));
+      const isOutdated = isOld || this.#reasonNotToMine() || (hasPoolChanged && (await paysMore().catch(() => true)));
       if (isStopped) return;
       if (isOutdated) this.#round.abort();
       else cancel = clock.after(TICK_MS, onTick);
@@ -243,13 +243,13 @@ class NodeMiner implements Miner {
     signal: AbortSignal,
   ): Promise<Buffer[]> {
     const hashes: Buffer[] = [];
-    let left = maxTries ?? Number.MAX_SAFE_INTEGER;
+    let hashesLeft = maxTries ?? Number.MAX_SAFE_INTEGER;
     try {
-      while (hashes.length < count && left > 0 && !signal.aborted) {
+      while (hashes.length < count && hashesLeft > 0 && !signal.aborted) {
         const template = await this.template();
         const blockOf = (extraNonce: number): Block => template.block(script, extraNonce);
-        const found = await this.#finder.find({ blockOf, maxHashes: left, signal });
-        left -= found.hashes;
+        const found = await this.#finder.find({ blockOf, maxHashes: hashesLeft, signal });
+        hashesLeft -= found.hashes;
         if (!found.block) break;
         // A block with payments is written at once: wallets and mempool forget them when it is connected.
         const isEmpty = found.block.transactions.length === 1;
@@ -279,8 +279,8 @@ class NodeMiner implements Miner {
     try {
       return await this.#submit(block, moreFollow);
     } catch (error) {
-      const isOurs = error instanceof BlockchainError && !NOT_THE_BLOCKS_FAULT.has(error.code);
-      if (isOurs && block.transactions.length > 1) this.#emptyBlocksTip = block.header.previous;
+      const isBlockAtFault = error instanceof BlockchainError && !NOT_THE_BLOCKS_FAULT.has(error.code);
+      if (isBlockAtFault && block.transactions.length > 1) this.#emptyBlocksTip = block.header.previous;
       throw error;
     }
   }

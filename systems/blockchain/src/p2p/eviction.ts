@@ -27,20 +27,21 @@ export function selectInboundToEvict<P extends EvictionCandidate>(
 ): P | undefined {
   const inbound = all.filter(({ isTrusted }) => !isTrusted);
   // Peers that have not completed the handshake go first, beginning with the one that has taken longest.
-  const silent = inbound.filter(({ isReady }) => !isReady).sort((a, b) => a.connectedMs - b.connectedMs);
-  if (silent[0] !== undefined) return silent[0];
-  const few = Math.min(4, Math.floor(inbound.length / 5));
-  const useful = new Set<P>([
-    ...first(inbound, 2 * few, ({ minPingMs }) => minPingMs ?? Number.MAX_SAFE_INTEGER),
-    ...first(inbound.filter(hasSentTransaction), few, ({ lastTransactionMs }) => -lastTransactionMs),
-    ...first(inbound.filter(hasSentBlock), few, ({ lastBlockMs }) => -lastBlockMs),
+  const handshaking = inbound.filter(({ isReady }) => !isReady).sort((a, b) => a.connectedMs - b.connectedMs);
+  if (handshaking[0] !== undefined) return handshaking[0];
+  // How many peers each criterion protects. Twice as many are protected for their ping times.
+  const quota = Math.min(4, Math.floor(inbound.length / 5));
+  const protectedAsUseful = new Set<P>([
+    ...lowestBy(inbound, 2 * quota, ({ minPingMs }) => minPingMs ?? Number.MAX_SAFE_INTEGER),
+    ...lowestBy(inbound.filter(hasSentTransaction), quota, ({ lastTransactionMs }) => -lastTransactionMs),
+    ...lowestBy(inbound.filter(hasSentBlock), quota, ({ lastBlockMs }) => -lastBlockMs),
   ]);
-  const others = inbound.filter((peer) => !useful.has(peer));
-  const long = new Set(first(others, Math.floor(others.length / 2), ({ connectedMs }) => connectedMs));
-  const rest = others.filter((peer) => !long.has(peer));
-  const discouraged = rest.filter(({ host }) => isDiscouraged(host));
+  const others = inbound.filter((peer) => !protectedAsUseful.has(peer));
+  const protectedAsOldest = new Set(lowestBy(others, Math.floor(others.length / 2), ({ connectedMs }) => connectedMs));
+  const evictable = others.filter((peer) => !protectedAsOldest.has(peer));
+  const discouraged = evictable.filter(({ host }) => isDiscouraged(host));
   const peersFromHost = (host: string): number => inbound.filter((peer) => peer.host === host).length;
-  return (discouraged.length > 0 ? discouraged : rest).sort(
+  return (discouraged.length > 0 ? discouraged : evictable).sort(
     (a, b) => peersFromHost(b.host) - peersFromHost(a.host) || b.connectedMs - a.connectedMs,
   )[0];
 }
@@ -63,5 +64,5 @@ export function selectOutboundToEvict<P extends Pick<EvictionCandidate, "connect
   return worst && nowMs - worst.connectedMs > MIN_CONNECT_TIME_MS ? worst : undefined;
 }
 
-const first = <P>(peers: readonly P[], count: number, by: (peer: P) => number): P[] =>
-  [...peers].sort((a, b) => by(a) - by(b)).slice(0, count);
+const lowestBy = <P>(peers: readonly P[], count: number, scoreOf: (peer: P) => number): P[] =>
+  [...peers].sort((a, b) => scoreOf(a) - scoreOf(b)).slice(0, count);

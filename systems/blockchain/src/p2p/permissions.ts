@@ -27,8 +27,9 @@ export type Permission = (typeof PERMISSIONS)[number];
 export type Permissions = ReadonlySet<Permission>;
 
 const NONE: Permissions = new Set();
-const IMPLICIT: readonly Permission[] = ["noban", "mempool", "download", "relay"];
-const IMPLIED: Readonly<Partial<Record<Permission, readonly Permission[]>>> = {
+/** What an entry grants that names an address but no permissions. */
+const DEFAULT_PERMISSIONS: readonly Permission[] = ["noban", "mempool", "download", "relay"];
+const IMPLIED_BY: Readonly<Partial<Record<Permission, readonly Permission[]>>> = {
   noban: ["download"],
   forcerelay: ["relay"],
 };
@@ -50,8 +51,10 @@ export function permissionsOf(
   entries: readonly string[],
   { relays = true, forcesRelay = false, ofInbound = [] }: PermissionOptions = {},
 ): PermissionsOf {
-  const fallback = IMPLICIT.filter((permission) => permission !== "relay" || relays || forcesRelay);
-  const implicit: readonly Permission[] = forcesRelay ? [...fallback, "forcerelay"] : fallback;
+  const implicitWithoutForce = DEFAULT_PERMISSIONS.filter(
+    (permission) => permission !== "relay" || relays || forcesRelay,
+  );
+  const implicit: readonly Permission[] = forcesRelay ? [...implicitWithoutForce, "forcerelay"] : implicitWithoutForce;
   const grantedBy = (entry: string): readonly Permission[] =>
     entry.includes("@") ? grantsOf(entry.slice(0, entry.indexOf("@"))) : implicit;
   const rules = entries.map((entry) => ({
@@ -74,7 +77,7 @@ function grantOf(name: string): readonly Permission[] {
   if (name === "in" || name === "out") return [];
   const permission = PERMISSIONS.find((each) => each === name || (name === "bloom" && each === "bloomfilter"));
   if (permission === undefined) throw new P2pError("unsuitable", `Invalid P2P permission: '${name}'`);
-  return [permission, ...(IMPLIED[permission] ?? [])];
+  return [permission, ...(IMPLIED_BY[permission] ?? [])];
 }
 
 function hostsOf(subnet: string): BlockList {

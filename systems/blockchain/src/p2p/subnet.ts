@@ -14,15 +14,16 @@ export function subnetText(text: string): string | undefined {
   const family = isIP(address);
   if (more.length > 0) return undefined;
   if (family === 0) return /^[a-z2-7]{56}\.onion$/.test(text) ? text : undefined;
-  const longest = family === 4 ? 32 : 128;
-  const bits = mask === undefined ? longest : Number(/^\d{1,3}$/.test(mask) ? mask : Number.NaN);
-  if (!(bits <= longest)) return undefined;
-  const kept = family === 4 ? V4_PREFIX_BITS + bits : bits;
+  const addressBits = family === 4 ? 32 : 128;
+  const bits = mask === undefined ? addressBits : Number(/^\d{1,3}$/.test(mask) ? mask : Number.NaN);
+  if (!(bits <= addressBits)) return undefined;
+  const prefixBitsOf16Bytes = family === 4 ? V4_PREFIX_BITS + bits : bits;
+  // Clear the bits after the prefix.
   const bytes = addressBytes(address).map(
-    (byte, index) => byte & (0xff00 >> Math.max(0, Math.min(8, kept - 8 * index))),
+    (byte, index) => byte & (0xff00 >> Math.max(0, Math.min(8, prefixBitsOf16Bytes - 8 * index))),
   );
   const network = addressText(Buffer.from(bytes));
-  return bits === longest ? network : `${network}/${bits}`;
+  return bits === addressBits ? network : `${network}/${bits}`;
 }
 
 /** With the length of the prefix even for a single address, as Bitcoin Core shows it. */

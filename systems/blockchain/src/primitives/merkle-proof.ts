@@ -32,21 +32,21 @@ function heightOf(count: number): number {
 export function proveTransactions(ids: readonly Buffer[], isProven: (id: Buffer) => boolean): MerkleProof {
   const levels: (readonly Buffer[])[] = [ids];
   for (let nodes = ids; nodes.length > 1; levels.push(nodes))
-    nodes = Array.from({ length: widthAt(nodes.length, 1) }, (_, at) =>
-      merkleParent(nodes[at * 2] as Buffer, nodes[at * 2 + 1] ?? (nodes[at * 2] as Buffer)),
+    nodes = Array.from({ length: widthAt(nodes.length, 1) }, (_, position) =>
+      merkleParent(nodes[position * 2] as Buffer, nodes[position * 2 + 1] ?? (nodes[position * 2] as Buffer)),
     );
   const proven = ids.map(isProven);
   const hashes: Buffer[] = [];
   const flags: boolean[] = [];
-  const visit = (height: number, at: number): void => {
-    const isParent = proven.slice(at * 2 ** height, (at + 1) * 2 ** height).includes(true);
-    flags.push(isParent);
-    if (height === 0 || !isParent) {
-      hashes.push(levels[height]?.[at] as Buffer);
+  const visit = (height: number, position: number): void => {
+    const hasProvenBelow = proven.slice(position * 2 ** height, (position + 1) * 2 ** height).includes(true);
+    flags.push(hasProvenBelow);
+    if (height === 0 || !hasProvenBelow) {
+      hashes.push(levels[height]?.[position] as Buffer);
       return;
     }
-    visit(height - 1, at * 2);
-    if (at * 2 + 1 < widthAt(ids.length, height - 1)) visit(height - 1, at * 2 + 1);
+    visit(height - 1, position * 2);
+    if (position * 2 + 1 < widthAt(ids.length, height - 1)) visit(height - 1, position * 2 + 1);
   };
   visit(levels.length - 1, 0);
   return { count: ids.length, hashes, flags };
@@ -57,23 +57,23 @@ export function checkProof({ count, hashes, flags }: MerkleProof) {
   if (count === 0 || count > MAX_TRANSACTIONS || hashes.length > count || flags.length < hashes.length)
     return undefined;
   const proven: Buffer[] = [];
-  let [flag, hash] = [0, 0];
-  const visit = (height: number, at: number): Buffer | undefined => {
-    const isParent = flags[flag++];
-    if (isParent === undefined) return undefined;
-    if (height === 0 || !isParent) {
-      const own = hashes[hash++];
-      if (own && isParent) proven.push(own);
-      return own;
+  let [flagsUsed, hashesUsed] = [0, 0];
+  const visit = (height: number, position: number): Buffer | undefined => {
+    const hasProvenBelow = flags[flagsUsed++];
+    if (hasProvenBelow === undefined) return undefined;
+    if (height === 0 || !hasProvenBelow) {
+      const nodeHash = hashes[hashesUsed++];
+      if (nodeHash && hasProvenBelow) proven.push(nodeHash);
+      return nodeHash;
     }
-    const left = visit(height - 1, at * 2);
-    if (left === undefined || at * 2 + 1 >= widthAt(count, height - 1)) return left && merkleParent(left, left);
-    const right = visit(height - 1, at * 2 + 1);
+    const left = visit(height - 1, position * 2);
+    if (left === undefined || position * 2 + 1 >= widthAt(count, height - 1)) return left && merkleParent(left, left);
+    const right = visit(height - 1, position * 2 + 1);
     // Equal halves would let one tree stand for another with more transactions (CVE-2012-2459).
     return right === undefined || right.equals(left) ? undefined : merkleParent(left, right);
   };
   const root = visit(heightOf(count), 0);
-  const isUsedUp = Math.ceil(flag / 8) === Math.ceil(flags.length / 8) && hash === hashes.length;
+  const isUsedUp = Math.ceil(flagsUsed / 8) === Math.ceil(flags.length / 8) && hashesUsed === hashes.length;
   return root && isUsedUp ? { root, proven } : undefined;
 }
 

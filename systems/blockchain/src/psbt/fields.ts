@@ -52,8 +52,8 @@ interface FieldRow {
   readonly value: Check;
 }
 
-const none: Check = (bytes) => bytes.length === 0;
-const any: Check = () => true;
+const isEmpty: Check = (bytes) => bytes.length === 0;
+const isAnything: Check = () => true;
 const ofLength =
   (...lengths: number[]): Check =>
   ({ length }) =>
@@ -116,54 +116,55 @@ const tapTree: Check = (bytes) =>
 
 /** Whether leaves at these depths, from left to right, make a tree without gaps. */
 function isWholeTree(depths: readonly number[]): boolean {
-  const open: number[] = [];
+  const unpairedDepths: number[] = [];
   for (const depth of depths) {
-    open.push(depth);
+    unpairedDepths.push(depth);
     // Two neighbours of the same depth have a parent, which counts in their place.
-    while (open.length > 1 && open.at(-1) === open.at(-2)) open.splice(-2, 2, (open.at(-1) as number) - 1);
+    while (unpairedDepths.length > 1 && unpairedDepths.at(-1) === unpairedDepths.at(-2))
+      unpairedDepths.splice(-2, 2, (unpairedDepths.at(-1) as number) - 1);
   }
-  return open.length === 1 && open[0] === 0;
+  return unpairedDepths.length === 1 && unpairedDepths[0] === 0;
 }
 
-const row = (type: number, name: string, key: Check, value: Check): FieldRow => ({ type, name, key, value });
+const fieldRow = (type: number, name: string, key: Check, value: Check): FieldRow => ({ type, name, key, value });
 
 export const globalRows: readonly FieldRow[] = [
-  row(globalField.unsignedTransaction, "unsigned transaction", none, any),
-  row(globalField.xpub, "extended public key", ofLength(78), derivation),
-  row(globalField.version, "version", none, ofLength(4)),
+  fieldRow(globalField.unsignedTransaction, "unsigned transaction", isEmpty, isAnything),
+  fieldRow(globalField.xpub, "extended public key", ofLength(78), derivation),
+  fieldRow(globalField.version, "version", isEmpty, ofLength(4)),
 ];
 
 export const inputRows: readonly FieldRow[] = [
-  row(inputField.nonWitnessUtxo, "non-witness UTXO", none, transaction),
-  row(inputField.witnessUtxo, "witness UTXO", none, output),
-  row(inputField.partialSignature, "partial signature", publicKey, ({ length }) => length > 0 && length <= 73),
-  row(inputField.sighashType, "sighash type", none, ofLength(4)),
-  row(inputField.redeemScript, "redeem script", none, any),
-  row(inputField.witnessScript, "witness script", none, any),
-  row(inputField.derivation, "derivation path", publicKey, derivation),
-  row(inputField.finalScript, "final script", none, any),
-  row(inputField.finalWitness, "final witness", none, witness),
-  ...preimageFields.map(([name, type, hashBytes]) => row(type, name, ofLength(hashBytes), any)),
-  row(inputField.tapKeySignature, "taproot key signature", none, schnorr),
-  row(inputField.tapScriptSignature, "taproot script signature", ofLength(64), schnorr),
-  row(
+  fieldRow(inputField.nonWitnessUtxo, "non-witness UTXO", isEmpty, transaction),
+  fieldRow(inputField.witnessUtxo, "witness UTXO", isEmpty, output),
+  fieldRow(inputField.partialSignature, "partial signature", publicKey, ({ length }) => length > 0 && length <= 73),
+  fieldRow(inputField.sighashType, "sighash type", isEmpty, ofLength(4)),
+  fieldRow(inputField.redeemScript, "redeem script", isEmpty, isAnything),
+  fieldRow(inputField.witnessScript, "witness script", isEmpty, isAnything),
+  fieldRow(inputField.derivation, "derivation path", publicKey, derivation),
+  fieldRow(inputField.finalScript, "final script", isEmpty, isAnything),
+  fieldRow(inputField.finalWitness, "final witness", isEmpty, witness),
+  ...preimageFields.map(([name, type, hashBytes]) => fieldRow(type, name, ofLength(hashBytes), isAnything)),
+  fieldRow(inputField.tapKeySignature, "taproot key signature", isEmpty, schnorr),
+  fieldRow(inputField.tapScriptSignature, "taproot script signature", ofLength(64), schnorr),
+  fieldRow(
     inputField.tapLeafScript,
     "taproot leaf script",
     ({ length }) => isControlBlockSize(length),
     ({ length }) => length > 0,
   ),
-  row(inputField.tapDerivation, "taproot derivation path", xOnlyKey, tapDerivation("Input")),
-  row(inputField.tapInternalKey, "taproot internal key", none, xOnlyKey),
-  row(inputField.tapMerkleRoot, "taproot merkle root", none, ofLength(32)),
+  fieldRow(inputField.tapDerivation, "taproot derivation path", xOnlyKey, tapDerivation("Input")),
+  fieldRow(inputField.tapInternalKey, "taproot internal key", isEmpty, xOnlyKey),
+  fieldRow(inputField.tapMerkleRoot, "taproot merkle root", isEmpty, ofLength(32)),
 ];
 
 export const outputRows: readonly FieldRow[] = [
-  row(outputField.redeemScript, "redeem script", none, any),
-  row(outputField.witnessScript, "witness script", none, any),
-  row(outputField.derivation, "derivation path", publicKey, derivation),
-  row(outputField.tapInternalKey, "taproot internal key", none, xOnlyKey),
-  row(outputField.tapTree, "taproot tree", none, tapTree),
-  row(outputField.tapDerivation, "taproot derivation path", xOnlyKey, tapDerivation("Output")),
+  fieldRow(outputField.redeemScript, "redeem script", isEmpty, isAnything),
+  fieldRow(outputField.witnessScript, "witness script", isEmpty, isAnything),
+  fieldRow(outputField.derivation, "derivation path", publicKey, derivation),
+  fieldRow(outputField.tapInternalKey, "taproot internal key", isEmpty, xOnlyKey),
+  fieldRow(outputField.tapTree, "taproot tree", isEmpty, tapTree),
+  fieldRow(outputField.tapDerivation, "taproot derivation path", xOnlyKey, tapDerivation("Output")),
 ];
 
 /** Throws `bad-psbt` if a known field has an invalid key or value. */

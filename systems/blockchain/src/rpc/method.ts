@@ -209,26 +209,27 @@ function nestNamedFields(
   parameters: ParameterTable,
   named: ReadonlyMap<string, unknown>,
 ): ReadonlyMap<string, unknown> {
-  const others = [...named].filter(([key]) => !Object.hasOwn(parameters, key));
-  const [first] = others[0] ?? [];
-  if (first === undefined) return named;
-  const [holder = "", { fields = [] } = {}] = Object.entries(parameters).find(([, one]) => one.fields) ?? [];
-  const [unknown] = others.find(([key]) => !fields.includes(key)) ?? [];
+  const unmatched = [...named].filter(([key]) => !Object.hasOwn(parameters, key));
+  const [firstUnmatched] = unmatched[0] ?? [];
+  if (firstUnmatched === undefined) return named;
+  const [objectName = "", { fields = [] } = {}] =
+    Object.entries(parameters).find(([, parameter]) => parameter.fields) ?? [];
+  const [unknown] = unmatched.find(([key]) => !fields.includes(key)) ?? [];
   if (unknown !== undefined) throw new RpcError("invalidParameter", `Unknown named parameter ${unknown}`);
-  if (named.has(holder))
-    throw new RpcError("invalidParameter", `Parameter ${holder} conflicts with parameter ${first}`);
-  return new Map([...named, [holder, Object.fromEntries(others)]]);
+  if (named.has(objectName))
+    throw new RpcError("invalidParameter", `Parameter ${objectName} conflicts with parameter ${firstUnmatched}`);
+  return new Map([...named, [objectName, Object.fromEntries(unmatched)]]);
 }
 
 /** `args` has the first parameters by position, as `bitcoin-cli -named` sends them beside the named ones. */
 function addPositional(names: readonly string[], named: Map<string, unknown>): void {
-  const first = named.get("args");
-  if (!Array.isArray(first) || names.includes("args")) return;
+  const positional = named.get("args");
+  if (!Array.isArray(positional) || names.includes("args")) return;
   named.delete("args");
-  for (const [index, value] of first.entries()) {
+  for (const [index, value] of positional.entries()) {
     const name = names[index];
     if (name === undefined)
-      throw new RpcError("misc", `${first.length} parameters given, ${names.length} are the most`);
+      throw new RpcError("misc", `${positional.length} parameters given, ${names.length} are the most`);
     if (named.has(name))
       throw new RpcError("invalidParameter", `Parameter ${name} specified twice both as positional and named argument`);
     named.set(name, value);

@@ -12,42 +12,43 @@ import { shortScriptText } from "./views/script.ts";
 type JsonObject = Readonly<Record<string, unknown>>;
 
 /**
- * Returns the outputs by `outPointKey`, and puts their scripts into the store. `known` finds outputs in chain and
+ * Returns the outputs by `outPointKey`, and puts their scripts into the store. `findKnown` finds outputs in chain and
  * mempool, which must have the same script. With `needsScripts`, the caller must name the scripts behind a hash, since
  * nobody else knows them.
  */
 export function readPreviousOutputs(
   given: readonly JsonObject[],
   store: KeyStore,
-  known: (key: string) => SpentOutput | undefined,
+  findKnown: (key: string) => SpentOutput | undefined,
   needsScripts: boolean,
 ): ReadonlyMap<string, SpentOutput> {
   return new Map(
-    given.map((one) => {
+    given.map((prevout) => {
       for (const name of ["txid", "vout", "scriptPubKey"])
-        if (one[name] === undefined) throw new RpcError("type", `Missing ${name}`);
-      const [hash, index] = [param.hash("").read(one.txid, "txid"), param.integer("").read(one.vout, "vout")];
+        if (prevout[name] === undefined) throw new RpcError("type", `Missing ${name}`);
+      const [hash, index] = [param.hash("").read(prevout.txid, "txid"), param.integer("").read(prevout.vout, "vout")];
       if (index < 0) throw new RpcError("deserialization", "vout cannot be negative");
-      const script = param.hex("", "invalidParameter").read(one.scriptPubKey, "scriptPubKey");
+      const script = param.hex("", "invalidParameter").read(prevout.scriptPubKey, "scriptPubKey");
       const key = outPointKey({ hash, index });
-      const before = known(key);
-      if (before && !before.script.equals(script))
+      const knownOutput = findKnown(key);
+      if (knownOutput && !knownOutput.script.equals(script))
         throw new RpcError(
           "deserialization",
-          `Previous output scriptPubKey mismatch:\n${shortScriptText(before.script)}\nvs:\n${shortScriptText(script)}`,
+          `Previous output scriptPubKey mismatch:\n${shortScriptText(knownOutput.script)}\nvs:\n${shortScriptText(script)}`,
         );
-      addScripts(one, script, store, needsScripts);
-      const value = one.amount === undefined ? undefined : satoshis(param.amount("").read(one.amount, "amount"));
+      addScripts(prevout, script, store, needsScripts);
+      const value =
+        prevout.amount === undefined ? undefined : satoshis(param.amount("").read(prevout.amount, "amount"));
       return [key, { script, value }] as const;
     }),
   );
 }
 
-function addScripts(one: JsonObject, output: Buffer, store: KeyStore, isNeeded: boolean): void {
+function addScripts(prevout: JsonObject, output: Buffer, store: KeyStore, isNeeded: boolean): void {
   const kind = destinationOf(output)?.kind;
   if (kind !== "scripthash" && kind !== "witness_v0_scripthash") return;
   const scriptNamed = (name: string): Buffer | undefined =>
-    optional(param.hex("", "invalidParameter")).read(one[name], name);
+    optional(param.hex("", "invalidParameter")).read(prevout[name], name);
   const [redeem, witness] = [scriptNamed("redeemScript"), scriptNamed("witnessScript")];
   const script = witness ?? redeem;
   if (!script && !isNeeded) return;
@@ -56,8 +57,9 @@ function addScripts(one: JsonObject, output: Buffer, store: KeyStore, isNeeded: 
   // Callers may name the witness script as the redeem script too, or what commits to it.
   if (witness && redeem && !redeem.equals(witness) && !redeem.equals(program))
     throwInvalidParameter("redeemScript does not correspond to witnessScript");
-  const fitting = kind === "scripthash" ? [script, program].map((each) => scriptHashScript(hash160(each))) : [program];
-  if (!fitting.some((each) => each.equals(output)))
+  const matchingScripts =
+    kind === "scripthash" ? [script, program].map((each) => scriptHashScript(hash160(each))) : [program];
+  if (!matchingScripts.some((each) => each.equals(output)))
     throwInvalidParameter("redeemScript/witnessScript does not match scriptPubKey");
   for (const each of [script, program]) store.addScript(each);
 }

@@ -12,119 +12,120 @@ import { checkMultisig, checkSignature, checkSignatureAdd } from "./signature-op
 /** Executes the operation, then fails with `reason` unless it left true on the stack. The …VERIFY opcodes do this. */
 const verifying =
   (operation: Operation, reason: NonNullable<ScriptResult>): Operation =>
-  (m) =>
-    operation(m) ?? (isTrue(m.pop()) ? undefined : reason);
+  (machine) =>
+    operation(machine) ?? (isTrue(machine.pop()) ? undefined : reason);
 
 const unary =
   (compute: (a: number) => number): Operation =>
-  (m) => {
-    const value = compute(m.numberAt(0));
-    m.pop();
-    m.pushNumber(value);
+  (machine) => {
+    const value = compute(machine.numberAt(0));
+    machine.pop();
+    machine.pushNumber(value);
   };
 
 const binary =
   (compute: (a: number, b: number) => number): Operation =>
-  (m) => {
-    m.need(2);
-    const value = compute(m.numberAt(1), m.numberAt(0));
-    m.pop();
-    m.pop();
-    m.pushNumber(value);
+  (machine) => {
+    machine.need(2);
+    const value = compute(machine.numberAt(1), machine.numberAt(0));
+    machine.pop();
+    machine.pop();
+    machine.pushNumber(value);
   };
 
 const comparing = (compare: (a: number, b: number) => boolean): Operation => binary((a, b) => (compare(a, b) ? 1 : 0));
 
 const hashing =
   (hash: (bytes: Buffer) => Buffer): Operation =>
-  (m) =>
-    m.push(hash(m.pop()));
+  (machine) =>
+    machine.push(hash(machine.pop()));
 
-const nop: Operation = (m) => (m.has("DISCOURAGE_UPGRADABLE_NOPS") ? "DISCOURAGE_UPGRADABLE_NOPS" : undefined);
+const nop: Operation = (machine) =>
+  machine.has("DISCOURAGE_UPGRADABLE_NOPS") ? "DISCOURAGE_UPGRADABLE_NOPS" : undefined;
 
 /** Copies the items at these depths to the top, one after the other. `count` items must be on the stack. */
 const copying =
   (count: number, ...depths: readonly number[]): Operation =>
-  (m) => {
-    m.need(count);
-    for (const depth of depths) m.push(m.top(depth));
+  (machine) => {
+    machine.need(count);
+    for (const depth of depths) machine.push(machine.top(depth));
   };
 
 /** Moves the item `depth` below the top to the top. Repeats this `times` times. */
 const moving =
   (depth: number, times = 1): Operation =>
-  (m) => {
-    m.need(depth + 1);
-    for (let i = 0; i < times; i++) m.push(m.take(depth));
+  (machine) => {
+    machine.need(depth + 1);
+    for (let i = 0; i < times; i++) machine.push(machine.take(depth));
   };
 
 const conditional =
   (expected: boolean): Operation =>
-  (m) => {
-    if (!m.isExecuting) return m.enter(false);
-    if (m.stack.length === 0) return "UNBALANCED_CONDITIONAL";
-    const item = m.top();
+  (machine) => {
+    if (!machine.isExecuting) return machine.enter(false);
+    if (machine.stack.length === 0) return "UNBALANCED_CONDITIONAL";
+    const item = machine.top();
     const isMinimal = item.length === 0 || (item.length === 1 && item[0] === 1);
-    if (m.version === "tapscript" && !isMinimal) return "TAPSCRIPT_MINIMALIF";
-    if (m.version === "witness" && m.has("MINIMALIF") && !isMinimal) return "MINIMALIF";
-    return m.enter(isTrue(m.pop()) === expected);
+    if (machine.version === "tapscript" && !isMinimal) return "TAPSCRIPT_MINIMALIF";
+    if (machine.version === "witness" && machine.has("MINIMALIF") && !isMinimal) return "MINIMALIF";
+    return machine.enter(isTrue(machine.pop()) === expected);
   };
 
 const pickOrRoll =
   (move: boolean): Operation =>
-  (m) => {
-    m.need(2);
-    const depth = m.numberAt(0);
-    m.pop();
-    if (depth < 0 || depth >= m.stack.length) return "INVALID_STACK_OPERATION";
-    m.push(move ? m.take(depth) : m.top(depth));
+  (machine) => {
+    machine.need(2);
+    const depth = machine.numberAt(0);
+    machine.pop();
+    if (depth < 0 || depth >= machine.stack.length) return "INVALID_STACK_OPERATION";
+    machine.push(move ? machine.take(depth) : machine.top(depth));
     return undefined;
   };
 
 const constant =
   (value: number): Operation =>
-  (m) =>
-    m.pushNumber(value);
+  (machine) =>
+    machine.pushNumber(value);
 
 /** Lock times may take five bytes, since an unsigned 32-bit number can need five as a signed number. */
 const LOCK_TIME_BYTES = 5;
 
-function checkLockTime(m: Machine): ScriptResult {
-  if (!m.has("CHECKLOCKTIMEVERIFY")) return undefined;
-  const lockTime = m.numberAt(0, LOCK_TIME_BYTES);
+function checkLockTime(machine: Machine): ScriptResult {
+  if (!machine.has("CHECKLOCKTIMEVERIFY")) return undefined;
+  const lockTime = machine.numberAt(0, LOCK_TIME_BYTES);
   if (lockTime < 0) return "NEGATIVE_LOCKTIME";
-  return m.checker.checkLockTime(lockTime) ? undefined : "UNSATISFIED_LOCKTIME";
+  return machine.checker.checkLockTime(lockTime) ? undefined : "UNSATISFIED_LOCKTIME";
 }
 
-function checkSequence(m: Machine): ScriptResult {
-  if (!m.has("CHECKSEQUENCEVERIFY")) return undefined;
-  const sequence = m.numberAt(0, LOCK_TIME_BYTES);
+function checkSequence(machine: Machine): ScriptResult {
+  if (!machine.has("CHECKSEQUENCEVERIFY")) return undefined;
+  const sequence = machine.numberAt(0, LOCK_TIME_BYTES);
   if (sequence < 0) return "NEGATIVE_LOCKTIME";
   // `&` uses only the lowest 32 bits, which include this bit.
   if ((sequence & SEQUENCE_DISABLED) !== 0) return undefined;
-  return m.checker.checkSequence(sequence) ? undefined : "UNSATISFIED_LOCKTIME";
+  return machine.checker.checkSequence(sequence) ? undefined : "UNSATISFIED_LOCKTIME";
 }
 
-const equal: Operation = (m) => {
-  m.need(2);
-  m.pushBoolean(m.pop().equals(m.pop()));
+const equal: Operation = (machine) => {
+  machine.need(2);
+  machine.pushBoolean(machine.pop().equals(machine.pop()));
 };
 
-const within: Operation = (m) => {
-  m.need(3);
-  const [value, low, high] = [m.numberAt(2), m.numberAt(1), m.numberAt(0)];
-  m.stack.length -= 3;
-  m.pushBoolean(low <= value && value < high);
+const within: Operation = (machine) => {
+  machine.need(3);
+  const [value, low, high] = [machine.numberAt(2), machine.numberAt(1), machine.numberAt(0)];
+  machine.stack.length -= 3;
+  machine.pushBoolean(low <= value && value < high);
 };
 
-const tuck: Operation = (m) => {
-  m.need(2);
-  m.stack.splice(-2, 0, m.top());
+const tuck: Operation = (machine) => {
+  machine.need(2);
+  machine.stack.splice(-2, 0, machine.top());
 };
 
-function codeSeparator(m: Machine): undefined {
-  m.codeStart = m.offset;
-  m.separator = m.position;
+function codeSeparator(machine: Machine): undefined {
+  machine.codeStart = machine.offset;
+  machine.separator = machine.position;
 }
 
 const flow: Partial<Record<OpName, Operation>> = {
@@ -141,40 +142,40 @@ const flow: Partial<Record<OpName, Operation>> = {
   OP_NOP10: nop,
   OP_IF: conditional(true),
   OP_NOTIF: conditional(false),
-  OP_ELSE: (m) => (m.toggle() ? undefined : "UNBALANCED_CONDITIONAL"),
-  OP_ENDIF: (m) => (m.leave() ? undefined : "UNBALANCED_CONDITIONAL"),
+  OP_ELSE: (machine) => (machine.toggle() ? undefined : "UNBALANCED_CONDITIONAL"),
+  OP_ENDIF: (machine) => (machine.leave() ? undefined : "UNBALANCED_CONDITIONAL"),
   OP_VERIFY: verifying(() => undefined, "VERIFY"),
   OP_RETURN: () => "OP_RETURN",
   OP_CODESEPARATOR: codeSeparator,
 };
 
 const stacks: Partial<Record<OpName, Operation>> = {
-  OP_TOALTSTACK: (m) => void m.altStack.push(m.pop()),
-  OP_FROMALTSTACK: (m) => {
-    const item = m.altStack.pop();
+  OP_TOALTSTACK: (machine) => void machine.altStack.push(machine.pop()),
+  OP_FROMALTSTACK: (machine) => {
+    const item = machine.altStack.pop();
     if (item === undefined) return "INVALID_ALTSTACK_OPERATION";
-    m.push(item);
+    machine.push(item);
     return undefined;
   },
-  OP_2DROP: (m) => {
-    m.need(2);
-    m.stack.length -= 2;
+  OP_2DROP: (machine) => {
+    machine.need(2);
+    machine.stack.length -= 2;
   },
   OP_2DUP: copying(2, 1, 1),
   OP_3DUP: copying(3, 2, 2, 2),
   OP_2OVER: copying(4, 3, 3),
   OP_2ROT: moving(5, 2),
   OP_2SWAP: moving(3, 2),
-  OP_IFDUP: (m) => {
-    const item = m.top();
-    if (isTrue(item)) m.push(item);
+  OP_IFDUP: (machine) => {
+    const item = machine.top();
+    if (isTrue(item)) machine.push(item);
   },
-  OP_DEPTH: (m) => m.pushNumber(m.stack.length),
-  OP_DROP: (m) => void m.pop(),
+  OP_DEPTH: (machine) => machine.pushNumber(machine.stack.length),
+  OP_DROP: (machine) => void machine.pop(),
   OP_DUP: copying(1, 0),
-  OP_NIP: (m) => {
-    m.need(2);
-    m.take(1);
+  OP_NIP: (machine) => {
+    machine.need(2);
+    machine.take(1);
   },
   OP_OVER: copying(2, 1),
   OP_PICK: pickOrRoll(false),
@@ -182,7 +183,7 @@ const stacks: Partial<Record<OpName, Operation>> = {
   OP_ROT: moving(2),
   OP_SWAP: moving(1),
   OP_TUCK: tuck,
-  OP_SIZE: (m) => m.pushNumber(m.top().length),
+  OP_SIZE: (machine) => machine.pushNumber(machine.top().length),
   OP_EQUAL: equal,
   OP_EQUALVERIFY: verifying(equal, "EQUALVERIFY"),
 };

@@ -11,7 +11,7 @@ import type { SpendContext } from "./spend-context.ts";
  * The number one in little-endian. SIGHASH_SINGLE signs this if no output has the input's index. This bug of the first
  * release is part of the rules.
  */
-const one: Buffer = Buffer.from([1, ...Buffer.alloc(31)]);
+const HASH_ONE: Buffer = Buffer.from([1, ...Buffer.alloc(31)]);
 
 const baseType = (hashType: number): number => hashType & 0x1f;
 
@@ -39,7 +39,7 @@ function withoutSeparators(script: Buffer): Buffer {
  */
 export function legacySignatureHash(tx: Transaction, index: number, scriptCode: Buffer, hashType: number): Buffer {
   const base = baseType(hashType);
-  if (base === sigHash.single && index >= tx.outputs.length) return one;
+  if (base === sigHash.single && index >= tx.outputs.length) return HASH_ONE;
   const script = withoutSeparators(scriptCode);
   const writer = new ByteWriter(64 + script.length + 41 * tx.inputs.length + 34 * tx.outputs.length);
   writer.u32(tx.version);
@@ -57,7 +57,7 @@ interface LegacyInputs {
 
 function writeInputs(writer: ByteWriter, { tx, index, script, hashType }: LegacyInputs): void {
   const base = baseType(hashType);
-  const others = base !== sigHash.single && base !== sigHash.none;
+  const signsOtherSequences = base !== sigHash.single && base !== sigHash.none;
   const own = tx.inputs[index] as TxInput;
   if (hashType & sigHash.anyoneCanPay) {
     writeInput(writer.compactSize(1), own, script, own.sequence);
@@ -66,7 +66,7 @@ function writeInputs(writer: ByteWriter, { tx, index, script, hashType }: Legacy
   writer.compactSize(tx.inputs.length);
   tx.inputs.forEach((input, i) => {
     if (i === index) writeInput(writer, input, script, input.sequence);
-    else writeInput(writer, input, empty, others ? input.sequence : 0);
+    else writeInput(writer, input, empty, signsOtherSequences ? input.sequence : 0);
   });
 }
 
@@ -106,11 +106,11 @@ export function segwitSignatureHash(
   const base = baseType(hashType);
   const input = tx.inputs[index] as TxInput;
   const anyoneCanPay = (hashType & sigHash.anyoneCanPay) !== 0;
-  const others = !anyoneCanPay && base !== sigHash.single && base !== sigHash.none;
+  const signsOtherSequences = !anyoneCanPay && base !== sigHash.single && base !== sigHash.none;
   const writer = new ByteWriter(170 + scriptCode.length);
   writer.u32(tx.version);
   writer.bytes(anyoneCanPay ? zeroHash : spending.doubleHashes.prevouts);
-  writer.bytes(others ? spending.doubleHashes.sequences : zeroHash);
+  writer.bytes(signsOtherSequences ? spending.doubleHashes.sequences : zeroHash);
   writer.bytes(input.prevout.hash).u32(input.prevout.index).varBytes(scriptCode);
   writer.i64((spent[index] as { value: number }).value).u32(input.sequence);
   writer

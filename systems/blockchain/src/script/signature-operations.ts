@@ -16,64 +16,71 @@ const valid: SignatureResult = { valid: true };
 const invalid: SignatureResult = { valid: false };
 
 /** The part of the script that signatures cover. Before segwit, the signatures themselves are removed from it. */
-function scriptCodeOf(m: Machine, signatures: readonly Buffer[]): { code: Buffer; changed: boolean } {
-  const whole = m.codeStart === 0 ? m.script : m.script.subarray(m.codeStart);
-  if (m.version !== "base") return { code: whole, changed: false };
+function scriptCodeOf(machine: Machine, signatures: readonly Buffer[]): { code: Buffer; changed: boolean } {
+  const whole = machine.codeStart === 0 ? machine.script : machine.script.subarray(machine.codeStart);
+  if (machine.version !== "base") return { code: whole, changed: false };
   let code = whole;
   for (const signature of signatures) code = findAndDelete(code, pushOf(signature));
   return { code, changed: code !== whole };
 }
 
-function checkBeforeTapscript(m: Machine, signature: Buffer, key: Buffer): SignatureResult {
-  const { code, changed } = scriptCodeOf(m, [signature]);
-  if (changed && m.has("CONST_SCRIPTCODE")) return { error: "SIG_FINDANDDELETE" };
-  const isWitness = m.version === "witness";
-  const error = checkSignatureEncoding(signature, m.flags) ?? checkKeyEncoding(key, m.flags, isWitness);
+function checkBeforeTapscript(machine: Machine, signature: Buffer, key: Buffer): SignatureResult {
+  const { code, changed } = scriptCodeOf(machine, [signature]);
+  if (changed && machine.has("CONST_SCRIPTCODE")) return { error: "SIG_FINDANDDELETE" };
+  const isWitness = machine.version === "witness";
+  const error = checkSignatureEncoding(signature, machine.flags) ?? checkKeyEncoding(key, machine.flags, isWitness);
   if (error !== undefined) return { error };
-  if (m.checker.checkEcdsa(signature, key, code, isWitness)) return valid;
-  return m.has("NULLFAIL") && signature.length > 0 ? { error: "NULLFAIL" } : invalid;
+  if (machine.checker.checkEcdsa(signature, key, code, isWitness)) return valid;
+  return machine.has("NULLFAIL") && signature.length > 0 ? { error: "NULLFAIL" } : invalid;
 }
 
 /** Checks a signature by BIP 342. An empty signature counts as invalid; any other invalid one makes the script fail. */
-function checkInTapscript(m: Machine, run: TapscriptState, signature: Buffer, key: Buffer): SignatureResult {
-  const present = signature.length > 0;
-  if (present) {
-    run.weightLeft -= SIGNATURE_WEIGHT;
-    if (run.weightLeft < 0) return { error: "TAPSCRIPT_VALIDATION_WEIGHT" };
+function checkInTapscript(
+  machine: Machine,
+  tapscript: TapscriptState,
+  signature: Buffer,
+  key: Buffer,
+): SignatureResult {
+  const hasSignature = signature.length > 0;
+  if (hasSignature) {
+    tapscript.weightLeft -= SIGNATURE_WEIGHT;
+    if (tapscript.weightLeft < 0) return { error: "TAPSCRIPT_VALIDATION_WEIGHT" };
   }
   if (key.length === 0) return { error: "TAPSCRIPT_EMPTY_PUBKEY" };
   if (key.length !== 32) {
-    return m.has("DISCOURAGE_UPGRADABLE_PUBKEYTYPE")
+    return machine.has("DISCOURAGE_UPGRADABLE_PUBKEYTYPE")
       ? { error: "DISCOURAGE_UPGRADABLE_PUBKEYTYPE" }
-      : { valid: present };
+      : { valid: hasSignature };
   }
-  const error = present ? m.checker.checkSchnorr(signature, key, m.taprootContext(run)) : undefined;
-  return error === undefined ? { valid: present } : { error };
+  const error = hasSignature
+    ? machine.checker.checkSchnorr(signature, key, machine.taprootContext(tapscript))
+    : undefined;
+  return error === undefined ? { valid: hasSignature } : { error };
 }
 
-const check = (m: Machine, signature: Buffer, key: Buffer): SignatureResult =>
-  m.tapscript === undefined
-    ? checkBeforeTapscript(m, signature, key)
-    : checkInTapscript(m, m.tapscript, signature, key);
+const check = (machine: Machine, signature: Buffer, key: Buffer): SignatureResult =>
+  machine.tapscript === undefined
+    ? checkBeforeTapscript(machine, signature, key)
+    : checkInTapscript(machine, machine.tapscript, signature, key);
 
-export function checkSignature(m: Machine): ScriptResult {
-  m.need(2);
-  const checked = check(m, m.top(1), m.top(0));
+export function checkSignature(machine: Machine): ScriptResult {
+  machine.need(2);
+  const checked = check(machine, machine.top(1), machine.top(0));
   if ("error" in checked) return checked.error;
-  m.stack.length -= 2;
-  m.pushBoolean(checked.valid);
+  machine.stack.length -= 2;
+  machine.pushBoolean(checked.valid);
   return undefined;
 }
 
 /** BIP 342: adds one to a number if the signature is valid. */
-export function checkSignatureAdd(m: Machine): ScriptResult {
-  if (m.tapscript === undefined) return "BAD_OPCODE";
-  m.need(3);
-  const number = m.numberAt(1);
-  const checked = check(m, m.top(2), m.top(0));
+export function checkSignatureAdd(machine: Machine): ScriptResult {
+  if (machine.tapscript === undefined) return "BAD_OPCODE";
+  machine.need(3);
+  const number = machine.numberAt(1);
+  const checked = check(machine, machine.top(2), machine.top(0));
   if ("error" in checked) return checked.error;
-  m.stack.length -= 3;
-  m.pushNumber(number + (checked.valid ? 1 : 0));
+  machine.stack.length -= 3;
+  machine.pushNumber(number + (checked.valid ? 1 : 0));
   return undefined;
 }
 
@@ -83,19 +90,19 @@ interface Multisig {
   readonly keys: readonly Buffer[];
 }
 
-function readMultisig(m: Machine): Multisig | NonNullable<ScriptResult> {
-  const keyCount = m.numberAt(0);
+function readMultisig(machine: Machine): Multisig | NonNullable<ScriptResult> {
+  const keyCount = machine.numberAt(0);
   if (keyCount < 0 || keyCount > MAX_KEYS) return "PUBKEY_COUNT";
-  m.opCount += keyCount;
-  if (m.opCount > MAX_OPS_PER_SCRIPT) return "OP_COUNT";
-  m.need(keyCount + 2);
-  const signatureCount = m.numberAt(keyCount + 1);
+  machine.opCount += keyCount;
+  if (machine.opCount > MAX_OPS_PER_SCRIPT) return "OP_COUNT";
+  machine.need(keyCount + 2);
+  const signatureCount = machine.numberAt(keyCount + 1);
   if (signatureCount < 0 || signatureCount > keyCount) return "SIG_COUNT";
   // The opcode removes one item more than it has arguments. This bug of the first release is part of the rules.
-  m.need(keyCount + signatureCount + 3);
+  machine.need(keyCount + signatureCount + 3);
   return {
-    keys: Array.from({ length: keyCount }, (_, i) => m.top(1 + i)),
-    signatures: Array.from({ length: signatureCount }, (_, i) => m.top(keyCount + 2 + i)),
+    keys: Array.from({ length: keyCount }, (_, i) => machine.top(1 + i)),
+    signatures: Array.from({ length: signatureCount }, (_, i) => machine.top(keyCount + 2 + i)),
   };
 }
 
@@ -103,33 +110,34 @@ function readMultisig(m: Machine): Multisig | NonNullable<ScriptResult> {
  * Whether each signature is valid for one of the keys, both in the same order. Encodings are checked only for the pairs
  * that are tried.
  */
-function matchKeys(m: Machine, { signatures, keys }: Multisig, code: Buffer): SignatureResult {
-  const isWitness = m.version === "witness";
-  let s = 0;
-  for (let k = 0; s < signatures.length; k++) {
-    const signature = signatures[s] as Buffer;
-    const key = keys[k] as Buffer;
-    const error = checkSignatureEncoding(signature, m.flags) ?? checkKeyEncoding(key, m.flags, isWitness);
+function matchKeys(machine: Machine, { signatures, keys }: Multisig, code: Buffer): SignatureResult {
+  const isWitness = machine.version === "witness";
+  let signatureIndex = 0;
+  for (let keyIndex = 0; signatureIndex < signatures.length; keyIndex++) {
+    const signature = signatures[signatureIndex] as Buffer;
+    const key = keys[keyIndex] as Buffer;
+    const error = checkSignatureEncoding(signature, machine.flags) ?? checkKeyEncoding(key, machine.flags, isWitness);
     if (error !== undefined) return { error };
-    if (m.checker.checkEcdsa(signature, key, code, isWitness)) s += 1;
-    if (signatures.length - s > keys.length - k - 1) return invalid;
+    if (machine.checker.checkEcdsa(signature, key, code, isWitness)) signatureIndex += 1;
+    if (signatures.length - signatureIndex > keys.length - keyIndex - 1) return invalid;
   }
   return valid;
 }
 
-export function checkMultisig(m: Machine): ScriptResult {
-  if (m.tapscript !== undefined) return "TAPSCRIPT_CHECKMULTISIG";
-  const arguments_ = readMultisig(m);
-  if (typeof arguments_ === "string") return arguments_;
-  const { signatures, keys } = arguments_;
-  const { code, changed } = scriptCodeOf(m, signatures);
-  if (changed && m.has("CONST_SCRIPTCODE")) return "SIG_FINDANDDELETE";
-  const checked = matchKeys(m, arguments_, code);
+export function checkMultisig(machine: Machine): ScriptResult {
+  if (machine.tapscript !== undefined) return "TAPSCRIPT_CHECKMULTISIG";
+  const multisig = readMultisig(machine);
+  if (typeof multisig === "string") return multisig;
+  const { signatures, keys } = multisig;
+  const { code, changed } = scriptCodeOf(machine, signatures);
+  if (changed && machine.has("CONST_SCRIPTCODE")) return "SIG_FINDANDDELETE";
+  const checked = matchKeys(machine, multisig, code);
   if ("error" in checked) return checked.error;
-  if (!checked.valid && m.has("NULLFAIL") && signatures.some((signature) => signature.length > 0)) return "NULLFAIL";
-  m.stack.length -= signatures.length + keys.length + 2;
-  if (m.has("NULLDUMMY") && m.top().length > 0) return "SIG_NULLDUMMY";
-  m.pop();
-  m.pushBoolean(checked.valid);
+  if (!checked.valid && machine.has("NULLFAIL") && signatures.some((signature) => signature.length > 0))
+    return "NULLFAIL";
+  machine.stack.length -= signatures.length + keys.length + 2;
+  if (machine.has("NULLDUMMY") && machine.top().length > 0) return "SIG_NULLDUMMY";
+  machine.pop();
+  machine.pushBoolean(checked.valid);
   return undefined;
 }

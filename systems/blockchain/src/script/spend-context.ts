@@ -25,12 +25,14 @@ export class SpendContext {
 
   /** SHA-256 of all outpoints that the inputs spend. */
   get prevouts(): Buffer {
-    this.#prevouts ??= hashOf(this.tx.inputs, 36, (w, { prevout }) => w.bytes(prevout.hash).u32(prevout.index));
+    this.#prevouts ??= hashOf(this.tx.inputs, 36, (writer, { prevout }) =>
+      writer.bytes(prevout.hash).u32(prevout.index),
+    );
     return this.#prevouts;
   }
 
   get sequences(): Buffer {
-    this.#sequences ??= hashOf(this.tx.inputs, 4, (w, { sequence }) => w.u32(sequence));
+    this.#sequences ??= hashOf(this.tx.inputs, 4, (writer, { sequence }) => writer.u32(sequence));
     return this.#sequences;
   }
 
@@ -41,13 +43,13 @@ export class SpendContext {
 
   /** SHA-256 of all spent amounts. */
   get amounts(): Buffer {
-    this.#amounts ??= hashOf(this.spent, 8, (w, { value }) => w.i64(value));
+    this.#amounts ??= hashOf(this.spent, 8, (writer, { value }) => writer.i64(value));
     return this.#amounts;
   }
 
   /** SHA-256 of the scripts of all spent outputs. */
   get scripts(): Buffer {
-    this.#scripts ??= hashOf(this.spent, 35, (w, { script }) => w.varBytes(script));
+    this.#scripts ??= hashOf(this.spent, 35, (writer, { script }) => writer.varBytes(script));
     return this.#scripts;
   }
 

@@ -36,18 +36,19 @@ const isTaprootHashType = (type: number): boolean => type <= 3 || (type >= 0x81 
 export function taprootSignatureHash(spending: SpendContext, signed: TaprootSighashInput): Buffer | undefined {
   const { tx } = spending;
   const { index, hashType, annex, tapscript } = signed;
-  const outputs = hashType === sigHash.default ? sigHash.all : hashType & 3;
+  const outputType = hashType === sigHash.default ? sigHash.all : hashType & 3;
   if (!isTaprootHashType(hashType)) return undefined;
-  if (outputs === sigHash.single && index >= tx.outputs.length) return undefined;
+  if (outputType === sigHash.single && index >= tx.outputs.length) return undefined;
   const writer = new ByteWriter(224);
+  // The fields of BIP 341's SigMsg in their order, after the epoch, which is 0.
   writer.u8(0).u8(hashType).u32(tx.version).u32(tx.lockTime);
   if (!(hashType & sigHash.anyoneCanPay)) writeShared(writer, spending);
-  if (outputs === sigHash.all) writer.bytes(spending.outputs);
+  if (outputType === sigHash.all) writer.bytes(spending.outputs);
   writer.u8((tapscript === undefined ? 0 : 2) + (annex === undefined ? 0 : 1));
   if (hashType & sigHash.anyoneCanPay) writeOwnInput(writer, spending, index);
   else writer.u32(index);
   if (annex !== undefined) writer.bytes(sha256(new ByteWriter(annex.length + 9).varBytes(annex).take()));
-  if (outputs === sigHash.single) writer.bytes(outputHash(tx.outputs[index] as TxOutput));
+  if (outputType === sigHash.single) writer.bytes(outputHash(tx.outputs[index] as TxOutput));
   if (tapscript !== undefined) writer.bytes(tapscript.leafHash).u8(0).u32(tapscript.separator);
   return taggedHash("TapSighash", writer.take());
 }

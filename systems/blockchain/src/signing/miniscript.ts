@@ -46,10 +46,10 @@ const joinAll = (candidates: readonly Satisfaction[]): Satisfaction =>
 
 function itemsOf(candidate: Satisfaction): readonly Buffer[] {
   const items: Buffer[] = [];
-  const left = [candidate];
-  for (let next = left.pop(); next; next = left.pop()) {
+  const pending = [candidate];
+  for (let next = pending.pop(); next; next = pending.pop()) {
     if (next.item) items.push(next.item);
-    if (next.parts) left.push(...next.parts);
+    if (next.parts) pending.push(...next.parts);
   }
   return items.reverse();
 }
@@ -57,7 +57,8 @@ function itemsOf(candidate: Satisfaction): readonly Buffer[] {
 const malleable = (candidate: Satisfaction | undefined): Satisfaction | undefined =>
   candidate && { ...candidate, isMalleable: true };
 
-function better(a: Satisfaction | undefined, b: Satisfaction | undefined): Satisfaction | undefined {
+/** Chooses between two ways to satisfy or dissatisfy the same expression. */
+function preferred(a: Satisfaction | undefined, b: Satisfaction | undefined): Satisfaction | undefined {
   if (!a || !b) return a ?? b;
   // A third party can always use the stack without a signature, so a witness must not rely on the other one.
   if (a.isSigned !== b.isSigned) return a.isSigned ? b : a;
@@ -67,11 +68,14 @@ function better(a: Satisfaction | undefined, b: Satisfaction | undefined): Satis
 }
 
 /** The best ways to satisfy 0, 1, 2... of several parts. Later parts stand higher on the stack. */
-const choices = (parts: readonly Satisfactions[], start: Satisfaction): readonly (Satisfaction | undefined)[] =>
+const satisfactionsByCount = (
+  parts: readonly Satisfactions[],
+  start: Satisfaction,
+): readonly (Satisfaction | undefined)[] =>
   parts.reduce<readonly (Satisfaction | undefined)[]>(
     (before, { dissatisfy, satisfy }) =>
       Array.from({ length: before.length + 1 }, (_, count) =>
-        better(join(before[count], dissatisfy), count > 0 ? join(before[count - 1], satisfy) : undefined),
+        preferred(join(before[count], dissatisfy), count > 0 ? join(before[count - 1], satisfy) : undefined),
       ),
     [start],
   );
@@ -105,16 +109,19 @@ function leafSatisfactions({ fragment, keys, number, hash }: Miniscript, satisfi
     const signature = satisfier.sign(bytesOf(key));
     return signature && { ...item(signature), isSigned: true };
   });
-  const only = (candidate: Satisfaction | undefined): Satisfactions => ({ dissatisfy: undefined, satisfy: candidate });
+  const neverDissatisfied = (candidate: Satisfaction | undefined): Satisfactions => ({
+    dissatisfy: undefined,
+    satisfy: candidate,
+  });
   switch (fragment) {
     case "0":
       return { dissatisfy: nothing, satisfy: undefined };
     case "1":
-      return only(nothing);
+      return neverDissatisfied(nothing);
     case "older":
-      return only(satisfier.isOlder(number) ? nothing : undefined);
+      return neverDissatisfied(satisfier.isOlder(number) ? nothing : undefined);
     case "after":
-      return only(satisfier.isAfter(number) ? nothing : undefined);
+      return neverDissatisfied(satisfier.isAfter(number) ? nothing : undefined);
     case "pk_k":
       return { dissatisfy: zero, satisfy: signed[0] };
     case "pk_h": {
@@ -145,6 +152,7 @@ function leafSatisfactions({ fragment, keys, number, hash }: Miniscript, satisfi
   }
 }
 
+/** The table of satisfactions in BIP 379. As there, `x`, `y` and `z` are the fragment's subexpressions. */
 function combinedSatisfactions(
   { fragment, number }: Miniscript,
   subs: [Satisfactions, Satisfactions, Satisfactions],
@@ -160,41 +168,41 @@ function combinedSatisfactions(
     case "and_v":
       return { dissatisfy: join(y.dissatisfy, x.satisfy), satisfy: join(y.satisfy, x.satisfy) };
     case "and_b": {
-      const dissatisfy = better(join(y.dissatisfy, x.dissatisfy), malleable(join(y.satisfy, x.dissatisfy)));
+      const dissatisfy = preferred(join(y.dissatisfy, x.dissatisfy), malleable(join(y.satisfy, x.dissatisfy)));
       return {
-        dissatisfy: better(dissatisfy, malleable(join(y.dissatisfy, x.satisfy))),
+        dissatisfy: preferred(dissatisfy, malleable(join(y.dissatisfy, x.satisfy))),
         satisfy: join(y.satisfy, x.satisfy),
       };
     }
     case "or_b": {
-      const either = better(join(y.dissatisfy, x.satisfy), join(y.satisfy, x.dissatisfy));
+      const either = preferred(join(y.dissatisfy, x.satisfy), join(y.satisfy, x.dissatisfy));
       return {
         dissatisfy: join(y.dissatisfy, x.dissatisfy),
-        satisfy: better(either, malleable(join(y.satisfy, x.satisfy))),
+        satisfy: preferred(either, malleable(join(y.satisfy, x.satisfy))),
       };
     }
     case "or_c":
-      return { dissatisfy: undefined, satisfy: better(x.satisfy, join(y.satisfy, x.dissatisfy)) };
+      return { dissatisfy: undefined, satisfy: preferred(x.satisfy, join(y.satisfy, x.dissatisfy)) };
     case "or_d":
       return {
         dissatisfy: join(y.dissatisfy, x.dissatisfy),
-        satisfy: better(x.satisfy, join(y.satisfy, x.dissatisfy)),
+        satisfy: preferred(x.satisfy, join(y.satisfy, x.dissatisfy)),
       };
     case "or_i":
       return {
-        dissatisfy: better(join(x.dissatisfy, one), join(y.dissatisfy, zero)),
-        satisfy: better(join(x.satisfy, one), join(y.satisfy, zero)),
+        dissatisfy: preferred(join(x.dissatisfy, one), join(y.dissatisfy, zero)),
+        satisfy: preferred(join(x.satisfy, one), join(y.satisfy, zero)),
       };
     case "andor":
       return {
-        dissatisfy: better(join(y.dissatisfy, x.satisfy), join(z.dissatisfy, x.dissatisfy)),
-        satisfy: better(join(y.satisfy, x.satisfy), join(z.satisfy, x.dissatisfy)),
+        dissatisfy: preferred(join(y.dissatisfy, x.satisfy), join(z.dissatisfy, x.dissatisfy)),
+        satisfy: preferred(join(y.satisfy, x.satisfy), join(z.satisfy, x.dissatisfy)),
       };
     case "thresh": {
-      const candidates = choices([...subs].reverse(), nothing);
+      const candidates = satisfactionsByCount([...subs].reverse(), nothing);
       const others = candidates.map((candidate, count) => (count === 0 ? candidate : malleable(candidate)));
       return {
-        dissatisfy: others.filter((_, count) => count !== number).reduce(better, undefined),
+        dissatisfy: others.filter((_, count) => count !== number).reduce(preferred, undefined),
         satisfy: candidates[number],
       };
     }

@@ -84,7 +84,7 @@ export class ChainWallets implements Wallets {
       // Scan from genesis even for new keys: a deep reorganisation may put a payment below today's tip, and the index
       // makes a full scan cheap.
       const { birthday = 0, avoidReuse, atStart = this.#staysLoaded } = options;
-      const record = { ...blank(name, birthday), loaded: atStart, ...(avoidReuse && { avoidReuse: true }) };
+      const record = { ...blankRecord(name, birthday), loaded: atStart, ...(avoidReuse && { avoidReuse: true }) };
       if (options.watchOnly) return this.#add(record);
       const keyRecord = await Keychain.create(secretOf(options), this.#keychainOptions());
       if (options.blank) return this.#add({ ...record, ...keyRecord });
@@ -99,8 +99,9 @@ export class ChainWallets implements Wallets {
     const next: Partial<Record<Purpose, readonly [number, number]>> = {};
     for (const purpose of purposes) {
       const key = keyRecord.accounts![purpose]!;
-      const one = { accounts: { [purpose]: key }, fingerprint: keyRecord.fingerprint, next: {}, birthday: 0 };
-      const wasUsed = (): boolean => isUsed(chain, new KeyPool(accountBranches(one, network, gapLimit)).branches);
+      const singleAccount = { accounts: { [purpose]: key }, fingerprint: keyRecord.fingerprint, next: {}, birthday: 0 };
+      const wasUsed = (): boolean =>
+        isUsed(chain, new KeyPool(accountBranches(singleAccount, network, gapLimit)).branches);
       if (!hasAllTypes && !firstPurposes.includes(purpose) && !(isRestored && wasUsed())) continue;
       accounts[purpose] = key;
       next[purpose] = [0, 0];
@@ -154,7 +155,7 @@ export class ChainWallets implements Wallets {
 
   async reload(): Promise<void> {
     const names = this.loaded().map(({ name }) => name);
-    const waiting = this.#file.records.filter(({ loaded }) => loaded).map(({ name }) => name);
+    const loadedAtStart = this.#file.records.filter(({ loaded }) => loaded).map(({ name }) => name);
     await this.#enqueue(async () => {
       for (const wallet of this.loaded()) {
         await wallet.stop();
@@ -162,7 +163,7 @@ export class ChainWallets implements Wallets {
         this.#loaded.delete(wallet.name);
       }
     });
-    for (const name of new Set([...names, ...waiting])) await loadIfPossible(this, name, this.#config);
+    for (const name of new Set([...names, ...loadedAtStart])) await loadIfPossible(this, name, this.#config);
   }
 
   async defaultWallet(): Promise<ChainWallet> {
@@ -177,10 +178,10 @@ export class ChainWallets implements Wallets {
   }
 
   inputsOfUnconfirmed(): ReadonlySet<string> {
-    const waiting = this.#file.records.flatMap(
+    const records = this.#file.records.flatMap(
       ({ name, unconfirmed }) => this.#loaded.get(name)?.unconfirmed() ?? unconfirmed.map(fromStoredTransaction),
     );
-    return new Set(waiting.flatMap(({ transaction }) => transaction.inputs.map(({ prevout }) => outPointKey(prevout))));
+    return new Set(records.flatMap(({ transaction }) => transaction.inputs.map(({ prevout }) => outPointKey(prevout))));
   }
 
   get isReading(): boolean {
@@ -233,8 +234,8 @@ export class ChainWallets implements Wallets {
   /** The scripts of a wallet that is not loaded. */
   #keyPoolOf(record: WalletRecord): KeyPool {
     const { network, gapLimit = GAP_LIMIT } = this.#config;
-    const imported = (record.descriptors ?? []).map((one) =>
-      importedBranch(one, network, () => undefined, this.#config.gapLimit),
+    const imported = (record.descriptors ?? []).map((descriptor) =>
+      importedBranch(descriptor, network, () => undefined, this.#config.gapLimit),
     );
     return new KeyPool([...accountBranches(record, network, gapLimit), ...imported]);
   }
@@ -245,8 +246,8 @@ export class ChainWallets implements Wallets {
     const keyPool = new KeyPool();
     for (const branch of accountBranches(record, network, gapLimit)) await keyPool.addInSlices(branch);
     const withKeys = (text: string): string | undefined => (keychain.isOpen ? keychain.imported(text) : undefined);
-    for (const one of record.descriptors ?? [])
-      await keyPool.addInSlices(importedBranch(one, network, withKeys, this.#config.gapLimit));
+    for (const descriptor of record.descriptors ?? [])
+      await keyPool.addInSlices(importedBranch(descriptor, network, withKeys, this.#config.gapLimit));
     const wallet = new ChainWallet({
       config: this.#config,
       record,
@@ -290,7 +291,7 @@ export class ChainWallets implements Wallets {
   }
 }
 
-const blank = (name: string, birthday: number): WalletRecord => ({
+const blankRecord = (name: string, birthday: number): WalletRecord => ({
   name,
   loaded: true,
   birthday,

@@ -17,8 +17,8 @@ export class Subscriber {
   /** The number of subscriptions to each topic prefix. */
   readonly #topics = new Map<string, number>();
   #isReady = false;
-  #waiting = 0;
-  #waitingBefore = 0;
+  #queued = 0;
+  #queuedBeforeThisTurn = 0;
   #isCorked = false;
 
   /** `onGone` is told why the connection ended, if the other side broke the protocol. */
@@ -28,7 +28,7 @@ export class Subscriber {
     const timer = setTimeout(() => socket.destroy(), HANDSHAKE_MS);
     socket.on("data", (chunk) => {
       try {
-        for (const each of this.#decoder.push(chunk)) this.#take(each);
+        for (const each of this.#decoder.push(chunk)) this.#handle(each);
         if (this.#isReady) clearTimeout(timer);
       } catch (error) {
         reason = (error as Error).message;
@@ -54,11 +54,11 @@ export class Subscriber {
    */
   send(message: Buffer, highWaterMark: number): void {
     this.#cork();
-    const isBehind = highWaterMark > 0 && this.#waitingBefore >= highWaterMark;
+    const isBehind = highWaterMark > 0 && this.#queuedBeforeThisTurn >= highWaterMark;
     if (isBehind || this.#socket.writableLength > MAX_WAITING_BYTES) return;
-    this.#waiting++;
+    this.#queued++;
     this.#socket.write(message, () => {
-      this.#waiting--;
+      this.#queued--;
     });
   }
 
@@ -70,7 +70,7 @@ export class Subscriber {
   #cork(): void {
     if (this.#isCorked) return;
     this.#isCorked = true;
-    this.#waitingBefore = this.#waiting;
+    this.#queuedBeforeThisTurn = this.#queued;
     this.#socket.cork();
     setImmediate(() => {
       this.#isCorked = false;
@@ -78,7 +78,7 @@ export class Subscriber {
     });
   }
 
-  #take(received: Received): void {
+  #handle(received: Received): void {
     if (!this.#isReady) this.#shakeHands(received);
     // Subscriptions are commands since ZMTP 3.1, and messages in 3.0: a byte for on or off, then the topic.
     else if (received.kind === "message") {

@@ -7,10 +7,11 @@
 import { BlockchainError } from "../errors.ts";
 
 const GREETING_BYTES = 64;
-const MAJOR_AT = 10;
-const MECHANISM_AT = 12;
+const MAJOR_VERSION_OFFSET = 10;
+const MECHANISM_OFFSET = 12;
 const MECHANISM = "NULL".padEnd(20, "\0");
 
+/** The flags of a frame: more frames follow, its length takes 8 bytes, and it is a command. */
 const MORE = 1;
 const LONG = 2;
 const COMMAND = 4;
@@ -21,13 +22,14 @@ const MAX_FRAME_BYTES = 1024;
 const refuse = (message: string): BlockchainError => new BlockchainError("malformed", message);
 
 export const greeting: Buffer = Buffer.alloc(GREETING_BYTES);
+// The signature (0xff, 8 bytes of padding, 0x7f), then the version: 3.1.
 greeting.set([0xff, 0, 0, 0, 0, 0, 0, 0, 1, 0x7f, 3, 1]);
-greeting.write(MECHANISM, MECHANISM_AT, "latin1");
+greeting.write(MECHANISM, MECHANISM_OFFSET, "latin1");
 
 function checkGreeting(bytes: Buffer): void {
-  if (bytes[0] !== 0xff || bytes[9] !== 0x7f || (bytes[MAJOR_AT] as number) < 3)
+  if (bytes[0] !== 0xff || bytes[9] !== 0x7f || (bytes[MAJOR_VERSION_OFFSET] as number) < 3)
     throw refuse("it does not speak ZMTP 3");
-  const mechanism = bytes.toString("latin1", MECHANISM_AT, MECHANISM_AT + MECHANISM.length);
+  const mechanism = bytes.toString("latin1", MECHANISM_OFFSET, MECHANISM_OFFSET + MECHANISM.length);
   if (mechanism !== MECHANISM) throw refuse("it wants encryption or a password, which this node does not offer");
 }
 

@@ -13,6 +13,8 @@ import type { RateRange, RawEstimate } from "../types.ts";
  * transactions count that waited in this node's pool, and that had no parent there, since a child's own rate says
  * little.
  */
+
+// The range of the buckets, in satoshis per 1000 virtual bytes, and the ratio between two neighbours.
 const MIN_RATE = 100;
 const MAX_RATE = 1e7;
 const SPACING = 1.05;
@@ -105,7 +107,7 @@ export class FeeEstimator {
   /** The same, with the counts that it follows from. */
   explain(target: number, share: number): RawEstimate {
     const waiting = this.#waiting(target);
-    let best: readonly Bucket[] | undefined;
+    let lowestPassingBuckets: readonly Bucket[] | undefined;
     let pass: RateRange | undefined;
     let range: Bucket[] = [];
     let sum = EMPTY_RANGE;
@@ -120,13 +122,17 @@ export class FeeEstimator {
         waiting: sum.waiting + (waiting[i] as number),
         failed: sum.failed + (bucket.failed[target] as number),
       };
-      const all = sum.confirmed + sum.failed + sum.waiting;
-      if (all < SUFFICIENT_TRANSACTIONS) continue;
-      if (sum.within / all < share) break;
-      [best, pass] = [range, sum];
+      const transactionCount = sum.confirmed + sum.failed + sum.waiting;
+      if (transactionCount < SUFFICIENT_TRANSACTIONS) continue;
+      if (sum.within / transactionCount < share) break;
+      [lowestPassingBuckets, pass] = [range, sum];
       [range, sum] = [[], EMPTY_RANGE];
     }
-    return { rate: best && medianRate(best), pass, fail: sum === EMPTY_RANGE ? undefined : sum };
+    return {
+      rate: lowestPassingBuckets && medianRate(lowestPassingBuckets),
+      pass,
+      fail: sum === EMPTY_RANGE ? undefined : sum,
+    };
   }
 
   save(): EstimatorState {

@@ -46,6 +46,7 @@ function checkOutputs(outputs: readonly TxOutput[], limits: Limits): NonStandard
 
 type Kind = "pubkey" | "pubkeyhash" | "scripthash" | "multisig" | "data" | "witness" | "anchor" | "nonstandard";
 
+/** The length of a push of a public key at this offset, with its opcode. 0 if there is none. */
 const keyPushLength = (script: Buffer, at: number): number => {
   const size = script[at];
   return size === 33 || size === 65 ? size + 1 : 0;
@@ -59,8 +60,9 @@ function kindOf(script: Buffer): Kind {
   if (script[0] === op.OP_RETURN) {
     return isPushOnly(script.subarray(1)) ? "data" : "nonstandard";
   }
-  const key = keyPushLength(script, 0);
-  if (key > 0 && script.length === key + 1 && script[key] === op.OP_CHECKSIG) return "pubkey";
+  const keyPushBytes = keyPushLength(script, 0);
+  if (keyPushBytes > 0 && script.length === keyPushBytes + 1 && script[keyPushBytes] === op.OP_CHECKSIG)
+    return "pubkey";
   return isSmallMultisig(script) ? "multisig" : "nonstandard";
 }
 
@@ -81,11 +83,19 @@ function isSmallMultisig(script: Buffer): boolean {
     at += size;
     keys++;
   }
-  const needed = (script[0] ?? 0) - op.OP_1 + 1;
-  const announced = (script[at] ?? 0) - op.OP_1 + 1;
-  return keys >= 1 && keys <= 3 && announced === keys && needed >= 1 && needed <= keys && at + 2 === script.length;
+  const requiredSignatures = (script[0] ?? 0) - op.OP_1 + 1;
+  const declaredKeyCount = (script[at] ?? 0) - op.OP_1 + 1;
+  return (
+    keys >= 1 &&
+    keys <= 3 &&
+    declaredKeyCount === keys &&
+    requiredSignatures >= 1 &&
+    requiredSignatures <= keys &&
+    at + 2 === script.length
+  );
 }
 
+/** The virtual size of a typical input that spends an output, without and with a witness. */
 const LEGACY_SPEND_BYTES = 148;
 const WITNESS_SPEND_BYTES = 67;
 
@@ -122,7 +132,7 @@ function isUnknownWitness(script: Buffer): boolean {
 const MAX_WITNESS_SCRIPT = 3600;
 const MAX_WITNESS_ITEMS = 100;
 const MAX_WITNESS_ITEM = 80;
-const ANNEX = 0x50;
+const ANNEX_TAG = 0x50;
 const TAPSCRIPT_LEAF = 0xc0;
 
 function isStandardWitness(witness: readonly Buffer[], spent: Buffer, inputScript: Buffer): boolean {
@@ -146,7 +156,7 @@ function isStandardScriptHash(witness: readonly Buffer[]): boolean {
 
 function isStandardTaproot(witness: readonly Buffer[]): boolean {
   const last = witness.at(-1) as Buffer;
-  if (witness.length >= 2 && last[0] === ANNEX) return false;
+  if (witness.length >= 2 && last[0] === ANNEX_TAG) return false;
   if (witness.length < 2) return true;
   const leaf = (last[0] ?? 0) & 0xfe;
   return leaf !== TAPSCRIPT_LEAF || witness.slice(0, -2).every((item) => item.length <= MAX_WITNESS_ITEM);

@@ -16,12 +16,13 @@ import { merkleBranch, rootOver } from "./merkle-branch.ts";
 import { selectTransactions } from "./select.ts";
 
 /** The weight assumed for the header and the coinbase. */
-const OWN_WEIGHT = 4_000;
+const HEADER_AND_COINBASE_WEIGHT = 4_000;
 /** As in Bitcoin Core, twice as much stays free: mining pools pay many outputs in their coinbase. */
-const RESERVED_WEIGHT = 2 * OWN_WEIGHT;
+const RESERVED_WEIGHT = 2 * HEADER_AND_COINBASE_WEIGHT;
 const RESERVED_SIGOPS = 400;
 /** The default of Bitcoin Core's `-blockmintxfee`. */
 const DEFAULT_MIN_FEE_RATE = 1_000;
+/** BIP 9's version bits, with no soft fork signalled. */
 const VERSION = 0x2000_0000;
 const EXTRA_NONCE_BYTES = 8;
 
@@ -51,15 +52,15 @@ export async function createTemplate(deps: TemplateDependencies): Promise<BlockT
 
 function* templateSteps({ chain, pool, nowSeconds, minFeeRate }: TemplateDependencies): Steps<BlockTemplate> {
   const allowsWitness = isActiveAt(chain.network.softForks, "segwit", chain.tip.height + 1);
-  const room = {
+  const blockLimits = {
     weight: MAX_BLOCK_WEIGHT - RESERVED_WEIGHT,
     sigopCost: MAX_BLOCK_SIG_OP_COST - RESERVED_SIGOPS,
     allowsWitness,
     minFeeRate: minFeeRate ?? Math.min(DEFAULT_MIN_FEE_RATE, pool?.info().minRelayFeeRate ?? 0),
   };
-  const none = { entries: [], fees: 0, weight: 0, sigopCost: 0 };
+  const emptySelection = { entries: [], fees: 0, weight: 0, sigopCost: 0 };
   if (pool) yield* pool.rank();
-  const selection = pool ? yield* selectTransactions(pool, room) : none;
+  const selection = pool ? yield* selectTransactions(pool, blockLimits) : emptySelection;
   const { tip, network } = chain;
   const height = tip.height + 1;
   const coinbaseValue = blockSubsidy(network, height) + selection.fees;
@@ -74,7 +75,7 @@ function* templateSteps({ chain, pool, nowSeconds, minFeeRate }: TemplateDepende
     height,
     minTime,
     coinbaseValue,
-    weight: selection.weight + OWN_WEIGHT,
+    weight: selection.weight + HEADER_AND_COINBASE_WEIGHT,
     commitmentScript: body.commitmentScript,
     coinbase: body.coinbase,
     block: (script, extraNonce) => withHeader(header, body.of(script, extraNonce)),
@@ -102,8 +103,8 @@ export interface BodyOptions {
 export function* createBody({ height, coinbaseValue, transactions, allowsWitness = true }: BodyOptions) {
   yield* prepareMerkle(transactions.length + 1);
   // The witness commitment counts the coinbase as zero, so any coinbase will do to compute it.
-  const any = coinbaseOf(height, [], 0);
-  const commitmentScript = witnessCommitmentScript(witnessCommitment([any, ...transactions]));
+  const placeholderCoinbase = coinbaseOf(height, [], 0);
+  const commitmentScript = witnessCommitmentScript(witnessCommitment([placeholderCoinbase, ...transactions]));
   yield;
   const branch = yield* merkleBranch(transactions.map(txid));
   const coinbase = (script: Buffer, extraNonce: number): Transaction =>

@@ -18,6 +18,7 @@ export interface SearchOptions {
 
 interface Search extends SearchOptions {
   readonly id: number;
+  /** The block that each thread is working on. */
   readonly given: Map<Worker, Block>;
   readonly finish: (found: Block | undefined) => void;
   readonly fail: (error: BlockchainError) => void;
@@ -29,7 +30,7 @@ const workerUrl = compiledUrl("./hash-worker.js", import.meta.url);
 export class HashWorkerPool {
   readonly #count: number;
   readonly #shared = new SharedArrayBuffer(SHARED.bytes);
-  readonly #current = new Int32Array(this.#shared);
+  readonly #sharedState = new Int32Array(this.#shared);
   #workers: Worker[] = [];
   #search: Search | undefined;
   /** The number of hashes since the start, over all threads. */
@@ -50,7 +51,7 @@ export class HashWorkerPool {
   search(options: SearchOptions): Promise<Block | undefined> {
     if (this.#search) throw new BlockchainError("busy", "The hashing threads work on a block already.");
     if (options.signal.aborted) return Promise.resolve(undefined);
-    const id = Atomics.add(this.#current, SHARED.job, 1) + 1;
+    const id = Atomics.add(this.#sharedState, SHARED.job, 1) + 1;
     return new Promise<Block | undefined>((resolve, reject) => {
       const stop = (): void => this.#end(resolve, undefined);
       const release = (): void => options.signal.removeEventListener("abort", stop);
@@ -64,7 +65,7 @@ export class HashWorkerPool {
         this.#end(() => reject(error), undefined);
       };
       this.#search = { ...options, id, given: new Map(), finish, fail, hashes: 0 };
-      for (const worker of this.#running()) this.#assign(worker, this.#search);
+      for (const worker of this.#ensureWorkers()) this.#assign(worker, this.#search);
     });
   }
 
@@ -76,7 +77,7 @@ export class HashWorkerPool {
     await Promise.all(workers.map((worker) => worker.terminate()));
   }
 
-  #running(): readonly Worker[] {
+  #ensureWorkers(): readonly Worker[] {
     while (this.#workers.length < this.#count) this.#workers.push(this.#startWorker());
     return this.#workers;
   }
@@ -113,8 +114,8 @@ export class HashWorkerPool {
     if (!this.#search) return;
     this.#search = undefined;
     // This stops the threads within a few milliseconds, even those that sleep.
-    Atomics.add(this.#current, SHARED.job, 1);
-    Atomics.notify(this.#current, SHARED.job);
+    Atomics.add(this.#sharedState, SHARED.job, 1);
+    Atomics.notify(this.#sharedState, SHARED.job);
     resolve(found);
   }
 

@@ -10,7 +10,7 @@ const SLICE_MS = 5;
 const REPORT_MS = 500;
 
 const { shared } = workerData as WorkerData;
-const current = new Int32Array(shared);
+const sharedState = new Int32Array(shared);
 const scanner = createScanner();
 /** The number of nonces in a slice. Adapted to the speed of the machine. */
 let sliceSize = 4096;
@@ -20,28 +20,29 @@ parentPort?.on("message", (job: Job) => work(job));
 function work({ id, header, target, cpuShare }: Job): void {
   scanner.load(Buffer.from(header), Buffer.from(target));
   let hashes = 0;
-  let reported = performance.now();
+  let reportedAtMs = performance.now();
   const report = (nonce: number | undefined, isLast: boolean): void => {
     parentPort?.postMessage({ id, nonce, hashes, isLast } satisfies Report);
     hashes = 0;
-    reported = performance.now();
+    reportedAtMs = performance.now();
   };
   for (let start = 0; start < ALL_NONCES && isCurrent(id); ) {
     const count = Math.min(sliceSize, ALL_NONCES - start);
-    const begun = performance.now();
+    const startedAtMs = performance.now();
     const nonce = scanner.scan(start, count);
-    const spent = performance.now() - begun;
+    const elapsedMs = performance.now() - startedAtMs;
     hashes += nonce === undefined ? count : nonce - start + 1;
     if (nonce !== undefined) {
       report(nonce, true);
       return;
     }
     start += count;
-    sliceSize = Math.max(1024, Math.min(2 ** 20, Math.round((count * SLICE_MS) / Math.max(spent, 0.1))));
-    if (performance.now() - reported > REPORT_MS) report(undefined, false);
-    if (cpuShare < 1) Atomics.wait(current, SHARED.job, id, (spent * (1 - cpuShare)) / cpuShare);
+    sliceSize = Math.max(1024, Math.min(2 ** 20, Math.round((count * SLICE_MS) / Math.max(elapsedMs, 0.1))));
+    if (performance.now() - reportedAtMs > REPORT_MS) report(undefined, false);
+    // Sleep off the share of the time that is not to be used. A new job ends the sleep.
+    if (cpuShare < 1) Atomics.wait(sharedState, SHARED.job, id, (elapsedMs * (1 - cpuShare)) / cpuShare);
   }
   report(undefined, true);
 }
 
-const isCurrent = (id: number): boolean => Atomics.load(current, SHARED.job) === id;
+const isCurrent = (id: number): boolean => Atomics.load(sharedState, SHARED.job) === id;

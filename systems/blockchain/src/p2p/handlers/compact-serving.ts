@@ -20,7 +20,7 @@ export const onSendCompact: Handler<Bodies["sendcmpct"]> = (_net, peer, { announ
   peer.wantsCompact = announce;
 };
 
-function payloadOf({ chain, compactCache }: NetState, entry: ChainEntry): Promise<Buffer | undefined> {
+function cachedPayloadOf({ chain, compactCache }: NetState, entry: ChainEntry): Promise<Buffer | undefined> {
   if (compactCache.latest?.entry !== entry) compactCache.latest = { entry, payload: encoded() };
   return compactCache.latest.payload;
 
@@ -38,7 +38,7 @@ function payloadOf({ chain, compactCache }: NetState, entry: ChainEntry): Promis
 export async function sendCompactBlock(net: NetState, peer: Peer, entry: ChainEntry): Promise<boolean> {
   if (entry.height < net.chain.tip.height - COMPACT_DEPTH) return false;
   try {
-    const payload = await payloadOf(net, entry);
+    const payload = await cachedPayloadOf(net, entry);
     if (payload) peer.sendRaw("cmpctblock", payload);
     return payload !== undefined;
   } catch (error) {
@@ -84,23 +84,24 @@ const MAX_ANNOUNCING = 3;
 export function preferCompact(net: NetState, peer: Peer): void {
   // Without a mempool, a compact block would only cost a round trip.
   if (!peer.servesCompact || net.isSyncing || !net.takesTransactions) return;
-  const chosen = [...net.peers.values()].filter(({ announcesCompactSinceMs: since }) => since !== undefined);
+  const announcers = [...net.peers.values()].filter(({ announcesCompactSinceMs: since }) => since !== undefined);
   if (peer.announcesCompactSinceMs === undefined) {
-    if (chosen.length >= MAX_ANNOUNCING) release(chosen, peer);
+    if (announcers.length >= MAX_ANNOUNCING) dropOldestAnnouncer(announcers, peer);
     peer.send({ command: "sendcmpct", announce: true, version: COMPACT_VERSION });
   }
   peer.announcesCompactSinceMs = net.clock.now();
 }
 
 /**
- * Keeps the last of those that this node dialled, unless another such peer takes its place: an attacker can dial this
- * node, but not choose whom it dials.
+ * Tells the peer that was chosen longest ago to stop announcing compact blocks. The only outbound one is never dropped for an inbound one: an attacker can
+ * dial this node, but not choose whom it dials.
  */
-function release(all: readonly Peer[], next: Peer): void {
-  const dialled = all.filter(({ isInbound }) => !isInbound);
-  const chosen = next.isInbound && dialled.length === 1 ? all.filter(({ isInbound }) => isInbound) : all;
+function dropOldestAnnouncer(announcers: readonly Peer[], newAnnouncer: Peer): void {
+  const outbound = announcers.filter(({ isInbound }) => !isInbound);
+  const droppable =
+    newAnnouncer.isInbound && outbound.length === 1 ? announcers.filter(({ isInbound }) => isInbound) : announcers;
   const since = ({ announcesCompactSinceMs = 0 }: Peer): number => announcesCompactSinceMs;
-  const oldest = chosen.reduce((a, b) => (since(b) < since(a) ? b : a));
+  const oldest = droppable.reduce((a, b) => (since(b) < since(a) ? b : a));
   oldest.announcesCompactSinceMs = undefined;
   oldest.send({ command: "sendcmpct", announce: false, version: COMPACT_VERSION });
 }

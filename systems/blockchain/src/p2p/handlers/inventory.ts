@@ -16,17 +16,17 @@ const BLOCK_TYPES: ReadonlySet<number> = new Set([INVENTORY.block, INVENTORY.wit
 const isBlock = (type: number): boolean => BLOCK_TYPES.has(type);
 
 export const onInv: Handler<InventoryBody> = (net, peer, { items }) => {
-  let newest: InventoryItem | undefined;
+  let unknownBlock: InventoryItem | undefined;
   for (const item of items) {
     peer.knownInventory.add(hashKey(item.hash));
-    if (isBlock(item.type)) newest = noteBlock(net, peer, item) ?? newest;
+    if (isBlock(item.type)) unknownBlock = noteBlock(net, peer, item) ?? unknownBlock;
     else if (!takesTransactionsFrom(net, peer)) {
       const what = `transaction (${hashText(item.hash)}) inv sent in violation of protocol`;
       return net.disconnect(peer, `${what}, disconnecting`);
     } else if (!net.isSyncing) noteTransaction(net, peer, item);
   }
   // Ask for headers first, even if a block is announced by hash: only its header shows the work behind it.
-  if (newest !== undefined) requestHeaders(net, peer);
+  if (unknownBlock !== undefined) requestHeaders(net, peer);
   net.schedule();
 };
 
@@ -46,9 +46,10 @@ function noteTransaction(net: NetState, peer: Peer, { type, hash }: InventoryIte
     ? net.mempool.getByWtxid(hash) !== undefined || net.mempool.hasOrphan(hash)
     : net.mempool.has(hash);
   if (isKnown || net.recentRejects.has(key)) return;
-  const plain = ((peer.version?.services ?? 0n) & SERVICES.witness) === 0n ? INVENTORY.transaction : undefined;
-  const asked = isWtxid ? INVENTORY.witnessTransactionId : (plain ?? INVENTORY.witnessTransaction);
-  net.requests.announced({ key, type: asked, hash: Buffer.from(hash) }, peer.id);
+  const typeWithoutWitness =
+    ((peer.version?.services ?? 0n) & SERVICES.witness) === 0n ? INVENTORY.transaction : undefined;
+  const requestType = isWtxid ? INVENTORY.witnessTransactionId : (typeWithoutWitness ?? INVENTORY.witnessTransaction);
+  net.requests.announced({ key, type: requestType, hash: Buffer.from(hash) }, peer.id);
 }
 
 export const onGetData: Handler<InventoryBody> = async (net, peer, { items }) => {

@@ -14,7 +14,7 @@ const RECHECK_MS = 3000;
  * former partition, or may have stopped at an old block. Without trying others, this node would never hear of a better
  * chain.
  */
-const EXTRA_EVERY_MS = 120_000;
+const EXTRA_PEER_INTERVAL_MS = 120_000;
 
 export interface Target {
   readonly host: string;
@@ -50,24 +50,24 @@ export class Dialer {
   readonly #options: DialerOptions;
   readonly #dialling = new Set<string>();
   /** Addresses that lead to this node itself, by name or number. */
-  readonly #self = new Set<string>();
+  readonly #ownAddresses = new Set<string>();
   readonly #running = new Set<Promise<void>>();
   #stopping = new AbortController();
   /** When the outbound slots last became full, or when the last extra peer was found. */
-  #fullMs = Number.POSITIVE_INFINITY;
+  #slotsFullSinceMs = Number.POSITIVE_INFINITY;
 
   constructor(options: DialerOptions) {
     this.#options = options;
   }
 
   foundSelf(host: string, port: number): void {
-    if (this.#self.size < 1000) this.#self.add(addressKey(host, port));
+    if (this.#ownAddresses.size < 1000) this.#ownAddresses.add(addressKey(host, port));
   }
 
   /** Dials the addresses that are due, as long as slots are free. */
   tick(): void {
     const { knownPeers, clock, isConnected, dialsStrangers } = this.#options;
-    const isTaken = (key: string): boolean => this.#dialling.has(key) || this.#self.has(key);
+    const isTaken = (key: string): boolean => this.#dialling.has(key) || this.#ownAddresses.has(key);
     for (const entry of knownPeers.due(clock.now(), this.#freeSlots(clock.now()), isTaken)) {
       if (entry.source === "gossip" && !dialsStrangers) continue;
       // Postpone connected addresses: otherwise every tick would look up all their names in the DNS.
@@ -80,9 +80,9 @@ export class Dialer {
   #freeSlots(nowMs: number): number {
     const { maxOutbound, outbound } = this.#options;
     const free = maxOutbound - outbound();
-    if (free > 0) this.#fullMs = Number.POSITIVE_INFINITY;
-    else if (free < 0 || this.#fullMs === Number.POSITIVE_INFINITY) this.#fullMs = nowMs;
-    const isExtraDue = maxOutbound > 0 && free === 0 && nowMs - this.#fullMs >= EXTRA_EVERY_MS;
+    if (free > 0) this.#slotsFullSinceMs = Number.POSITIVE_INFINITY;
+    else if (free < 0 || this.#slotsFullSinceMs === Number.POSITIVE_INFINITY) this.#slotsFullSinceMs = nowMs;
+    const isExtraDue = maxOutbound > 0 && free === 0 && nowMs - this.#slotsFullSinceMs >= EXTRA_PEER_INTERVAL_MS;
     return (isExtraDue ? 1 : free) - this.#dialling.size;
   }
 
@@ -127,7 +127,7 @@ export class Dialer {
     const { signal } = this.#stopping;
     try {
       const address = await transports.resolve(host);
-      if (this.#self.has(addressKey(address, port))) return this.foundSelf(host, port);
+      if (this.#ownAddresses.has(addressKey(address, port))) return this.foundSelf(host, port);
       if (isConnected(address, port) || isBannedOrDiscouraged(address, source))
         return knownPeers.postpone(host, port, clock.now() + RECHECK_MS);
       const transport = await transports.dial(address, port, signal);

@@ -22,7 +22,7 @@ const KEY_BYTES = 32;
  */
 const PART_BYTES = 65_536;
 const ALGORITHM = "chacha20-poly1305";
-const TAG = { authTagLength: TAG_BYTES } as const;
+const CIPHER_OPTIONS = { authTagLength: TAG_BYTES } as const;
 const NOTHING: Buffer = Buffer.alloc(0);
 
 export interface DirectionKeys {
@@ -50,7 +50,7 @@ export class PacketSealer {
     const contentsBytes = type.length + payload.length;
     const packet = Buffer.allocUnsafe(LENGTH_BYTES + EXTRA_BYTES + contentsBytes);
     packet.writeUIntLE(this.#lengths.crypt(contentsBytes), 0, LENGTH_BYTES);
-    const cipher = createCipheriv(ALGORITHM, this.#keys.key, this.#keys.nonce, TAG);
+    const cipher = createCipheriv(ALGORITHM, this.#keys.key, this.#keys.nonce, CIPHER_OPTIONS);
     if (associated.length > 0) cipher.setAAD(associated, { plaintextLength: HEADER_BYTES + contentsBytes });
     const start = Buffer.concat([Buffer.of(isDecoy ? DECOY : 0), type, payload.subarray(0, PART_BYTES)]);
     let at = LENGTH_BYTES + cipher.update(start).copy(packet, LENGTH_BYTES);
@@ -80,7 +80,7 @@ export class PacketOpener {
 
   /** `encrypted` is the packet without its length. Throws P2pError `malformed` if anything was changed on the way. */
   open(encrypted: Buffer, associated: Buffer = NOTHING): Packet {
-    const decipher = createDecipheriv(ALGORITHM, this.#keys.key, this.#keys.nonce, TAG);
+    const decipher = createDecipheriv(ALGORITHM, this.#keys.key, this.#keys.nonce, CIPHER_OPTIONS);
     const tagAt = encrypted.length - TAG_BYTES;
     if (associated.length > 0) decipher.setAAD(associated, { plaintextLength: tagAt });
     decipher.setAuthTag(encrypted.subarray(tagAt));
@@ -101,7 +101,7 @@ class PacketKeys {
   /** 4 bytes for the number of packets with this key, and 8 for the number of earlier keys. */
   readonly nonce = Buffer.alloc(12);
   #packets = 0;
-  #earlierKeys = 0n;
+  #rekeyCount = 0n;
 
   constructor(key: Buffer) {
     this.key = key;
@@ -114,10 +114,10 @@ class PacketKeys {
 
   #rekey(): void {
     this.nonce.writeUInt32LE(0xffffffff, 0);
-    const next = createCipheriv(ALGORITHM, this.key, this.nonce, TAG).update(Buffer.alloc(KEY_BYTES));
+    const next = createCipheriv(ALGORITHM, this.key, this.nonce, CIPHER_OPTIONS).update(Buffer.alloc(KEY_BYTES));
     this.key.fill(0);
     this.key = next;
-    this.nonce.writeBigUInt64LE(++this.#earlierKeys, 4);
+    this.nonce.writeBigUInt64LE(++this.#rekeyCount, 4);
     this.#packets = 0;
   }
 }
@@ -129,7 +129,7 @@ class PacketKeys {
 class LengthCipher {
   #stream: Buffer;
   #packets = 0;
-  #earlierKeys = 0n;
+  #rekeyCount = 0n;
 
   constructor(key: Buffer) {
     this.#stream = keystream(key, 0n);
@@ -142,17 +142,17 @@ class LengthCipher {
   }
 
   #rekey(): void {
-    const next = keystream(this.#stream.subarray(REKEY_INTERVAL * LENGTH_BYTES), ++this.#earlierKeys);
+    const next = keystream(this.#stream.subarray(REKEY_INTERVAL * LENGTH_BYTES), ++this.#rekeyCount);
     this.#stream.fill(0);
     this.#stream = next;
     this.#packets = 0;
   }
 }
 
-function keystream(key: Buffer, earlierKeys: bigint): Buffer {
+function keystream(key: Buffer, rekeyCount: bigint): Buffer {
   // OpenSSL takes the block counter, which begins at 0, and the nonce as one.
   const counterAndNonce = Buffer.alloc(16);
-  counterAndNonce.writeBigUInt64LE(earlierKeys, 8);
+  counterAndNonce.writeBigUInt64LE(rekeyCount, 8);
   return createCipheriv("chacha20", key, counterAndNonce).update(
     Buffer.alloc(REKEY_INTERVAL * LENGTH_BYTES + KEY_BYTES),
   );

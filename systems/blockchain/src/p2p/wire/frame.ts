@@ -42,7 +42,7 @@ export class FrameDecoder {
   readonly #magic: Buffer;
   readonly #limitOf: (command: string) => number;
   readonly #received = new ByteQueue();
-  #wanted = HEADER_BYTES;
+  #bytesNeeded = HEADER_BYTES;
   #header: FrameHeader | undefined;
 
   /** `limitOf` returns the longest payload allowed for a command. */
@@ -62,14 +62,14 @@ export class FrameDecoder {
    */
   *push(chunk: Buffer): Generator<Frame> {
     this.#received.append(chunk);
-    while (this.#received.length >= this.#wanted) {
-      const bytes = this.#received.take(this.#wanted);
-      if (this.#header === undefined) this.#begin(bytes);
-      else yield this.#end(this.#header, bytes);
+    while (this.#received.length >= this.#bytesNeeded) {
+      const bytes = this.#received.take(this.#bytesNeeded);
+      if (this.#header === undefined) this.#readHeader(bytes);
+      else yield this.#readPayload(this.#header, bytes);
     }
   }
 
-  #begin(bytes: Buffer): void {
+  #readHeader(bytes: Buffer): void {
     const magic = bytes.subarray(0, 4);
     if (!magic.equals(this.#magic))
       throw new P2pError("unsuitable", `Header error: Wrong MessageStart ${magic.toString("hex")} received`);
@@ -78,12 +78,12 @@ export class FrameDecoder {
     const limit = Math.min(LIMITS.payloadBytes, this.#limitOf(command ?? ""));
     if (length > limit) throw new P2pError("malformed", `Header error: Size too large (${command}, ${length} bytes)`);
     this.#header = { command, checksum: Buffer.from(bytes.subarray(20, 24)) };
-    this.#wanted = length;
+    this.#bytesNeeded = length;
   }
 
-  #end({ command, checksum }: FrameHeader, payload: Buffer): Frame {
+  #readPayload({ command, checksum }: FrameHeader, payload: Buffer): Frame {
     this.#header = undefined;
-    this.#wanted = HEADER_BYTES;
+    this.#bytesNeeded = HEADER_BYTES;
     if (command === undefined) return { command: "", payload, fault: "Header error: Invalid message type" };
     const actual = sha256d(payload).subarray(0, 4);
     if (actual.equals(checksum)) return { command, payload: this.#received.detach(payload) };

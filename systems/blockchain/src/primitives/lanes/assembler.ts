@@ -6,8 +6,7 @@
 const I32 = 0x7f;
 const V128 = 0x7b;
 
-/** Unsigned LEB128. */
-function unsigned(value: number): number[] {
+function unsignedLeb128(value: number): number[] {
   const bytes: number[] = [];
   let rest = value >>> 0;
   do {
@@ -18,7 +17,7 @@ function unsigned(value: number): number[] {
   return bytes;
 }
 
-function signed(value: number): number[] {
+function signedLeb128(value: number): number[] {
   const bytes: number[] = [];
   for (let rest = value | 0; ; ) {
     const low = rest & 0x7f;
@@ -29,24 +28,28 @@ function signed(value: number): number[] {
   }
 }
 
-const vector = (items: readonly (readonly number[])[]): number[] => [...unsigned(items.length), ...items.flat()];
-const section = (id: number, content: readonly number[]): number[] => [id, ...unsigned(content.length), ...content];
-const name = (text: string): number[] => [...unsigned(text.length), ...Buffer.from(text)];
-const simd = (code: number, ...rest: number[]): number[] => [0xfd, ...unsigned(code), ...rest];
-const memoryArgument = (offset: number, alignment: number): number[] => [alignment, ...unsigned(offset)];
+const vector = (items: readonly (readonly number[])[]): number[] => [...unsignedLeb128(items.length), ...items.flat()];
+const section = (id: number, content: readonly number[]): number[] => [
+  id,
+  ...unsignedLeb128(content.length),
+  ...content,
+];
+const name = (text: string): number[] => [...unsignedLeb128(text.length), ...Buffer.from(text)];
+const simd = (code: number, ...rest: number[]): number[] => [0xfd, ...unsignedLeb128(code), ...rest];
+const memoryArgument = (offset: number, alignment: number): number[] => [alignment, ...unsignedLeb128(offset)];
 
 /** Instructions, encoded as bytes. */
 export const op = {
-  getLocal: (index: number) => [0x20, ...unsigned(index)],
-  setLocal: (index: number) => [0x21, ...unsigned(index)],
-  i32: (value: number) => [0x41, ...signed(value)],
+  getLocal: (index: number) => [0x20, ...unsignedLeb128(index)],
+  setLocal: (index: number) => [0x21, ...unsignedLeb128(index)],
+  i32: (value: number) => [0x41, ...signedLeb128(value)],
   i32Add: [0x6a],
   i32LessUnsigned: [0x49],
   block: [0x02, 0x40],
   loop: [0x03, 0x40],
   if: [0x04, 0x40],
   end: [0x0b],
-  branchIf: (depth: number) => [0x0d, ...unsigned(depth)],
+  branchIf: (depth: number) => [0x0d, ...unsignedLeb128(depth)],
   return: [0x0f],
   /** Loads the 32-bit word at a fixed address into all four lanes. */
   splatFrom: (address: number) => [...op.i32(0), ...simd(9, ...memoryArgument(address, 2))],
@@ -105,17 +108,18 @@ export function assemble(
   pages = 1,
 ): Uint8Array<ArrayBuffer> {
   const declared = vector([
-    [...unsigned(locals.i32), I32],
-    [...unsigned(locals.v128), V128],
+    [...unsignedLeb128(locals.i32), I32],
+    [...unsignedLeb128(locals.v128), V128],
   ]);
   const code = [...declared];
   for (const byte of body) code.push(byte);
   code.push(...op.end);
   const bytes = [
+    // The magic number and version, then the sections: types (1), functions (3), memory (5), exports (7) and code (10).
     [0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00],
     section(1, vector([[0x60, ...vector([[I32], [I32]]), ...vector([[I32]])]])),
     section(3, vector([[0]])),
-    section(5, vector([[0x00, ...unsigned(pages)]])),
+    section(5, vector([[0x00, ...unsignedLeb128(pages)]])),
     section(
       7,
       vector([
@@ -125,9 +129,9 @@ export function assemble(
     ),
     [
       10,
-      ...unsigned(unsigned(1).length + unsigned(code.length).length + code.length),
-      ...unsigned(1),
-      ...unsigned(code.length),
+      ...unsignedLeb128(unsignedLeb128(1).length + unsignedLeb128(code.length).length + code.length),
+      ...unsignedLeb128(1),
+      ...unsignedLeb128(code.length),
     ],
     code,
   ];

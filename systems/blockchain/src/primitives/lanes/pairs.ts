@@ -18,14 +18,14 @@ const OUTPUT_OFFSET = 2;
 const MIDSTATE = UNUSED;
 const get = op.getLocal;
 const set = op.setLocal;
-const numbered = (first: number, count: number): number[] => Array.from({ length: count }, (_, i) => first + i);
-const locals = (first: number, count: number): Word[] => numbered(first, count).map((local) => ({ local }));
+const indexesFrom = (first: number, count: number): number[] => Array.from({ length: count }, (_, i) => first + i);
+const locals = (first: number, count: number): Word[] => indexesFrom(first, count).map((local) => ({ local }));
 
 /** A pair has 64 bytes, twice as many as its hash. So its offset is twice that of the result. */
 const pairAddress = [...get(OUTPUT_OFFSET), ...get(OUTPUT_OFFSET), ...op.i32Add];
 
 function loadPairs(code: number[]): void {
-  for (const [i, word] of numbered(MESSAGE, 16).entries()) {
+  for (const [i, word] of indexesFrom(MESSAGE, 16).entries()) {
     push(code, pairAddress, op.splatAt(4 * i), set(word));
     for (const lane of LANES.slice(1))
       push(code, pairAddress, get(word), op.loadLane(2 * HASH_BYTES * lane + 4 * i, lane), set(word));
@@ -48,6 +48,7 @@ const loadInitialState = (code: number[]): void => {
 function pairsModule(): Uint8Array {
   const code: number[] = [];
   push(code, op.loop);
+  // Three compressions: of the pair itself (one whole chunk), of its padding, and of the resulting hash.
   loadPairs(code);
   loadInitialState(code);
   for (const [i, word] of rounds(code, locals(MESSAGE, 16), 0, 64).entries())

@@ -30,21 +30,21 @@ function rangeOf({ chain }: RpcContext, start = 0, stop = chain.tip.height): Pic
   return { first, last };
 }
 
-const touches = async (chain: Chain, entry: ChainEntry, wanted: WantedScripts): Promise<boolean> => {
+const blockHasScript = async (chain: Chain, entry: ChainEntry, wanted: WantedScripts): Promise<boolean> => {
   const [block, spent = []] = await Promise.all([chain.block(entry), chain.spent(entry)]);
   if (!block) throw new RpcError("misc", "Block not available (not fully downloaded)");
   const outputs = [...block.transactions.map((tx) => tx.outputs), ...spent].flat();
   return outputs.some(({ script }) => wanted.has(script.toString("latin1")));
 };
 
-async function find({ chain }: RpcContext, request: Request, wanted: WantedScripts, scan: Scan): Promise<object> {
+async function findBlocks({ chain }: RpcContext, request: Request, wanted: WantedScripts, scan: Scan): Promise<object> {
   const { index, first, last, isExact } = request;
-  const all = await inSlices(mapSteps(wanted.keys(), (script) => Buffer.from(script, "latin1")));
+  const scripts = await inSlices(mapSteps(wanted.keys(), (script) => Buffer.from(script, "latin1")));
   const found: string[] = [];
   const slicer = new TimeSlicer();
   const matches = async (filter: Buffer, { hash }: ChainEntry): Promise<boolean> => {
-    for (let at = 0; at < all.length; at += SCRIPTS_AT_ONCE) {
-      if (filterMatches(filter, hash, all.slice(at, at + SCRIPTS_AT_ONCE))) return true;
+    for (let at = 0; at < scripts.length; at += SCRIPTS_AT_ONCE) {
+      if (filterMatches(filter, hash, scripts.slice(at, at + SCRIPTS_AT_ONCE))) return true;
       if (slicer.isOver) await slicer.next();
     }
     return false;
@@ -63,7 +63,7 @@ async function find({ chain }: RpcContext, request: Request, wanted: WantedScrip
     for (const [i, entry] of entries.entries()) {
       if (scan.signal.aborted) return answer(Math.max(first.height, entry.height - 1), false);
       const isFound =
-        (await matches(filters[i] as Buffer, entry)) && (!isExact || (await touches(chain, entry, wanted)));
+        (await matches(filters[i] as Buffer, entry)) && (!isExact || (await blockHasScript(chain, entry, wanted)));
       if (isFound) found.push(hashText(entry.hash));
     }
     const done = (from + count - first.height) / (last.height - first.height + 1);
@@ -72,7 +72,7 @@ async function find({ chain }: RpcContext, request: Request, wanted: WantedScrip
   return answer(last.height, true);
 }
 
-interface Values {
+interface ScanParameters {
   readonly objects: readonly unknown[];
   readonly start: number | undefined;
   readonly stop: number | undefined;
@@ -80,14 +80,14 @@ interface Values {
   readonly options: Readonly<Record<string, unknown>> | undefined;
 }
 
-async function run(context: RpcContext, values: Values, scan: Scan, call: Call): Promise<object> {
+async function run(context: RpcContext, values: ScanParameters, scan: Scan, call: Call): Promise<object> {
   const index = filtersOf(context, values.type);
   const { filter_false_positives: isExact = false } = values.options ?? {};
   if (typeof isExact !== "boolean") throw new RpcError("type", "filter_false_positives must be true or false");
   const range = rangeOf(context, values.start, values.stop);
   const wanted = await wantedScripts(values.objects, context.chain.network, call.signal);
   await index.caughtUp();
-  return find(context, { index, ...range, isExact }, wanted, scan);
+  return findBlocks(context, { index, ...range, isExact }, wanted, scan);
 }
 
 /** Each node runs one scan at a time, so its table of methods remembers the running one. */

@@ -16,13 +16,13 @@ import { RpcError } from "../errors.ts";
 import { param, type ValuesOf, withDefault } from "../method.ts";
 import { addressScript, isObject, satoshis } from "../values.ts";
 
-const FINAL = 0xffffffff;
+const FINAL_SEQUENCE = 0xffffffff;
 /**
  * BIP 125: the highest sequence number with which a transaction may be replaced. The next number only enables the lock
  * time.
  */
-const REPLACEABLE = 0xfffffffd;
-const LOCKED = 0xfffffffe;
+const MAX_REPLACEABLE_SEQUENCE = 0xfffffffd;
+const MAX_NONFINAL_SEQUENCE = 0xfffffffe;
 
 /** A million bytes, divided by the 31 of the smallest usual output. */
 const MAX_OUTPUTS = 32_258;
@@ -30,7 +30,7 @@ const MAX_OUTPUTS = 32_258;
 const parameters = {
   inputs: param.list("what to spend", param.object("txid, vout and maybe sequence")),
   outputs: param.json("coins by address, and data in hexadecimal under `data`; one object, or a list of such"),
-  locktime: withDefault(param.integer("height or time before which it is in no block", 0, FINAL), 0),
+  locktime: withDefault(param.integer("height or time before which it is in no block", 0, FINAL_SEQUENCE), 0),
   replaceable: withDefault(param.boolean("may be replaced (BIP 125)"), true),
   version: withDefault(param.integer("its version", 1, 3), 2),
 };
@@ -44,40 +44,40 @@ export function outpointOf({ txid, vout }: Readonly<Record<string, unknown>>): O
   return { hash, index };
 }
 
-export function inputOf(given: Readonly<Record<string, unknown>>, fallback: number): TxInput {
-  const { sequence = fallback } = given;
-  if (typeof sequence !== "number" || !Number.isInteger(sequence) || sequence < 0 || sequence > FINAL)
+export function inputOf(given: Readonly<Record<string, unknown>>, defaultSequence: number): TxInput {
+  const { sequence = defaultSequence } = given;
+  if (typeof sequence !== "number" || !Number.isInteger(sequence) || sequence < 0 || sequence > FINAL_SEQUENCE)
     throw new RpcError("invalidParameter", "Invalid parameter, sequence number is out of range");
   return { prevout: outpointOf(given), script: Buffer.alloc(0), sequence, witness: [] };
 }
 
 export function* outputsOf(given: unknown, prefixes: AddressPrefixes): Steps<TxOutput[]> {
-  const names = Array.isArray(given) ? given : Object.keys(isObject(given) ? given : notPairs());
+  const names = Array.isArray(given) ? given : Object.keys(isObject(given) ? given : throwNotPairs());
   if (names.length > MAX_OUTPUTS)
     throw new RpcError(
       "invalidParameter",
       `Invalid parameter, no block has room for more than ${MAX_OUTPUTS} payments`,
     );
-  const known = new Set<string>();
+  const usedKeys = new Set<string>();
   return yield* mapSteps(
     Array.isArray(given) ? given.map(pairOf) : Object.entries(given as object),
     ([name, value]) => {
       const output = name === "data" ? dataOutput(value) : payment(name, value, prefixes);
-      const before = known.size;
-      if (known.add(name === "data" ? name : output.script.toString("hex")).size > before) return output;
+      const sizeBefore = usedKeys.size;
+      if (usedKeys.add(name === "data" ? name : output.script.toString("hex")).size > sizeBefore) return output;
       const what = name === "data" ? "duplicate key" : "duplicated address";
       throw new RpcError("invalidParameter", `Invalid parameter, ${what}: ${name}`);
     },
   );
 }
 
-const notPairs = (): never => {
+const throwNotPairs = (): never => {
   throw new RpcError("invalidParameter", "Invalid parameter, outputs are pairs of an address and an amount");
 };
 
-function pairOf(one: unknown): readonly [name: string, value: unknown] {
-  const [pair, another] = isObject(one) ? Object.entries(one) : [];
-  return pair && !another ? pair : notPairs();
+function pairOf(output: unknown): readonly [name: string, value: unknown] {
+  const [pair, another] = isObject(output) ? Object.entries(output) : [];
+  return pair && !another ? pair : throwNotPairs();
 }
 
 const dataOutput = (value: unknown): TxOutput => {
@@ -90,16 +90,20 @@ function payment(address: string, amount: unknown, prefixes: AddressPrefixes): T
   return { value: satoshis(param.amount("").read(amount, "Amount")), script };
 }
 
-function* make(values: ValuesOf<typeof parameters>, prefixes: AddressPrefixes): Steps<Transaction> {
+function* createTransaction(values: ValuesOf<typeof parameters>, prefixes: AddressPrefixes): Steps<Transaction> {
   const { inputs, outputs, locktime: lockTime, replaceable, version } = values;
-  const fallback = replaceable ? REPLACEABLE : lockTime > 0 ? LOCKED : FINAL;
-  const made = yield* mapSteps(inputs, (one) => inputOf(one, fallback));
-  if (replaceable && made.length > 0 && made.every(({ sequence }) => sequence > REPLACEABLE))
+  const defaultSequence = replaceable
+    ? MAX_REPLACEABLE_SEQUENCE
+    : lockTime > 0
+      ? MAX_NONFINAL_SEQUENCE
+      : FINAL_SEQUENCE;
+  const txInputs = yield* mapSteps(inputs, (input) => inputOf(input, defaultSequence));
+  if (replaceable && txInputs.length > 0 && txInputs.every(({ sequence }) => sequence > MAX_REPLACEABLE_SEQUENCE))
     throw new RpcError(
       "invalidParameter",
       "Invalid parameter combination: Sequence number(s) contradict replaceable option",
     );
-  return { version, inputs: made, outputs: yield* outputsOf(outputs, prefixes), lockTime };
+  return { version, inputs: txInputs, outputs: yield* outputsOf(outputs, prefixes), lockTime };
 }
 
 const CATEGORY = "Rawtransactions";
@@ -111,9 +115,9 @@ export const createTransactionMethods: readonly RpcMethod[] = [
     "creates an unsigned transaction",
     parameters,
     async ({ chain }, values, { signal }) =>
-      encodeTransaction(await inSlices(make(values, chain.network), signal)).toString("hex"),
+      encodeTransaction(await inSlices(createTransaction(values, chain.network), signal)).toString("hex"),
   ),
   rpc("createpsbt", CATEGORY, "creates an unsigned PSBT", parameters, async ({ chain }, values, { signal }) =>
-    formatPsbt(createPsbt(await inSlices(make(values, chain.network), signal))),
+    formatPsbt(createPsbt(await inSlices(createTransaction(values, chain.network), signal))),
   ),
 ];

@@ -47,17 +47,17 @@ function validateAll({ mempool }: RpcContext, transactions: readonly Transaction
 function test(context: RpcContext, transactions: readonly Transaction[], maxFeeRate: number): object[] {
   const { maxFeeRate: max } = maxFeeRateOf(maxFeeRate) ?? {};
   const { message, isPolicy, outcomes } = validateAll(context, transactions);
-  let isOver = false;
+  let exceededMaxFee = false;
   return transactions.map((tx) => {
     const ids = { txid: hashText(txid(tx)), wtxid: hashText(wtxid(tx)), ...(isPolicy && { "package-error": message }) };
-    const outcome = isOver ? undefined : outcomes.get(tx);
+    const outcome = exceededMaxFee ? undefined : outcomes.get(tx);
     if (!outcome || outcome.kind === "known") return ids;
     if (outcome.kind === "rejected") return { ...ids, allowed: false, "reject-reason": reasonOf(outcome.reason) };
     const { entry } = outcome;
     if (max === undefined || entry.fee <= feeAt(max, entry.vsize))
       return { ...ids, allowed: true, vsize: entry.vsize, fees: feesView(outcome) };
     // Its children would not be sent either, so nothing is said about them.
-    isOver = true;
+    exceededMaxFee = true;
     return { ...ids, allowed: false, "reject-reason": "max-fee-exceeded" };
   });
 }

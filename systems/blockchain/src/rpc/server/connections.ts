@@ -16,8 +16,8 @@ export class Connections {
 
   /** At the limit, closes the new connection itself if all others are authenticated. */
   add(socket: Socket): void {
-    const [silent = socket] = this.#unauthenticated;
-    if (this.#open.size >= this.#max) this.#end(silent);
+    const [longestIdle = socket] = this.#unauthenticated;
+    if (this.#open.size >= this.#max) this.#end(longestIdle);
     if (socket.destroyed) return;
     this.#open.add(socket);
     this.#unauthenticated.add(socket);

@@ -21,7 +21,7 @@ interface TransactionStats {
   readonly feeRate: number;
 }
 
-const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, value) => total + value, 0);
 const quotient = (a: number, b: number): number => (b === 0 ? 0 : Math.trunc(a / b));
 /** Math.min and Math.max take too many arguments for the stack if a block is full. */
 const min = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.min(a, b), numbers[0] ?? 0);
@@ -38,10 +38,10 @@ function truncatedMedian(numbers: readonly number[]): number {
 function feeRatePercentiles(transactions: readonly TransactionStats[]): readonly number[] {
   const sorted = transactions.toSorted((a, b) => a.feeRate - b.feeRate || a.weight - b.weight);
   const total = sum(transactions.map(({ weight }) => weight));
-  let [reached, next] = [0, 0];
+  let [weightSoFar, next] = [0, 0];
   return PERCENTILES.map((percent) => {
-    while (next < sorted.length && reached < (total * percent) / 100)
-      reached += (sorted[next++] as TransactionStats).weight;
+    while (next < sorted.length && weightSoFar < (total * percent) / 100)
+      weightSoFar += (sorted[next++] as TransactionStats).weight;
     return sorted[Math.max(0, next - 1)]?.feeRate ?? 0;
   });
 }

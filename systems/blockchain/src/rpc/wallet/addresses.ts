@@ -37,14 +37,14 @@ function* labelsOf(wallet: Wallet, purpose = ""): Steps<readonly string[]> {
 }
 
 function* groupings(wallet: Wallet): Steps<unknown> {
-  const labels = new Map((yield* wallet.labelled()).map((one) => [one.address, one.label]));
+  const labels = new Map((yield* wallet.labelled()).map((entry) => [entry.address, entry.label]));
   const balances = new Map<string | undefined, number>();
   for (const coin of yield* wallet.coins())
     if (coin.spendable || coin.locked) balances.set(coin.address, (balances.get(coin.address) ?? 0) + coin.value);
   return lazyList(yield* wallet.addressGroups(), (group) =>
-    lazyList(group, (one) => {
-      const label = labels.get(one);
-      return [one, coins(balances.get(one) ?? 0), ...(label === undefined ? [] : [label])];
+    lazyList(group, (entry) => {
+      const label = labels.get(entry);
+      return [entry, coins(balances.get(entry) ?? 0), ...(label === undefined ? [] : [label])];
     }),
   );
 }
@@ -92,9 +92,9 @@ export const addressMethods: readonly RpcMethod[] = [
     { label: param.string("a label") },
     function* (wallet, values) {
       const label = labelOf(values.label);
-      const found = (yield* wallet.labelled()).filter((one) => one.label === label);
+      const found = (yield* wallet.labelled()).filter((entry) => entry.label === label);
       if (found.length === 0) throw new RpcError("walletInvalidLabel", `No addresses with label ${label}`);
-      return lazyObject(found, (one) => [one.address, { purpose: one.isOwn ? "receive" : "send" }]);
+      return lazyObject(found, (entry) => [entry.address, { purpose: entry.isOwn ? "receive" : "send" }]);
     },
   ),
   slicedWalletMethod("listaddressgroupings", "addresses that the chain shows to have one owner", {}, groupings),

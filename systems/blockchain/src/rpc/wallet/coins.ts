@@ -28,20 +28,20 @@ const queryNames = Object.keys(queryOptions);
 /** The views are built lazily, since each derives its keys. Their mempool data is copied now, before it changes. */
 function* coinViews(wallet: Wallet, found: readonly Coin[], { mempool }: RpcContext): Steps<unknown> {
   const { avoidReuse } = wallet.info();
-  const waiting = yield* mapSteps(found, ({ depth, txid }) => {
+  const ancestries = yield* mapSteps(found, ({ depth, txid }) => {
     const entry = depth === 0 ? mempool.get(hashFromText(txid)!) : undefined;
     return entry && ancestry(entry);
   });
-  return lazyList(found, (coin, at) => coinView(coin, wallet.script(coin.script), waiting[at], avoidReuse));
+  return lazyList(found, (coin, at) => coinView(coin, wallet.script(coin.script), ancestries[at], avoidReuse));
 }
 
 function coinView(
   coin: Coin,
-  facts: ScriptInfo | undefined,
+  scriptInfo: ScriptInfo | undefined,
   ancestors: object | undefined,
   avoidReuse: boolean,
 ): object {
-  const { solution, descriptor } = facts ?? {};
+  const { solution, descriptor } = scriptInfo ?? {};
   const { redeemScript, witnessScript } = solution ?? {};
   return {
     txid: coin.txid,
@@ -57,7 +57,7 @@ function coinView(
     spendable: true,
     solvable: coin.solvable,
     ...(descriptor !== undefined && { desc: withChecksum(descriptor) }),
-    parent_descs: facts ? [facts.parent] : [],
+    parent_descs: scriptInfo ? [scriptInfo.parent] : [],
     ...(avoidReuse && { reused: coin.reused }),
     safe: coin.spendable || coin.depth > 0,
   };
@@ -83,7 +83,7 @@ function* scriptsOf(addresses: readonly string[], network: RpcContext["chain"]["
 }
 
 /** The first coins that together are worth at least this much. */
-function upTo(found: readonly Coin[], min = Number.POSITIVE_INFINITY): readonly Coin[] {
+function firstReachingSum(found: readonly Coin[], min = Number.POSITIVE_INFINITY): readonly Coin[] {
   let sum = 0;
   const taken: Coin[] = [];
   for (const coin of found) {
@@ -109,13 +109,13 @@ function* chosenCoins(
   const refuse = (why: string): never => {
     throw new RpcError("invalidParameter", `Invalid parameter, ${why}`);
   };
-  const known = new Map<string, Coin>();
-  yield* mapSteps(yield* wallet.coins(), (coin) => known.set(`${coin.txid}:${coin.vout}`, coin));
-  return yield* mapSteps(given, (one) => {
-    const txid = hashText(param.hash("").read(one["txid"], "txid"));
-    const vout = param.integer("").read(one["vout"], "vout");
+  const coinsByOutpoint = new Map<string, Coin>();
+  yield* mapSteps(yield* wallet.coins(), (coin) => coinsByOutpoint.set(`${coin.txid}:${coin.vout}`, coin));
+  return yield* mapSteps(given, (outpoint) => {
+    const txid = hashText(param.hash("").read(outpoint["txid"], "txid"));
+    const vout = param.integer("").read(outpoint["vout"], "vout");
     if (vout < 0) return refuse("vout cannot be negative");
-    const coin = known.get(`${txid}:${vout}`);
+    const coin = coinsByOutpoint.get(`${txid}:${vout}`);
     if (!coin) {
       const transaction = wallet.transaction(txid);
       if (!transaction) return refuse("unknown transaction");
@@ -153,7 +153,7 @@ export const coinMethods: readonly RpcMethod[] = [
         .filter(({ depth, spendable }) => values.include_unsafe || spendable || depth > 0)
         .filter(({ depth }) => depth >= values.minconf && depth <= values.maxconf)
         .filter(({ value }) => value >= low && value <= high);
-      const listed = upTo(found, limit(query.minimumSumAmount))
+      const listed = firstReachingSum(found, limit(query.minimumSumAmount))
         .slice(0, query.maximumCount || undefined)
         .filter(({ script }) => scripts === undefined || scripts.has(script.toString("hex")));
       return yield* coinViews(wallet, listed, context);

@@ -14,7 +14,7 @@ import { walletMethod } from "./common.ts";
 import { readOptions } from "./options.ts";
 
 /** How many addresses after the last one handed out other programs should watch. */
-const AHEAD = 1000;
+const LOOK_AHEAD = 1000;
 const MAX_REQUESTS = 10_000;
 
 const requestOptions = {
@@ -81,7 +81,7 @@ function descriptorView(descriptor: WalletDescriptor, text: string, { chain }: R
     timestamp: timestamp ?? chain.at(birthday)?.time ?? 0,
     active: isActive,
     ...(isActive && { internal: isChange }),
-    ...(range && { range: [first, isImported ? last : next + AHEAD - 1], next, next_index: next }),
+    ...(range && { range: [first, isImported ? last : next + LOOK_AHEAD - 1], next, next_index: next }),
   };
 }
 
@@ -94,11 +94,15 @@ export const descriptorMethods: readonly RpcMethod[] = [
       if (requests.length > MAX_REQUESTS)
         return throwInvalidParameter(`At most ${MAX_REQUESTS} descriptors are imported at once`);
       const times = requests.map(({ timestamp }) => timestampOf(timestamp, context));
-      const read = requests.map((one, at) => requestOf(one, times[at]!));
-      const outcomes = await wallet.importDescriptors(read.flatMap((one) => (one instanceof RpcError ? [] : [one])));
+      const parsed = requests.map((request, at) => requestOf(request, times[at]!));
+      const outcomes = await wallet.importDescriptors(
+        parsed.flatMap((request) => (request instanceof RpcError ? [] : [request])),
+      );
       const next = outcomes.values();
-      return read.map((one) =>
-        outcomeView(one instanceof RpcError ? { error: one, warnings: [] } : (next.next().value as ImportOutcome)),
+      return parsed.map((request) =>
+        outcomeView(
+          request instanceof RpcError ? { error: request, warnings: [] } : (next.next().value as ImportOutcome),
+        ),
       );
     },
   ),
@@ -107,15 +111,15 @@ export const descriptorMethods: readonly RpcMethod[] = [
     "the wallet's descriptors, for importdescriptors",
     { private: withDefault(param.boolean("with the private keys"), false) },
     (wallet, values, context) => {
-      const shown = wallet.descriptors().map((one) => {
-        const secret = values.private && wallet.info().hasPrivateKeys ? one.privateText() : undefined;
+      const listed = wallet.descriptors().map((descriptor) => {
+        const secret = values.private && wallet.info().hasPrivateKeys ? descriptor.privateText() : undefined;
         if (values.private && secret === undefined) throw new RpcError("walletError", "Can't get descriptor string.");
-        return { one, text: secret === undefined ? one.text : withChecksum(secret.split("#")[0]!) };
+        return { descriptor, text: secret === undefined ? descriptor.text : withChecksum(secret.split("#")[0]!) };
       });
-      const sorted = shown.sort((a, b) => (a.text < b.text ? -1 : 1));
+      const sorted = listed.sort((a, b) => (a.text < b.text ? -1 : 1));
       return {
         wallet_name: wallet.name,
-        descriptors: sorted.map(({ one, text }) => descriptorView(one, text, context)),
+        descriptors: sorted.map(({ descriptor, text }) => descriptorView(descriptor, text, context)),
       };
     },
   ),

@@ -41,7 +41,7 @@ const paymentsOf = (given: readonly TxOutput[], payers: unknown, { chain }: RpcC
   withFeePayers(given, payers, scriptOf(chain.network));
 
 /** Old names of options, which `send` and `sendall` refuse, and their current names. */
-const OUTDATED: Readonly<Record<string, string>> = {
+const RENAMED_OPTIONS: Readonly<Record<string, string>> = {
   feeRate: "fee_rate (sat/vB)",
   changeAddress: "change_address",
   changePosition: "change_position",
@@ -51,7 +51,7 @@ const OUTDATED: Readonly<Record<string, string>> = {
 };
 
 function currentOptions(given: Readonly<Record<string, unknown>>): GivenPlan {
-  for (const [old, name] of Object.entries(OUTDATED))
+  for (const [old, name] of Object.entries(RENAMED_OPTIONS))
     if (given[old] !== undefined) throwInvalidParameter(`Use ${name} instead of ${old}`);
   return withoutWeights(readOptions(given, planOptions));
 }
@@ -71,20 +71,21 @@ const finishedView = ({ psbt, txid, hex, complete }: FinishedPayment) => ({
 const finishOf = ({ psbt, add_to_wallet }: GivenPlan) => ({ asPsbt: psbt, send: add_to_wallet });
 
 /** The outputs of `sendall`: addresses without an amount share what the others leave. */
-function* sharesOf(recipients: readonly unknown[], network: Network): Steps<SweepRecipient[]> {
-  const open = new Set<unknown>(recipients.filter((one) => typeof one === "string"));
-  if (open.size === 0) return throwInvalidParameter("Must provide at least one address without a specified amount");
-  const pairs = recipients.map((one) => (typeof one === "string" ? { [one]: 0 } : one));
-  const addresses = pairs.map((one) => (isObject(one) ? (Object.keys(one)[0] ?? "") : ""));
+function* sweepRecipientsOf(recipients: readonly unknown[], network: Network): Steps<SweepRecipient[]> {
+  const withoutAmount = new Set<unknown>(recipients.filter((recipient) => typeof recipient === "string"));
+  if (withoutAmount.size === 0)
+    return throwInvalidParameter("Must provide at least one address without a specified amount");
+  const pairs = recipients.map((recipient) => (typeof recipient === "string" ? { [recipient]: 0 } : recipient));
+  const addresses = pairs.map((recipient) => (isObject(recipient) ? (Object.keys(recipient)[0] ?? "") : ""));
   return (yield* outputsOf(pairs, network)).map(({ script, value }, at) => ({
     script,
     address: addresses[at]!,
-    value: open.has(addresses[at]) ? undefined : value,
+    value: withoutAmount.has(addresses[at]) ? undefined : value,
   }));
 }
 
 async function sendAll(wallet: Wallet, recipients: readonly unknown[], given: GivenPlan, context: RpcContext) {
-  const shares = await inSlices(sharesOf(recipients, context.chain.network));
+  const shares = await inSlices(sweepRecipientsOf(recipients, context.chain.network));
   const { inputs, send_max: worthwhileOnly } = given as GivenPlan & { readonly send_max?: boolean };
   if (inputs && worthwhileOnly !== undefined)
     return throwInvalidParameter("Cannot combine send_max with specific inputs.");

@@ -54,19 +54,20 @@ export function withFeePayers(
   given: unknown,
   scriptOf: (address: string) => Buffer | undefined,
 ): PaymentOutput[] {
-  const chosen = new Set<number>();
-  const indexes = new Map(outputs.map(({ script }, at) => [script.toString("hex"), at] as const).reverse());
-  const indexOf = (script: Buffer | undefined): number | undefined => script && indexes.get(script.toString("hex"));
-  for (const one of payerList(given)) {
-    const at = typeof one === "number" ? one : indexOf(scriptOf(String(one)));
-    if (at === undefined) continue;
-    if (typeof one === "number" && chosen.has(at))
-      throwInvalidParameter(`Invalid parameter, duplicated position: ${at}`);
-    if (at < 0) throwInvalidParameter(`Invalid parameter, negative position: ${at}`);
-    if (at >= outputs.length) throwInvalidParameter(`Invalid parameter, position too large: ${at}`);
-    chosen.add(at);
+  const payerIndexes = new Set<number>();
+  const indexByScript = new Map(outputs.map(({ script }, index) => [script.toString("hex"), index] as const).reverse());
+  const indexOf = (script: Buffer | undefined): number | undefined =>
+    script && indexByScript.get(script.toString("hex"));
+  for (const payer of payerList(given)) {
+    const index = typeof payer === "number" ? payer : indexOf(scriptOf(String(payer)));
+    if (index === undefined) continue;
+    if (typeof payer === "number" && payerIndexes.has(index))
+      throwInvalidParameter(`Invalid parameter, duplicated position: ${index}`);
+    if (index < 0) throwInvalidParameter(`Invalid parameter, negative position: ${index}`);
+    if (index >= outputs.length) throwInvalidParameter(`Invalid parameter, position too large: ${index}`);
+    payerIndexes.add(index);
   }
-  return outputs.map((output, at) => ({ ...output, paysFee: chosen.has(at) }));
+  return outputs.map((output, index) => ({ ...output, paysFee: payerIndexes.has(index) }));
 }
 
 function payerList(given: unknown): readonly unknown[] {
@@ -124,17 +125,20 @@ export function chosenInputs(
   given: Pick<GivenPlan, "input_weights" | "solving_data" | "replaceable" | "locktime">,
   context: RpcContext,
 ): ChosenInput[] {
-  const fallback = (given.replaceable ?? true) ? 0xfffffffd : (given.locktime ?? 0) > 0 ? 0xfffffffe : 0xffffffff;
-  const weights = [...(given.input_weights ?? []), ...inputs.filter((one) => one["weight"] !== undefined)];
-  const checked = weights.map((one) => ({ outpoint: outpointOf(one), weight: weightOf(one) }));
+  // The highest sequence number that signals BIP 125, or that enables the lock time, or else the final one.
+  const defaultSequence =
+    (given.replaceable ?? true) ? 0xfffffffd : (given.locktime ?? 0) > 0 ? 0xfffffffe : 0xffffffff;
+  const weights = [...(given.input_weights ?? []), ...inputs.filter((input) => input["weight"] !== undefined)];
+  const givenWeights = weights.map((input) => ({ outpoint: outpointOf(input), weight: weightOf(input) }));
   const chosen = new Map<string, ChosenInput>();
-  for (const one of inputs) {
-    const { prevout: outpoint, sequence } = inputOf(one, fallback);
-    const known = checked.find(
+  for (const input of inputs) {
+    const { prevout: outpoint, sequence } = inputOf(input, defaultSequence);
+    const givenWeight = givenWeights.find(
       (other) => other.outpoint.index === outpoint.index && other.outpoint.hash.equals(outpoint.hash),
     );
     const output = outputAt(context, outpoint);
-    const weight = known?.weight ?? (output && weightByData(output.script, given.solving_data, context.chain.network));
+    const weight =
+      givenWeight?.weight ?? (output && weightByData(output.script, given.solving_data, context.chain.network));
     // Bitcoin Core takes a coin once too, even if it is given twice.
     chosen.set(outPointKey(outpoint), { outpoint, sequence, weight, output });
   }

@@ -85,10 +85,10 @@ export async function unsealKey(
   const decipher = createDecipheriv("aes-256-gcm", key, Buffer.from(sealed.nonce, "hex"), { authTagLength: 16 });
   decipher.setAAD(Buffer.from(associatedData)).setAuthTag(Buffer.from(sealed.tag, "hex"));
   try {
-    const start = decipher.update(Buffer.from(sealed.ciphertext, "hex"));
+    const plaintext = decipher.update(Buffer.from(sealed.ciphertext, "hex"));
     decipher.final();
     // `final` only checks the tag. GCM is a stream cipher, so `update` has already returned everything.
-    return { secret: start, key };
+    return { secret: plaintext, key };
   } catch {
     key.fill(0);
     throw new WalletError("bad-passphrase", "Error: The wallet passphrase entered was incorrect.");

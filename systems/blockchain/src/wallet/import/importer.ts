@@ -40,7 +40,7 @@ export async function importDescriptors(
     heights.set(seconds, height);
     return height;
   };
-  const facts = {
+  const importContext = {
     network: config.network,
     lookAhead: config.gapLimit ?? KEYPOOL_SIZE,
     hasSecret: keychain.hasSecret,
@@ -54,7 +54,9 @@ export async function importDescriptors(
   for (const request of requests)
     try {
       if (slicer.isOver) await slicer.next();
-      const plans = await inSlices(mapSteps(requestsByPath(request), (single) => planImport(single, facts)));
+      const plans = await inSlices(
+        mapSteps(requestsByPath(request), (pathRequest) => planImport(pathRequest, importContext)),
+      );
       // All paths are imported, or none.
       if (plans.length > 1) keyPool.requireRoom(plans.map(({ branch }) => branch));
       for (const plan of plans) await add(deps, plan);
@@ -87,10 +89,12 @@ async function rollBack(
   const added = keyPool.branches.filter(({ text }) => !before.some(({ branch }) => branch.text === text));
   for (const branch of added) keyPool.remove(branch);
   for (const { branch, isActive, birthday } of before) {
-    const now = keyPool.find(branch.text)!;
+    const current = keyPool.find(branch.text)!;
     // Keep the higher next index, so that an address handed out meanwhile is not reused.
     const restored =
-      now === branch ? now : await keyPool.addInSlices({ ...branch, next: Math.max(branch.next, now.next) });
+      current === branch
+        ? current
+        : await keyPool.addInSlices({ ...branch, next: Math.max(branch.next, current.next) });
     Object.assign(restored, { isActive, birthday });
   }
   if (keychain.isOpen)

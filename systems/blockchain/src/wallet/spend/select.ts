@@ -55,12 +55,12 @@ export function* selectCoins<T>(
   candidates: readonly Candidate<T>[],
   goal: SelectionGoal,
 ): Steps<Selection<T> | undefined> {
-  const weighed: EffectiveCoin<T>[] = [];
+  const effectiveCoins: EffectiveCoin<T>[] = [];
   yield* eachSteps(candidates, ({ coin, value, weight }) => {
     const effective = value - (weight / 4) * goal.feeRate;
-    if (effective > 0) weighed.push({ coin, value, weight, effective });
+    if (effective > 0) effectiveCoins.push({ coin, value, weight, effective });
   });
-  const worthwhile = yield* sortSteps(weighed, (a, b) => b.effective - a.effective);
+  const worthwhile = yield* sortSteps(effectiveCoins, (a, b) => b.effective - a.effective);
   yield;
   const exact = branchAndBound(worthwhile, goal);
   if (exact) return { coins: exact, hasChange: false };
@@ -72,7 +72,7 @@ export function* selectCoins<T>(
  * exceeds the acceptable range or can no longer reach it.
  */
 function branchAndBound<T>(sorted: readonly EffectiveCoin<T>[], goal: SelectionGoal): EffectiveCoin<T>[] | undefined {
-  const rest = suffixSums(sorted);
+  const remainingValue = suffixSums(sorted);
   const chosen: number[] = [];
   let best: { readonly indexes: number[]; readonly excess: number } | undefined;
   let sum = 0;
@@ -88,10 +88,10 @@ function branchAndBound<T>(sorted: readonly EffectiveCoin<T>[], goal: SelectionG
   };
   for (let tries = 0; tries < MAX_TRIES; tries++) {
     const excess = sum - goal.target;
-    const hit = excess >= 0 && excess <= goal.costOfChange && weight <= goal.maxWeight;
-    if (hit && (!best || excess < best.excess)) best = { indexes: [...chosen], excess };
+    const isMatch = excess >= 0 && excess <= goal.costOfChange && weight <= goal.maxWeight;
+    if (isMatch && (!best || excess < best.excess)) best = { indexes: [...chosen], excess };
     const isOver = excess >= 0 || weight > goal.maxWeight;
-    if (isOver || index >= sorted.length || sum + rest[index]! < goal.target) {
+    if (isOver || index >= sorted.length || sum + remainingValue[index]! < goal.target) {
       if (!backtrack()) break;
       continue;
     }

@@ -41,18 +41,20 @@ export function installGuard(
   if (settings.limiters.length === 0) return;
 
   const isWhitelisted = whitelistOf(settings);
-  const settle = (
+  const enforce = (
     request: FastifyRequest,
     reply: FastifyReply,
     charges: readonly BucketCharge[],
-    drawn: TakenTokens,
+    tokens: TakenTokens,
   ): void => {
-    const fresh = charges.map((charge, index): Outcome => ({ charge, draw: drawn.draws[index] as Outcome["draw"] }));
-    request.limitOutcomes = [...(request.limitOutcomes ?? []), ...fresh];
-    applyLimits(request.limitOutcomes, drawn.mode, reply, refused);
+    const newOutcomes = charges.map(
+      (charge, index): Outcome => ({ charge, draw: tokens.draws[index] as Outcome["draw"] }),
+    );
+    request.limitOutcomes = [...(request.limitOutcomes ?? []), ...newOutcomes];
+    applyLimits(request.limitOutcomes, tokens.mode, reply, refused);
   };
   /** Returns a promise only if the buckets are in Redis. */
-  const apply = (
+  const chargeRequest = (
     limiters: readonly Limiter[],
     request: FastifyRequest,
     reply: FastifyReply,
@@ -63,9 +65,9 @@ export function installGuard(
     if (isWhitelisted(limited.ip)) return undefined;
     const charges = chargesOf(limiters, limited);
     if (charges.length === 0) return undefined;
-    const drawn = buckets.draw(charges);
-    if (drawn instanceof Promise) return drawn.then((later) => settle(request, reply, charges, later));
-    settle(request, reply, charges, drawn);
+    const tokens = buckets.draw(charges);
+    if (tokens instanceof Promise) return tokens.then((sharedTokens) => enforce(request, reply, charges, sharedTokens));
+    enforce(request, reply, charges, tokens);
     return undefined;
   };
   const hook =
@@ -73,7 +75,7 @@ export function installGuard(
     (request: FastifyRequest, reply: FastifyReply, done: (error?: Error) => void): void => {
       let waiting: Promise<void> | undefined;
       try {
-        waiting = apply(limiters, request, reply);
+        waiting = chargeRequest(limiters, request, reply);
       } catch (error) {
         done(error as Error);
         return;
@@ -93,13 +95,13 @@ function applyLimits(
   refused: GuardOptions["refused"],
 ): void {
   reply.headers(limitHeaders(outcomes, mode));
-  const binding = strictest(outcomes);
-  if (binding === undefined || binding.draw.allowed) return;
-  refused(binding.charge.name);
-  const seconds = retryAfterSeconds(binding);
+  const strictestOutcome = strictest(outcomes);
+  if (strictestOutcome === undefined || strictestOutcome.draw.allowed) return;
+  refused(strictestOutcome.charge.name);
+  const seconds = retryAfterSeconds(strictestOutcome);
   throw new BlockchainError(
     "too-many",
-    `too many requests (limit by ${binding.charge.name}): try again in ${seconds} s`,
+    `too many requests (limit by ${strictestOutcome.charge.name}): try again in ${seconds} s`,
   );
 }
 

@@ -23,9 +23,9 @@ function isStricter({ draw: a }: Outcome, { draw: b }: Outcome): boolean {
 export const retryAfterSeconds = ({ draw }: Outcome): number => Math.max(1, Math.ceil(draw.nextTokenMs / 1000));
 
 export function limitHeaders(outcomes: readonly Outcome[], mode: LimitMode): Record<string, string> {
-  const binding = strictest(outcomes);
-  if (binding === undefined) return { "RateLimit-Mode": mode };
-  const { charge, draw } = binding;
+  const strictestOutcome = strictest(outcomes);
+  if (strictestOutcome === undefined) return { "RateLimit-Mode": mode };
+  const { charge, draw } = strictestOutcome;
   const policies = new Set(outcomes.map((outcome) => policy(outcome.charge)));
   return {
     "RateLimit-Policy": [...policies].join(", "),
@@ -33,7 +33,7 @@ export function limitHeaders(outcomes: readonly Outcome[], mode: LimitMode): Rec
     "RateLimit-Mode": mode,
     "X-RateLimit-Limit": String(charge.bucket.capacity),
     "X-RateLimit-Remaining": String(draw.remaining),
-    ...(!draw.allowed && { "Retry-After": String(retryAfterSeconds(binding)) }),
+    ...(!draw.allowed && { "Retry-After": String(retryAfterSeconds(strictestOutcome)) }),
   };
 }
 

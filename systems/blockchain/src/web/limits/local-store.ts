@@ -1,3 +1,5 @@
+// The rate limiter's fallback: token buckets that are counted in this process, without Redis.
+
 import { type TokenResult, takeTokens } from "./bucket.ts";
 import type { BucketCharge, BucketStore } from "./types.ts";
 

@@ -52,7 +52,7 @@ export function nodeBackend({
   now,
 }: NodeDependencies): NodeBackend {
   const blocks = createBlockViews(chain);
-  const find = new ExplorerSearch(chain, mempool);
+  const explorer = new ExplorerSearch(chain, mempool);
   const pool = indexPool(mempool);
   const sources = { chain, pool, wallets };
   let isGenerating = false;
@@ -64,11 +64,11 @@ export function nodeBackend({
     chain: () => chainView(chain, mempool, network),
     blocks: (request) => blockPage(chain, blocks, request),
     block: async (text) => {
-      const entry = find.block(text);
+      const entry = explorer.block(text);
       return entry && blocks.view(entry);
     },
     blockTransactions: async (text, { page, limit }) => {
-      const entry = find.block(text);
+      const entry = explorer.block(text);
       const block = entry && (await chain.block(entry));
       if (entry && isPruned(entry)) throw prunedBlock(chain);
       if (!entry || !block) return undefined;
@@ -81,16 +81,16 @@ export function nodeBackend({
       };
     },
     transactions: (request) => transactionPage(chain, request),
-    transaction: (text) => find.transaction(text),
+    transaction: (text) => explorer.transaction(text),
     mempool: async ({ page, limit }): Promise<Page<TransactionView>> => {
       checkDepth({ page, limit });
-      const items = part(mempool.byAncestorRate(), (page - 1) * limit, limit);
+      const items = sliceOf(mempool.byAncestorRate(), (page - 1) * limit, limit);
       return { items: await new TransactionViews(chain).waiting(items), page, limit, total: mempool.size };
     },
-    mempoolTransaction: async (text) => find.waiting(text),
+    mempoolTransaction: async (text) => explorer.waiting(text),
     address: async (address) => addressView(sources, address),
     addressTransactions: (address, request) => addressPage(sources, address, request),
-    search: (text) => find.anything(text),
+    search: (text) => explorer.anything(text),
     fees: () => feesView(mempool),
     mining: () => miningView(chain, mempool, miner),
     setMining: async (on) => {
@@ -135,7 +135,7 @@ const prunedBlock = ({ pruning }: Chain): BlockchainError =>
     `This node has pruned the transactions of the blocks up to ${pruning.last}. Ask a node that keeps all blocks.`,
   );
 
-function part<T>(all: Iterable<T>, first: number, count: number): T[] {
+function sliceOf<T>(all: Iterable<T>, first: number, count: number): T[] {
   const found: T[] = [];
   let index = 0;
   for (const each of all) {

@@ -45,7 +45,7 @@ export async function blockPage(
   { page, limit }: PageRequest,
 ): Promise<Page<BlockView>> {
   const { height } = chain.tip;
-  const entries = range(height - (page - 1) * limit, limit).flatMap((each) => chain.at(each) ?? []);
+  const entries = countDown(height - (page - 1) * limit, limit).flatMap((each) => chain.at(each) ?? []);
   const items: BlockView[] = [];
   // One after the other, since each may read its whole block.
   for (const entry of entries) items.push(await views.view(entry));
@@ -57,22 +57,22 @@ export async function blockPage(
  * Uses the total number of transactions up to each block, so nothing must be counted.
  */
 export async function transactionPage(chain: Chain, { page, limit }: PageRequest): Promise<Page<TransactionView>> {
-  const all = chain.tip.chainTransactionCount;
+  const totalCount = chain.tip.chainTransactionCount;
   const { base } = chain.snapshot.backgroundValidation ?? {};
-  const missing = base ?? (chain.pruning.last > 0 ? chain.at(chain.pruning.last) : undefined);
-  const pruned = missing?.chainTransactionCount ?? 0;
+  const lastMissingBlock = base ?? (chain.pruning.last > 0 ? chain.at(chain.pruning.last) : undefined);
+  const missingCount = lastMissingBlock?.chainTransactionCount ?? 0;
   const [items, views] = [[] as TransactionView[], new TransactionViews(chain)];
-  let next = all - 1 - (page - 1) * limit;
-  while (next >= pruned && items.length < limit) {
-    const entry = blockContaining(chain, next);
+  let nextNumber = totalCount - 1 - (page - 1) * limit;
+  while (nextNumber >= missingCount && items.length < limit) {
+    const entry = blockContaining(chain, nextNumber);
     const block = entry && (await chain.block(entry));
     if (!entry || !block) break;
     const first = entry.chainTransactionCount - entry.transactionCount;
-    const part = range(next - first, limit - items.length);
-    items.push(...(await views.confirmed(block, entry, part)));
-    next = first - 1;
+    const positions = countDown(nextNumber - first, limit - items.length);
+    items.push(...(await views.confirmed(block, entry, positions)));
+    nextNumber = first - 1;
   }
-  return { items, page, limit, total: all - pruned };
+  return { items, page, limit, total: totalCount - missingCount };
 }
 
 /** The block that contains the transaction with this number. Numbers start with 0 in genesis. */
@@ -88,5 +88,5 @@ function blockContaining(chain: Chain, number: number): ChainEntry | undefined {
 }
 
 /** At most `count` numbers from `first` downwards, none below 0. */
-const range = (first: number, count: number): number[] =>
+const countDown = (first: number, count: number): number[] =>
   Array.from({ length: Math.max(0, Math.min(count, first + 1)) }, (_, index) => first - index);

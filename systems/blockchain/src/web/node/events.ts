@@ -1,3 +1,5 @@
+// Turns the events of a node's chain, mempool and wallets into those that the web API streams to browsers.
+
 import type { Chain } from "../../chain/types.ts";
 import type { Mempool } from "../../mempool/types.ts";
 import { blockTotalSize } from "../../primitives/block.ts";
@@ -7,7 +9,7 @@ import type { NodeEvent } from "../backend.ts";
 import type { BlockViews } from "./blocks.ts";
 
 /** The mempool may change a thousand times per second. Report its changes at most this often. */
-const POOL_PAUSE_MS = 250;
+const MEMPOOL_EVENT_INTERVAL_MS = 250;
 
 export interface EventSources {
   readonly chain: Chain;
@@ -21,12 +23,12 @@ export function followNode(
   { chain, mempool, wallets, blocks }: EventSources,
   notify: (event: NodeEvent) => void,
 ): () => void {
-  let pause: NodeJS.Timeout | undefined;
+  let mempoolTimer: NodeJS.Timeout | undefined;
   const poolChanged = (): void => {
-    pause ??= setTimeout(() => {
-      pause = undefined;
+    mempoolTimer ??= setTimeout(() => {
+      mempoolTimer = undefined;
       notify({ kind: "mempool", mempool_size: mempool.size, mempool_vsize: mempool.info().vbytes });
-    }, POOL_PAUSE_MS).unref();
+    }, MEMPOOL_EVENT_INTERVAL_MS).unref();
   };
   const stops = [
     chain.subscribe(({ kind, block, entry, hash, height }) =>
@@ -42,7 +44,7 @@ export function followNode(
     ),
   ];
   return () => {
-    clearTimeout(pause);
+    clearTimeout(mempoolTimer);
     for (const stop of stops) stop();
   };
 }

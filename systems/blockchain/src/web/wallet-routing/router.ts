@@ -53,7 +53,7 @@ export function createWalletRouter(
       stop: async () => {},
     };
   const { self, defaultOwner } = webservers;
-  const [closing, ending] = [new AbortController(), new AbortController()];
+  const [stopping, endingStreams] = [new AbortController(), new AbortController()];
 
   /** Asks all other webservers. Only the default owner must answer: the rest may be starting, or just removed. */
   const askAllWebservers = async <T>(
@@ -89,20 +89,21 @@ export function createWalletRouter(
     sentByWebserver,
     clientOf,
     forward: async (request, reply, { ownerRule, ...options }) => {
-      const asked = request as WalletRequest;
+      const walletRequest = request as WalletRequest;
       const pod = sentByWebserver(request)
         ? self
-        : await ownerPodOf(ownerRule, asked, webservers, wallets, (address) => ownerOf(request, address));
+        : await ownerPodOf(ownerRule, walletRequest, webservers, wallets, (address) => ownerOf(request, address));
       if (pod === self) {
-        if (asked.params?.name !== undefined) asked.params.name = partsOf(asked.params.name).name;
+        if (walletRequest.params?.name !== undefined)
+          walletRequest.params.name = partsOf(walletRequest.params.name).name;
         return false;
       }
       const isStream = ownerRule === "events";
       const signal = isStream
-        ? AbortSignal.any([ending.signal, disconnectSignal(reply)])
-        : withTimeout(closing.signal, FORWARD_TIMEOUT_MS);
+        ? AbortSignal.any([endingStreams.signal, disconnectSignal(reply)])
+        : withTimeout(stopping.signal, FORWARD_TIMEOUT_MS);
       const { method, url, body } = request;
-      const path = asked.params?.name === undefined ? url : urlAtOwner(url, asked.params.name);
+      const path = walletRequest.params?.name === undefined ? url : urlAtOwner(url, walletRequest.params.name);
       try {
         const response = await call(pod, request, {
           ...options,
@@ -125,17 +126,17 @@ export function createWalletRouter(
     withOthers: async (request, own) => {
       if (sentByWebserver(request)) return own;
       const others = await askAllWebservers<readonly RemoteWallet[]>(request, "/api/wallet/wallets");
-      const known = others.flatMap(([pod, list]) =>
+      const remote = others.flatMap(([pod, list]) =>
         // An older version can't show the mnemonic, so don't have the page ask to confirm it.
         list.map((wallet): WalletView => ({ words_confirmed: true, ...wallet, id: qualified(pod, wallet.name) })),
       );
       const isOnDefaultOwner = ({ id }: WalletView): boolean => partsOf(id).pod === defaultOwner;
-      const all = [...own, ...known];
+      const all = [...own, ...remote];
       return [...all.filter(isOnDefaultOwner), ...all.filter((wallet) => !isOnDefaultOwner(wallet))];
     },
-    endStreams: () => ending.abort(),
+    endStreams: () => endingStreams.abort(),
     stop: async () => {
-      closing.abort();
+      stopping.abort();
       await webservers.stop();
     },
   };

@@ -14,7 +14,7 @@ export interface WalletRequest {
 }
 
 type Rule = (
-  asked: WalletRequest,
+  request: WalletRequest,
   /** This webserver's own wallets. If the request is about one of them, it answers itself. */
   wallets: Pick<Wallets, "get" | "loaded" | "names">,
   ownerOf: (address: string) => Promise<string | undefined>,
@@ -39,7 +39,7 @@ const named = (id: string, wallets: Pick<Wallets, "get">): ReturnType<Rule> => {
 };
 const owns = (wallets: Pick<Wallets, "loaded">, address = ""): boolean =>
   wallets.loaded().some((wallet) => wallet.address(address) !== undefined);
-const anyHere: Rule = (_, wallets) => (wallets.loaded().length > 0 ? "here" : "default-owner");
+const hereIfAnyWallet: Rule = (_, wallets) => (wallets.loaded().length > 0 ? "here" : "default-owner");
 
 const rules: Readonly<Record<OwnerRule, Rule>> = {
   named: ({ params }, wallets) => named(params?.name ?? "", wallets),
@@ -52,19 +52,21 @@ const rules: Readonly<Record<OwnerRule, Rule>> = {
     return pod === undefined ? "default-owner" : { pod };
   },
   address: ({ params }, wallets) => (owns(wallets, params?.address) ? "here" : "default-owner"),
-  all: anyHere,
-  events: (asked, wallets, ownerOf) =>
-    asked.query?.wallet === undefined ? anyHere(asked, wallets, ownerOf) : named(asked.query.wallet, wallets),
+  all: hereIfAnyWallet,
+  events: (request, wallets, ownerOf) =>
+    request.query?.wallet === undefined
+      ? hereIfAnyWallet(request, wallets, ownerOf)
+      : named(request.query.wallet, wallets),
 };
 
 /** Resolves with the name of the pod that must answer. */
 export async function ownerPodOf(
   ownerRule: OwnerRule,
-  asked: WalletRequest,
+  request: WalletRequest,
   { self, defaultOwner }: Pick<Webservers, "self" | "defaultOwner">,
   wallets: Pick<Wallets, "get" | "loaded" | "names">,
   ownerOf: (address: string) => Promise<string | undefined>,
 ): Promise<string> {
-  const found = await rules[ownerRule](asked, wallets, ownerOf);
+  const found = await rules[ownerRule](request, wallets, ownerOf);
   return found === "here" ? self : found === "default-owner" ? defaultOwner : found.pod;
 }
