@@ -57,13 +57,13 @@ const invalid = [
 ];
 
 describe("segwit addresses", () => {
-  it.each(valid)("%s pays to %s", (address, hex) => {
+  it.each(valid)("the address %s decodes to the script %s", (address, hex) => {
     const prefixes = prefixesOf(address);
     expect(scriptOfAddress(address, prefixes).toString("hex")).toBe(hex);
     expect(addressOfScript(Buffer.from(hex, "hex"), prefixes)).toBe(address.toLowerCase());
   });
 
-  it.each(invalid)("%s is refused", (address) => {
+  it.each(invalid)("the invalid address %s is refused", (address) => {
     expect(() => parseAddress(address, prefixesOf(address))).toThrow(AddressError);
   });
 

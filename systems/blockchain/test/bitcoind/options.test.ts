@@ -28,7 +28,7 @@ describe("the options of bitcoind", () => {
     ["a byte-order mark and Windows' line ends", Buffer.from("\uFEFF[regtest]\r\nport=7\r\n")],
     ["UTF-16", Buffer.from("\uFEFF[regtest]\r\nport=7\r\n", "utf16le")],
     ["an old Mac's line ends", Buffer.from("[regtest]\rport=7\r")],
-  ])("are read from a file with %s", (_, conf) => {
+  ])("are read from a bitcoin.conf with %s", (_, conf) => {
     expect(read(conf).options.port).toBe(7);
   });
 
@@ -105,7 +105,7 @@ describe("the options of bitcoind", () => {
     ["-port=5", "parse error on line 1: -port=5"],
     ["listen", "parse error on line 1: listen"],
     ["rpcpassword=a#b", "using # in rpcpassword"],
-  ])("refuse %s", (line, message) => {
+  ])("refuse the line %s of bitcoin.conf, and say why", (line, message) => {
     expect(() => read(line)).toThrow(message);
   });
 
@@ -180,7 +180,7 @@ describe("translating bitcoind's options to the node's settings", () => {
     expect(() => gapLimit("-keypool=100001")).toThrow("-keypool can be at most 100000 here");
   });
 
-  it("maps -networkactive", () => {
+  it("maps -networkactive to whether peer networking is on at the start", () => {
     expect(tuningOf(read("").options).peers).toMatchObject({ isActive: true });
     expect(tuningOf(read("networkactive=0").options).peers).toMatchObject({ isActive: false });
   });

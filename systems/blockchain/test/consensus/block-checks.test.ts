@@ -29,7 +29,7 @@ describe("a block", () => {
     ["with spends", withOthers(spend, second)],
     ["with witnesses", withOthers(witnessed)],
     ["with a commitment to nothing", blockOn(parent, [committingCoinbase(height, [spend]), spend])],
-  ])("%s passes", (_, block) => {
+  ])("%s passes the consensus checks", (_, block) => {
     expect(check(block)).toBeUndefined();
   });
 

@@ -29,7 +29,7 @@ describe("checkHeader", () => {
     ["an old version", { version: 3 }, "bad-version(0x00000003)"],
     ["a negative version", { version: -1 }, "bad-version(0xffffffff)"],
     ["the lowest version", { version: 4 }, undefined],
-  ] as const)("gives the expected result for %s", (_, changes, reason) => {
+  ] as const)("gives the expected reject reason, or none, for %s", (_, changes, reason) => {
     expect(reasonOf(changes)).toBe(reason);
   });
 

@@ -47,7 +47,7 @@ describe("checkTransaction", () => {
       transactionOf({ outputs: [{ value: 0, script: Buffer.alloc(1_000_000) }] }),
       "bad-txns-oversize",
     ],
-  ] as const)("gives the expected result for %s", (_, tx, reason) => {
+  ] as const)("gives the expected reject reason, or none, for %s", (_, tx, reason) => {
     expect(checkTransaction(tx)?.reason).toBe(reason);
   });
 });
@@ -58,7 +58,7 @@ describe("checkSpend", () => {
     return typeof result === "number" ? result : result.reason;
   };
 
-  test("returns the fee", () => {
+  test("returns the fee of a valid transaction", () => {
     expect(outcome(paying(900, 50), coin(600), coin(400))).toBe(50);
   });
 
@@ -68,7 +68,7 @@ describe("checkSpend", () => {
     ["too little", [coin(999)], "bad-txns-in-belowout"],
     ["an impossible coin", [coin(MAX_MONEY + 1)], "bad-txns-inputvalues-outofrange"],
     ["impossible coins in sum", [coin(MAX_MONEY), coin(1)], "bad-txns-inputvalues-outofrange"],
-  ] as const)("gives the expected result for %s", (_, spent, expected) => {
+  ] as const)("gives the expected reject reason, or none, for %s", (_, spent, expected) => {
     expect(outcome(transactionOf(), ...spent)).toBe(expected);
   });
 });

@@ -161,7 +161,7 @@ describe("transaction packages", { timeout: 60_000 }, () => {
       expect(refused).not.toHaveBeenCalled();
     });
 
-    it('let an orphan in, and do not report "mempool full" for the child that it replaces', async () => {
+    it("succeed although a waiting orphan then replaces their child", async () => {
       const { mempool } = shared.rpc.node;
       const { parent, child } = family(shared.coins[11]);
       const [cheap, orphan] = [child(1000), child(50_000)];

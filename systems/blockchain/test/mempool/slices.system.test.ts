@@ -100,7 +100,7 @@ describe("the mempool, while it processes a block in time slices,", { timeout: 6
     }
   });
 
-  it("links children and applies fee deltas that arrive while the block's disconnection is prepared", async () => {
+  it("takes in new children and fee deltas of the transactions of a block that is being disconnected", async () => {
     const { node, parents, children, hash, accept, connect, look } = await openWithBlock();
     await connect();
     const late = childOf(children[0]!);

@@ -189,7 +189,7 @@ describe("a received compact block", () => {
     expect(raw.isClosed).toBe(false);
   });
 
-  it("is requested for a single header on the tip, while several headers get full blocks", async () => {
+  it("is requested if a peer announces one new header, but full blocks are if it announces several", async () => {
     const { node, block, raw } = await ready(1);
     raw.send({ command: "headers", headers: [block.header] });
     const { items } = await raw.expect("getdata");
@@ -228,7 +228,7 @@ describe("a received compact block", () => {
     expect(node.network.isDiscouraged("10.9.9.9")).toBe(true);
   });
 
-  it("in a run of 299 with an unknown parent causes one getheaders and no disconnect", async () => {
+  it("with an unknown parent causes only one getheaders and no disconnect, even 299 times in a row", async () => {
     const { node, raw } = await ready(1);
     const line = makeLine(node.chain.tip, 300);
     const questions = () => raw.received.filter(({ command }) => command === "getheaders").length;

@@ -277,7 +277,7 @@ describe("many connections", () => {
     await servesOn(node);
   });
 
-  it("from one address: only the misbehaving one is dropped, and new ones need a free inbound slot", async () => {
+  it("from one address stay open if one of them misbehaves, but new ones then need a free inbound slot", async () => {
     const node = await nodes.add([], { maxInbound: 10 });
     const good = await RawPeer.greet(nodes.net, "10.9.9.9", node.host);
     const misbehave = async (): Promise<void> => {

@@ -34,7 +34,7 @@ async function pair(): Promise<readonly [TestNode, TestNode]> {
 }
 
 describe("a block invalidated with invalidateblock", () => {
-  it("gets no peer banned that builds on it, and the nodes converge after reconsiderblock", async () => {
+  it("causes no ban of peers that build on it, and the nodes converge after reconsiderblock", async () => {
     const [doubting, honest] = await pair();
     const { hash } = doubting.chain.at(3)!;
     await doubting.chain.invalidate(hash);
@@ -61,29 +61,32 @@ describe("a block invalidated with invalidateblock", () => {
     expect([raw.isClosed, doubting.network.isDiscouraged("10.9.9.9")]).toEqual([false, false]);
   });
 
-  it.each([1, 2, 3])("on random nodes leaves no lasting split once it is reconsidered (seed %i)", async (seed) => {
-    const random = new Random(seed);
-    const hosts = ["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4"];
-    for (const host of hosts)
-      await nodes.add(
-        hosts.filter((other) => other < host),
-        { timing: REFRESHED_SOON },
-      );
-    await extend(nodes.nodes[0]!.chain, 6);
-    await until(() => agree(nodes.nodes), "all in step");
-    const doubted: (readonly [TestNode, Buffer])[] = [];
-    for (let i = 0; i < 12; i++) {
-      const node = random.pick(nodes.nodes);
-      if (random.chance(0.4) && node.chain.tip.height > 2) {
-        const { hash } = node.chain.at(node.chain.tip.height - random.below(2))!;
-        await node.chain.invalidate(hash);
-        doubted.push([node, hash]);
-      } else await extend(node.chain, 1 + random.below(2));
-    }
-    for (const [node, hash] of random.shuffled(doubted)) await node.chain.reconsider(hash);
-    await settle(nodes.nodes);
-    expect(nodes.nodes.flatMap(({ network }) => network.bans())).toEqual([]);
-  });
+  it.each([1, 2, 3])(
+    "on randomly chosen nodes causes no lasting chain split after reconsiderblock (seed %i)",
+    async (seed) => {
+      const random = new Random(seed);
+      const hosts = ["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4"];
+      for (const host of hosts)
+        await nodes.add(
+          hosts.filter((other) => other < host),
+          { timing: REFRESHED_SOON },
+        );
+      await extend(nodes.nodes[0]!.chain, 6);
+      await until(() => agree(nodes.nodes), "all in step");
+      const doubted: (readonly [TestNode, Buffer])[] = [];
+      for (let i = 0; i < 12; i++) {
+        const node = random.pick(nodes.nodes);
+        if (random.chance(0.4) && node.chain.tip.height > 2) {
+          const { hash } = node.chain.at(node.chain.tip.height - random.below(2))!;
+          await node.chain.invalidate(hash);
+          doubted.push([node, hash]);
+        } else await extend(node.chain, 1 + random.below(2));
+      }
+      for (const [node, hash] of random.shuffled(doubted)) await node.chain.reconsider(hash);
+      await settle(nodes.nodes);
+      expect(nodes.nodes.flatMap(({ network }) => network.bans())).toEqual([]);
+    },
+  );
 });
 
 describe("a peer", () => {

@@ -26,7 +26,7 @@ describe("a node reports that it is syncing", () => {
     ]);
   });
 
-  it("not merely because there are no peers or no new blocks", () => {
+  it("only if blocks are missing, not if it merely has no peers or no new blocks", () => {
     expect(progress().isSyncing(view(0, 0), 1e9)).toBe(false);
     expect(progress().isSyncing(view(7, 7, 7), 1e9)).toBe(false);
   });

@@ -90,7 +90,7 @@ describe("PSBTs", { timeout: 60_000 }, () => {
       "cHNidP8BAJoCAAAAAkvEW8NnDtdNtDpsmze+Ht2LH35IJcKv00jKAlUs21RrAwAAAAD/////S8Rbw2cO1020OmybN74e3Ysffkglwq/TSMoCVSzbVGsBAAAAAP7///8CwLYClQAAAAAWABSNJKzjaUb3uOxixsvh1GGE3fW7zQD5ApUAAAAAFgAUKNw0x8HRctAgmvoevm4u1SbN7XIAAAAAAAEAnQIAAAACczMa321tVHuN4GKWKRncycI22aX3uXgwSFUKM2orjRsBAAAAAP7///9zMxrfbW1Ue43gYpYpGdzJwjbZpfe5eDBIVQozaiuNGwAAAAAA/v///wIA+QKVAAAAABl2qRT9zXUVA8Ls5iVqynLHe5/vSe1XyYisQM0ClQAAAAAWABRmWQUcjSjghQ8/uH4Bn/zkakwLtAAAAAAAAQEfQM0ClQAAAAAWABRmWQUcjSjghQ8/uH4Bn/zkakwLtAAAAA==",
       "Input 0 specifies invalid prevout",
     ],
-  ])("that are invalid get an error and the next role creator from analyzepsbt: %#", async (psbt, why) => {
+  ])("that are invalid make analyzepsbt report an error, with `next` set to `creator` (case %#)", async (psbt, why) => {
     await using rpc = await openRpc();
     expect(await rpc.call("analyzepsbt", psbt)).toEqual({ next: "creator", error: `PSBT is not valid. ${why}` });
   });

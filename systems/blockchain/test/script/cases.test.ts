@@ -156,12 +156,15 @@ test.each([
     "WITNESS_PROGRAM_MISMATCH",
   ],
   ["taproot before taproot", `1 0x20 0x${"01".repeat(32)}`, ["51"], "P2SH,WITNESS", "OK"],
-] as const)("spending a segwit output with %s gives the expected result", (_, spent, witness, flags, expected) => {
-  const all = witness.map(bytes);
-  expect(runScriptCase({ script: bytes(""), spent: assemble(spent), witness: all, value: 0, flags, expected })).toBe(
-    expected,
-  );
-});
+] as const)(
+  "spending a segwit output with %s succeeds, or fails with the expected script error",
+  (_, spent, witness, flags, expected) => {
+    const all = witness.map(bytes);
+    expect(runScriptCase({ script: bytes(""), spent: assemble(spent), witness: all, value: 0, flags, expected })).toBe(
+      expected,
+    );
+  },
+);
 
 test.each([
   [10_000, "OP_COUNT"],

@@ -79,7 +79,7 @@ describe("parsing a PSBT", { timeout: 60_000 }, () => {
     ["a whole taproot tree", "outputs", outputField.tapTree, "", "01c0015102c0015102c00151", true],
     ["a SHA-256 preimage whose key is not a hash", "inputs", 0x0b, "00".repeat(20), "51", false],
     ["a SHA-256 preimage", "inputs", 0x0b, "00".repeat(32), "51", true],
-  ])("gives the expected verdict on %s", (_, part, type, key, value, isValid) => {
+  ])("accepts or refuses %s, as expected", (_, part, type, key, value, isValid) => {
     const psbt = parsePsbt(workflow["created"]!);
     const [first, ...rest] = psbt[part];
     const changed = [first!.with(type, Buffer.from(value, "hex"), Buffer.from(key, "hex")), ...rest];
@@ -112,7 +112,7 @@ describe("parsing a PSBT", { timeout: 60_000 }, () => {
 describe("the example PSBT of BIP 174", () => {
   const updated = parsePsbt(workflow["typed"]!);
 
-  it("is created", () => {
+  it("is created byte for byte as in the BIP", () => {
     expect(formatPsbt(createPsbt(updated.transaction))).toBe(workflow["created"]);
   });
 
@@ -127,18 +127,18 @@ describe("the example PSBT of BIP 174", () => {
       "cT7J9YpCwY3AVRFSjN6ukeEeWY6mhpbJPxRaDaP5QTdygQRxP9Au",
       "cNBc3SWUip9PPm1GjRoLEJT6T41iNzCYtD7qro84FMnM5zEqeJsE",
     ],
-  ] as const)("is signed (%s)", (name, ...wifs) => {
+  ] as const)("is signed as in the BIP (%s)", (name, ...wifs) => {
     const signed = runToEnd(signPsbt(updated, keysOf(...wifs), { ...all, ecdsa: signEcdsaWithoutGrinding }));
     expect(formatPsbt(signed)).toBe(sameAs(workflow[name]!));
   });
 
-  it("is combined", () => {
+  it("is combined from both signers' copies as in the BIP", () => {
     const parts = [parsePsbt(workflow["signedFirst"]!), parsePsbt(workflow["signedSecond"]!)];
     expect(formatPsbt(combinePsbts(parts))).toBe(sameAs(workflow["combined"]!));
     expect(formatPsbt(combinePsbts(parts.toReversed()))).toBe(sameAs(workflow["combined"]!));
   });
 
-  it("is finalized and extracted", () => {
+  it("is finalized, and its transaction extracted, as in the BIP", () => {
     const { psbt, complete } = runToEnd(finalizePsbt(parsePsbt(workflow["combined"]!)));
     expect(complete).toBe(true);
     expect(formatPsbt(psbt)).toBe(sameAs(workflow["finalized"]!));

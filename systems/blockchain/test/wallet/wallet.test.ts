@@ -311,7 +311,7 @@ describe("a restart of the wallet", { timeout: 60_000 }, () => {
     await expect.poll(() => wallet.transaction(sent.txid)?.status.kind).toBe("mempool");
   });
 
-  it("is not needed to resubmit evicted payments that the mempool accepts only one at a time", async () => {
+  it("is not needed to resubmit a chain of evicted payments that the mempool accepts only one by one", async () => {
     const { wallet, ...node } = await richNode(2);
     const sent: string[] = [];
     for (let count = 0; count < 2; count++)
@@ -332,7 +332,7 @@ describe("a restart of the wallet", { timeout: 60_000 }, () => {
     await expect.poll(kinds).toEqual(["mempool", "mempool"]);
   });
 
-  it("detects that a joint transaction's foreign input was double-spent, and a reorg that undoes it", async () => {
+  it("detects a double spend of another party's input in a shared transaction, and a reorganisation that undoes it", async () => {
     const { wallet, ...node } = await richNode();
     const script = Buffer.from([0x51, 0x51]);
     const theirs = node.chain.mine(script).transactions[0]!;

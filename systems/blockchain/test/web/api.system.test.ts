@@ -102,7 +102,7 @@ describe("spending and mining", () => {
     ["/mining/generatetoaddress", { nblocks: 2, address: someAddress }, 200],
   ] as const;
 
-  it.each(posts)("%s needs a key", async (path, body, done) => {
+  it.each(posts)("at %s need an API key", async (path, body, done) => {
     const backend = fakeBackend();
     const web = await startWeb({ backend });
     expect((await web.post(`/api/v1${path}`, body)).status).toBe(401);

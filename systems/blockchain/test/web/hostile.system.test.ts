@@ -38,7 +38,7 @@ describe("request paths", () => {
     "/assets/../../package.json",
     `/api/v1/search?q=${"x".repeat(3000)}`,
     "http://elsewhere/api/v1/blockchain",
-  ])("%s is refused", async (path) => {
+  ])("such as %s are refused with 400", async (path) => {
     const web = await startWeb();
     const answer = await raw(web, get(path));
     expect(statusOf(answer)).toBe(400);
@@ -47,7 +47,7 @@ describe("request paths", () => {
   });
 
   it.each(["/API/ADMIN/peers", "/api/Admin/peers", "/api/admin/peers/", "/api/admin;/peers", "/api/%61dmin/peers"])(
-    "%s does not bypass the admin key",
+    "such as %s do not bypass the admin key",
     async (path) => {
       const web = await startWeb();
       expect([400, 401, 404]).toContain(statusOf(await raw(web, get(path))));

@@ -60,7 +60,7 @@ describe("a token bucket", () => {
     expect(refused.map(({ remaining }) => remaining)).toEqual([9, 0]);
   });
 
-  it("is one of a bounded number in the local store, and still limits the newest client", () => {
+  it("of the newest client still limits it when the local store is at its maximum size", () => {
     let now = 0;
     const store = createLocalStore(() => now, 100);
     const draw = (key: string) => store.drawNow([{ name: "ip", key, bucket: { capacity: 1, refillMs: 1000 } }]);
@@ -80,15 +80,15 @@ describe("Settings.toml", () => {
   });
 
   it.each([
-    ["no table", "x = 1"],
-    ["not TOML", "[rate_limiter"],
+    ["a file without [rate_limiter]", "x = 1"],
+    ["a file that is not TOML", "[rate_limiter"],
     ["a misspelt key", "[rate_limiter]\nredis_adress = 'redis:6379'"],
-    ["a scheme", "[rate_limiter]\nredis_addr = 'redis://redis:6379'"],
-    ["a port that is none", "[rate_limiter]\nredis_addr = 'redis:70000'"],
-    ["a strange address", "[rate_limiter]\nip_whitelist = ['everyone']"],
+    ["a URL as redis_addr", "[rate_limiter]\nredis_addr = 'redis://redis:6379'"],
+    ["a port above 65535", "[rate_limiter]\nredis_addr = 'redis:70000'"],
+    ["a whitelist entry that is not an address", "[rate_limiter]\nip_whitelist = ['everyone']"],
     ["a limiter without a bucket", "[rate_limiter]\n[[rate_limiter.limiter]]\nstrategy = 'ip'"],
-    ["a strange strategy", shipped.replace('"ip"', '"moon"')],
-    ["no tokens", shipped.replace("20", "0")],
+    ["an unknown strategy", shipped.replace('"ip"', '"moon"')],
+    ["a bucket of 0 tokens", shipped.replace("20", "0")],
     ["a bucket that never fills", shipped.replace("= 20", "= 1000000").replace("= 6 ", "= 2600000 ")],
   ])("refuses %s", (_, text) => {
     expect(() => parseLimitSettings(text)).toThrow(expect.objectContaining({ code: "config" }));
