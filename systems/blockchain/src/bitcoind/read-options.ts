@@ -75,7 +75,8 @@ function parseGivenValue(name: string, value: string): GivenValue {
 }
 
 const isKnown = (name: string): boolean => isOption(name) || REASONS.has(name);
-const isTrue = (value: string): boolean => value === "" || Number.parseInt(value, 10) !== 0;
+/** Bitcoin Core's `InterpretBool`: text that is not a number counts as 0, so both `false` and `true` mean off. */
+const isTrue = (value: string): boolean => value === "" || Boolean(Number.parseInt(value, 10));
 
 function readFile(datadir: string, conf: string | undefined): string {
   const path = conf && isAbsolute(conf) ? conf : join(datadir, conf ?? "bitcoin.conf");

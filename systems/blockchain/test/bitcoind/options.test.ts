@@ -99,6 +99,18 @@ describe("the options of bitcoind", () => {
   });
 
   it.each([
+    ["-rest", true],
+    ["-rest=1", true],
+    ["-rest=2x", true],
+    ["-rest=0", false],
+    ["-rest=false", false],
+    ["-rest=true", false],
+    ["-norest=false", true],
+  ])("read the flag %s as %s, as Bitcoin Core does", (argument, expected) => {
+    expect(read("", argument).options.rest).toBe(expected);
+  });
+
+  it.each([
     ["proxy=127.0.0.1:9050", "-proxy is not supported"],
     ["maxmempool=much", "-maxmempool=much: expected a whole number"],
     ["minrelaytxfee=1e3", "Invalid amount for -minrelaytxfee=<amount>: '1e3'"],
