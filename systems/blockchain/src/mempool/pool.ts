@@ -126,10 +126,7 @@ export class Pool {
     return result;
   }
 
-  /**
-   * As `accept`, but other threads first check a large transaction's scripts. Its many signatures would block this
-   * thread for long.
-   */
+  /** As `accept`, but other threads first check a large transaction's scripts, which would block this one for long. */
   async submit(tx: Transaction, options: api.AcceptOptions = {}): Promise<api.AcceptResult> {
     const fault = isLarge(tx) ? await this.#admission.prevalidateScripts(tx, options) : undefined;
     return fault ?? this.accept(tx, options);
@@ -141,10 +138,12 @@ export class Pool {
   }
 
   async submitPackage(transactions: readonly Transaction[]): Promise<api.PackageResult> {
-    const result = withoutEvicted(await this.#submitAll(transactions), this.graph);
-    // Orphans come last: one may replace a transaction of the package, which would then be reported as evicted.
-    this.adopt(transactions.filter((tx) => result.outcomes.get(tx)?.kind === "accepted"));
-    return result;
+    try {
+      return withoutEvicted(await this.#submitAll(transactions), this.graph);
+    } finally {
+      // Orphans come last: one may conflict with a transaction of the package, which would then be reported as failed.
+      this.adopt(transactions.filter((tx) => this.graph.get(txidOf(tx))));
+    }
   }
 
   /** Tries each transaction alone first, so that only those with too low a fee are validated as a package. */
@@ -170,7 +169,8 @@ export class Pool {
   async #submitAlone(tx: Transaction): Promise<api.PackageOutcome> {
     const known = this.graph.get(txidOf(tx));
     if (known) return { kind: "known", entry: known };
-    const result = await this.submit(tx, { keepOrphan: false });
+    const fault = isLarge(tx) ? await this.#admission.prevalidateScripts(tx) : undefined;
+    const result = fault ?? this.#acceptOne(tx, {});
     if (!result.ok) return rejection(result);
     const { entry, replaced } = result;
     const feeRate = Math.trunc((entry.modifiedFee * 1000) / entry.vsize);

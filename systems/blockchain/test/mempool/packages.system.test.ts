@@ -16,7 +16,7 @@ describe("transaction packages", { timeout: 60_000 }, () => {
   const shared = {};
   beforeAll(async () => {
     shared.rpc = await openRpc();
-    shared.coins = await shared.rpc.node.matureCoins(12);
+    shared.coins = await shared.rpc.node.matureCoins(13);
   });
   afterAll(() => shared.rpc[Symbol.asyncDispose]());
 
@@ -168,6 +168,15 @@ describe("transaction packages", { timeout: 60_000 }, () => {
       expect(mempool.accept(orphan)).toMatchObject({ kind: "orphan" });
       expect((await mempool.submitPackage([parent, cheap])).message).toBe("success");
       expect([parent, cheap, orphan].map((tx) => mempool.has(txid(tx)))).toEqual([true, false, true]);
+    });
+
+    it("succeed although an orphan conflicts with their child, if the parent pays its own fee", async () => {
+      const { mempool } = shared.rpc.node;
+      const parent = pay([shared.coins[12]], 50e8 - 1000);
+      const [child, orphan] = [2000, 50_000].map((fee) => pay([outputOf(parent, 0, 1)], 50e8 - fee));
+      expect(mempool.accept(orphan)).toMatchObject({ kind: "orphan" });
+      expect((await mempool.submitPackage([parent, child])).message).toBe("success");
+      expect([parent, child, orphan].map((tx) => mempool.has(txid(tx)))).toEqual([true, false, true]);
     });
   });
 });
