@@ -161,6 +161,8 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
     for (const amount of [-1, 1e-9, 0.123456789, 22e6, "abc", {}])
       await expect(call("sendtoaddress", strangersAddress, amount)).rejects.toMatchObject(code("type"));
     await expect(call("sendtoaddress", strangersAddress, 0)).rejects.toMatchObject(code("walletInsufficientFunds"));
+    for (const amount of ["0x10", "0b1", " 1"])
+      await expect(call("sendmany", "", { [strangersAddress]: amount })).rejects.toMatchObject(code("type"));
     await expect(call("sendmany", "", {})).rejects.toMatchObject(code("walletInsufficientFunds"));
     expect(await call("sendmany", "", { [strangersAddress]: "0.1" })).toHaveLength(64);
   });

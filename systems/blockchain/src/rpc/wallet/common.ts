@@ -96,12 +96,5 @@ export function paymentsOf(outputs: unknown): { readonly address: string; readon
   const known = new Set<string>();
   const [twice] = pairs.find(([address], at) => known.add(address).size === at) ?? [];
   if (twice !== undefined) throw new RpcError("invalidParameter", `Invalid parameter, duplicated address: ${twice}`);
-  return pairs.map(([address, amount]) => ({ address, amount: satoshis(amountOf(amount)) }));
-}
-
-function amountOf(value: unknown): number {
-  const number = typeof value === "string" && value.trim() !== "" ? Number(value) : value;
-  if (typeof number !== "number" || !Number.isFinite(number))
-    throw new RpcError("type", "Amount is not a number or string");
-  return number;
+  return pairs.map(([address, amount]) => ({ address, amount: satoshis(param.amount("").read(amount, "Amount")) }));
 }
