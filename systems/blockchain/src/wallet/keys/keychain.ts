@@ -274,7 +274,8 @@ export class Keychain {
 
   #scheduleLock(forMs: number): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.lock(), Math.min(forMs, MAX_TIMER_MS)).unref();
+    const onTimeout = (): void => (forMs > MAX_TIMER_MS ? this.#scheduleLock(forMs - MAX_TIMER_MS) : this.lock());
+    this.#timer = setTimeout(onTimeout, Math.min(forMs, MAX_TIMER_MS)).unref();
   }
 
   #wipe(): void {
