@@ -4,6 +4,7 @@ import { regtest } from "../../src/consensus/params.ts";
 import { runToEnd } from "../../src/time-slices.ts";
 import { type BuildOptions, buildTransaction, type SpendableCoin } from "../../src/wallet/spend/build.ts";
 import { type SelectionGoal, selectCoins } from "../../src/wallet/spend/select.ts";
+import { buildSweep } from "../../src/wallet/spend/sweep.ts";
 import { dustLimit, keyInputWeight } from "../../src/wallet/spend/weights.ts";
 
 const script = scriptOfAddress("mipcBbFg9gMiCh81Kj8tqqdgoZub1ZJRfn", regtest);
@@ -167,5 +168,23 @@ describe("building a transaction", { timeout: 60_000 }, () => {
       );
     expect(dustLimit({ script })).toBe(546);
     expect(dustLimit({ script: changeScript })).toBe(294);
+  });
+});
+
+describe("a sweep of all coins", () => {
+  it.each([
+    { replaceable: true, lockTime: 500, sequence: 0xfffffffd },
+    { replaceable: false, lockTime: 500, sequence: 0xfffffffe },
+    { replaceable: false, lockTime: 0, sequence: 0xffffffff },
+  ])("has final inputs only without a lock time, which they would disable: %j", ({ sequence, ...options }) => {
+    const outpoint = { hash: Buffer.alloc(32, 1), index: 0 };
+    const { transaction } = buildSweep({
+      ...options,
+      coins: [{ outpoint, value: 100_000, script: changeScript, weight: keyInputWeight.bech32 }],
+      recipients: [{ script, value: undefined, address: "" }],
+      feeRate: 1,
+      worthwhileOnly: false,
+    });
+    expect(transaction).toMatchObject({ lockTime: options.lockTime, inputs: [{ sequence }] });
   });
 });

@@ -27,7 +27,12 @@ export interface SweepOptions {
 }
 
 const REPLACEABLE = 0xfffffffd;
+const NOT_FINAL = 0xfffffffe;
 const FINAL = 0xffffffff;
+
+/** A lock time has no effect if all inputs are final. */
+const defaultSequence = (replaceable: boolean, lockTime: number): number =>
+  replaceable ? REPLACEABLE : lockTime > 0 ? NOT_FINAL : FINAL;
 
 const throwInsufficient = (message: string): never => {
   throw new WalletError("insufficient", message);
@@ -85,7 +90,7 @@ const transactionOf = (
   outputs: Transaction["outputs"],
 ): Transaction => ({
   version: 2,
-  inputs: coins.map(({ outpoint, sequence = replaceable ? REPLACEABLE : FINAL }) => ({
+  inputs: coins.map(({ outpoint, sequence = defaultSequence(replaceable, lockTime) }) => ({
     prevout: outpoint,
     script: Buffer.alloc(0),
     sequence,
