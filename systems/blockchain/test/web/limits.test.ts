@@ -86,6 +86,7 @@ describe("Settings.toml", () => {
     ["a URL as redis_addr", "[rate_limiter]\nredis_addr = 'redis://redis:6379'"],
     ["a port above 65535", "[rate_limiter]\nredis_addr = 'redis:70000'"],
     ["a whitelist entry that is not an address", "[rate_limiter]\nip_whitelist = ['everyone']"],
+    ["a subnet with an empty prefix length", "[rate_limiter]\nip_whitelist = ['10.0.0.0/']"],
     ["a limiter without a bucket", "[rate_limiter]\n[[rate_limiter.limiter]]\nstrategy = 'ip'"],
     ["an unknown strategy", shipped.replace('"ip"', '"moon"')],
     ["a bucket of 0 tokens", shipped.replace("20", "0")],

@@ -134,7 +134,9 @@ class Reader {
     for (const each of this.list(value, "ip_whitelist", MAX_PER_VALUE)) {
       const [address = "", bits, rest] = String(each).split("/");
       const version = isIP(address);
-      if (version === 0 || rest !== undefined) return this.#refuse(`ip_whitelist: "${each}" is not an address`);
+      // An empty prefix length must not count as 0, which would exempt everybody.
+      if (version === 0 || bits?.trim() === "" || rest !== undefined)
+        return this.#refuse(`ip_whitelist: "${each}" is not an address`);
       const family = version === 6 ? "ipv6" : "ipv4";
       if (bits === undefined) list.addAddress(address, family);
       else
