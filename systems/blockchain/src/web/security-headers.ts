@@ -48,6 +48,8 @@ function urlProblemIn(url: string): string | undefined {
   if (!url.startsWith("/")) return "no path";
   const path = url.split("?", 1)[0] ?? "";
   if (/[^!-[\]-~]|%(00|2f|5c|25)/i.test(path)) return "characters that a path may not have";
+  // The router decodes these, so `/%61pi/...` would reach a route of the API without counting towards its rate limits.
+  if (/%(2d|3\d|[46][1-9a-f]|[57][0-9a])/i.test(path)) return "a percent-encoded letter, digit or hyphen";
   if (path.includes("//") || /(^|\/)(\.|%2e){1,2}(\/|$)/i.test(path)) return "empty or relative segments";
   return undefined;
 }

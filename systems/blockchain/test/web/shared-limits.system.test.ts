@@ -67,6 +67,12 @@ buckets_per_value = [{ value = "hex", tokens_count = 1, add_tokens_every = 3600 
     expect([(await send("00")).status, (await send("00")).status, (await send("01")).status]).toEqual([422, 429, 422]);
   });
 
+  it("is not bypassed by percent-encoding a letter of the path", async () => {
+    const web = await startWeb({ limits: settings(1) });
+    expect(await allowedOf([web], 2)).toBe(1);
+    expect((await web.get("/%61pi/v1/blockchain")).status).toBe(400);
+  });
+
   it("exempts the addresses in ip_whitelist", async () => {
     const web = await startWeb({
       limits: settings(1).replace("[rate_limiter]", '[rate_limiter]\nip_whitelist = ["127.0.0.0/8"]'),
