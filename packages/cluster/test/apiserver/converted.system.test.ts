@@ -51,6 +51,16 @@ it("an autoscaling/v1 HorizontalPodAutoscaler can be patched in that version", a
   expect(stored.spec.metrics[0].resource.target.averageUtilization).toBe(70);
 });
 
+it("a list in a second version can be read page by page", async () => {
+  for (const name of ["p1", "p2", "p3"])
+    await call("POST", events, { body: { ...event, metadata: { name, labels: { paged: "yes" } } } });
+  const query = `${events}?labelSelector=paged&limit=2`;
+  const first = (await call("GET", query)).body;
+  const second = (await call("GET", `${query}&continue=${encodeURIComponent(first.metadata.continue)}`)).body;
+  expect([...first.items, ...second.items].map(({ metadata }) => metadata.name)).toEqual(["p1", "p2", "p3"]);
+  expect(second.metadata.continue).toBeUndefined();
+});
+
 it("a watch on metrics.k8s.io is refused with 405 instead of hanging", async () => {
   expect((await call("GET", "/apis/metrics.k8s.io/v1beta1/nodes?watch=true")).status).toBe(405);
 });

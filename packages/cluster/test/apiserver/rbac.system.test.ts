@@ -181,6 +181,25 @@ describe("the RBAC authorizer", () => {
     checkEscalation(rbac, jane, binding, { roleRef: { kind: "Role", name: "r" } });
     checkEscalation(rbac, adminUser, binding, { roleRef: { kind: "ClusterRole", name: "cluster-admin" } });
   });
+
+  it("lets only a cluster admin write a ClusterRole that aggregates others, or did so", async () => {
+    const write = { group: rbacGroup, resource: "clusterroles", namespace: "", name: "mine" };
+    const aggregating = { aggregationRule: { clusterRoleSelectors: [{}] } };
+    const refusal = "must have cluster-admin privileges to use the aggregationRule";
+    expect(() => checkEscalation(rbac, jane, write, aggregating)).toThrow(refusal);
+    expect(() => checkEscalation(rbac, jane, write, { rules: [] }, aggregating)).toThrow(refusal);
+    checkEscalation(rbac, jane, write, { rules: [] });
+    checkEscalation(rbac, adminUser, write, aggregating);
+  });
+
+  it("lets nobody without the bind verb refer to a role that does not exist yet", () => {
+    const write = { group: rbacGroup, resource: "rolebindings", namespace: "a", name: "new" };
+    const binding = { roleRef: { kind: "ClusterRole", name: "created-later" } };
+    expect(() => checkEscalation(rbac, jane, write, binding)).toThrow(
+      'clusterroles.rbac.authorization.k8s.io "created-later" not found',
+    );
+    checkEscalation(rbac, adminUser, write, binding);
+  });
 });
 
 describe("the Forbidden message", () => {

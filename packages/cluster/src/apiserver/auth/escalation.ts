@@ -3,15 +3,20 @@
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
  */
 import type { PolicyRule, RoleRef } from "kubernetes-types/rbac/v1.js";
-import { StatusError } from "../../machinery/errors.ts";
+import type { StatusError } from "../../machinery/errors.ts";
+import { forbiddenObject, notFound } from "../../machinery/resources/errors.ts";
 import type { ApiObject } from "../../machinery/types.ts";
 import type { Rbac } from "./rbac.ts";
 import { uncoveredRules } from "./rules.ts";
 import type { UserInfo } from "./user.ts";
 
-const GROUP = "rbac.authorization.k8s.io";
+export const RBAC_GROUP = "rbac.authorization.k8s.io";
 const roles = ["roles", "clusterroles"];
 const bindings = ["rolebindings", "clusterrolebindings"];
+const allPermissions: readonly PolicyRule[] = [
+  { verbs: ["*"], apiGroups: ["*"], resources: ["*"] },
+  { verbs: ["*"], nonResourceURLs: ["*"] },
+];
 
 export interface RbacWrite {
   readonly group: string;
@@ -20,44 +25,52 @@ export interface RbacWrite {
   readonly name: string;
 }
 
-/** Throws Forbidden if writing `object` would grant permissions that `user` does not have. */
-export function checkEscalation(rbac: Rbac, user: UserInfo, write: RbacWrite, object: ApiObject): void {
-  if (write.group !== GROUP) return;
-  if (roles.includes(write.resource))
-    checkGrant(rbac, user, write, "escalate", write.resource, write.name, rulesIn(object));
-  if (bindings.includes(write.resource)) checkBinding(rbac, user, write, object);
-}
-
-function checkBinding(rbac: Rbac, user: UserInfo, write: RbacWrite, object: ApiObject): void {
-  const roleRef = object.roleRef as RoleRef | undefined;
-  if (roleRef?.name === undefined) return; // validation will refuse it
-  const granted = rbac.rulesOf(roleRef, write.namespace);
-  const resource = roleRef.kind === "ClusterRole" ? "clusterroles" : "roles";
-  checkGrant(rbac, user, write, "bind", resource, roleRef.name, granted ?? []);
-}
-
-function checkGrant(
+/**
+ * Throws Forbidden if writing `object` over `old` would grant permissions that `user` does not have, and NotFound if it
+ * binds a role whose permissions are not known yet.
+ */
+export function checkEscalation(
   rbac: Rbac,
   user: UserInfo,
   write: RbacWrite,
-  verb: "escalate" | "bind",
-  resource: string,
-  name: string,
-  granted: readonly PolicyRule[],
+  object: ApiObject,
+  old?: ApiObject,
 ): void {
-  if (rbac.decide(user, { verb, group: GROUP, resource, subresource: "", namespace: write.namespace, name }).isAllowed)
-    return;
-  const missing = uncoveredRules(rbac.rulesFor(user, write.namespace).rules, granted);
-  if (missing.length > 0) throw refusal(user, write, missing);
+  if (write.group !== RBAC_GROUP) return;
+  const may = (verb: "escalate" | "bind", resource: string, name: string): boolean =>
+    rbac.decide(user, { verb, group: RBAC_GROUP, resource, subresource: "", namespace: write.namespace, name })
+      .isAllowed;
+  const notHeld = (rules: readonly PolicyRule[]) => uncoveredRules(rbac.rulesFor(user, write.namespace).rules, rules);
+  const requireHeld = (rules: readonly PolicyRule[]): void => {
+    const missing = notHeld(rules);
+    if (missing.length > 0) throw refusal(write, escalationReason(user, missing));
+  };
+
+  if (roles.includes(write.resource) && !may("escalate", write.resource, write.name)) {
+    requireHeld(object.rules ?? []);
+    // An aggregating role can collect the rules of any other role.
+    if ((aggregates(object) || aggregates(old)) && notHeld(allPermissions).length > 0)
+      throw refusal(write, "must have cluster-admin privileges to use the aggregationRule");
+  }
+
+  const roleRef = object.roleRef as RoleRef | undefined;
+  // Validation refuses a binding without a role.
+  if (!bindings.includes(write.resource) || roleRef?.name === undefined) return;
+  const plural = roleRef.kind === "ClusterRole" ? "clusterroles" : "roles";
+  if (may("bind", plural, roleRef.name)) return;
+  const granted = rbac.rulesOf(roleRef, write.namespace);
+  if (granted === undefined) throw notFound({ group: RBAC_GROUP, plural }, roleRef.name);
+  requireHeld(granted);
 }
 
-const rulesIn = (object: ApiObject): readonly PolicyRule[] => (object.rules as PolicyRule[] | undefined) ?? [];
+const aggregates = (role: ApiObject | undefined): boolean => role?.aggregationRule?.clusterRoleSelectors?.length > 0;
 
-function refusal(user: UserInfo, { resource, name }: RbacWrite, missing: readonly PolicyRule[]): StatusError {
+const refusal = ({ resource, name }: RbacWrite, reason: string): StatusError =>
+  forbiddenObject({ group: RBAC_GROUP, plural: resource }, name, reason);
+
+function escalationReason(user: UserInfo, missing: readonly PolicyRule[]): string {
   const who = `user "${user.username}" (groups=${JSON.stringify(user.groups).replaceAll(",", " ")})`;
-  const reason = `${who} is attempting to grant RBAC permissions not currently held:\n${missing.map(describe).join("\n")}`;
-  const message = `${resource}.${GROUP} "${name}" is forbidden: ${reason}`;
-  return new StatusError("Forbidden", message, { name, group: GROUP, kind: resource });
+  return `${who} is attempting to grant RBAC permissions not currently held:\n${missing.map(describe).join("\n")}`;
 }
 
 function describe(rule: PolicyRule): string {

@@ -17,7 +17,7 @@ import { noSuchRoute } from "../http/errors.ts";
 import { listOptions, writeOptions } from "../http/options.ts";
 import { parsePatch } from "../http/patch.ts";
 import { addWarnings, sendJson } from "../http/respond.ts";
-import { responseFormatOf } from "./response-formats.ts";
+import { listMetadataOf, responseFormatOf } from "./response-formats.ts";
 import { resourceVerbs } from "./verbs.ts";
 import { serveWatch } from "./watch.ts";
 
@@ -67,7 +67,7 @@ const lister =
     sendJson(response, 200, {
       kind: `${kind}List`,
       apiVersion: `${group}/${version}`,
-      metadata: { resourceVersion: page.resourceVersion },
+      metadata: listMetadataOf(page),
       items: page.items.map(toServed),
     });
   };

@@ -1,6 +1,7 @@
 /** The alternative formats of a response: Table for `kubectl get`, and PartialObjectMetadata. */
 
 import type { IncomingMessage } from "node:http";
+import type { Page } from "../../machinery/api-registry.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
 import type { StoredObject } from "../../machinery/types.ts";
 import type { ApiCall, ApiContext } from "../context.ts";
@@ -15,6 +16,12 @@ export interface ListMetadata {
   readonly continue?: string;
   readonly remainingItemCount?: number;
 }
+
+export const listMetadataOf = ({ resourceVersion, continueToken, remainingItemCount }: Page): ListMetadata => ({
+  resourceVersion,
+  ...(continueToken && { continue: continueToken }),
+  ...(remainingItemCount && { remainingItemCount }),
+});
 
 export interface ResponseFormat {
   one(object: StoredObject): unknown;

@@ -8,7 +8,7 @@ import { duplicateFields } from "../../machinery/json-error.ts";
 import { apiVersionOf, keyOfResource } from "../../machinery/resources/resource-info.ts";
 import type { ApiObject, DeleteOptions, StoredObject } from "../../machinery/types.ts";
 import { whenConverted } from "../../machinery/versions/unconverted.ts";
-import { checkEscalation } from "../auth/escalation.ts";
+import { checkEscalation, RBAC_GROUP } from "../auth/escalation.ts";
 import type { ApiCall, ApiContext } from "../context.ts";
 import { type ResourceHandler, requireObject } from "../handler.ts";
 import { mediaType, parseBody, readBody } from "../http/body.ts";
@@ -18,7 +18,7 @@ import { parsePatch } from "../http/patch.ts";
 import { addWarnings, sendBytes, sendJson, sendLarge } from "../http/respond.ts";
 import { kindPrefix, listBytes } from "../http/serialize.ts";
 import { checkSigner, setCsrRequester } from "./csr-requester.ts";
-import { responseFormatOf, sendObject } from "./response-formats.ts";
+import { listMetadataOf, responseFormatOf, sendObject } from "./response-formats.ts";
 import { serveWatch } from "./watch.ts";
 
 export const resourceVerbs: Readonly<Record<string, ResourceHandler>> = {
@@ -41,11 +41,7 @@ async function list(context: ApiContext, call: ApiCall, resource: ResourceDescri
   const form = responseFormatOf(context, request, info.query, resource);
   const listing = pageOptions(info.query, info.namespace, resource);
   const page = await whenConverted(() => context.registry.page(resource, listing));
-  const metadata = {
-    resourceVersion: page.resourceVersion,
-    ...(page.continueToken && { continue: page.continueToken }),
-    ...(page.remainingItemCount && { remainingItemCount: page.remainingItemCount }),
-  };
+  const metadata = listMetadataOf(page);
   if (form !== undefined) return sendJson(response, 200, form.list(page.items, metadata));
   const head = { kind: `${resource.kind}List`, apiVersion: apiVersionOf(resource), metadata };
   await sendLarge(request, response, listBytes(context.registry, head, page.items, impliedKind(resource)));
@@ -94,8 +90,7 @@ async function patch(context: ApiContext, call: ApiCall, resource: ResourceDescr
   const namespace = resource.namespaced ? info.namespace : "";
   const write = (patchBody: unknown, more: RequestOptions = {}): Promise<WriteResult> =>
     context.registry.patch(resource, namespace, info.name, type, patchBody, { ...options, ...more });
-  if (resource.group !== "rbac.authorization.k8s.io" || options.dryRun)
-    return sendResult(context, call, resource, await write(body));
+  if (resource.group !== RBAC_GROUP || options.dryRun) return sendResult(context, call, resource, await write(body));
   // The result of a patch depends on the object, so write only if that is unchanged since the escalation check.
   for (let triesLeft = 5; ; triesLeft--) {
     const checkedVersion = context.registry.get(keyOfResource(resource), namespace, info.name)?.metadata
@@ -150,14 +145,16 @@ async function readObject({ request }: ApiCall, { kind }: ResourceDescriptor, { 
 
 /** Throws Forbidden if the object would grant permissions that the user does not have. */
 function refuseEscalation(
-  { rbac }: ApiContext,
+  { rbac, registry }: ApiContext,
   { info, user }: ApiCall,
   resource: ResourceDescriptor,
   object: ApiObject,
 ): void {
+  if (resource.group !== RBAC_GROUP) return;
   const name = info.name || object.metadata?.name || "";
   const namespace = resource.namespaced ? info.namespace : "";
-  checkEscalation(rbac, user, { group: resource.group, resource: resource.plural, namespace, name }, object);
+  const old = registry.get(keyOfResource(resource), namespace, name);
+  checkEscalation(rbac, user, { group: resource.group, resource: resource.plural, namespace, name }, object, old);
 }
 
 function sendResult(context: ApiContext, call: ApiCall, resource: ResourceDescriptor, result: WriteResult): void {
