@@ -66,6 +66,23 @@ describe("DaemonSet", () => {
     expect(statusOf(world)).toMatchObject({ updatedNumberScheduled: 2, numberAvailable: 2, observedGeneration: 2 });
   });
 
+  it("with maxSurge, starts a node's new pod before it deletes the old one, on one node at a time", async () => {
+    const world = await openWorld({ nodes: ["a", "b"] });
+    const updateStrategy = { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
+    await world.apply(daemonSet({ updateStrategy, minReadySeconds: 10 }));
+    await world.advance(10_000);
+    await world.modify("daemonsets.apps", "default", "agent", ({ spec }) => {
+      spec!.template = template({ containers: [container({ image: "app:2" })] });
+    });
+    const updated = () => world.registry.list("pods").filter(({ spec }) => spec?.containers[0]?.image === "app:2");
+    expect(places(world)).toEqual(["a", "a", "b"]);
+    await world.advance(10_000);
+    expect(places(world)).toEqual(["a", "b", "b"]);
+    await world.advance(10_000);
+    expect(places(world)).toEqual(["a", "b"]);
+    expect(updated()).toHaveLength(2);
+  });
+
   it("replaces a failed pod", async () => {
     const world = await openWorld({ nodes: ["a"] });
     await world.apply(daemonSet());

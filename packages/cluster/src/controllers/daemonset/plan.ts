@@ -59,44 +59,79 @@ function nodeShouldRunDaemonPod(
 
 const isCurrent = (pod: Pod, hash: string) => pod.metadata?.labels?.[HASH_LABEL] === hash;
 
-/** Outdated pods that can be deleted now. At most maxUnavailable nodes are without an available pod at a time. */
-function deletableOutdatedPods(observed: ObservedDaemonSet, desiredCount: number): Stored<Pod>[] {
-  const { type = "RollingUpdate", rollingUpdate } = observed.set.spec?.updateStrategy ?? {};
-  if (type !== "RollingUpdate") return [];
-  const minReadySeconds = observed.set.spec?.minReadySeconds ?? 0;
-  const availablePods = observed.pods.filter(
-    (pod) => !isDeleting(pod) && isAvailable(pod, minReadySeconds, observed.now),
-  );
-  const unavailable = desiredCount - new Set(availablePods.map(nodeOf)).size;
-  const budget = Math.max(0, resolveIntOrPercent(rollingUpdate?.maxUnavailable ?? 1, desiredCount, "up") - unavailable);
-  const outdatedPods = observed.pods.filter((pod) => !isDeleting(pod) && !isCurrent(pod, observed.hash));
-  const unavailableOutdated = outdatedPods.filter((pod) => !availablePods.includes(pod));
-  return [...unavailableOutdated, ...outdatedPods.filter((pod) => availablePods.includes(pod)).slice(0, budget)];
+/** Replaces outdated pods by deleting them first. At most maxUnavailable nodes are without an available pod at a time. */
+function deleteFirst(observed: ObservedDaemonSet, maxUnavailable: number): DaemonPlan {
+  const pods = observed.pods.filter((pod) => !isDeleting(pod));
+  const availablePods = pods.filter((pod) => isPodAvailable(observed, pod));
+  const unavailable = desiredNodeCount(observed) - new Set(availablePods.map(nodeOf)).size;
+  const outdatedPods = pods.filter((pod) => !isCurrent(pod, observed.hash));
+  const working = outdatedPods.filter((pod) => availablePods.includes(pod));
+  const broken = outdatedPods.filter((pod) => !availablePods.includes(pod));
+  return { create: [], remove: [...broken, ...working.slice(0, Math.max(0, maxUnavailable - unavailable))] };
 }
 
-export function planDaemonSet(observed: ObservedDaemonSet): DaemonPlan {
+/**
+ * Replaces outdated pods by starting a new one beside each, and deleting the old one once the new one is available. At
+ * most maxSurge nodes have two pods at a time, not counting those whose old pod is unavailable anyway.
+ */
+function createFirst(observed: ObservedDaemonSet, maxSurge: number): DaemonPlan {
   const create: string[] = [];
-  const remove = new Set<Stored<Pod>>(observed.pods.filter((pod) => isTerminated(pod) && !isDeleting(pod)));
+  const remove: Stored<Pod>[] = [];
+  const waiting: string[] = [];
+  let surge = 0;
+  for (const node of observed.nodes) {
+    const { name } = node.metadata;
+    const pods = observed.pods.filter((pod) => nodeOf(pod) === name && !isDeleting(pod));
+    const outdated = pods.find((pod) => !isCurrent(pod, observed.hash));
+    const current = pods.find((pod) => isCurrent(pod, observed.hash));
+    if (outdated === undefined) continue;
+    if (current !== undefined) {
+      if (isPodAvailable(observed, current) || !isReady(outdated)) remove.push(outdated);
+      else surge++;
+    } else if (nodeShouldRunDaemonPod(observed, node).mayStart)
+      (isPodAvailable(observed, outdated) ? waiting : create).push(name);
+  }
+  return { create: [...create, ...waiting.slice(0, Math.max(0, maxSurge - surge))], remove };
+}
+
+const isPodAvailable = ({ set, now }: ObservedDaemonSet, pod: Stored<Pod>) =>
+  isAvailable(pod, set.spec?.minReadySeconds ?? 0, now);
+
+export function planDaemonSet(observed: ObservedDaemonSet): DaemonPlan {
+  const { type = "RollingUpdate", rollingUpdate } = observed.set.spec?.updateStrategy ?? {};
+  const resolve = (amount: number | string) => resolveIntOrPercent(amount, desiredNodeCount(observed), "up");
+  const maxSurge = type === "RollingUpdate" ? resolve(rollingUpdate?.maxSurge ?? 0) : 0;
+  const plans = [placePods(observed, maxSurge > 0)];
+  if (maxSurge > 0) plans.push(createFirst(observed, maxSurge));
+  else if (type === "RollingUpdate") plans.push(deleteFirst(observed, resolve(rollingUpdate?.maxUnavailable ?? 1)));
+  return { create: plans.flatMap(({ create }) => create), remove: [...new Set(plans.flatMap(({ remove }) => remove))] };
+}
+
+/** Gives each node one pod, or none. With `allowsSurge`, a node may have an outdated pod and a current one. */
+function placePods(observed: ObservedDaemonSet, allowsSurge: boolean): DaemonPlan {
+  const create: string[] = [];
   const names = new Set(observed.nodes.map(({ metadata }) => metadata.name));
-  for (const pod of observed.pods) if (!names.has(nodeOf(pod) ?? "") && !isDeleting(pod)) remove.add(pod);
+  const remove = observed.pods.filter(
+    (pod) => !isDeleting(pod) && (isTerminated(pod) || !names.has(nodeOf(pod) ?? "")),
+  );
   for (const node of observed.nodes) {
     const podsOnNode = observed.pods.filter((pod) => nodeOf(pod) === node.metadata.name);
     const { mayStart, mayStay } = nodeShouldRunDaemonPod(observed, node);
     if (mayStart && podsOnNode.length === 0) create.push(node.metadata.name);
-    const surplus = mayStay
-      ? podsOnNode.filter((pod) => !isDeleting(pod)).slice(1)
-      : podsOnNode.filter((pod) => !isDeleting(pod));
-    for (const pod of surplus) remove.add(pod);
+    const pods = podsOnNode.filter((pod) => !isDeleting(pod));
+    const groups = allowsSurge
+      ? [true, false].map((wanted) => pods.filter((pod) => isCurrent(pod, observed.hash) === wanted))
+      : [pods];
+    remove.push(...groups.flatMap((group) => group.slice(mayStay ? 1 : 0)));
   }
-  for (const pod of deletableOutdatedPods(observed, desiredNodeCount(observed))) remove.add(pod);
-  return { create, remove: [...remove] };
+  return { create, remove };
 }
 
 const desiredNodeCount = (observed: ObservedDaemonSet) =>
   observed.nodes.filter((node) => nodeShouldRunDaemonPod(observed, node).mayStart).length;
 
 export function daemonSetStatus(observed: ObservedDaemonSet): DaemonSetStatus {
-  const { set, nodes, hash, now } = observed;
+  const { set, nodes, hash } = observed;
   const targetNodes = new Set(
     nodes.filter((node) => nodeShouldRunDaemonPod(observed, node).mayStart).map(({ metadata }) => metadata.name),
   );
@@ -108,7 +143,7 @@ export function daemonSetStatus(observed: ObservedDaemonSet): DaemonSetStatus {
     );
   const count = (test: (pod: Stored<Pod>) => boolean) =>
     [...nodesWith(test)].filter((name) => targetNodes.has(name ?? "")).length;
-  const numberAvailable = count((pod) => isAvailable(pod, set.spec?.minReadySeconds ?? 0, now));
+  const numberAvailable = count((pod) => isPodAvailable(observed, pod));
   return {
     desiredNumberScheduled: targetNodes.size,
     currentNumberScheduled: count(() => true),
