@@ -20,6 +20,11 @@ const cases: [resource: string, object: ApiObject, defaulted: ApiObject][] = [
     workload({ updateStrategy: { type: "" } }),
     { spec: { updateStrategy: { type: "RollingUpdate", rollingUpdate: { partition: 0 } } } },
   ],
+  [
+    "services",
+    named({ ports: [{ port: 80 }], externalIPs: ["192.0.2.1"] }),
+    { spec: { externalTrafficPolicy: "Cluster" } },
+  ],
   ["resourcequotas", named({ hard: { pods: "4000m" } }), { spec: { hard: { pods: "4" } } }],
   [
     "statefulsets.apps",

@@ -59,7 +59,7 @@ function defaults(object: ApiObject): void {
   }
   if (spec.type !== "ExternalName") setDefaults(spec, { internalTrafficPolicy: "Cluster" });
   const isExternal = spec.type === "NodePort" || spec.type === "LoadBalancer";
-  if (isExternal || (spec.type === "ClusterIP" && items(spec.externalIPs).length > 0))
+  if (isExternal || (spec.type === "ClusterIP" && spec.externalIPs?.length > 0))
     setDefaults(spec, { externalTrafficPolicy: "Cluster" });
   if (spec.type === "LoadBalancer") setDefaults(spec, { allocateLoadBalancerNodePorts: true });
 }
