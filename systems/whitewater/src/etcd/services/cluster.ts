@@ -68,7 +68,9 @@ export function clusterMethods(context: EtcdContext): Service {
 function addressOf(urls: readonly string[]): string {
   const [first] = urls;
   if (first === undefined || !URL.canParse(first)) throw refuse("member-bad-urls");
-  const { protocol, hostname, port, pathname } = new URL(first);
+  const { protocol, hostname, port: otherPort, pathname } = new URL(first);
+  // `URL` drops a port that is the scheme's default. etcd wants a port, and takes those too.
+  const port = otherPort || (/:(80|443)\/?$/.exec(first)?.[1] ?? "");
   if (!/^https?:$/.test(protocol) || hostname === "" || port === "" || pathname !== "/")
     throw refuse("member-bad-urls");
   return `${hostname}:${port}`;
