@@ -1,3 +1,4 @@
+import { readLines } from "@coracle/base/lines";
 import type { KubeClient, LogOptions } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { connect } from "../connect.ts";
@@ -27,14 +28,9 @@ export async function logs(call: CommandContext, [name = ""]: readonly string[])
 async function printLog(kube: KubeClient, pod: Pod, width: number, options: LogOptions): Promise<void> {
   const { name = "", namespace = "" } = pod.metadata ?? {};
   const prefix = `${name.padEnd(width)}  `;
-  let rest = "";
   try {
-    for await (const chunk of await kube.logs(name, { namespace, container: mainContainer(pod), ...options })) {
-      const lines = (rest + Buffer.from(chunk).toString()).split("\n");
-      rest = lines.pop() ?? "";
-      for (const line of lines) process.stdout.write(`${prefix}${line}\n`);
-    }
-    if (rest) process.stdout.write(`${prefix}${rest}\n`);
+    const log = await kube.logs(name, { namespace, container: mainContainer(pod), ...options });
+    for await (const line of readLines(log, { includeUnfinished: true })) process.stdout.write(`${prefix}${line}\n`);
   } catch (error) {
     process.stderr.write(`${prefix}(no log: ${(error as Error).message})\n`);
   }

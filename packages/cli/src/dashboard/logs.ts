@@ -1,6 +1,7 @@
 /** Follows the logs of all pods of a group. */
 
 import { setTimeout as delay } from "node:timers/promises";
+import { readLines } from "@coracle/base/lines";
 import type { KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { mainContainer } from "../objects.ts";
@@ -77,15 +78,9 @@ export class Logs {
       tailLines: TAIL_LINES,
       signal,
     };
-    const decoder = new TextDecoder();
-    let rest = "";
-    for await (const chunk of await this.#kube.logs(name, options)) {
-      const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
-      rest = (lines.pop() ?? "").slice(0, MAX_LINE_LENGTH);
-      for (const line of lines) {
-        const end = line.indexOf(" ");
-        if (end > 0) yield { at: line.slice(0, end), text: line.slice(end + 1) };
-      }
+    for await (const line of readLines(await this.#kube.logs(name, options), { maxLength: MAX_LINE_LENGTH })) {
+      const end = line.indexOf(" ");
+      if (end > 0) yield { at: line.slice(0, end), text: line.slice(end + 1) };
     }
   }
 }

@@ -1,5 +1,5 @@
 /** Follows a watch over HTTP. If the connection breaks, it continues at the next endpoint, and misses no change. */
-import type { IncomingMessage } from "node:http";
+import { readLines } from "@coracle/base/lines";
 import { open, readResponse, type Target } from "./client.ts";
 import { responseError } from "./http-response.ts";
 import type { KeyLine } from "./text.ts";
@@ -30,7 +30,7 @@ export async function* watchEvents(
       const current = response.headers["x-whitewater-revision"];
       if (!Number(revision) && current !== undefined) revision = String(Number(current) + 1);
       let received = 0;
-      for await (const line of linesOf(response)) {
+      for await (const line of readLines(response)) {
         const event = JSON.parse(line) as WatchLine;
         // After `compacted`, the reader must read the keys again, and gets the changes that follow.
         const eventRevision = event.modRevision ?? event.revision;
@@ -43,15 +43,5 @@ export async function* watchEvents(
     } catch (error) {
       if (++failures > target.endpoints.length) throw error;
     }
-  }
-}
-
-/** A last line without its end is dropped: the connection broke in it. */
-async function* linesOf(response: IncomingMessage): AsyncGenerator<string> {
-  let rest = "";
-  for await (const chunk of response.setEncoding("utf8")) {
-    const lines = (rest + (chunk as string)).split("\n");
-    rest = lines.pop() ?? "";
-    yield* lines;
   }
 }
