@@ -97,7 +97,6 @@ export class PreferredPrimary {
     if (step.kind === "note") await election.annotate(() => ({ [HONOURED_ANNOTATION]: step.value }));
     if (step.kind !== "switchover") return;
     logger.info("handing over to the wanted primary", { to: step.to, reason: "MASTER_ORDINAL" });
-    // The new primary sees that it is the wanted one, and writes the annotation.
     await log.switchover(step.to);
     this.#hasHandedOver = true;
   }
