@@ -5,3 +5,4 @@
  */
 
 export { codeOf, isNoSpace, messageOf } from "./errors.ts";
+export { lookup } from "./lookup.ts";

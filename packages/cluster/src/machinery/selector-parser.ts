@@ -2,6 +2,7 @@
  * Parses kubectl's syntax of label selectors, such as `app=web,tier in (a, b),!old`, with a lexer and a recursive
  * descent parser. The error messages are those of Kubernetes (`k8s.io/apimachinery/pkg/labels`).
  */
+import { lookup } from "@coracle/base";
 import { StatusError } from "./errors.ts";
 import { labelValueProblems, qualifiedNameProblems } from "./name-formats.ts";
 import type { Operator, Requirement } from "./selectors.ts";
@@ -77,7 +78,7 @@ class Parser {
   }
 
   #comparison(key: string, operatorText: string): Requirement {
-    const operator = operators[operatorText];
+    const operator = lookup(operators, operatorText);
     if (operator === undefined)
       throw requirementError(`found '${operatorText}', expected: in, notin, =, ==, !=, gt, lt`);
     const isSet = operatorText === "in" || operatorText === "notin";

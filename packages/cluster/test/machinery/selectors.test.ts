@@ -35,7 +35,7 @@ describe("a label selector in kubectl's syntax", () => {
     expect(matchesSelector(parseSelector(text), labels)).toBe(expected);
   });
 
-  it.each(["app=(", "=web", "app in web", "a b", "app=web,,tier", "app,"])("refuses %s", (text) => {
+  it.each(["app=(", "=web", "app in web", "a b", "a constructor b", "app=web,,tier", "app,"])("refuses %s", (text) => {
     expect(() => parseSelector(text)).toThrow(expect.objectContaining({ reason: "BadRequest" }));
   });
 

@@ -1,4 +1,5 @@
 /** Parses and validates the membership protocol's requests, replies and stored records, with size limits. */
+import { lookup } from "@coracle/base";
 import { WhitewaterError } from "../errors.ts";
 import type {
   Ballot,
@@ -95,7 +96,7 @@ const actionParsers: Readonly<Record<string, (fields: Fields) => BootstrapAction
 export function parseBootstrapRequest(value: unknown): BootstrapRequest {
   const { from, at, ask: action } = fieldsOf(value, "question");
   const fields = fieldsOf(action, "ask");
-  const parse = actionParsers[parseText(fields.kind, "kind")];
+  const parse = lookup(actionParsers, parseText(fields.kind, "kind"));
   return {
     from: parseMemberIdentity(from),
     ...parseIpAddress(at),

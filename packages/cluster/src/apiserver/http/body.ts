@@ -1,5 +1,7 @@
 /** Request bodies: reads them completely, up to a limit, and parses them according to their content type. */
+
 import type { IncomingMessage } from "node:http";
+import { lookup } from "@coracle/base";
 import { StatusError } from "../../machinery/errors.ts";
 import { parseJsonText } from "../../machinery/json-text.ts";
 import { parseYamlText } from "./yaml-text.ts";
@@ -50,7 +52,7 @@ export function mediaType(header: string | undefined): string {
 /** Parses the body of a create, update or delete. Throws UnsupportedMediaType or BadRequest. */
 export async function parseBody(body: Buffer, contentType: string | undefined, kind: string): Promise<unknown> {
   const type = mediaType(contentType);
-  const format = formats[type];
+  const format = lookup(formats, type);
   if (format === undefined) throw unsupportedMediaType(type, acceptedTypes);
   if (format === "json") return parseJson(body, kind);
   return format === "yaml" ? parseYaml(body, kind) : parseProtobuf(body, kind);

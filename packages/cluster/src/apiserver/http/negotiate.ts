@@ -2,6 +2,7 @@
  * Chooses the form of a response from the Accept header. All responses are JSON, even if protobuf is requested, because
  * clients that ask for protobuf accept JSON too.
  */
+import { lookup } from "@coracle/base";
 import { StatusError } from "../../machinery/errors.ts";
 
 export type ResponseKind = "object" | "table" | "partial";
@@ -29,7 +30,7 @@ export function negotiate(accept: string | undefined): ResponseKind {
     if (!accepted.has(type.toLowerCase())) continue;
     const as = parameters.find((parameter) => parameter.startsWith("as="))?.slice(3);
     if (as === undefined) return "object";
-    const form = forms[as];
+    const form = lookup(forms, as);
     if (form !== undefined && parameters.includes("g=meta.k8s.io")) return form;
   }
   throw notAcceptable();

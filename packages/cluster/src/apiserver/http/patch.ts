@@ -1,4 +1,5 @@
 /** Parses the body of a PATCH request: JSON patch, merge patch, strategic merge patch or server-side apply. */
+import { lookup } from "@coracle/base";
 import type { PatchType } from "../../machinery/api-registry.ts";
 import { StatusError } from "../../machinery/errors.ts";
 import { isObject } from "../../machinery/json.ts";
@@ -29,7 +30,7 @@ export async function parsePatch(
   query: URLSearchParams,
 ): Promise<Patch> {
   const name = mediaType(contentType);
-  const type = patchTypes[name];
+  const type = lookup(patchTypes, name);
   if (type === undefined) throw unsupportedMediaType(name, Object.keys(patchTypes));
   checkOptions(type, query);
   return { type, body: type === "apply" ? await parseConfig(bytes) : parseJson(type, bytes) };

@@ -1,5 +1,6 @@
 /** The table of subresources other than `status`, each with its discovery entry and its handler. */
 
+import { lookup } from "@coracle/base";
 import type { ResourceKey } from "../../machinery/descriptor.ts";
 import { StatusError } from "../../machinery/errors.ts";
 import type { ResourceHandler } from "../handler.ts";
@@ -68,4 +69,4 @@ const subresourcesByPath: Readonly<Record<string, Subresource>> = {
 
 /** Undefined if the subresource is not served, such as `nodes/proxy`. */
 export const findSubresource = (resource: ResourceKey, name: string): Subresource | undefined =>
-  subresourcesByPath[`${resource}/${name}`] ?? commonSubresources[name];
+  subresourcesByPath[`${resource}/${name}`] ?? lookup(commonSubresources, name);

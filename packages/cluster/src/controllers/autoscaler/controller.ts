@@ -1,5 +1,6 @@
 /** The HorizontalPodAutoscaler controller. */
 
+import { lookup } from "@coracle/base";
 import type { HorizontalPodAutoscalerStatus, MetricSpec } from "kubernetes-types/autoscaling/v2.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import { jsonEqual } from "../../machinery/json.ts";
@@ -87,7 +88,7 @@ class Autoscaler {
 
   #targetOf({ metadata, spec }: Hpa): Target | undefined {
     const { kind, name: target } = spec!.scaleTargetRef;
-    return this.#context.registry.get<string>(scalableResources[kind] ?? "", metadata.namespace ?? "", target);
+    return this.#context.registry.get<string>(lookup(scalableResources, kind) ?? "", metadata.namespace ?? "", target);
   }
 
   /** The autoscalers whose targets select any of the pods. If there are several, they would work against each other. */
@@ -166,9 +167,14 @@ class Autoscaler {
 
   async #scale({ kind, metadata }: Target, replicas: number): Promise<void> {
     const { registry } = this.#context;
-    await registry.modify<string>(scalableResources[kind] ?? "", metadata.namespace ?? "", metadata.name, (draft) => {
-      draft.spec.replicas = replicas;
-    });
+    await registry.modify<string>(
+      lookup(scalableResources, kind) ?? "",
+      metadata.namespace ?? "",
+      metadata.name,
+      (draft) => {
+        draft.spec.replicas = replicas;
+      },
+    );
   }
 }
 

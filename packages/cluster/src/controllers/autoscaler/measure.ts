@@ -2,6 +2,7 @@
  * Computes how many replicas one metric asks for, from what the pods use. This is the arithmetic of Kubernetes'
  * horizontal pod autoscaler. Pure.
  */
+import { lookup } from "@coracle/base";
 import type { MetricSpec, MetricStatus } from "kubernetes-types/autoscaling/v2.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { quantityMilli, quantityValue } from "../../machinery/quantity.ts";
@@ -66,7 +67,7 @@ interface Target {
 }
 
 function targetOf({ type, resource }: MetricSpec): Target | undefined {
-  const unit = units[resource?.name ?? ""];
+  const unit = lookup(units, resource?.name ?? "");
   if (type !== "Resource" || !resource || !unit) return undefined;
   const { averageUtilization, averageValue } = resource.target;
   if (averageUtilization !== undefined) return { resource: resource.name, unit, utilization: averageUtilization };

@@ -1,4 +1,5 @@
 /** Finds the desired number of replicas of the workload that owns a pod. */
+import { lookup } from "@coracle/base";
 import type { OwnerReference } from "kubernetes-types/meta/v1.js";
 import type { Registry, ResourceName } from "../../machinery/types.ts";
 import { controllerOf } from "./owners.ts";
@@ -20,7 +21,7 @@ export interface Scale {
  * if there is none.
  */
 export function scaleOf(registry: Registry, owner: OwnerReference, namespace: string): Scale | undefined {
-  const resource = scalableResources[owner.kind];
+  const resource = lookup(scalableResources, owner.kind);
   const object = resource && registry.get<string>(resource, namespace, owner.name);
   if (!object || object.metadata.uid !== owner.uid) return undefined;
   const above = controllerOf(object);

@@ -1,4 +1,5 @@
 /** The scheduler's checks of node affinity, pod affinity and anti-affinity. A domain is a topology domain. */
+import { lookup } from "@coracle/base";
 import type { Node, NodeSelectorTerm, Pod, PodAffinityTerm } from "kubernetes-types/core/v1.js";
 import { hasLabels, type Labels, selects } from "../harness/selectors.ts";
 import type { ClusterView, NodeView } from "./view.ts";
@@ -17,7 +18,9 @@ const nodeTests: Readonly<Record<string, NodeTest>> = {
 type NodeRequirements = NonNullable<NodeSelectorTerm["matchExpressions"]>;
 
 const meetsRequirements = (requirements: NodeRequirements, labels: Labels) =>
-  requirements.every(({ key, operator, values = [] }) => nodeTests[operator]?.(labels[key], values) ?? false);
+  requirements.every(
+    ({ key, operator, values = [] }) => lookup(nodeTests, operator)?.(lookup(labels, key), values) ?? false,
+  );
 
 /** All expressions of a term must hold. A term without expressions selects nothing. */
 export function matchesNodeTerm({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, node: Node): boolean {
@@ -46,7 +49,7 @@ function termMatchesPod(term: PodAffinityTerm, pod: Pod, other: Pod, { namespace
   return isInNamespace && selects(term.labelSelector, other.metadata?.labels);
 }
 
-const domainOf = ({ node }: NodeView, key: string) => node.metadata?.labels?.[key];
+const domainOf = ({ node }: NodeView, key: string) => lookup(node.metadata?.labels, key);
 
 /** The pods in the same domain as the node, such as its host or zone. */
 function podsInDomain({ nodes }: Cluster, nodeView: NodeView, topologyKey: string): readonly Pod[] {

@@ -1,4 +1,5 @@
 /** The scheduler's checks of `topologySpreadConstraints`. A domain is a topology domain, such as a zone. */
+import { lookup } from "@coracle/base";
 import type { Pod, TopologySpreadConstraint } from "kubernetes-types/core/v1.js";
 import { selects } from "../harness/selectors.ts";
 import { matchesNodeAffinity } from "./affinity.ts";
@@ -31,7 +32,7 @@ function countByDomain(constraint: TopologySpreadConstraint, pod: Pod, nodes: re
   const { topologyKey, labelSelector } = constraint;
   const byDomain = new Map<string, number>();
   for (const nodeView of nodes) {
-    const domain = nodeView.node.metadata?.labels?.[topologyKey];
+    const domain = lookup(nodeView.node.metadata?.labels, topologyKey);
     if (domain === undefined || !isNodeIncluded(constraint, pod, nodeView)) continue;
     const matching = nodeView.pods.filter(
       ({ metadata }) =>
@@ -54,7 +55,7 @@ const constraintsOf = ({ spec }: Pod, whenUnsatisfiable: string): readonly Topol
 export function breaksSpread(pod: Pod, nodes: readonly NodeView[], nodeView: NodeView): boolean {
   return constraintsOf(pod, "DoNotSchedule").some((constraint) => {
     const { topologyKey, labelSelector, maxSkew, minDomains = 1 } = constraint;
-    const domain = nodeView.node.metadata?.labels?.[topologyKey];
+    const domain = lookup(nodeView.node.metadata?.labels, topologyKey);
     if (domain === undefined) return true;
     const byDomain = countsOf(constraint, pod, nodes);
     const fewest = byDomain.size < minDomains ? 0 : Math.min(...byDomain.values());
@@ -70,7 +71,7 @@ export function breaksSpread(pod: Pod, nodes: readonly NodeView[], nodeView: Nod
 export const spreadScore = (pod: Pod, nodes: readonly NodeView[], nodeView: NodeView): number =>
   constraintsOf(pod, "ScheduleAnyway")
     .map((constraint) => {
-      const domain = nodeView.node.metadata?.labels?.[constraint.topologyKey];
+      const domain = lookup(nodeView.node.metadata?.labels, constraint.topologyKey);
       if (domain === undefined) return Number.POSITIVE_INFINITY;
       return countsOf(constraint, pod, nodes).get(domain) ?? 0;
     })

@@ -1,5 +1,6 @@
 /** ValidatingAdmissionPolicies: rules written in CEL. They take effect through bindings. */
 
+import { lookup } from "@coracle/base";
 import { items } from "../defaulting.ts";
 import { ForeignStatusError } from "../errors.ts";
 import { keyOfResource } from "../resources/resource-info.ts";
@@ -69,7 +70,7 @@ const codes: Readonly<Record<string, number>> = {
 
 function denied({ resource, name }: AdmissionAttributes, why: string, reason = "Invalid"): ForeignStatusError {
   return new ForeignStatusError({
-    code: codes[reason] ?? 422,
+    code: lookup(codes, reason) ?? 422,
     reason,
     message: `${keyOfResource(resource)} ${JSON.stringify(name)} is forbidden: ${why}`,
     details: {

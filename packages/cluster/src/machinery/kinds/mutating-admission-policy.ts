@@ -1,4 +1,5 @@
 /** MutatingAdmissionPolicies, which change written objects by CEL, and their bindings. `admission/` evaluates them. */
+import { lookup } from "@coracle/base";
 import { items, setDefaults } from "../defaulting.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
@@ -45,7 +46,7 @@ function validate({ spec }: ApiObject): FieldError[] {
     ...oneOf("spec.reinvocationPolicy", spec.reinvocationPolicy, ["IfNeeded", "Never"]),
     ...present("spec.mutations", spec.mutations),
     ...each("spec.mutations", items(spec.mutations), (path, mutation) => {
-      const field = patchFields[mutation.patchType];
+      const field = lookup(patchFields, mutation.patchType);
       if (field === undefined) return [notSupported(`${path}.patchType`, mutation.patchType, Object.keys(patchFields))];
       const { expression } = mutation[field] ?? {};
       const fieldPath = `${path}.${field}.expression`;

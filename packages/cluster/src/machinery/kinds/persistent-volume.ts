@@ -1,4 +1,5 @@
 /** The Kubernetes kind PersistentVolume: its defaults, validation and columns in `kubectl get`. */
+import { lookup } from "@coracle/base";
 import type { PersistentVolume } from "kubernetes-types/core/v1.js";
 import { canonicalQuantities, items, setDefaults } from "../defaulting.ts";
 import { atomic } from "../merge-schema/merge-schema.ts";
@@ -93,7 +94,7 @@ const RECYCLED =
 function warnings({ metadata, spec }: ApiObject): string[] {
   return [
     ...Object.keys(metadata?.annotations ?? {}).flatMap((name) =>
-      formerAnnotations[name] ? [`metadata.annotations[${name}]: ${formerAnnotations[name]}`] : [],
+      lookup(formerAnnotations, name) ? [`metadata.annotations[${name}]: ${formerAnnotations[name]}`] : [],
     ),
     ...nodeTermWarnings(
       "spec.nodeAffinity.required.nodeSelectorTerms",

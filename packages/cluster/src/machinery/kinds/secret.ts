@@ -1,4 +1,5 @@
 /** The Kubernetes kind Secret: its defaults, validation and columns in `kubectl get`. */
+import { lookup } from "@coracle/base";
 import type { Secret } from "kubernetes-types/core/v1.js";
 import { checkBase64 } from "../base64.ts";
 import { setDefaults } from "../defaulting.ts";
@@ -74,11 +75,11 @@ function validateJson(field: string, encoded: unknown): FieldError[] {
 }
 
 function validate({ metadata, type, data }: ApiObject): FieldError[] {
-  const missing = (keysOfType[type] ?? []).filter((key) => data?.[key] === undefined);
+  const missing = (lookup(keysOfType, type) ?? []).filter((key) => data?.[key] === undefined);
   return [
     ...validateKeys("data", data),
     ...(sizeOfData(data, "base64") > MAX_DATA_BYTES ? [tooLong("data", MAX_DATA_BYTES)] : []),
     ...missing.map((key) => required(`data[${key}]`)),
-    ...(checksOfType[type]?.({ metadata, data }) ?? []),
+    ...(lookup(checksOfType, type)?.({ metadata, data }) ?? []),
   ];
 }

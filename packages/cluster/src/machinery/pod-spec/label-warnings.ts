@@ -1,4 +1,5 @@
 /** Warnings about pod specs that use deprecated node labels. */
+import { lookup } from "@coracle/base";
 import { items } from "../defaulting.ts";
 import type { ApiObject } from "../types.ts";
 
@@ -11,12 +12,12 @@ const formerLabels: Readonly<Record<string, string>> = {
 };
 
 export const labelWarning = (path: string, label: string): string[] =>
-  formerLabels[label] ? [`${path}: ${formerLabels[label]}`] : [];
+  lookup(formerLabels, label) ? [`${path}: ${formerLabels[label]}`] : [];
 
 /** Accepts a single term or a list of them. */
 export function nodeTermWarnings(path: string, terms: ApiObject | readonly ApiObject[] | undefined): string[] {
   if (Array.isArray(terms)) return terms.flatMap((term, i) => nodeTermWarnings(`${path}[${i}]`, term));
   return items((terms as ApiObject | undefined)?.matchExpressions).flatMap(({ key }, i) =>
-    formerLabels[key] ? [`${path}.matchExpressions[${i}].key: ${key} is ${formerLabels[key]}`] : [],
+    lookup(formerLabels, key) ? [`${path}.matchExpressions[${i}].key: ${key} is ${formerLabels[key]}`] : [],
   );
 }

@@ -1,4 +1,5 @@
 /** Kubernetes' warnings about pods that are valid, but have settings without effect or with a surprising one. */
+import { lookup } from "@coracle/base";
 import { items } from "../defaulting.ts";
 import { quantityMilli } from "../quantity.ts";
 import type { ApiObject } from "../types.ts";
@@ -63,7 +64,7 @@ const checks: readonly Check[] = [
     const fieldPath = (name: string) => `${path}metadata.annotations[${name}]`;
     return [
       ...annotations.flatMap((name) =>
-        deprecatedAnnotations[name] ? [`${fieldPath(name)}: ${deprecatedAnnotations[name]}`] : [],
+        lookup(deprecatedAnnotations, name) ? [`${fieldPath(name)}: ${deprecatedAnnotations[name]}`] : [],
       ),
       ...(annotations.includes(SECCOMP_ANNOTATION) && !isSeccompSet
         ? [`${fieldPath(SECCOMP_ANNOTATION)}: non-functional in v1.27+; use the "seccompProfile" field instead`]

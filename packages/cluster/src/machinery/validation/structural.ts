@@ -3,6 +3,7 @@
  * Kubernetes, a value that an update does not change is not checked again.
  */
 
+import { lookup } from "@coracle/base";
 import { ruleBudget } from "../cel/budget.ts";
 import { isObject, type JsonObject, jsonEqual } from "../json.ts";
 import { chargeForValue, mismatchOf, newBudget, type ValidationBudget } from "./budget.ts";
@@ -65,11 +66,11 @@ function innerErrors(value: unknown, schema: JsonObject, { path, old, budget }: 
     );
   if (!isObject(value)) return [];
   const properties = isObject(schema.properties) ? schema.properties : {};
-  const missing = ((schema.required as string[] | undefined) ?? []).filter((name) => value[name] === undefined);
+  const missing = ((schema.required as string[] | undefined) ?? []).filter((name) => lookup(value, name) === undefined);
   return [
     ...missing.map((name) => required(join(path, name))),
     ...Object.entries(value).flatMap(([name, inner]) =>
-      check(inner, properties[name] ?? schema.additionalProperties, {
+      check(inner, lookup(properties, name) ?? schema.additionalProperties, {
         path: join(path, name),
         old: childOf(old, name),
         budget,
@@ -79,7 +80,7 @@ function innerErrors(value: unknown, schema: JsonObject, { path, old, budget }: 
 }
 
 const childOf = (container: unknown, key: string | number): unknown =>
-  typeof container === "object" && container !== null ? (container as JsonObject)[key] : undefined;
+  typeof container === "object" && container !== null ? lookup(container as JsonObject, String(key)) : undefined;
 
 const join = (path: string, name: string): string => (path === "" ? name : `${path}.${name}`);
 
@@ -160,7 +161,7 @@ const rules: Readonly<Record<string, readonly [kind: string, test: Check]>> = {
   format: [
     "string",
     (value: string, format: string, { path }) =>
-      formats[format]?.(value) === false
+      lookup(formats, format)?.(value) === false
         ? invalid(path, value, `${inBody(path)} must be of type ${format}: ${JSON.stringify(value)}`)
         : undefined,
   ],

@@ -1,3 +1,4 @@
+import { lookup } from "@coracle/base";
 import type { WriteContext } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import type { FieldError } from "../validation/field-error.ts";
@@ -37,7 +38,7 @@ const controllers: Readonly<Record<string, string>> = {
  */
 export function templateOf({ metadata }: ApiObject, { isInternal, latest }: WriteContext): ApiObject | undefined {
   const owner = metadata?.ownerReferences?.find(({ controller }) => controller);
-  const resource = controllers[owner?.kind ?? ""];
+  const resource = lookup(controllers, owner?.kind ?? "");
   if (!isInternal || !owner || !resource) return undefined;
   const found = latest(resource, metadata?.namespace ?? "", owner.name);
   return owner.kind === "Deployment" ? found : (found?.spec?.jobTemplate ?? found?.spec?.template);

@@ -1,4 +1,5 @@
 /** Validation of HorizontalPodAutoscalers. */
+import { lookup } from "@coracle/base";
 import { items } from "../../defaulting.ts";
 import { compareQuantities, isQuantity } from "../../quantity.ts";
 import type { ApiObject } from "../../types.ts";
@@ -39,7 +40,7 @@ const sources: Readonly<Record<string, string>> = {
 function validateMetric(path: string, metric: ApiObject): FieldError[] {
   const { type } = metric;
   if (!isSet(type)) return [required(`${path}.type`, "must specify a metric source type")];
-  const wanted = sources[type];
+  const wanted = lookup(sources, type);
   if (wanted === undefined) return [notSupported(`${path}.type`, type, Object.keys(sources))];
   const surplus = Object.values(sources).filter((source) => source !== wanted && metric[source] !== undefined);
   const source = metric[wanted];

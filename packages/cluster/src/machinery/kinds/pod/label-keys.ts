@@ -32,4 +32,4 @@ function merge(constraint: ApiObject, labels: Readonly<Record<string, string>>):
 
 /** Labels that the pod does not have are ignored. */
 const requirements = (keys: readonly string[], operator: string, labels: Readonly<Record<string, string>>) =>
-  keys.filter((key) => labels[key] !== undefined).map((key) => ({ key, operator, values: [labels[key]] }));
+  keys.filter((key) => Object.hasOwn(labels, key)).map((key) => ({ key, operator, values: [labels[key]] }));

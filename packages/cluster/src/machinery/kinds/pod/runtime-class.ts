@@ -1,4 +1,5 @@
 /** The RuntimeClass admission plug-in: a pod gets the overhead of its class, and runs where the class says. */
+import { lookup } from "@coracle/base";
 import { items } from "../../defaulting.ts";
 import { jsonEqual } from "../../json.ts";
 import { forbiddenObject } from "../../resources/errors.ts";
@@ -23,7 +24,7 @@ export function admitRuntimeClass(pod: ApiObject, context: WriteContext): void {
 function applyScheduling(pod: ApiObject, { nodeSelector = {}, tolerations }: ApiObject): void {
   const { spec } = pod;
   for (const [label, value] of Object.entries(nodeSelector)) {
-    const own = spec.nodeSelector?.[label];
+    const own = lookup(spec.nodeSelector, label);
     if (own !== undefined && own !== value)
       throw reject(
         pod,

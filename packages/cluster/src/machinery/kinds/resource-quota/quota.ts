@@ -1,5 +1,6 @@
 /** ResourceQuota: how much of a quota is used, and whether another object still fits. Pure. */
 
+import { lookup } from "@coracle/base";
 import { items } from "../../defaulting.ts";
 import type { ResourceKey } from "../../descriptor.ts";
 import {
@@ -122,7 +123,7 @@ function isInScope({ spec }: ApiObject, key: ResourceKey, object: ApiObject): bo
 function isSelected({ scopeName, operator, values = [] }: ApiObject, pod: ApiObject): boolean {
   if (operator === "In") return values.includes(pod.spec?.priorityClassName);
   if (operator === "NotIn") return !values.includes(pod.spec?.priorityClassName);
-  const isIn = scopes[scopeName]?.(pod) ?? false;
+  const isIn = lookup(scopes, scopeName)?.(pod) ?? false;
   return operator === "DoesNotExist" ? !isIn : isIn;
 }
 
