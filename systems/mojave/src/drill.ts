@@ -28,7 +28,7 @@ import { PORTS } from "./drill/members.ts";
 import { type Observation, observe } from "./drill/observation.ts";
 import { scenario } from "./drill/scenario.ts";
 
-const HERE = "(embedded cluster only)";
+const EMBEDDED_ONLY = "(embedded cluster only)";
 
 export const drill: ScenarioPlugin<Observation> = {
   usual: ["kill", "delete", "outage", "wipe"],
@@ -46,16 +46,22 @@ export const drill: ScenarioPlugin<Observation> = {
     scale: scenario("one sequencer more, and as many as before", scale),
     "prover-away": scenario("no prover", unavailable("mojave-prover")),
     "bitcoin-away": scenario("no Bitcoin", unavailable("bitcoin")),
-    "api-away": scenario(`the API server answers 503 to the sequencers ${HERE}`, ofApi("api-away")),
-    "api-hang": scenario(`the API server answers them nothing ${HERE}`, ofApi("api-hang")),
-    "api-conflict": scenario(`the API server refuses every second write with 409 ${HERE}`, ofApi("api-conflict")),
-    "api-gone": scenario(`the API server answers watches with 410 ${HERE}`, ofApi("api-gone")),
-    "api-lost-answer": scenario(`the API server's answers to writes get lost ${HERE}`, ofApi("api-lost-answer")),
-    "watch-drop": scenario(`watches are cut again and again ${HERE}`, ofApi("watch-drop")),
-    "clock-forward": scenario(`the leader's clock an hour ahead ${HERE}`, ofLeader("clock-forward")),
-    "clock-back": scenario(`the leader's clock an hour behind ${HERE}`, ofLeader("clock-back")),
-    "disk-full": scenario(`no room on the leader's disk: another leads ${HERE}`, ofLeader("disk-full", true)),
-    "disk-slow": scenario(`a slow disk under the leader ${HERE}`, ofLeader("disk-slow")),
+    "api-away": scenario(`the API server answers 503 to the sequencers ${EMBEDDED_ONLY}`, ofApi("api-away")),
+    "api-hang": scenario(`the API server answers them nothing ${EMBEDDED_ONLY}`, ofApi("api-hang")),
+    "api-conflict": scenario(
+      `the API server refuses every second write with 409 ${EMBEDDED_ONLY}`,
+      ofApi("api-conflict"),
+    ),
+    "api-gone": scenario(`the API server answers watches with 410 ${EMBEDDED_ONLY}`, ofApi("api-gone")),
+    "api-lost-answer": scenario(
+      `the API server's answers to writes get lost ${EMBEDDED_ONLY}`,
+      ofApi("api-lost-answer"),
+    ),
+    "watch-drop": scenario(`watches are cut again and again ${EMBEDDED_ONLY}`, ofApi("watch-drop")),
+    "clock-forward": scenario(`the leader's clock an hour ahead ${EMBEDDED_ONLY}`, ofLeader("clock-forward")),
+    "clock-back": scenario(`the leader's clock an hour behind ${EMBEDDED_ONLY}`, ofLeader("clock-back")),
+    "disk-full": scenario(`no room on the leader's disk: another leads ${EMBEDDED_ONLY}`, ofLeader("disk-full", true)),
+    "disk-slow": scenario(`a slow disk under the leader ${EMBEDDED_ONLY}`, ofLeader("disk-slow")),
   },
   begin: observe,
   end: (context, watch) => checkFinalGuarantees(context, watch).finally(() => watch.stop()),

@@ -40,7 +40,7 @@ export const makeObjects = async (): Promise<readonly GeneratedObject[]> => [
 
 const SIGNER_PODS = [0, 1, 2].map((ordinal) => `${SIGNERS}-${ordinal}`);
 const THRESHOLD = 2;
-const KEYS = "mojave-signer-keys";
+const KEYS_SECRET = "mojave-signer-keys";
 const inNamespace = { namespace: NAMESPACE };
 
 /**
@@ -50,9 +50,9 @@ const inNamespace = { namespace: NAMESPACE };
 export async function createDependent(kube: KubeClient): Promise<void> {
   if (await hasRollup(kube)) return;
   const stringData = Object.fromEntries(SIGNER_PODS.map((pod) => [pod, randomBytes(32).toString("hex")]));
-  const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: KEYS }, stringData } as const;
+  const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: KEYS_SECRET }, stringData } as const;
   await kube.create(resources.secrets, secret, inNamespace).catch(ignoreExisting);
-  const { data: stored = {} } = await kube.get(resources.secrets, KEYS, inNamespace);
+  const { data: stored = {} } = await kube.get(resources.secrets, KEYS_SECRET, inNamespace);
   const keys = SIGNER_PODS.map((pod) => publicKeyOf(Buffer.from(atob(stored[pod] ?? "").trim(), "hex")));
   const data = {
     CUSTODY: custodyText(0, THRESHOLD, keys),

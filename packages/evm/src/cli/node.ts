@@ -1,3 +1,4 @@
+/** `evm node`: opens a chain, and serves its JSON-RPC until a signal stops it. */
 import { once } from "node:events";
 import { createReadStream, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

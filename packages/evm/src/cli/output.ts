@@ -1,3 +1,4 @@
+/** What `evm node` prints: text, or JSON lines. */
 import { toHex } from "../bytes/hex.ts";
 import type { DevelopmentAccount } from "../dev/accounts.ts";
 

@@ -18,18 +18,25 @@ export interface StateFiles {
 
 /** Throws `UsageError`, also if the dump could not be written later. */
 export function readStateFiles(values: Values): StateFiles {
-  const [both, load, dump] = (["state", "load-state", "dump-state"] as const).map((name) => fileOf(values.text(name)));
+  const [loadAndDump, load, dump] = (["state", "load-state", "dump-state"] as const).map((name) =>
+    fileOf(values.text(name)),
+  );
   const seconds = values.number("state-interval", { min: 1, max: 1e6 });
-  const target = both ?? dump;
+  const target = loadAndDump ?? dump;
   if ((target ?? load) && !values.has("dev")) throw new UsageError("Only a chain of --dev can be loaded or dumped.");
-  if (both && (load ?? dump)) throw new UsageError("--state stands for --load-state and --dump-state: give only it.");
+  if (loadAndDump && (load ?? dump))
+    throw new UsageError("--state stands for --load-state and --dump-state: give only it.");
   if (seconds && !target) throw new UsageError("--state-interval needs --state or --dump-state.");
   try {
     if (target) accessSync(dirname(target), constants.W_OK);
   } catch (error) {
     throw new UsageError(`The state can't be dumped to ${target}: ${(error as Error).message}`);
   }
-  return { load: both && existsSync(both) ? both : load, dump: target, intervalMs: (seconds ?? 60) * 1000 };
+  return {
+    load: loadAndDump && existsSync(loadAndDump) ? loadAndDump : load,
+    dump: target,
+    intervalMs: (seconds ?? 60) * 1000,
+  };
 }
 
 function fileOf(path: string | undefined): string | undefined {

@@ -9,7 +9,7 @@ import { callAt, type PeerAddress } from "./peer.ts";
 
 const TIMEOUT_MS = 120_000;
 const POLL_MS = 250;
-const GIGA = 10n ** 9n;
+const GWEI = 10n ** 9n;
 /** The pool takes transactions of up to 128 KiB. */
 const DATA_BYTES = 127 << 10;
 
@@ -69,7 +69,7 @@ export class HeavyCalls {
 
   /** The tip is above that of the drill's payments, which would otherwise leave no block enough room. */
   #submit(call: { readonly to?: Uint8Array; readonly data: Uint8Array }, gasLimit: bigint) {
-    const fees = { maxPriorityFeePerGas: 11n * GIGA, maxFeePerGas: 50n * GIGA, gasLimit };
+    const fees = { maxPriorityFeePerGas: 11n * GWEI, maxFeePerGas: 50n * GWEI, gasLimit };
     const fields = { type: 2, chainId: this.#chainId, nonce: this.#nonce, value: 0n, accessList: [] } as const;
     const { encoded } = signTransaction({ ...fields, ...fees, to: call.to, data: call.data }, this.#key);
     return this.#call<string>("eth_sendRawTransaction", toHex(encoded));

@@ -80,7 +80,7 @@ export class ChainHistory {
   async differences(peers: readonly ChainPeer[], first: number, last: number): Promise<readonly string[]> {
     const differences: string[] = [];
     for (let from = first; from <= last; from += BATCH_BLOCKS) {
-      const heights = Array.from({ length: Math.min(BATCH_BLOCKS, last + 1 - from) }, (_, n) => from + n);
+      const heights = Array.from({ length: Math.min(BATCH_BLOCKS, last + 1 - from) }, (_, index) => from + index);
       const found = await Promise.all(
         peers.flatMap((peer) => heights.map(async (height) => ({ peer, height, hash: await hashAt(peer, height) }))),
       );

@@ -20,7 +20,7 @@ export interface PaymentOptions {
 }
 
 const GAS = 21_000n;
-const GIGA = 10n ** 9n;
+const GWEI = 10n ** 9n;
 const PAYERS = 4;
 /** How many payments of one payer may wait for a block. */
 const MAX_WAITING = 10;
@@ -62,21 +62,21 @@ export class Payments {
     return this.#payers.map(({ address }) => address);
   }
 
-  /** Sends each payer `units` wei. Resolves with the transactions' hashes, without waiting for a block. */
-  async fund(key: Uint8Array, units: bigint, peer: ChainPeer, payers = this.payers): Promise<readonly string[]> {
+  /** Sends each payer `amountWei`. Resolves with the transactions' hashes, without waiting for a block. */
+  async fund(key: Uint8Array, amountWei: bigint, peer: ChainPeer, payers = this.payers): Promise<readonly string[]> {
     const from = toHex(addressOfKey(key));
     const nonce = Number(await peer.ask("eth_getTransactionCount", from, "pending")) || 0;
-    const funded = payers.map((address, n) => this.#sign(key, nonce + n, fromHex(address), units));
+    const funded = payers.map((address, index) => this.#sign(key, nonce + index, fromHex(address), amountWei));
     for (const { encoded } of funded) await peer.ask("eth_sendRawTransaction", toHex(encoded));
     return funded.map(({ hash }) => toHex(hash));
   }
 
-  /** Resends payments that may be lost. If `isOn`, also sends new ones, up to `MAX_WAITING` per payer. */
-  async send(peers: readonly ChainPeer[], isOn: boolean): Promise<void> {
+  /** Resends payments that may be lost. If `sendsNew`, also sends new ones, up to `MAX_WAITING` per payer. */
+  async send(peers: readonly ChainPeer[], sendsNew: boolean): Promise<void> {
     if (peers.length === 0) return;
     const now = performance.now();
     const due = [...this.#waiting.values()].filter((payment) => this.#mayBeLost(payment, now));
-    const fresh = isOn ? this.#payers.flatMap((payer) => this.#newPayments(payer)) : [];
+    const fresh = sendsNew ? this.#payers.flatMap((payer) => this.#newPayments(payer)) : [];
     for (const payment of [...due, ...fresh]) {
       payment.sentAt = now;
       this.#waiting.set(payment.hash, payment);
@@ -106,7 +106,7 @@ export class Payments {
   }
 
   #sign(privateKey: Uint8Array, nonce: number, to: Uint8Array, value: bigint) {
-    const fees = { maxPriorityFeePerGas: 10n * GIGA, maxFeePerGas: 100n * GIGA, gasLimit: GAS };
+    const fees = { maxPriorityFeePerGas: 10n * GWEI, maxFeePerGas: 100n * GWEI, gasLimit: GAS };
     const call = { to, value, data: new Uint8Array(), accessList: [] };
     const { chainId } = this.#options;
     return signTransaction({ type: 2, chainId, nonce: BigInt(nonce), ...fees, ...call }, privateKey);

@@ -32,6 +32,7 @@ export const blake2f = priced(
     if (input.length !== INPUT_SIZE || (isFinal !== 0 && isFinal !== 1)) return undefined;
     compression ??= instantiateModule("blake2f.wasm") as Compression;
     const { memory, place: pointer, begin, rounds, end } = compression;
+    // The input is the rounds (4 bytes), the state (64), the message (128), the offset (16) and the final flag.
     const area = new Uint8Array(memory.buffer, pointer(), 208);
     area.set(input.subarray(4, 212));
     begin(isFinal === 1);

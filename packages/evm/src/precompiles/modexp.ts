@@ -63,8 +63,8 @@ function costOf(input: Bytes, { base, exponent, modulus }: Sizes, pricing: Prici
   // Callers can claim any length, so the exponent may begin beyond the end of the input.
   const headLength = exponent < 32n ? Number(exponent) : 32;
   const head = base > BigInt(input.length) ? EMPTY : slice(input, 96 + Number(base), headLength);
-  const beyond = exponent > 32n ? perByte * (exponent - 32n) : 0n;
-  const squarings = max(beyond + BigInt(Math.max(bitLength(head) - 1, 0)), 1n);
+  const tailSquarings = exponent > 32n ? perByte * (exponent - 32n) : 0n;
+  const squarings = max(tailSquarings + BigInt(Math.max(bitLength(head) - 1, 0)), 1n);
   return max((complexity(max(base, modulus)) * squarings) / divisor, minimum);
 }
 

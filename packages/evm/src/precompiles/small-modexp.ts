@@ -17,7 +17,7 @@ interface PowerModule {
   end(): void;
 }
 
-interface Task {
+interface PowerInput {
   /** The modulus. 0 means 2^`bits`. */
   readonly modulus: bigint;
   readonly bits: number;
@@ -39,13 +39,19 @@ export const isSmallModulus = (modulus: bigint): boolean => modulus >> 256n === 
 
 /** `modulus` must be above 0 and have at most 256 bits. */
 export function smallModexp(base: bigint, exponent: Bytes, modulus: bigint): bigint {
-  const twos = trailingZeros(modulus);
-  const odd = modulus >> BigInt(twos);
+  const factorsOfTwo = trailingZeros(modulus);
+  const odd = modulus >> BigInt(factorsOfTwo);
   const modOdd = odd === 1n ? 0n : oddPower(base % odd, exponent, odd);
-  if (twos === 0) return modOdd;
-  const modPowerOfTwo = run({ modulus: 0n, bits: twos, one: 1n, base: BigInt.asUintN(twos, base), exponent });
+  if (factorsOfTwo === 0) return modOdd;
+  const modPowerOfTwo = run({
+    modulus: 0n,
+    bits: factorsOfTwo,
+    one: 1n,
+    base: BigInt.asUintN(factorsOfTwo, base),
+    exponent,
+  });
   // Combine the results modulo the odd part and modulo 2^twos (Chinese remainder theorem).
-  return modOdd + odd * BigInt.asUintN(twos, (modPowerOfTwo - modOdd) * inverseOf(odd, twos));
+  return modOdd + odd * BigInt.asUintN(factorsOfTwo, (modPowerOfTwo - modOdd) * inverseOf(odd, factorsOfTwo));
 }
 
 /** Converts 1 and the base to Montgomery form, which needs an odd modulus. */
@@ -55,7 +61,7 @@ function oddPower(base: bigint, exponent: Bytes, modulus: bigint): bigint {
   return run({ modulus, bits, one: (1n << shift) % modulus, base: (base << shift) % modulus, exponent });
 }
 
-function run({ modulus, bits, one, base, exponent }: Task): bigint {
+function run({ modulus, bits, one, base, exponent }: PowerInput): bigint {
   powerModule ??= instantiateModule("power.wasm") as PowerModule;
   const { buffer } = powerModule.memory;
   const limbs = limbsFor(bits);
@@ -91,6 +97,7 @@ function trailingZeros(value: bigint): number {
 /** Returns the inverse of an odd number modulo 2^bits. Each step doubles the number of correct bits. */
 function inverseOf(odd: bigint, bits: number): bigint {
   let inverse = odd;
-  for (let right = 3; right < bits; right *= 2) inverse = BigInt.asUintN(bits, inverse * (2n - odd * inverse));
+  for (let correctBits = 3; correctBits < bits; correctBits *= 2)
+    inverse = BigInt.asUintN(bits, inverse * (2n - odd * inverse));
   return inverse;
 }

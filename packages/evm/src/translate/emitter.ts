@@ -18,10 +18,10 @@ const alignment = { 1: 0, 2: 1, 4: 2, 8: 3, 16: 4 } as const;
 /** Writes the body of a function and manages the locals for limbs. */
 export class Emitter {
   readonly writer = new Writer();
-  #free: number[] = [];
-  #count = 0;
+  #freeLocals: number[] = [];
+  #localCount = 0;
   /** The number of locals when unused ones were last released. */
-  #countBefore = 0;
+  #localCountAtRelease = 0;
 
   code(...bytes: readonly number[]): void {
     for (const byte of bytes) this.writer.byte(byte);
@@ -75,19 +75,19 @@ export class Emitter {
   }
 
   allocate(): number {
-    return this.#free.pop() ?? FIRST_LIMB + this.#count++;
+    return this.#freeLocals.pop() ?? FIRST_LIMB + this.#localCount++;
   }
 
   get isShortOfLocals(): boolean {
-    return this.#count >= this.#countBefore + 32;
+    return this.#localCount >= this.#localCountAtRelease + 32;
   }
 
   /** Makes all locals except these available again. */
   release(used: ReadonlySet<Limb>): void {
-    this.#free = [];
-    for (let index = FIRST_LIMB; index < FIRST_LIMB + this.#count; index++)
-      if (!used.has(index)) this.#free.push(index);
-    this.#countBefore = this.#count;
+    this.#freeLocals = [];
+    for (let index = FIRST_LIMB; index < FIRST_LIMB + this.#localCount; index++)
+      if (!used.has(index)) this.#freeLocals.push(index);
+    this.#localCountAtRelease = this.#localCount;
   }
 
   /** Writes a load or store. It takes the address from WebAssembly's stack and adds the offset. */
@@ -181,7 +181,7 @@ export class Emitter {
     const groups = [
       [2, type.i32],
       [1, type.v128],
-      [this.#count, type.i64],
+      [this.#localCount, type.i64],
     ] as const;
     writer.unsigned(groups.length);
     for (const [count, kind] of groups) {

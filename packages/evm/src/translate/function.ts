@@ -194,14 +194,14 @@ export class FunctionWriter {
       return to !== undefined && this.#visited.has(to) ? this.#endFunctionAt(to) : to;
     }
     const { isSeen } = this.#contract;
-    const isJumpUsual = to !== undefined && !this.#visited.has(to) && isSeen(to) && !isSeen(next);
-    if (!isJumpUsual) emit.code(op.i32Eqz);
+    const isJumpHotPath = to !== undefined && !this.#visited.has(to) && isSeen(to) && !isSeen(next);
+    if (!isJumpHotPath) emit.code(op.i32Eqz);
     emit.code(op.if, type.void);
-    if (isJumpUsual) this.#continueAt(next, 1);
+    if (isJumpHotPath) this.#continueAt(next, 1);
     else if (to === undefined) this.#jumpDynamic(target);
     else this.#continueAt(to, 1);
     emit.code(op.end);
-    return isJumpUsual ? to : next;
+    return isJumpHotPath ? to : next;
   }
 
   /** Writes calls, creations, and instructions that end the frame. */
@@ -264,9 +264,10 @@ export class FunctionWriter {
     const emit = this.#emit;
     this.#stack.emitSpills();
     this.#pushState();
-    const unknown = upper.filter((limb) => limb !== 0n);
-    const isFar = unknown.some(isKnown) || (isKnown(low) && low >= 1n << 31n);
-    if (isFar) emit.i32(-1);
+    const nonZeroUpperLimbs = upper.filter((limb) => limb !== 0n);
+    const isOutOfRange = nonZeroUpperLimbs.some(isKnown) || (isKnown(low) && low >= 1n << 31n);
+    // Push the target, or -1 if it does not fit into 32 bits.
+    if (isOutOfRange) emit.i32(-1);
     else {
       emit.push(low);
       emit.code(op.toI32);
@@ -274,7 +275,7 @@ export class FunctionWriter {
       emit.push(low);
       emit.i64(32n);
       emit.code(op.i64Shr);
-      for (const limb of unknown) {
+      for (const limb of nonZeroUpperLimbs) {
         emit.push(limb);
         emit.code(op.i64Or);
       }

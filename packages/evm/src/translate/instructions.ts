@@ -179,10 +179,10 @@ export class InstructionWriter {
     const { emit } = this;
     const offset = this.#ensureMemory(this.stack.pop());
     emit.get(local.address);
-    const [low2, high2] = emit.loadBytes(offset);
+    const [limb2, limb3] = emit.loadBytes(offset);
     emit.get(local.address);
-    const [low, high] = emit.loadBytes(offset + 16);
-    this.#push([low, high, low2, high2]);
+    const [limb0, limb1] = emit.loadBytes(offset + 16);
+    this.#push([limb0, limb1, limb2, limb3]);
   }
 
   #storeMemory(): void {

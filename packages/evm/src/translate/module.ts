@@ -26,10 +26,10 @@ export function* translate(
   limits: TranslationLimits,
 ): Generator<void, Translation | undefined> {
   const indices = new Map<number, number>();
-  const waiting: number[] = [];
+  const entryOffsets: number[] = [];
   const add = (at: number): number => {
-    indices.set(at, FIRST_FUNCTION + waiting.length);
-    return FIRST_FUNCTION + waiting.push(at) - 1;
+    indices.set(at, FIRST_FUNCTION + entryOffsets.length);
+    return FIRST_FUNCTION + entryOffsets.push(at) - 1;
   };
   // A function that begins with an unknown opcode would return to the interpreter immediately, again and again.
   const isRunnable = (at: number) => contract.rules[contract.code[at] ?? 0] !== undefined;
@@ -38,10 +38,10 @@ export function* translate(
   for (const at of entries) if (isRunnable(at)) add(at);
   const bodies: Uint8Array[] = [jumpAnywhere(layout)];
   let size = 0;
-  for (let next = 0; next < waiting.length; next++) {
-    if (waiting.length > limits.maxFunctions || size > limits.maxBytes) return undefined;
+  for (let next = 0; next < entryOffsets.length; next++) {
+    if (entryOffsets.length > limits.maxFunctions || size > limits.maxBytes) return undefined;
     const { maxInstructions } = limits;
-    const body = new FunctionWriter(contract, waiting[next] as number, {
+    const body = new FunctionWriter(contract, entryOffsets[next] as number, {
       layout,
       functionAt,
       maxInstructions,
@@ -50,7 +50,7 @@ export function* translate(
     bodies.push(body);
     yield;
   }
-  return { bytes: moduleOf(bodies), entries: waiting };
+  return { bytes: moduleOf(bodies), entries: entryOffsets };
 }
 
 const { i32, i64 } = type;
@@ -69,6 +69,7 @@ const bytes = (...values: readonly number[]): Uint8Array => Uint8Array.from(valu
 function moduleOf(bodies: readonly Uint8Array[]): Uint8Array {
   const count = bodies.length - 1;
   const writer = new Writer(bodies.reduce((size, { length }) => size + length + 8, 4096));
+  // The magic bytes and the version. Then the sections: 1 types, 2 imports, 3 functions, 9 elements, 10 code.
   writer.append(bytes(0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0));
   const section = (id: number, items: readonly Uint8Array[]) => {
     writer.byte(id);
@@ -78,13 +79,13 @@ function moduleOf(bodies: readonly Uint8Array[]): Uint8Array {
     1,
     types.map(([parameters, result]) => bytes(0x60, parameters.length, ...parameters, 1, result)),
   );
-  const from = (name: string, ...description: readonly number[]) =>
+  const importOf = (name: string, ...description: readonly number[]) =>
     Buffer.concat([text("core"), text(name), bytes(...description)]);
   section(2, [
-    from("memory", 2, 0, 1),
-    from("table", 1, 0x70, 0, 1),
-    from("firstFunction", 3, i32, 0),
-    ...imported.map(([name, kind]) => from(name, 0, kind)),
+    importOf("memory", 2, 0, 1),
+    importOf("table", 1, 0x70, 0, 1),
+    importOf("firstFunction", 3, i32, 0),
+    ...imported.map(([name, kind]) => importOf(name, 0, kind)),
   ]);
   section(3, [bytes(signature.exit), ...Array.from({ length: count }, () => bytes(signature.function))]);
   section(9, [elements(count)]);
@@ -111,6 +112,7 @@ function jumpAnywhere({ frameCode, codeSize, codePlaces, codeFunctions }: CoreLa
     writer.unsigned(offset);
   };
   const add = (...values: readonly number[]) => writer.append(bytes(...values));
+  // Declares two locals of type i32: `code` and `target`.
   add(1, 2, i32);
   add(op.get, frame);
   load(frameCode);

@@ -2,8 +2,8 @@
 import { type Emitter, isKnown, type Limb, type Limbs } from "./emitter.ts";
 import { op } from "./wasm.ts";
 
-const ONES = (1n << 64n) - 1n;
-const wrap = (value: bigint): bigint => value & ONES;
+const ALL_ONES = (1n << 64n) - 1n;
+const wrap = (value: bigint): bigint => value & ALL_ONES;
 
 export const limbsOf = (value: bigint): Limbs => [
   wrap(value),
@@ -39,14 +39,14 @@ export const and = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
   zipLimbs(a, b, (x, y) => {
     if (isKnown(x) && isKnown(y)) return x & y;
     if (x === 0n || y === 0n) return 0n;
-    if (x === ONES) return y;
-    return y === ONES ? x : binary(emit, op.i64And, x, y);
+    if (x === ALL_ONES) return y;
+    return y === ALL_ONES ? x : binary(emit, op.i64And, x, y);
   });
 
 export const or = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
   zipLimbs(a, b, (x, y) => {
     if (isKnown(x) && isKnown(y)) return x | y;
-    if (x === ONES || y === ONES) return ONES;
+    if (x === ALL_ONES || y === ALL_ONES) return ALL_ONES;
     if (x === 0n) return y;
     return y === 0n ? x : binary(emit, op.i64Or, x, y);
   });
@@ -58,14 +58,14 @@ export const xor = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
     return y === 0n ? x : binary(emit, op.i64Xor, x, y);
   });
 
-export const not = (emit: Emitter, a: Limbs): Limbs => xor(emit, a, [ONES, ONES, ONES, ONES]);
+export const not = (emit: Emitter, a: Limbs): Limbs => xor(emit, a, [ALL_ONES, ALL_ONES, ALL_ONES, ALL_ONES]);
 
 export function add(emit: Emitter, a: Limbs, b: Limbs): Limbs {
   let carry: Limb = 0n;
   return zipLimbs(a, b, (x, y, index) => {
-    const [sum, over] = addLimbs(emit, x, y, index);
-    const [total, more] = addLimbs(emit, sum, carry, index);
-    carry = either(emit, over, more);
+    const [sum, carryOut] = addLimbs(emit, x, y, index);
+    const [total, carryOfCarry] = addLimbs(emit, sum, carry, index);
+    carry = orLimbs(emit, carryOut, carryOfCarry);
     return total;
   });
 }
@@ -82,9 +82,9 @@ function addLimbs(emit: Emitter, x: Limb, y: Limb, index: number): readonly [Lim
 export function subtract(emit: Emitter, a: Limbs, b: Limbs): Limbs {
   let borrow: Limb = 0n;
   return zipLimbs(a, b, (x, y, index) => {
-    const [rest, under] = subtractLimbs(emit, x, y, index);
-    const [total, more] = subtractLimbs(emit, rest, borrow, index);
-    borrow = either(emit, under, more);
+    const [difference, borrowOut] = subtractLimbs(emit, x, y, index);
+    const [total, borrowOfBorrow] = subtractLimbs(emit, difference, borrow, index);
+    borrow = orLimbs(emit, borrowOut, borrowOfBorrow);
     return total;
   });
 }
@@ -102,7 +102,7 @@ function flag(emit: Emitter, code: number, x: Limb, y: Limb): number {
   return emit.keepFlag();
 }
 
-function either(emit: Emitter, x: Limb, y: Limb): Limb {
+function orLimbs(emit: Emitter, x: Limb, y: Limb): Limb {
   if (x === 0n) return y;
   return y === 0n ? x : binary(emit, op.i64Or, x, y);
 }
@@ -191,7 +191,7 @@ function funnelShift(emit: Emitter, high: Limb, low: Limb, bits: number): Limb {
   const upper = shifted(emit, op.i64Shl, high, bits, isKnown(high) ? wrap(high << BigInt(bits)) : 0n);
   const lower = shifted(emit, op.i64Shr, low, 64 - bits, isKnown(low) ? low >> BigInt(64 - bits) : 0n);
   if (isKnown(upper) && isKnown(lower)) return upper | lower;
-  return either(emit, upper, lower);
+  return orLimbs(emit, upper, lower);
 }
 
 const shifted = (emit: Emitter, code: number, limb: Limb, by: number, known: bigint): Limb =>
@@ -206,15 +206,21 @@ export function multiply(emit: Emitter, x: Limb, y: Limb): readonly [Limb, Limb]
   if (y === 0n) return [0n, 0n];
   if (y === 1n) return [x, 0n];
   const low = binary(emit, op.i64Mul, x, y);
-  const [xl, xh] = halves(emit, x);
-  const [yl, yh] = isKnown(y) ? [y & LOW_HALF, y >> 32n] : halves(emit, y);
-  const lowest = binary(emit, op.i64Mul, xl, yl);
-  const first = binary(emit, op.i64Add, binary(emit, op.i64Mul, xh, yl), binary(emit, op.i64Shr, lowest, 32n));
-  if (yh === 0n) return [low, binary(emit, op.i64Shr, first, 32n)];
-  const [middle, carried] = halves(emit, first);
-  const second = binary(emit, op.i64Add, binary(emit, op.i64Mul, xl, yh), middle);
-  const top = binary(emit, op.i64Add, binary(emit, op.i64Mul, xh, yh), carried);
-  return [low, binary(emit, op.i64Add, top, binary(emit, op.i64Shr, second, 32n))];
+  // WebAssembly has no high half of a product, so build it from products of 32-bit halves.
+  const [xLow, xHigh] = halves(emit, x);
+  const [yLow, yHigh] = isKnown(y) ? [y & LOW_HALF, y >> 32n] : halves(emit, y);
+  const lowest = binary(emit, op.i64Mul, xLow, yLow);
+  const firstCross = binary(
+    emit,
+    op.i64Add,
+    binary(emit, op.i64Mul, xHigh, yLow),
+    binary(emit, op.i64Shr, lowest, 32n),
+  );
+  if (yHigh === 0n) return [low, binary(emit, op.i64Shr, firstCross, 32n)];
+  const [middle, carried] = halves(emit, firstCross);
+  const secondCross = binary(emit, op.i64Add, binary(emit, op.i64Mul, xLow, yHigh), middle);
+  const top = binary(emit, op.i64Add, binary(emit, op.i64Mul, xHigh, yHigh), carried);
+  return [low, binary(emit, op.i64Add, top, binary(emit, op.i64Shr, secondCross, 32n))];
 }
 
 const halves = (emit: Emitter, x: Limb): readonly [Limb, Limb] => [

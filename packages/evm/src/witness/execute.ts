@@ -30,16 +30,16 @@ export function executeWitness(
   { blocks, headers, nodes, codes }: Witness,
   { machine = createMachine({ precompiles }), ...options }: ExecuteOptions,
 ): WitnessedBlocks {
-  const before = requireLinked(headers.map(decodeHeader));
-  const parent = before.at(-1);
+  const ancestors = requireLinked(headers.map(decodeHeader));
+  const parent = ancestors.at(-1);
   if (!parent || blocks.length === 0) throw missingFromWitness("blocks, or the header before them");
-  const byHash = new Map(codes.map((code) => [hexOf(keccak256(code)), code]));
+  const codeByHash = new Map(codes.map((code) => [hexOf(keccak256(code)), code]));
   const preState = {
     parent,
     tries: triesOf(nodes, parent.stateRoot),
-    code: (hash: Hash) => requireFound(byHash.get(hexOf(hash)), "the code of a contract"),
+    code: (hash: Hash) => requireFound(codeByHash.get(hexOf(hash)), "the code of a contract"),
     hashAt: (number: bigint) => {
-      const header = before[before.length - 1 - Number(parent.number - number)];
+      const header = ancestors[ancestors.length - 1 - Number(parent.number - number)];
       return hashHeader(requireFound(header, `the header of block ${number}`));
     },
   };

@@ -104,6 +104,7 @@ function parse(node: Bytes): ParsedLeaf | Extension | ParsedBranch {
   const [first, second] = items;
   if (!first || !second || items.length !== 2) throw malformed(`a node of ${items.length} items`);
   const digits = hexOf(asRlpBytes(decodeRlp(first)));
+  // Hex-prefix encoding: the first digit says leaf (2) or extension (0), plus 1 if the path's length is odd.
   const flag = Number.parseInt(digits[0] ?? "f", 16);
   if (flag > 3) throw malformed("a path without its kind");
   const path = digits.slice(flag % 2 === 1 ? 1 : 2);

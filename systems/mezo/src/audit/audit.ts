@@ -34,8 +34,8 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
   const ethereumSide = await EthereumSide.open({ node, identity, retryMs, now, signal }, totals.lastDeposit);
   const { number, time } = ethereumSide.head;
   const isOld = time !== undefined && now() - time * 1000 > NETWORKS.mainnet.maxFinalAgeMs;
-  const later = await readTotals(mezo, signal);
-  const withdrawals = await readWithdrawals(mezo, later.lastWithdrawal, signal);
+  const laterTotals = await readTotals(mezo, signal);
+  const withdrawals = await readWithdrawals(mezo, laterTotals.lastWithdrawal, signal);
   const locks = await ethereumSide.locks(totals.depositStart);
   const deposits = locks.map(({ sequence, recipient, amount }) => ({
     id: String(sequence),
@@ -43,18 +43,19 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
     amount,
   }));
   const paid = await ethereumSide.payouts(withdrawals, locks.at(-1)?.block);
-  const seen = await readCredits(mezo, totals, maxBlocks, signal);
+  const foundCredits = await readCredits(mezo, totals, maxBlocks, signal);
 
-  const seenIds = new Set(seen.map(({ id }) => id));
-  const summed = deposits.filter(({ id }) => BigInt(id) <= totals.lastDeposit && !seenIds.has(id));
-  const credits = [...seen, ...summed];
-  const known = new Set(withdrawals.map(({ id }) => id));
-  const settled = withdrawals.filter(({ id, to, amount }) => later.settled.has(settledName(id, to, amount)));
+  const foundIds = new Set(foundCredits.map(({ id }) => id));
+  // Mints in blocks that were not read are checked only by their sum.
+  const summedOnly = deposits.filter(({ id }) => BigInt(id) <= totals.lastDeposit && !foundIds.has(id));
+  const credits = [...foundCredits, ...summedOnly];
+  const withdrawalIds = new Set(withdrawals.map(({ id }) => id));
+  const settled = withdrawals.filter(({ id, to, amount }) => laterTotals.settled.has(settledName(id, to, amount)));
   // A manually settled withdrawal that the contract has also paid was paid twice, so it does not count as lost.
   const isLost = ({ id, to, amount }: Entry): boolean =>
-    known.has(id)
-      ? settled.some((one) => one.id === id && (one.to !== to || one.amount !== amount))
-      : BigInt(id) <= later.withdrawalStart;
+    withdrawalIds.has(id)
+      ? settled.some((entry) => entry.id === id && (entry.to !== to || entry.amount !== amount))
+      : BigInt(id) <= laterTotals.withdrawalStart;
   const lost = paid.filter(isLost);
   const report = audit({
     deposits,
@@ -63,13 +64,13 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
     payouts: [...paid.filter((payout) => !isLost(payout)), ...settled],
     returns: [],
     held: ethereumSide.tbtcBalance,
-    circulating: totals.supply - (later.withdrawn - totals.withdrawn),
+    circulating: totals.supply - (laterTotals.withdrawn - totals.withdrawn),
     unbacked: totals.supply - (totals.minted - totals.withdrawn),
   });
   const differences = [...report.differences, ...totalsProblems(totals, credits)];
   const unchecked = [
-    summed.length > 0 &&
-      `the recipients and single amounts of ${summed.length} deposits, only their sum; their blocks are deleted, or not among the newest ${maxBlocks} (--blocks)`,
+    summedOnly.length > 0 &&
+      `the recipients and single amounts of ${summedOnly.length} deposits, only their sum; their blocks are deleted, or not among the newest ${maxBlocks} (--blocks)`,
     lost.length > 0 &&
       `${lost.length} payouts of ${btc(sumOf(lost))} in all, whose withdrawals a restore has lost; what nobody has covered of them is a shortfall`,
     settled.length > 0 &&

@@ -18,7 +18,7 @@ import { networkOf } from "../bridge/networks.ts";
 import { MezoError } from "../errors.ts";
 
 const BATCH_SIZE = 10_000;
-const TRIES = 4;
+const MAX_ATTEMPTS = 4;
 /** Ten blocks of Ethereum. A deposit is minted only after more than sixty. */
 const MAX_HEAD_AGE_MS = 120_000;
 
@@ -89,33 +89,35 @@ export class EthereumSide {
   async payouts(withdrawals: readonly Entry[], first: number | undefined): Promise<readonly Entry[]> {
     const ranges = this.#ranges(ASSETS_UNLOCK_CONFIRMED);
     const byId = new Map(withdrawals.map((withdrawal) => [withdrawal.id, withdrawal]));
-    const unseen = new Set(byId.keys());
+    const withoutPayout = new Set(byId.keys());
     const found: Entry[] = [];
-    let top = this.#block;
-    const readBack = async (): Promise<void> => {
-      const { from, answer } = await retrying(this.#options, () => ranges.readBackwards(0, top, this.#options.signal));
+    let nextBlockDown = this.#block;
+    const readOlderLogs = async (): Promise<void> => {
+      const { from, answer } = await retrying(this.#options, () =>
+        ranges.readBackwards(0, nextBlockDown, this.#options.signal),
+      );
       for (const log of answer as readonly PayoutLog[]) {
         const payout = payoutOf(log, byId);
-        unseen.delete(payout.id);
+        withoutPayout.delete(payout.id);
         found.push(payout);
       }
-      top = from - 1;
+      nextBlockDown = from - 1;
     };
-    while (first !== undefined && top >= first) await readBack();
-    if (unseen.size === 0) return found;
+    while (first !== undefined && nextBlockDown >= first) await readOlderLogs();
+    if (withoutPayout.size === 0) return found;
     // The node may have dropped the block's state by now. So ask a newer one, and leave out what was paid since.
-    const { number: newer } = await retrying(this.#options, () => finalHead(this.#options));
-    for (let to = newer; to > this.#block; ) {
-      const since = await retrying(this.#options, () =>
+    const { number: newerBlock } = await retrying(this.#options, () => finalHead(this.#options));
+    for (let to = newerBlock; to > this.#block; ) {
+      const laterLogs = await retrying(this.#options, () =>
         ranges.readBackwards(this.#block + 1, to, this.#options.signal),
       );
-      for (const log of since.answer as readonly PayoutLog[]) unseen.delete(payoutOf(log, byId).id);
-      to = since.from - 1;
+      for (const log of laterLogs.answer as readonly PayoutLog[]) withoutPayout.delete(payoutOf(log, byId).id);
+      to = laterLogs.from - 1;
     }
-    for (const id of unseen) {
-      if (!(await this.#isPaid(id, Math.max(newer, this.#block)))) continue;
-      while (unseen.has(id) && top >= 0) await readBack();
-      if (unseen.has(id))
+    for (const id of withoutPayout) {
+      if (!(await this.#isPaid(id, Math.max(newerBlock, this.#block)))) continue;
+      while (withoutPayout.has(id) && nextBlockDown >= 0) await readOlderLogs();
+      if (withoutPayout.has(id))
         throw new MezoError("invalid", `The Ethereum node left out the payout of withdrawal ${id}. Use another node.`);
     }
     return found;
@@ -173,7 +175,7 @@ async function retrying<T>({ retryMs, signal }: EthereumSideOptions, work: () =>
     try {
       return await work();
     } catch (error) {
-      if (tries === TRIES) throw error;
+      if (tries === MAX_ATTEMPTS) throw error;
       await delay(retryMs * 2 ** (tries - 1), undefined, { signal });
     }
   }

@@ -47,7 +47,7 @@ export async function readTotals(mezo: EthereumNode, signal: AbortSignal): Promi
   };
 }
 
-interface Unlocked {
+interface UnlockedEvent {
   readonly unlockSequence: string;
   readonly recipient: string;
   readonly amount: string;
@@ -62,7 +62,7 @@ export async function readWithdrawals(
   const found: Entry[] = [];
   for (let first = 1n; first <= last; first = BigInt(found.at(-1)?.id ?? last) + 1n) {
     const range = [toQuantity(first), toQuantity(last + 1n)];
-    const page = (await mezo.request("mezo_assetsUnlockedEvents", range, signal)) as readonly Unlocked[];
+    const page = (await mezo.request("mezo_assetsUnlockedEvents", range, signal)) as readonly UnlockedEvent[];
     if (page.length === 0) break;
     for (const { unlockSequence, recipient, amount } of page)
       found.push({ id: String(BigInt(unlockSequence)), to: recipient, amount: BigInt(amount) });
@@ -83,9 +83,9 @@ export async function readCredits(
   const found: Entry[] = [];
   // Each request listens to the signal, and Node.js warns of more than ten.
   setMaxListeners(2 * BLOCKS_AT_ONCE, signal);
-  const floor = Math.max(1, height + 1 - maxBlocks);
-  for (let top = height; top >= floor && found.length < lastDeposit - depositStart; top -= BLOCKS_AT_ONCE) {
-    const numbers = Array.from({ length: Math.min(BLOCKS_AT_ONCE, top + 1 - floor) }, (_, index) => top - index);
+  const lowestHeight = Math.max(1, height + 1 - maxBlocks);
+  for (let top = height; top >= lowestHeight && found.length < lastDeposit - depositStart; top -= BLOCKS_AT_ONCE) {
+    const numbers = Array.from({ length: Math.min(BLOCKS_AT_ONCE, top + 1 - lowestHeight) }, (_, index) => top - index);
     const blocks = await Promise.all(numbers.map((number) => creditsIn(mezo, number, signal)));
     found.push(...blocks.flatMap((credits) => credits ?? []));
     if (blocks.includes(undefined)) break;

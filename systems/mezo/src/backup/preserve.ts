@@ -10,8 +10,8 @@ import { withValue } from "../toml/edit.ts";
 import { flatKeys } from "../toml/parse.ts";
 import { list } from "../toml/spec.ts";
 
-const APP = "app.toml";
-const SETTLED = "bridge.settled-withdrawals";
+const APP_TOML = "app.toml";
+const SETTLED_KEY = "bridge.settled-withdrawals";
 
 /** Copies each Secret in which `saved` would replace a value. Returns what the operator must know, if it copied any. */
 export async function preserveSecrets(context: BackupContext, saved: readonly Secret[]): Promise<string | undefined> {
@@ -19,7 +19,7 @@ export async function preserveSecrets(context: BackupContext, saved: readonly Se
   const { items } = await context.kube.list(resources.secrets, { namespace: context.namespace });
   const copies: string[] = [];
   for (const secret of saved) {
-    const present = items.find((one) => nameOf(one) === nameOf(secret))?.data ?? {};
+    const present = items.find((entry) => nameOf(entry) === nameOf(secret))?.data ?? {};
     if (Object.entries(secret.data ?? {}).every(([key, value]) => (present[key] ?? value) === value)) continue;
     const copy = await createCopy(context, nameOf(secret), present);
     // Logged at once, because the restore may fail, and the next one then finds no difference.
@@ -49,29 +49,31 @@ export function mergeSettledWithdrawals(
   saved: ConfigMap,
   present: ConfigMap | undefined,
 ): { readonly map: ConfigMap; readonly note?: string } {
-  const [old, now] = [saved.data?.[APP], present?.data?.[APP]];
-  if (old === undefined || now === undefined || old === now) return { map: saved };
-  const known = settledIn(old) ?? [];
-  const entries = settledIn(now);
+  const [savedText, presentText] = [saved.data?.[APP_TOML], present?.data?.[APP_TOML]];
+  if (savedText === undefined || presentText === undefined || savedText === presentText) return { map: saved };
+  const savedEntries = settledIn(savedText) ?? [];
+  const entries = settledIn(presentText);
   // A restore must be able to replace damaged settings. Then anything that looks like an entry is only reported.
-  const added = (entries ?? now.toLowerCase().match(/\d+:0x\w+:\d+/g) ?? []).filter((one) => !known.includes(one));
+  const added = (entries ?? presentText.toLowerCase().match(/\d+:0x\w+:\d+/g) ?? []).filter(
+    (entry) => !savedEntries.includes(entry),
+  );
   if (added.length === 0) return { map: saved };
   if (!entries)
     return {
       map: saved,
-      note: `The replaced ${APP} was damaged. Add those of its entries that you have paid to ${SETTLED} again: ${added.join(", ")}.`,
+      note: `The replaced ${APP_TOML} was damaged. Add those of its entries that you have paid to ${SETTLED_KEY} again: ${added.join(", ")}.`,
     };
-  const text = withValue(old, SETTLED, [...known, ...added], `the backup's ${APP}`);
+  const text = withValue(savedText, SETTLED_KEY, [...savedEntries, ...added], `the backup's ${APP_TOML}`);
   return {
-    map: { ...saved, data: { ...saved.data, [APP]: text } },
-    note: `${SETTLED} keeps the entries that were made after the backup: ${added.join(", ")}.`,
+    map: { ...saved, data: { ...saved.data, [APP_TOML]: text } },
+    note: `${SETTLED_KEY} keeps the entries that were made after the backup: ${added.join(", ")}.`,
   };
 }
 
 /** Returns undefined if the text or an entry is damaged. */
 function settledIn(text: string): readonly string[] | undefined {
   try {
-    const entries = list([], "").read(flatKeys(text, APP).get(SETTLED) ?? []);
+    const entries = list([], "").read(flatKeys(text, APP_TOML).get(SETTLED_KEY) ?? []);
     return entries && [...settledOf(entries)];
   } catch {
     return undefined;

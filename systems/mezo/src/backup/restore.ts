@@ -65,13 +65,13 @@ export async function restore(
   const revision = only === undefined ? await beginRevision(context, last) : undefined;
   await Promise.all(sets.map((set) => scale(context, set, 1)));
   if (revision) await Promise.all(sets.map((set) => untilReady(context, `${nameOf(set)}-0`)));
-  const how = revision
+  const outcome = revision
     ? `The chain goes on after it as ${revision}.`
     : "It fetches what came after it from the others. To see when it is ready: coracle status mezo";
   return {
     ...last,
     validators: sets.map(nameOf),
-    text: [`${sets.map(nameOf).join(", ")}: block ${last.height}. ${how}`, ...notes].join("\n"),
+    text: [`${sets.map(nameOf).join(", ")}: block ${last.height}. ${outcome}`, ...notes].join("\n"),
   };
 }
 

@@ -33,16 +33,18 @@ export function agreedLocks(
     voters.filter((voter) => isPrivileged(voter.publicKey) === privileged),
   );
   if (groups[0]?.length === 0) return [];
-  const seen = new Map(extensions.map(({ validator, data }) => [validator.publicKey, decodeExtension(data) ?? []]));
-  const seenBy = (publicKey: string, sequence: bigint): Lock | undefined =>
-    seen.get(publicKey)?.find((lock) => lock.sequence === sequence);
+  const locksByVoter = new Map(
+    extensions.map(({ validator, data }) => [validator.publicKey, decodeExtension(data) ?? []]),
+  );
+  const lockSeenBy = (publicKey: string, sequence: bigint): Lock | undefined =>
+    locksByVoter.get(publicKey)?.find((lock) => lock.sequence === sequence);
 
   const agreed: Lock[] = [];
   while (agreed.length < MAX_LOCKS) {
     const sequence = lastMinted + BigInt(agreed.length + 1);
-    const votes = voters.map(({ publicKey }) => seenBy(publicKey, sequence));
+    const votes = voters.map(({ publicKey }) => lockSeenBy(publicKey, sequence));
     const isConfirmed = (lock: Lock): boolean =>
-      groups.every((group) => hasTwoThirds(group, ({ publicKey }) => isSame(seenBy(publicKey, sequence), lock)));
+      groups.every((group) => hasTwoThirds(group, ({ publicKey }) => isSame(lockSeenBy(publicKey, sequence), lock)));
     const lock = votes.find((vote) => vote !== undefined && isConfirmed(vote));
     if (!lock) break;
     agreed.push(lock);

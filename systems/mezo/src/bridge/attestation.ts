@@ -72,23 +72,24 @@ const hashOf = (text: string): Bytes => keccak256(Buffer.from(text));
 const hashWords = (...words: readonly (Bytes | bigint)[]): Bytes =>
   keccak256(concat(...words.map((word) => (typeof word === "bigint" ? toWord(word) : address.encode(word)))));
 
-const DOMAIN = [
+const DOMAIN_HASHES = [
   "EIP712Domain(string name,string version,uint256 chainId,address verifyingContract,bytes32 salt)",
   "BitcoinBridge",
   "2",
 ].map(hashOf);
-const WITHDRAWAL = hashOf("Withdrawal(uint256 number,address recipient,uint256 amount)");
-const HANDOVER = hashOf("Handover(address[] validators,uint256 asOf)");
+const WITHDRAWAL_TYPE_HASH = hashOf("Withdrawal(uint256 number,address recipient,uint256 amount)");
+const HANDOVER_TYPE_HASH = hashOf("Handover(address[] validators,uint256 asOf)");
 
 const typedDigest = (
   { chainId, bridge = new Uint8Array(20), mezoChainId = 0n }: PayoutContract,
   message: Bytes,
-): Bytes => keccak256(concat(Uint8Array.of(0x19, 1), hashWords(...DOMAIN, chainId, bridge, mezoChainId), message));
+): Bytes =>
+  keccak256(concat(Uint8Array.of(0x19, 1), hashWords(...DOMAIN_HASHES, chainId, bridge, mezoChainId), message));
 
 export function withdrawalDigest(withdrawal: Withdrawal, payoutContract: PayoutContract): Bytes {
   const { sequence, recipient, amount } = withdrawal;
   if (payoutContract.mezoChainId !== undefined)
-    return typedDigest(payoutContract, hashWords(WITHDRAWAL, sequence, recipient, amount));
+    return typedDigest(payoutContract, hashWords(WITHDRAWAL_TYPE_HASH, sequence, recipient, amount));
   const hash = keccak256(
     encodeValues([uint256, assetsUnlocked], [payoutContract.chainId, entryOf(withdrawal, payoutContract.token)]),
   );
@@ -96,7 +97,10 @@ export function withdrawalDigest(withdrawal: Withdrawal, payoutContract: PayoutC
 }
 
 export const handoverDigest = ({ accounts, asOf }: SignerHandover, payoutContract: PayoutContract): Bytes =>
-  typedDigest(payoutContract, hashWords(HANDOVER, hashWords(...accounts.map((account) => fromHex(account))), asOf));
+  typedDigest(
+    payoutContract,
+    hashWords(HANDOVER_TYPE_HASH, hashWords(...accounts.map((account) => fromHex(account))), asOf),
+  );
 
 /** The hash of recipient and amount that the contract stores for each payout. Logs have only the recipient's hash. */
 export const fingerprintOf = (recipientHash: Bytes, amount: bigint): bigint =>

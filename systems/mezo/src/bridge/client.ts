@@ -108,9 +108,9 @@ interface LockMessage {
  * without a gap.
  */
 function locksOf(events: readonly LockMessage[], first: bigint, max: number): readonly Lock[] {
-  const isRight = ({ sequence, amount }: LockMessage, index: number): boolean =>
+  const isExpected = ({ sequence, amount }: LockMessage, index: number): boolean =>
     sequence === String(first + BigInt(index)) && /^[1-9]\d{0,77}$/.test(amount);
-  if (events.length > max || !events.every(isRight)) {
+  if (events.length > max || !events.every(isExpected)) {
     throw new MezoError("invalid", `The Ethereum sidecar did not return the requested ${max} locks from ${first} on.`);
   }
   return events.map(({ sequence, recipient, amount }) => ({

@@ -48,28 +48,28 @@ export async function connectEthereum(options: EthereumNodeOptions): Promise<Eth
   const transport: Transport = isWebSocket
     ? (await import("./web-socket.ts")).webSocketTransport(url)
     : httpTransport(url, timeoutMs);
-  const who = `The ${name} node at ${url.host}`;
+  const nodeLabel = `The ${name} node at ${url.host}`;
   const pauseMs = 60_000 / requestsPerMinute;
   let id = 0;
-  let nextAt = 0;
+  let nextRequestAt = 0;
   return {
     async request(method, params, signal) {
       const now = performance.now();
-      const at = Math.max(now, nextAt);
-      nextAt = at + pauseMs;
-      if (at > now) await delay(at - now, undefined, { signal });
+      const sendAt = Math.max(now, nextRequestAt);
+      nextRequestAt = sendAt + pauseMs;
+      if (sendAt > now) await delay(sendAt - now, undefined, { signal });
       id += 1;
       const body = encodeRequest(method, params, id);
-      const limit = withTimeout(signal, timeoutMs);
-      const answer = await transport.send(body, id, limit).catch((error: unknown) => {
+      const timeout = withTimeout(signal, timeoutMs);
+      const answer = await transport.send(body, id, timeout).catch((error: unknown) => {
         signal.throwIfAborted();
-        if (error instanceof RateLimited) throw rateLimited(who);
-        const why = limit.aborted ? `no answer within ${timeoutMs / 1000} s` : messageOf(error);
-        throw new MezoError("unreachable", `${who} does not answer: ${why}`, {
+        if (error instanceof RateLimited) throw rateLimited(nodeLabel);
+        const why = timeout.aborted ? `no answer within ${timeoutMs / 1000} s` : messageOf(error);
+        throw new MezoError("unreachable", `${nodeLabel} does not answer: ${why}`, {
           cause: error,
         });
       });
-      return resultOf(answer, method, who);
+      return resultOf(answer, method, nodeLabel);
     },
     close: () => transport.close(),
   };
@@ -95,13 +95,13 @@ interface Answer {
   readonly error?: { readonly code?: unknown; readonly message?: unknown };
 }
 
-const rateLimited = (who: string): RateLimited =>
-  new RateLimited(`${who} refuses so many requests. Lower requests-per-minute, or raise the provider's limit.`);
+const rateLimited = (nodeLabel: string): RateLimited =>
+  new RateLimited(`${nodeLabel} refuses so many requests. Lower requests-per-minute, or raise the provider's limit.`);
 
-function resultOf(answer: unknown, method: string, who: string): unknown {
+function resultOf(answer: unknown, method: string, nodeLabel: string): unknown {
   const { result, error } = (typeof answer === "object" && answer !== null ? answer : {}) as Answer;
   if (!error && result !== undefined) return result;
-  if (error?.code === TOO_MANY_REQUESTS) throw rateLimited(who);
+  if (error?.code === TOO_MANY_REQUESTS) throw rateLimited(nodeLabel);
   const why = error ? String(error.message).slice(0, 500) : "an answer without a result";
-  throw new MezoError("invalid", `${who} refused ${method}: ${why}`);
+  throw new MezoError("invalid", `${nodeLabel} refused ${method}: ${why}`);
 }

@@ -45,18 +45,18 @@ export class IdentityPin {
     const { record, named, isUsed } = this.#options;
     await this.load();
     const recorded = this.#recorded;
-    const changed = recorded && differenceOf(recorded, found);
-    if (changed && isUsed())
+    const recordedDifference = recorded && differenceOf(recorded, found);
+    if (recordedDifference && isUsed())
       throw new MezoError(
         "config",
-        `The sidecar's Ethereum is not the one that this chain has used: ${changed}. ${ADVICE}.`,
+        `The sidecar's Ethereum is not the one that this chain has used: ${recordedDifference}. ${ADVICE}.`,
       );
-    const isKnown = recorded !== undefined && !changed;
-    const unnamed = isKnown ? undefined : differenceOf(named(), found);
-    if (unnamed)
+    const isKnown = recorded !== undefined && !recordedDifference;
+    const genesisDifference = isKnown ? undefined : differenceOf(named(), found);
+    if (genesisDifference)
       throw new MezoError(
         "config",
-        `The sidecar's Ethereum is not the one that the genesis names: ${unnamed}. ${ADVICE}.`,
+        `The sidecar's Ethereum is not the one that the genesis names: ${genesisDifference}. ${ADVICE}.`,
       );
     if (sequence < lastMinted)
       throw new MezoError(

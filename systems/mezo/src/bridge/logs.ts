@@ -38,13 +38,13 @@ export function lockedEvents(answer: unknown, bridge: string, from: number, to: 
   return answer.map((log: Partial<Log> | null) => {
     const { address, topics = [], data = "", blockNumber, removed = false } = log ?? {};
     const [event, sequence = "", recipient = ""] = topics;
-    const isRight =
+    const isRequestedEvent =
       !removed &&
       address?.toLowerCase() === bridge.toLowerCase() &&
       event === ASSETS_LOCKED &&
       [sequence, recipient, data].every((word) => WORD.test(word));
     const block = quantityOf(blockNumber);
-    if (!isRight || block < from || block > to)
+    if (!isRequestedEvent || block < from || block > to)
       throw new MezoError("invalid", "The Ethereum node returned logs that were not requested.");
     const { transactionHash = "", blockTimestamp = "" } = log ?? {};
     return {

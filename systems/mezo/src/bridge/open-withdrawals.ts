@@ -40,6 +40,7 @@ const SPENT: PayoutStatus = {
   isSpent: true,
 };
 
+/** Whether the contract has paid this sequence number, to a recipient that is not known yet. */
 const isSpent = ({ status }: OpenWithdrawal): boolean => status.isSpent === true;
 const isChecking = (entry: OpenWithdrawal): boolean =>
   entry.isOld && entry.status.state === "unknown" && !isSpent(entry);

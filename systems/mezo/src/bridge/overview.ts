@@ -69,7 +69,7 @@ export class BridgeOverview {
     const [next] = this.#pending(chainState.lastMinted);
     const deposit = next && this.transferOf({ ...next, time: next.time ?? this.#firstSeen?.time });
     const [oldest] = [deposit ?? [], withdrawals.oldest ?? []].flat().sort((a, b) => timeOf(a) - timeOf(b));
-    const deposits = report
+    const waitingDeposits = report
       ? Math.max(0, Number(BigInt(report.sequence) - chainState.lastMinted) + report.confirming)
       : 0;
     const shortfall = this.#shortfall.amount;
@@ -79,7 +79,7 @@ export class BridgeOverview {
       ...withdrawals.problems,
     ];
     return {
-      waiting: deposits + withdrawals.waiting,
+      waiting: waitingDeposits + withdrawals.waiting,
       ...(oldest && { oldest }),
       ...(shortfall !== undefined && { shortfall: String(shortfall) }),
       problems: [...new Set(problems)].filter((problem) => problem !== undefined),

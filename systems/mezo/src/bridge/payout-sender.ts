@@ -65,10 +65,11 @@ export class PayoutSender {
     const [gas, tip] = await Promise.all([this.#chain.estimateGas(job), this.#chain.suggestedPriorityFee()]);
     const ceiling = min(this.#ceiling, account.balance / gas);
     if (baseFee > ceiling) return lacksEther(account);
-    const [old, market] = [this.#attempt, { baseFee, tip }];
-    const higher = old ? replacementFees(old, market, ceiling) : firstFees(market, ceiling);
+    const [previous, market] = [this.#attempt, { baseFee, tip }];
+    const raisedFees = previous ? replacementFees(previous, market, ceiling) : firstFees(market, ceiling);
     // At the ceiling, resend with unchanged fees, because Ethereum's mempool may have dropped the transaction.
-    const { maxFee, tip: cappedTip } = higher ?? firstFees({ baseFee: ceiling, tip: old?.tip ?? tip }, ceiling);
+    const { maxFee, tip: cappedTip } =
+      raisedFees ?? firstFees({ baseFee: ceiling, tip: previous?.tip ?? tip }, ceiling);
     const terms = { nonce: account.nonce, gas, maxFee, tip: cappedTip };
     try {
       const { nonce, hash } = await this.#chain.send(job, terms);
@@ -86,7 +87,7 @@ export class PayoutSender {
       // A transaction from before a restart is pending, with unknown fees. Outbid it step by step.
       this.#attempt = { ...terms, dueAt: number + 1 };
     }
-    if (higher) return undefined;
+    if (raisedFees) return undefined;
     return ceiling < this.#ceiling ? lacksEther(account) : this.#tooExpensive(baseFee);
   }
 

@@ -43,7 +43,7 @@ export interface ReportMessage {
 
 const isNumber = (text: string): boolean => /^(0|[1-9]\d{0,76})$/.test(text);
 const isAccount = (text: string): boolean => /^0x[0-9a-f]{40}$/.test(text);
-const isRising = (accounts: readonly string[]): boolean =>
+const areAscending = (accounts: readonly string[]): boolean =>
   accounts.every((account, index) => isAccount(account) && account > (accounts[index - 1] ?? ""));
 
 export const withdrawalMessage = (
@@ -71,15 +71,15 @@ export function requestOf({ signer, validators, withdrawals, handover }: Request
   if (withdrawals.length > PAGE_SIZE) refuse(`A request has at most ${PAGE_SIZE} withdrawals.`);
   if (!validators.every(isAccount) || (signer !== "" && !isAccount(signer)))
     refuse("An account is 0x and 40 digits in lower case.");
-  if (handover && !(handover.accounts.length > 0 && isRising(handover.accounts) && isNumber(handover.as_of)))
+  if (handover && !(handover.accounts.length > 0 && areAscending(handover.accounts) && isNumber(handover.as_of)))
     refuse("A handover has accounts in rising order, and a time.");
   const copy = (signature: Uint8Array) => Uint8Array.from(signature);
   return {
     signer: signer || undefined,
     validators,
-    withdrawals: withdrawals.map((one) => ({
-      ...withdrawalOf(one),
-      signature: one.signature.length > 0 ? copy(one.signature) : undefined,
+    withdrawals: withdrawals.map((message) => ({
+      ...withdrawalOf(message),
+      signature: message.signature.length > 0 ? copy(message.signature) : undefined,
     })),
     handover: handover
       ? { accounts: handover.accounts, asOf: BigInt(handover.as_of), signature: copy(handover.signature) }
@@ -114,7 +114,7 @@ export const reportMessage = ({
 function signersOf(message: SignersMessage | null): Signers | undefined {
   if (!message) return undefined;
   const { accounts, threshold, as_of } = message;
-  if (!isRising(accounts) || !isNumber(as_of)) refuse("The Ethereum sidecar did not name the contract's signers.");
+  if (!areAscending(accounts) || !isNumber(as_of)) refuse("The Ethereum sidecar did not name the contract's signers.");
   return { accounts, threshold, asOf: BigInt(as_of) };
 }
 

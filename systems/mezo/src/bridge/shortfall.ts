@@ -25,7 +25,7 @@ const LASTING_MS = 60_000;
 export class Shortfall {
   #amount: bigint | undefined;
   /** The lowest deficit, unpaid withdrawals included, in the last whole period and in the current one. */
-  #lasting = 0n;
+  #lastingDeficit = 0n;
   #period: { readonly since: number; lowest: bigint } | undefined;
 
   /** Undefined if it is not known. */
@@ -34,15 +34,15 @@ export class Shortfall {
   }
 
   observe({ held, bridged, owed, isComplete }: Balance, nowMs: number): void {
-    const possible = max(0n, bridged + owed - held);
-    this.#period ??= { since: nowMs, lowest: possible };
-    this.#period.lowest = min(this.#period.lowest, possible);
-    this.#lasting = min(this.#lasting, possible);
+    const possibleDeficit = max(0n, bridged + owed - held);
+    this.#period ??= { since: nowMs, lowest: possibleDeficit };
+    this.#period.lowest = min(this.#period.lowest, possibleDeficit);
+    this.#lastingDeficit = min(this.#lastingDeficit, possibleDeficit);
     if (nowMs - this.#period.since >= LASTING_MS) {
-      this.#lasting = this.#period.lowest;
-      this.#period = { since: nowMs, lowest: possible };
+      this.#lastingDeficit = this.#period.lowest;
+      this.#period = { since: nowMs, lowest: possibleDeficit };
     }
-    const amount = max(this.#lasting, bridged - held);
+    const amount = max(this.#lastingDeficit, bridged - held);
     this.#amount = isComplete || amount > 0n ? amount : undefined;
   }
 

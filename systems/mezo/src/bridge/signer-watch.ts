@@ -18,7 +18,7 @@ export interface ValidatorSetView {
 }
 
 /** Validators see a change at different moments, and must sign the same time. So it is rounded to this many seconds. */
-const PERIOD = 10n;
+const HANDOVER_PERIOD_SECONDS = 10n;
 const LOCKDOWN_ADVICE = "If it must leave anyway, the pool's owner first stops withdrawals with setBridgeLockdown.";
 
 const signersOf = (accounts: readonly string[], asOf = 0n): Signers => ({
@@ -61,7 +61,7 @@ export class SignerWatch {
 
   /** Returns the handover to sign, if the contract's signers differ from the validators with the bridge privilege. */
   propose({ privileged, time }: ValidatorSetView): SignerHandover | undefined {
-    const [latest, name, asOf] = [this.#latest, privileged.join(), time - (time % PERIOD)];
+    const [latest, name, asOf] = [this.#latest, privileged.join(), time - (time % HANDOVER_PERIOD_SECONDS)];
     if (!this.#canChangeSigners || !latest || name === "" || name === latest.accounts.join() || asOf <= latest.asOf)
       return undefined;
     this.#proposed.set(name, signersOf(privileged, asOf));
@@ -80,31 +80,33 @@ export class SignerWatch {
     const latest = this.#latest;
     if (!latest)
       return `this node's Ethereum sidecar has not told who must sign withdrawals. Try again when it has. ${LOCKDOWN_ADVICE}`;
-    const unheard = latest.accounts.filter((account) => !this.#active.includes(account));
+    const notActive = latest.accounts.filter((account) => !this.#active.includes(account));
     // If the signers are fixed and already too few, a refusal gains nothing.
     if (
       !this.#canChangeSigners &&
       this.problem(validatorSet) &&
-      unheard.every((account) => this.#silent.includes(account))
+      notActive.every((account) => this.#silent.includes(account))
     )
       return undefined;
     // Count only signers known to be active, even if the leaver is silent: it may be the one that comes back.
-    const absent = unheard.filter((account) => account !== operator);
+    const absent = notActive.filter((account) => account !== operator);
     const staying = validatorSet.validators.filter(
       (validator) => validator !== operator && !absent.includes(validator),
     );
-    const coming = this.#canChangeSigners ? [...this.#proposed.values(), signersOf(validatorSet.privileged)] : [];
-    const broken = [latest, this.#final ?? latest, ...coming].find(
+    const futureSignerSets = this.#canChangeSigners
+      ? [...this.#proposed.values(), signersOf(validatorSet.privileged)]
+      : [];
+    const setWithoutQuorum = [latest, this.#final ?? latest, ...futureSignerSets].find(
       (signers) => signers.accounts.includes(operator) && countIn(signers, staying) < signers.threshold,
     );
-    if (!broken) return undefined;
-    return `withdrawals could not be paid any more: the bridge's contract needs ${broken.threshold} signatures, and only ${countIn(broken, staying)} of its signers would be validators that sign. ${this.#advice(operator, validatorSet, absent)}`;
+    if (!setWithoutQuorum) return undefined;
+    return `withdrawals could not be paid any more: the bridge's contract needs ${setWithoutQuorum.threshold} signatures, and only ${countIn(setWithoutQuorum, staying)} of its signers would be validators that sign. ${this.#advice(operator, validatorSet, absent)}`;
   }
 
   #advice(operator: string, { validators, privileged }: ValidatorSetView, absent: readonly string[]): string {
-    const missed = absent.filter((account) => validators.includes(account));
-    if (missed.length > 0)
-      return `Not heard from: ${missed.join(", ")}. Their nodes and the sidecar must run. ${LOCKDOWN_ADVICE}`;
+    const absentValidators = absent.filter((account) => validators.includes(account));
+    if (absentValidators.length > 0)
+      return `Not heard from: ${absentValidators.join(", ")}. Their nodes and the sidecar must run. ${LOCKDOWN_ADVICE}`;
     if (!this.#canChangeSigners)
       return `This contract is of the first version, whose signers never change. ${LOCKDOWN_ADVICE}`;
     return this.#final?.accounts.join() === privileged.join()

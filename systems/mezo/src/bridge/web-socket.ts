@@ -14,7 +14,7 @@ interface PendingRequest {
 export function webSocketTransport(url: URL): Transport {
   const waiting = new Map<number, PendingRequest>();
   let socket: WebSocket | undefined;
-  let answers = 0;
+  let answerCount = 0;
 
   const connect = (): WebSocket => {
     const opened = new WebSocket(url, {
@@ -22,19 +22,19 @@ export function webSocketTransport(url: URL): Transport {
       handshakeTimeout: 10_000,
       followRedirects: false,
     });
-    const lose = (why: string): void => {
+    const dropConnection = (why: string): void => {
       if (socket !== opened) return;
       socket = undefined;
       opened.terminate();
       for (const { reject } of waiting.values()) reject(new MezoError("unreachable", why));
       waiting.clear();
     };
-    opened.on("error", ({ message }) => lose(message));
-    opened.on("close", () => lose("the connection was closed"));
+    opened.on("error", ({ message }) => dropConnection(message));
+    opened.on("close", () => dropConnection("the connection was closed"));
     opened.on("message", (data) => {
-      answers++;
+      answerCount++;
       const answer = tryParseJson(String(data));
-      if (typeof answer !== "object" || answer === null) return lose("it sent something else than JSON-RPC");
+      if (typeof answer !== "object" || answer === null) return dropConnection("it sent something else than JSON-RPC");
       const id = "id" in answer ? Number(answer.id) : Number.NaN;
       // If nobody is waiting for this answer, its request has already timed out.
       waiting.get(id)?.resolve(answer);
@@ -53,11 +53,11 @@ export function webSocketTransport(url: URL): Transport {
           signal.removeEventListener("abort", abort);
           end(value);
         };
-        const before = answers;
+        const answerCountAtSend = answerCount;
         const abort = (): void => {
           waiting.get(id)?.reject(signal.reason);
           // A connection can die silently. If nothing has arrived for a whole timeout, reconnect.
-          if (answers === before && signal.reason?.name === "TimeoutError") current.terminate();
+          if (answerCount === answerCountAtSend && signal.reason?.name === "TimeoutError") current.terminate();
         };
         waiting.set(id, { resolve: settle(resolve), reject: settle(reject) });
         signal.addEventListener("abort", abort);

@@ -89,10 +89,10 @@ async function approve(client: ContractClient, account: Account, operator: Addre
 /** Leaves out those who have the privilege, which the pool would refuse: `approve` may have given it. */
 async function addBridge(client: ContractClient, account: Account, operators: readonly Address[]): SentTransaction {
   const [privileged] = await client.view(validatorPool, "validatorsByPrivilege", BRIDGE_PRIVILEGE);
-  const lacking = operators.filter((operator) => !privileged.some((other) => areEqual(other, operator)));
-  return lacking.length === 0
+  const withoutPrivilege = operators.filter((operator) => !privileged.some((other) => areEqual(other, operator)));
+  return withoutPrivilege.length === 0
     ? undefined
-    : client.send(account, validatorPool, "addPrivilege", lacking, BRIDGE_PRIVILEGE);
+    : client.send(account, validatorPool, "addPrivilege", withoutPrivilege, BRIDGE_PRIVILEGE);
 }
 
 export function addPoaCommands(program: Command, { home, print, withPrompter }: CommandContext): void {
@@ -163,10 +163,10 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
       );
     });
   for (const [usage, about, work] of CHANGES)
-    change(usage, about).action(async (...given: readonly unknown[]) => {
+    change(usage, about).action(async (...actionArguments: readonly unknown[]) => {
       // Commander passes the arguments, then the options, then the command.
-      const options = given.at(-2) as Options;
-      const operators = given
+      const options = actionArguments.at(-2) as Options;
+      const operators = actionArguments
         .slice(0, -2)
         .flat()
         .map((name) => operatorOrAccount(String(name)));

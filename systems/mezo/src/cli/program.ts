@@ -53,9 +53,9 @@ const ownTerminal: Terminal = {
 export async function runProgram(argv: readonly string[], terminal: Terminal = ownTerminal): Promise<number> {
   // Load every command whose name occurs, because the value of a flag may look like a command (`--home config toml get
   // ...`).
-  const typed = argv.filter((word) => Object.hasOwn(COMMANDS, word));
+  const namedCommands = argv.filter((word) => Object.hasOwn(COMMANDS, word));
   const loaded = await Promise.all(
-    (typed.length > 0 ? [...new Set(typed)] : Object.keys(COMMANDS)).map((word) => COMMANDS[word]?.()),
+    (namedCommands.length > 0 ? [...new Set(namedCommands)] : Object.keys(COMMANDS)).map((word) => COMMANDS[word]?.()),
   );
   try {
     await program(

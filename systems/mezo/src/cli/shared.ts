@@ -1,3 +1,4 @@
+/** The types and helpers that all commands of `mezod` share. */
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import type { Home } from "../home.ts";
 

@@ -19,10 +19,10 @@ export function valueAt(found: ReadonlyMap<string, TomlValue>, key: string, file
  */
 export function assignment(key: string, text: string, file: string): TomlValue {
   const spec = knownSpec(key);
-  const home = FILE_NAMES.find((name) => Object.hasOwn(FILES[name], key));
+  const expectedFile = FILE_NAMES.find((name) => Object.hasOwn(FILES[name], key));
   // Other file names are allowed, because people edit copies.
-  if (home !== file && FILE_NAMES.some((name) => name === file))
-    throw new MezoError("config", `${key} belongs in ${home}, not in ${file}`);
+  if (expectedFile !== file && FILE_NAMES.some((name) => name === file))
+    throw new MezoError("config", `${key} belongs in ${expectedFile}, not in ${file}`);
   const value = spec.fromText(text);
   if (value === undefined || spec.read(value) === undefined) throw refusal(key, spec, text);
   return value;

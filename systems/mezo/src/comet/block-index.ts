@@ -9,13 +9,13 @@ export interface TxPosition {
   readonly index: number;
 }
 
-const LAST = Buffer.from("last");
+const LAST_HEIGHT_KEY = Buffer.from("last");
 const POSITION_BYTES = 12;
 
 export class BlockIndex {
   readonly #root: RootDatabase<Buffer, Buffer>;
   /** Where the last sweep ended. */
-  #swept: Buffer | undefined;
+  #sweepCursor: Buffer | undefined;
 
   constructor(dir: string) {
     this.#root = open({ path: dir, encoding: "binary", keyEncoding: "binary" });
@@ -23,7 +23,7 @@ export class BlockIndex {
 
   /** Height of the last block in the index; 0 if it is empty. */
   get last(): number {
-    return this.#position(LAST)?.height ?? 0;
+    return this.#position(LAST_HEIGHT_KEY)?.height ?? 0;
   }
 
   /** Returns the position of a transaction. For a block, the index is 0. */
@@ -40,16 +40,18 @@ export class BlockIndex {
       this.#root.put(Buffer.from(hash, "hex"), encodePosition({ height, index }));
     put(blockHash, 0);
     for (const [index, hash] of transactions.entries()) put(hash, index);
-    await this.#root.put(LAST, encodePosition({ height, index: 0 }));
+    await this.#root.put(LAST_HEIGHT_KEY, encodePosition({ height, index: 0 }));
   }
 
   /** Scans the next entries, wrapping around at the end, and removes those below this height with the next `add`. */
   sweep(firstHeight: number, count: number): void {
-    const entries = Array.from(this.#root.getRange({ ...(this.#swept && { start: this.#swept }), limit: count }));
+    const entries = Array.from(
+      this.#root.getRange({ ...(this.#sweepCursor && { start: this.#sweepCursor }), limit: count }),
+    );
     const last = entries.length === count ? entries.at(-1) : undefined;
-    this.#swept = last && Buffer.from(last.key);
+    this.#sweepCursor = last && Buffer.from(last.key);
     for (const { key, value } of entries)
-      if (!LAST.equals(key) && value.readBigUInt64BE(0) < firstHeight) void this.#root.remove(key);
+      if (!LAST_HEIGHT_KEY.equals(key) && value.readBigUInt64BE(0) < firstHeight) void this.#root.remove(key);
   }
 
   close(): Promise<void> {

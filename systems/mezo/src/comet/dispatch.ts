@@ -73,7 +73,7 @@ export class Dispatch {
     } catch (error) {
       return { status: 500, text: errorText(parseError(`error unmarshaling request: ${messageOf(error)}`)) };
     }
-    if (!Array.isArray(value)) return { status: 200, ...(await this.#one(value, callerFor)) };
+    if (!Array.isArray(value)) return { status: 200, ...(await this.#answerOne(value, callerFor)) };
     if (this.#maxBatchSize > 0 && value.length > this.#maxBatchSize)
       return {
         status: 200,
@@ -82,10 +82,10 @@ export class Dispatch {
         ),
       };
     const share = this.#workload.open();
-    return this.#batch(value, share.add, callerFor).finally(share.close);
+    return this.#answerBatch(value, share.add, callerFor).finally(share.close);
   }
 
-  async #batch(
+  async #answerBatch(
     items: readonly unknown[],
     hasRoomFor: (bytes: number) => boolean,
     callerFor?: CallerFor,
@@ -93,7 +93,7 @@ export class Dispatch {
     const texts: string[] = [];
     let length = 0;
     for (const item of items) {
-      const { text } = await this.#one(item, callerFor);
+      const { text } = await this.#answerOne(item, callerFor);
       if (text === undefined) continue;
       texts.push(text);
       length += text.length;
@@ -104,7 +104,7 @@ export class Dispatch {
     return { status: 200, text: texts.length === 1 ? texts[0] : `[${texts.join(",")}]` };
   }
 
-  async #one(value: unknown, callerFor?: CallerFor): Promise<Pick<Reply, "text" | "isFinal">> {
+  async #answerOne(value: unknown, callerFor?: CallerFor): Promise<Pick<Reply, "text" | "isFinal">> {
     const { id, method, params } = (value ?? {}) as Readonly<Record<string, unknown>>;
     // Ignore notifications. They get no answer, so nobody could learn the result.
     if (id === undefined || id === null) return { text: undefined };

@@ -25,8 +25,8 @@ export function parseQuery(text: string): Query {
   if (text.length > MAX_LENGTH) throw new MezoError("usage", "maximum query length exceeded");
   const conditions: Condition[] = [];
   CONDITION.lastIndex = 0;
-  let isOpen = true;
-  while (isOpen) {
+  let hasMoreConditions = true;
+  while (hasMoreConditions) {
     const at = CONDITION.lastIndex;
     const found = CONDITION.exec(text);
     if (!found)
@@ -34,10 +34,11 @@ export function parseQuery(text: string): Query {
         "usage",
         `failed to parse query at ${JSON.stringify(text.slice(at, at + 40))}: write conditions such as tm.event='Tx' or tx.height>5, with AND between them`,
       );
-    const [, tag = "", exists, contains, part = "", equals, same = "", compares, number = "", and = ""] = found;
+    const [, tag = "", exists, contains, substring = "", equals, exactText = "", compares, number = "", and = ""] =
+      found;
     const operator = (exists ?? contains ?? equals ?? compares) as Operator;
-    conditions.push({ tag, operator, operand: part || same || number, isNumber: compares !== undefined });
-    isOpen = and !== "";
+    conditions.push({ tag, operator, operand: substring || exactText || number, isNumber: compares !== undefined });
+    hasMoreConditions = and !== "";
   }
   return conditions;
 }

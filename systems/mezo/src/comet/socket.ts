@@ -26,15 +26,15 @@ export function serveSocket(
 ): void {
   const requests: { readonly body: string; readonly release: () => void }[] = [];
   const reserve = (text: string) => backlog.add(text.length, () => socket.terminate());
-  let unsent = 0;
+  let unsentCount = 0;
   let isBusy = false;
   const send = (text: string): Promise<void> =>
     new Promise((resolve) => {
-      unsent++;
+      unsentCount++;
       const release = reserve(text);
       socket.once("close", resolve);
       socket.send(text, () => {
-        unsent--;
+        unsentCount--;
         release();
         socket.off("close", resolve);
         resolve();
@@ -51,11 +51,11 @@ export function serveSocket(
     client: socket,
     send: (result: string) => {
       if (socket.readyState !== socket.OPEN) return;
-      if (unsent >= limits.waitingEvents || socket.bufferedAmount > MAX_BYTES) dropSlowClient(id);
+      if (unsentCount >= limits.waitingEvents || socket.bufferedAmount > MAX_BYTES) dropSlowClient(id);
       else void send(resultText(id, result));
     },
   });
-  const work = async (): Promise<void> => {
+  const answerRequests = async (): Promise<void> => {
     if (isBusy) return;
     isBusy = true;
     for (let next = requests.shift(); next !== undefined; next = requests.shift()) {
@@ -72,7 +72,7 @@ export function serveSocket(
     requests.push({ body, release: reserve(body) });
     // Stop reading, so that TCP slows the client down.
     if (requests.length >= limits.waitingAnswers) socket.pause();
-    void work();
+    void answerRequests();
   });
   // A `close` event follows. The reason does not matter here.
   socket.on("error", () => socket.terminate());

@@ -48,25 +48,25 @@ export class Subscriptions {
 
   /** Throws MezoError `usage` if the query can't match anything, or if there are too many subscriptions. */
   add(client: object, text: string, subscriber: Subscriber): void {
-    const own = this.#byClient.get(client) ?? new Map<string, Subscription>();
-    if (own.size === 0 && this.#byClient.size >= this.#limits.clients)
+    const ofClient = this.#byClient.get(client) ?? new Map<string, Subscription>();
+    if (ofClient.size === 0 && this.#byClient.size >= this.#limits.clients)
       throw new MezoError("usage", `max_subscription_clients ${this.#limits.clients} reached`);
-    if (own.size >= this.#limits.perClient)
+    if (ofClient.size >= this.#limits.perClient)
       throw new MezoError("usage", `max_subscriptions_per_client ${this.#limits.perClient} reached`);
-    if (own.has(text)) throw new MezoError("usage", "already subscribed");
+    if (ofClient.has(text)) throw new MezoError("usage", "already subscribed");
     const query = parseQuery(text);
     const event = query.find(({ tag, operator }) => tag === "tm.event" && operator === "=")?.operand;
     if (event !== undefined && !EVENTS.includes(event))
       throw new MezoError("usage", `there are no events ${event.slice(0, 50)} here: take one of ${EVENTS.join(", ")}`);
-    own.set(text, { text, query, ...subscriber });
-    this.#byClient.set(client, own);
+    ofClient.set(text, { text, query, ...subscriber });
+    this.#byClient.set(client, ofClient);
   }
 
   /** Throws MezoError `missing` if there is no such subscription. */
   remove(client: object, text: string): void {
-    const own = this.#byClient.get(client);
-    if (!own?.delete(text)) throw new MezoError("missing", "subscription not found");
-    if (own.size === 0) this.#byClient.delete(client);
+    const ofClient = this.#byClient.get(client);
+    if (!ofClient?.delete(text)) throw new MezoError("missing", "subscription not found");
+    if (ofClient.size === 0) this.#byClient.delete(client);
   }
 
   removeAll(client: object): void {
@@ -83,11 +83,11 @@ export class Subscriptions {
   }
 
   #notify({ tags, data }: PublishedEvent): void {
-    let rest: string | undefined;
-    for (const subscription of [...this.#byClient.values()].flatMap((own) => [...own.values()])) {
+    let sharedJson: string | undefined;
+    for (const subscription of [...this.#byClient.values()].flatMap((ofClient) => [...ofClient.values()])) {
       if (!isMatch(subscription.query, tags)) continue;
-      rest ??= `"data":${JSON.stringify(data())},"events":${JSON.stringify(Object.fromEntries(tags))}}`;
-      subscription.send(`{"query":${JSON.stringify(subscription.text)},${rest}`);
+      sharedJson ??= `"data":${JSON.stringify(data())},"events":${JSON.stringify(Object.fromEntries(tags))}}`;
+      subscription.send(`{"query":${JSON.stringify(subscription.text)},${sharedJson}`);
     }
   }
 

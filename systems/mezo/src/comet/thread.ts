@@ -32,14 +32,14 @@ const STOP_MS = 5000;
 export async function serveComet(threadOptions: ThreadOptions): Promise<CometServer> {
   const { consensus, service, chain, onExit, ...options } = threadOptions;
   // Don't forward events for new transactions: they are not needed here, and each would be a message.
-  const quiet: NodeService = {
+  const headsOnlyService: NodeService = {
     ...service,
     mirroredPool: undefined,
     extension: extensionOf(consensus),
     subscribe: (listener) => service.subscribe((event) => event.type === "head" && listener(event)),
   };
   const start = (options: CometOptions): Worker => {
-    const { module, connect } = backendSource(quiet, chain);
+    const { module, connect } = backendSource(headsOnlyService, chain);
     const { data, transfer = [], close } = connect();
     return new Worker(threadUrl, {
       workerData: { module, data, options },

@@ -38,10 +38,10 @@ export async function startBridgeTraffic(context: ScenarioContext, validators: V
   return {
     stop: async () => traffic?.stop(),
     async settleAndAudit() {
-      const moved =
+      const summary =
         (await traffic?.settle()) ?? "none, because the validators name no Ethereum, or another than the one for tests";
       const { facts, broken } = await auditIn(context, validators);
-      return { facts: { "transfers over the bridge": moved, ...facts }, broken };
+      return { facts: { "transfers over the bridge": summary, ...facts }, broken };
     },
   };
 }
@@ -66,10 +66,12 @@ class TransferLoop {
     const ethereum = nodeAt(context, name, address);
     // These two answers decide whether the whole drill moves coins, so wait longer for them.
     const { ask } = withRetries(context, first);
-    const own = (await ask<{ readonly ethereum?: EthereumIdentity | null }>("mezo_bridgeStatus"))?.ethereum;
+    const chainsEthereum = (await ask<{ readonly ethereum?: EthereumIdentity | null }>("mezo_bridgeStatus"))?.ethereum;
     const signal = AbortSignal.timeout(ATTEMPT_MS);
     const hash = await readGenesisHash(nodeAt(context, name, address, ATTEMPT_MS), signal).catch(() => undefined);
-    return hash && own?.genesisHash === hash ? new TransferLoop(context, validators, ethereum, own) : undefined;
+    return hash && chainsEthereum?.genesisHash === hash
+      ? new TransferLoop(context, validators, ethereum, chainsEthereum)
+      : undefined;
   }
 
   private constructor(

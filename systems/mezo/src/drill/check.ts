@@ -14,16 +14,20 @@ import type { DrillMonitor } from "./observation.ts";
 const RECOVERY_BLOCKS = 2;
 
 /** Waits until every validator is ready, has a new block, and signs. Resolves with how long that took. */
-export function waitForRecovery(context: ScenarioContext, monitor: DrillMonitor, size: number): Promise<number> {
-  const begun = performance.now();
+export function waitForRecovery(
+  context: ScenarioContext,
+  monitor: DrillMonitor,
+  validatorCount: number,
+): Promise<number> {
+  const startedAt = performance.now();
   const goal = monitor.history.height + RECOVERY_BLOCKS;
   return measureRecovery(context, "the validators to go on", async () => {
     const { all } = monitor.validators;
-    if (all.length < size) return `only ${all.length} of ${size} validators are there`;
+    if (all.length < validatorCount) return `only ${all.length} of ${validatorCount} validators are there`;
     const unready = all.find(({ pod }) => !isPodReady(pod));
     return unready
       ? `${unready.name} is not ready`
-      : ((await findLaggingMember(all, goal)) ?? silentSince(monitor, begun));
+      : ((await findLaggingMember(all, goal)) ?? silentSince(monitor, startedAt));
   });
 }
 

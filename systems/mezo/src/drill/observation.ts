@@ -9,7 +9,7 @@ import { type BridgeTraffic, startBridgeTraffic } from "./bridge-traffic.ts";
 import { type Chain, readChain, readFunder } from "./installation.ts";
 import { type Validator, Validators } from "./validators.ts";
 
-const TURN_MS = 500;
+const POLL_MS = 500;
 /** 10 BTC, in 1e-18 BTC. */
 export const FUNDS = 10n ** 19n;
 
@@ -34,7 +34,7 @@ export async function startMonitor(context: ScenarioContext): Promise<DrillMonit
   const validators = new Validators(context);
   const history = new ChainHistory();
   const payments = new Payments({ chainId: chain.evmChainId });
-  const final = new Set<string>();
+  const minedHashes = new Set<string>();
   let [isPaying, isOver] = [false, false];
   const equivocationMonitor = watchValidators({
     chainId: chain.name,
@@ -42,20 +42,20 @@ export async function startMonitor(context: ScenarioContext): Promise<DrillMonit
     peers: [...chain.services.keys()],
     locate: (peer) => validators.peerAt(chain.services.get(peer) ?? ""),
   });
-  const turn = async (): Promise<void> => {
+  const pollOnce = async (): Promise<void> => {
     // Don't wait for this, because the API server may be the target of the drill.
     void validators.refresh();
     const { all } = validators;
     const blocks = await history.advance(all);
-    for (const hash of blocks.flatMap(({ transactions }) => transactions)) final.add(hash);
+    for (const hash of blocks.flatMap(({ transactions }) => transactions)) minedHashes.add(hash);
     payments.settle(blocks);
     await payments.send(all, isPaying);
   };
   await validators.refresh();
   const running = (async () => {
     while (!isOver) {
-      await turn();
-      await context.pause(TURN_MS);
+      await pollOnce();
+      await context.pause(POLL_MS);
     }
     // If the drill is cancelled, the pause rejects.
   })().catch(() => undefined);
@@ -70,7 +70,7 @@ export async function startMonitor(context: ScenarioContext): Promise<DrillMonit
     await context.waitFor("blocks", () => history.height > 0);
     const [first] = validators.all as readonly [Validator, ...Validator[]];
     const funds = await payments.fund(funder.privateKey, FUNDS, withRetries(context, first));
-    await context.waitFor("the drill's accounts to have coins", () => funds.every((hash) => final.has(hash)));
+    await context.waitFor("the drill's accounts to have coins", () => funds.every((hash) => minedHashes.has(hash)));
     isPaying = true;
     await context.waitFor("payments", () => payments.final > 0);
     bridgeTraffic = await startBridgeTraffic(context, validators);

@@ -15,13 +15,13 @@ async function checkHalted({ context, monitor }: StepInput): Promise<{ readonly 
   await context.pause(SETTLE_MS);
   const before = monitor.history.height;
   await context.pause(context.holdMs);
-  const more = monitor.history.height - before;
-  return { broken: more === 0 ? [] : [`${more} blocks came without two thirds of the validators`] };
+  const newBlocks = monitor.history.height - before;
+  return { broken: newBlocks === 0 ? [] : [`${newBlocks} blocks came without two thirds of the validators`] };
 }
 
 const namesOf = (validators: readonly Validator[]): readonly string[] => validators.map(({ name }) => name);
 
-async function cut({ context, validators }: StepInput, side: readonly Validator[]): Promise<() => Promise<void>> {
+async function isolate({ context, validators }: StepInput, side: readonly Validator[]): Promise<() => Promise<void>> {
   const names = namesOf(side);
   const heal = await cutOff(
     context,
@@ -37,7 +37,7 @@ async function cut({ context, validators }: StepInput, side: readonly Validator[
 export const isolateMinority: FaultStep = async (input) => {
   const { context, monitor, validators } = input;
   const side = validators.slice(0, Math.max(1, Math.ceil(validators.length / 3) - 1));
-  const heal = await cut(input, side);
+  const heal = await isolate(input, side);
   try {
     const before = monitor.history.height;
     await context.pause(context.holdMs);
@@ -52,7 +52,7 @@ export const isolateMinority: FaultStep = async (input) => {
 /** Splits the validators so that neither side has two thirds. */
 export const splitInHalves: FaultStep = async (input) => {
   const side = input.validators.slice(0, Math.floor(input.validators.length / 2));
-  const heal = await cut(input, side);
+  const heal = await isolate(input, side);
   try {
     return { facts: { "cut off": namesOf(side).join(", ") }, ...(await checkHalted(input)) };
   } finally {
@@ -66,22 +66,22 @@ const resize = ({ kube, namespace }: ScenarioContext, validator: Validator, repl
 /** Stops so many validators that the others have no two thirds. Once one is back, the chain must continue. */
 export const stopQuorum: FaultStep = async (input) => {
   const { context, monitor, validators } = input;
-  const gone = validators.slice(0, Math.ceil(validators.length / 3));
-  const [first] = gone as [Validator];
+  const stopped = validators.slice(0, Math.ceil(validators.length / 3));
+  const [first] = stopped as [Validator];
   try {
-    for (const validator of gone) await resize(context, validator, 0);
+    for (const validator of stopped) await resize(context, validator, 0);
     await context.waitFor("them to be gone", async () => {
       const left = namesOf(await monitor.validators.refresh());
-      return gone.every(({ name }) => !left.includes(name));
+      return stopped.every(({ name }) => !left.includes(name));
     });
-    context.log(`${namesOf(gone).join(", ")} are gone`);
-    const seen = await checkHalted(input);
+    context.log(`${namesOf(stopped).join(", ")} are gone`);
+    const haltVerdict = await checkHalted(input);
     const before = monitor.history.height;
     await resize(context, first, 1);
     await context.waitFor(`blocks with ${first.name}`, () => monitor.history.height > before + 1);
     context.log(`the chain goes on with ${first.name}`);
-    return { facts: { gone: namesOf(gone).join(", "), "goes on with": first.name }, ...seen };
+    return { facts: { gone: namesOf(stopped).join(", "), "goes on with": first.name }, ...haltVerdict };
   } finally {
-    for (const validator of gone) await resize(context, validator, 1);
+    for (const validator of stopped) await resize(context, validator, 1);
   }
 };

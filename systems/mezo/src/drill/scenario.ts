@@ -23,20 +23,20 @@ export const scenario = (summary: string, step: FaultStep): Scenario<DrillMonito
     const all = await monitor.validators.refresh();
     const order = all.map((validator) => ({ validator, at: context.random() })).sort((a, b) => a.at - b.at);
     const validators = order.map(({ validator }) => validator) as [Validator, ...Validator[]];
-    const begun = performance.now();
-    const seen = await step({ context, monitor, validators });
+    const startedAt = performance.now();
+    const stepVerdict = await step({ context, monitor, validators });
     const recoveredMs = await waitForRecovery(context, monitor, all.length);
-    const pause = monitor.history.longestPause(begun, performance.now());
+    const pause = monitor.history.longestPause(startedAt, performance.now());
     const verdict = await checkGuarantees(context, monitor);
     context.log(`all signed again after ${seconds(recoveredMs)}`);
     return {
       facts: {
-        ...seen?.facts,
+        ...stepVerdict?.facts,
         "longest pause between blocks": seconds(pause),
         "all sign again": `${seconds(recoveredMs)} after it was over`,
         ...verdict.facts,
       },
-      broken: [...(seen?.broken ?? []), ...verdict.broken],
+      broken: [...(stepVerdict?.broken ?? []), ...verdict.broken],
     };
   },
 });

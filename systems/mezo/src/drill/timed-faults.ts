@@ -23,8 +23,8 @@ const timedFault =
 const timedFaultOnOne =
   (begin: (input: StepInput) => Promise<Heal>): FaultStep =>
   async (input) => {
-    const seen = await timedFault(begin)(input);
-    return { ...seen, facts: { validator: input.validators[0].name, ...seen?.facts } };
+    const verdict = await timedFault(begin)(input);
+    return { ...verdict, facts: { validator: input.validators[0].name, ...verdict?.facts } };
   };
 
 export const pause = timedFaultOnOne(({ context, validators }) => pausePod(context, validators[0].pod));

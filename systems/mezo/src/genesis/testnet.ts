@@ -57,11 +57,11 @@ interface Member {
 export async function createTestnet(options: TestnetOptions): Promise<Genesis> {
   const { dir, chainId, validators, prefix, domain, source } = options;
   const target = resolve(dir);
-  const taken = new MezoError(
+  const existsError = new MezoError(
     "exists",
     `${target} already exists and was not changed. Its keys may be in use. To create new ones, first move it away.`,
   );
-  if (existsSync(target)) throw taken;
+  if (existsSync(target)) throw existsError;
   const draft = await mkdtemp(join(dirname(target), `${basename(target)}.new-`));
   try {
     const members: Member[] = [];
@@ -79,7 +79,7 @@ export async function createTestnet(options: TestnetOptions): Promise<Genesis> {
     return genesis;
   } catch (error) {
     await rm(draft, { recursive: true, force: true });
-    throw codeOf(error) === "ENOTEMPTY" ? taken : error;
+    throw codeOf(error) === "ENOTEMPTY" ? existsError : error;
   }
 }
 

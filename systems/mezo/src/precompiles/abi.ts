@@ -19,7 +19,7 @@ export interface AbiType<T> {
   readonly headBytes: number;
   readonly isDynamic: boolean;
   /** Throws MezoError `invalid` if the data does not contain such a value. */
-  decode(data: AbiData, at: number): T;
+  decode(data: AbiData, position: number): T;
   encode(value: T): Bytes;
 }
 
@@ -30,23 +30,23 @@ export type AbiTypes = readonly AbiType<unknown>[];
 /** Encoded values. In total, at most as many bytes may be read as there are. */
 class AbiData {
   readonly #bytes: Bytes;
-  #left: number;
+  #readableBytes: number;
 
   constructor(bytes: Bytes) {
     this.#bytes = bytes;
-    this.#left = bytes.length;
+    this.#readableBytes = bytes.length;
   }
 
-  read(at: number, size: number): Bytes {
-    this.#left -= size;
-    if (at + size > this.#bytes.length || this.#left < 0)
+  read(position: number, size: number): Bytes {
+    this.#readableBytes -= size;
+    if (position + size > this.#bytes.length || this.#readableBytes < 0)
       throw new MezoError("invalid", `the arguments end after ${this.#bytes.length} bytes`);
-    return this.#bytes.slice(at, at + size);
+    return this.#bytes.slice(position, position + size);
   }
 
   /** Reads an offset or a length. */
-  readSize(at: number): number {
-    const size = toInteger(this.read(at, WORD));
+  readSize(position: number): number {
+    const size = toInteger(this.read(position, WORD));
     if (size > this.#bytes.length)
       throw new MezoError("invalid", `the arguments name a place or size of ${size} bytes`);
     return Number(size);
@@ -72,10 +72,10 @@ export const decodeValues = <A extends AbiTypes>(types: A, bytes: Bytes): Values
   decodeAt(types, new AbiData(bytes), 0);
 
 function decodeAt<A extends AbiTypes>(types: A, data: AbiData, start: number): ValuesOf<A> {
-  let at = start;
+  let position = start;
   return types.map((type) => {
-    const head = at;
-    at += type.headBytes;
+    const head = position;
+    position += type.headBytes;
     return type.decode(data, type.isDynamic ? start + data.readSize(head) : head);
   }) as ValuesOf<A>;
 }
@@ -83,7 +83,13 @@ function decodeAt<A extends AbiTypes>(types: A, data: AbiData, start: number): V
 const sizeOf = (types: AbiTypes): number => types.reduce((size, { headBytes }) => size + headBytes, 0);
 
 function word<T>(name: string, encode: (value: T) => Bytes, decode: (word: Bytes) => T): AbiType<T> {
-  return { name, headBytes: WORD, isDynamic: false, encode, decode: (data, at) => decode(data.read(at, WORD)) };
+  return {
+    name,
+    headBytes: WORD,
+    isDynamic: false,
+    encode,
+    decode: (data, position) => decode(data.read(position, WORD)),
+  };
 }
 
 function uint(bits: number): AbiType<bigint> {
@@ -128,15 +134,15 @@ export const bytes: AbiType<Bytes> = {
   headBytes: WORD,
   isDynamic: true,
   encode: (value) => concat(toWord(value.length), value, new Uint8Array(-value.length & (WORD - 1))),
-  decode: (data, at) => data.read(at + WORD, data.readSize(at)),
+  decode: (data, position) => data.read(position + WORD, data.readSize(position)),
 };
 
 export const string: AbiType<string> = {
   ...bytes,
   name: "string",
   encode: (value) => bytes.encode(Buffer.from(value)),
-  decode: (data, at) => {
-    const text = Buffer.from(bytes.decode(data, at));
+  decode: (data, position) => {
+    const text = Buffer.from(bytes.decode(data, position));
     if (!isUtf8(text)) throw new MezoError("invalid", "a text is not in UTF-8");
     return text.toString();
   },
@@ -147,9 +153,9 @@ export const array = <T>(item: AbiType<T>): AbiType<readonly T[]> => ({
   headBytes: WORD,
   isDynamic: true,
   encode: (values) => concat(toWord(values.length), encodeValues(itemsOf(item, values.length), values)),
-  decode: (data, at) => {
-    const length = data.readSize(at);
-    return decodeAt(itemsOf(item, length), data, at + WORD) as readonly T[];
+  decode: (data, position) => {
+    const length = data.readSize(position);
+    return decodeAt(itemsOf(item, length), data, position + WORD) as readonly T[];
   },
 });
 
@@ -171,8 +177,8 @@ export function struct<F extends Readonly<Record<string, AbiType<unknown>>>>(
         types,
         names.map((name) => value[name]),
       ),
-    decode: (data, at) => {
-      const values = decodeAt(types, data, at);
+    decode: (data, position) => {
+      const values = decodeAt(types, data, position);
       return Object.fromEntries(names.map((name, index) => [name, values[index]])) as never;
     },
   };

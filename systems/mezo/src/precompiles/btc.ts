@@ -23,13 +23,13 @@ const Transfer = event("Transfer", [address, address], [uint256]);
 const Approval = event("Approval", [address, address], [uint256]);
 
 const textHash = (text: string) => keccak256(Buffer.from(text));
-const PERMIT = textHash("Permit(address owner,address spender,uint256 value,uint256 nonce,uint256 deadline)");
-const DOMAIN = textHash("EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)");
+const PERMIT_TYPE_HASH = textHash("Permit(address owner,address spender,uint256 value,uint256 nonce,uint256 deadline)");
+const DOMAIN_TYPE_HASH = textHash("EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)");
 const UNLIMITED = 2n ** 256n - 1n;
-const own = fromHex(addresses.btc);
+const btcAddress = fromHex(addresses.btc);
 
 const allowanceOf = (slots: Slots, owner: Address, spender: Address) => new Word(slots, "allowance", owner, spender);
-const permitsOf = (slots: Slots, owner: Address) => new Word(slots, "permits", owner);
+const permitNonceOf = (slots: Slots, owner: Address) => new Word(slots, "permits", owner);
 /** The total supply. Code that creates or destroys coins must update it. */
 export const supplyOf = (slots: Slots) => new Word(slots, "supply");
 
@@ -69,11 +69,11 @@ const domainOf = ({ block }: MethodCall) =>
   keccak256(
     encodeValues(
       [bytes32, bytes32, bytes32, uint256, address],
-      [DOMAIN, textHash("BTC"), textHash("1"), block.chainId, own],
+      [DOMAIN_TYPE_HASH, textHash("BTC"), textHash("1"), block.chainId, btcAddress],
     ),
   );
 
-const nonces = view([address], [uint256], ({ slots }, owner) => [permitsOf(slots, owner).number]);
+const nonces = view([address], [uint256], ({ slots }, owner) => [permitNonceOf(slots, owner).number]);
 
 export const btc = precompile(addresses.btc, {
   name: view([], [string], () => ["BTC"]),
@@ -103,10 +103,10 @@ export const btc = precompile(addresses.btc, {
     [bool],
     (call, owner, spender, amount, deadline, v, r, s) => {
       if (deadline < call.block.timestamp) throw new MezoError("invalid", "permit expired");
-      const nonce = permitsOf(call.slots, owner);
+      const nonce = permitNonceOf(call.slots, owner);
       const permit = encodeValues(
         [bytes32, address, address, uint256, uint256, uint256],
-        [PERMIT, owner, spender, amount, nonce.number, deadline],
+        [PERMIT_TYPE_HASH, owner, spender, amount, nonce.number, deadline],
       );
       const digest = keccak256(concat(Uint8Array.of(0x19, 0x01), domainOf(call), keccak256(permit)));
       const signature = { r: toInteger(r), s: toInteger(s), yParity: Number(v) - 27 };
@@ -122,5 +122,5 @@ export const btc = precompile(addresses.btc, {
   /** The older name of the same method in mezod. */
   nonce: nonces,
   DOMAIN_SEPARATOR: view([], [bytes32], (call) => [domainOf(call)]),
-  PERMIT_TYPEHASH: view([], [bytes32], () => [PERMIT]),
+  PERMIT_TYPEHASH: view([], [bytes32], () => [PERMIT_TYPE_HASH]),
 });

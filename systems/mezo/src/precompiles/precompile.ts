@@ -94,7 +94,7 @@ export const event = <const I extends AbiTypes, const D extends AbiTypes>(
 ): PrecompileEvent<I, D> => ({ topic: hashOf(signatureOf(name, [...indexed, ...data])), indexed, data });
 
 export function precompile<M extends Interface>(address: string, methods: M): Precompile<M> {
-  const own = fromHex(address, 20);
+  const ownAddress = fromHex(address, 20);
   const bySelector = new Map(
     Object.entries(methods as unknown as Readonly<Record<string, Method>>).map(([name, method]) => [
       toHex(selectorOf(name, method.inputs)),
@@ -112,7 +112,7 @@ export function precompile<M extends Interface>(address: string, methods: M): Pr
       if (!found) throw new MezoError("invalid", `${address} has no such method`);
       checkCallContext(found.name, found.method, host);
       const values = decodeValues(found.method.inputs, input.subarray(4));
-      const results = found.method.run(callOf(own, host, meter), ...values);
+      const results = found.method.run(callOf(ownAddress, host, meter), ...values);
       return { output: encodeValues(found.method.outputs, results), gasUsed: gasUsed() };
     } catch (error) {
       // Any other error makes only this call fail. If it were thrown, no validator could make a block with this
@@ -121,7 +121,7 @@ export function precompile<M extends Interface>(address: string, methods: M): Pr
       return { output: reasonOf(error.message), gasUsed: gasUsed(), isReverted: true };
     }
   };
-  return { address: own, methods, run };
+  return { address: ownAddress, methods, run };
 }
 
 /**
@@ -139,8 +139,8 @@ interface Meter {
   readonly limit: bigint;
 }
 
-function callOf(own: Address, { caller, block, state }: HostCall, meter: Meter): MethodCall {
-  const { read, write } = slotsIn(state, own);
+function callOf(ownAddress: Address, { caller, block, state }: HostCall, meter: Meter): MethodCall {
+  const { read, write } = slotsIn(state, ownAddress);
   const slots: Slots = {
     read(slot) {
       meter.used += GAS_PER_READ;
@@ -158,7 +158,7 @@ function callOf(own: Address, { caller, block, state }: HostCall, meter: Meter):
     emit({ topic, indexed, data }, ...values) {
       const topics = indexed.map((type, index) => type.encode(values[index]));
       const rest = values.slice(indexed.length) as unknown as ValuesOf<typeof data>;
-      state.log({ address: own, topics: [topic, ...topics], data: encodeValues(data, rest) });
+      state.log({ address: ownAddress, topics: [topic, ...topics], data: encodeValues(data, rest) });
     },
   };
 }

@@ -14,10 +14,10 @@ export function withValue(text: string, key: string, value: TomlValue, file: str
   const changed = setValue(text, key, tomlOf(value));
   const after = flatKeys(changed, file);
   // If the file has an unusual structure, refuse the change instead of damaging it: all other keys must stay the same.
-  const isRight = [...before.keys(), ...after.keys()].every((name) =>
+  const areOthersUnchanged = [...before.keys(), ...after.keys()].every((name) =>
     isSameValue(after.get(name), name === key ? value : before.get(name)),
   );
-  if (isRight && after.has(key)) return changed;
+  if (areOthersUnchanged && after.has(key)) return changed;
   throw new MezoError(
     "config",
     `${key} can't be set in ${file}, which is written in an unusual way. Change it by hand.`,
@@ -28,11 +28,11 @@ function setValue(text: string, key: string, value: string): string {
   const { values, sections } = scan(text);
   const old = values.get(key);
   if (old) return text.slice(0, old.start) + value + text.slice(old.end);
-  const at = key.lastIndexOf(".");
-  const line = `${key.slice(at + 1)} = ${value}\n`;
-  const home = key.slice(0, Math.max(at, 0));
-  const end = sections.get(home);
-  if (end === undefined) return `${text}${text === "" || text.endsWith("\n") ? "" : "\n"}\n[${home}]\n${line}`;
+  const lastDot = key.lastIndexOf(".");
+  const line = `${key.slice(lastDot + 1)} = ${value}\n`;
+  const section = key.slice(0, Math.max(lastDot, 0));
+  const end = sections.get(section);
+  if (end === undefined) return `${text}${text === "" || text.endsWith("\n") ? "" : "\n"}\n[${section}]\n${line}`;
   const head = text.slice(0, end);
   return `${head}${head === "" || head.endsWith("\n") ? "" : "\n"}${line}${text.slice(end)}`;
 }

@@ -54,8 +54,8 @@ export function settingsOf(texts: ReadonlyMap<FileName, string>, env: Environmen
 function specIn(file: FileName, key: string): SettingSpec<unknown> | string {
   const specs: Readonly<Record<string, SettingSpec<unknown>>> = FILES[file];
   if (Object.hasOwn(specs, key)) return specs[key] as SettingSpec<unknown>;
-  const home = FILE_NAMES.find((name) => Object.hasOwn(FILES[name], key));
-  if (home) return `${file}: ${key} belongs into ${home}`;
+  const expectedFile = FILE_NAMES.find((name) => Object.hasOwn(FILES[name], key));
+  if (expectedFile) return `${file}: ${key} belongs into ${expectedFile}`;
   return `${file}: unknown key ${key.slice(0, 100)}${suggestion(key, Object.keys(specs))}`;
 }
 

@@ -19,21 +19,21 @@ export function scan(text: string): Scan {
   const values = new Map<string, Span>();
   const sections = new Map<string, number>([["", 0]]);
   let section = "";
-  let at = 0;
-  while (at < text.length) {
-    const line = text.slice(at, lineEnd(text, at));
+  let offset = 0;
+  while (offset < text.length) {
+    const line = text.slice(offset, lineEnd(text, offset));
     const header = /^\s*\[\s*([^[\]]+?)\s*\]/.exec(line);
     const assignment = ASSIGNMENT.exec(line);
-    let end = at + line.length;
+    let end = offset + line.length;
     if (header) section = unquoteKey(header[1] ?? "");
     else if (assignment) {
-      const start = at + (assignment[1] ?? "").length;
+      const start = offset + (assignment[1] ?? "").length;
       const valueEnd = endOfValue(text, start);
       values.set((section === "" ? "" : `${section}.`) + unquoteKey(assignment[2] ?? ""), { start, end: valueEnd });
       end = lineEnd(text, valueEnd);
     }
-    at = end + 1;
-    if (header || assignment) sections.set(section, Math.min(at, text.length));
+    offset = end + 1;
+    if (header || assignment) sections.set(section, Math.min(offset, text.length));
   }
   return { values, sections };
 }

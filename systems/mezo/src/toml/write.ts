@@ -17,14 +17,14 @@ export function fileText(file: FileName, changes: Readonly<Record<string, TomlVa
   ];
   let section = "";
   for (const [key, spec] of Object.entries<SettingSpec<unknown>>(FILES[file])) {
-    const at = key.lastIndexOf(".");
-    const home = key.slice(0, Math.max(at, 0));
-    if (home !== section) {
-      lines.push("", `[${home}]`);
-      section = home;
+    const lastDot = key.lastIndexOf(".");
+    const keySection = key.slice(0, Math.max(lastDot, 0));
+    if (keySection !== section) {
+      lines.push("", `[${keySection}]`);
+      section = keySection;
     }
     const about = spec.isUsed ? spec.about : `Without effect. ${spec.about}`;
-    lines.push("", `# ${about}`, `${key.slice(at + 1)} = ${tomlOf(changes[key] ?? spec.default)}`);
+    lines.push("", `# ${about}`, `${key.slice(lastDot + 1)} = ${tomlOf(changes[key] ?? spec.default)}`);
   }
   return `${lines.join("\n")}\n`;
 }

@@ -71,19 +71,25 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the bridge", () 
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, string, string, string, number?]>([
     [
-      "takes old withdrawals for paid",
+      "assumes after a restart that all earlier withdrawals are paid",
       "open-withdrawals.ts",
       "this.#unchecked = this.#lastIndex;",
       "this.#unchecked = 0n;",
     ],
     [
-      "takes any payout of a number for its own",
+      "does not compare a payout's recipient and amount with the withdrawal's",
       "claims.ts",
       "if (final === fingerprintOf(",
       "if (0n < fingerprintOf(",
     ],
-    ["takes a payout for final too soon", "payouts.ts", 'block("finalized")', 'block("latest")'],
-    ["lets refused payouts go first", "claims.ts", "refused?.block ?? -RETRY_BLOCKS", "-RETRY_BLOCKS", 73],
+    ["treats a payout as final before its block is finalized", "payouts.ts", 'block("finalized")', 'block("latest")'],
+    [
+      "retries refused payouts ahead of all others",
+      "claims.ts",
+      "refused?.block ?? -RETRY_BLOCKS",
+      "-RETRY_BLOCKS",
+      73,
+    ],
     ["never raises a fee", "payout-sender.ts", "dueAt: number + MAX_MISSED_BLOCKS", "dueAt: Infinity"],
     [
       "has no ceiling for fees",
@@ -91,20 +97,43 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the bridge", () 
       "min(this.#ceiling, account.balance / gas)",
       "account.balance / gas",
     ],
-    ["reaches the ceiling with a low tip", "fees.ts", "max(tip, ceiling / 10n)", "tip", 43],
-    ["queues a copy", "payout-sender.ts", "{ nonce: account.nonce, gas", "{ nonce: account.nonce + (old ? 1 : 0), gas"],
-    ["has signers that don't follow the pool", "payouts.ts", "if (handover) return { handover };", ""],
-    ["lets every validator leave", "signer-watch.ts", "if (!broken) return undefined;", "return undefined;", 14],
-    ["counts on signers that it has not heard from", "signer-watch.ts", "= unheard.", "= this.#silent.", 485],
-    ["keeps what an older sidecar has called paid", "withdrawal-watch.ts", "||= isPaid", "||= false", 26],
+    ["keeps a low tip in its last fee bump", "fees.ts", "max(tip, ceiling / 10n)", "tip", 43],
+    [
+      "sends a fee bump with a new nonce",
+      "payout-sender.ts",
+      "{ nonce: account.nonce, gas",
+      "{ nonce: account.nonce + (previous ? 1 : 0), gas",
+    ],
+    ["never updates the contract's signers", "payouts.ts", "if (handover) return { handover };", ""],
+    [
+      "lets a validator leave although the signers lose their quorum",
+      "signer-watch.ts",
+      "if (!setWithoutQuorum) return undefined;",
+      "return undefined;",
+      14,
+    ],
+    [
+      "counts signers as active before it has heard from them",
+      "signer-watch.ts",
+      "= notActive.",
+      "= this.#silent.",
+      485,
+    ],
+    [
+      "does not recheck what an older sidecar has reported as paid",
+      "withdrawal-watch.ts",
+      "||= isPaid",
+      "||= false",
+      26,
+    ],
     ["gives up a search for old logs", "payout-search.ts", "this.#now() + search.pauseMs", "Infinity"],
     ["mints deposits that are not final", "lock-follower.ts", '"finalized", signal', '"latest", signal', 15],
-    ["believes another Ethereum", "identity.ts", "return key && ", "return undefined && "],
-  ])("%s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
+    ["accepts another Ethereum chain or contract", "identity.ts", "return key && ", "return undefined && "],
+  ])("that %s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
     const world = new URL("./sim/world.ts", import.meta.url);
     const broken = await loadBroken<{ run: typeof run }>(world, [{ file: `src/bridge/${file}`, from, to }]);
     let seed = first;
     while (seed < first + 500 && (await broken.run(seed)).problems.length === 0) seed++;
-    expect(seed, "a seed that breaks a law").toBeLessThan(first + 500);
+    expect(seed, "a seed that violates an invariant").toBeLessThan(first + 500);
   });
 });

@@ -42,9 +42,18 @@ export interface Unspent {
  * Reads Bitcoin's tip right after the rollup's. So every mint's deposit is in range, and so is every payout's
  * withdrawal, which was committed at least one Bitcoin block earlier.
  */
-export async function auditBridge({ view, records, bitcoin: given, unspent }: AuditSources): Promise<AuditReport> {
-  const bitcoin = onSameChain(given, { records, signal: new AbortController().signal, record: async () => undefined });
-  const read = async () => ({ ...beginningIn(records), tip: await bitcoin.tip(), rollup: readRollup(view, records) });
+export async function auditBridge({
+  view,
+  records,
+  bitcoin: anyChainBitcoin,
+  unspent,
+}: AuditSources): Promise<AuditReport> {
+  const bitcoin = onSameChain(anyChainBitcoin, {
+    records,
+    signal: new AbortController().signal,
+    record: async () => undefined,
+  });
+  const read = async () => ({ ...bridgeStartIn(records), tip: await bitcoin.tip(), rollup: readRollup(view, records) });
   const { key, start, tip, rollup } = await read().finally(() => view.close());
   const custody = custodyIn(records);
   const { script } = custody
@@ -52,14 +61,14 @@ export async function auditBridge({ view, records, bitcoin: given, unspent }: Au
     : taprootOf(bitcoinKey(key, "deposits"), tip.chain);
   try {
     const report = audit(snapshotOf(rollup, await readBitcoin(bitcoin, script, start.height + 1, tip), tip.chain));
-    const early = await depositsUpTo(start, () => unspent(script));
-    const differences = [...report.differences, ...early.differences];
-    const unchecked = [...(rollup.firstHeight > 1n ? [prunedHere(rollup)] : []), ...early.unchecked];
+    const beforeStart = await depositsUpTo(start, () => unspent(script));
+    const differences = [...report.differences, ...beforeStart.differences];
+    const unchecked = [...(rollup.firstHeight > 1n ? [prunedBlocksNote(rollup)] : []), ...beforeStart.unchecked];
     const isClean = report.isClean && differences.length === 0;
     return { ...report, isClean, differences, ...(unchecked.length > 0 && { unchecked }) };
   } catch (error) {
     if (!isPruned(error)) throw error;
-    return withoutTransfers(rollup, sumOf(await unspent(ownScript(records, script))), start);
+    return balanceOnlyReport(rollup, sumOf(await unspent(ownScript(records, script))), start);
   }
 }
 
@@ -79,16 +88,16 @@ async function depositsUpTo(start: BlockRef, unspent: () => Promise<readonly Uns
   }
 }
 
-function beginningIn(records: Records): { readonly key: Bytes; readonly start: BlockRef } {
+function bridgeStartIn(records: Records): { readonly key: Bytes; readonly start: BlockRef } {
   const [key, locator] = [records.get(recordNames.key), records.get(recordNames.bridgeLocator)];
   if (key && locator) return { key, start: decodeLocator(locator).at(-1) as BlockRef };
   throw new MojaveError("refused", "The bridge has never read Bitcoin. To see why: mojave-sequencer health");
 }
 
-const prunedHere = ({ firstHeight, prunedWithdrawals }: RollupSide): string =>
+const prunedBlocksNote = ({ firstHeight, prunedWithdrawals }: RollupSide): string =>
   `the rollup's blocks below ${firstHeight}, which are pruned: their credits were taken from the records, and their ${prunedWithdrawals} withdrawals were only counted`;
 
-function withoutTransfers({ circulating, unbacked }: RollupSide, satoshis: bigint, start: BlockRef): AuditReport {
+function balanceOnlyReport({ circulating, unbacked }: RollupSide, satoshis: bigint, start: BlockRef): AuditReport {
   const none = { deposits: [], credits: [], withdrawals: [], payouts: [], returns: [] };
   const report = audit({ ...none, held: satoshis * WEI_PER_SATOSHI, circulating, unbacked });
   const reason = `the Bitcoin node has pruned blocks above ${start.height}. Only the bridge's coins were compared with those in circulation`;

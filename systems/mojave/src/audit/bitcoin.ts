@@ -52,7 +52,7 @@ export async function readBitcoin(
   fromHeight: number,
   tip: BlockRef,
 ): Promise<BitcoinSide> {
-  const reading = new BitcoinScan(vaultScript);
+  const scan = new BitcoinScan(vaultScript);
   let previous: string | undefined;
   for (let height = fromHeight; height <= tip.height; height++) {
     const hash = height === tip.height ? tip.hash : await bitcoin.hashAt(height);
@@ -62,10 +62,10 @@ export async function readBitcoin(
         "unreachable",
         `Bitcoin was reorganised at block ${height} during the audit. Run it again.`,
       );
-    reading.take(block);
+    scan.take(block);
     previous = hash;
   }
-  const { deposits, payments, consolidationFees, coins } = reading;
+  const { deposits, payments, consolidationFees, coins } = scan;
   return { deposits, payments, consolidationFees, held: sumOf(coins.values()) };
 }
 
@@ -75,7 +75,7 @@ class BitcoinScan {
   readonly consolidationFees = new Map<string, bigint>();
   readonly coins = new Map<string, bigint>();
   /** The UTXOs that were left at a former bridge address (vault) when the next one began to take deposits. */
-  readonly #left = new Set<string>();
+  readonly #formerVaultCoins = new Set<string>();
   #vaultScript: Bytes;
 
   constructor(vaultScript: Bytes) {
@@ -106,13 +106,19 @@ class BitcoinScan {
       satoshis = (satoshis ?? 0n) + value;
     }
     if (satoshis === undefined || isPayout) return;
-    const [named, ...others] = outputs.map(({ script }) => toHex(script)).filter((script) => ACCOUNT.test(script));
-    this.deposits.push({ id, to: named && others.length === 0 ? `0x${named.slice(-40)}` : "", satoshis });
+    const [accountScript, ...others] = outputs
+      .map(({ script }) => toHex(script))
+      .filter((script) => ACCOUNT.test(script));
+    this.deposits.push({
+      id,
+      to: accountScript && others.length === 0 ? `0x${accountScript.slice(-40)}` : "",
+      satoshis,
+    });
   }
 
-  #follow(vault: Bytes): void {
+  #switchVault(vault: Bytes): void {
     if (areEqual(vault, this.#vaultScript)) return;
-    for (const outpoint of this.coins.keys()) this.#left.add(outpoint);
+    for (const outpoint of this.coins.keys()) this.#formerVaultCoins.add(outpoint);
     this.#vaultScript = vault;
   }
 
@@ -120,25 +126,35 @@ class BitcoinScan {
   #spend(transaction: BitcoinTransaction): void {
     const { id, inputs, outputs } = transaction;
     const spent = inputs.map(({ txid, index }) => `${txid}:${index}`).filter((outpoint) => this.coins.has(outpoint));
-    const had = sumOf(spent.map((outpoint) => this.coins.get(outpoint) as bigint));
+    const inputSum = sumOf(spent.map((outpoint) => this.coins.get(outpoint) as bigint));
     for (const outpoint of spent) this.coins.delete(outpoint);
-    if (spent.some((outpoint) => !this.#left.has(outpoint)))
-      this.#follow(vaultMoveIn(transaction)?.script ?? this.#vaultScript);
-    const paying = [...outputs.entries()].filter(([, { script, value }]) => script[0] !== OP_RETURN || value > 0n);
-    const hasChange = areEqual(paying.at(-1)?.[1].script ?? new Uint8Array(), this.#vaultScript);
+    if (spent.some((outpoint) => !this.#formerVaultCoins.has(outpoint)))
+      this.#switchVault(vaultMoveIn(transaction)?.script ?? this.#vaultScript);
+    const paymentOutputs = [...outputs.entries()].filter(
+      ([, { script, value }]) => script[0] !== OP_RETURN || value > 0n,
+    );
+    const hasChange = areEqual(paymentOutputs.at(-1)?.[1].script ?? new Uint8Array(), this.#vaultScript);
     // Change below the dust limit is topped up to it, at the payments' expense.
-    const filled = hasChange && paying.at(-1)?.[1].value === DUST ? DUST : 0n;
-    if (hasChange) paying.pop();
-    const fee = spent.length === inputs.length ? had - sumOf(outputs.map(({ value }) => value)) : 0n;
-    const count = BigInt(paying.length);
+    const changeTopUp = hasChange && paymentOutputs.at(-1)?.[1].value === DUST ? DUST : 0n;
+    if (hasChange) paymentOutputs.pop();
+    // The fee is known only if all inputs are the bridge's.
+    const fee = spent.length === inputs.length ? inputSum - sumOf(outputs.map(({ value }) => value)) : 0n;
+    const count = BigInt(paymentOutputs.length);
     const tag = payoutTagIn(transaction);
-    const named = tag && { numbers: [Number(tag.first), Number(tag.first) + tag.detail] as const };
-    const merged = tag && count === 0n && `${tag.first} ${tag.detail}`;
-    if (merged) this.consolidationFees.set(merged, (this.consolidationFees.get(merged) ?? 0n) + fee);
-    for (const [index, { script, value }] of paying) {
-      const shared = hasChange ? fee : fee > DUST ? fee - DUST : 0n;
-      const fees = { minFee: shared / count, maxFee: (fee + filled) / count };
-      this.payments.push({ outpoint: `${id}:${index}`, script: toHex(script), satoshis: value, ...fees, ...named });
+    const taggedNumbers = tag && { numbers: [Number(tag.first), Number(tag.first) + tag.detail] as const };
+    const consolidationKey = tag && count === 0n && `${tag.first} ${tag.detail}`;
+    if (consolidationKey)
+      this.consolidationFees.set(consolidationKey, (this.consolidationFees.get(consolidationKey) ?? 0n) + fee);
+    for (const [index, { script, value }] of paymentOutputs) {
+      const minTotalFee = hasChange ? fee : fee > DUST ? fee - DUST : 0n;
+      const fees = { minFee: minTotalFee / count, maxFee: (fee + changeTopUp) / count };
+      this.payments.push({
+        outpoint: `${id}:${index}`,
+        script: toHex(script),
+        satoshis: value,
+        ...fees,
+        ...taggedNumbers,
+      });
     }
   }
 }

@@ -16,7 +16,7 @@ import { auditBridge, type Unspent } from "./audit.ts";
 
 /** On the main network, a node needs minutes to go through all unspent outputs. */
 const SCAN_TIMEOUT_MS = 3_600_000;
-const SATOSHIS = 1e8;
+const SATOSHIS_PER_BTC = 1e8;
 
 export async function auditFolder(dir: string, { genesis }: Network, address: BitcoinAddress): Promise<AuditReport> {
   if (!existsSync(recordsDirIn(dir)))
@@ -38,12 +38,12 @@ interface UtxoScan {
 
 export async function unspentAt(address: BitcoinAddress, script: Bytes): Promise<readonly Unspent[]> {
   const call = rpcOf({ ...address, timeoutMs: SCAN_TIMEOUT_MS });
-  const found = (await call("scantxoutset", ["start", [`raw(${Buffer.from(script).toString("hex")})`]])) as UtxoScan;
-  if (!found.success)
+  const scan = (await call("scantxoutset", ["start", [`raw(${Buffer.from(script).toString("hex")})`]])) as UtxoScan;
+  if (!scan.success)
     throw new BitcoinError("error", "Somebody has aborted the Bitcoin node's scan of unspent outputs.");
-  return found.unspents.map(({ txid, height, amount }) => ({
+  return scan.unspents.map(({ txid, height, amount }) => ({
     txid,
     height,
-    satoshis: BigInt(Math.round(amount * SATOSHIS)),
+    satoshis: BigInt(Math.round(amount * SATOSHIS_PER_BTC)),
   }));
 }

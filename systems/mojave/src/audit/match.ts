@@ -14,8 +14,12 @@ export function snapshotOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: stri
   const withdrawals = rollup.withdrawals.map(({ number, satoshis, to }) => {
     const script = scriptOf(to, network);
     // The bridge no longer owes what it has spent on consolidating coins for this withdrawal.
-    const merged = bitcoin.consolidationFees.get(`${number} ${fingerprintOf({ satoshis, to })}`) ?? 0n;
-    return { id: String(number), to: script ? toHex(script) : to, amount: (satoshis - merged) * WEI_PER_SATOSHI };
+    const consolidationFees = bitcoin.consolidationFees.get(`${number} ${fingerprintOf({ satoshis, to })}`) ?? 0n;
+    return {
+      id: String(number),
+      to: script ? toHex(script) : to,
+      amount: (satoshis - consolidationFees) * WEI_PER_SATOSHI,
+    };
   });
   const { returns, prunedReturns } = returnsOf(rollup);
   const returned = new Set(returns.map(({ id }) => id));
@@ -54,6 +58,7 @@ function returnsOf({ mints, withdrawals, prunedWithdrawals }: RollupSide) {
   return { returns, prunedReturns: pruned.size };
 }
 
+/** Whether the payment's tag covers the withdrawal's number, and its amount plus its fee is the withdrawal's. */
 const fits = ({ satoshis, minFee, maxFee, numbers }: Payment, { id, amount }: Entry): boolean =>
   (!numbers || (numbers[0] <= Number(id) && Number(id) <= numbers[1])) &&
   (satoshis + minFee) * WEI_PER_SATOSHI <= amount &&
@@ -61,10 +66,15 @@ const fits = ({ satoshis, minFee, maxFee, numbers }: Payment, { id, amount }: En
 
 /**
  * A payment belongs to a withdrawal of the same amount to the same script, among the numbers that its payout names.
- * `pruned` payments are left out, for withdrawals that can't be read any more.
+ * `prunedCount` payments are left out, for withdrawals that can't be read any more.
  */
-function payoutsOf(payments: readonly Payment[], open: readonly Entry[], all: readonly Entry[], pruned: number) {
-  const [unpaid, known] = [byRecipient(open), byRecipient(all)];
+function payoutsOf(
+  payments: readonly Payment[],
+  unreturned: readonly Entry[],
+  all: readonly Entry[],
+  prunedCount: number,
+) {
+  const [unpaid, allByRecipient] = [byRecipient(unreturned), byRecipient(all)];
   const paid = new Map<Payment, Entry>();
   // Match exact amounts first, and then the newest, so that a pruned withdrawal's payment takes no other's place.
   const isExact = ({ minFee, maxFee }: Payment) => Number(minFee === maxFee);
@@ -75,11 +85,11 @@ function payoutsOf(payments: readonly Payment[], open: readonly Entry[], all: re
   }
   return payments
     .toSorted((a, b) => Number(paid.has(a)) - Number(paid.has(b)))
-    .slice(pruned)
+    .slice(prunedCount)
     .map((payment): Payout => {
       const { outpoint, script: to, satoshis } = payment;
       const amount = satoshis * WEI_PER_SATOSHI;
-      const withdrawal = paid.get(payment) ?? known.get(to)?.find((each) => fits(payment, each));
+      const withdrawal = paid.get(payment) ?? allByRecipient.get(to)?.find((each) => fits(payment, each));
       if (!withdrawal) return { id: `(payment ${outpoint})`, to, amount };
       return { id: withdrawal.id, to, amount, fee: withdrawal.amount - amount };
     });

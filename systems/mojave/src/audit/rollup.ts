@@ -42,8 +42,9 @@ export function readRollup(view: Omit<ChainView, "close">, records: Records): Ro
   for (let height = first; height <= newest.number; height++) {
     const hash = required(reader.hashAt(height), height) as Hash;
     const { withdrawalsRoot = EMPTY_ROOT, logsBloom } = required(reader.header(hash), height);
-    const paid = areEqual(withdrawalsRoot, EMPTY_ROOT) ? [] : required(reader.block(hash)?.withdrawals, height);
-    for (const { index, validatorIndex: origin, address, amount } of paid)
+    // Mints are stored in the block's EIP-4895 `withdrawals` field.
+    const blockMints = areEqual(withdrawalsRoot, EMPTY_ROOT) ? [] : required(reader.block(hash)?.withdrawals, height);
+    for (const { index, validatorIndex: origin, address, amount } of blockMints)
       mints.push({ index, origin, to: toHex(address), wei: amount * WEI_PER_GWEI, source: recordOf(index)?.source });
     if (mayContain(logsBloom, WITHDRAWALS_ADDRESS))
       withdrawals.push(...withdrawalsIn(required(reader.receipts(hash), height)));

@@ -19,10 +19,10 @@ import { SequencerState } from "../sequencer/state.ts";
 import { mayHaveOtherKey } from "./other-key.ts";
 
 const FORMAT = "mojave backup 1";
-const MAX_HEAD_BYTES = 1024;
+const MAX_HEADER_BYTES = 1024;
 const LINE_FEED = 0x0a;
 
-interface Head extends Position {
+interface BackupHeader extends Position {
   readonly format: string;
   readonly height: number;
 }
@@ -31,7 +31,7 @@ interface Head extends Position {
 export async function* writeBackup({ state, node }: Pick<Sequencer, "state" | "node">): AsyncGenerator<Bytes> {
   const height = Number(node.chain.head.number);
   const { at, chunks } = await state.snapshot();
-  const head: Head = { format: FORMAT, ...at, height };
+  const head: BackupHeader = { format: FORMAT, ...at, height };
   yield Buffer.from(`${JSON.stringify(head)}\n`);
   yield* chunks;
 }
@@ -76,8 +76,8 @@ export async function replaceByBackup(options: RestoreOptions, chunks: AsyncIter
   const height = await restoreBackup({ ...options, dir: draft }, chunks);
   await rm(old, { recursive: true, force: true });
   await mkdir(dir, { recursive: true });
-  const aside = (await mayHaveOtherKey(dir, draft)) ? `${dir}.kept-${Date.now()}` : old;
-  await rename(dir, aside);
+  const movedTo = (await mayHaveOtherKey(dir, draft)) ? `${dir}.kept-${Date.now()}` : old;
+  await rename(dir, movedTo);
   await renameDurably(draft, dir);
   await rm(old, { recursive: true, force: true });
   // Include those of an earlier attempt, which may have ended before it reported them.
@@ -113,13 +113,13 @@ export async function readHead(
 ): Promise<{ readonly head: Position; readonly rest: AsyncIterable<Bytes> }> {
   const source = chunks[Symbol.asyncIterator]();
   let buffered = Buffer.alloc(0);
-  while (!buffered.includes(LINE_FEED) && buffered.length < MAX_HEAD_BYTES) {
+  while (!buffered.includes(LINE_FEED) && buffered.length < MAX_HEADER_BYTES) {
     const { value, done } = await source.next();
     if (done) break;
     buffered = Buffer.concat([buffered, value]);
   }
   const end = buffered.indexOf(LINE_FEED);
-  const { format, epoch, index } = headIn(buffered.subarray(0, Math.max(0, end)).toString());
+  const { format, epoch, index } = parseHeader(buffered.subarray(0, Math.max(0, end)).toString());
   if (format !== FORMAT)
     throw new MojaveError("invalid", "This is not a backup of a rollup, or one of a newer version.");
   const rest = async function* (): AsyncGenerator<Bytes> {
@@ -129,9 +129,9 @@ export async function readHead(
   return { head: { epoch, index }, rest: rest() };
 }
 
-function headIn(text: string): Partial<Head> & Position {
+function parseHeader(text: string): Partial<BackupHeader> & Position {
   try {
-    return JSON.parse(text) as Head;
+    return JSON.parse(text) as BackupHeader;
   } catch {
     return { epoch: 0, index: 0 };
   }

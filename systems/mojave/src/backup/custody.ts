@@ -14,13 +14,13 @@ import { isInRestore, resume, stop, type Workload } from "./workloads.ts";
 
 const claims = resources.persistentVolumeClaims;
 /** The signers' copies of the chain. Their keys are on other claims. */
-const SIGNER_DATA = `signer-datadir-${SIGNERS}-`;
-const FORMER = "coracle.dev/custody-before-restore";
-const WHERE = `the ConfigMap ${CUSTODY_MAP}`;
-const RESTART = "then restart the signers and the sequencers";
-const IMPORT_KEYS =
+const SIGNER_CLAIM_PREFIX = `signer-datadir-${SIGNERS}-`;
+const FORMER_CUSTODY_ANNOTATION = "coracle.dev/custody-before-restore";
+const CONFIG_MAP_TEXT = `the ConfigMap ${CUSTODY_MAP}`;
+const RESTART_ADVICE = "then restart the signers and the sequencers";
+const IMPORT_KEYS_ADVICE =
   "Withdrawals wait until the signers have the keys of this vault. Put each back with mojave-signer import-key, and delete its pod.";
-const SIGNERS_STOP =
+const SIGNERS_STOP_ADVICE =
   "If Bitcoin has later blocks than the backup, the signers stop once these are replaced. Then delete their claims signer-datadir-*, and their pods.";
 
 /** Undefined if the folder has no such file. Rejects with `invalid` if the file is not a `CUSTODY`. */
@@ -43,31 +43,37 @@ export async function restoreCustody(
   const { kube, namespace } = context;
   const settings = await kube.get(resources.configMaps, CUSTODY_MAP, { namespace }).catch(ifFound);
   const { CUSTODY: current, SIGNER_URLS: urls } = settings?.data ?? {};
-  const first = recorded.firstScript ?? scriptsOf(saved)[0] ?? recorded.keyScript;
-  const fits = (text: string | undefined) => first !== undefined && scriptsOf(text)[0] === first;
+  const firstScript = recorded.firstScript ?? scriptsOf(saved)[0] ?? recorded.keyScript;
+  const isOfThisRollup = (text: string | undefined) => firstScript !== undefined && scriptsOf(text)[0] === firstScript;
   // Vaults are only appended, and the coins may have moved since the backup. So the longest list is right.
   const [rollupCustody] = [current, saved, recorded.custody]
-    .filter(fits)
+    .filter(isOfThisRollup)
     .toSorted((a, b) => scriptsOf(b).length - scriptsOf(a).length);
   // Sequencers don't start with CUSTODY but no SIGNER_URLS.
   const next = urls || rollupCustody === current ? rollupCustody : undefined;
   const object = await kube.get(resources.statefulSets, SIGNERS, { namespace }).catch(ifFound);
   const signers = object && ({ kind: resources.statefulSets, object } as Workload);
   const isChanged = next !== current;
-  const former = isChanged && current ? [`CUSTODY was "${current}". Keep this text if its vault holds coins.`] : [];
+  const formerNotes =
+    isChanged && current ? [`CUSTODY was "${current}". Keep this text if its vault holds coins.`] : [];
   if (isChanged) {
-    for (const line of former) context.log(line);
+    for (const line of formerNotes) context.log(line);
     if (signers) await stop(context, signers);
-    if (current && !fits(current)) await removeSignerData(context);
-    const change = { metadata: { annotations: { [FORMER]: current ?? null } }, data: { CUSTODY: next ?? null } };
+    if (current && !isOfThisRollup(current)) await removeSignerData(context);
+    const change = {
+      metadata: { annotations: { [FORMER_CUSTODY_ANNOTATION]: current ?? null } },
+      data: { CUSTODY: next ?? null },
+    };
     await kube.patch(resources.configMaps, CUSTODY_MAP, change, { namespace });
   }
   const wasInterrupted = signers !== undefined && isInRestore(signers);
   if (signers && (isChanged || wasInterrupted)) await resume(context, signers);
-  const hasSigners = first !== recorded.keyScript;
+  const hasSigners = firstScript !== recorded.keyScript;
   return [
-    ...former,
-    ...(saved && !fits(saved) ? [`The file ${CUSTODY_FILE} was not used: this rollup began with another vault.`] : []),
+    ...formerNotes,
+    ...(saved && !isOfThisRollup(saved)
+      ? [`The file ${CUSTODY_FILE} was not used: this rollup began with another vault.`]
+      : []),
     ...adviceFor({ rollupCustody, next, hasSigners, isChanged: isChanged || wasInterrupted }),
   ];
 }
@@ -83,21 +89,29 @@ interface Outcome {
 }
 
 function adviceFor({ rollupCustody, next, hasSigners, isChanged }: Outcome): readonly string[] {
-  if (next) return isChanged ? [`CUSTODY in ${WHERE} is now "${next}".`, IMPORT_KEYS, SIGNERS_STOP] : [SIGNERS_STOP];
-  if (rollupCustody) return [`Set SIGNER_URLS and CUSTODY="${rollupCustody}" in ${WHERE}, ${RESTART}.`, IMPORT_KEYS];
-  const setIt = `set CUSTODY in ${WHERE} to the text that you kept with their keys, ${RESTART}.`;
-  if (hasSigners) return [`Signers hold this rollup's coins. The bridge waits until you ${setIt}`, IMPORT_KEYS];
+  if (next)
+    return isChanged
+      ? [`CUSTODY in ${CONFIG_MAP_TEXT} is now "${next}".`, IMPORT_KEYS_ADVICE, SIGNERS_STOP_ADVICE]
+      : [SIGNERS_STOP_ADVICE];
+  if (rollupCustody)
+    return [
+      `Set SIGNER_URLS and CUSTODY="${rollupCustody}" in ${CONFIG_MAP_TEXT}, ${RESTART_ADVICE}.`,
+      IMPORT_KEYS_ADVICE,
+    ];
+  const howToSet = `set CUSTODY in ${CONFIG_MAP_TEXT} to the text that you kept with their keys, ${RESTART_ADVICE}.`;
+  if (hasSigners)
+    return [`Signers hold this rollup's coins. The bridge waits until you ${howToSet}`, IMPORT_KEYS_ADVICE];
   if (!isChanged) return [];
   return [
-    `The backup has no CUSTODY, so it is gone from ${WHERE}: the sequencers' key holds the coins.`,
-    `If they have moved to signers, which a rebuilt folder does not show, ${setIt}`,
+    `The backup has no CUSTODY, so it is gone from ${CONFIG_MAP_TEXT}: the sequencers' key holds the coins.`,
+    `If they have moved to signers, which a rebuilt folder does not show, ${howToSet}`,
   ];
 }
 
 /** Deletes the signers' chain data, which is another rollup's. They then derive this rollup from Bitcoin. */
 async function removeSignerData({ kube, namespace }: BackupContext): Promise<void> {
   const names = async () =>
-    (await kube.list(claims, { namespace })).items.map(nameOf).filter((name) => name.startsWith(SIGNER_DATA));
+    (await kube.list(claims, { namespace })).items.map(nameOf).filter((name) => name.startsWith(SIGNER_CLAIM_PREFIX));
   for (const name of await names()) await kube.delete(claims, name, { namespace }).catch(ifFound);
   await until("the signers' data to be gone", async () => (await names()).length === 0);
 }

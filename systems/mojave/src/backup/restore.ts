@@ -25,7 +25,7 @@ import { type LastBlock, untilServed } from "./served.ts";
 import { isInRestore, nodeWorkloads, replicasOf, resize, resume, stop, type Workload } from "./workloads.ts";
 
 const claims = resources.persistentVolumeClaims;
-const FIRST = `${SEQUENCERS}-0`;
+const FIRST_POD = `${SEQUENCERS}-0`;
 
 export interface Restored {
   readonly height: number;
@@ -47,11 +47,12 @@ export async function restore(
 ): Promise<Restored> {
   if (only !== undefined)
     throw new MojaveError("usage", `${only} can copy its data from the others: delete its claim and its pod.`);
-  const set = await context.kube
+  const statefulSet = await context.kube
     .get(resources.statefulSets, SEQUENCERS, { namespace: context.namespace })
     .catch(ifFound);
-  if (!set) throw new MojaveError("missing", `There is no StatefulSet ${SEQUENCERS}. Apply the manifests first.`);
-  const sequencers = { kind: resources.statefulSets, object: set } as Workload;
+  if (!statefulSet)
+    throw new MojaveError("missing", `There is no StatefulSet ${SEQUENCERS}. Apply the manifests first.`);
+  const sequencers = { kind: resources.statefulSets, object: statefulSet } as Workload;
   if (replicasOf(sequencers) === 0)
     throw new MojaveError(
       "refused",
@@ -61,13 +62,13 @@ export async function restore(
   const workloads = [sequencers, ...(await nodeWorkloads(context))];
   const resumeAll = () => Promise.all(workloads.map((workload) => resume(context, workload)));
   const disk = { mayBeReplaced: isInRestore(sequencers) };
-  let last: LastBlock;
+  let lastBlock: LastBlock;
   let advice: readonly string[];
   try {
     await Promise.all(workloads.map((workload) => stop(context, workload)));
-    last = await restoreVolume(context, set, join(folder, FILE), disk);
+    lastBlock = await restoreVolume(context, statefulSet, join(folder, FILE), disk);
     await Promise.all(workloads.map(({ object }) => removeClaims(context, object as StatefulSet)));
-    advice = await restoreCustody(context, custody, last.vaults);
+    advice = await restoreCustody(context, custody, lastBlock.vaults);
     await leadAlone(context, sequencers);
   } catch (cause) {
     if (disk.mayBeReplaced) throw partialRestoreError(cause);
@@ -76,12 +77,12 @@ export async function restore(
   }
   await resumeAll();
   context.log("waiting for the other sequencers and the nodes");
-  await untilServed(context, workloads, last);
-  const { height, keptIn = [] } = last;
+  await untilServed(context, workloads, lastBlock);
+  const { height, keptIn = [] } = lastBlock;
   const lines = [
     `The rollup goes on after block ${height}. Blocks that came after the backup are gone.`,
     ...keptIn.map(
-      (dir) => `${dir} on ${FIRST} may have a key that the backup lacks. Delete it if that key holds no coins.`,
+      (dir) => `${dir} on ${FIRST_POD} may have a key that the backup lacks. Delete it if that key holds no coins.`,
     ),
     ...advice,
   ];
@@ -91,7 +92,7 @@ export async function restore(
 const partialRestoreError = (cause: unknown): MojaveError =>
   new MojaveError(
     "refused",
-    `${messageOf(cause).replace(/\.?$/, ".")} ${FIRST} may have the backup already, so the other sequencers and the nodes stay stopped. Restore again to finish.`,
+    `${messageOf(cause).replace(/\.?$/, ".")} ${FIRST_POD} may have the backup already, so the other sequencers and the nodes stay stopped. Restore again to finish.`,
     { cause },
   );
 
@@ -99,10 +100,10 @@ async function leadAlone(context: BackupContext, sequencers: Workload): Promise<
   const { kube, namespace } = context;
   await remove(context, resources.leases, LEASE);
   await resize(context, sequencers, 1);
-  context.log(`starting ${FIRST}`);
-  await until(`${FIRST} to lead`, async () => {
+  context.log(`starting ${FIRST_POD}`);
+  await until(`${FIRST_POD} to lead`, async () => {
     const lease = await kube.get(resources.leases, LEASE, { namespace }).catch(ifFound);
-    return lease?.spec?.holderIdentity === FIRST;
+    return lease?.spec?.holderIdentity === FIRST_POD;
   });
 }
 
@@ -121,30 +122,35 @@ async function remove<T extends KubeObject>(
 }
 
 /** Deletes all volume claims except that of the first sequencer, which has the backup. */
-async function removeClaims(context: BackupContext, set: StatefulSet): Promise<void> {
-  if (!set.spec?.volumeClaimTemplates?.length) return;
-  const claimPrefix = nameOf(claimOf(set)).replace(/\d+$/, "");
+async function removeClaims(context: BackupContext, statefulSet: StatefulSet): Promise<void> {
+  if (!statefulSet.spec?.volumeClaimTemplates?.length) return;
+  const claimPrefix = nameOf(claimOf(statefulSet)).replace(/\d+$/, "");
   const { items } = await context.kube.list(claims, { namespace: context.namespace });
   const claimNames = items
     .map(nameOf)
     .filter((name) => name.startsWith(claimPrefix) && /^\d+$/.test(name.slice(claimPrefix.length)));
-  const obsolete = claimNames.filter((name) => nameOf(set) !== SEQUENCERS || name !== `${claimPrefix}0`);
+  const obsolete = claimNames.filter((name) => nameOf(statefulSet) !== SEQUENCERS || name !== `${claimPrefix}0`);
   await Promise.all(obsolete.map((name) => remove(context, claims, name)));
 }
 
 /** Writes the backup to the first sequencer's volume, using a temporary pod. */
-async function restoreVolume(context: BackupContext, set: StatefulSet, file: string, disk: Disk): Promise<LastBlock> {
+async function restoreVolume(
+  context: BackupContext,
+  statefulSet: StatefulSet,
+  file: string,
+  disk: Disk,
+): Promise<LastBlock> {
   const { kube, namespace } = context;
-  const restorer = volumePodOf(set, "mojave-restore");
+  const restorer = volumePodOf(statefulSet, "mojave-restore");
   const name = nameOf(restorer);
-  await kube.create(claims, claimOf(set), { namespace }).catch(ignoreExisting);
+  await kube.create(claims, claimOf(statefulSet), { namespace }).catch(ignoreExisting);
   // An interrupted restore may have left its pod.
   await remove(context, resources.pods, name, 0);
   await kube.create(resources.pods, restorer, { namespace });
   try {
     await untilRunning(context, name);
-    context.log(`restoring ${nameOf(set)}-0`);
-    const command = ["mojave-sequencer", "restore", "--replace", "--id", `${nameOf(set)}-0`];
+    context.log(`restoring ${nameOf(statefulSet)}-0`);
+    const command = ["mojave-sequencer", "restore", "--replace", "--id", `${nameOf(statefulSet)}-0`];
     const input = createReadStream(file);
     const { mayBeReplaced } = disk;
     // If the connection breaks, the command may still succeed.

@@ -13,12 +13,13 @@ export interface Workload<T extends StatefulSet | Deployment = StatefulSet | Dep
 }
 
 /** The annotation that keeps the original replica count during a restore, so that an interrupted one can be rerun. */
-const REPLICAS = "coracle.dev/replicas-before-restore";
+const REPLICAS_ANNOTATION = "coracle.dev/replicas-before-restore";
 
-export const isInRestore = ({ object }: Workload): boolean => object.metadata?.annotations?.[REPLICAS] !== undefined;
+export const isInRestore = ({ object }: Workload): boolean =>
+  object.metadata?.annotations?.[REPLICAS_ANNOTATION] !== undefined;
 
 export const replicasOf = ({ object }: Workload): number =>
-  Number(object.metadata?.annotations?.[REPLICAS] ?? object.spec?.replicas ?? 1);
+  Number(object.metadata?.annotations?.[REPLICAS_ANNOTATION] ?? object.spec?.replicas ?? 1);
 
 /** Every workload whose pods serve wallets through the nodes' Service. */
 export async function nodeWorkloads({ kube, namespace }: BackupContext): Promise<readonly Workload[]> {
@@ -33,9 +34,9 @@ function patch(
   { kube, namespace }: BackupContext,
   { kind, object }: Workload,
   replicas: number,
-  before: string | null,
+  originalReplicas: string | null,
 ) {
-  const change = { metadata: { annotations: { [REPLICAS]: before } }, spec: { replicas } };
+  const change = { metadata: { annotations: { [REPLICAS_ANNOTATION]: originalReplicas } }, spec: { replicas } };
   return kube.patch(kind, nameOf(object), change, { namespace });
 }
 

@@ -99,29 +99,29 @@ const malformed = () => new MojaveError("invalid", "These bytes are not Bitcoin 
 /** Reads the format of BIP 144. */
 class Parser {
   readonly #bytes: Buffer;
-  #at = 0;
+  #offset = 0;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
   }
 
   transaction(): BitcoinTransaction {
-    const start = this.#at;
+    const start = this.#offset;
     const version = this.#take(4);
-    const hasWitnesses = this.#bytes[this.#at] === 0;
+    const hasWitnesses = this.#bytes[this.#offset] === 0;
     if (hasWitnesses) this.#take(2);
-    const bodyStart = this.#at;
+    const bodyStart = this.#offset;
     const inputs = this.#list(() => {
       const [txid, index] = [displayHex(this.#take(32)), this.#uint32()];
-      this.#field();
+      this.#lengthPrefixed();
       return { txid, index, sequence: this.#uint32(), witness: [] as Bytes[] };
     });
-    const outputs = this.#list(() => ({ value: this.#take(8).readBigUInt64LE(), script: this.#field() }));
-    const body = this.#bytes.subarray(bodyStart, this.#at);
-    if (hasWitnesses) for (const input of inputs) input.witness = this.#list(() => this.#field());
+    const outputs = this.#list(() => ({ value: this.#take(8).readBigUInt64LE(), script: this.#lengthPrefixed() }));
+    const body = this.#bytes.subarray(bodyStart, this.#offset);
+    if (hasWitnesses) for (const input of inputs) input.witness = this.#list(() => this.#lengthPrefixed());
     const lockTime = this.#take(4);
     const id = displayHex(doubleHash(Buffer.concat([version, body, lockTime])));
-    return { id, inputs, outputs, lockTime: lockTime.readUInt32LE(), bytes: this.#bytes.subarray(start, this.#at) };
+    return { id, inputs, outputs, lockTime: lockTime.readUInt32LE(), bytes: this.#bytes.subarray(start, this.#offset) };
   }
 
   /** A CompactSize. None in a block needs eight bytes. */
@@ -132,7 +132,7 @@ class Parser {
   }
 
   end(): void {
-    if (this.#at !== this.#bytes.length) throw malformed();
+    if (this.#offset !== this.#bytes.length) throw malformed();
   }
 
   #list<Item>(read: () => Item): Item[] {
@@ -141,7 +141,7 @@ class Parser {
     return items;
   }
 
-  #field(): Buffer {
+  #lengthPrefixed(): Buffer {
     return this.#take(this.count());
   }
 
@@ -150,8 +150,8 @@ class Parser {
   }
 
   #take(length: number): Buffer {
-    if (this.#at + length > this.#bytes.length) throw malformed();
-    this.#at += length;
-    return this.#bytes.subarray(this.#at - length, this.#at);
+    if (this.#offset + length > this.#bytes.length) throw malformed();
+    this.#offset += length;
+    return this.#bytes.subarray(this.#offset - length, this.#offset);
   }
 }

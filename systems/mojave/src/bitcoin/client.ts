@@ -46,9 +46,10 @@ export interface Bitcoin {
 
 const OUT_OF_RANGE = -8;
 /** The transaction's outputs are already on the chain. */
-const IS_CONFIRMED = -27;
-const REFUSALS = [-25, -26];
-const SATOSHIS = 1e8;
+const ALREADY_IN_CHAIN = -27;
+/** Bitcoin Core's RPC_VERIFY_ERROR and RPC_VERIFY_REJECTED. */
+const REJECTION_CODES = [-25, -26];
+const SATOSHIS_PER_BTC = 1e8;
 /** A node may know the headers of a few blocks that it is still fetching. */
 const MAX_BLOCKS_BEHIND = 6;
 /** The main network has a block every ten minutes, and a block's time is right within two hours. */
@@ -71,10 +72,10 @@ export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): B
   return {
     async tip() {
       const info = await request<ChainInfo>("getblockchaininfo");
-      if (isSyncing(info)) throw syncing(address.url, info);
+      if (isSyncing(info)) throw syncingError(address.url, info);
       return { chain: info.chain, height: info.blocks, hash: info.bestblockhash };
     },
-    hashAt: (height) => withoutError(request<string>("getblockhash", height), OUT_OF_RANGE),
+    hashAt: (height) => undefinedOnError(request<string>("getblockhash", height), OUT_OF_RANGE),
     async block({ height, hash }) {
       const found = readBlock(Buffer.from(await request<string>("getblock", hash, 0), "hex"), height);
       if (found.hash === hash) return found;
@@ -86,8 +87,8 @@ export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): B
         await request("sendrawtransaction", Buffer.from(transaction).toString("hex"));
       } catch (error) {
         if (!(error instanceof BitcoinError) || error.rpcCode === undefined) throw error;
-        if (error.rpcCode === IS_CONFIRMED) return undefined;
-        if (REFUSALS.includes(error.rpcCode)) return error.message;
+        if (error.rpcCode === ALREADY_IN_CHAIN) return undefined;
+        if (REJECTION_CODES.includes(error.rpcCode)) return error.message;
         throw error;
       }
       return undefined;
@@ -95,7 +96,7 @@ export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): B
     async feeRate(withinBlocks) {
       const { feerate = 0 } = await request<{ feerate?: number }>("estimatesmartfee", withinBlocks);
       const pool = await request<{ mempoolminfee: number; minrelaytxfee: number }>("getmempoolinfo");
-      return (Math.max(feerate, pool.mempoolminfee, pool.minrelaytxfee) * SATOSHIS) / 1000;
+      return (Math.max(feerate, pool.mempoolminfee, pool.minrelaytxfee) * SATOSHIS_PER_BTC) / 1000;
     },
     until: (until) => connectBitcoin(address, until),
   };
@@ -107,7 +108,7 @@ const isSyncing = ({ initialblockdownload, headers, blocks, chain, time }: Chain
   headers - blocks > MAX_BLOCKS_BEHIND ||
   (chain === "main" && Date.now() - time * 1000 > MAX_TIP_AGE_MS);
 
-function syncing(url: string, { blocks, headers }: ChainInfo): BitcoinError {
+function syncingError(url: string, { blocks, headers }: ChainInfo): BitcoinError {
   const reason =
     blocks < headers
       ? `is still fetching the chain: it has ${Math.floor((100 * blocks) / headers)} % of the blocks`
@@ -115,7 +116,7 @@ function syncing(url: string, { blocks, headers }: ChainInfo): BitcoinError {
   return new BitcoinError("syncing", `The Bitcoin node at ${url} ${reason}.`);
 }
 
-async function withoutError<T>(answer: Promise<T>, rpcCode: number): Promise<T | undefined> {
+async function undefinedOnError<T>(answer: Promise<T>, rpcCode: number): Promise<T | undefined> {
   try {
     return await answer;
   } catch (error) {

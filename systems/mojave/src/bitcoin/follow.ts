@@ -83,11 +83,11 @@ export async function nextBlocks(
   // A node that was down for a while may have only the first part of the known chain. That is not a reorganisation.
   if (locator.some(({ hash }) => hash === tip.hash) || (await isBehind(bitcoin, locator, tip)))
     return { blocks: [], locator };
-  const kept = await activePart(bitcoin, locator);
-  const base = kept ?? (await startLocator(bitcoin, (locator.at(-1) as BlockRef).height + 1));
+  const activeLocator = await activePart(bitcoin, locator);
+  const base = activeLocator ?? (await startLocator(bitcoin, (locator.at(-1) as BlockRef).height + 1));
   const blocks = await blocksAbove(bitcoin, base[0], Math.min(tip.height, base[0].height + maxBlocks));
-  const undoneAbove = kept === locator ? undefined : kept ? kept[0].height : -1;
-  return { ...(undoneAbove !== undefined && { undoneAbove }), blocks, locator: blocks.reduce(extended, base) };
+  const undoneAbove = activeLocator === locator ? undefined : activeLocator ? activeLocator[0].height : -1;
+  return { ...(undoneAbove !== undefined && { undoneAbove }), blocks, locator: blocks.reduce(extendLocator, base) };
 }
 
 /**
@@ -123,7 +123,7 @@ export async function* blockByBlock(bitcoin: BlockSource, start: BlockLocator): 
       continue;
     }
     for (const block of blocks) {
-      locator = extended(locator, block);
+      locator = extendLocator(locator, block);
       yield { blocks: [block], locator };
     }
     const largest = Math.max(...blocks.map(({ bytes }) => bytes.length));
@@ -157,13 +157,13 @@ async function activePart(bitcoin: BlockSource, locator: BlockLocator): Promise<
  * Adds a block and thins out older ones. From 32 blocks below the top, every fourth block is kept; from 64 on, every
  * eighth, and so on.
  */
-function extended(locator: BlockLocator, { height, hash }: BlockRef): BlockLocator {
-  const first = locator.length - 1;
-  const stays = (blockRef: BlockRef, index: number) => {
+function extendLocator(locator: BlockLocator, { height, hash }: BlockRef): BlockLocator {
+  const oldestIndex = locator.length - 1;
+  const isKept = (blockRef: BlockRef, index: number) => {
     const age = height - blockRef.height;
-    return index === first || age < DENSE_BLOCKS || blockRef.height % 2 ** (Math.floor(Math.log2(age)) - 3) === 0;
+    return index === oldestIndex || age < DENSE_BLOCKS || blockRef.height % 2 ** (Math.floor(Math.log2(age)) - 3) === 0;
   };
-  return [{ height, hash }, ...locator.filter(stays)];
+  return [{ height, hash }, ...locator.filter(isKept)];
 }
 
 export const encodeLocator = (locator: BlockLocator): Bytes =>

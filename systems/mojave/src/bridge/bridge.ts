@@ -50,7 +50,7 @@ export class Bridge {
   readonly #recentBlocks: RecentBlocks;
   readonly #payer: Payer;
   /** The bridge's last read block when the node denied the rescan a block. It is retried after the next block. */
-  #refusedAt: string | undefined;
+  #rescanRefusedAt: string | undefined;
 
   constructor(context: BridgeContext) {
     this.#context = context;
@@ -83,9 +83,9 @@ export class Bridge {
   }
 
   /** Whether the Bitcoin node lacks blocks that the bridge has read. It would report their coins as spent. */
-  async #isNodeBehind(read: BlockRef): Promise<boolean> {
-    const isBehind = (await this.#context.bitcoin.tip()).height < read.height;
-    const problem = `the Bitcoin node lacks block ${read.height}, which the bridge has read. Transfers wait until it has caught up`;
+  async #isNodeBehind(lastRead: BlockRef): Promise<boolean> {
+    const isBehind = (await this.#context.bitcoin.tip()).height < lastRead.height;
+    const problem = `the Bitcoin node lacks block ${lastRead.height}, which the bridge has read. Transfers wait until it has caught up`;
     await report(this.#context, "behind", isBehind ? problem : undefined);
     return isBehind;
   }
@@ -99,15 +99,15 @@ export class Bridge {
   }
 
   /** If the Bitcoin node lacks old blocks, only the rescan stops. */
-  async #rescan(read: BlockRef): Promise<boolean> {
-    if (this.#refusedAt === read.hash) return false;
+  async #rescan(lastRead: BlockRef): Promise<boolean> {
+    if (this.#rescanRefusedAt === lastRead.hash) return false;
     try {
-      const hasWorked = await rescan(this.#context, this.#confirmed, read);
+      const hasWorked = await rescan(this.#context, this.#confirmed, lastRead);
       await report(this.#context, "rescan", undefined);
       return hasWorked;
     } catch (error) {
       if (!(error instanceof BitcoinError && error.kind === "error")) throw error;
-      this.#refusedAt = read.hash;
+      this.#rescanRefusedAt = lastRead.hash;
       const problem = `the payouts of an earlier version can't be checked: ${error.message}. Set BITCOIN_URL to a node with all blocks since the bridge began`;
       await report(this.#context, "rescan", problem);
       return false;
@@ -189,9 +189,9 @@ export class Bridge {
   }
 
   /** Reads the next block that has enough confirmations, or undoes blocks. Resolves with false if there is nothing new. */
-  async #readBlock(known: BlockLocator): Promise<boolean> {
+  async #readBlock(savedLocator: BlockLocator): Promise<boolean> {
     const { records, wallet, pause, logger } = this.#context;
-    const { undoneAbove, blocks, locator } = await nextBlocks(this.#confirmed, known, 1);
+    const { undoneAbove, blocks, locator } = await nextBlocks(this.#confirmed, savedLocator, 1);
     if (undoneAbove === undefined && blocks.length === 0) return false;
     const draft = new Draft(records);
     if (undoneAbove !== undefined) {

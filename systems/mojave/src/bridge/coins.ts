@@ -121,6 +121,7 @@ export function withFormerLargest({ coins, required }: CoinOrder, maxRequired: n
   return { coins: first.concat(rest), required: first.length };
 }
 
+/** The coin from the lowest block. */
 export const oldestOf = (coins: readonly Coin[]): Coin => coins.reduce((a, b) => (b.height < a.height ? b : a));
 
 export const sumOf = (amounts: readonly { readonly satoshis: bigint }[]): bigint =>

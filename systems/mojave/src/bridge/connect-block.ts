@@ -13,7 +13,7 @@ import { extendsPayoutChain, headIn, isAt, laterScripts, undoVaults } from "./va
 import { reopenWithdrawal } from "./withdrawal-queue.ts";
 
 /** The number of inputs and outputs to process before yielding to the event loop. */
-const SLICE = 500;
+const WORK_PER_SLICE = 500;
 
 /** Calls `visit` for all transactions but the coinbase, whose coins can't be spent for 100 blocks. */
 export async function visitBlock(
@@ -21,11 +21,12 @@ export async function visitBlock(
   pause: Pause,
   visit: (transaction: BitcoinTransaction) => void,
 ): Promise<void> {
+  // Undefined at the first transaction, the coinbase.
   let work: number | undefined;
   for (const transaction of eachTransaction(block)) {
     if (work !== undefined) visit(transaction);
     work = (work ?? 0) + transaction.inputs.length + transaction.outputs.length;
-    if (work < SLICE) continue;
+    if (work < WORK_PER_SLICE) continue;
     work = 0;
     await pause();
   }
@@ -33,38 +34,39 @@ export async function visitBlock(
 
 /**
  * Applies the next confirmed block. The cost depends on the block's size, not on the number of the bridge's coins.
- * `first` is the script of the bridge's first address (vault).
+ * `firstScript` is the script of the bridge's first address (vault).
  */
-export async function connectBlock(draft: Draft, block: BitcoinBlock, first: Bytes, pause: Pause): Promise<void> {
+export async function connectBlock(draft: Draft, block: BitcoinBlock, firstScript: Bytes, pause: Pause): Promise<void> {
   const { height } = block;
-  const earlier = [first, ...laterScripts(draft)];
-  let vaultScript = earlier.pop() as Bytes;
+  const formerScripts = [firstScript, ...laterScripts(draft)];
+  let vaultScript = formerScripts.pop() as Bytes;
   forgetSpent(draft, height);
   await visitBlock(block, pause, (transaction) => {
     const spent = transaction.inputs.flatMap((input) => coinAt(draft, outpointOf(input)) ?? []);
     for (const coin of spent) putCoin(draft, { ...coin, spentAt: height });
     // Holders of an earlier vault's keys can spend what is left there, but that counts as neither a payout nor a sweep.
-    const spendsFromVault = spent.some((coin) => isAt(coin, vaultScript, first));
+    const spendsFromVault = spent.some((coin) => isAt(coin, vaultScript, firstScript));
     const move = spendsFromVault ? vaultMoveIn(transaction) : undefined;
     const isHandover = move !== undefined && !areEqual(move.script, vaultScript);
     if (isHandover) {
-      if (earlier.length === 0) draft.set(recordNames.firstForSigners, Buffer.from(String(move.firstWithdrawal)));
-      earlier.push(vaultScript);
+      if (formerScripts.length === 0) draft.set(recordNames.firstForSigners, Buffer.from(String(move.firstWithdrawal)));
+      formerScripts.push(vaultScript);
       vaultScript = move.script;
       draft.set(recordNames.vault(BigInt(height)), vaultScript);
     }
     const received = receivedIn(transaction, vaultScript);
-    const change = spent.length > 0 && outpointOf({ txid: transaction.id, index: transaction.outputs.length - 1 });
-    if (change && (isHandover || extendsPayoutChain(headIn(draft), spent)))
-      draft.set(recordNames.head(BigInt(height)), Buffer.from(change));
+    const changeOutpoint =
+      spent.length > 0 && outpointOf({ txid: transaction.id, index: transaction.outputs.length - 1 });
+    if (changeOutpoint && (isHandover || extendsPayoutChain(headIn(draft), spent)))
+      draft.set(recordNames.head(BigInt(height)), Buffer.from(changeOutpoint));
     for (const coin of received)
       putCoin(draft, {
         ...coin,
         height,
-        isAnchor: coin.outpoint === change,
-        ...(earlier.length > 0 && { script: vaultScript }),
+        isAnchor: coin.outpoint === changeOutpoint,
+        ...(formerScripts.length > 0 && { script: vaultScript }),
       });
-    if (spent.length === 0 && earlier.length > 0) applyLateDeposits(draft, transaction, earlier, height);
+    if (spent.length === 0 && formerScripts.length > 0) applyLateDeposits(draft, transaction, formerScripts, height);
     if (spendsFromVault) applySpend(draft, { transaction, spent, height, vaultScript });
     else if (spent.length === 0 && received.length > 0)
       applyDeposit(draft, transaction, sumOf(received), { height, time: timeOf(block) });

@@ -27,29 +27,29 @@ const MAX_UNNAMED = 1_000;
 /** Deposits that name no account don't count as waiting: anybody could raise an alarm with one, for ever. */
 export function bridgeHealth(view: BridgeView): BridgeHealth {
   const { records } = view;
-  const seen = confirmingDeposits(records);
-  const confirming = seen.filter(({ to }) => to !== "").map(({ id }) => id);
+  const unconfirmed = confirmingDeposits(records);
+  const confirming = unconfirmed.filter(({ to }) => to !== "").map(({ id }) => id);
   const unnamed = [
     ...Array.from(records.list(UNNAMED, { limit: MAX_UNNAMED }), ([name]) => name.slice(UNNAMED.length)),
-    ...seen.filter(({ to }) => to === "").map(({ id }) => id),
+    ...unconfirmed.filter(({ to }) => to === "").map(({ id }) => id),
   ];
   const mints = Number(unusedMintNumber(records) - nextMintNumber(records));
-  const first = firstWithdrawal(view);
+  const oldestWithdrawal = firstWithdrawal(view);
   const deposit = confirming[0] === undefined ? undefined : depositTransfer(records, confirming[0]);
-  const [oldest] = [first, deposit, firstMint(view)]
+  const [oldest] = [oldestWithdrawal, deposit, firstMint(view)]
     .filter((transfer) => transfer !== undefined)
     .sort((a, b) => timeOf(a) - timeOf(b));
-  const lacking = shortfallIn(records);
+  const shortfall = shortfallIn(records);
   const stuck = firstStuck(view);
   return {
     waiting: confirming.length + mints + countWithdrawals(view),
     ...(oldest && { oldest }),
     ...(unnamed.length > 0 && { stuck: unnamedText(unnamed) }),
-    ...(lacking !== undefined && { shortfall: String(lacking) }),
+    ...(shortfall !== undefined && { shortfall: String(shortfall) }),
     problems: [
       ...problemsIn(records),
       ...(stuck ? [`withdrawal ${stuck.id} waits for ${stuck.waitsFor}`] : []),
-      ...(lacking ? [shortfallProblem(records, lacking)] : []),
+      ...(shortfall ? [shortfallProblem(records, shortfall)] : []),
     ],
   };
 }
@@ -74,12 +74,12 @@ export function countWithdrawals({ records, rollup }: BridgeView): number {
 function shortfallIn(records: Records): bigint | undefined {
   const { isCurrent, held, owed } = totalsIn(records);
   if (!isCurrent || problemIn(records, "rebuilt")) return undefined;
-  const lacking = owed > held ? owed - held - advancedFees(records) : 0n;
-  if (lacking > 0n) return lacking * WEI_PER_SATOSHI;
+  const shortfall = owed > held ? owed - held - advancedFees(records) : 0n;
+  if (shortfall > 0n) return shortfall * WEI_PER_SATOSHI;
   return isRescanning(records) || problemIn(records, "behind") ? undefined : 0n;
 }
 
-function shortfallProblem(records: Records, lacking: bigint): string {
+function shortfallProblem(records: Records, shortfall: bigint): string {
   const [undone] = records.list(UNDONE, { limit: 1 });
   const cause = undone
     ? `Bitcoin has undone deposit ${undone[0].slice(UNDONE.length)} after its credit`
@@ -89,7 +89,7 @@ function shortfallProblem(records: Records, lacking: bigint): string {
     undone && activationIn(records)
       ? `Nodes stop until it is mined again. If it never is, deposit the amount that they name for the account ${toHex(COVER_ACCOUNT)}. If they name none, deposit what is lacking for the withdrawal contract`
       : "A deposit for the address of the withdrawal contract makes up for it";
-  return `the bridge lacks ${btc(lacking)}: ${cause}. ${remedy}`;
+  return `the bridge lacks ${btc(shortfall)}: ${cause}. ${remedy}`;
 }
 
 /** The deposits that lack confirmations, oldest first. */
@@ -103,14 +103,14 @@ const confirmingDeposits = (records: Records): readonly (UncreditedDeposit & { r
 
 function firstMint(view: BridgeView): Transfer | undefined {
   const mint = mintIn(view.records, nextMintNumber(view.records));
-  if (mint?.origin === origins.returned) return ifKnown(view, BigInt(mint.source));
+  if (mint?.origin === origins.returned) return withdrawalIfKnown(view, BigInt(mint.source));
   return mint && depositTransfer(view.records, mint.source);
 }
 
 function firstWithdrawal(view: BridgeView): Transfer | undefined {
   if (!totalsIn(view.records).isCurrent) return undefined;
   const [due] = view.records.list("due/", { limit: 1 });
-  return ifKnown(view, due ? numberOf(due[0]) : nextIndexed(view.records).number);
+  return withdrawalIfKnown(view, due ? numberOf(due[0]) : nextIndexed(view.records).number);
 }
 
 /** The first withdrawal that the bridge lacks coins for. Like the leader, looks no further than one full payout. */
@@ -118,14 +118,14 @@ function firstStuck(view: BridgeView): Transfer | undefined {
   let freeSlots = MAX_PAYMENTS;
   for (const [name, value] of view.records.list("due/")) {
     const { obstacle } = decodeJson<DueRecord>(value);
-    const transfer = obstacle === "coins" ? ifKnown(view, numberOf(name)) : undefined;
+    const transfer = obstacle === "coins" ? withdrawalIfKnown(view, numberOf(name)) : undefined;
     if (transfer?.state === "stuck") return transfer;
     if (!obstacle && --freeSlots === 0) break;
   }
   return undefined;
 }
 
-function ifKnown(view: BridgeView, number: bigint): Transfer | undefined {
+function withdrawalIfKnown(view: BridgeView, number: bigint): Transfer | undefined {
   try {
     return withdrawalTransfer(view, number);
   } catch (error) {

@@ -32,14 +32,14 @@ export function pendingWithdrawalOf(
   vault: Vault | undefined,
   withdrawal: IndexedWithdrawal,
 ): PendingWithdrawal {
-  const isOwn = [wallet.script, ...laterScripts(records)].some((script) => areEqual(withdrawal.script, script));
+  const isToBridge = [wallet.script, ...laterScripts(records)].some((script) => areEqual(withdrawal.script, script));
   // With a multisig, an already signed payment to it can't confirm: the sweep to that vault has spent its input.
-  const isCircular = isOwn && (vault?.quorum || !dueIn(records, withdrawal.number)?.wasSigned);
+  const isCircular = isToBridge && (vault?.quorum || !dueIn(records, withdrawal.number)?.wasSigned);
   // After a restore from before the sweep to a multisig, a new withdrawal can get a number that signers never pay.
-  const isPassed = vault?.quorum && withdrawal.number < firstForSigners(records);
+  const isBelowSignersRange = vault?.quorum && withdrawal.number < firstForSigners(records);
   return {
     ...withdrawal,
-    ...((isCircular || isPassed) && { script: EMPTY }),
+    ...((isCircular || isBelowSignersRange) && { script: EMPTY }),
     consolidationFees: consolidationFeesOf(records, withdrawal),
   };
 }

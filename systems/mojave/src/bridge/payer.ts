@@ -53,8 +53,8 @@ const WITHIN_BLOCKS = 6;
 /** Maximum number of concurrent `gettxout` calls. */
 const COINS_AT_ONCE = 16;
 /** Nodes accept a replacement only if it pays noticeably more. */
-const FEE_STEP = 1.5;
-const MIN_INCREMENT = 1;
+const FEE_BUMP_FACTOR = 1.5;
+const MIN_FEE_RATE_INCREMENT = 1;
 /** The number of blocks that a payout must miss before its fee is bumped or it is abandoned. */
 const MISSED_BLOCKS = 3;
 /** For how many blocks a refund for lack of coins is reported as a problem, unless another withdrawal is paid. */
@@ -82,17 +82,17 @@ export class Payer {
   /** Call this only when all blocks of Bitcoin have been read. */
   async pay(): Promise<void> {
     const { records } = this.#context;
-    const returned = problemIn(records, "returned");
-    if (returned && heightRead(records) >= returned.height + RETURN_SHOWN_BLOCKS)
+    const refundProblem = problemIn(records, "returned");
+    if (refundProblem && heightRead(records) >= refundProblem.height + RETURN_SHOWN_BLOCKS)
       await report(this.#context, "returned", undefined);
     const isVaultKnown = this.#vault !== undefined;
-    const problem =
+    const unknownVault =
       "the coins have moved to a vault that the sequencers don't know. Set CUSTODY as the signers have it";
-    await report(this.#context, "vault", isVaultKnown ? undefined : problem);
+    await report(this.#context, "vault", isVaultKnown ? undefined : unknownVault);
     if (!isVaultKnown) return;
     const [oldest] = pendingPayouts(records);
     if (oldest) await this.#rebroadcast(oldest);
-    else if (!(await this.#move())) await this.#payDue();
+    else if (!(await this.#sweepToNewVault())) await this.#payDue();
     await this.#mover?.forward(() => this.#feeRate());
   }
 
@@ -108,7 +108,7 @@ export class Payer {
   }
 
   /** Resolves with true if payouts must wait for a move of the coins. */
-  async #move(): Promise<boolean> {
+  async #sweepToNewVault(): Promise<boolean> {
     const { records, bitcoin } = this.#context;
     if (!this.#mover?.isDue()) return false;
     const order = await this.#coinOrder(records);
@@ -139,14 +139,14 @@ export class Payer {
     const hasCoins = coins.length === spends.length;
     const isLate = this.#hasMissedBlocks(name);
     const isMined = spends.some((outpoint) => this.#recentBlocks.isSpent(outpoint));
-    const newer = isLate && hasCoins && !isMined ? await this.#replaceByFee(payout, coins) : undefined;
-    const refusal = await bitcoin.send(newer ?? payout.transaction);
+    const replacement = isLate && hasCoins && !isMined ? await this.#replaceByFee(payout, coins) : undefined;
+    const refusal = await bitcoin.send(replacement ?? payout.transaction);
     // If the records have the coins, a version of the payout has spent them in a block that still lacks confirmations.
     const isExpected = refusal === undefined || (refusal.includes("missing") && hasCoins);
     await report(this.#context, "payout", isExpected ? undefined : `Bitcoin refuses ${name}: ${refusal}`);
     // Bitcoin has undone one of its coins, or an earlier version has made it larger than nodes relay.
-    const isHopeless = refusal !== undefined && ((isLate && !hasCoins) || refusal.includes("tx-size"));
-    if (!isHopeless) return;
+    const canNeverConfirm = refusal !== undefined && ((isLate && !hasCoins) || refusal.includes("tx-size"));
+    if (!canNeverConfirm) return;
     logger.error("a payout can't be confirmed: planning it again", { payout: name, reason: refusal });
     const draft = new Draft(records);
     dropPayout(draft, name, spends);
@@ -168,8 +168,11 @@ export class Payer {
    */
   async #replaceByFee(payout: NamedPayout, coins: readonly Coin[]): Promise<Bytes | undefined> {
     const { feeRate } = payout;
-    const minBumpRate = Math.min(Math.max(feeRate * FEE_STEP, feeRate + MIN_INCREMENT), this.#context.maxFeeRate);
-    if (minBumpRate < feeRate + MIN_INCREMENT || !this.#signer.isDue()) return undefined;
+    const minBumpRate = Math.min(
+      Math.max(feeRate * FEE_BUMP_FACTOR, feeRate + MIN_FEE_RATE_INCREMENT),
+      this.#context.maxFeeRate,
+    );
+    if (minBumpRate < feeRate + MIN_FEE_RATE_INCREMENT || !this.#signer.isDue()) return undefined;
     const targetRate = await this.#feeRate(minBumpRate);
     if (vaultMoveIn(readTransaction(payout.transaction))) {
       const order = await this.#coinOrder(this.#context.records);
@@ -282,9 +285,9 @@ export class Payer {
   async #firstSpent({ coins, required }: CoinOrder): Promise<Coin | undefined> {
     const { records, bitcoin, maxInputs } = this.#context;
     const isAnchorEnough = this.#hasCheckedCoins && coins[0]?.isAnchor && !followsEarlierVersion(records);
-    const suspects = coins.slice(0, isAnchorEnough ? required : maxInputs);
-    for (let first = 0; first < suspects.length; first += COINS_AT_ONCE) {
-      const chunk = suspects.slice(first, first + COINS_AT_ONCE);
+    const toCheck = coins.slice(0, isAnchorEnough ? required : maxInputs);
+    for (let first = 0; first < toCheck.length; first += COINS_AT_ONCE) {
+      const chunk = toCheck.slice(first, first + COINS_AT_ONCE);
       const spent = await Promise.all(chunk.map(({ outpoint }) => bitcoin.isSpent(parseOutpoint(outpoint))));
       if (spent.includes(true)) return chunk[spent.indexOf(true)];
     }
@@ -298,10 +301,11 @@ export class Payer {
    */
   async #awaitsUnknownPayout({ coins, required }: CoinOrder, spent: Coin | undefined): Promise<boolean> {
     const isMined = spent !== undefined && this.#recentBlocks.isSpent(spent.outpoint);
-    const mayCompete = !spent || (coins.indexOf(spent) < required && !followsEarlierVersion(this.#context.records));
+    const isSureToConflict =
+      !spent || (coins.indexOf(spent) < required && !followsEarlierVersion(this.#context.records));
     const problem = `they wait for a transaction that the records lack, as after a restore. It spends ${spent?.outpoint}, and is in no block yet`;
-    await report(this.#context, "payout", isMined || mayCompete ? undefined : problem);
-    return isMined || !mayCompete;
+    await report(this.#context, "payout", isMined || isSureToConflict ? undefined : problem);
+    return isMined || !isSureToConflict;
   }
 
   /**

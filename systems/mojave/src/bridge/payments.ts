@@ -69,8 +69,10 @@ export function applySpend(draft: Draft, spending: BridgeSpend): void {
   const { transaction, spent, height, vaultScript } = spending;
   const { id, inputs, outputs, bytes } = transaction;
   const spends = spent.map(({ outpoint }) => outpoint);
-  const taken = new Set(spends);
-  const conflicts = pendingPayouts(draft).filter((payout) => payout.spends.some((outpoint) => taken.has(outpoint)));
+  const spentOutpoints = new Set(spends);
+  const conflicts = pendingPayouts(draft).filter((payout) =>
+    payout.spends.some((outpoint) => spentOutpoints.has(outpoint)),
+  );
   const name = conflicts[0]?.name ?? recordNames.payout(lastPayout(draft) + 1n);
   for (const conflict of conflicts) dropPayout(draft, conflict.name, conflict.spends);
   // A payout that spends this one's change could not be mined earlier, so restart its count of missed blocks.
@@ -108,28 +110,31 @@ export function undoSpend(draft: Draft, { name, transaction: raw }: NamedPayout)
   if (tag) draft.delete(recordNames.consolidationFee(tag.first, name));
 }
 
-/** A payout without a tag may be for any of the `count` withdrawals so far, but for no later one. */
+/** A payout without a tag may be for any of the `withdrawalCount` withdrawals so far, but for no later one. */
 export function paymentsIn(
   transaction: BitcoinTransaction,
   fee: bigint,
   vaultScript: Bytes,
-  count: bigint,
+  withdrawalCount: bigint,
 ): readonly Payment[] {
   const last = transaction.outputs.at(-1);
   const change = last && areEqual(last.script, vaultScript) ? last.value : undefined;
   const outputs = transaction.outputs.slice(0, change === undefined ? undefined : -1);
-  const size = BigInt(outputs.length);
+  const paymentCount = BigInt(outputs.length);
   // The payments share the fee equally. But they also top the change up to `DUST`, and earlier versions gave a smaller
   // change to the miners.
-  const minShares = change === undefined ? fee - (DUST - 1n) : fee;
-  const maxShares = change === DUST ? fee + DUST : fee;
+  const minTotalFee = change === undefined ? fee - (DUST - 1n) : fee;
+  const maxTotalFee = change === DUST ? fee + DUST : fee;
   const tag = payoutTagIn(transaction);
   return outputs.map(({ script, value }, index) => ({
     script: toHex(script),
-    satoshis: rangeOf(value + (minShares > 0n ? (minShares + size - 1n) / size : 0n), value + maxShares / size),
+    satoshis: rangeOf(
+      value + (minTotalFee > 0n ? (minTotalFee + paymentCount - 1n) / paymentCount : 0n),
+      value + maxTotalFee / paymentCount,
+    ),
     numbers: tag
-      ? rangeOf(tag.first + BigInt(index), tag.first + BigInt(tag.detail + index + 1) - size)
-      : rangeOf(0n, count - 1n),
+      ? rangeOf(tag.first + BigInt(index), tag.first + BigInt(tag.detail + index + 1) - paymentCount)
+      : rangeOf(0n, withdrawalCount - 1n),
     ...(!tag && { isUnmarked: true }),
   }));
 }

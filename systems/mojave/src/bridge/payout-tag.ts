@@ -23,22 +23,22 @@ export interface PayoutTag {
   readonly detail: number;
 }
 
-const FIRST_TIME = 500_000_000;
-const NO_RELATIVE_LOCK = 2 ** 31;
-const DETAILS = 2 ** 30;
+const LOCKTIME_THRESHOLD = 500_000_000;
+const SEQUENCE_DISABLE_FLAG = 2 ** 31;
+const DETAIL_LIMIT = 2 ** 30;
 /** No rollup comes near this number of withdrawals. */
 export const VAULT_MOVE = 499_999_999n;
 
 export const tagFields = ({ first, detail }: PayoutTag) => ({
-  lockTime: FIRST_TIME + Number(first),
-  sequence: NO_RELATIVE_LOCK + detail,
+  lockTime: LOCKTIME_THRESHOLD + Number(first),
+  sequence: SEQUENCE_DISABLE_FLAG + detail,
 });
 
 /** Undefined for the payouts of earlier versions. */
 export function payoutTagIn({ lockTime, inputs }: BitcoinTransaction): PayoutTag | undefined {
-  const detail = (inputs[0]?.sequence ?? 0) - NO_RELATIVE_LOCK;
-  if (lockTime < FIRST_TIME || detail < 0 || detail >= DETAILS) return undefined;
-  return { first: BigInt(lockTime - FIRST_TIME), detail };
+  const detail = (inputs[0]?.sequence ?? 0) - SEQUENCE_DISABLE_FLAG;
+  if (lockTime < LOCKTIME_THRESHOLD || detail < 0 || detail >= DETAIL_LIMIT) return undefined;
+  return { first: BigInt(lockTime - LOCKTIME_THRESHOLD), detail };
 }
 
 /** Where a transaction that spends the bridge's coins moves them. Undefined if it is no move. */
@@ -50,4 +50,4 @@ export function vaultMoveIn(transaction: BitcoinTransaction): { script: Bytes; f
 
 /** Tells a withdrawal from another that has got its number after a restore. */
 export const fingerprintOf = ({ satoshis, to }: Pick<Withdrawal, "satoshis" | "to">): number =>
-  createHash("sha256").update(`${satoshis} ${to}`).digest().readUInt32BE() % DETAILS;
+  createHash("sha256").update(`${satoshis} ${to}`).digest().readUInt32BE() % DETAIL_LIMIT;

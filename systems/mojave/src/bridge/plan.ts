@@ -73,15 +73,17 @@ export function planPayout(request: PlanRequest): PayoutPlan {
   // A payment counts for the first withdrawal in the payout's range that it matches, so none may overtake a similar one.
   const passedOver = new Set<string>();
   for (const withdrawal of request.withdrawals) {
-    const alone = withdrawal.script.length > 0 ? selector.select([withdrawal]) : undefined;
-    if (!alone) obstacles.set(withdrawal, withdrawal.script.length > 0 ? "coins" : "address");
-    else if (alone.inputs > request.maxInputs) {
-      const planned = selector.canConsolidate(withdrawal, alone) ? selector.consolidation(withdrawal) : undefined;
+    const soloSelection = withdrawal.script.length > 0 ? selector.select([withdrawal]) : undefined;
+    if (!soloSelection) obstacles.set(withdrawal, withdrawal.script.length > 0 ? "coins" : "address");
+    else if (soloSelection.inputs > request.maxInputs) {
+      const planned = selector.canConsolidate(withdrawal, soloSelection)
+        ? selector.consolidation(withdrawal)
+        : undefined;
       if (!planned) obstacles.set(withdrawal, "fee");
       consolidation ??= planned;
-    } else if (alone.feeShare > netAmountOf(withdrawal) - DUST) obstacles.set(withdrawal, "fee");
+    } else if (soloSelection.feeShare > netAmountOf(withdrawal) - DUST) obstacles.set(withdrawal, "fee");
     else if (![-1n, 0n, 1n].some((offset) => passedOver.has(matchKeyOf(withdrawal, offset))))
-      batch = addToBatch(batch, withdrawal, alone, selector) ?? batch;
+      batch = addToBatch(batch, withdrawal, soloSelection, selector) ?? batch;
     if (batch && batch.withdrawals.at(-1) !== withdrawal) passedOver.add(matchKeyOf(withdrawal));
   }
   return { payout: batch && selector.payout(batch), consolidation, obstacles };
@@ -110,11 +112,11 @@ interface PayoutBatch extends CoinSelection {
 function addToBatch(
   batch: PayoutBatch | undefined,
   withdrawal: PendingWithdrawal,
-  alone: CoinSelection,
+  soloSelection: CoinSelection,
   selector: CoinSelector,
 ): PayoutBatch | undefined {
   const withdrawals = [...(batch?.withdrawals ?? []), withdrawal];
-  const limits = [2n * alone.feeShare, netAmountOf(withdrawal) - DUST, ...(batch ? [batch.maxFeeShare] : [])];
+  const limits = [2n * soloSelection.feeShare, netAmountOf(withdrawal) - DUST, ...(batch ? [batch.maxFeeShare] : [])];
   const maxFeeShare = limits.reduce((a, b) => (a < b ? a : b));
   const selection = withdrawals.length <= MAX_PAYMENTS ? selector.select(withdrawals) : undefined;
   return selection && selector.fits(selection) && selection.feeShare <= maxFeeShare
@@ -125,11 +127,11 @@ function addToBatch(
 class CoinSelector {
   readonly #request: Omit<PlanRequest, "withdrawals">;
   /** The sum of the first n coins, at index n. */
-  readonly #sums = [0n];
+  readonly #prefixSums = [0n];
 
   constructor(request: Omit<PlanRequest, "withdrawals">) {
     this.#request = request;
-    for (const { satoshis } of request.coins) this.#sums.push((this.#sums.at(-1) as bigint) + satoshis);
+    for (const { satoshis } of request.coins) this.#prefixSums.push((this.#prefixSums.at(-1) as bigint) + satoshis);
   }
 
   /**
@@ -139,7 +141,7 @@ class CoinSelector {
   select(withdrawals: readonly PendingWithdrawal[]): CoinSelection | undefined {
     const amount = withdrawals.reduce((sum, withdrawal) => sum + netAmountOf(withdrawal), 0n);
     const inputs = this.#inputsFor(amount + DUST);
-    const rest = (this.#sums[inputs] as bigint) - amount;
+    const rest = (this.#prefixSums[inputs] as bigint) - amount;
     if (rest < 0n) return undefined;
     const change = rest < DUST ? DUST : rest;
     const count = BigInt(withdrawals.length);
@@ -195,7 +197,7 @@ class CoinSelector {
     let [low, high] = [this.#request.required, this.#request.coins.length];
     while (low < high) {
       const middle = (low + high) >> 1;
-      if ((this.#sums[middle] as bigint) >= amount) high = middle;
+      if ((this.#prefixSums[middle] as bigint) >= amount) high = middle;
       else low = middle + 1;
     }
     return low;

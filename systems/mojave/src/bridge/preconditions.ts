@@ -27,17 +27,17 @@ export interface BackingOptions {
   readonly allowsUnbacked?: boolean | undefined;
 }
 
-/** Rejects with `config` if the bridge must not run on the Bitcoin network named `bitcoin`. */
+/** Rejects with `config` if the bridge must not run on the Bitcoin network named `bitcoinChain`. */
 export async function requirePreconditions(
   { chain, records, record }: Term,
-  bitcoin: string,
+  bitcoinChain: string,
   backing: BackingOptions,
 ): Promise<void> {
   const hasAddress = records.get(recordNames.bridgeAddress) !== undefined;
   // Where the address is known already, deposits go on being credited: ignoring them would lose them too.
   if (!hasContract(chain.state) && !hasAddress) throw new MojaveError("config", NO_CONTRACT);
   const isUnbacked = backing.hasGenesisCoins || hasTestCoins(records);
-  if (bitcoin !== "main" || !isUnbacked || backing.allowsUnbacked) return;
+  if (bitcoinChain !== "main" || !isUnbacked || backing.allowsUnbacked) return;
   if (hasAddress) await record([[recordNames.bridgeAddress, undefined]]);
   throw new MojaveError("config", UNBACKED);
 }

@@ -20,13 +20,14 @@ interface RecentBlock {
   readonly spent: Set<string>;
 }
 
-const PREFIX = recordNames.uncredited("confirming", "");
+const CONFIRMING_PREFIX = recordNames.uncredited("confirming", "");
 
 export class RecentBlocks {
   readonly #context: BridgeContext;
   /** For each block that lacks confirmations, by its hash. */
   #blocks = new Map<string, RecentBlock>();
-  #seen: string | undefined;
+  /** The hashes of the confirmed block and of the tip at the last update. */
+  #lastUpdateKey: string | undefined;
 
   constructor(context: BridgeContext) {
     this.#context = context;
@@ -41,7 +42,7 @@ export class RecentBlocks {
   async update(confirmed: BlockRef): Promise<void> {
     const { bitcoin, records, confirmations } = this.#context;
     const tip = await bitcoin.tip();
-    if (this.#seen === confirmed.hash + tip.hash) return;
+    if (this.#lastUpdateKey === confirmed.hash + tip.hash) return;
     const blocks = new Map<string, RecentBlock>();
     for (let height = confirmed.height + 1; height < confirmed.height + confirmations; height++) {
       const hash = await bitcoin.hashAt(height);
@@ -49,7 +50,7 @@ export class RecentBlocks {
     }
     const confirming = new Map([...blocks.values()].flatMap(({ deposits }) => [...deposits]));
     const draft = new Draft(records);
-    for (const [name, value] of [...records.list(PREFIX)]) {
+    for (const [name, value] of [...records.list(CONFIRMING_PREFIX)]) {
       const next = confirming.get(name);
       if (!next) draft.delete(name);
       else if (Buffer.compare(next, value) === 0) confirming.delete(name);
@@ -57,7 +58,7 @@ export class RecentBlocks {
     for (const [name, value] of confirming) draft.set(name, value);
     await commit(this.#context, draft);
     this.#blocks = blocks;
-    this.#seen = confirmed.hash + tip.hash;
+    this.#lastUpdateKey = confirmed.hash + tip.hash;
   }
 
   async #read(blockRef: BlockRef): Promise<RecentBlock> {
@@ -73,7 +74,7 @@ export class RecentBlocks {
       // The change of a payout is no deposit.
       if (isPayout || received.length === 0) return;
       const mined = { height: block.height, time: timeOf(block) };
-      deposits.set(PREFIX + transaction.id, encodeUncredited(transaction, sumOf(received), mined));
+      deposits.set(CONFIRMING_PREFIX + transaction.id, encodeUncredited(transaction, sumOf(received), mined));
     });
     return { deposits, spent };
   }

@@ -86,10 +86,10 @@ class Reconciliation {
     const [deposited, paid] = [await this.#reconcileDeposits(), await this.#sumPaidWithdrawals()];
     if (paid !== undefined) draft.totals.owed = deposited - paid;
     await this.#readConfirmedSpends();
-    const undone = await this.#matchPayouts();
+    const unconfirmedPayouts = await this.#matchPayouts();
     await this.#matchPayments();
     await this.#recordHeights();
-    for (const payout of undone) this.#undo(payout);
+    for (const payout of unconfirmedPayouts) this.#undo(payout);
     for (const number of this.#unmatchedWithdrawals.keys()) {
       logger.warn("Bitcoin has no payment for a withdrawal that counted as paid", { number: Number(number) });
       reopenWithdrawal(draft, number);
@@ -223,12 +223,12 @@ class Reconciliation {
 
   async #recordHeights(): Promise<void> {
     const draft = this.#draft;
-    const final = heightRead(draft) - FINAL_AFTER;
+    const finalHeight = heightRead(draft) - FINAL_AFTER;
     const heights = new Map<string, number>();
     for (const { height, payout } of this.#confirmedSpends.values())
       if (payout) heights.set(recordNames.mined(height, payout), height);
     await walk(this.#source, "mined/", (name) => heights.has(name) || draft.delete(name));
-    for (const [name, height] of heights) if (height >= final) draft.set(name, PRESENT);
+    for (const [name, height] of heights) if (height >= finalHeight) draft.set(name, PRESENT);
   }
 
   /**

@@ -18,7 +18,7 @@ import { encodeUncredited, receivedIn } from "./deposits.ts";
 import { Draft, decodeJson, encodeJson, type Pause, walk } from "./draft.ts";
 import { type RescannedSpend, reconcile } from "./reconcile.ts";
 
-const FOUND = "rescanned-";
+const RESCAN_PREFIX = "rescanned-";
 const BLOCKS_AT_ONCE = 8;
 const DELETED_AT_ONCE = 2_000;
 
@@ -32,22 +32,22 @@ export async function beginRescan(draft: Draft, pause: Pause): Promise<void> {
   draft.set(recordNames.rescanLocator, encodeLocator([decodeLocator(locator).at(-1) as BlockRef]));
 }
 
-/** Does the next step towards `read`, the last block that the bridge has read. Resolves with false if there is none. */
-export async function rescan(context: BridgeContext, bitcoin: BlockSource, read: BlockRef): Promise<boolean> {
+/** Does the next step towards `lastRead`, the bridge's newest block. Resolves with false if there is none. */
+export async function rescan(context: BridgeContext, bitcoin: BlockSource, lastRead: BlockRef): Promise<boolean> {
   const { records, record, wallet, pause } = context;
-  const found = records.get(recordNames.rescanLocator);
-  if (!found) {
-    const left = [...records.list(FOUND, { limit: DELETED_AT_ONCE })];
-    if (left.length > 0) await record(left.map(([name]) => [name, undefined]));
-    return left.length > 0;
+  const storedLocator = records.get(recordNames.rescanLocator);
+  if (!storedLocator) {
+    const leftovers = [...records.list(RESCAN_PREFIX, { limit: DELETED_AT_ONCE })];
+    if (leftovers.length > 0) await record(leftovers.map(([name]) => [name, undefined]));
+    return leftovers.length > 0;
   }
-  const known = decodeLocator(found);
-  if (known[0].hash === read.hash) {
+  const progress = decodeLocator(storedLocator);
+  if (progress[0].hash === lastRead.hash) {
     await reconcile(context);
     return true;
   }
-  const count = Math.min(BLOCKS_AT_ONCE, read.height - known[0].height);
-  const { undoneAbove, blocks, locator } = await nextBlocks(bitcoin, known, count);
+  const count = Math.min(BLOCKS_AT_ONCE, lastRead.height - progress[0].height);
+  const { undoneAbove, blocks, locator } = await nextBlocks(bitcoin, progress, count);
   if (undoneAbove === undefined && blocks.length === 0) return false;
   const draft = new Draft(records);
   if (undoneAbove !== undefined) await forgetAbove(draft, undoneAbove, pause);
@@ -70,8 +70,8 @@ function connectBlock(draft: Draft, block: BitcoinBlock, vaultScript: Bytes, pau
     for (const { outpoint, satoshis } of received)
       draft.set(recordNames.rescanned("coin", outpoint), encodeJson({ height, satoshis }));
     if (spent.length === 0 && received.length > 0) {
-      const seen = encodeUncredited(transaction, sumOf(received), { height, time: timeOf(block) });
-      draft.set(recordNames.rescanned("deposit", id), seen);
+      const deposit = encodeUncredited(transaction, sumOf(received), { height, time: timeOf(block) });
+      draft.set(recordNames.rescanned("deposit", id), deposit);
     } else if (spent.length === inputs.length) {
       const fee = String(outputs.reduce((rest, { value }) => rest - value, sumOf(spent)));
       const spending: RescannedSpend = { height, fee, raw: Buffer.from(bytes).toString("base64") };
@@ -81,6 +81,6 @@ function connectBlock(draft: Draft, block: BitcoinBlock, vaultScript: Bytes, pau
 }
 
 const forgetAbove = (draft: Draft, height: number, pause: Pause): Promise<void> =>
-  walk({ records: draft, pause }, FOUND, (name, value) => {
+  walk({ records: draft, pause }, RESCAN_PREFIX, (name, value) => {
     if (decodeJson<Pick<BlockRef, "height">>(value).height > height) draft.delete(name);
   });

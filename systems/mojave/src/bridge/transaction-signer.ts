@@ -15,21 +15,21 @@ const ROUNDS_PER_ATTEMPT = 8;
 
 export class TransactionSigner {
   readonly #context: BridgeContext;
-  readonly #problem: "signers" | "move" | "forward";
+  readonly #problemKind: "signers" | "move" | "forward";
   #refusals = 0;
   #rounds = 0;
-  #height = 0;
+  #refusedAtHeight = 0;
 
   /** Persistent refusals are reported as this kind of problem. */
   constructor(context: BridgeContext, problem: "signers" | "move" | "forward") {
     this.#context = context;
-    this.#problem = problem;
+    this.#problemKind = problem;
   }
 
   /** Whether this round should ask for signatures. Call it once per round. */
   isDue(): boolean {
     if (this.#refusals < QUICK_ATTEMPTS) return true;
-    return ++this.#rounds % ROUNDS_PER_ATTEMPT === 0 || heightRead(this.#context.records) !== this.#height;
+    return ++this.#rounds % ROUNDS_PER_ATTEMPT === 0 || heightRead(this.#context.records) !== this.#refusedAtHeight;
   }
 
   /** Resolves with undefined if too few signers sign. */
@@ -42,8 +42,8 @@ export class TransactionSigner {
       return signed;
     } catch (error) {
       if (codeOf(error) !== "refused") throw error;
-      this.#height = heightRead(records);
-      if (++this.#refusals >= ATTEMPTS_BEFORE_PROBLEM) await report(this.#context, this.#problem, messageOf(error));
+      this.#refusedAtHeight = heightRead(records);
+      if (++this.#refusals >= ATTEMPTS_BEFORE_PROBLEM) await report(this.#context, this.#problemKind, messageOf(error));
       return undefined;
     }
   }
@@ -51,6 +51,6 @@ export class TransactionSigner {
   /** Resets the count of refusals, and clears the reported problem. */
   clear(): Promise<void> {
     this.#refusals = 0;
-    return report(this.#context, this.#problem, undefined);
+    return report(this.#context, this.#problemKind, undefined);
   }
 }

@@ -46,8 +46,14 @@ export function findTransfers(view: BridgeView, id: unknown): readonly Transfer[
   if (!hash)
     throw new MojaveError("usage", "Name a transfer by the hash of its transaction, or a withdrawal's number.");
   const height = view.rollup.heightOf(fromHex(`0x${hash}`));
-  const made = height === undefined ? [] : view.rollup.withdrawalsAt(height).filter((one) => one.hash === `0x${hash}`);
-  return [depositTransfer(view.records, hash) ?? [], made.map((withdrawal) => transferOf(view, withdrawal))].flat();
+  const withdrawals =
+    height === undefined
+      ? []
+      : view.rollup.withdrawalsAt(height).filter((withdrawal) => withdrawal.hash === `0x${hash}`);
+  return [
+    depositTransfer(view.records, hash) ?? [],
+    withdrawals.map((withdrawal) => transferOf(view, withdrawal)),
+  ].flat();
 }
 
 /** Whether `findTransfers` may read many blocks: `id` is the number of a withdrawal that has no record yet. */
@@ -58,20 +64,20 @@ export function needsSearch({ records, rollup }: BridgeView, id: unknown): boole
 
 /** Undefined until the deposit is in a block of Bitcoin. */
 export function depositTransfer(records: Records, id: string): Transfer | undefined {
-  const names = { id, direction: "deposit", transactions: { bitcoin: id } } as const;
+  const identity = { id, direction: "deposit", transactions: { bitcoin: id } } as const;
   const number = mintOfDeposit(records, id);
   const mint = number === undefined ? undefined : mintIn(records, number);
   if (number !== undefined && mint) {
     const amount = String(mint.gwei * WEI_PER_GWEI);
-    return { ...names, ...mintProgress(records, id, number), amount, to: toChecksumAddress(mint.to) };
+    return { ...identity, ...mintProgress(records, id, number), amount, to: toChecksumAddress(mint.to) };
   }
-  const seen = uncreditedDeposit(records, "unnamed", id) ?? uncreditedDeposit(records, "confirming", id);
-  if (!seen) return lateTransfer(records, id);
-  const { satoshis, to, height, time } = seen;
+  const uncredited = uncreditedDeposit(records, "unnamed", id) ?? uncreditedDeposit(records, "confirming", id);
+  if (!uncredited) return lateTransfer(records, id);
+  const { satoshis, to, height, time } = uncredited;
   const progress: Progress = to
     ? { state: "confirming", waitsFor: `more confirmations of Bitcoin's block ${height}` }
     : { state: "stuck", waitsFor: "the operator: it does not name exactly one account, as 20 bytes after OP_RETURN" };
-  return { ...names, ...progress, amount: String(BigInt(satoshis) * WEI_PER_SATOSHI), to, since: isoOf(time) };
+  return { ...identity, ...progress, amount: String(BigInt(satoshis) * WEI_PER_SATOSHI), to, since: isoOf(time) };
 }
 
 /** A deposit to a former bridge address. Once forwarded, it has the state of the forwarding transaction. */

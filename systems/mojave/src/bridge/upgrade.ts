@@ -36,9 +36,14 @@ export async function upgradeRecords(
   const draft = new Draft(records);
   const pause = () => (draft.size > MAX_CHANGES ? record(draft.drainChanges()) : context.pause());
   const source = { records, pause };
-  let lacking = draft.totals.owed - draft.totals.held;
+  let shortfall = draft.totals.owed - draft.totals.held;
   await walk(source, "mined/", (name) => markMinedAsPending(draft, name));
-  await walk(source, "payout/", (name, value) => takePayout(draft, { name, ...decodePayout(value) }), PAYOUTS_AT_ONCE);
+  await walk(
+    source,
+    "payout/",
+    (name, value) => migratePayout(draft, { name, ...decodePayout(value) }),
+    PAYOUTS_AT_ONCE,
+  );
   // An earlier version may have deleted a payout. A later payout with the same record name must not count as pending.
   await walk({ records: draft, pause }, PENDING, (name) => draft.get(name.slice(PENDING.length)) ?? draft.delete(name));
   await walk(source, "credit/", (name, value) => {
@@ -47,23 +52,23 @@ export async function upgradeRecords(
       endWithdrawal(draft, BigInt(number), { state: "returned", credit: String(numberOf(name)) });
   });
   // From here on all is written at once, since the totals depend on it.
-  const last = { records: draft, pause: context.pause };
-  await walk(last, recordNames.advance(""), (name, value) => {
-    lacking += takeAdvance(draft, name, value, rollup.count());
+  const singleWrite = { records: draft, pause: context.pause };
+  await walk(singleWrite, recordNames.advance(""), (name, value) => {
+    shortfall += migrateAdvance(draft, name, value, rollup.count());
   });
   let [held, due] = [0n, 0n];
-  await walk(last, COINS, (name, value) => {
+  await walk(singleWrite, COINS, (name, value) => {
     const coin = decodeCoin(name, value);
     if (coin.spentAt === undefined) held += coin.satoshis;
     else draft.set(recordNames.spent(coin.spentAt, coin.outpoint), PRESENT);
   });
-  const taken = legacyCursorIn(records).number;
-  await walk(last, "due/", (name) => {
+  const legacyCursor = legacyCursorIn(records).number;
+  await walk(singleWrite, "due/", (name) => {
     const number = numberOf(name);
-    if (number < taken) putDue(draft, number, { ...dueIn(draft, number), wasSigned: true });
+    if (number < legacyCursor) putDue(draft, number, { ...dueIn(draft, number), wasSigned: true });
     due++;
   });
-  Object.assign(draft.totals, { held, due, owed: held + lacking });
+  Object.assign(draft.totals, { held, due, owed: held + shortfall });
   matchPayments(draft);
   if (records.get(recordNames.bridgeLocator)) draft.set(recordNames.bridgeUpgraded, PRESENT);
   await beginRescan(draft, context.pause);
@@ -82,7 +87,7 @@ function markMinedAsPending(draft: Draft, name: string): void {
 const isRecent = (draft: Draft, height: number | undefined): boolean =>
   height !== undefined && heightRead(draft) - height <= FINAL_AFTER / 2;
 
-function takePayout(draft: Draft, payout: NamedPayout): void {
+function migratePayout(draft: Draft, payout: NamedPayout): void {
   const { name, numbers, spends } = payout;
   const signed = readTransaction(payout.transaction);
   const { id, inputs, outputs } = signed;
@@ -103,23 +108,24 @@ function takePayout(draft: Draft, payout: NamedPayout): void {
   const change = coinAt(draft, outpointOf({ txid: id, index: outputs.length - 1 }));
   // An earlier version that reads the block does not mark the change as the anchor, which the next payout must spend.
   if (isUnspent(change) && payoutTagIn(signed)) putCoin(draft, { ...change, isAnchor: true });
-  for (const number of numbers) endUnchecked(draft, number, change && id);
+  for (const number of numbers) markPaidUnchecked(draft, number, change && id);
   if (change && outputs.length === 1 && coins.length === inputs.length)
     applyConsolidation(draft, name, signed, sumOf(coins) - change.satoshis);
   if (coins[0]?.spentAt) draft.set(recordNames.mined(coins[0].spentAt, name), PRESENT);
 }
 
-function endUnchecked(draft: Draft, number: bigint, transaction: string | undefined): void {
+function markPaidUnchecked(draft: Draft, number: bigint, transaction: string | undefined): void {
   if (!outcomeOf(draft, number)) endWithdrawal(draft, number, { state: "paid", transaction, isUnchecked: true });
 }
 
 /** An advance is a payment that no payout explained. Returns its amount if it counts for no withdrawal yet. */
-function takeAdvance(draft: Draft, name: string, value: Bytes, count: bigint): bigint {
+function migrateAdvance(draft: Draft, name: string, value: Bytes, count: bigint): bigint {
   const outpoint = name.slice(recordNames.advance("").length);
   const [script, ...numbers] = decodeRlp(value) as [Bytes, ...Bytes[]];
   const [min, max, , next] = numbers.map(toInteger) as [bigint, bigint, bigint, bigint];
+  // `next` is the number of the withdrawal that it has paid, plus one.
   if (next > 0n) {
-    endUnchecked(draft, next - 1n, outpoint.slice(0, 64));
+    markPaidUnchecked(draft, next - 1n, outpoint.slice(0, 64));
     return 0n;
   }
   const payment = { script: toHex(script), satoshis: rangeOf(min, max), numbers: rangeOf(0n, count - 1n) };

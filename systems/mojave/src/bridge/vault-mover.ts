@@ -31,8 +31,8 @@ export interface SignedVaultMove extends VaultMove {
 export class VaultMover {
   readonly #context: BridgeContext;
   readonly #vaults: Vaults["list"];
-  readonly #moves: TransactionSigner;
-  readonly #forwards: TransactionSigner;
+  readonly #moveSigner: TransactionSigner;
+  readonly #forwardSigner: TransactionSigner;
   /** The Bitcoin heights at which there was last nothing to sweep, and nothing to forward. */
   #movedAt: number | undefined;
   #forwardedAt: number | undefined;
@@ -40,20 +40,20 @@ export class VaultMover {
   constructor(context: BridgeContext, vaults: Vaults["list"]) {
     this.#context = context;
     this.#vaults = vaults;
-    this.#moves = new TransactionSigner(context, "move");
-    this.#forwards = new TransactionSigner(context, "forward");
+    this.#moveSigner = new TransactionSigner(context, "move");
+    this.#forwardSigner = new TransactionSigner(context, "forward");
   }
 
   /** A cheap test of whether a sweep may be needed. */
   isDue(): boolean {
-    return this.#vaults.length > 1 && this.#movedAt !== heightRead(this.#context.records) && this.#moves.isDue();
+    return this.#vaults.length > 1 && this.#movedAt !== heightRead(this.#context.records) && this.#moveSigner.isDue();
   }
 
   /** The next move, if one is needed and can be made. The caller records and sends it. */
   async next(order: VaultCoinOrder, feeRate: number): Promise<SignedVaultMove | undefined> {
     const move = await this.#plan(order, feeRate);
     if (typeof move === "object") {
-      const transaction = await this.#moves.sign(move, { kind: "move", numbers: [], feeRate });
+      const transaction = await this.#moveSigner.sign(move, { kind: "move", numbers: [], feeRate });
       return transaction && { ...move, transaction };
     }
     this.#movedAt = heightRead(this.#context.records);
@@ -69,16 +69,16 @@ export class VaultMover {
   async #plan(order: VaultCoinOrder, feeRate: number): Promise<VaultMove | string | undefined> {
     const { records, wallet, maxInputs } = this.#context;
     const vaultScript = ownScript(records, wallet.script);
-    const isFirst = !areEqual(vaultScript, this.#target.script);
-    if (!isFirst && order.left.length === 0) return undefined;
-    const firstWithdrawal = vaultWith(this.#vaults, vaultScript)?.quorum ? 0n : firstUntouched(records);
+    const isFirstSweep = !areEqual(vaultScript, this.#target.script);
+    if (!isFirstSweep && order.left.length === 0) return undefined;
+    const firstWithdrawal = vaultWith(this.#vaults, vaultScript)?.quorum ? 0n : firstUnstartedWithdrawal(records);
     if (firstWithdrawal === undefined) return "the withdrawals that the sequencers' key has begun to pay have ended";
     const move = planVaultMove({ ...order, vaults: this.#vaults, vaultScript, feeRate, maxInputs, firstWithdrawal });
-    const gift = "a deposit for the address of the withdrawal contract";
-    if (!move) return `${gift} pays for that`;
+    const donation = "a deposit for the address of the withdrawal contract";
+    if (!move) return `${donation} pays for that`;
     const { held, owed } = totalsIn(records);
-    const lacking = (isFirst ? FEE_MARGIN * move.totalFee : move.fee) - (held - owed);
-    return lacking > 0n ? `${gift} brings ${btc(lacking * WEI_PER_SATOSHI)} for the fees` : move;
+    const shortfall = (isFirstSweep ? FEE_MARGIN * move.totalFee : move.fee) - (held - owed);
+    return shortfall > 0n ? `${donation} brings ${btc(shortfall * WEI_PER_SATOSHI)} for the fees` : move;
   }
 
   /**
@@ -88,7 +88,7 @@ export class VaultMover {
   async forward(feeRate: () => Promise<number>): Promise<void> {
     const { records, wallet, bitcoin, pause } = this.#context;
     const height = heightRead(records);
-    if (this.#forwardedAt === height || laterScripts(records).length === 0 || !this.#forwards.isDue()) return;
+    if (this.#forwardedAt === height || laterScripts(records).length === 0 || !this.#forwardSigner.isDue()) return;
     const waiting = (await pendingLateDeposits(records, pause)).slice(0, MAX_FORWARDS);
     const request = { vaults: this.#vaults, vaultScript: ownScript(records, wallet.script), feeRate: await feeRate() };
     let isDone = true;
@@ -96,13 +96,13 @@ export class VaultMover {
       const planned = planForward(request, late);
       if (!planned) continue;
       const proposal = { kind: "forward", numbers: [], coin: late.outpoint, feeRate: request.feeRate } as const;
-      const transaction = await this.#forwards.sign(planned, proposal);
+      const transaction = await this.#forwardSigner.sign(planned, proposal);
       if (transaction) await bitcoin.send(transaction);
       else isDone = false;
     }
     if (!isDone) return;
     this.#forwardedAt = height;
-    await this.#forwards.clear();
+    await this.#forwardSigner.clear();
   }
 }
 
@@ -110,9 +110,10 @@ export class VaultMover {
  * The first withdrawal that the multisig's signers will pay. They can't know what the sequencers' key has paid, so the
  * first sweep names it. Undefined until all earlier withdrawals have completed and no later one has been started.
  */
-function firstUntouched(records: Records): bigint | undefined {
+function firstUnstartedWithdrawal(records: Records): bigint | undefined {
   const [[due], [ended]] = [records.list("due/", { limit: 1 }), records.list("ended/", { isReversed: true, limit: 1 })];
   const first = due ? numberOf(due[0]) : nextIndexed(records).number;
-  const isTouched = legacyCursorIn(records).number > first || (ended !== undefined && numberOf(ended[0]) >= first);
-  return isTouched || isRescanning(records) ? undefined : first;
+  const hasLaterStarted =
+    legacyCursorIn(records).number > first || (ended !== undefined && numberOf(ended[0]) >= first);
+  return hasLaterStarted || isRescanning(records) ? undefined : first;
 }

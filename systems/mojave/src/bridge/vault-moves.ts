@@ -36,12 +36,12 @@ const inputsSize = (vaults: VaultMoveRequest["vaults"], coins: readonly Coin[]):
 export function planVaultMove(request: VaultMoveRequest): VaultMove | undefined {
   const { vaults, vaultScript, left, required, feeRate, maxInputs, firstWithdrawal = 0n } = request;
   const { script } = vaults.at(-1) as Vault;
-  const isThere = areEqual(vaultScript, script);
-  if (required === 0 || (isThere && left.length === 0)) return undefined;
-  const all = [...request.coins.slice(0, isThere ? required : undefined), ...left];
+  const isAtLastVault = areEqual(vaultScript, script);
+  if (required === 0 || (isAtLastVault && left.length === 0)) return undefined;
+  const all = [...request.coins.slice(0, isAtLastVault ? required : undefined), ...left];
   const coins = all.slice(0, maxInputs);
-  const feeOf = (some: readonly Coin[]) =>
-    BigInt(Math.ceil((virtualSize(0, [{ script }]) + inputsSize(vaults, some)) * feeRate));
+  const feeOf = (inputs: readonly Coin[]) =>
+    BigInt(Math.ceil((virtualSize(0, [{ script }]) + inputsSize(vaults, inputs)) * feeRate));
   const fee = feeOf(coins);
   const value = sumOf(coins) - fee;
   if (value < DUST) return undefined;

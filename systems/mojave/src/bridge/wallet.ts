@@ -63,35 +63,42 @@ export function fieldsOf({ coins, outputs, tag }: UnsignedTransaction) {
   const { lockTime, sequence } = tagFields(tag);
   const inputs = coins.map(({ outpoint }, position) => {
     const { txid, index } = parseOutpoint(outpoint);
-    const own = position === 0 ? sequence : REPLACEABLE;
-    return { txid: Buffer.from(txid, "hex"), index, finalScriptSig: EMPTY, sequence: own };
+    const inputSequence = position === 0 ? sequence : REPLACEABLE;
+    return { txid: Buffer.from(txid, "hex"), index, finalScriptSig: EMPTY, sequence: inputSequence };
   });
   return { version: 2, inputs, outputs: outputs.map(({ value, script }) => ({ amount: value, script })), lockTime };
 }
 
 /**
  * Returns a function for BIP 341's signature hashes with SIGHASH_DEFAULT: for the key path, or for the script with a
- * leaf hash (BIP 342). `first` is the script of coins that have none stored. Not the library's, which rehashes all
- * inputs for each one and so takes quadratic time.
+ * leaf hash (BIP 342). `firstScript` is the script of coins that have none stored. The library's function rehashes all
+ * inputs for each one, which takes quadratic time.
  */
 export function signatureHashes(
   transaction: UnsignedTransaction,
-  first: Bytes,
+  firstScript: Bytes,
 ): (index: number, leafHash?: Bytes) => Bytes {
   const { version, inputs, outputs, lockTime } = fieldsOf(transaction);
-  const shared = Buffer.concat([
+  const commonPrefix = Buffer.concat([
+    // The epoch and the hash type.
     Uint8Array.of(0, 0),
     littleEndian(version, 4),
     littleEndian(lockTime, 4),
     sha256(inputs.flatMap(({ txid, index }) => [txid.toReversed(), littleEndian(index, 4)])),
     sha256(transaction.coins.map(({ satoshis }) => littleEndian(satoshis, 8))),
-    sha256(transaction.coins.flatMap(({ script = first }) => [Uint8Array.of(script.length), script])),
+    sha256(transaction.coins.flatMap(({ script = firstScript }) => [Uint8Array.of(script.length), script])),
     sha256(inputs.map(({ sequence }) => littleEndian(sequence, 4))),
     sha256(outputs.map((output) => RawOutput.encode(output))),
   ]);
   return (index, leafHash) => {
     const extension = leafHash ? [leafHash, NO_CODE_SEPARATOR] : [];
-    return tagSchnorr("TapSighash", shared, Uint8Array.of(leafHash ? 2 : 0), littleEndian(index, 4), ...extension);
+    return tagSchnorr(
+      "TapSighash",
+      commonPrefix,
+      Uint8Array.of(leafHash ? 2 : 0),
+      littleEndian(index, 4),
+      ...extension,
+    );
   };
 }
 

@@ -97,7 +97,7 @@ export function deficitOf(draft: Draft, numbers: WithdrawalRange): Deficit | und
   const causes = [{ gwei: unbacked, example: `${satoshisOf(unbacked)} come from no deposit and no withdrawal` }];
   for (const [name] of [...draft.list("doubtful/")]) {
     const [, what, key = "", rest] = name.split("/");
-    const cause = what === "kind" ? undeposited(draft, key, `${key}/${rest}`) : overpaid(draft, key, numbers);
+    const cause = what === "kind" ? mintDeficit(draft, key, `${key}/${rest}`) : refundDeficit(draft, key, numbers);
     if (cause) causes.push(cause);
     else draft.delete(name);
   }
@@ -106,13 +106,15 @@ export function deficitOf(draft: Draft, numbers: WithdrawalRange): Deficit | und
   return gwei > 0n && example ? { gwei, example } : undefined;
 }
 
-function undeposited(records: Records, to: string, depositKey: string): Deficit | undefined {
+/** By how much the mints for this account and amount exceed the deposits. */
+function mintDeficit(records: Records, to: string, depositKey: string): Deficit | undefined {
   const gwei = amountIn(records, names.minted(depositKey)) - amountIn(records, names.deposited(depositKey));
   if (gwei <= 0n) return undefined;
   return { gwei, example: `${satoshisOf(gwei)} for ${toChecksumAddress(fromHex(to))} have no deposit` };
 }
 
-function overpaid(records: Records, script: string, { first, end }: WithdrawalRange): Deficit | undefined {
+/** How much was refunded on the rollup although Bitcoin has paid it to this script. */
+function refundDeficit(records: Records, script: string, { first, end }: WithdrawalRange): Deficit | undefined {
   const returned = amountIn(records, names.returned(script));
   const excessOf = (payments: readonly Payment[]) =>
     payments.reduce((sum, { gwei }) => sum + BigInt(gwei), returned) - amountIn(records, names.withdrawn(script));

@@ -38,6 +38,7 @@ interface Coin {
   readonly script: string;
 }
 
+/** "0x", and the longest script of an address, 42 bytes, in hex. */
 const MAX_SCRIPT_DIGITS = 2 + 2 * 42;
 
 /** The height of the last block that was read; -1 before the first. */
@@ -97,7 +98,7 @@ async function applyBlock(outer: Draft, block: BitcoinBlock, activation: Activat
 function applyTransaction(
   draft: Draft,
   transaction: BitcoinTransaction,
-  before: Bytes,
+  previousScript: Bytes,
   countsDeposits: boolean,
 ): Bytes {
   const spent = transaction.inputs.flatMap((input) => {
@@ -107,9 +108,9 @@ function applyTransaction(
     return coin ? [decodeJson<Coin>(coin)] : [];
   });
   // Only the current vault (bridge address) can pay withdrawals, or name the next vault.
-  const spendsFromVault = spent.some(({ script }) => script === toHex(before));
-  const vaultScript = (spendsFromVault && vaultMoveIn(transaction)?.script) || before;
-  if (!areEqual(vaultScript, before)) draft.set(names.script, Uint8Array.from(vaultScript));
+  const spendsFromVault = spent.some(({ script }) => script === toHex(previousScript));
+  const vaultScript = (spendsFromVault && vaultMoveIn(transaction)?.script) || previousScript;
+  if (!areEqual(vaultScript, previousScript)) draft.set(names.script, Uint8Array.from(vaultScript));
   const received = receivedIn(transaction, vaultScript);
   for (const { outpoint, satoshis } of received)
     draft.set(names.coin(outpoint), encodeJson({ satoshis, script: toHex(vaultScript) }));

@@ -94,8 +94,8 @@ interface CheckerProgress {
 /** Blocks that change nothing in the store are saved only now and then. */
 const SAVE_EVERY_BLOCKS = 256;
 /** After this many blocks without an activation message, assume that there is none. More than a restart rereads. */
-const LONG_SEARCH = 2 * SAVE_EVERY_BLOCKS;
-const READING = "it is reading Bitcoin's blocks";
+const ACTIVATION_SEARCH_BLOCKS = 2 * SAVE_EVERY_BLOCKS;
+const READING_BITCOIN = "it is reading Bitcoin's blocks";
 
 export class Checker {
   readonly #options: CheckerOptions;
@@ -139,7 +139,8 @@ export class Checker {
     for (let height = BigInt(first); height <= chain.head.number; height++) {
       // If pruning has overtaken this loop, the store would have a gap.
       if (!this.#indexStoredBlock(height) && height < firstHeight(chain)) return this.resume();
-      if (Number(height) === first + LONG_SEARCH && !this.#activation && !this.#rules.isRequired) mayFollow?.();
+      if (Number(height) === first + ACTIVATION_SEARCH_BLOCKS && !this.#activation && !this.#rules.isRequired)
+        mayFollow?.();
       if (height % 64n === 0n) await this.#pause();
     }
     this.#updateDeficit();
@@ -212,7 +213,7 @@ export class Checker {
     const activation = draft.size > 0 ? activationIn(draft) : this.#activation;
     const name = `Block ${header.number}`;
     const needed = activation ? Math.max(neededHeight(header), this.#deficit ? this.#progress.needed : 0) : 0;
-    if (this.#activation && (this.#failure === READING || (needed > 0 && needed > heightRead(this.#store))))
+    if (this.#activation && (this.#failure === READING_BITCOIN || (needed > 0 && needed > heightRead(this.#store))))
       return new BlockRejectedError(
         "missing",
         `${name} waits: ${this.#failure ?? missingBlockReason(needed, this.#activation)}`,
@@ -280,7 +281,7 @@ export class Checker {
     this.#store.write([...changes, [names.progress, encodeJson(this.#progress)]]);
     if (!this.#activation) {
       this.#activation = activationIn(this.#store);
-      if (this.#activation) this.#failure = READING;
+      if (this.#activation) this.#failure = READING_BITCOIN;
     }
     // While old blocks are indexed, the state has withdrawals that the store lacks.
     if (header.number === this.#rollup.head()) this.#updateDeficit();
@@ -312,7 +313,7 @@ export class Checker {
   get rejection(): BlockRejectedError | undefined {
     const [activation, deficit] = [this.#activation, this.#deficit];
     if (!deficit) return undefined;
-    if (activation && (this.#failure === READING || heightRead(this.#store) < this.#progress.needed))
+    if (activation && (this.#failure === READING_BITCOIN || heightRead(this.#store) < this.#progress.needed))
       return new BlockRejectedError(
         "missing",
         `Credits are not checked yet: ${this.#failure ?? missingBlockReason(this.#progress.needed, activation)}`,

@@ -27,7 +27,10 @@ interface StoredWithdrawal {
   readonly isReturned?: boolean;
 }
 
-/** `firstKnownWithdrawal` is the number of the first withdrawal whose block this node has had. */
+/**
+ * A mint is an EIP-4895 withdrawal whose `validatorIndex` holds its origin. `firstKnownWithdrawal` is the number of the
+ * first withdrawal whose block this node has had.
+ */
 export function applyMint(draft: Draft, rules: MintRules, mint: Mint, firstKnownWithdrawal: bigint): void {
   const { index, validatorIndex: origin, address, amount } = mint;
   if (amount === 0n) {

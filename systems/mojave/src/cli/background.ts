@@ -33,20 +33,20 @@ const fileOf = ({ component, dir }: BackgroundProcess, kind: "pid" | "log"): str
  * Starts this program again in the background, with these arguments. Resolves once it has called `notifyStarted`. Rejects
  * with `exists` if one is already running, and with `refused` if it ends at once.
  */
-export async function startInBackground(where: BackgroundProcess, argv: readonly string[]): Promise<StartedProcess> {
-  const running = await processOf(where);
-  if (running) throw new MojaveError("exists", `It is already running as process ${running} in ${where.dir}.`);
-  await privateFolder(where.dir);
-  const log = fileOf(where, "log");
+export async function startInBackground(target: BackgroundProcess, argv: readonly string[]): Promise<StartedProcess> {
+  const running = await processOf(target);
+  if (running) throw new MojaveError("exists", `It is already running as process ${running} in ${target.dir}.`);
+  await privateFolder(target.dir);
+  const log = fileOf(target, "log");
   const output = openSync(log, "a", 0o600);
-  const begin = readFileSync(log).length;
+  const logOffset = readFileSync(log).length;
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1] as string, ...argv, "--no-daemon"], {
     detached: true,
     stdio: ["ignore", output, output, "ipc"],
   });
   closeSync(output);
-  await started(child, log, begin);
-  await writeFile(fileOf(where, "pid"), `${child.pid}\n`, { mode: 0o600 });
+  await untilStarted(child, log, logOffset);
+  await writeFile(fileOf(target, "pid"), `${child.pid}\n`, { mode: 0o600 });
   child.disconnect();
   child.unref();
   return { pid: child.pid as number, log };
@@ -64,12 +64,12 @@ export async function startServer(
   process.stdout.write(`mojave-${component} runs as process ${pid}; its log is ${log}\n`);
 }
 
-function started(child: ChildProcess, log: string, begin: number): Promise<void> {
+function untilStarted(child: ChildProcess, log: string, logOffset: number): Promise<void> {
   return new Promise((resolve, reject) => {
     child.once("error", reject);
     child.once("message", () => resolve());
     child.once("exit", () => {
-      const lines = readFileSync(log).subarray(begin).toString("utf8").trimEnd().split("\n").slice(-LAST_LINES);
+      const lines = readFileSync(log).subarray(logOffset).toString("utf8").trimEnd().split("\n").slice(-LAST_LINES);
       reject(new MojaveError("refused", `It ended at once. Its log says:\n${lines.join("\n")}`));
     });
   });
@@ -81,29 +81,29 @@ export function notifyStarted(): void {
 }
 
 /** Resolves with whether there was a process to stop. */
-export async function stopInBackground(where: BackgroundProcess): Promise<boolean> {
-  const pid = await processOf(where);
+export async function stopInBackground(target: BackgroundProcess): Promise<boolean> {
+  const pid = await processOf(target);
   if (pid === undefined) return false;
   process.kill(pid, "SIGTERM");
-  for (const end = performance.now() + TIMEOUT_MS; await processOf(where); await wait(POLL_MS))
+  for (const end = performance.now() + TIMEOUT_MS; await processOf(target); await wait(POLL_MS))
     if (performance.now() > end) process.kill(pid, "SIGKILL");
-  await rm(fileOf(where, "pid"), { force: true });
+  await rm(fileOf(target, "pid"), { force: true });
   return true;
 }
 
 /** As `stopInBackground`, but resolves with a line for the user. */
-export async function stopDaemon(where: BackgroundProcess): Promise<string> {
-  const name = `mojave-${where.component}`;
-  return (await stopInBackground(where)) ? `${name} has stopped` : `no ${name} runs in ${where.dir}`;
+export async function stopDaemon(target: BackgroundProcess): Promise<string> {
+  const name = `mojave-${target.component}`;
+  return (await stopInBackground(target)) ? `${name} has stopped` : `no ${name} runs in ${target.dir}`;
 }
 
 /**
  * The running process, if any. Process ids are reused, so this checks that the one in the file still belongs to this
  * program.
  */
-async function processOf(where: BackgroundProcess): Promise<number | undefined> {
-  const pid = Number(await readFile(fileOf(where, "pid"), "utf8").catch(() => ""));
-  const isOurs = Number.isInteger(pid) && pid > 0 && commandOf(pid).includes(`mojave-${where.component}`);
+async function processOf(target: BackgroundProcess): Promise<number | undefined> {
+  const pid = Number(await readFile(fileOf(target, "pid"), "utf8").catch(() => ""));
+  const isOurs = Number.isInteger(pid) && pid > 0 && commandOf(pid).includes(`mojave-${target.component}`);
   return isOurs ? pid : undefined;
 }
 

@@ -41,15 +41,15 @@ export function addBackupCommands(root: Command): void {
       const { datadir, network, id, replace } = restore.opts<RestoreSettings>();
       const { replaceByBackup, restoreBackup } = await import("../backup/copy.ts");
       const { readNetwork } = await import("../network/network.ts");
-      let found = {};
+      let restored = {};
       const onRestored = (newest: Uint8Array, vaults: RecordedVaults) => {
-        found = { hash: `0x${Buffer.from(newest).toString("hex")}`, vaults };
+        restored = { hash: `0x${Buffer.from(newest).toString("hex")}`, vaults };
       };
       const keptIn: string[] = [];
       const onKept = (dir: string) => keptIn.push(dir);
       const options = { dir: folderOf(root) ?? datadir, id, network: await readNetwork(network), onRestored, onKept };
       const height = await (replace ? replaceByBackup : restoreBackup)(options, process.stdin);
-      process.stdout.write(`${JSON.stringify({ height, ...found, ...(keptIn.length > 0 && { keptIn }) })}\n`);
+      process.stdout.write(`${JSON.stringify({ height, ...restored, ...(keptIn.length > 0 && { keptIn }) })}\n`);
       // An open pipe would keep the program from ending.
       process.stdin.destroy();
     });

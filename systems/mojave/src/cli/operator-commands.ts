@@ -32,7 +32,7 @@ interface Member {
   readonly lagEntries?: number | null;
 }
 
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
+const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
 const reasonsOf = ({ problems, paused }: SequencerStatus): readonly string[] => [
   ...problems,
@@ -112,7 +112,7 @@ const COMMANDS: readonly OperatorCommand[] = [
         `deposits      ${address}, with the account as 20 bytes behind OP_RETURN`,
         `withdrawals   withdraw(string address) of ${rest.withdrawals}`,
         `coins         ${rest.satoshis} satoshis on Bitcoin`,
-        `waiting       ${counted(rest.creditsWaiting, "credit")} for a block, ${counted(rest.withdrawalsWaiting, "withdrawal")} for Bitcoin`,
+        `waiting       ${pluralize(rest.creditsWaiting, "credit")} for a block, ${pluralize(rest.withdrawalsWaiting, "withdrawal")} for Bitcoin`,
         ...healthLines(rest).map((line, index) => `${(index === 0 ? "health" : "").padEnd(14)}${line}`),
       ].join("\n"),
   },
@@ -135,15 +135,27 @@ const COMMANDS: readonly OperatorCommand[] = [
 ];
 
 export function addOperatorCommands(root: Command): void {
-  for (const { name, help, options = [], arguments: words = [], call = name, readsInput, text, exitCode } of COMMANDS) {
+  for (const {
+    name,
+    help,
+    options = [],
+    arguments: positionals = [],
+    call = name,
+    readsInput,
+    text,
+    exitCode,
+  } of COMMANDS) {
     const command = addOptions(root.command(name).description(help), DATADIR);
-    for (const [flags, about] of options) command.option(flags, about);
-    for (const [word, about] of words) command.argument(`<${word}>`, about);
+    for (const [flags, description] of options) command.option(flags, description);
+    for (const [argument, description] of positionals) command.argument(`<${argument}>`, description);
     command.option("--json", "prints JSON").action(async () => {
       const { datadir, json, ...rest } = command.opts<{ datadir: string; json?: boolean }>();
-      const given = { ...rest, ...Object.fromEntries(words.map(([word], n) => [word, command.args[n]])) };
+      const parameters = {
+        ...rest,
+        ...Object.fromEntries(positionals.map(([argument], index) => [argument, command.args[index]])),
+      };
       const input = readsInput && !process.stdin.isTTY ? await textOf(process.stdin) : undefined;
-      const answer = await callOperator<never>(folderOf(root) ?? datadir, call, { ...given, input });
+      const answer = await callOperator<never>(folderOf(root) ?? datadir, call, { ...parameters, input });
       process.stdout.write(`${json ? JSON.stringify(answer) : text(answer)}\n`);
       if (exitCode) process.exitCode = exitCode(answer);
     });

@@ -48,7 +48,7 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
   const sources = { sequencer, failures, sinceBlockMs: () => blockTimer.sinceMs, blockMs: settings.block_time };
   const status = () => statusOf(sources);
   metrics.observe({ ...sequencer, blockTimer });
-  report(health, sequencer, status, settings.datadir);
+  registerReports(health, sequencer, status, settings.datadir);
 
   const servers = serversOf({ sequencer, settings, network, host, isOpen: inKubernetes, logger });
   const address = bitcoinAddress(settings);
@@ -69,7 +69,7 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
       // serves. The interfaces come last, since starting them takes longer than a block may wait.
       {
         name: "log",
-        start: (pod) => pod.supervise("log", (signal) => failureOf(sequencer, signal)),
+        start: (pod) => pod.supervise("log", (signal) => watchLog(sequencer, signal)),
         stop: () => sequencer.log.stop(),
       },
       { name: "serving", start: () => servers.start() },
@@ -78,7 +78,7 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
   notifyStarted();
 }
 
-function report(health: HealthServer, sequencer: Sequencer, status: () => object, dir: string): void {
+function registerReports(health: HealthServer, sequencer: Sequencer, status: () => object, dir: string): void {
   registerSettlementMetrics(health.metrics, sequencer.records);
   registerBridgeMetrics(health.metrics, () => bridgeStatus(sequencer.records, sequencer.node.chain));
   health.ready("role", readiness(sequencer));
@@ -91,7 +91,7 @@ function report(health: HealthServer, sequencer: Sequencer, status: () => object
 const POLL_MS = 1000;
 
 /** Rejects if the log has failed. It can then do nothing more until the process is restarted. */
-async function failureOf({ log }: Sequencer, signal: AbortSignal): Promise<void> {
+async function watchLog({ log }: Sequencer, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     const refusal = log.refusal();
     if (refusal?.code === "failed") throw new MojaveError("refused", refusal.message, { cause: refusal });

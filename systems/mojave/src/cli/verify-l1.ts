@@ -53,13 +53,13 @@ export const verifyCommand = (): Command =>
         fromHeight: settings.fromHeight,
         firstReveal: settings.firstReveal,
       });
-      process.stdout.write(`${settings.json ? JSON.stringify(viewOf(result)) : textOf(result)}\n`);
+      process.stdout.write(`${settings.json ? JSON.stringify(jsonOf(result)) : textOf(result)}\n`);
       if (result.difference)
         throw new MojaveError("refused", "the node's blocks differ from those committed to Bitcoin");
       if (result.commitments.length === 0) throw new MojaveError("missing", "nothing could be verified");
     });
 
-const viewOf = ({ sequencer, provers, commitments, replaced, difference }: Verification): object => ({
+const jsonOf = ({ sequencer, provers, commitments, replaced, difference }: Verification): object => ({
   agrees: !difference && commitments.length > 0,
   sequencer: toChecksumAddress(sequencer),
   provers: provers.map(toChecksumAddress),
@@ -86,7 +86,7 @@ function textOf({ sequencer, provers, commitments, replaced, difference, firstHe
       ...(firstHeight > 1n
         ? [`The node has pruned old blocks, so state roots were compared from block ${firstHeight} on.`]
         : []),
-      ...(replaced.length > 0 ? [rewritten(replaced)] : []),
+      ...(replaced.length > 0 ? [replacedText(replaced)] : []),
     ].join("\n");
   const { batch, what, onBitcoin, expected } = difference;
   return `Batch ${batch} is the first that differs: ${what}\n  on Bitcoin  ${onBitcoin}\n  expected    ${expected}`;
@@ -103,7 +103,7 @@ const dataText = (from: number | undefined): string =>
     ? "not on Bitcoin"
     : `on Bitcoin from block ${from} on. It was not executed here: mojave-node --from-bitcoin does that`;
 
-function rewritten(replaced: readonly MinedCommitment[]): string {
+function replacedText(replaced: readonly MinedCommitment[]): string {
   const numbers = replaced.flatMap(({ batch, span }) =>
     [span ? span.after + 1n : batch.number, batch.number].map(Number),
   );

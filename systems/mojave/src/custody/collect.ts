@@ -44,7 +44,7 @@ export async function collect(
   const ask = async (signer: RemoteSigner) => {
     for (let hasSigned = false; !hasSigned && !signal.aborted; ) {
       try {
-        signatures.set(...(await verified(await signer.sign(request, signal), inputs, { ...options, signal })));
+        signatures.set(...(await verifyAnswer(await signer.sign(request, signal), inputs, { ...options, signal })));
         reasons.set(signer, "has signed");
         hasSigned = true;
       } catch (error) {
@@ -65,7 +65,7 @@ export async function collect(
   throw new MojaveError("refused", `too few signers sign (${details})`);
 }
 
-async function verified(answer: unknown, inputs: readonly VaultInput[], { pause, signal }: CollectOptions) {
+async function verifyAnswer(answer: unknown, inputs: readonly VaultInput[], { pause, signal }: CollectOptions) {
   const { refusal, key, signatures } = (answer ?? {}) as Record<string, unknown>;
   if (typeof refusal === "string") throw new MojaveError("refused", refusal);
   const isMember = ({ vault }: VaultInput) => vault.quorum?.keys.includes(key as string);

@@ -140,12 +140,12 @@ export class Cosigner {
     const [{ vaults }, { state }] = [custody, this.#reader];
     const version = `${this.#reader.version} ${transfers.version}`;
     if (this.#liabilities?.version !== version) {
-      const read = this.#options.scriptOf ?? ((address) => scriptOf(address, networkOf(chain)));
+      const scriptOfAddress = this.#options.scriptOf ?? ((address) => scriptOf(address, networkOf(chain)));
       const liabilities = liabilitiesOf({
         state,
         transfers,
         allowsUnbacked,
-        scriptOf: read,
+        scriptOf: scriptOfAddress,
         beganWithKey: !vaults[0].quorum,
       });
       this.#liabilities = { version, liabilities };

@@ -62,9 +62,9 @@ export const orderOf = ({ state, vaults }: Pick<SignerView, "state" | "vaults">)
 function forWithdrawals(input: DecisionInput, { kind, numbers, feeRate }: SigningProposal): Decision {
   const { liabilities, coins, required, vault, maxInputs } = input;
   // Coins in earlier vaults don't count: their keys were replaced for a reason.
-  if (liabilities.owed > sumOf(coins)) return shortfall(liabilities, sumOf(coins));
-  const other = numbers.find((number) => !liabilities.due.has(BigInt(number)));
-  if (other !== undefined) return `withdrawal ${other} has ended, can't be paid, or is in no confirmed commitment`;
+  if (liabilities.owed > sumOf(coins)) return shortfallText(liabilities, sumOf(coins));
+  const notDue = numbers.find((number) => !liabilities.due.has(BigInt(number)));
+  if (notDue !== undefined) return `withdrawal ${notDue} has ended, can't be paid, or is in no confirmed commitment`;
   const withdrawals = numbers.map((number) => liabilities.due.get(BigInt(number)) as PendingWithdrawal);
   const request = {
     coins,
@@ -78,19 +78,19 @@ function forWithdrawals(input: DecisionInput, { kind, numbers, feeRate }: Signin
   const planned = planPayout(request)[kind === "merge" ? "consolidation" : "payout"];
   if (planned?.withdrawals.length !== withdrawals.length)
     return `it would make no such ${kind} from the coins that it knows`;
-  return kind === "merge" || readsAs(planned, withdrawals, input) ? planned : "the payout could be read as another";
+  return kind === "merge" || paysExactly(planned, withdrawals, input) ? planned : "the payout could be read as another";
 }
 
 /** Whether the outputs match exactly these withdrawals. If not, a wrong one counts as paid, and one is paid twice. */
-function readsAs(
+function paysExactly(
   payout: UnsignedTransaction,
   withdrawals: readonly PendingWithdrawal[],
   { liabilities, vault }: DecisionInput,
 ): boolean {
   const fee = payout.outputs.reduce((rest, { value }) => rest - value, sumOf(payout.coins));
   const payments = paymentsIn(withoutSignatures(payout), fee, vault.script, 0n);
-  const read = withdrawalsPaidBy(liabilities.due, payments, (withdrawals.at(-1) as PendingWithdrawal).number + 1n);
-  return withdrawals.every((withdrawal, index) => read[index] === withdrawal);
+  const matched = withdrawalsPaidBy(liabilities.due, payments, (withdrawals.at(-1) as PendingWithdrawal).number + 1n);
+  return withdrawals.every((withdrawal, index) => matched[index] === withdrawal);
 }
 
 function forMove(input: DecisionInput, { feeRate }: SigningProposal): Decision {
@@ -98,7 +98,7 @@ function forMove(input: DecisionInput, { feeRate }: SigningProposal): Decision {
   const move = planVaultMove({ ...input, vaultScript: vault.script, feeRate });
   if (!move) return "the coins are in the last vault of its CUSTODY";
   const rest = sumOf(coins) + sumOf(left) - move.fee;
-  return liabilities.owed > rest ? `after the move, ${shortfall(liabilities, rest)}` : move;
+  return liabilities.owed > rest ? `after the move, ${shortfallText(liabilities, rest)}` : move;
 }
 
 function forLateDeposit({ state, vaults, vault }: DecisionInput, { coin = "", feeRate }: SigningProposal): Decision {
@@ -107,7 +107,7 @@ function forLateDeposit({ state, vaults, vault }: DecisionInput, { coin = "", fe
   return planForward({ vaults, vaultScript: vault.script, feeRate }, late) ?? "the fee would take most of the deposit";
 }
 
-function shortfall({ owed, unexplained }: Liabilities, held: bigint): string {
+function shortfallText({ owed, unexplained }: Liabilities, held: bigint): string {
   const cause = unexplained
     ? `: credit ${unexplained.number} for ${toChecksumAddress(unexplained.to)} has no deposit or withdrawal behind it`
     : "";

@@ -40,7 +40,7 @@ export function liabilitiesOf(sources: LiabilitySources): Liabilities {
   const { state, transfers, beganWithKey, scriptOf } = sources;
   const firstForSigners = beganWithKey ? state.firstWithdrawal : 0n;
   let owed = 0n;
-  for (const { to, satoshis } of state.deposits) if (!to || !isGift(to)) owed += satoshis;
+  for (const { to, satoshis } of state.deposits) if (!to || !isDonation(to)) owed += satoshis;
   const due = new Map<bigint, PendingWithdrawal>();
   for (const withdrawal of transfers.withdrawals) {
     if (withdrawal.number < firstForSigners) owed -= withdrawal.satoshis;
@@ -57,7 +57,7 @@ export function liabilitiesOf(sources: LiabilitySources): Liabilities {
   for (const { number } of refundable) due.delete(number);
   const unbackedMints = unexplainedMints(sources, refundable);
   for (const { gwei } of unbackedMints) owed += (gwei + GWEI_PER_SATOSHI - 1n) / GWEI_PER_SATOSHI;
-  // Refunds from the time of the sequencers' key only cancel what was subtracted for their withdrawals.
+  // Refunds from before the sweep are not reported: they only cancel what was subtracted for their withdrawals.
   return {
     due,
     paid,
@@ -67,7 +67,7 @@ export function liabilitiesOf(sources: LiabilitySources): Liabilities {
 }
 
 /** A deposit for the withdrawal contract is a donation, since coins never leave that contract. */
-const isGift = (to: Bytes): boolean => areEqual(to, WITHDRAWALS_ADDRESS);
+const isDonation = (to: Bytes): boolean => areEqual(to, WITHDRAWALS_ADDRESS);
 
 /** Applies a payout or a consolidation to `due`. Returns the amount by which the bridge's debt falls. */
 function applySpend(due: Map<bigint, PendingWithdrawal>, { tag, fee, payments }: VaultSpend, count: bigint): bigint {
@@ -97,8 +97,8 @@ export function withdrawalsPaidBy(
     for (let number = BigInt(numbers[0]); number <= BigInt(numbers[1]) && number < count; number++) {
       const withdrawal = due.get(number);
       if (!withdrawal || paid.has(withdrawal) || toHex(withdrawal.script) !== script) continue;
-      const worth = withdrawal.satoshis - withdrawal.consolidationFees;
-      if (worth < BigInt(satoshis[0]) || worth > BigInt(satoshis[1])) continue;
+      const netAmount = withdrawal.satoshis - withdrawal.consolidationFees;
+      if (netAmount < BigInt(satoshis[0]) || netAmount > BigInt(satoshis[1])) continue;
       paid.add(withdrawal);
       break;
     }
@@ -120,6 +120,6 @@ function unexplainedMints(sources: LiabilitySources, refundable: readonly Pendin
   for (const { from, satoshis } of refundable) addToCount(origins.returned, from, satoshis * GWEI_PER_SATOSHI, 1);
   return transfers.mints.filter(({ origin, to, gwei }, position) => {
     const isTestCoins = allowsUnbacked && position === 0 && origin === origins.testCoins;
-    return gwei > 0n && !isGift(to) && !isTestCoins && addToCount(origin, to, gwei, -1) < 0;
+    return gwei > 0n && !isDonation(to) && !isTestCoins && addToCount(origin, to, gwei, -1) < 0;
   });
 }

@@ -60,8 +60,8 @@ export function overviewOf(records: CustodyRecords, answers: readonly SignerRepo
     const problem = signer.problem ?? mismatchOf(signer, records, last !== address);
     return { ...signer, ...(problem !== undefined && { problem }) };
   });
-  const able = new Set(signers.filter(({ problem }) => problem === undefined).map(({ key }) => key));
-  const available = quorum?.keys.filter((key) => able.has(key)).length ?? 0;
+  const readyKeys = new Set(signers.filter(({ problem }) => problem === undefined).map(({ key }) => key));
+  const available = quorum?.keys.filter((key) => readyKeys.has(key)).length ?? 0;
   const isShort = quorum !== undefined && available < quorum.threshold;
   return {
     ...{ ...records, signers, available },
@@ -100,14 +100,14 @@ export function overviewText({ address, custody, quorum, next, signers, availabl
 export function planCustody(
   { address, chain, fromHeight, custody = `${fromHeight};${address}` }: CustodyRecords,
   signers: readonly SignerReport[],
-  { threshold, keys: named }: { readonly threshold: number; readonly keys: readonly string[] },
+  { threshold, keys: givenKeys }: { readonly threshold: number; readonly keys: readonly string[] },
 ): string {
   if (signers.length === 0) throw new MojaveError("refused", "There are no signers to ask. Set SIGNER_URLS.");
-  const silent = signers.find(({ key }) => key === undefined);
-  if (silent && named.length === 0)
-    throw new MojaveError("refused", `${silent.url} gave ${silent.problem}. Bring it back, or name the keys.`);
+  const unanswered = signers.find(({ key }) => key === undefined);
+  if (unanswered && givenKeys.length === 0)
+    throw new MojaveError("refused", `${unanswered.url} gave ${unanswered.problem}. Bring it back, or name the keys.`);
   const known = signers.flatMap(({ key }) => key ?? []);
-  const keys = named.length > 0 ? named.map((key) => key.toLowerCase()) : known;
+  const keys = givenKeys.length > 0 ? givenKeys.map((key) => key.toLowerCase()) : known;
   const unknown = keys.find((key) => !known.includes(key));
   if (unknown !== undefined)
     throw new MojaveError("refused", `No signer in SIGNER_URLS answers with the key ${unknown}.`);

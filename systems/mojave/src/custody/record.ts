@@ -38,8 +38,8 @@ export interface RecordedVaults {
 export function recordedVaults(records: Records): RecordedVaults {
   const [key, custody] = [records.get(recordNames.key), custodyIn(records)];
   const keyScript = key && toHex(taprootOf(bitcoinKey(key, "deposits"), "main").script);
-  const begunWith = records.get(recordNames.bridgeLocator) && (scriptsOf(custody)[0] ?? keyScript);
-  return { custody, firstScript: activationIn(records)?.script ?? begunWith, keyScript };
+  const startScript = records.get(recordNames.bridgeLocator) && (scriptsOf(custody)[0] ?? keyScript);
+  return { custody, firstScript: activationIn(records)?.script ?? startScript, keyScript };
 }
 
 /**
@@ -47,21 +47,21 @@ export function recordedVaults(records: Records): RecordedVaults {
  * records. Before a leader has reached Bitcoin, there is no past.
  */
 export function custodyChange(records: Records, text: string, chain = bitcoinChainName(records)): RecordChange {
-  if (chain) requireSamePast(records, text, chain);
+  if (chain) requireMatchesHistory(records, text, chain);
   else checkCustody(text);
   return [recordNames.custody, Buffer.from(text)];
 }
 
-function requireSamePast(records: Records, text: string, chain: string): void {
+function requireMatchesHistory(records: Records, text: string, chain: string): void {
   const { vaults } = parseCustody(text, chain);
-  const [key, known] = [records.get(recordNames.key), custodyIn(records)];
+  const [key, recorded] = [records.get(recordNames.key), custodyIn(records)];
   const keyAddress = key && taprootOf(bitcoinKey(key, "deposits"), chain).address;
   const hasBegun = records.get(recordNames.bridgeLocator) !== undefined;
-  const first = known ? parseCustody(known, chain).vaults[0].address : keyAddress;
+  const first = recorded ? parseCustody(recorded, chain).vaults[0].address : keyAddress;
   if (hasBegun && vaults[0].address !== first)
     throw new MojaveError(
       "config",
-      `CUSTODY must keep the vault with which the bridge began, and add new ones after it: "${known ?? `HEIGHT;${keyAddress}`};K:KEY,KEY,..."`,
+      `CUSTODY must keep the vault with which the bridge began, and add new ones after it: "${recorded ?? `HEIGHT;${keyAddress}`};K:KEY,KEY,..."`,
     );
   // Records that were rebuilt from Bitcoin know the first vault only from the activation message.
   const announced = activationIn(records)?.script;

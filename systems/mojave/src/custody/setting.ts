@@ -28,7 +28,7 @@ export const MAX_VAULT_INPUTS = 200;
 const MAX_VAULTS = 64;
 const QUORUM = /^(\d{1,2}):([0-9a-f]{64}(?:,[0-9a-f]{64})*)$/;
 
-const wrong = (why: string) =>
+const custodyError = (why: string) =>
   new MojaveError("config", `CUSTODY must be like "HEIGHT;2:KEY,KEY,KEY", with x-only public keys in hex: ${why}.`);
 
 export const publicKeyOf = (privateKey: Bytes): string => Buffer.from(pubSchnorr(privateKey)).toString("hex");
@@ -40,13 +40,13 @@ export const custodyText = (fromHeight: number, threshold: number, keys: readonl
 /** `chain` is the name of Bitcoin's chain. Throws `config`. */
 export function parseCustody(text: string, chain: string): Custody {
   const [height = "", first, ...later] = text.split(";").map((part) => part.trim());
-  if (!/^\d{1,9}$/.test(height)) throw wrong("it does not begin with a height of Bitcoin");
-  if (first === undefined || later.length >= MAX_VAULTS) throw wrong(`it must have 1 to ${MAX_VAULTS} vaults`);
+  if (!/^\d{1,9}$/.test(height)) throw custodyError("it does not begin with a height of Bitcoin");
+  if (first === undefined || later.length >= MAX_VAULTS) throw custodyError(`it must have 1 to ${MAX_VAULTS} vaults`);
   const vaults: Custody["vaults"] = [
     first.includes(":") || later.length === 0 ? signersVault(first, chain) : keyVault(first, chain),
     ...later.map((entry) => signersVault(entry, chain)),
   ];
-  if (new Set(vaults.map(({ address }) => address)).size < vaults.length) throw wrong("it has a vault twice");
+  if (new Set(vaults.map(({ address }) => address)).size < vaults.length) throw custodyError("it has a vault twice");
   return { fromHeight: Number(height), vaults };
 }
 
@@ -71,17 +71,17 @@ function likelyChain(text: string): string {
 
 function keyVault(address: string, chain: string): Vault {
   const script = scriptOf(address, networkOf(chain));
-  if (!script) throw wrong(`"${address.slice(0, 90)}" is no address on Bitcoin's chain "${chain}"`);
+  if (!script) throw custodyError(`"${address.slice(0, 90)}" is no address on Bitcoin's chain "${chain}"`);
   return { address: address.toLowerCase(), script, inputSize: KEY_INPUT_SIZE };
 }
 
 function signersVault(entry: string, chain: string): Vault {
   const [, count, list] = QUORUM.exec(entry.toLowerCase()) ?? [];
-  if (!list) throw wrong(`"${entry.slice(0, 90)}" is no number of signatures with a list of keys`);
+  if (!list) throw custodyError(`"${entry.slice(0, 90)}" is no number of signatures with a list of keys`);
   const [threshold, keys] = [Number(count), list.split(",").sort()];
-  if (keys.length > MAX_SIGNERS) throw wrong(`a vault has at most ${MAX_SIGNERS} signers`);
+  if (keys.length > MAX_SIGNERS) throw custodyError(`a vault has at most ${MAX_SIGNERS} signers`);
   if (threshold < 1 || threshold > keys.length)
-    throw wrong(`${keys.length} signers can't give ${threshold} signatures`);
+    throw custodyError(`${keys.length} signers can't give ${threshold} signatures`);
   try {
     const bytes = keys.map((key) => Buffer.from(key, "hex"));
     const leaf = p2tr_ms(threshold, bytes).script;
@@ -90,7 +90,7 @@ function signersVault(entry: string, chain: string): Vault {
     const quorum = { threshold, keys, leaf, controlBlock };
     return { address, script, quorum, inputSize: inputSizeOf(quorum) };
   } catch (error) {
-    throw wrong(`a key is there twice, or is no point of the curve (${messageOf(error)})`);
+    throw custodyError(`a key is there twice, or is no point of the curve (${messageOf(error)})`);
   }
 }
 

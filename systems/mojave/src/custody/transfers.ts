@@ -48,7 +48,7 @@ class ChainTransfers implements SettledTransfers {
       const isReplaced = this.#hash && !areEqual(this.#hash, this.#chain.reader.hashAt(this.#height) ?? EMPTY);
       if (isReplaced || verified < this.#height) this.#forget();
       const end = this.#height + BLOCKS_AT_ONCE;
-      while (this.#height < verified && this.#height < end) this.#take(this.#height + 1n);
+      while (this.#height < verified && this.#height < end) this.#addBlock(this.#height + 1n);
       if (this.#height === verified) return;
     }
   }
@@ -58,20 +58,23 @@ class ChainTransfers implements SettledTransfers {
     this.version++;
   }
 
-  #take(height: bigint): void {
+  #addBlock(height: bigint): void {
     const { reader } = this.#chain;
-    const need = <Value>(value: Value | undefined): Value => {
+    const required = <Value>(value: Value | undefined): Value => {
       if (value) return value;
       throw new MojaveError("missing", `A signer needs all blocks of the rollup, but block ${height} is pruned.`);
     };
-    const hash = need(reader.hashAt(height));
-    const { withdrawalsRoot = EMPTY_ROOT, logsBloom, timestamp } = need(reader.header(hash));
-    const mints = areEqual(withdrawalsRoot, EMPTY_ROOT) ? [] : (need(reader.block(hash)).withdrawals ?? []);
-    const made = mayContain(logsBloom, WITHDRAWALS_ADDRESS) ? withdrawalsIn(need(reader.receipts(hash))) : [];
+    const hash = required(reader.hashAt(height));
+    const { withdrawalsRoot = EMPTY_ROOT, logsBloom, timestamp } = required(reader.header(hash));
+    const mints = areEqual(withdrawalsRoot, EMPTY_ROOT) ? [] : (required(reader.block(hash)).withdrawals ?? []);
+    const withdrawals = mayContain(logsBloom, WITHDRAWALS_ADDRESS)
+      ? withdrawalsIn(required(reader.receipts(hash)))
+      : [];
     for (const { index, validatorIndex, address, amount } of mints)
       this.mints.push({ number: index, origin: validatorIndex, to: Uint8Array.from(address), gwei: amount });
-    for (const withdrawal of made) this.withdrawals.push({ ...withdrawal, height, time: Number(timestamp), hash: "" });
-    if (mints.length + made.length > 0) this.version++;
+    for (const withdrawal of withdrawals)
+      this.withdrawals.push({ ...withdrawal, height, time: Number(timestamp), hash: "" });
+    if (mints.length + withdrawals.length > 0) this.version++;
     [this.#height, this.#hash] = [height, hash];
   }
 }

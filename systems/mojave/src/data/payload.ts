@@ -53,9 +53,9 @@ const VERSION = 1;
 const MAX_FIELDS = 14;
 const COLUMNS = 2 + 2 * MAX_FIELDS;
 /** RLP's prefixes for strings and lists, and the maximum length that fits in the prefix byte. */
-const [STRING, LIST, SHORT] = [0x80, 0xc0, 55];
+const [RLP_STRING, RLP_LIST, RLP_MAX_SHORT_LENGTH] = [0x80, 0xc0, 55];
 /** Higher levels take ten times as long, and gain less than a byte for a transfer. */
-const QUALITY = 9;
+const BROTLI_QUALITY = 9;
 
 export class PayloadWriter {
   readonly #columns = Array.from({ length: COLUMNS }, () => new Column());
@@ -76,17 +76,20 @@ export class PayloadWriter {
   /** Compresses on another thread. */
   async finish(): Promise<Bytes> {
     const columns = encodeRlp(this.#columns.map(({ bytes }) => bytes));
-    const params = { [constants.BROTLI_PARAM_QUALITY]: QUALITY, [constants.BROTLI_PARAM_SIZE_HINT]: columns.length };
+    const params = {
+      [constants.BROTLI_PARAM_QUALITY]: BROTLI_QUALITY,
+      [constants.BROTLI_PARAM_SIZE_HINT]: columns.length,
+    };
     return concat(Uint8Array.of(VERSION), await promisify(brotliCompress)(columns, { params }));
   }
 
   #addTransaction(encoded: Bytes): void {
-    const type = (encoded[0] as number) < LIST ? (encoded[0] as number) : 0;
+    const type = (encoded[0] as number) < RLP_LIST ? (encoded[0] as number) : 0;
     const fields = splitRlpList(type === 0 ? encoded : encoded.subarray(1), MAX_FIELDS);
     this.#put(1, Uint8Array.of(type, fields.length));
-    for (const [n, field] of fields.reverse().entries()) {
-      this.#put(2 + 2 * n, field.subarray(0, 1));
-      this.#put(3 + 2 * n, field.subarray(1));
+    for (const [fromEnd, field] of fields.reverse().entries()) {
+      this.#put(2 + 2 * fromEnd, field.subarray(0, 1));
+      this.#put(3 + 2 * fromEnd, field.subarray(1));
     }
   }
 
@@ -128,15 +131,16 @@ export async function decodePayload(payload: Bytes): Promise<readonly BlockData[
 
 function readBlocks([rows = EMPTY, ...columns]: readonly Bytes[]): readonly BlockData[] {
   const cursors = columns.map((bytes) => new Cursor(bytes));
-  const left = { transactions: MAX_TRANSACTIONS, mints: MAX_MINTS };
+  const remaining = { transactions: MAX_TRANSACTIONS, mints: MAX_MINTS };
   const blocks: BlockData[] = [];
   let timestamp = 0n;
   for (const row of splitRlp(rows)) {
     const [seconds, extraData, count, encodedMints] = listOf(decodeRlp(row, { maxDepth: 3, maxItems: 1024 }), 4);
     const [length, mints] = [Number(integerOf(count)), listOf(encodedMints).map(mintOf)];
-    left.transactions -= length;
-    left.mints -= mints.length;
-    if (blocks.length === MAX_BLOCKS || left.transactions < 0 || left.mints < 0) throw malformed("it has too much");
+    remaining.transactions -= length;
+    remaining.mints -= mints.length;
+    if (blocks.length === MAX_BLOCKS || remaining.transactions < 0 || remaining.mints < 0)
+      throw malformed("it has too much");
     timestamp += integerOf(seconds);
     const transactions = Array.from({ length }, () => readTransaction(cursors));
     blocks.push({ timestamp, extraData: bytesOf(extraData), transactions, mints });
@@ -160,37 +164,40 @@ function mintOf(item: Rlp): NumberedMint {
 function readTransaction([shapes, ...cursors]: readonly Cursor[]): Bytes {
   const [type = 0, length = 0] = (shapes as Cursor).take(2);
   if (length > MAX_FIELDS) throw malformed("a transaction has too many fields");
-  const fields = Array.from({ length }, (_, n) => readField(cursors[2 * n] as Cursor, cursors[2 * n + 1] as Cursor));
+  const fields = Array.from({ length }, (_, fromEnd) =>
+    readField(cursors[2 * fromEnd] as Cursor, cursors[2 * fromEnd + 1] as Cursor),
+  );
   const list = encodeRlpList(fields.reverse());
   return type === 0 ? list : concat(Uint8Array.of(type), list);
 }
 
+/** Puts an RLP item together from the column of first bytes (`heads`) and that of the rest (`tails`). */
 function readField(heads: Cursor, tails: Cursor): Bytes {
   const head = heads.take(1);
   const first = head[0] as number;
-  if (first < STRING) return head;
-  const size = first - (first < LIST ? STRING : LIST);
-  if (size <= SHORT) return concat(head, tails.take(size));
-  const length = tails.take(size - SHORT);
+  if (first < RLP_STRING) return head;
+  const size = first - (first < RLP_LIST ? RLP_STRING : RLP_LIST);
+  if (size <= RLP_MAX_SHORT_LENGTH) return concat(head, tails.take(size));
+  const length = tails.take(size - RLP_MAX_SHORT_LENGTH);
   return concat(head, length, tails.take(Number(toInteger(length))));
 }
 
 class Cursor {
   readonly #bytes: Bytes;
-  #at = 0;
+  #offset = 0;
 
   constructor(bytes: Bytes) {
     this.#bytes = bytes;
   }
 
   get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length;
+    return this.#offset === this.#bytes.length;
   }
 
   take(length: number): Bytes {
-    if (length > this.#bytes.length - this.#at) throw malformed("a column is cut short");
-    this.#at += length;
-    return this.#bytes.subarray(this.#at - length, this.#at);
+    if (length > this.#bytes.length - this.#offset) throw malformed("a column is cut short");
+    this.#offset += length;
+    return this.#bytes.subarray(this.#offset - length, this.#offset);
   }
 }
 

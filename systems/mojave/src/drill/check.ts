@@ -11,7 +11,7 @@ import { isPodReady } from "@coracle/kube";
 import type { Observation } from "./observation.ts";
 
 /** The number of blocks that must come after a fault before the rollup counts as recovered. */
-const FURTHER = 2;
+const BLOCKS_AFTER_FAULT = 2;
 
 /** How many pods of each kind there were before the drill. */
 export interface PodCounts {
@@ -23,25 +23,25 @@ export interface PodCounts {
  * Waits until every pod is ready and has a block that was made from now on, and all sequencers are in sync. Resolves
  * with how long that took.
  */
-export function waitForRecovery(context: ScenarioContext, watch: Observation, size: PodCounts): Promise<number> {
-  const goal = watch.history.height + FURTHER;
+export function waitForRecovery(context: ScenarioContext, watch: Observation, podCounts: PodCounts): Promise<number> {
+  const goal = watch.history.height + BLOCKS_AFTER_FAULT;
   return measureRecovery(context, "the rollup to go on", async () => {
     await watch.members.refresh();
     return (
-      lacking(watch, size) ??
+      findMissingPods(watch, podCounts) ??
       (await findLaggingMember(watch.members.all, goal)) ??
-      (await outOfSync(context, watch, size))
+      (await outOfSync(context, watch, podCounts))
     );
   });
 }
 
-function lacking({ members }: Observation, size: PodCounts): string | undefined {
+function findMissingPods({ members }: Observation, podCounts: PodCounts): string | undefined {
   const unready = members.all.find(({ pod }) => !isPodReady(pod));
   if (unready) return `${unready.name} is not ready`;
-  const now = { sequencers: members.sequencers.length, nodes: members.nodes.length };
-  return now.sequencers === size.sequencers && now.nodes === size.nodes
+  const current = { sequencers: members.sequencers.length, nodes: members.nodes.length };
+  return current.sequencers === podCounts.sequencers && current.nodes === podCounts.nodes
     ? undefined
-    : `there are ${now.sequencers} of ${size.sequencers} sequencers and ${now.nodes} of ${size.nodes} nodes`;
+    : `there are ${current.sequencers} of ${podCounts.sequencers} sequencers and ${current.nodes} of ${podCounts.nodes} nodes`;
 }
 
 interface Status {
@@ -51,7 +51,7 @@ interface Status {
 async function outOfSync(
   context: ScenarioContext,
   { members }: Observation,
-  size: PodCounts,
+  podCounts: PodCounts,
 ): Promise<string | undefined> {
   const leader = await members.leader();
   if (!leader) return "nobody leads";
@@ -59,7 +59,7 @@ async function outOfSync(
   const { code, output } = await context.exec(leader.name, "mojave-sequencer", command);
   if (code !== 0) return output.trim();
   const { inSync } = JSON.parse(output) as Status;
-  return inSync.length < size.sequencers ? `only ${inSync.join(", ")} have every block` : undefined;
+  return inSync.length < podCounts.sequencers ? `only ${inSync.join(", ")} have every block` : undefined;
 }
 
 /** Checks everything since the last verdict. */
@@ -68,7 +68,7 @@ export async function checkGuarantees(context: ScenarioContext, watch: Observati
   const [first, last] = [watch.checkedHeight + 1, history.height];
   const broken = [
     ...history.problems.splice(0),
-    ...epochsThatFall(Array.from({ length: last + 1 - first }, (_, n) => history.at(first + n))),
+    ...findDeposedLeaderBlocks(Array.from({ length: last + 1 - first }, (_, index) => history.at(first + index))),
     ...(await history.differences(
       members.all.map((member) => withRetries(context, member)),
       first,
@@ -84,7 +84,7 @@ export async function checkGuarantees(context: ScenarioContext, watch: Observati
  * Finds blocks of deposed leaders. Every block names its leader's epoch, so such a block has a lower epoch than an
  * earlier one.
  */
-function epochsThatFall(blocks: readonly (SeenBlock | undefined)[]): readonly string[] {
+function findDeposedLeaderBlocks(blocks: readonly (SeenBlock | undefined)[]): readonly string[] {
   const broken: string[] = [];
   let newest = 0;
   for (const block of blocks) {

@@ -21,7 +21,7 @@ import type { FaultStep, StepInput } from "./scenario.ts";
 const SPARE_MS = 3000;
 
 /** Creates a step from `begin`, which starts the fault. `forMs` returns the fault's minimum duration. */
-const lasting =
+const timedFault =
   (begin: (input: StepInput) => Promise<Heal>, forMs: (input: StepInput) => number = () => 0): FaultStep =>
   async (input) => {
     const context = { ...input.context, holdMs: Math.max(input.context.holdMs, forMs(input)) };
@@ -31,16 +31,16 @@ const lasting =
 /** Long enough for the Lease to expire and for another sequencer to take it. */
 const pastTheLease = ({ leader }: StepInput): number => leader.leaseMs + SPARE_MS;
 
-export const pause: FaultStep = lasting(({ context, leader }) => pausePod(context, leader.pod), pastTheLease);
+export const pause: FaultStep = timedFault(({ context, leader }) => pausePod(context, leader.pod), pastTheLease);
 
 /** Separates the leader from everybody, including the API server. */
-export const partition: FaultStep = lasting(
+export const partition: FaultStep = timedFault(
   ({ context, leader }) => cutOff(context, [leader.name], [leader.pod], { policyTypes: ["Ingress", "Egress"] }),
   pastTheLease,
 );
 
 /** Separates the nodes from all others. They must catch up afterwards. */
-export const partitionNodes: FaultStep = lasting(({ context, watch }) => {
+export const partitionNodes: FaultStep = timedFault(({ context, watch }) => {
   const nodes = watch.members.nodes;
   const names = nodes.map(({ name }) => name);
   return cutOff(
@@ -55,7 +55,7 @@ type InjectedFault = Parameters<typeof injectedSpec>[0];
 
 /** Faults that the embedded cluster injects, by their names in `packages/drill`. */
 export const ofLeader = (name: InjectedFault, isLong = false): FaultStep =>
-  lasting(
+  timedFault(
     ({ context, leader }) =>
       injectFault(
         context,
@@ -68,7 +68,7 @@ export const ofLeader = (name: InjectedFault, isLong = false): FaultStep =>
 
 /** Makes the API server fail for all sequencers, for longer than the Lease lasts. */
 export const ofApi = (name: InjectedFault): FaultStep =>
-  lasting(({ context }) => {
+  timedFault(({ context }) => {
     const target = { namespace: context.namespace, selector: "app=mojave-sequencer" };
     return injectFault(context, name, { ...injectedSpec(name), ...target }, context.holdMs);
   }, pastTheLease);

@@ -13,14 +13,17 @@ export const heavy: FaultStep = async ({ context, watch: { members }, leader }) 
   const calls = new HeavyCalls(endpoint, CHAIN_ID, (message) => new MojaveError("refused", message));
   await fund(context, members, { payers: [calls.payer] });
   await context.waitFor("the drill's account to have coins", () => calls.isFunded());
-  const others = new Set<string>();
+  const otherLeaders = new Set<string>();
   const poll = async (): Promise<void> => {
     const { name = leader.name } = (await members.leader()) ?? {};
-    if (name !== leader.name) others.add(name);
+    if (name !== leader.name) otherLeaders.add(name);
   };
   // Every wait looks at the Lease, so that a leader that lost it and got it back is noticed too.
-  const waitFor: typeof context.waitFor = (what, isSo) => context.waitFor(what, () => poll().then(isSo));
+  const waitFor: typeof context.waitFor = (what, condition) => context.waitFor(what, () => poll().then(condition));
   const { facts, broken } = await heavyVerdict({ ...context, waitFor }, calls.requests);
   await poll();
-  return { facts, broken: [...broken, ...[...others].map((name) => `${name} took the lead from ${leader.name}.`)] };
+  return {
+    facts,
+    broken: [...broken, ...[...otherLeaders].map((name) => `${name} took the lead from ${leader.name}.`)],
+  };
 };

@@ -43,11 +43,11 @@ export class Members {
   }
 
   get sequencers(): readonly Member[] {
-    return this.#of("mojave-sequencer");
+    return this.#membersOf("mojave-sequencer");
   }
 
   get nodes(): readonly Member[] {
-    return this.#of("mojave-node");
+    return this.#membersOf("mojave-node");
   }
 
   get all(): readonly Member[] {
@@ -82,7 +82,7 @@ export class Members {
     };
   }
 
-  #of(app: App): readonly Member[] {
+  #membersOf(app: App): readonly Member[] {
     return this.#pods
       .filter(({ metadata }) => metadata?.labels?.app === app)
       .map((pod) => ({ ...peerAt(nameOf(pod), () => this.#addressOf(pod, app)), pod }));

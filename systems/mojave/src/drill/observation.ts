@@ -4,7 +4,7 @@ import { ChainHistory, Payments, type SeenBlock } from "@coracle/evm/drill";
 import { Members } from "./members.ts";
 import { Transfers } from "./transfers.ts";
 
-const TURN_MS = 100;
+const POLL_MS = 100;
 export const CHAIN_ID = 1729n;
 const COINS = "10";
 
@@ -27,16 +27,16 @@ export async function observe(context: ScenarioContext): Promise<Observation> {
   const history = new ChainHistory();
   const payments = new Payments({ chainId: CHAIN_ID, isAnswerFinal: true });
   const transfers = new Transfers(context, members, CHAIN_ID);
-  const take = (blocks: readonly SeenBlock[]): void => payments.settle(blocks);
-  const once = oneAtATime();
+  const settlePayments = (blocks: readonly SeenBlock[]): void => payments.settle(blocks);
+  const runUnlessBusy = oneAtATime();
   let [isPaying, isOver] = [false, false];
   const running = (async () => {
     while (!isOver) {
       // Don't wait for any of these calls: the pod or API server that would answer may be down on purpose.
-      once("pods", () => members.refresh());
-      for (const peer of members.all) once(peer.name, () => history.advance([peer]).then(take));
-      once("payments", () => payments.send([members.wallet], isPaying));
-      await context.pause(TURN_MS);
+      runUnlessBusy("pods", () => members.refresh());
+      for (const peer of members.all) runUnlessBusy(peer.name, () => history.advance([peer]).then(settlePayments));
+      runUnlessBusy("payments", () => payments.send([members.wallet], isPaying));
+      await context.pause(POLL_MS);
     }
     // If the drill is aborted, the pause rejects.
   })().catch(() => undefined);

@@ -20,26 +20,26 @@ export const scenario = (summary: string, step: FaultStep): Scenario<Observation
     const { members, history } = watch;
     await watch.transfers.send();
     const leader = await findLeader(context, watch);
-    const size = { sequencers: members.sequencers.length, nodes: members.nodes.length };
-    const begun = performance.now();
+    const podCounts = { sequencers: members.sequencers.length, nodes: members.nodes.length };
+    const startedAt = performance.now();
     const height = history.height;
-    const seen = await step({ context, watch, leader });
-    const recoveredMs = await waitForRecovery(context, watch, size);
-    const next = history.at(height + 1)?.seenAt ?? performance.now();
-    const pause = history.longestPause(begun, performance.now());
+    const stepVerdict = await step({ context, watch, leader });
+    const recoveredMs = await waitForRecovery(context, watch, podCounts);
+    const nextBlockAt = history.at(height + 1)?.seenAt ?? performance.now();
+    const pause = history.longestPause(startedAt, performance.now());
     const verdict = await checkGuarantees(context, watch);
-    const now = await members.leader();
+    const newLeader = await members.leader();
     context.log(`the longest pause between blocks was ${seconds(pause)}`);
     return {
       facts: {
-        leader: now?.name === leader.name ? leader.name : `${now?.name} in place of ${leader.name}`,
-        ...seen?.facts,
-        "next block": `${seconds(next - begun)} after the fault`,
+        leader: newLeader?.name === leader.name ? leader.name : `${newLeader?.name} in place of ${leader.name}`,
+        ...stepVerdict?.facts,
+        "next block": `${seconds(nextBlockAt - startedAt)} after the fault`,
         "longest pause between blocks": seconds(pause),
         "all in sync again": `${seconds(recoveredMs)} after it was over`,
         ...verdict.facts,
       },
-      broken: [...(seen?.broken ?? []), ...verdict.broken],
+      broken: [...(stepVerdict?.broken ?? []), ...verdict.broken],
     };
   },
 });

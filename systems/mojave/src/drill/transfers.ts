@@ -12,11 +12,11 @@ import type { Members } from "./members.ts";
 import { TestBitcoin } from "./test-bitcoin.ts";
 
 /** In BTC. Deposits are larger, so that the bridge always has coins for the withdrawals. */
-const DEPOSIT = 0.02;
-const WITHDRAWAL = 0.01;
+const DEPOSIT_BTC = 0.02;
+const WITHDRAWAL_BTC = 0.01;
 /** Maximum share of a transfer that fees may take. */
 const MAX_FEE_SHARE = 0.1;
-const WEI = 1e18;
+const WEI_PER_BTC = 1e18;
 const FEES = { gasLimit: 200_000n, maxFeePerGas: 10n ** 11n, maxPriorityFeePerGas: 10n ** 9n };
 
 interface RoundTrip {
@@ -51,7 +51,7 @@ export class Transfers {
     this.#bitcoin = await TestBitcoin.find(this.#context, this.#members);
     if (!this.#bitcoin) return;
     await this.#context.waitFor("the bridge to have an address", async () => {
-      this.#depositAddress = (await this.#ask<BridgeStatus>("bridge")).address ?? "";
+      this.#depositAddress = (await this.#runOnLeader<BridgeStatus>("bridge")).address ?? "";
       return this.#depositAddress !== "";
     });
   }
@@ -60,53 +60,57 @@ export class Transfers {
   async send(): Promise<void> {
     if (!this.#bitcoin) return;
     const account = toHex(randomBytes(20));
-    const address = await this.#bitcoin.deposit(this.#depositAddress, DEPOSIT, account);
-    const call = { to: WITHDRAWALS_ADDRESS, value: BigInt(WITHDRAWAL * WEI), data: withdrawalData(address) };
+    const address = await this.#bitcoin.deposit(this.#depositAddress, DEPOSIT_BTC, account);
+    const call = {
+      to: WITHDRAWALS_ADDRESS,
+      value: BigInt(WITHDRAWAL_BTC * WEI_PER_BTC),
+      data: withdrawalData(address),
+    };
     const fields = { type: 2, chainId: this.#chainId, nonce: BigInt(this.#trips.length), ...call, ...FEES } as const;
     const raw = toHex(signTransaction(fields, this.#sender.privateKey).encoded);
     await this.#context.waitFor("the withdrawal to be accepted", async () => {
       return (await this.#members.wallet.ask("eth_sendRawTransaction", raw)) !== undefined;
     });
     this.#trips.push({ account, address });
-    await this.#ask("end-batch");
+    await this.#runOnLeader("end-batch");
   }
 
   /** Waits until all transfers have arrived, and audits the bridge. */
   async settleAndAudit(): Promise<ScenarioVerdict> {
     const bitcoin = this.#bitcoin;
     if (!bitcoin) return { facts: { bridge: "not tried: the rollup is not on the test Bitcoin" }, broken: [] };
-    await this.#ask("end-batch");
-    let wrong: readonly string[] = [];
+    await this.#runOnLeader("end-batch");
+    let wrongAmounts: readonly string[] = [];
     const haveArrived = async (): Promise<boolean> => {
-      wrong = await this.#wrongAmounts(await bitcoin.confirm(this.#trips.map(({ address }) => address)));
-      return wrong.length === 0;
+      wrongAmounts = await this.#wrongAmounts(await bitcoin.confirm(this.#trips.map(({ address }) => address)));
+      return wrongAmounts.length === 0;
     };
     await this.#context.waitFor("the bridge's transfers", haveArrived).catch((error: unknown) => {
-      if (!(error instanceof DrillError && error.code === "not-settled") || wrong.length === 0) throw error;
+      if (!(error instanceof DrillError && error.code === "not-settled") || wrongAmounts.length === 0) throw error;
     });
-    const report = await this.#ask<AuditReport>("audit");
+    const report = await this.#runOnLeader<AuditReport>("audit");
     const count = this.#trips.length;
     return {
       facts: {
-        bridge: `${2 * count - wrong.length} of ${2 * count} transfers arrived, half of them each way`,
+        bridge: `${2 * count - wrongAmounts.length} of ${2 * count} transfers arrived, half of them each way`,
         audit: [report.isClean ? "clean" : "not clean", ...(report.unchecked ?? [])].join("; not checked: "),
       },
-      broken: [...wrong, ...(report.isClean ? [] : [auditText(report)])],
+      broken: [...wrongAmounts, ...(report.isClean ? [] : [auditText(report)])],
     };
   }
 
   async #wrongAmounts(received: readonly number[]): Promise<readonly string[]> {
     const check = (to: string, amount: number, sent: number) =>
       amount <= sent && amount >= sent * (1 - MAX_FEE_SHARE) ? [] : [`${to} was sent ${sent} BTC, and has ${amount}`];
-    const found = this.#trips.map(async ({ account, address }, n) => {
-      const balance = Number((await this.#members.wallet.ask("eth_getBalance", account, "latest")) ?? 0) / WEI;
-      return [...check(account, balance, DEPOSIT), ...check(address, received[n] ?? 0, WITHDRAWAL)];
+    const problems = this.#trips.map(async ({ account, address }, index) => {
+      const balance = Number((await this.#members.wallet.ask("eth_getBalance", account, "latest")) ?? 0) / WEI_PER_BTC;
+      return [...check(account, balance, DEPOSIT_BTC), ...check(address, received[index] ?? 0, WITHDRAWAL_BTC)];
     });
-    return (await Promise.all(found)).flat();
+    return (await Promise.all(problems)).flat();
   }
 
   /** Runs a command in the leader's pod. An audit that fails still prints its report. */
-  async #ask<T>(command: string): Promise<T> {
+  async #runOnLeader<T>(command: string): Promise<T> {
     await this.#context.waitFor("somebody to lead", async () => (await this.#members.leader()) !== undefined);
     const { name = "" } = (await this.#members.leader()) ?? {};
     const { output } = await this.#context.exec(name, "mojave-sequencer", ["mojave-sequencer", command, "--json"]);

@@ -56,8 +56,8 @@ export type TakeCopy = (head: CopyHead, chunks: AsyncIterable<Bytes>) => Promise
 
 /** The time limit for answers about blocks. A working source is always faster. */
 const TIMEOUT_MS = 3 * BLOCKS_POLL_MS;
-const PACE_MS = 100;
-const SUBMIT_MS = 5000;
+const MIN_EMPTY_POLL_MS = 100;
+const SUBMIT_TIMEOUT_MS = 5000;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 const RETRY_MS = { retryMinMs: 50, retryMaxMs: 1000 };
 
@@ -68,7 +68,8 @@ const RETRY_MS = { retryMinMs: 50, retryMaxMs: 1000 };
 async function paced<T>(call: () => Promise<readonly [answer: T, count: number]>): Promise<T> {
   const begin = performance.now();
   const [answer, count] = await call();
-  if (count === 0 && performance.now() - begin < PACE_MS) await new Promise((resolve) => setTimeout(resolve, PACE_MS));
+  if (count === 0 && performance.now() - begin < MIN_EMPTY_POLL_MS)
+    await new Promise((resolve) => setTimeout(resolve, MIN_EMPTY_POLL_MS));
   return answer;
 }
 
@@ -77,6 +78,7 @@ async function paced<T>(call: () => Promise<readonly [answer: T, count: number]>
  * with `invalid` if the answer is corrupt.
  */
 export function connectFeed({ host, port }: FeedAddress, network: FeedNetwork): FeedClient {
+  // The calls that wait for a connection.
   const waiting = new Set<{ resolve(): void; reject(reason: Error): void }>();
   let onCopy: TakeCopy | undefined;
   const endpoint: WireEndpoint = createEndpoint({
@@ -86,16 +88,16 @@ export function connectFeed({ host, port }: FeedAddress, network: FeedNetwork): 
     id: randomUUID(),
     listen: false,
     handlers: {
-      up: () => settle(({ resolve }) => resolve()),
+      up: () => settleWaiters(({ resolve }) => resolve()),
       stream: async (_, head, chunks) => {
         if (!onCopy) throw new MojaveError("refused", "Nobody has asked for a copy.");
         await onCopy(decodeCopyHead(head), chunks);
       },
-      down: (_, reason) => settle(({ reject }) => reject(reason)),
+      down: (_, reason) => settleWaiters(({ reject }) => reject(reason)),
     },
     limits: RETRY_MS,
   });
-  const settle = (action: (caller: { resolve(): void; reject(reason: Error): void }) => void) => {
+  const settleWaiters = (action: (caller: { resolve(): void; reject(reason: Error): void }) => void) => {
     for (const caller of waiting) action(caller);
     waiting.clear();
   };
@@ -118,7 +120,7 @@ export function connectFeed({ host, port }: FeedAddress, network: FeedNetwork): 
         return [response, response.blocks.length];
       }),
     submit: async (raw) => {
-      const answers = decodeSubmitted(await call(methods.submit, encodeTransactions(raw), SUBMIT_MS));
+      const answers = decodeSubmitted(await call(methods.submit, encodeTransactions(raw), SUBMIT_TIMEOUT_MS));
       if (answers.length !== raw.length)
         throw new MojaveError(
           "invalid",
@@ -142,7 +144,7 @@ export function connectFeed({ host, port }: FeedAddress, network: FeedNetwork): 
     },
     stop: async () => {
       await endpoint.stop();
-      settle(({ reject }) => reject(new MojaveError("unreachable", "This connection was stopped.")));
+      settleWaiters(({ reject }) => reject(new MojaveError("unreachable", "This connection was stopped.")));
     },
   };
 }

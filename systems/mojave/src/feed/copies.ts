@@ -15,7 +15,7 @@ import type { FeedSource } from "./source.ts";
 const MAX_COPIES = 2;
 /** The share of the source's time that copies may take, since it also has to make blocks. */
 const MAX_TIME_SHARE = 0.2;
-const TURN_MS = 5;
+const WORK_SLICE_MS = 5;
 /** Maximum number of seals per answer. */
 const MAX_SEALS = 512n;
 
@@ -66,14 +66,14 @@ export function sealsFrom({ records }: Pick<FeedSource, "records">, from: bigint
 
 async function* throttled(copy: ChainCopy): AsyncGenerator<Bytes> {
   const items = copy.items();
-  for (let worked = 0; ; ) {
+  for (let workedMs = 0; ; ) {
     const begin = performance.now();
     const { value, done } = items.next();
-    worked += performance.now() - begin;
+    workedMs += performance.now() - begin;
     if (done) return;
     yield value;
-    if (worked < TURN_MS) continue;
-    await wait(worked / MAX_TIME_SHARE - worked);
-    worked = 0;
+    if (workedMs < WORK_SLICE_MS) continue;
+    await wait(workedMs / MAX_TIME_SHARE - workedMs);
+    workedMs = 0;
   }
 }

@@ -18,19 +18,19 @@ const afterTimeout: SetTimer = (ms, callback) => {
 };
 
 export class CopyDeadline {
-  readonly #end = new AbortController();
-  readonly #after: SetTimer;
+  readonly #expiry = new AbortController();
+  readonly #setTimer: SetTimer;
   #cancel: () => void;
   #earnedMs = 0;
 
   /** Runs until `stop` is called. */
-  constructor(after = afterTimeout) {
-    this.#after = after;
-    this.#cancel = after(COPY_MS, () => this.#extend());
+  constructor(setTimer = afterTimeout) {
+    this.#setTimer = setTimer;
+    this.#cancel = setTimer(COPY_MS, () => this.#extend());
   }
 
   get signal(): AbortSignal {
-    return this.#end.signal;
+    return this.#expiry.signal;
   }
 
   async *counted(chunks: AsyncIterable<Bytes>): AsyncGenerator<Bytes> {
@@ -48,7 +48,7 @@ export class CopyDeadline {
     // Cap the extension, or a large copy could stall for days.
     const ms = Math.min(this.#earnedMs, COPY_MS);
     this.#earnedMs = 0;
-    if (ms >= 1000) this.#cancel = this.#after(ms, () => this.#extend());
-    else this.#end.abort();
+    if (ms >= 1000) this.#cancel = this.#setTimer(ms, () => this.#extend());
+    else this.#expiry.abort();
   }
 }

@@ -93,8 +93,8 @@ class Feed {
   readonly #source: FeedSource;
   readonly #waiting: WaitingTransactions;
   /** The last answer. Most followers request the same block at the same time. */
-  #last: { readonly name: string; readonly response: Bytes } | undefined;
-  readonly #table: Readonly<Record<string, Handler>> = {
+  #cachedResponse: { readonly name: string; readonly response: Bytes } | undefined;
+  readonly #handlers: Readonly<Record<string, Handler>> = {
     [methods.blocks]: async (payload, signal) => {
       const from = numberIn(payload);
       if (!this.#blockAt(from)) await waitForEvent(BLOCKS_POLL_MS, signal, (wake) => this.#source.subscribe(wake));
@@ -119,7 +119,7 @@ class Feed {
 
   /** `signal` aborts when the follower disconnects. */
   async answer(method: string, payload: Bytes, signal: AbortSignal): Promise<Bytes> {
-    const answer = Object.hasOwn(this.#table, method) ? this.#table[method] : undefined;
+    const answer = Object.hasOwn(this.#handlers, method) ? this.#handlers[method] : undefined;
     if (!answer) throw new MojaveError("invalid", `This feed has no ${method.slice(0, 100)}.`);
     return answer(payload, signal);
   }
@@ -138,11 +138,11 @@ class Feed {
     const { chain, epoch } = this.#source;
     const status = { height: chain.head.number, epoch: epoch() };
     const name = [from, ...Object.values(status)].join();
-    if (this.#last?.name === name) return this.#last.response;
+    if (this.#cachedResponse?.name === name) return this.#cachedResponse.response;
     const blocks = this.#blocksFrom(from);
     const response = encodeBlocksResponse({ ...status, blocks });
     // Don't keep an empty answer: after a copy, the seals of blocks arrive later.
-    if (blocks.length > 0) this.#last = { name, response };
+    if (blocks.length > 0) this.#cachedResponse = { name, response };
     return response;
   }
 

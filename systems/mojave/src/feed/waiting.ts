@@ -67,8 +67,8 @@ export class WaitingTransactions {
     this.#bytes += raw.length;
     if (this.#transactions.length <= MAX_TRANSACTIONS && this.#bytes <= MAX_BYTES) return;
     // Remove half of them at once, since removing any means moving the rest.
-    const gone = this.#transactions.splice(0, Math.ceil(this.#transactions.length / 2));
-    this.#first += gone.length;
-    this.#bytes -= gone.reduce((sum, { length }) => sum + length, 0);
+    const dropped = this.#transactions.splice(0, Math.ceil(this.#transactions.length / 2));
+    this.#first += dropped.length;
+    this.#bytes -= dropped.reduce((sum, { length }) => sum + length, 0);
   }
 }

@@ -40,9 +40,9 @@ export function planBlock(
   epoch: number,
   { timestamp, withdrawals = [] }: Partial<BlockTemplate>,
 ): ForcedTemplate {
-  const read =
+  const locator =
     withdrawals.some(({ amount }) => amount > 0n) && activationIn(records) && records.get(recordNames.bridgeLocator);
-  const reference: BitcoinReference | undefined = read ? { height: decodeLocator(read)[0].height } : undefined;
+  const reference: BitcoinReference | undefined = locator ? { height: decodeLocator(locator)[0].height } : undefined;
   const forced = firstForced(records);
   if (!forced) return { extraData: epochData(epoch, reference) };
   const decision = decideInclusion(node, forced.raw, timestamp);

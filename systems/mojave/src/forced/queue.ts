@@ -89,15 +89,18 @@ export async function findForced(block: BitcoinBlock, chainId: bigint, pause: Pa
 /** Adds what `findForced` has found in the next confirmed block. */
 export function addForced(draft: Draft, block: BitcoinBlock, found: readonly Bytes[]): void {
   if (found.length === 0) return;
-  const [last] = draft.list(SLOTS, { isReversed: true, limit: 1 });
-  const first = Math.max(block.height * DUE_PER_BLOCK, last ? Number(toInteger(decodeRlp(last[1]) as Bytes)) : 0);
+  const [lastSlotRecord] = draft.list(SLOTS, { isReversed: true, limit: 1 });
+  const firstSlot = Math.max(
+    block.height * DUE_PER_BLOCK,
+    lastSlotRecord ? Number(toInteger(decodeRlp(lastSlotRecord[1]) as Bytes)) : 0,
+  );
   for (const [position, raw] of found.entries()) {
     const forcedId = hex(forcedIdOf(block, position));
-    const due = Math.floor((first + position) / DUE_PER_BLOCK) + DEADLINE_BLOCKS;
+    const due = Math.floor((firstSlot + position) / DUE_PER_BLOCK) + DEADLINE_BLOCKS;
     if (!draft.get(recordNames.handledForced(forcedId)))
       draft.set(recordNames.forced(forcedId), encodeRlp([raw, timeOf(block), due]));
   }
-  draft.set(recordNames.forcedSlot(BigInt(block.height)), encodeRlp(first + found.length));
+  draft.set(recordNames.forcedSlot(BigInt(block.height)), encodeRlp(firstSlot + found.length));
 }
 
 /** Bitcoin has undone the blocks above this height. */

@@ -28,7 +28,7 @@ export interface SentForced {
 
 /** Goes back to the wallet, which can spend it to raise the fee. Nodes relay an output of this value to any address. */
 const CHANGE = 1_000n;
-const SATOSHIS = 1e8;
+const SATOSHIS_PER_BTC = 1e8;
 
 /**
  * Signs both transactions before it sends either, because only the reveal can spend the commit's output: its key is
@@ -61,30 +61,30 @@ export async function sendForced({ bitcoin, call, feeRate }: SendOptions, raw: B
   const commit = await signPayment(call, output.address, CHANGE + revealFee, rate);
   const { id, outputs } = readTransaction(commit.bytes);
   const index = outputs.findIndex(({ script }) => Buffer.from(script).equals(output.script));
-  const signed = reveal(id, index, CHANGE + revealFee);
-  await sendPair(bitcoin, commit.bytes, signed.toBytes(true, true));
-  return { commit: id, reveal: signed.id, fee: commit.fee + revealFee };
+  const signedReveal = reveal(id, index, CHANGE + revealFee);
+  await sendPair(bitcoin, commit.bytes, signedReveal.toBytes(true, true));
+  return { commit: id, reveal: signedReveal.id, fee: commit.fee + revealFee };
 }
 
 async function signPayment(call: Call, address: string, satoshis: bigint, feeRate: number) {
-  const unfunded = await call("createrawtransaction", [[], [{ [address]: Number(satoshis) / SATOSHIS }]]);
+  const unfunded = await call("createrawtransaction", [[], [{ [address]: Number(satoshis) / SATOSHIS_PER_BTC }]]);
   const funded = (await call("fundrawtransaction", [unfunded, { fee_rate: feeRate }])) as { hex: string; fee: number };
   const signed = (await call("signrawtransactionwithwallet", [funded.hex])) as { hex: string; complete: boolean };
   if (!signed.complete) throw new MojaveError("refused", "The wallet can't sign for its coins. Nothing was sent.");
-  return { bytes: Buffer.from(signed.hex, "hex"), fee: BigInt(Math.round(funded.fee * SATOSHIS)) };
+  return { bytes: Buffer.from(signed.hex, "hex"), fee: BigInt(Math.round(funded.fee * SATOSHIS_PER_BTC)) };
 }
 
 async function sendPair(bitcoin: Bitcoin, commit: Bytes, reveal: Bytes): Promise<void> {
-  const unfinished = (reason: string, cause?: unknown) => {
-    const [first, second] = [commit, reveal].map((bytes) => Buffer.from(bytes).toString("hex"));
-    const advice = `Its fees may be paid already. Send these two with sendrawtransaction, in this order:\n${first}\n${second}`;
+  const unfinishedError = (reason: string, cause?: unknown) => {
+    const [commitHex, revealHex] = [commit, reveal].map((bytes) => Buffer.from(bytes).toString("hex"));
+    const advice = `Its fees may be paid already. Send these two with sendrawtransaction, in this order:\n${commitHex}\n${revealHex}`;
     return new MojaveError("refused", `The forced transaction may not be on Bitcoin: ${reason}. ${advice}`, { cause });
   };
   const send = (bytes: Bytes) =>
-    bitcoin.send(bytes).catch((error) => Promise.reject(unfinished(messageOf(error), error)));
+    bitcoin.send(bytes).catch((error) => Promise.reject(unfinishedError(messageOf(error), error)));
   const refusal = await send(commit);
   if (refusal !== undefined)
     throw new MojaveError("refused", `Bitcoin refuses the payment: ${refusal}. Nothing was spent.`);
-  const second = await send(reveal);
-  if (second !== undefined) throw unfinished(second);
+  const revealRefusal = await send(reveal);
+  if (revealRefusal !== undefined) throw unfinishedError(revealRefusal);
 }

@@ -28,11 +28,15 @@ export interface ReadContext extends Pick<Term, "records" | "record"> {
 /** Reads the next confirmed block, or undoes blocks. Resolves with false if there is nothing to do. */
 export async function readForced({ records, record, bitcoin, chainId, pause }: ReadContext): Promise<boolean> {
   const activation = activationIn(records);
-  const known = records.get(recordNames.forcedLocator);
+  const savedLocator = records.get(recordNames.forcedLocator);
   // No block may name a transaction before the activation message is in the chain.
-  if (!activation || (!known && nextMintNumber(records) < unusedMintNumber(records))) return false;
+  if (!activation || (!savedLocator && nextMintNumber(records) < unusedMintNumber(records))) return false;
   const source = confirmed(bitcoin, activation.confirmations);
-  const step = await nextBlocks(source, known ? decodeLocator(known) : await startLocator(source, activation.from), 1);
+  const step = await nextBlocks(
+    source,
+    savedLocator ? decodeLocator(savedLocator) : await startLocator(source, activation.from),
+    1,
+  );
   if (step.undoneAbove === undefined && step.blocks.length === 0) return false;
   const draft = new Draft(records);
   if (step.undoneAbove !== undefined) await undoForced(draft, step.undoneAbove, pause);
@@ -43,7 +47,7 @@ export async function readForced({ records, record, bitcoin, chainId, pause }: R
 }
 
 /** Runs beside the bridge, so that no trouble with payouts makes the sequencers miss a deadline. */
-export const createForcedTask = (given: Bitcoin, everyMs = 5_000): LeaderTask => ({
+export const createForcedTask = (anyChainBitcoin: Bitcoin, everyMs = 5_000): LeaderTask => ({
   name: "forced transactions",
   isVital: false,
   async run(term, onWorking) {
@@ -51,7 +55,7 @@ export const createForcedTask = (given: Bitcoin, everyMs = 5_000): LeaderTask =>
     const context: ReadContext = {
       records,
       record,
-      bitcoin: onSameChain(given, term),
+      bitcoin: onSameChain(anyChainBitcoin, term),
       chainId: chain.reader.chainId,
       pause: () => setImmediate(undefined, { signal }),
     };

@@ -27,7 +27,7 @@ import { type BlockOptions, rememberKeyHistory, requireSealer, SEALER } from "./
 export class SealedChain {
   readonly #chain: Chain;
   readonly #records: RecordStore;
-  readonly #pinned: Address | undefined;
+  readonly #pinnedSealer: Address | undefined;
   readonly #lookahead = new Lookahead({
     head: () => ({ height: this.#chain.head.number, hash: this.#chain.headHash }),
     requireSeal: (number, hash, seal) => void this.#requireSealer(number, hash, seal),
@@ -39,7 +39,7 @@ export class SealedChain {
   constructor({ chain, records, sealer }: BlockOptions) {
     this.#chain = chain;
     this.#records = records;
-    this.#pinned = sealer;
+    this.#pinnedSealer = sealer;
     this.resume();
   }
 
@@ -64,7 +64,7 @@ export class SealedChain {
   }
 
   get sealer(): Address | undefined {
-    return this.#pinned ?? this.#records.get(SEALER);
+    return this.#pinnedSealer ?? this.#records.get(SEALER);
   }
 
   /** Whether there is a block at this height, with which `add` would compare another. */
@@ -80,7 +80,7 @@ export class SealedChain {
     try {
       this.#add(number, encoded, seal, highest);
     } catch (error) {
-      throw asFault(error, `Block ${number}`);
+      throw asBlockError(error, `Block ${number}`);
     }
     if (number === this.#next) this.#next++;
   }
@@ -91,7 +91,7 @@ export class SealedChain {
     fetch: (from: bigint) => Promise<readonly SealedBlock[]>,
   ): Promise<void> {
     if (!forcedId) return this.checker?.update();
-    await this.#lookahead.find(forcedId, fetch).catch((error) => Promise.reject(asFault(error, "A later block")));
+    await this.#lookahead.find(forcedId, fetch).catch((error) => Promise.reject(asBlockError(error, "A later block")));
   }
 
   #add(number: bigint, encoded: Bytes, seal: Bytes, highest: bigint): void {
@@ -111,39 +111,44 @@ export class SealedChain {
   }
 
   #requireSealer(number: bigint, hash: Hash, seal: Bytes): Sealer {
-    return requireSealer({ chain: this.#chain, records: this.#records, sealer: this.#pinned }, number, hash, seal);
+    return requireSealer(
+      { chain: this.#chain, records: this.#records, sealer: this.#pinnedSealer },
+      number,
+      hash,
+      seal,
+    );
   }
 
   #execute(number: bigint, encoded: Bytes, highest: bigint): void {
     const block = decodeBlock(encoded);
-    const [epoch, last] = [epochOf(block.header), epochOf(this.#chain.head)];
+    const [epoch, headEpoch] = [epochOf(block.header), epochOf(this.#chain.head)];
     if (block.header.number !== number)
       throw new MojaveError("invalid", `Expected block ${number}, but received block ${block.header.number}.`);
     if (number === this.#chain.head.number + 1n && !areEqual(block.header.parentHash, this.#chain.headHash))
       throw new ConflictingChainError(`The sequencers' block ${number} has another parent than the newest block here.`);
-    if (epoch < last)
+    if (epoch < headEpoch)
       throw new MojaveError(
         "invalid",
-        `Block ${number} (${toHex(hashHeader(block.header))}) is of epoch ${epoch}, and the chain is in epoch ${last}.`,
+        `Block ${number} (${toHex(hashHeader(block.header))}) is of epoch ${epoch}, and the chain is in epoch ${headEpoch}.`,
       );
     // Only the next block can be imported, and the checker must see no other.
     const isNext = number === this.#chain.head.number + 1n;
-    const admitted = isNext
+    const onAdded = isNext
       ? this.checker?.admit(block, { highest, isHandledLater: this.#lookahead.isHandledLater })
       : undefined;
     this.#chain.import(block);
-    admitted?.();
+    onAdded?.();
     this.#lookahead.pass(number, bitcoinReferenceOf(block.header).forcedId);
   }
 }
 
-const asFault = (error: unknown, block: string): unknown =>
-  error instanceof EvmError && FAULTS_OF_BLOCKS.includes(error.code)
+const asBlockError = (error: unknown, block: string): unknown =>
+  error instanceof EvmError && INVALID_BLOCK_CODES.includes(error.code)
     ? new MojaveError("invalid", `${block} is not valid: ${error.message}`, { cause: error })
     : error;
 
 /** The errors that are the block's fault. Others, such as a full disk, are this node's own. */
-const FAULTS_OF_BLOCKS: readonly EvmError["code"][] = [
+const INVALID_BLOCK_CODES: readonly EvmError["code"][] = [
   "malformed",
   "too-large",
   "invalid-block",

@@ -6,29 +6,29 @@ import { MojaveError } from "../errors.ts";
  */
 export function firstAnswer<T>(attempts: readonly (() => Promise<T>)[], staggerMs: number): Promise<T> {
   return new Promise((resolve, reject) => {
-    let [begun, failed, isOver] = [0, 0, false];
-    const begin = (): void => {
-      const attempt = attempts[begun];
-      if (!attempt || isOver) return;
-      const number = ++begun;
-      const tryNext = () => {
-        if (begun === number) begin();
+    let [startedCount, failedCount, hasSucceeded] = [0, 0, false];
+    const startNext = (): void => {
+      const attempt = attempts[startedCount];
+      if (!attempt || hasSucceeded) return;
+      const number = ++startedCount;
+      const startNextIfNewest = () => {
+        if (startedCount === number) startNext();
       };
-      const timer = setTimeout(tryNext, staggerMs);
+      const timer = setTimeout(startNextIfNewest, staggerMs);
       attempt()
         .then(
           (value) => {
-            isOver = true;
+            hasSucceeded = true;
             resolve(value);
           },
           (error: unknown) => {
-            if (++failed === attempts.length) reject(error);
-            else tryNext();
+            if (++failedCount === attempts.length) reject(error);
+            else startNextIfNewest();
           },
         )
         .finally(() => clearTimeout(timer));
     };
     if (attempts.length === 0) reject(new MojaveError("unreachable", "There is no source to ask."));
-    begin();
+    startNext();
   });
 }

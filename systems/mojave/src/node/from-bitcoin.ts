@@ -32,7 +32,7 @@ export interface BitcoinFollowerOptions {
   readonly logger: Logger;
 }
 
-const UNNAMED =
+const NO_SEQUENCER_ADDRESS =
   "On Bitcoin's main network anybody can begin a rollup with this genesis. Name yours with --sequencer.address";
 
 export const NO_COMMITMENT = "Bitcoin has no commitment of this rollup that is deep enough";
@@ -73,7 +73,7 @@ export class BitcoinFollower {
     this.checker = checker;
     if (!checker) return;
     const round = async (): Promise<string | undefined> => {
-      if (!sequencer && (await bitcoin.tip()).chain === "main") return UNNAMED;
+      if (!sequencer && (await bitcoin.tip()).chain === "main") return NO_SEQUENCER_ADDRESS;
       await this.#read(reader);
       const hash = reader.lastBlock?.hash;
       if (!this.#lastProcessed || this.#lastProcessed.hash !== hash)

@@ -45,23 +45,23 @@ export async function initialSync(options: InitialSyncOptions, signal: AbortSign
   const clients = bootnodes.map((address) => connectFeed(address, network));
   const stop = () => Promise.all(clients.map((client) => client.stop()));
   signal.addEventListener("abort", stop, { once: true });
-  let last: FeedClient | undefined;
+  let lastSource: FeedClient | undefined;
   // Once a copy has begun, the genesis state is gone. From then on the node can't execute all blocks, and needs another
   // copy if this one fails.
-  let hasBegun = false;
+  let hasCopyBegun = false;
   while (!signal.aborted && chain.head.number === 0n) {
-    const others = clients.filter((client) => client !== last);
+    const others = clients.filter((client) => client !== lastSource);
     const found = await firstToAnswer(others.length > 0 ? others : clients);
-    last = found?.client;
-    if (found && found.height < manyBlocks && !hasBegun) break;
-    if (found && options.isArchive && !hasBegun) {
+    lastSource = found?.client;
+    if (found && found.height < manyBlocks && !hasCopyBegun) break;
+    if (found && options.isArchive && !hasCopyBegun) {
       if (await anyHasFirstBlock(clients)) break;
       logger.warn("no source has the first block, so this archive begins with the state of a copy");
     }
     try {
       await found?.client.copy((head, chunks) => {
         const sealer = requireSeal(options, head);
-        hasBegun = true;
+        hasCopyBegun = true;
         logger.info("begins with a copy of the chain", { height: `${head.number}` });
         return restore(options, head, sealer, chunks);
       });
@@ -70,7 +70,7 @@ export async function initialSync(options: InitialSyncOptions, signal: AbortSign
     }
     if (chain.head.number === 0n) await pause(PAUSE_MS, signal);
   }
-  const seals = last && chain.head.number > 0n ? takeSeals(options, last) : Promise.resolve();
+  const seals = lastSource && chain.head.number > 0n ? fetchSeals(options, lastSource) : Promise.resolve();
   return {
     seals: seals.finally(() => {
       signal.removeEventListener("abort", stop);
@@ -117,7 +117,7 @@ async function restore(
  * Fetches the seals of copied blocks. With them, other nodes can follow this one from the first block on. Without them,
  * they can follow it only from here on, which is no reason to stop.
  */
-async function takeSeals({ chain, records, logger }: InitialSyncOptions, client: FeedClient): Promise<void> {
+async function fetchSeals({ chain, records, logger }: InitialSyncOptions, client: FeedClient): Promise<void> {
   let number = firstHeight(chain);
   try {
     while (number <= chain.head.number) {

@@ -11,15 +11,15 @@ import { codeOf, MojaveError } from "../errors.ts";
  */
 export async function jwtSecret(dir: string, name: string): Promise<Bytes> {
   const file = resolve(dir, name);
-  const made = randomBytes(32).toString("hex");
-  const isMade = await writeFile(file, made, { flag: "wx", mode: 0o600 }).then(
+  const newSecret = randomBytes(32).toString("hex");
+  const wasCreated = await writeFile(file, newSecret, { flag: "wx", mode: 0o600 }).then(
     () => true,
     (error: unknown) => {
       if (codeOf(error) === "EEXIST") return false;
       throw new MojaveError("config", `${file} can't be written: ${(error as Error).message}`, { cause: error });
     },
   );
-  const text = isMade ? made : (await readText(file)).trim();
+  const text = wasCreated ? newSecret : (await readText(file)).trim();
   try {
     return fromHex(text.startsWith("0x") ? text : `0x${text}`, 32);
   } catch {

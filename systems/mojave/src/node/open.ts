@@ -129,8 +129,8 @@ export class MojaveNode {
   }
 
   get behind(): bigint {
-    const ahead = (this.highest ?? 0n) - this.node.chain.head.number;
-    return ahead > 0n ? ahead : 0n;
+    const missingBlocks = (this.highest ?? 0n) - this.node.chain.head.number;
+    return missingBlocks > 0n ? missingBlocks : 0n;
   }
 
   /** Why the node does not follow the chain. Undefined if it does. */
@@ -186,13 +186,13 @@ export class MojaveNode {
       mirroredPool: this.node.pool,
       network: { peerCount: async () => this.sources.length, syncing: async () => this.#progress },
       subscribe: (listener) => {
-        const ends = [
+        const unsubscribes = [
           subscribe(listener),
           // The RPC thread sees new finality tags only with an event, and the next block may be an hour away.
           this.#fromBitcoin?.subscribe(() => listener({ type: "head", disconnected: [], connected: [] })),
         ];
         return () => {
-          for (const end of ends) end?.();
+          for (const unsubscribe of unsubscribes) unsubscribe?.();
         };
       },
     };
@@ -213,8 +213,8 @@ export class MojaveNode {
       checking.catch(reject);
     });
     const sources = () => this.sources;
-    const asking = [followFinality(this.node.chain, sources, signal), this.#tip.follow(sources, signal)];
-    await Promise.all([seals, this.#sources.run(signal), checking, ...asking]);
+    const polling = [followFinality(this.node.chain, sources, signal), this.#tip.follow(sources, signal)];
+    await Promise.all([seals, this.#sources.run(signal), checking, ...polling]);
     await Promise.all(this.#following);
   }
 

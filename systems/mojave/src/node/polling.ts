@@ -54,8 +54,8 @@ export class MinimumTip {
 
   async follow(sources: () => readonly Source[], signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const asked = sources();
-      for (const { client } of asked) {
+      const peers = sources();
+      for (const { client } of peers) {
         // A source of an older version refuses.
         const tip = await client.tip().catch(() => undefined);
         if (tip === undefined) continue;
@@ -63,7 +63,7 @@ export class MinimumTip {
         break;
       }
       // The node is ready as soon as a source answers, so it must know the tip by then.
-      await pause(asked.length > 0 ? POLL_MS : FIRST_POLL_MS, signal);
+      await pause(peers.length > 0 ? POLL_MS : FIRST_POLL_MS, signal);
     }
   }
 }

@@ -32,7 +32,7 @@ export interface Switchover {
   readonly pauseMs: number;
 }
 
-type Call = (sources: OperatorSources, given: Readonly<Record<string, string>>) => object | Promise<object>;
+type Call = (sources: OperatorSources, parameters: Readonly<Record<string, string>>) => object | Promise<object>;
 
 const TIMEOUT_MS = 20_000;
 

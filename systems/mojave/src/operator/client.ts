@@ -38,23 +38,23 @@ export async function textOf(message: AsyncIterable<Buffer>): Promise<string> {
 export const BACKUP = "/backup";
 
 /** Rejects with `unreachable` if no sequencer is running in this folder. */
-const post = (dir: string, path: string, given: object): Promise<IncomingMessage> =>
+const post = (dir: string, path: string, parameters: object): Promise<IncomingMessage> =>
   new Promise((done, reject) => {
-    const asking = request({ socketPath: socketIn(dir), path, method: "POST" }, done);
+    const outgoing = request({ socketPath: socketIn(dir), path, method: "POST" }, done);
     const explain = (cause: Error) => {
       const message = `No sequencer runs on ${dir}. Run this in its pod, or name its --datadir.`;
       reject(new MojaveError("unreachable", message, { cause }));
     };
-    asking.once("error", explain);
-    asking.end(JSON.stringify(given));
+    outgoing.once("error", explain);
+    outgoing.end(JSON.stringify(parameters));
   });
 
 /** Returns the stream that `backup/copy.ts` writes. It ends with an error if the sequencer aborts it. */
 export const readBackup = (dir: string): Promise<IncomingMessage> => post(dir, BACKUP, {});
 
 /** Rejects with `unreachable` if no sequencer is running in this folder, or with the sequencer's own error. */
-export async function callOperator<T>(dir: string, call: string, given: object = {}): Promise<T> {
-  const answer = JSON.parse(await textOf(await post(dir, `/${call}`, given))) as Answer;
+export async function callOperator<T>(dir: string, call: string, parameters: object = {}): Promise<T> {
+  const answer = JSON.parse(await textOf(await post(dir, `/${call}`, parameters))) as Answer;
   if ("error" in answer) throw new MojaveError(answer.error.code, answer.error.message);
   return answer.result as T;
 }

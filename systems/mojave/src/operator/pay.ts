@@ -30,7 +30,7 @@ const serially = createSerialQueue();
 
 /** Resolves once the payment is in a block. Rejects with `usage` if the address or the amount is invalid. */
 export async function pay({ node, records, service }: Sources, to = "", coins = ""): Promise<Payment> {
-  const given = { to: addressOf(to), value: unitsOf(coins) };
+  const transfer = { to: addressOf(to), value: unitsOf(coins) };
   const key = newestKey(records);
   if (!key)
     throw new MojaveError(
@@ -48,7 +48,10 @@ export async function pay({ node, records, service }: Sources, to = "", coins = 
   const rest = { data: new Uint8Array(), accessList: [] };
   const hash = await serially(async () => {
     const nonce = await service.pool.nonce(from);
-    const signed = signTransaction({ type: 2, chainId: chain.forks.chainId, nonce, ...fees, ...given, ...rest }, key);
+    const signed = signTransaction(
+      { type: 2, chainId: chain.forks.chainId, nonce, ...fees, ...transfer, ...rest },
+      key,
+    );
     return service.pool.add(signed.encoded);
   });
   const height = await heightOf(chain, hash);
@@ -77,8 +80,8 @@ function addressOf(text: string): Uint8Array {
 
 /** Converts an amount such as `1.5` to the chain's smallest unit. */
 function unitsOf(coins: string): bigint {
-  const [, whole, part = ""] = /^(\d{1,30})(?:\.(\d{1,18}))?$/.exec(coins) ?? [];
+  const [, whole, fraction = ""] = /^(\d{1,30})(?:\.(\d{1,18}))?$/.exec(coins) ?? [];
   if (whole === undefined)
     throw new MojaveError("usage", `"${coins.slice(0, 50)}" is not an amount: write it as 10 or 0.5.`);
-  return BigInt(whole + part.padEnd(DECIMALS, "0"));
+  return BigInt(whole + fraction.padEnd(DECIMALS, "0"));
 }

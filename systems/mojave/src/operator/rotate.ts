@@ -38,9 +38,9 @@ export async function rotateKey(sources: Sources, text = ""): Promise<RotationRe
   const { log, records, state } = sources;
   const key = configuredKey(text, {});
   if (!key) throw new MojaveError("usage", "Give the new private key on standard input, as 32 bytes in hex.");
-  const done = rotationTo(records, key);
-  if (done) return done;
-  const reason = whyNotNext(records, addressOfKey(key)) ?? (await whyNotNow(sources));
+  const earlierRotation = rotationTo(records, key);
+  if (earlierRotation) return earlierRotation;
+  const reason = whyNotNext(records, addressOfKey(key)) ?? (await whyRotationIsUnsafe(sources));
   if (reason) throw new MojaveError("refused", reason);
   await propose(log, { kind: "records", changes: [[recordNames.nextKey, key]] });
   for (const signal = AbortSignal.timeout(TIMEOUT_MS); !signal.aborted; ) {
@@ -59,14 +59,14 @@ function rotationTo(records: Records, key: Bytes): RotationResult | undefined {
   return { account, firstHeight: Number(last.firstHeight), rollup };
 }
 
-async function whyNotNow({ log, records, bitcoin }: Sources): Promise<string | undefined> {
+async function whyRotationIsUnsafe({ log, records, bitcoin }: Sources): Promise<string | undefined> {
   if (log.commandsVersion() < SEQUENCER_VERSION) return "The key can be rotated once all sequencers are upgraded.";
   const missed = missedRotation(records);
   if (missed) return missed;
   if (policyIn(records).dataFrom === 0) return "The key can be rotated only with BITCOIN_DATA.";
   if (!settledHeight(records))
     return "The key can be rotated once a commitment is settled. See: mojave-sequencer settlement";
-  if (!(await haveSignersTheDeposits(records)))
+  if (!(await areDepositsWithSigners(records)))
     return "The old key would still hold the deposits. Set CUSTODY first, and wait until the signers have all of them.";
   if (!bitcoin) return "The key can be rotated only with BITCOIN_URL.";
   // The leader has gone on reading Bitcoin meanwhile.
@@ -81,7 +81,7 @@ function missedRotation(records: Records): string | undefined {
   return "Bitcoin has a rotation that this rollup lacks. Restore what `rebuild --backup` makes with the new key.";
 }
 
-async function haveSignersTheDeposits(records: Records): Promise<boolean> {
+async function areDepositsWithSigners(records: Records): Promise<boolean> {
   const [text, chain] = [custodyIn(records), bitcoinChainName(records)];
   if (!text || !chain) return false;
   if (parseCustody(text, chain).vaults[0].quorum) return true;

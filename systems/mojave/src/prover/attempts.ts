@@ -39,10 +39,10 @@ export async function attemptProof(
     await pause(WITNESS_PAUSE_MS, signal);
     throw error;
   });
-  const limit = withTimeout(signal, PROOF_TIMEOUT_MS);
+  const deadline = withTimeout(signal, PROOF_TIMEOUT_MS);
   try {
     return await use(async () => {
-      const answer = await askForProof(address, { ...batch, witness }, client, limit);
+      const answer = await askForProof(address, { ...batch, witness }, client, deadline);
       const proof = checkedProof(answer, batch, chainId, accounts);
       if (typeof proof !== "string") return proof;
       throw new MojaveError("refused", `The proof of ${address} is not valid: ${proof}.`);
@@ -77,8 +77,8 @@ function checkedProof(
   const proof: Proof = { kind: "signature", signature };
   const prover = proverOf(proof, batch, chainId);
   if (!prover || !areEqual(prover, claimed)) return "its signature is not the prover's";
-  const counts = accounts?.some((account) => areEqual(account, prover)) ?? true;
-  return counts ? proof : `PROVER_ACCOUNTS does not have ${toHex(prover)}`;
+  const isAccepted = accounts?.some((account) => areEqual(account, prover)) ?? true;
+  return isAccepted ? proof : `PROVER_ACCOUNTS does not have ${toHex(prover)}`;
 }
 
 function bytesOf(hex: unknown): Bytes | undefined {

@@ -44,8 +44,8 @@ export async function askForProof(
   signal: AbortSignal,
 ): Promise<ProofAnswer> {
   const send = (body: Body, timeoutMs = REQUEST_TIMEOUT_MS) => call(address, { body, token, timeoutMs }, signal);
-  const question = encodeRequest(calls.proof, [jobIdOf(witness)]);
-  let { result, error } = await send(question);
+  const proofRequest = encodeRequest(calls.proof, [jobIdOf(witness)]);
+  let { result, error } = await send(proofRequest);
   if (error?.code === codes.unknown || error?.code === codes.failed) {
     ({ error } = await send(ReadableStream.from(requestPieces(number, witness)), SEND_TIMEOUT_MS));
     result = null;
@@ -53,7 +53,7 @@ export async function askForProof(
   }
   while (!error && result === null) {
     await pause(pollMs, undefined, { signal });
-    ({ result, error } = await send(question));
+    ({ result, error } = await send(proofRequest));
   }
   if (!error) return result as ProofAnswer;
   const code = error.code === codes.failed ? "invalid" : "unreachable";
@@ -66,12 +66,12 @@ const PIECE_BYTES = 3 << 18;
 /** Yields the request in pieces. Creating it as a single text would block the leader's thread. */
 function* requestPieces(batchNumber: bigint, witness: Bytes): Generator<Uint8Array> {
   const input: ProofInput = { batchNumber: toQuantity(batchNumber), witness: "" };
-  const whole = encodeRequest(calls.send, [input]);
-  const end = whole.lastIndexOf('"');
-  yield Buffer.from(whole.slice(0, end));
-  for (let at = 0; at < witness.length; at += PIECE_BYTES)
-    yield Buffer.from(Buffer.from(witness.subarray(at, at + PIECE_BYTES)).toString("base64"));
-  yield Buffer.from(whole.slice(end));
+  const requestText = encodeRequest(calls.send, [input]);
+  const end = requestText.lastIndexOf('"');
+  yield Buffer.from(requestText.slice(0, end));
+  for (let offset = 0; offset < witness.length; offset += PIECE_BYTES)
+    yield Buffer.from(Buffer.from(witness.subarray(offset, offset + PIECE_BYTES)).toString("base64"));
+  yield Buffer.from(requestText.slice(end));
 }
 
 async function call(

@@ -52,22 +52,22 @@ class ProofCoordinator {
   readonly #proofs = new Map<bigint, Proof | undefined>();
   readonly #work = new Set<Promise<void>>();
   #wake = (): void => undefined;
-  readonly #ending = new AbortController();
+  readonly #stopping = new AbortController();
   readonly #signal: AbortSignal;
 
   constructor(attempts: AttemptContext, term: Term) {
     this.#attempts = attempts;
     this.#term = term;
-    this.#signal = AbortSignal.any([term.signal, this.#ending.signal]);
+    this.#signal = AbortSignal.any([term.signal, this.#stopping.signal]);
   }
 
   async run(): Promise<void> {
     const { records, nextChange } = this.#term;
     const signal = this.#signal;
-    const preparing = this.#prepare();
+    const preparing = this.#prepareWitnesses();
     try {
       for (let next = lastProven(records) + 1n; !signal.aborted; ) {
-        for (let number = next; number < next + WINDOW; number++) this.#begin(number);
+        for (let number = next; number < next + WINDOW; number++) this.#startProving(number);
         const proof = this.#proofs.get(next);
         if (proof) {
           await this.#record(next, proof);
@@ -82,12 +82,12 @@ class ProofCoordinator {
       }
     } finally {
       // End the other work here too, because a refused record also leads here, and then the task is started again.
-      this.#ending.abort();
+      this.#stopping.abort();
       await Promise.all([preparing, ...this.#work]);
     }
   }
 
-  #begin(number: bigint): void {
+  #startProving(number: bigint): void {
     const batch = this.#proofs.has(number) ? undefined : batchOf(this.#term.records, number);
     if (!batch) return;
     this.#proofs.set(number, undefined);
@@ -109,18 +109,18 @@ class ProofCoordinator {
   }
 
   /** Creates the witness of each batch early, even if there are no provers. */
-  async #prepare(): Promise<void> {
+  async #prepareWitnesses(): Promise<void> {
     const { records, nextChange, logger, chain } = this.#term;
     const { witnesses } = this.#attempts;
     const signal = this.#signal;
-    const open: Batch[] = [];
+    const unproven: Batch[] = [];
     let number = lastProven(records) + 1n;
-    for (let batch = batchOf(records, number); batch; batch = batchOf(records, number + BigInt(open.length)))
-      if (open.push(batch) % BATCHES_IN_TURN === 0) await turn();
-    await witnesses.keepOnly(open);
+    for (let batch = batchOf(records, number); batch; batch = batchOf(records, number + BigInt(unproven.length)))
+      if (unproven.push(batch) % BATCHES_IN_TURN === 0) await turn();
+    await witnesses.keepOnly(unproven);
     // Skip batches whose state is pruned: each attempt starts a thread, and delays others until theirs is pruned too.
     const { oldest } = chain.stateHistory;
-    number += BigInt(open.findLastIndex(({ first }) => first <= oldest) + 1);
+    number += BigInt(unproven.findLastIndex(({ first }) => first <= oldest) + 1);
     while (!signal.aborted) {
       const batch = batchOf(records, number);
       if (!batch) {

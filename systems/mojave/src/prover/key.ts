@@ -16,8 +16,8 @@ export async function readOrCreateKey(dir: string): Promise<Bytes> {
     throw error;
   });
   if (text !== undefined) return keyIn(text.trim(), file);
-  const [made] = randomAccounts(1);
-  const key = made?.privateKey as Bytes;
+  const [account] = randomAccounts(1);
+  const key = account?.privateKey as Bytes;
   await privateFolder(dir);
   await writeFile(file, `${toHex(key)}\n`, { mode: 0o600, flag: "wx" });
   return key;

@@ -9,7 +9,7 @@ const resolveHost: Resolve = async (host) => (await lookup(host, { all: true }))
 
 /** Parses a comma-separated list of URLs. Throws `config`. */
 export function proverAddresses(list: string): readonly URL[] {
-  const urls = list.split(",").map((each) => each.trim());
+  const urls = list.split(",").map((entry) => entry.trim());
   return urls.filter(Boolean).map((text) => {
     const url = URL.canParse(text) ? new URL(text) : undefined;
     if (url?.protocol === "http:" || url?.protocol === "https:") return url;
@@ -48,7 +48,7 @@ export class ProverPool {
    * known.
    */
   async next(now: number): Promise<string | undefined> {
-    const all = await this.#all();
+    const all = await this.#resolveAll();
     this.isAnyKnown = all.length > 0;
     const ready = all.filter((address) => this.#recordOf(address).retryAt <= now);
     const load = (address: string) => this.#recordOf(address).jobs + this.#recordOf(address).failures;
@@ -82,15 +82,15 @@ export class ProverPool {
    * Resolves host names. Each address is a separate prover. With https, the name itself is used, because certificates
    * are valid only for names.
    */
-  async #all(): Promise<string[]> {
+  async #resolveAll(): Promise<string[]> {
     const found = await Promise.all(
       this.#urls.map(async (url) => {
         if (url.protocol === "https:") return [url.href];
         const hosts = await this.#resolve(url.hostname.replace(/^\[(.*)\]$/, "$1")).catch(() => []);
         return hosts.map((host) => {
-          const each = new URL(url);
-          each.hostname = isIPv6(host) ? `[${host}]` : host;
-          return each.href;
+          const entry = new URL(url);
+          entry.hostname = isIPv6(host) ? `[${host}]` : host;
+          return entry.href;
         });
       }),
     );

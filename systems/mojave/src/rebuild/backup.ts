@@ -124,12 +124,12 @@ async function catchUp(
   const keys = { records, key: records.get(recordNames.key) as Bytes };
   const sequencer = keyHistoryIn(records)?.first ?? addressOfKey(keys.key);
   const reader = await openReader(bitcoin, { chainId: network.chainId, sequencer, firstReveal }, fromHeight);
-  const read = async () => {
+  const readCommitments = async () => {
     await reader.update();
     adoptKeyHistory(records, reader.keyHistory, options.key);
     return withoutReplaced(reader.commitments()).commitments;
   };
-  const before = chain.head.number;
+  const startHeight = chain.head.number;
   const added = ({ mints }: BlockData) => {
     const { key, keyHistory } = sealingOf(keys);
     const seal = sealBlock(chain.headHash, network.chainId, key, keyHistory);
@@ -139,7 +139,7 @@ async function catchUp(
       [recordNames.seal(chain.head.number), seal],
     ]);
   };
-  let commitments = await read();
+  let commitments = await readCommitments();
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const last = commitments.at(-1);
     if (!last)
@@ -149,17 +149,17 @@ async function catchUp(
       );
     const { number, last: height } = last.batch;
     await derive({ bitcoin, node, added, checker, allowsOverdue: true }, commitments);
-    if (height <= before)
+    if (height <= startHeight)
       throw new MojaveError(
         "refused",
         `The backup has all blocks that are on Bitcoin, up to ${height}. Restore it as it is.`,
       );
     if (height < chain.head.number)
       throw new MojaveError("refused", `Bitcoin has undone the commitments after block ${height}. Run this again.`);
-    log?.(`blocks ${before + 1n} to ${height} have the hashes on Bitcoin; looking for the committer's coins`);
+    log?.(`blocks ${startHeight + 1n} to ${height} have the hashes on Bitcoin; looking for the committer's coins`);
     records.write(batchChanges(records, commitments));
     const ledger = await ledgerOf(bitcoin, keys, reader, number, fromHeight);
-    commitments = await read();
+    commitments = await readCommitments();
     if (commitments.at(-1)?.txid === last.txid) return ledger;
     log?.("Bitcoin's last commitment has changed meanwhile");
   }
@@ -185,14 +185,14 @@ function requireKey({ key: given }: Pick<RebuildOptions, "key">, records: Record
 /** Bitcoin has only the last batch that each commitment covers. The sequencers need no others. */
 function batchChanges(records: RecordStore, commitments: readonly MinedCommitment[]): readonly RecordChange[] {
   const last = commitments.at(-1)?.batch.number ?? 0n;
-  const later = (["batch", "proof", "commitment"] as const).flatMap((kind) =>
+  const deletions = (["batch", "proof", "commitment"] as const).flatMap((kind) =>
     Array.from(records.list(`${kind}/`, { after: recordNames[kind](last) }), ([name]) => [name, undefined] as const),
   );
   const found = commitments.flatMap(({ batch, proof }): readonly RecordChange[] => [
     [recordNames.batch(batch.number), encodeBatch(batch)],
     [recordNames.proof(batch.number), proof],
   ]);
-  return [...later, ...found];
+  return [...deletions, ...found];
 }
 
 /**
@@ -203,15 +203,15 @@ async function ledgerOf(
   bitcoin: Bitcoin,
   keys: Pick<Term, "key" | "records">,
   reader: CommitmentReader,
-  last: bigint,
+  lastBatch: bigint,
   fromHeight: number,
 ) {
   const { records } = keys;
   const { chain } = await bitcoin.tip();
-  const known = records.get(recordNames.settlement);
+  const storedLedger = records.get(recordNames.settlement);
   const locator = await startLocator(bitcoin, fromHeight);
-  let ledger: CommitterLedger = known
-    ? decodeLedger(known)
+  let ledger: CommitterLedger = storedLedger
+    ? decodeLedger(storedLedger)
     : { chain, confirmations: DEFAULT_CONFIRMATIONS, locator, coins: [], minedTransactions: [] };
   // The commitment chain begins in the wallet of the first key, which the operator may no longer have.
   const wallet = walletOf(keys, chain);
@@ -223,9 +223,9 @@ async function ledgerOf(
     ledger = follow(ledger, step, ledgerContext);
   }
   const coins = ledger.coins.filter(({ generation }) => findWallet(wallet, generation));
-  if (ledger.minedTransactions.at(-1)?.batch === last) return { ...ledger, coins };
+  if (ledger.minedTransactions.at(-1)?.batch === lastBatch) return { ...ledger, coins };
   throw new MojaveError(
     "missing",
-    `The committer's coins don't lead to batch ${last}. Run this again, with a --from-height before the committer got its first coins.`,
+    `The committer's coins don't lead to batch ${lastBatch}. Run this again, with a --from-height before the committer got its first coins.`,
   );
 }

@@ -144,12 +144,12 @@ async function deriveSpan(
       requireSameBlock(node, height, data);
       continue;
     }
-    const candidate = executed(data, node, keyHistory ? accountAt(keyHistory, height) : sequencer, invalid);
+    const candidate = executeBlock(data, node, keyHistory ? accountAt(keyHistory, height) : sequencer, invalid);
     if (height === batch.last && !areEqual(hashHeader(candidate.block.header), batch.hash))
       throw invalid(`its data does not lead to the hash that it names for block ${height}.`);
-    const admitted = await admit(options, candidate.block, commitment, forcedIds);
+    const onAdded = await admit(options, candidate.block, commitment, forcedIds);
     chain.add(candidate);
-    admitted?.();
+    onAdded?.();
     added?.(data);
     unflushed += 1 + data.transactions.length;
     if (unflushed >= FLUSH_AFTER) await chain.flush();
@@ -159,7 +159,7 @@ async function deriveSpan(
   await chain.flush();
 }
 
-function executed(data: BlockData, node: ChainNode, sequencer: Address, invalid: (why: string) => Error) {
+function executeBlock(data: BlockData, node: ChainNode, sequencer: Address, invalid: (why: string) => Error) {
   try {
     return blockOf(data, node, sequencer);
   } catch (error) {

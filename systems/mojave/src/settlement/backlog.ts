@@ -22,7 +22,7 @@ export interface BacklogOptions {
 /** About half of what Bitcoin takes: nodes keep 400 KB of one chain of transactions, for a block every ten minutes. */
 export const THROTTLED_BYTES_PER_SECOND = 300;
 /** The token bucket's capacity. The largest transaction fits in it. */
-const MAX_SAVED_BYTES = 256 << 10;
+const BUCKET_BYTES = 256 << 10;
 /** The share of the limit at which the blocks get their full size again. */
 const LOW_WATERMARK = 0.9;
 const BLOCKS_AT_ONCE = 64n;
@@ -103,7 +103,7 @@ export function* waitingSizes({ pool }: ChainNode): Generator<number> {
 
 /** A token bucket for the bytes of the leader's blocks. */
 export class Throttle {
-  #savedBytes = 0;
+  #availableBytes = 0;
   #lastAt: number | undefined;
 
   /**
@@ -112,20 +112,20 @@ export class Throttle {
    */
   allowance(records: Records, now: number, sizes: Iterable<number>): number {
     const isThrottled = records.get(recordNames.throttled) !== undefined;
-    const earned = ((now - (this.#lastAt ?? now)) / 1000) * THROTTLED_BYTES_PER_SECOND;
-    this.#savedBytes = isThrottled ? Math.min(MAX_SAVED_BYTES, this.#savedBytes + earned) : 0;
+    const refillBytes = ((now - (this.#lastAt ?? now)) / 1000) * THROTTLED_BYTES_PER_SECOND;
+    this.#availableBytes = isThrottled ? Math.min(BUCKET_BYTES, this.#availableBytes + refillBytes) : 0;
     this.#lastAt = now;
     if (!isThrottled) return Number.POSITIVE_INFINITY;
-    if (this.#savedBytes === MAX_SAVED_BYTES) return MAX_SAVED_BYTES;
+    if (this.#availableBytes === BUCKET_BYTES) return BUCKET_BYTES;
     let bytes = 0;
     for (const size of sizes) {
-      if (bytes + size > this.#savedBytes) break;
+      if (bytes + size > this.#availableBytes) break;
       bytes += size;
     }
     return bytes;
   }
 
   spend(block: Block): void {
-    this.#savedBytes = Math.max(0, this.#savedBytes - sizeOf(block));
+    this.#availableBytes = Math.max(0, this.#availableBytes - sizeOf(block));
   }
 }

@@ -67,7 +67,7 @@ const MAX_SCRIPT_BYTES = 400_000;
 const MAX_PARTS = 256;
 const RLP_LIMITS = { maxDepth: 3, maxItems: 16 };
 
-const sealed = (content: Bytes, key: Bytes) => [Buffer.from("mojave commitment"), key, content];
+const sealedFields = (content: Bytes, key: Bytes) => [Buffer.from("mojave commitment"), key, content];
 
 /**
  * `key` is the committer's public key, and `sequencersKey` is the private one. Throws `invalid` if the proof is too
@@ -76,7 +76,7 @@ const sealed = (content: Bytes, key: Bytes) => [Buffer.from("mojave commitment")
 export function commitmentScript(commitment: Commitment, key: Bytes, sequencersKey: Bytes): Bytes {
   const { batch } = commitment;
   const content = contentOf(commitment);
-  const data = encodeRlp([content, makeSeal(sealed(content, key), sequencersKey, commitment.keyHistory)]);
+  const data = encodeRlp([content, makeSeal(sealedFields(content, key), sequencersKey, commitment.keyHistory)]);
   if (data.length > MAX_BYTES)
     throw new MojaveError("invalid", `The proof of batch ${batch.number} is too large for one Bitcoin transaction.`);
   return encodeEnvelope(key, PROTOCOL_ID, data);
@@ -107,19 +107,19 @@ export function commitmentIn(witness: readonly Bytes[]): FoundCommitment | undef
 export function commitmentOf(script: Bytes): FoundCommitment | undefined {
   if (script.length > MAX_SCRIPT_BYTES) return undefined;
   try {
-    return read(script);
+    return parseCommitment(script);
   } catch {
     return undefined;
   }
 }
 
-function read(script: Bytes): FoundCommitment | undefined {
+function parseCommitment(script: Bytes): FoundCommitment | undefined {
   const { key, data } = decodeEnvelope(script, PROTOCOL_ID) ?? {};
   if (!data || !isBytes(key)) return undefined;
   const [content, seal] = listOf(decodeRlp(data, RLP_LIMITS)).map(bytesOf);
   if (!content || !seal) return undefined;
   const commitment = readContent(new Uint8Array(content));
-  const sealer = openSeal(sealed(content, key), commitment.chainId, seal);
+  const sealer = openSeal(sealedFields(content, key), commitment.chainId, seal);
   return (
     sealer && { ...commitment, sequencer: sealer.first, ...(sealer.keyHistory && { keyHistory: sealer.keyHistory }) }
   );

@@ -70,8 +70,8 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
       };
       try {
         while (!term.signal.aborted) {
-          const problem = await round().catch(whileUnavailable);
-          if (!term.signal.aborted) await publish(problem, term);
+          const problem = await round().catch(bitcoinErrorText);
+          if (!term.signal.aborted) await recordProblem(problem, term);
           await pause(term, pollMs);
         }
       } catch (error) {
@@ -82,7 +82,7 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
 }
 
 /** Records the problem, so that every sequencer's status shows it. */
-async function publish(problem: string | undefined, { records, record, logger }: Term): Promise<void> {
+async function recordProblem(problem: string | undefined, { records, record, logger }: Term): Promise<void> {
   if (problem === textIn(records, recordNames.settlementProblem)) return;
   if (problem) logger.warn("commitments wait", { reason: problem });
   else logger.info("commitments go on");
@@ -90,7 +90,7 @@ async function publish(problem: string | undefined, { records, record, logger }:
 }
 
 /** Waits for a Bitcoin node that does not answer. Any other error is a failure of the task. */
-function whileUnavailable(error: unknown): string {
+function bitcoinErrorText(error: unknown): string {
   if (error instanceof BitcoinError) return error.message;
   throw error;
 }

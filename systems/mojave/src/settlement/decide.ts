@@ -73,7 +73,7 @@ interface ChainPosition extends Pick<SignDecision, "inscription" | "from"> {
  */
 const FEE_BUMP_FACTOR = 1.5;
 /** Bitcoin Core rejects a fee rate above 10,000 sat/vB as a mistake. */
-const MAX_OWN_RATE = 9_000;
+const MAX_REVEAL_FEE_RATE = 9_000;
 /** The virtual size of a pair without its script, if the commit has the maximum number of inputs. */
 const MAX_PAIR_OVERHEAD = 1_500;
 
@@ -86,7 +86,7 @@ export function decide(state: DecisionInput): Decision {
 export const isCommitted = (inscription: Inscription, end: ChainEnd | undefined, wallet: Wallet): boolean =>
   end?.commits !== undefined && areEqual(commitOutput(inscription, wallet), end.commits);
 
-const atRate =
+const feeAtRate =
   (rate: number): FeeForSize =>
   (size) =>
     BigInt(Math.ceil(size * rate));
@@ -98,16 +98,16 @@ function afterRefusal(state: DecisionInput, { entry, transaction, reason }: Refu
   const [batch, { pair }] = [batchNumberOf(entry), entry];
   if (!/fee not met|insufficient fee/.test(reason))
     return { problem: `Bitcoin refuses transaction ${transaction.id} of batch ${batch}: ${reason}` };
-  const paid = Number(transaction.fee) / transaction.size;
-  const rate = Math.min(state.maxFeeRate, Math.max(state.feeRate, paid * FEE_BUMP_FACTOR));
-  if (rate <= paid)
+  const paidRate = Number(transaction.fee) / transaction.size;
+  const rate = Math.min(state.maxFeeRate, Math.max(state.feeRate, paidRate * FEE_BUMP_FACTOR));
+  if (rate <= paidRate)
     return {
       problem: `Batch ${batch} waits: Bitcoin wants higher fees than ${state.maxFeeRate} satoshis for each virtual byte, which is the most allowed.`,
     };
   // A commit may have to outbid a conflicting transaction and all its descendants. The far larger reveal need not.
   if (transaction === pair.commit) return signPair(state, entry, rate);
   return (
-    signRevealOf(state, entry, pair.commit, spentOutputOf(pair.reveal), atRate(rate)) ?? signNewCommit(state, entry)
+    signRevealOf(state, entry, pair.commit, spentOutputOf(pair.reveal), feeAtRate(rate)) ?? signNewCommit(state, entry)
   );
 }
 
@@ -119,10 +119,13 @@ function bumpFee(state: DecisionInput): Decision {
   const { reveal, commit } = last.pair;
   const waiting = pending.entries.flatMap((entry) => entry.waiting);
   const size = sizeOf(waiting);
-  const paid = waiting.reduce((sum, each) => sum + each.fee, 0n);
-  const rate = Math.min(maxFeeRate, Math.max(feeRate, (Number(paid) / size) * FEE_BUMP_FACTOR));
-  const [targetFee, highest] = [atRate(rate)(size) - paid + reveal.fee, atRate(MAX_OWN_RATE)(reveal.size)];
-  const fee = targetFee < highest ? targetFee : highest;
+  const paidFees = waiting.reduce((sum, each) => sum + each.fee, 0n);
+  const rate = Math.min(maxFeeRate, Math.max(feeRate, (Number(paidFees) / size) * FEE_BUMP_FACTOR));
+  const [targetFee, maxFee] = [
+    feeAtRate(rate)(size) - paidFees + reveal.fee,
+    feeAtRate(MAX_REVEAL_FEE_RATE)(reveal.size),
+  ];
+  const fee = targetFee < maxFee ? targetFee : maxFee;
   if (fee < reveal.fee + BigInt(reveal.size)) return undefined;
   return signRevealOf(state, last, commit, spentOutputOf(reveal), () => fee);
 }
@@ -133,7 +136,7 @@ function nextInscription(state: DecisionInput): Decision {
   if (!inscription || !hasRoom(pending, inscription.script.length / 4 + MAX_PAIR_OVERHEAD)) return undefined;
   const position = { inscription, from: end, pair: earlier };
   if (end && isCommitted(inscription, end, wallet))
-    return signRevealOf(state, position, earlier?.commit, end, atRate(feeRate)) ?? signNewCommit(state, position);
+    return signRevealOf(state, position, earlier?.commit, end, feeAtRate(feeRate)) ?? signNewCommit(state, position);
   if (!end?.commits || end.leaf) return signPair(state, position, feeRate);
   return {
     problem: `Transaction ${end.txid} spent the committer's coins, and is none of its own. Another program must have used its key.`,
@@ -162,9 +165,9 @@ function signPair(state: DecisionInput, position: ChainPosition, rate: number): 
     (coin) => !reusedCoins.some((each) => isSameOutpoint(each, coin)),
   );
   const funds = [...(from ? [from] : []), ...reusedCoins, ...newCoins];
-  const commit = funds.length > 0 ? signCommit(funds, inscription, wallet, atRate(rate)) : undefined;
+  const commit = funds.length > 0 ? signCommit(funds, inscription, wallet, feeAtRate(rate)) : undefined;
   const committed = commit && { txid: commit.id, index: 0, value: commit.value };
-  const decision = committed && signRevealOf(state, position, commit, committed, atRate(feeRate));
+  const decision = committed && signRevealOf(state, position, commit, committed, feeAtRate(feeRate));
   return decision ?? noCoinsProblem(state, position);
 }
 

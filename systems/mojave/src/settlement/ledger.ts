@@ -173,27 +173,26 @@ function nextMined(
   };
 }
 
-export const isSameOutpoint = (one: Outpoint, other: Outpoint): boolean =>
-  one.txid === other.txid && one.index === other.index;
+export const isSameOutpoint = (a: Outpoint, b: Outpoint): boolean => a.txid === b.txid && a.index === b.index;
 
 function pruned({ coins, minedTransactions, ...ledger }: CommitterLedger): CommitterLedger {
-  const since = ledger.locator[0].height - KEPT_BLOCKS;
+  const oldestKeptHeight = ledger.locator[0].height - KEPT_BLOCKS;
   const unspent = coins
     .filter(({ spentAt }) => !spentAt)
-    .sort((one, other) => (other.generation ?? 0) - (one.generation ?? 0) || Number(other.value - one.value));
+    .sort((a, b) => (b.generation ?? 0) - (a.generation ?? 0) || Number(b.value - a.value));
   // Keep the last of the old transactions, because it has the totals of all before it.
   const firstKept = Math.max(
     0,
-    minedTransactions.findLastIndex(({ height }) => height < since),
+    minedTransactions.findLastIndex(({ height }) => height < oldestKeptHeight),
   );
   return {
     ...ledger,
-    coins: [...coins.filter(({ spentAt }) => spentAt >= Math.max(1, since)), ...unspent.slice(0, MAX_COINS)],
+    coins: [...coins.filter(({ spentAt }) => spentAt >= Math.max(1, oldestKeptHeight)), ...unspent.slice(0, MAX_COINS)],
     minedTransactions: minedTransactions.slice(firstKept),
   };
 }
 
-const fromId = (id: string): Bytes => Buffer.from(id, "hex");
+const txidBytes = (id: string): Bytes => Buffer.from(id, "hex");
 
 export const encodeLedger = ({ chain, confirmations, locator, coins, minedTransactions }: CommitterLedger): Bytes =>
   encodeRlp([
@@ -201,7 +200,7 @@ export const encodeLedger = ({ chain, confirmations, locator, coins, minedTransa
     confirmations,
     encodeLocator(locator),
     coins.map((coin) => [
-      fromId(coin.txid),
+      txidBytes(coin.txid),
       coin.index,
       coin.value,
       coin.height,
@@ -226,7 +225,7 @@ const minedFields = ({
   upload,
   generation,
 }: MinedTransaction) => [
-  ...[fromId(txid), height, value, script, batch, fees, leaf ?? EMPTY, spanReveals ?? 0, hasData ? 1 : 0],
+  ...[txidBytes(txid), height, value, script, batch, fees, leaf ?? EMPTY, spanReveals ?? 0, hasData ? 1 : 0],
   ...(upload ? [upload.id, upload.last, upload.count, upload.done] : []),
   ...(generation ? [generation] : []),
 ];
@@ -257,13 +256,13 @@ type Fields = readonly [
 
 export function decodeLedger(bytes: Bytes): CommitterLedger {
   const [chain, confirmations, locator, coins, minedTransactions] = decodeRlp(bytes) as unknown as Fields;
-  const id = (value: Bytes) => Buffer.from(value).toString("hex");
+  const txidText = (value: Bytes) => Buffer.from(value).toString("hex");
   return {
     chain: Buffer.from(chain).toString(),
     confirmations: toNumber(confirmations),
     locator: decodeLocator(locator),
     coins: coins.map(([txid, index, value, height, isCoinbase, spentAt, generation = EMPTY]) => ({
-      txid: id(txid),
+      txid: txidText(txid),
       index: toNumber(index),
       value: toInteger(value),
       height: toNumber(height),
@@ -273,7 +272,7 @@ export function decodeLedger(bytes: Bytes): CommitterLedger {
     })),
     minedTransactions: minedTransactions.map(([txid, height, value, script, batch, fees, ...rest]) => ({
       ...spanFields(rest),
-      txid: id(txid),
+      txid: txidText(txid),
       height: toNumber(height),
       value: toInteger(value),
       script,

@@ -65,7 +65,7 @@ export function pendingChainOf(
   const entries: PendingInscription[] = [];
   for (let end = endOf(ledger, wallet); ; ) {
     const [entry]: readonly PendingInscription[] = recordedAfter(end).flatMap((recorded) => {
-      const waiting = waitingOf(recorded.pair, end, ledger);
+      const waiting = unconfirmedOf(recorded.pair, end, ledger);
       return waiting ? [{ ...recorded, from: end, waiting }] : [];
     });
     if (!entry) return { entries, end, hasMore: false };
@@ -85,25 +85,26 @@ function endOf({ minedTransactions }: CommitterLedger, wallet: Wallet): ChainEnd
 }
 
 /** Undefined if the pair does not continue from this end. */
-function waitingOf(
+function unconfirmedOf(
   { commit, reveal }: CommitRevealPair,
   end: ChainEnd | undefined,
   { coins }: CommitterLedger,
 ): readonly SignedTransaction[] | undefined {
-  if (end?.commits && goesOnFrom(reveal, end)) return [reveal];
-  if (!commit || (end && !goesOnFrom(commit, end))) return undefined;
-  if (!goesOnFrom(reveal, { txid: commit.id, index: 0 })) return undefined;
+  if (end?.commits && spendsFirst(reveal, end)) return [reveal];
+  if (!commit || (end && !spendsFirst(commit, end))) return undefined;
+  if (!spendsFirst(reveal, { txid: commit.id, index: 0 })) return undefined;
   const others = commit.inputs.slice(end ? 1 : 0);
-  const isThere = (input: Outpoint) => coins.some((coin) => !coin.spentAt && isSameOutpoint(coin, input));
-  return others.every(isThere) ? [commit, reveal] : undefined;
+  const isUnspent = (input: Outpoint) => coins.some((coin) => !coin.spentAt && isSameOutpoint(coin, input));
+  return others.every(isUnspent) ? [commit, reveal] : undefined;
 }
 
-const goesOnFrom = ({ inputs: [first] }: SignedTransaction, end: Outpoint): boolean =>
+/** Whether the transaction's first input spends this output. */
+const spendsFirst = ({ inputs: [first] }: SignedTransaction, end: Outpoint): boolean =>
   first !== undefined && isSameOutpoint(first, end);
 
 /** The number of blocks after which a mined coin can be spent. */
 const MATURITY = 100;
-const MAX_AT_ONCE = 20;
+const MAX_NEW_COINS = 20;
 
 /** The coins that the next commit can spend: those with enough confirmations that no recorded transaction spends. */
 export function newFunds(
@@ -111,10 +112,10 @@ export function newFunds(
   { entries }: PendingChain,
   from: ChainEnd | undefined,
 ): readonly SpendableOutput[] {
-  const taken = entries.flatMap(({ waiting }) => waiting.flatMap(({ inputs }) => inputs));
-  const isDeep = ({ height, isCoinbase }: Coin) =>
+  const spentInputs = entries.flatMap(({ waiting }) => waiting.flatMap(({ inputs }) => inputs));
+  const isConfirmed = ({ height, isCoinbase }: Coin) =>
     heightOf(ledger) - height + 1 >= Math.max(ledger.confirmations, isCoinbase ? MATURITY : 1);
   return usableCoins(ledger, from)
-    .filter((coin) => !coin.spentAt && isDeep(coin) && !taken.some((input) => isSameOutpoint(input, coin)))
-    .slice(0, MAX_AT_ONCE);
+    .filter((coin) => !coin.spentAt && isConfirmed(coin) && !spentInputs.some((input) => isSameOutpoint(input, coin)))
+    .slice(0, MAX_NEW_COINS);
 }

@@ -31,7 +31,7 @@ import { type Wallet, walletAt } from "./sign.ts";
 /** Four such parts, with their commits, fit into the chain of unconfirmed transactions that Bitcoin Core accepts. */
 export const MAX_PART_BYTES = 96_000;
 /** A span takes no further batch once it has this much before compression. */
-const SPAN = { bytes: 1 << 20, blocks: 20_000n };
+const SPAN_LIMITS = { bytes: 1 << 20, blocks: 20_000n };
 const BLOCKS_AT_ONCE = 64n;
 
 /** The batches up to `batch`, and their blocks' data if it is published. */
@@ -112,7 +112,7 @@ export class CommitmentPlanner {
     for (let from = first; ; ) {
       if (writer) await this.#write(writer, from, batch.last);
       from = batch.last + 1n;
-      const isFull = (writer?.sizeBytes ?? 0) >= SPAN.bytes || from - first >= SPAN.blocks;
+      const isFull = (writer?.sizeBytes ?? 0) >= SPAN_LIMITS.bytes || from - first >= SPAN_LIMITS.blocks;
       const nextBatch: Batch | undefined = isFull ? undefined : this.#provenAfter(batch.number, last);
       if (!nextBatch || this.#publishesData(from, nextBatch) !== (writer !== undefined)) break;
       batch = nextBatch;

@@ -65,9 +65,9 @@ export function advance(
   const { batch, span } = commitment;
   const { isComplete, upload } = withReveal(before.upload, commitment);
   const { after } = spanOf(commitment);
-  const kept = after < before.batch ? after : before.batch;
+  const fallbackBatch = after < before.batch ? after : before.batch;
   return {
-    batch: isComplete ? (hasBatch(batch) ? batch.number : kept) : before.batch,
+    batch: isComplete ? (hasBatch(batch) ? batch.number : fallbackBatch) : before.batch,
     spanReveals: (before.spanReveals ?? 0) + (span ? 1 : 0),
     hasData: before.hasData || (isComplete && span?.part !== undefined),
     upload,

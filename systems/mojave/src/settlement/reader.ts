@@ -141,7 +141,7 @@ export async function readCommitments(
 
 /**
  * The first account of the rollup in which this one has succeeded another; undefined if there is none. Only the account's
- * own seal counts, since anybody can name it as his successor.
+ * own seal counts, since anybody can name it as a successor.
  */
 async function firstAccountOf(bitcoin: BlockSource, chainId: bigint, account: Address, fromHeight = 0) {
   for (let locator = await startLocator(bitcoin, fromHeight); ; ) {

@@ -17,15 +17,15 @@ const FINAL_DEPTH = 100;
  * Returns a client for the term whose `tip` rejects with `foreign` if the node has another chain than the first node
  * had. Every round of work begins with that call.
  */
-export function onSameChain(given: Bitcoin, term: Pick<Term, "signal" | "records" | "record">): Bitcoin {
-  const bitcoin = given.until(term.signal);
-  let checked: string | undefined;
+export function onSameChain(anyChainBitcoin: Bitcoin, term: Pick<Term, "signal" | "records" | "record">): Bitcoin {
+  const bitcoin = anyChainBitcoin.until(term.signal);
+  let checkedTip: string | undefined;
   return {
     async tip() {
       const tip = await bitcoin.tip();
       const name = `${tip.chain} ${tip.hash}`;
-      if (name !== checked) await requireChain(term, bitcoin, tip.chain);
-      checked = name;
+      if (name !== checkedTip) await requireChain(term, bitcoin, tip.chain);
+      checkedTip = name;
       return tip;
     },
     hashAt: (height) => bitcoin.hashAt(height),
@@ -48,12 +48,15 @@ async function requireChain({ records, record }: Pick<Term, "records" | "record"
       "foreign",
       `The Bitcoin node has the chain ${found}, but this rollup is on ${expectedChain}. Nothing of it was believed. Correct BITCOIN_URL.`,
     );
-  const read = records.get(recordNames.bridgeLocator);
-  const locator = read && decodeLocator(read);
-  const first = locator?.at(-1) as BlockRef;
+  const storedLocator = records.get(recordNames.bridgeLocator);
+  const locator = storedLocator && decodeLocator(storedLocator);
+  const startBlock = locator?.at(-1) as BlockRef;
   // Other coins have split from the main network, and share its name and its genesis. A regtest chain may begin anew.
-  if (locator && (recorded ? name === "main" && locator[0].height - first.height >= FINAL_DEPTH : name !== "regtest"))
-    await requireBlock(bitcoin, first);
+  if (
+    locator &&
+    (recorded ? name === "main" && locator[0].height - startBlock.height >= FINAL_DEPTH : name !== "regtest")
+  )
+    await requireBlock(bitcoin, startBlock);
   if (!recorded) await record([[recordNames.bitcoinChain, Buffer.from(found)]]);
 }
 

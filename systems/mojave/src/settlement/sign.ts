@@ -70,18 +70,18 @@ const MIN_OUTPUT = 330n;
 const LEAF_PREFIX = Uint8Array.of(0x6a, 32);
 
 /** The wallet whose key the script begins with. In the pair that moves the coins to a new wallet, it is the old one. */
-const holderOf = ({ script }: Envelope, wallet: Wallet): Wallet =>
+const signingWalletOf = ({ script }: Envelope, wallet: Wallet): Wallet =>
   wallet.former?.find((each) => each && areEqual(each.publicKey, script.subarray(1, 33))) ?? wallet;
 
-const committedTo = (envelope: Envelope, wallet: Wallet) =>
+const commitPayment = (envelope: Envelope, wallet: Wallet) =>
   p2tr(
-    envelope.isSpan ? holderOf(envelope, wallet).publicKey : undefined,
+    envelope.isSpan ? signingWalletOf(envelope, wallet).publicKey : undefined,
     { script: envelope.script },
     undefined,
     true,
   );
 
-export const commitOutput = (envelope: Envelope, wallet: Wallet): Bytes => committedTo(envelope, wallet).script;
+export const commitOutput = (envelope: Envelope, wallet: Wallet): Bytes => commitPayment(envelope, wallet).script;
 
 /** The hash of the script that a span's commit is for. Undefined for all other transactions of the commitment chain. */
 export function leafIn([, second]: readonly BitcoinOutput[]): Bytes | undefined {
@@ -96,14 +96,14 @@ export function signCommit(
   wallet: Wallet,
   fee: FeeForSize,
 ): SignedTransaction | undefined {
-  const { script, tapMerkleRoot } = committedTo(envelope, wallet);
+  const { script, tapMerkleRoot } = commitPayment(envelope, wallet);
   const spent = funds.map(({ commits, leaf, ...coin }) => {
     const { script, publicKey, key } = walletAt(wallet, coin.generation);
     const how = { tapInternalKey: publicKey, ...(leaf && { tapMerkleRoot: leaf }) };
     return { ...coin, script: commits ?? script, how, key };
   });
   const scripts = [script, ...(envelope.isSpan ? [concat(LEAF_PREFIX, tapMerkleRoot)] : [])];
-  return signed(spent, [SIGNATURE], scripts, fee);
+  return signInputs(spent, [SIGNATURE], scripts, fee);
 }
 
 export function signReveal(
@@ -112,10 +112,10 @@ export function signReveal(
   wallet: Wallet,
   fee: FeeForSize,
 ): SignedTransaction | undefined {
-  const { script, tapLeafScript } = committedTo(envelope, wallet);
+  const { script, tapLeafScript } = commitPayment(envelope, wallet);
   const witness = [SIGNATURE, envelope.script, CONTROL_BLOCK];
-  const { key } = holderOf(envelope, wallet);
-  return signed([{ ...commit, script, how: { tapLeafScript }, key }], witness, [wallet.script], fee);
+  const { key } = signingWalletOf(envelope, wallet);
+  return signInputs([{ ...commit, script, how: { tapLeafScript }, key }], witness, [wallet.script], fee);
 }
 
 interface SignableInput extends SpendableOutput {
@@ -129,7 +129,7 @@ interface SignableInput extends SpendableOutput {
  * `witness` is what will unlock each of the funds, with zeros in place of signatures. The first of the `scripts` gets all
  * coins.
  */
-function signed(
+function signInputs(
   funds: readonly SignableInput[],
   witness: readonly Bytes[],
   scripts: readonly Bytes[],

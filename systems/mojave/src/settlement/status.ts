@@ -27,14 +27,14 @@ export interface SettlementStatus {
   readonly problem?: string;
 }
 
-const SATOSHIS = 1e8;
+const SATOSHIS_PER_BTC = 1e8;
 
 export function recordedLedger(records: Records): CommitterLedger | undefined {
   const recorded = records.get(recordNames.settlement);
   return recorded && decodeLedger(recorded);
 }
 
-const lastDeep = (ledger: CommitterLedger): bigint =>
+const lastSettledBatch = (ledger: CommitterLedger): bigint =>
   ledger.minedTransactions.findLast(({ height }) => heightOf(ledger) - height + 1 >= ledger.confirmations)?.batch ?? 0n;
 
 /**
@@ -43,7 +43,7 @@ const lastDeep = (ledger: CommitterLedger): bigint =>
  */
 export function settledHeight(records: Records): bigint | undefined {
   const ledger = recordedLedger(records);
-  return ledger && batchOf(records, lastDeep(ledger))?.last;
+  return ledger && batchOf(records, lastSettledBatch(ledger))?.last;
 }
 
 export function recordedFinality(records: Records): Finality {
@@ -51,7 +51,7 @@ export function recordedFinality(records: Records): Finality {
   const heightAfter = (batch = 0n): bigint => batchOf(records, batch)?.last ?? 0n;
   return {
     safe: heightAfter(ledger?.minedTransactions.at(-1)?.batch),
-    finalized: heightAfter(ledger && lastDeep(ledger)),
+    finalized: heightAfter(ledger && lastSettledBatch(ledger)),
   };
 }
 
@@ -64,9 +64,9 @@ export function settlementStatus(records: Records): SettlementStatus {
     bitcoinHeight: ledger ? heightOf(ledger) : 0,
     proven: Number(lastProven(records)),
     committed: Number(end?.batch ?? 0n),
-    settled: ledger ? Number(lastDeep(ledger)) : 0,
-    feesBtc: Number(end?.fees ?? 0n) / SATOSHIS,
-    balanceBtc: Number(coins.reduce((sum, { value }) => sum + value, end?.value ?? 0n)) / SATOSHIS,
+    settled: ledger ? Number(lastSettledBatch(ledger)) : 0,
+    feesBtc: Number(end?.fees ?? 0n) / SATOSHIS_PER_BTC,
+    balanceBtc: Number(coins.reduce((sum, { value }) => sum + value, end?.value ?? 0n)) / SATOSHIS_PER_BTC,
     ...(problem && { problem }),
   };
 }

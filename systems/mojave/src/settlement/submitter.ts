@@ -38,7 +38,7 @@ export interface SubmitterOptions {
 /** The fee is estimated for confirmation within this many blocks. If it takes longer, the fee is raised. */
 export const SOON_BLOCKS = 3;
 /** How many blocks the first commitment waits for coins that a reorganisation removed. */
-const LOST_BLOCKS = 100;
+const FUNDING_LOST_AFTER_BLOCKS = 100;
 const FIRST_SCAN_BLOCKS = 1000;
 /** More decisions than a round ever needs: 12 pairs, each signed again a few times. */
 const MAX_DECISIONS = 64;
@@ -148,12 +148,12 @@ export class CommitmentSubmitter {
 
   #recordLedger(ledger: CommitterLedger): Promise<void> {
     const { records, record } = this.#term;
-    const deep =
+    const lastOldReveal =
       ledger.minedTransactions.findLast(({ height }) => heightOf(ledger) - height >= SPAN_REVEAL_KEPT_BLOCKS)
         ?.spanReveals ?? 0;
     const old: string[] = [];
-    for (const [name] of deep > 0 ? records.list("post/") : []) {
-      if (numberOf(name) > deep) break;
+    for (const [name] of lastOldReveal > 0 ? records.list("post/") : []) {
+      if (numberOf(name) > lastOldReveal) break;
       old.push(name);
     }
     return record([[recordNames.settlement, encodeLedger(ledger)], ...old.map((name) => [name, undefined] as const)]);
@@ -185,7 +185,7 @@ export class CommitmentSubmitter {
       earlier: this.#recordedAfter(pending.end)[0]?.pair,
       isFundingLost:
         this.#isChainNew ||
-        (this.#fundingMissingSince !== undefined && height - this.#fundingMissingSince >= LOST_BLOCKS),
+        (this.#fundingMissingSince !== undefined && height - this.#fundingMissingSince >= FUNDING_LOST_AFTER_BLOCKS),
     });
     if (isStuck) this.#firstUnconfirmed = { id: first, height };
     this.#fundingMissingSince =

@@ -61,7 +61,8 @@ export interface VerifyOptions {
 export async function verifyCommitments(options: VerifyOptions): Promise<Verification> {
   const { bitcoin, node, fromHeight, firstReveal } = options;
   const chainId = await node.chainId();
-  const sequencer = options.sequencer ?? fromHex((await node.block(await node.firstHeight()))?.miner ?? toHex(NOBODY));
+  const sequencer =
+    options.sequencer ?? fromHex((await node.block(await node.firstHeight()))?.miner ?? toHex(ZERO_ADDRESS));
   const finalized = await node.finalized();
   const rollup = { chainId, sequencer, firstReveal };
   const { commitments, replaced } = withoutReplaced((await openReader(bitcoin, rollup, fromHeight)).commitments());
@@ -73,25 +74,25 @@ export async function verifyCommitments(options: VerifyOptions): Promise<Verific
     provers: [...provers.values()],
     commitments,
     replaced,
-    difference: (await firstDifference(commitments, node, firstHeight)) ?? missing(commitments, finalized),
+    difference: (await firstDifference(commitments, node, firstHeight)) ?? uncommittedFinality(commitments, finalized),
   };
 }
 
 /** The difference if the node calls a block finalized that no commitment covers. */
-function missing(commitments: readonly MinedCommitment[], finalized: bigint): Difference | undefined {
+function uncommittedFinality(commitments: readonly MinedCommitment[], finalized: bigint): Difference | undefined {
   const { number = 0n, last = 0n } = commitments.at(-1)?.batch ?? {};
   if (finalized <= last) return undefined;
   const expected = `${finalized} or later, since the node calls that block finalized`;
   return { batch: number + 1n, what: "last committed block", onBitcoin: String(last), expected };
 }
 
-const NOBODY: Address = new Uint8Array(20);
+const ZERO_ADDRESS: Address = new Uint8Array(20);
 
 function proverIn({ proof, batch, chainId }: MinedCommitment): Address {
   try {
-    return proverOf(decodeProof(proof), batch, chainId) ?? NOBODY;
+    return proverOf(decodeProof(proof), batch, chainId) ?? ZERO_ADDRESS;
   } catch {
-    return NOBODY;
+    return ZERO_ADDRESS;
   }
 }
 
@@ -129,11 +130,11 @@ async function comparisons(
   if (!node)
     return [...order, [`parent of block ${first}`, toHex(parentHash), toHex(before?.batch.hash ?? parentHash)]];
   const [start, end] = [await node.block(first), await node.block(last)];
-  const lacking = (height: bigint) => `the node has no block ${height}`;
+  const noBlock = (height: bigint) => `the node has no block ${height}`;
   return [
     ...order,
-    [`parent of block ${first}`, toHex(parentHash), start?.parentHash ?? lacking(first)],
-    [`hash of block ${last}`, toHex(hash), end?.hash ?? lacking(last)],
-    [`state root of block ${last}`, toHex(stateRoot), end?.stateRoot ?? lacking(last)],
+    [`parent of block ${first}`, toHex(parentHash), start?.parentHash ?? noBlock(first)],
+    [`hash of block ${last}`, toHex(hash), end?.hash ?? noBlock(last)],
+    [`state root of block ${last}`, toHex(stateRoot), end?.stateRoot ?? noBlock(last)],
   ];
 }

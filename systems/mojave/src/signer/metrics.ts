@@ -4,7 +4,7 @@ import type { SignerStatus } from "../custody/client.ts";
 import type { SignAnswer } from "../custody/protocol.ts";
 import { addGauges, type GaugeTable } from "../gauges.ts";
 
-const SATOSHIS = 1e8;
+const SATOSHIS_PER_BTC = 1e8;
 
 const GAUGES: GaugeTable<SignerStatus> = {
   is_on: ["1 if CUSTODY is set", ({ custody }) => Number(custody !== undefined)],
@@ -13,10 +13,10 @@ const GAUGES: GaugeTable<SignerStatus> = {
     ({ vault, problem }) => Number(vault?.isMember === true && problem === undefined),
   ],
   height: ["Last block that this signer derived from Bitcoin and verified", ({ height = 0 }) => height],
-  vault_btc: ["The vault's coins; NaN until known", ({ vault }) => Number(vault?.held) / SATOSHIS],
+  vault_btc: ["The vault's coins; NaN until known", ({ vault }) => Number(vault?.held) / SATOSHIS_PER_BTC],
   shortfall_btc: [
     "What the vault lacks to cover the rollup's coins; NaN until known",
-    ({ vault }) => Number(vault?.shortfall) / SATOSHIS,
+    ({ vault }) => Number(vault?.shortfall) / SATOSHIS_PER_BTC,
   ],
 };
 

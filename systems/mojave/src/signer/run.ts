@@ -17,7 +17,7 @@ import { serveSigner } from "./server.ts";
 import type { SignerSettings } from "./settings.ts";
 import type { Signer } from "./signer.ts";
 
-const IS_OFF = "CUSTODY is not set, so it signs nothing";
+const NO_CUSTODY = "CUSTODY is not set, so it signs nothing";
 
 /** Resolves once the signer serves. A signal ends the process. */
 export async function runSigner(settings: SignerSettings): Promise<void> {
@@ -28,14 +28,14 @@ export async function runSigner(settings: SignerSettings): Promise<void> {
     throw new MojaveError("config", `Others may reach ${listening.host}: set SIGNER_TOKEN or SIGNER_TOKEN_FILE.`);
   const key = await readOrCreateKey(settings.keyFile);
   const signer = await signerOf(settings, key, logger);
-  const status = (): SignerStatus => signer?.status() ?? { key: key.publicKey, problem: IS_OFF };
+  const status = (): SignerStatus => signer?.status() ?? { key: key.publicKey, problem: NO_CUSTODY };
   const health = await startHealth();
   health.hold("starting");
   health.ready("bitcoin", () => signer?.lag);
   health.tell("/status", () => summaryOf(name, status()));
   const count = registerSignerMetrics(health.metrics, status);
   const sign = async (request: SignRequest) => {
-    const answer = (await signer?.sign(request)) ?? { refusal: IS_OFF };
+    const answer = (await signer?.sign(request)) ?? { refusal: NO_CUSTODY };
     count(answer);
     if ("refusal" in answer) logger.info("refused", { request, reason: answer.refusal });
     else logger.info("signed", { request });

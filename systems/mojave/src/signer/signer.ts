@@ -41,7 +41,7 @@ const POLL_MS = 5_000;
 const FIRST_POLL_MS = 1_000;
 /** A leader has one request at a time. A second may be from the leader before it, or one that it has given up. */
 const MAX_PENDING = 4;
-const READING = "it is reading Bitcoin's blocks";
+const READING_BITCOIN = "it is reading Bitcoin's blocks";
 const GENESIS_COINS =
   "The genesis has coins, which could be withdrawn as the depositors' bitcoin. To sign for them, set BRIDGE_ALLOW_UNBACKED=true.";
 
@@ -55,7 +55,7 @@ export class Signer {
   #read: (() => Promise<unknown>) | undefined;
   /** As of the last complete reading. */
   #vault: VaultStatus | undefined;
-  #failure: string | undefined = READING;
+  #failure: string | undefined = READING_BITCOIN;
   #pending = 0;
   #running: Promise<unknown> = Promise.resolve();
 
@@ -110,11 +110,11 @@ export class Signer {
     if (this.#failure === undefined) await this.#read?.();
     // Without a commitment, it may follow the wrong rollup. It must then not accept a vault either.
     const lag = this.#failure ?? this.#node?.lag;
-    return lag === undefined && this.#cosigner ? this.#cosigner.sign(request) : { refusal: lag ?? READING };
+    return lag === undefined && this.#cosigner ? this.#cosigner.sign(request) : { refusal: lag ?? READING_BITCOIN };
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const chain = await this.#bitcoinsChain(signal);
+    const chain = await this.#bitcoinChainName(signal);
     if (chain === undefined) return;
     const { dir, network, key, sealer, confirmations, maxFeeRate, logger } = this.#options;
     const allowsUnbacked = chain !== "main" || this.#options.allowsUnbacked;
@@ -141,11 +141,11 @@ export class Signer {
   }
 
   /** The name of the node's chain, on which the vault's addresses depend. Undefined if the signal aborts first. */
-  async #bitcoinsChain(signal: AbortSignal): Promise<string | undefined> {
+  async #bitcoinChainName(signal: AbortSignal): Promise<string | undefined> {
     for (; !signal.aborted; await pause(FIRST_POLL_MS, signal)) {
       const tip = await this.#attempt(() => this.#options.bitcoin.until(signal).tip(), signal);
       if (!tip) continue;
-      this.#failure = READING;
+      this.#failure = READING_BITCOIN;
       return tip.chain;
     }
     return undefined;
@@ -168,7 +168,7 @@ export class Signer {
     } catch (error) {
       if (signal.aborted) {
         // The read has stopped halfway, so a queued request must not be decided on it.
-        this.#failure = READING;
+        this.#failure = READING_BITCOIN;
         return undefined;
       }
       if (!(error instanceof MojaveError)) throw error;

@@ -23,14 +23,14 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken build"
       "confirmed(allBlocks, 1)",
     ],
     [
-      "takes a deposit for many mints",
+      "lets one deposit back many mints",
       "checks/mints",
       "addTo(draft, names.minted(depositKeyOf(address, amount)), amount);",
       "draft.set(names.minted(depositKeyOf(address, amount)), fromInteger(amount));",
     ],
-    ["lets any gift cover a mint", "checks/bitcoin", "to && isCover(outputs)", "to?.[19] === 0xc0"],
-    ["returns what was paid", "checks/mints", "addTo(draft, names.returned(script), amount);", ""],
-    ["returns twice", "checks/mints", "withdrawal.isReturned ||", ""],
+    ["lets any donation cover an unbacked mint", "checks/bitcoin", "to && isCover(outputs)", "to?.[19] === 0xc0"],
+    ["accepts the refund of a paid withdrawal", "checks/mints", "addTo(draft, names.returned(script), amount);", ""],
+    ["accepts a second refund of a withdrawal", "checks/mints", "withdrawal.isReturned ||", ""],
     [
       "keeps deposits that Bitcoin has undone",
       "checks/bitcoin",
@@ -39,26 +39,41 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken build"
       7,
     ],
     [
-      "calls a lagging node's deposit a mint",
+      "calls a mint unbacked while its Bitcoin node merely lags",
       "checks/checker",
       "needed > 0 && needed > heightRead(this.#store)",
       "false",
     ],
     [
-      "believes a dropped transaction",
+      "lets the sequencers drop any forced transaction",
       "checks/checker",
       'decideInclusion(node, raw, header.timestamp) === "drop"',
       "true",
     ],
-    ["believes the timestamps", "checks/checker", " && number < this.#overdueSeen.highest", ""],
-    ["has a later deadline", "checks/checker", "first.due <= height", "first.due < height"],
     [
-      "stops sequencers that were down",
+      "trusts block timestamps to excuse an overdue forced transaction",
+      "checks/checker",
+      " && number < this.#overdueSeen.highest",
+      "",
+    ],
+    [
+      "enforces a forced transaction's deadline one block late",
+      "checks/checker",
+      "first.due <= height",
+      "first.due < height",
+    ],
+    [
+      "keeps refusing sequencers that include a forced transaction after an outage",
       "node/lookahead",
       "if (forcedId) this.#forcedIds.set(toHex(forcedId), height);",
       "",
     ],
-    ["derives without checks", "rebuild/derive", "return checker?.admit(block, options);", "return undefined;"],
+    [
+      "derives blocks from Bitcoin without validating them",
+      "rebuild/derive",
+      "return checker?.admit(block, options);",
+      "return undefined;",
+    ],
   ])("that %s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
     const world = new URL("./sim/world.ts", import.meta.url);
     const broken = await loadBroken<{ run: typeof run }>(world, [{ file: `src/${file}.ts`, from, to }]);

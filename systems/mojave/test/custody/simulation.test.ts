@@ -27,13 +27,25 @@ it("with signers, the bridge stays solvent, completes withdrawals, and pays noth
 describe.skipIf(isQuickRun)("the simulation detects deliberately broken", () => {
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, string, string, string, number?]>([
-    ["forgets what is paid", "custody/liabilities", "due.delete(number);\n    sum", "sum", 13],
-    ["believes every mint", "custody/liabilities", "addToCount(origin, to, gwei, -1) < 0", "false"],
+    ["forgets which withdrawals are paid", "custody/liabilities", "due.delete(number);\n    sum", "sum", 13],
+    ["treats every mint as backed", "custody/liabilities", "addToCount(origin, to, gwei, -1) < 0", "false"],
     ["signs despite a shortfall", "custody/decide", "liabilities.owed > sumOf(coins)", "false"],
     ["signs for any fee", "custody/decide", "proposal.feeRate > maxFeeRate", "false", 5],
-    ["pays from any coins", "bridge/vaults", "[anchor, ...current.filter((coin) => coin !== anchor)]", "current", 115],
-    ["misses that Bitcoin undoes blocks", "custody/reader", "this.#undoAbove(undoneAbove);", ";", 10],
-    ["loses late deposits", "bridge/connect-block", "applyLateDeposits(draft, transaction, earlier, height);", ";", 19],
+    [
+      "does not spend the previous payout's change",
+      "bridge/vaults",
+      "[anchor, ...current.filter((coin) => coin !== anchor)]",
+      "current",
+      115,
+    ],
+    ["ignores Bitcoin's reorgs", "custody/reader", "this.#undoAbove(undoneAbove);", ";", 10],
+    [
+      "loses deposits to a former address",
+      "bridge/connect-block",
+      "applyLateDeposits(draft, transaction, formerScripts, height);",
+      ";",
+      19,
+    ],
   ])("custody that %s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
     const world = new URL("../bridge/sim/world.ts", import.meta.url);
     const changes = [{ file: `src/${file}.ts`, from, to }];

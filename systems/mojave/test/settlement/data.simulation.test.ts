@@ -35,9 +35,21 @@ describe.skipIf(isQuickRun)("the simulation finds a committer that is broken on 
   // The number is the seed at which to begin.
   it.each<[string, string, string, string, number]>([
     ["counts a commitment that lacks parts", "progress", "isComplete: isNext && isLast", "isComplete: isNext", 1],
-    ["repeats the first part", "plan", "subarray(index * size, (index + 1) * size)", "subarray(0, size)", 1],
+    [
+      "publishes the first part of the data in place of each later one",
+      "plan",
+      "subarray(index * size, (index + 1) * size)",
+      "subarray(0, size)",
+      1,
+    ],
     ["can't spend a commit whose script is lost", "decide", "!end?.commits || end.leaf", "!end?.commits", 6],
-    ["counts the batches of lost sequencers", "progress", "hasBatch(batch) ? batch.number : kept", "batch.number", 7],
+    [
+      "counts committed batches that a restored rollup no longer has",
+      "progress",
+      "hasBatch(batch) ? batch.number : fallbackBatch",
+      "batch.number",
+      7,
+    ],
   ])("one that %s", { timeout: 600_000 }, async (_, file, from, to, first) => {
     const world = new URL("./sim/world.ts", import.meta.url);
     const broken = await loadBroken<{ run: typeof run }>(world, [{ file: `src/settlement/${file}.ts`, from, to }]);

@@ -34,59 +34,64 @@ export class MclCurve implements PairingCurve {
 
   isPairingOne(input: Bytes): boolean | undefined {
     const [g1, g2] = [this.#g1, this.#g2];
-    const pair = g1.encodedSize + g2.encodedSize;
-    const count = input.length / pair;
-    const at = this.#copyIn(input, (g1.size + g2.size) * count + TARGET_SIZE);
-    const [pointsG1, pointsG2] = [at.free, at.free + g1.size * count];
+    const pairSize = g1.encodedSize + g2.encodedSize;
+    const count = input.length / pairSize;
+    const addresses = this.#copyIn(input, (g1.size + g2.size) * count + TARGET_SIZE);
+    const [pointsG1, pointsG2] = [addresses.free, addresses.free + g1.size * count];
     const target = pointsG2 + g2.size * count;
-    let used = 0;
+    let finiteCount = 0;
     for (let i = 0; i < count; i++) {
-      const [a, b] = [pointsG1 + used * g1.size, pointsG2 + used * g2.size];
-      const start = i * pair;
-      const first = this.#readInSubgroup(g1, a, at.input + start, input.subarray(start));
-      const second = this.#readInSubgroup(
+      const [pointG1, pointG2] = [pointsG1 + finiteCount * g1.size, pointsG2 + finiteCount * g2.size];
+      const start = i * pairSize;
+      const readG1 = this.#readInSubgroup(g1, pointG1, addresses.input + start, input.subarray(start));
+      const readG2 = this.#readInSubgroup(
         g2,
-        b,
-        at.input + start + g1.encodedSize,
+        pointG2,
+        addresses.input + start + g1.encodedSize,
         input.subarray(start + g1.encodedSize),
       );
-      if (first === "none" || second === "none") return undefined;
+      if (readG1 === "none" || readG2 === "none") return undefined;
       // A pairing with infinity is 1 and does not change the product.
-      if (first === "point" && second === "point") used++;
+      if (readG1 === "point" && readG2 === "point") finiteCount++;
     }
-    if (used === 0) return true;
-    this.#module.call("_millerLoopVec", target, pointsG1, pointsG2, used);
+    if (finiteCount === 0) return true;
+    this.#module.call("_millerLoopVec", target, pointsG1, pointsG2, finiteCount);
     this.#module.call("_finalExp", target, target);
     return this.#module.call("GT_isOne", target) === 1;
   }
 
   #add(group: MclGroup, input: Bytes): Bytes | undefined {
-    const at = this.#copyIn(input, 2 * group.size);
-    const [a, b] = [at.free, at.free + group.size];
-    const second = group.encodedSize;
-    if (group.read(a, at.input, input) === "none") return undefined;
-    if (group.read(b, at.input + second, input.subarray(second)) === "none") return undefined;
+    const addresses = this.#copyIn(input, 2 * group.size);
+    const [a, b] = [addresses.free, addresses.free + group.size];
+    const secondOffset = group.encodedSize;
+    if (group.read(a, addresses.input, input) === "none") return undefined;
+    if (group.read(b, addresses.input + secondOffset, input.subarray(secondOffset)) === "none") return undefined;
     group.add(a, a, b);
-    return group.write(a, at.input);
+    return group.write(a, addresses.input);
   }
 
   #sum(group: MclGroup, input: Bytes): Bytes | undefined {
-    const entry = group.encodedSize + SCALAR_SIZE;
-    const count = input.length / entry;
-    const at = this.#copyIn(input, (group.size + SCALAR_SIZE) * count + group.size);
-    const scalars = at.free + group.size * count;
+    const entrySize = group.encodedSize + SCALAR_SIZE;
+    const count = input.length / entrySize;
+    const addresses = this.#copyIn(input, (group.size + SCALAR_SIZE) * count + group.size);
+    const scalars = addresses.free + group.size * count;
     const result = scalars + SCALAR_SIZE * count;
-    let used = 0;
+    let finiteCount = 0;
     for (let i = 0; i < count; i++) {
-      const start = i * entry;
-      const read = this.#readInSubgroup(group, at.free + used * group.size, at.input + start, input.subarray(start));
+      const start = i * entrySize;
+      const read = this.#readInSubgroup(
+        group,
+        addresses.free + finiteCount * group.size,
+        addresses.input + start,
+        input.subarray(start),
+      );
       if (read === "none") return undefined;
       if (read === "infinity") continue;
-      readScalar(this.#module, scalars + used * SCALAR_SIZE, at.input + start + group.encodedSize);
-      used++;
+      readScalar(this.#module, scalars + finiteCount * SCALAR_SIZE, addresses.input + start + group.encodedSize);
+      finiteCount++;
     }
-    group.sum(result, at.free, scalars, used);
-    return group.write(result, at.input);
+    group.sum(result, addresses.free, scalars, finiteCount);
+    return group.write(result, addresses.input);
   }
 
   #readInSubgroup(group: MclGroup, to: number, from: number, encoded: Bytes) {

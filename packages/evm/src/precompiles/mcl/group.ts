@@ -57,22 +57,22 @@ export class MclGroup {
    */
   read(to: number, from: number, encoded: Bytes): PointReadResult {
     const { parts, numberSize } = this.#shape;
-    const coordinate = parts.length * FIELD_SIZE;
+    const coordinateSize = parts.length * FIELD_SIZE;
     let isInfinity = true;
     for (let i = 0; i < 2 * parts.length; i++) {
       const value = encoded.subarray(i * numberSize, (i + 1) * numberSize);
       if (Buffer.compare(value, this.#modulus) >= 0) return "none";
       if (isInfinity) isInfinity = Buffer.compare(value, this.#zero) === 0;
-      const pointer = Math.floor(i / parts.length) * coordinate + (parts[i % parts.length] as number) * FIELD_SIZE;
-      this.#setNumber(to + pointer, from + i * numberSize, numberSize);
+      const offset = Math.floor(i / parts.length) * coordinateSize + (parts[i % parts.length] as number) * FIELD_SIZE;
+      this.#setNumber(to + offset, from + i * numberSize, numberSize);
     }
     if (isInfinity) {
       this.#functions.clear(to);
       return "infinity";
     }
     const { bytes } = this.#module;
-    bytes.fill(0, to + 2 * coordinate, to + this.size);
-    bytes.set(this.#one, to + 2 * coordinate);
+    bytes.fill(0, to + 2 * coordinateSize, to + this.size);
+    bytes.set(this.#one, to + 2 * coordinateSize);
     return this.#functions.isValid(to) === 1 ? "point" : "none";
   }
 
@@ -101,8 +101,8 @@ export class MclGroup {
     if (this.#functions.isZero(at) === 1) return encoded;
     this.#functions.normalize(at, at);
     for (let i = 0; i < 2 * parts.length; i++) {
-      const pointer = Math.floor(i / parts.length) * parts.length + (parts[i % parts.length] as number);
-      const length = this.#getNumber(scratch, FIELD_SIZE, at + pointer * FIELD_SIZE);
+      const offset = Math.floor(i / parts.length) * parts.length + (parts[i % parts.length] as number);
+      const length = this.#getNumber(scratch, FIELD_SIZE, at + offset * FIELD_SIZE);
       const end = (i + 1) * numberSize;
       const { bytes } = this.#module;
       for (let j = 0; j < length; j++) encoded[end - 1 - j] = bytes[scratch + j] as number;

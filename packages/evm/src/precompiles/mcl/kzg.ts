@@ -20,39 +20,40 @@ export class MclKzg {
   constructor(module: MclModule, secret: Bytes) {
     this.#module = module;
     const { G1, G2 } = bls12_381;
-    const at = module.room(g1Size + 2 * g2Size + 2 * ENCODED_SIZE);
-    const input = at + g1Size + 2 * g2Size;
+    const scratch = module.room(g1Size + 2 * g2Size + 2 * ENCODED_SIZE);
+    const input = scratch + g1Size + 2 * g2Size;
     const encoded = [G1.Point.BASE.toBytes(), G2.Point.BASE.negate().toBytes(), secret];
     for (const [i, bytes] of encoded.entries()) {
       module.bytes.set(bytes, input);
-      const to = i === 0 ? at : at + g1Size + (i - 1) * g2Size;
+      const to = i === 0 ? scratch : scratch + g1Size + (i - 1) * g2Size;
       if (module.call(i === 0 ? "G1_deserialize" : "G2_deserialize", to, input, bytes.length) !== bytes.length)
         throw new EvmError(
           "unsupported",
           "mcl-wasm reads points in another form. Install the version in the lock file.",
         );
     }
-    this.#constants = module.bytes.slice(at, input);
+    this.#constants = module.bytes.slice(scratch, input);
   }
 
   /** Checks e(C - y + z proof, 1) = e(proof, secret). `z` and `y` are 32-byte numbers below the group's order. */
   isProven(commitment: Bytes, z: Bytes, y: Bytes, proof: Bytes): boolean {
     const module = this.#module;
-    const at = module.room(64 + 5 * g1Size + 2 * g2Size + 2 * SCALAR_SIZE + TARGET_SIZE);
-    const committed = at + 64;
+    const scratch = module.room(64 + 5 * g1Size + 2 * g2Size + 2 * SCALAR_SIZE + TARGET_SIZE);
+    // All these are addresses in mcl's memory. The first 64 bytes take encoded input.
+    const committed = scratch + 64;
     const [pairingG1, points] = [committed + g1Size, committed + 3 * g1Size];
     const pairingG2 = points + 2 * g1Size;
     const scalars = pairingG2 + 2 * g2Size;
     const target = scalars + 2 * SCALAR_SIZE;
     const quotient = points + g1Size;
-    if (!this.#read(committed, commitment, at) || !this.#read(quotient, proof, at)) return false;
+    if (!this.#read(committed, commitment, scratch) || !this.#read(quotient, proof, scratch)) return false;
     module.bytes.set(this.#constants.subarray(0, g1Size), points);
     module.bytes.set(this.#constants.subarray(g1Size), pairingG2);
-    module.bytes.set(y, at);
-    readScalar(module, scalars, at);
+    module.bytes.set(y, scratch);
+    readScalar(module, scalars, scratch);
     module.call("Fr_neg", scalars, scalars);
-    module.bytes.set(z, at);
-    readScalar(module, scalars + SCALAR_SIZE, at);
+    module.bytes.set(z, scratch);
+    readScalar(module, scalars + SCALAR_SIZE, scratch);
     const [left, right] = [pairingG1, pairingG1 + g1Size];
     const isQuotientZero = module.call("G1_isZero", quotient) === 1;
     module.bytes.copyWithin(right, quotient, quotient + g1Size);
@@ -74,31 +75,31 @@ export class MclKzg {
   areCellsProven(points: readonly Bytes[], left: Bytes, right: Bytes): boolean {
     const module = this.#module;
     const count = points.length;
-    const at = module.room(96 + (count + 2) * g1Size + 2 * g2Size + count * SCALAR_SIZE + TARGET_SIZE);
-    const [pairingG1, pairingG2] = [at + 96, at + 96 + 2 * g1Size];
-    const read = pairingG2 + 2 * g2Size;
-    const scalars = read + count * g1Size;
+    const scratch = module.room(96 + (count + 2) * g1Size + 2 * g2Size + count * SCALAR_SIZE + TARGET_SIZE);
+    const [pairingG1, pairingG2] = [scratch + 96, scratch + 96 + 2 * g1Size];
+    const parsedPoints = pairingG2 + 2 * g2Size;
+    const scalars = parsedPoints + count * g1Size;
     const target = scalars + count * SCALAR_SIZE;
-    const used: number[] = [];
+    const finiteIndexes: number[] = [];
     for (const [index, point] of points.entries()) {
-      const pointer = read + used.length * g1Size;
-      if (!this.#read(pointer, point, at)) return false;
+      const pointer = parsedPoints + finiteIndexes.length * g1Size;
+      if (!this.#read(pointer, point, scratch)) return false;
       // Points at infinity add nothing.
-      if (module.call("G1_isZero", pointer) === 0) used.push(index);
+      if (module.call("G1_isZero", pointer) === 0) finiteIndexes.push(index);
     }
     for (const [i, weights] of [left, right].entries()) {
-      for (const [j, index] of used.entries()) {
-        module.bytes.set(weights.subarray(index * SCALAR_SIZE, (index + 1) * SCALAR_SIZE), at);
-        readScalar(module, scalars + j * SCALAR_SIZE, at);
+      for (const [j, index] of finiteIndexes.entries()) {
+        module.bytes.set(weights.subarray(index * SCALAR_SIZE, (index + 1) * SCALAR_SIZE), scratch);
+        readScalar(module, scalars + j * SCALAR_SIZE, scratch);
       }
       const sum = pairingG1 + i * g1Size;
-      module.call("G1_mulVec", sum, read, scalars, used.length);
+      module.call("G1_mulVec", sum, parsedPoints, scalars, finiteIndexes.length);
       module.call("G1_normalize", sum, sum);
     }
     const areZero = [0, 1].map((i) => module.call("G1_isZero", pairingG1 + i * g1Size) === 1);
     if (areZero.includes(true)) return !areZero.includes(false);
-    module.bytes.set(power64G2, at);
-    module.call("G2_deserialize", pairingG2, at, power64G2.length);
+    module.bytes.set(power64G2, scratch);
+    module.call("G2_deserialize", pairingG2, scratch, power64G2.length);
     module.bytes.set(this.#constants.subarray(g1Size, g1Size + g2Size), pairingG2 + g2Size);
     module.call("_millerLoopVec", target, pairingG1, pairingG2, 2);
     module.call("_finalExp", target, target);

@@ -20,13 +20,13 @@ export class MclMaps {
 
   #map(group: MclGroup, input: Bytes, name: string): Bytes {
     const module = this.#module;
-    const at = module.room(input.length + 2 * FIELD_SIZE + group.size);
-    module.bytes.set(input, at);
-    const number = at + input.length;
+    const inputAddress = module.room(input.length + 2 * FIELD_SIZE + group.size);
+    module.bytes.set(input, inputAddress);
+    const fieldElement = inputAddress + input.length;
     for (let i = 0; i < input.length / 64; i++)
-      module.call("Fp_setBigEndianMod", number + i * FIELD_SIZE, at + i * 64, 64);
-    const point = number + 2 * FIELD_SIZE;
-    module.call(name, point, number);
-    return group.write(point, at);
+      module.call("Fp_setBigEndianMod", fieldElement + i * FIELD_SIZE, inputAddress + i * 64, 64);
+    const point = fieldElement + 2 * FIELD_SIZE;
+    module.call(name, point, fieldElement);
+    return group.write(point, inputAddress);
   }
 }

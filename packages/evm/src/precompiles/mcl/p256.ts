@@ -28,25 +28,26 @@ export class MclP256 {
   isSigned(input: Bytes): boolean {
     if (!isScalar(input.subarray(32, 64)) || !isScalar(input.subarray(64, 96))) return false;
     const [module, group] = [this.#module, this.#group];
-    const at = module.room(input.length + 3 * group.size + 5 * SCALAR_SIZE + FIELD_SIZE);
-    module.bytes.set(input, at);
-    const points = at + input.length;
+    const inputAddress = module.room(input.length + 3 * group.size + 5 * SCALAR_SIZE + FIELD_SIZE);
+    module.bytes.set(input, inputAddress);
+    const points = inputAddress + input.length;
     const result = points + 2 * group.size;
     const scalars = result + group.size;
     const [r, s, x] = [2, 3, 4].map((i) => scalars + i * SCALAR_SIZE) as [number, number, number];
-    if (group.read(points + group.size, at + 96, input.subarray(96)) !== "point") return false;
+    if (group.read(points + group.size, inputAddress + 96, input.subarray(96)) !== "point") return false;
     module.call("G1_getBasePoint", points);
-    readScalar(module, scalars, at);
-    readScalar(module, r, at + 32);
-    readScalar(module, s, at + 64);
+    readScalar(module, scalars, inputAddress);
+    readScalar(module, r, inputAddress + 32);
+    readScalar(module, s, inputAddress + 64);
+    // The x coordinate of (hash / s) G + (r / s) key must equal r, modulo the group's order.
     module.call("Fr_inv", s, s);
     module.call("Fr_mul", scalars, scalars, s);
     module.call("Fr_mul", scalars + SCALAR_SIZE, r, s);
     group.sum(result, points, scalars, 2);
-    const sum = group.write(result, at);
+    const sum = group.write(result, inputAddress);
     // Infinity is written as zeros. Since r is not 0, it never matches.
-    module.bytes.set(sum.subarray(0, 32), at);
-    readScalar(module, x, at);
+    module.bytes.set(sum.subarray(0, 32), inputAddress);
+    readScalar(module, x, inputAddress);
     return module.call("Fr_isEqual", x, r) === 1;
   }
 }

@@ -1,3 +1,4 @@
+/** Builds the entries of the JSON-RPC method tables. */
 import type { Context } from "../context.ts";
 import { type Parameter, readParameters, type ValuesOf } from "../parameters.ts";
 

@@ -1,3 +1,4 @@
+/** Joins the tables of JSON-RPC methods, and dispatches calls to them. */
 import type { Backend } from "../../backend.ts";
 import type { Context } from "../context.ts";
 import { codes, RpcError } from "../errors.ts";

@@ -28,14 +28,14 @@ function capabilities({ chain }: Context) {
 
 /** States are pruned from the oldest on, so a binary search finds the oldest that is kept. */
 function oldestState(chain: Context["chain"], head: bigint): bigint {
-  const isThere = (number: bigint) => {
+  const hasState = (number: bigint) => {
     const hash = chain.hashAt(number);
     return hash !== undefined && chain.state(hash) !== undefined;
   };
   let [first, last] = [0n, head];
   while (first < last) {
     const middle = (first + last) / 2n;
-    if (isThere(middle)) last = middle;
+    if (hasState(middle)) last = middle;
     else first = middle + 1n;
   }
   return first;

@@ -60,11 +60,11 @@ export async function header(environment: Environment, { height }: AtHeight) {
 /** The next block contains the final list of signatures. Until it exists, return those that this node has. */
 export async function commit(environment: Environment, { height }: AtHeight) {
   const { blocks, facts } = environment;
-  const at = await heightFrom(environment, height);
-  const decided = await blocks.decided(at);
+  const blockHeight = await heightFrom(environment, height);
+  const decided = await blocks.decided(blockHeight);
   if (!decided) return null;
   // Consensus may be executing the next block, and would answer only afterwards.
-  const next = at < blocks.executedHeight ? await blocks.decided(at + 1) : undefined;
+  const next = blockHeight < blocks.executedHeight ? await blocks.decided(blockHeight + 1) : undefined;
   return {
     signed_header: {
       header: headerJson(decided.header, facts.chainId),
@@ -84,20 +84,20 @@ export async function blockchain(
   const first = Math.max(firstHeight, minHeight || 1, last - MAX_METAS + 1);
   if (first > last) throw new MezoError("usage", `min height ${first} can't be greater than max height ${last}`);
   const metas: object[] = [];
-  for (let at = last; at >= first; at--) {
-    const decided = await blocks.decided(at);
-    if (decided) metas.push(metaJson(decided, blocks.executed(at).block.transactions.length, facts.chainId));
+  for (let blockHeight = last; blockHeight >= first; blockHeight--) {
+    const decided = await blocks.decided(blockHeight);
+    if (decided) metas.push(metaJson(decided, blocks.executed(blockHeight).block.transactions.length, facts.chainId));
   }
   return { last_height: String(height), block_metas: metas };
 }
 
 export async function blockResults(environment: Environment, { height }: AtHeight) {
   const { blocks } = environment;
-  const at = await heightFrom(environment, height);
-  const executed = blocks.executed(at);
-  const [decided, after] = [await blocks.decided(at), await validatorsAt(environment, at + 1)];
+  const blockHeight = await heightFrom(environment, height);
+  const executed = blocks.executed(blockHeight);
+  const [decided, after] = [await blocks.decided(blockHeight), await validatorsAt(environment, blockHeight + 1)];
   return {
-    height: String(at),
+    height: String(blockHeight),
     txs_results: executed.block.transactions.map((_, index) => resultJson(executed, index)),
     finalize_block_events: blockEvents(executed),
     validator_updates: decided ? changes(decided.validators, after) : [],
@@ -116,9 +116,9 @@ async function validatorsAt({ blocks }: Environment, height: number): Promise<Va
 /** Returns the changes that the application made to the validators, by comparing the sets before and after. */
 function changes(before: ValidatorSet, after: ValidatorSet) {
   const powers = (set: ValidatorSet) => new Map(set.members.map(({ publicKey, power }) => [publicKey, power]));
-  const [old, now] = [powers(before), powers(after)];
-  return [...new Set([...old.keys(), ...now.keys()])]
-    .filter((key) => old.get(key) !== now.get(key))
+  const [powersBefore, powersAfter] = [powers(before), powers(after)];
+  return [...new Set([...powersBefore.keys(), ...powersAfter.keys()])]
+    .filter((key) => powersBefore.get(key) !== powersAfter.get(key))
     .map((key) => ({
       pub_key: {
         Sum: {
@@ -126,16 +126,16 @@ function changes(before: ValidatorSet, after: ValidatorSet) {
           value: { ed25519: Buffer.from(key, "hex").toString("base64") },
         },
       },
-      power: String(now.get(key) ?? 0),
+      power: String(powersAfter.get(key) ?? 0),
     }));
 }
 
 export async function validators(environment: Environment, { height, ...paging }: AtHeight & Paging) {
-  const at = await heightFrom(environment, height, 1);
-  const members = membersInOrder(await validatorsAt(environment, at));
+  const blockHeight = await heightFrom(environment, height, 1);
+  const members = membersInOrder(await validatorsAt(environment, blockHeight));
   const page = pageOf(members, paging);
   return {
-    block_height: String(at),
+    block_height: String(blockHeight),
     validators: page.map(validatorJson),
     count: String(page.length),
     total: String(members.length),

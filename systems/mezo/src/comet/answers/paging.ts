@@ -9,8 +9,8 @@ export interface Paging {
   readonly per_page?: number;
 }
 
-export const pageSize = (given: number | undefined): number =>
-  given === undefined || given < 1 ? DEFAULT_PAGE_SIZE : Math.min(given, MAX_PAGE_SIZE);
+export const pageSize = (requested: number | undefined): number =>
+  requested === undefined || requested < 1 ? DEFAULT_PAGE_SIZE : Math.min(requested, MAX_PAGE_SIZE);
 
 /** Throws MezoError `usage` if the page does not exist. */
 export function pageOf<T>(items: readonly T[], { page = 1, per_page }: Paging): readonly T[] {
@@ -37,7 +37,7 @@ export async function withinBounds<T, R>(
   items: readonly T[],
   make: (item: T) => Promise<{ readonly item: R; readonly bytes: number } | undefined>,
 ): Promise<readonly R[]> {
-  const made: R[] = [];
+  const results: R[] = [];
   let bytes = 0;
   for (const item of items) {
     const next = await make(item);
@@ -45,7 +45,7 @@ export async function withinBounds<T, R>(
     bytes += next.bytes;
     if (bytes > MAX_PAGE_BYTES)
       throw new MezoError("usage", `the answer would be too long: ask for fewer with per_page`);
-    made.push(next.item);
+    results.push(next.item);
   }
-  return made;
+  return results;
 }

@@ -15,7 +15,7 @@ import { positionOf, requireIndex, requireNoProof } from "./transactions.ts";
 
 const MAX_BLOCKS = 10_000;
 const MAX_FOUND = 100_000;
-const HASHES = ["tx.hash", "ethereum_tx.ethereumTxHash"];
+const HASH_TAGS = ["tx.hash", "ethereum_tx.ethereumTxHash"];
 
 interface Search extends Paging {
   readonly query?: string;
@@ -30,19 +30,21 @@ export async function searchTransactions(
   requireIndex(environment);
   requireNoProof(prove);
   const query = parseQuery(text);
-  const named = positionByHash(environment, query);
+  const foundByHash = positionByHash(environment, query);
   // The hash was already compared. It must not be compared again as text, because it may be written in upper or lower
   // case.
-  const rest = named ? query.filter(({ tag, operator }) => operator !== "=" || !HASHES.includes(tag)) : query;
-  const needsEvents = rest.some(({ tag }) => !tag.startsWith("tx."));
+  const otherConditions = foundByHash
+    ? query.filter(({ tag, operator }) => operator !== "=" || !HASH_TAGS.includes(tag))
+    : query;
+  const needsEvents = otherConditions.some(({ tag }) => !tag.startsWith("tx."));
   const matches = (executed: ExecutedBlock, index: number): boolean => {
     const transaction = executed.block.transactions[index];
     if (!transaction) return false;
     const names = { "tx.hash": hashOf(transaction), "tx.height": String(executed.block.header.number) };
-    return isMatch(rest, tagsOf(needsEvents ? eventsOf(executed, index) : [], names));
+    return isMatch(otherConditions, tagsOf(needsEvents ? eventsOf(executed, index) : [], names));
   };
-  const found = named
-    ? named.filter(({ height, index }) => matches(environment.blocks.executed(height), index))
+  const found = foundByHash
+    ? foundByHash.filter(({ height, index }) => matches(environment.blocks.executed(height), index))
     : await scan(environment, query, "tx.height", pause, (executed) =>
         executed.block.transactions.flatMap((_, index) =>
           matches(executed, index) ? [{ height: Number(executed.block.header.number), index }] : [],
@@ -62,7 +64,7 @@ export async function searchTransactions(
  * Returns undefined if the query contains no hash.
  */
 function positionByHash(environment: Environment, query: Query): readonly TxPosition[] | undefined {
-  const hashes = query.filter(({ tag, operator }) => operator === "=" && HASHES.includes(tag));
+  const hashes = query.filter(({ tag, operator }) => operator === "=" && HASH_TAGS.includes(tag));
   if (hashes.length === 0) return undefined;
   const [position, ...others] = hashes.map(({ operand }) => positionOfHash(environment, operand));
   const isSame = others.every((other) => other?.height === position?.height && other?.index === position?.index);
@@ -106,9 +108,9 @@ async function scan<T>(
       `this would search ${last - first + 1} blocks, but at most ${MAX_BLOCKS} are allowed: give heights, such as ${tag}>${last - MAX_BLOCKS}`,
     );
   const found: T[] = [];
-  for (let at = first; at <= last; at++) {
+  for (let blockHeight = first; blockHeight <= last; blockHeight++) {
     await pause();
-    found.push(...find(blocks.executed(at)));
+    found.push(...find(blocks.executed(blockHeight)));
     if (found.length > MAX_FOUND) throw new MezoError("usage", `more than ${MAX_FOUND} match: search fewer heights`);
   }
   return found;

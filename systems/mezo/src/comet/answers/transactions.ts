@@ -40,7 +40,7 @@ export async function broadcastAsync(environment: Environment, { tx = NOTHING }:
 export async function broadcastCommit(environment: Environment, { tx = NOTHING }: BroadcastParams) {
   const hash = upperHex(sha256(tx));
   // Begin to watch before sending, because the next block may already contain the transaction.
-  const included = inclusion(environment, hash);
+  const included = watchForInclusion(environment, hash);
   try {
     const checked = await check(environment, tx);
     if (checked.code !== 0) return { check_tx: checked, tx_result: ACCEPTED, hash, height: "0" };
@@ -52,11 +52,11 @@ export async function broadcastCommit(environment: Environment, { tx = NOTHING }
   }
 }
 
-function inclusion({ feed, facts }: Environment, hash: string) {
+function watchForInclusion({ feed, facts }: Environment, hash: string) {
   let cancel = (): void => {};
   const position = new Promise<TxPosition>((resolve, reject) => {
-    const late = new MezoError("unreachable", "timed out waiting for tx to be included in a block");
-    const timer = setTimeout(() => reject(late), facts.commitMs);
+    const timeoutError = new MezoError("unreachable", "timed out waiting for tx to be included in a block");
+    const timer = setTimeout(() => reject(timeoutError), facts.commitMs);
     const unsubscribe = feed.subscribe(({ height, hashes }) => {
       const index = hashes.indexOf(hash);
       if (index !== -1) resolve({ height, index });
@@ -111,7 +111,8 @@ export function transaction(
   const position = positionOf(environment, hash);
   const executed = position && environment.blocks.executed(position.height);
   const found = executed?.block.transactions[position?.index ?? 0];
-  const isIt = found && [sha256(found.encoded), found.hash].some((each) => Buffer.compare(each, hash) === 0);
-  if (!position || !executed || !isIt) throw new MezoError("missing", `tx (${upperHex(hash)}) not found`);
+  const hasRequestedHash =
+    found && [sha256(found.encoded), found.hash].some((each) => Buffer.compare(each, hash) === 0);
+  if (!position || !executed || !hasRequestedHash) throw new MezoError("missing", `tx (${upperHex(hash)}) not found`);
   return transactionJson(executed, position.index);
 }

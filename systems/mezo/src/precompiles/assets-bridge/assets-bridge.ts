@@ -23,22 +23,22 @@ import { isEmpty, slotsIn } from "../storage.ts";
 import { ValidatorPoolState } from "../validator-pool/state.ts";
 import { BridgeState } from "./state.ts";
 
-const own = fromHex(addresses.assetsBridge);
-const btc = fromHex(addresses.btc);
+const bridgeAddress = fromHex(addresses.assetsBridge);
+const btcAddress = fromHex(addresses.btc);
 const ETHEREUM = 0n;
 
 /** An indexed event parameter of variable length is logged as its hash. */
-const hashed: AbiType<Bytes> = { ...bytes, encode: keccak256 };
+const indexedBytes: AbiType<Bytes> = { ...bytes, encode: keccak256 };
 
-export const AssetsUnlocked = event("AssetsUnlocked", [uint256, hashed, address], [address, uint256, uint8]);
+export const AssetsUnlocked = event("AssetsUnlocked", [uint256, indexedBytes, address], [address, uint256, uint8]);
 const MinBridgeOutAmountSet = event("MinBridgeOutAmountSet", [address], [uint256]);
 
-const locked = array(struct({ sequenceNumber: uint256, recipient: address, amount: uint256, token: address }));
+const lockList = array(struct({ sequenceNumber: uint256, recipient: address, amount: uint256, token: address }));
 
 const stateOf = ({ slots }: MethodCall): BridgeState => new BridgeState(slots);
 
 function requireBtc(token: Address): void {
-  if (!areEqual(token, btc)) refuse(`only BTC can cross the bridge, and ${toHex(token)} is another token`);
+  if (!areEqual(token, btcAddress)) refuse(`only BTC can cross the bridge, and ${toHex(token)} is another token`);
 }
 
 export function requireOwner({ caller, state }: Pick<MethodCall, "caller" | "state">): void {
@@ -48,7 +48,7 @@ export function requireOwner({ caller, state }: Pick<MethodCall, "caller" | "sta
 
 /** Creates or destroys coins. Nothing else may do so. */
 function changeSupply({ state }: MethodCall, account: Address, change: bigint): void {
-  const supply = supplyOf(slotsIn(state, btc));
+  const supply = supplyOf(slotsIn(state, btcAddress));
   supply.number += change;
   state.setBalance(account, balanceOf(state, account) + change);
 }
@@ -77,7 +77,7 @@ function withdraw(call: MethodCall, amount: bigint, recipient: Bytes): void {
   if (recipient.length !== 20 || recipient.every((byte) => byte === 0))
     refuse("the recipient is no address on Ethereum");
   // Read without the call's meter, so that the gas stays the same on chains from before this rule.
-  if (new BridgeState(slotsIn(state, own)).refusedRecipients.has(recipient))
+  if (new BridgeState(slotsIn(state, bridgeAddress)).refusedRecipients.has(recipient))
     refuse("the coins would be lost at this recipient");
   if (isEmpty(bridge.sourceToken.bytes)) refuse("the genesis of this chain names no tBTC that could be paid out");
   if (bridge.withdrawalsPaused.number) refuse("withdrawals are paused");
@@ -85,26 +85,26 @@ function withdraw(call: MethodCall, amount: bigint, recipient: Bytes): void {
     refuse(`at least ${bridge.minWithdrawal.number || 1n} can be withdrawn`);
   if (amount > left) refuse(`only ${left} can leave before block ${resetHeight}`);
   if (amount > balance) refuse(`${toHex(caller)} has ${balance}, not ${amount}`);
-  spendAllowance(slotsIn(state, btc), caller, own, amount);
+  spendAllowance(slotsIn(state, btcAddress), caller, bridgeAddress, amount);
   changeSupply(call, caller, -amount);
   bridge.withdrawn.number += amount;
   const sequence = bridge.recordWithdrawal(recipient, amount, block.number);
   emit(AssetsUnlocked, sequence, recipient, bridge.sourceToken.address, caller, amount, ETHEREUM);
 }
 
-const done = [true] as const;
+const success = [true] as const;
 
 export const assetsBridge = precompile(addresses.assetsBridge, {
   /** The chain itself calls this before the other transactions of a block. */
-  bridge: write([locked], [bool], (call, locks) => {
+  bridge: write([lockList], [bool], (call, locks) => {
     mint(call, locks);
-    return done;
+    return success;
   }),
   /** A system call in the first block after a restore; see `BridgeState.beginRevision`. */
   beginRevision: write([uint256], [bool], (call, revision) => {
     if (!areEqual(call.caller, SYSTEM_SENDER)) refuse("only the chain itself begins a revision");
     stateOf(call).beginRevision(revision, call.block.timestamp);
-    return done;
+    return success;
   }),
   getCurrentSequenceTip: view([], [uint256], (call) => [stateOf(call).lastDeposit.number]),
   getSourceBTCToken: view([], [address], (call) => [stateOf(call).sourceToken.address]),
@@ -113,13 +113,13 @@ export const assetsBridge = precompile(addresses.assetsBridge, {
     requireBtc(token);
     if (chain !== ETHEREUM) refuse(`BTC can be withdrawn to Ethereum, which is chain 0, and not to chain ${chain}`);
     withdraw(call, amount, recipient);
-    return done;
+    return success;
   }),
   setOutflowLimit: write([address, uint256], [bool], (call, token, limit) => {
     requireOwner(call);
     requireBtc(token);
     stateOf(call).withdrawalLimit.number = limit;
-    return done;
+    return success;
   }),
   getOutflowLimit: view([address], [uint256], (call, token) => {
     requireBtc(token);
@@ -136,7 +136,7 @@ export const assetsBridge = precompile(addresses.assetsBridge, {
     if (min === 0n) refuse("the least amount is above 0");
     stateOf(call).minWithdrawal.number = min;
     call.emit(MinBridgeOutAmountSet, token, min);
-    return done;
+    return success;
   }),
   getMinBridgeOutAmount: view([address], [uint256], (call, token) => {
     requireBtc(token);

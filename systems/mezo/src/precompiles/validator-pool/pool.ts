@@ -118,7 +118,7 @@ function entryOf(list: ValidatorList, operator: Address): [Hash, Description] {
   return [found.publicKey, found.description];
 }
 
-const done = [true] as const;
+const success = [true] as const;
 
 export const validatorPool = precompile(addresses.validatorPool, {
   validators: view([], [array(address)], (call) => [stateOf(call).validators.operators()]),
@@ -132,28 +132,28 @@ export const validatorPool = precompile(addresses.validatorPool, {
     [bool],
     (call, publicKey, texts) => {
       submit(call, publicKey, texts);
-      return done;
+      return success;
     },
     { gasFactor: 4n },
   ),
   approveApplication: write([address], [bool], (call, operator) => {
     approve(call, operator);
-    return done;
+    return success;
   }),
   cleanupApplications: write([], [bool], (call) => {
     stateForOwner(call).forgetApplications();
     call.emit(ApplicationsCleaned);
-    return done;
+    return success;
   }),
   leave: write([], [bool], (call) => {
     remove(call, stateOf(call), call.caller);
     call.emit(ValidatorLeft, call.caller);
-    return done;
+    return success;
   }),
   kick: write([address], [bool], (call, operator) => {
     remove(call, stateForOwner(call), operator);
     call.emit(ValidatorKicked, operator);
-    return done;
+    return success;
   }),
   /** Not in mezod. The chain calls this at the start of each block. Calls by anybody else have no effect. */
   noteBlock: write([], [], (call) => {
@@ -166,7 +166,7 @@ export const validatorPool = precompile(addresses.validatorPool, {
     const state = stateForOwner(call);
     state.nextOwner.bytes = next;
     call.emit(OwnershipTransferStarted, call.caller, next);
-    return done;
+    return success;
   }),
   acceptOwnership: write([], [bool], (call) => {
     const { owner, nextOwner } = stateOf(call);
@@ -176,7 +176,7 @@ export const validatorPool = precompile(addresses.validatorPool, {
     owner.bytes = call.caller;
     nextOwner.number = 0n;
     call.emit(OwnershipTransferred, before, call.caller);
-    return done;
+    return success;
   }),
   privileges: view([], [array(struct({ id: uint8, name: string }))], () => [
     Array.from(privileges, ([id, name]) => ({ id, name })),
@@ -188,10 +188,10 @@ export const validatorPool = precompile(addresses.validatorPool, {
   }),
   addPrivilege: write([array(address), uint8], [bool], (call, operators, id) => {
     changePrivilege(call, operators, id, true);
-    return done;
+    return success;
   }),
   removePrivilege: write([array(address), uint8], [bool], (call, operators, id) => {
     changePrivilege(call, operators, id, false);
-    return done;
+    return success;
   }),
 });
