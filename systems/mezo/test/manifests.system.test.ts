@@ -33,7 +33,7 @@ it.each([1, 2, 3, 4])("validator %i differs from validator 0 in its number only"
   expect(textOf(`mezo-node-${number}.yaml`)).toBe(renamed);
 });
 
-it("the manifests have the objects that mezod's deployment names", () => {
+it("the manifests define the Kubernetes objects under the names that mezod's own deployment uses", () => {
   const names = objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
   const nodes = [0, 1, 2, 3, 4].flatMap((number) => [`StatefulSet mezo-node-${number}`, `Service mezo-node-${number}`]);
   const others = ["Deployment ethereum-sidecar", "Service ethereum-sidecar", "Service mezo-rpc"];
@@ -80,7 +80,7 @@ describe.runIf(kubectl)("the overlay for Google Cloud", () => {
     rendered = objectsOf(text);
   });
 
-  it("pins each Service and Ingress to what the guide names", () => {
+  it("uses only Google Cloud resource names that the guide lists", () => {
     const guide = readFileSync(at("../../docs/guides/operating-mezo.md"), "utf8");
     const names = [...new Set(text.match(/\bmezo-staging-[\w-]+/g))];
     expect(names).toHaveLength(5 + 2 + 2 + 1);

@@ -29,7 +29,7 @@ function askWhileHeld(url: string, calls: Record<string, readonly unknown[]>) {
 }
 
 it.each(["sequencer", "node"])(
-  "a %s answers a wallet's reads while its chain's thread is busy, with the nonce after the last transaction",
+  "a %s answers a wallet's reads, with an up-to-date nonce, while its chain's thread is busy",
   async (role) => {
     const group = await TestSequencers.create({ key: payer.privateKey });
     onTestFinished(() => group[Symbol.asyncDispose]());

@@ -33,7 +33,7 @@ const agreed = (lastMinted, sent) => numbers(agreedLocks(votes(sent), BigInt(las
 describe("deposits are minted", () => {
   const three = locks(4, 6);
 
-  it("when over two thirds of the bridge validators and of the other validators report the same", () => {
+  it("when over two thirds of the bridge validators, and of the others, report the same deposit", () => {
     expect(agreed(3, { p0: three, p1: three, p2: three, p3: undefined, o0: three })).toEqual([4, 5, 6]);
     // Exactly two thirds are too few.
     expect(agreed(3, { p0: three, p1: three, p2: undefined, o0: three })).toEqual([]);
@@ -41,7 +41,7 @@ describe("deposits are minted", () => {
     expect(agreed(3, { p0: undefined, o0: three, o1: three, o2: three })).toEqual([]);
   });
 
-  it("never without a bridge validator, and by bridge validators alone if there are no others", () => {
+  it("not at all if no validator has the bridge privilege, and by those that have it alone if there are no others", () => {
     expect(agreed(3, { o0: three, o1: three })).toEqual([]);
     expect(agreed(3, { p0: three, p1: three, p2: three, p3: undefined })).toEqual([4, 5, 6]);
   });

@@ -5,7 +5,7 @@ const event = (sequence, amount = 5n) => ({ sequence: BigInt(sequence), recipien
 const numbers = (events) => events.map(({ sequence }) => Number(sequence));
 
 describe("stored AssetsLocked events", () => {
-  it("are sorted and deduplicated, from whatever sequence number they begin with", () => {
+  it("are sorted and deduplicated, whatever their first sequence number is", () => {
     const events = new LockedEvents();
     expect(events.add([event(9), event(7), event(8), event(8)])).toBe(3);
     expect(events.add([event(8), event(9), event(10)])).toBe(1);
@@ -28,7 +28,7 @@ describe("stored AssetsLocked events", () => {
     [7n, 900n, [7, 8]],
     [9n, 10n, []],
     [1n, 2n, []],
-  ])("in the range [%s, %s), limited to three, are %s", (start, end, expected) => {
+  ])("return for the range [%s, %s) with a limit of three: %s", (start, end, expected) => {
     const events = new LockedEvents();
     events.add([event(5), event(6), event(7), event(8)]);
     expect(numbers(events.range(start, end, 3))).toEqual(expected);

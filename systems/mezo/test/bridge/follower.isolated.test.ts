@@ -139,7 +139,7 @@ describe("the sidecar's reader of Ethereum deposits", () => {
     expect(numbers(follower)).toEqual([1, 2, 3, 4, 5, 6]);
   });
 
-  it("finds an old deposit that has no successor, and does not search for a nonexistent one", async () => {
+  it("finds an old deposit that is also the contract's last, and does not search for one that does not exist", async () => {
     ethereum.finalized = 400_200;
     ethereum.mostBlocks = 100_000;
     const follower = await follow({ batchSize: 100_000 });

@@ -24,7 +24,7 @@ it.each([
   await start("used", true).check({ ...own, genesisHash: undefined }, 9n, 3n);
 });
 
-it("a wrong bridge address can be corrected until the bridge has been used", async () => {
+it("a wrong address of the bridge contract can be corrected only until a coin has crossed the bridge", async () => {
   await start("unused", false).check({ ...own, bridge: digits("2") }, 0n, 0n);
   await start("unused", false).check(own, 0n, 0n);
   await expect(start("unused", true).check({ ...own, bridge: digits("2") }, 1n, 1n)).rejects.toThrow("its contract");

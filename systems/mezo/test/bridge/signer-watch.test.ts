@@ -9,7 +9,7 @@ function watching(attendance = {}) {
   return watch;
 }
 
-it("an unresponsive signer does not count when another wants to leave, but may leave itself", () => {
+it("an unresponsive signer does not count towards the quorum when another wants to leave, but may leave itself", () => {
   expect(watching({ active: [..."abcdef"] }).leaveRefusal("a", poolOf("abcdef"))).toBeUndefined();
   const watch = watching({ active: [..."abcde"], silent: ["f"] });
   expect(watch.leaveRefusal("a", poolOf("abcdef"))).toContain("Not heard from: f.");
@@ -28,7 +28,7 @@ it("after the sidecar starts, a signer counts towards the quorum only once it ha
   expect(watching({ active: [..."abcd"], silent: [..."ef"] }).leaveRefusal("a", poolOf("abcd"))).toBeUndefined();
 });
 
-it("former validators count as signers while they still sign", () => {
+it("former validators count towards the bridge's signer quorum while they still sign", () => {
   expect(watching().problem(poolOf("abcd"))).toContain("only 4 of its signers are validators");
   expect(watching({ active: ["e"] }).problem(poolOf("abcd"))).toBeUndefined();
 });

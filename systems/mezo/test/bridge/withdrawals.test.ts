@@ -61,7 +61,7 @@ it.each([
   ["whose log is deleted", numbered(1), true],
   ["that went to somebody else", numbered(1, 0x55), false],
 ])(
-  "an older validator gets `paid`, so that it stops resending its signature, for a withdrawal %s",
+  "a validator of an older version is told `paid`, so that it stops resending its signature, for a withdrawal %s",
   async (_, payout, isPruned) => {
     const { world, steps, prune } = await worldOf({ made: [numbered(1)], paid: [payout] });
     if (isPruned) prune(false);

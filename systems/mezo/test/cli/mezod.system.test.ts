@@ -73,7 +73,7 @@ describe("mezod testnet init-files", () => {
 });
 
 describe("a genesis made by hand", () => {
-  it("takes a node from init to a valid genesis", async () => {
+  it("becomes valid through mezod init and the mezod genesis commands", async () => {
     const home = join(dir, "home");
     const password = "correct horse";
     const step = (args, answers) => runMezod([...args, "--home", home], answers);

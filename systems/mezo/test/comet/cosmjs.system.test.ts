@@ -20,7 +20,7 @@ afterAll(async () => {
 });
 
 describe("a client that detects the server's version", () => {
-  it("takes the node for CometBFT 0.38", () => {
+  it("identifies the node as CometBFT 0.38", () => {
     expect(client).toBeInstanceOf(Comet38Client);
   });
 
@@ -69,7 +69,7 @@ describe("a client that detects the server's version", () => {
   });
 });
 
-it("a transaction is included in a block and found there, also by an earlier subscriber", async () => {
+it("a transaction sent with CosmJS gets into a block, can be found there, and reaches a subscriber", async () => {
   const streaming = await Comet38Client.connect(chain.url.replace("http", "ws"));
   const seen = { blocks: [], headers: [], transactions: [] };
   const subscriptions = [

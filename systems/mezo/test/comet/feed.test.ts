@@ -80,7 +80,7 @@ it.each([
   expect(await answer).toMatchObject(expected);
 });
 
-it("a commit is canonical once the chain has the next block, even if the cached status lacks that", async () => {
+it("/commit reports `canonical` once the chain has the next block, even if the cached status lacks that block", async () => {
   const { environment, consensus, chain, block } = await duringSlowBlock();
   const before = commit(environment, { height: 1 });
   await vi.advanceTimersByTimeAsync(50);

@@ -96,7 +96,7 @@ describe("a CometBFT RPC route", () => {
     expect((await call(name, params, 7)).body).toMatchObject({ id: 7, result });
   });
 
-  it("has a case in this file's table, unless another test covers it", () => {
+  it("is listed in this file's table of cases, unless another test covers it", () => {
     const others = ["tx", "subscribe", "unsubscribe", "unsubscribe_all"];
     expect([...CASES.map(([name]) => name), ...others].sort()).toEqual(Object.keys(ROUTES).sort());
   });

@@ -62,7 +62,7 @@ describe("a node's keys", () => {
     });
   });
 
-  it("are refused when damaged, never replaced, and never in the message", async () => {
+  it("are refused if their file is damaged, which is neither replaced nor quoted in the error", async () => {
     const path = join(dir, "node_key.json");
     await loadOrCreateNodeKey(path);
     const text = await readFile(path, "utf8");

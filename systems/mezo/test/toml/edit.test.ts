@@ -35,7 +35,7 @@ describe("setting a TOML value", () => {
     expect(withValue(text, key, value, "f")).toBe(text.replace(from, () => to));
   });
 
-  it("that is new appends it to its section, which is created if necessary", () => {
+  it("for a new key appends it to its section, which is created if necessary", () => {
     expect(withValue(text, "rpc.unsafe", true, "f")).toBe(text.replace("''\n", "''\nunsafe = true\n"));
     expect(withValue(text, "version", "1", "f")).toBe(text.replace("its name\n", 'its name\nversion = "1"\n'));
     expect(withValue("a = 1", "b.c", 2, "f")).toBe("a = 1\n\n[b]\nc = 2\n");

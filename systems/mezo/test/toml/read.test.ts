@@ -62,7 +62,7 @@ describe("settings", () => {
     expect(read({ "app.toml": text }).warnings).toEqual(["without effect here: iavl-cache-size, api.enable"]);
   });
 
-  it("refuse unknown keys and wrong values, all at once, with the nearest name", () => {
+  it("report all unknown keys and wrong values at once, and suggest the most similar key", () => {
     const text =
       'moniker = "a"\n[json-rpc]\ngas-capp = 1\nfilter-cap = "many"\nevm-timeout = "5 apples"\n[zzz]\nqqq = 1\n';
     expect(() => read({ "app.toml": text })).toThrow(
@@ -77,7 +77,7 @@ describe("settings", () => {
     );
   });
 
-  it("refuse a word that is not a boolean, even if objects have a property of that name", () => {
+  it("refuse a word that is not a boolean, even one that names a property of Object", () => {
     const text = '[json-rpc]\nallow-unprotected-txs = "constructor"\n';
     expect(() => read({ "app.toml": text })).toThrow('must be true or false, and is "constructor"');
   });

@@ -33,7 +33,7 @@ async function* stream(parts: readonly Bytes[]): AsyncGenerator<Bytes> {
   yield* parts;
 }
 
-it("a restore preserves another rollup's data folder, whose key may hold coins, but not its own rollup's", async () => {
+it("a restore keeps the old data folder if it is another rollup's, whose key may hold coins, and deletes it otherwise", async () => {
   const kept: string[] = [];
   const options = { dir: join(work, "two"), id: "a", network: await readNetwork(), onKept: (dir) => kept.push(dir) };
   await replaceByBackup(options, stream(chunks));

@@ -136,7 +136,7 @@ it("a failed restore leaves all pods stopped while a disk may have the backup, u
   expect(world.replicas()).toEqual([2, 3, 1]);
 });
 
-describe("CUSTODY", () => {
+describe("during a restore, the setting CUSTODY (the bridge's multisig)", () => {
   const [a, b, c] = [1, 2, 3].map((byte) => `1:${publicKeyOf(new Uint8Array(32).fill(byte))}`);
   const { address } = taprootOf(new Uint8Array(32).fill(4), "regtest");
   const [fresh, ours, moved] = [`0;${a}`, `0;${b}`, `0;${address};${c}`];
@@ -179,7 +179,7 @@ describe("CUSTODY", () => {
     ["lists a newer signer set than the backup", `${ours};${c}`, ours, { custody: ours, firstScript }],
     ["was switched on after the backup", moved, undefined, { firstScript: keyScript }],
     ["matches the vault of a folder rebuilt from Bitcoin", ours, undefined, { firstScript }],
-  ])("is left unchanged by a restore if it %s", async (_, custody, file, vaults) => {
+  ])("is left unchanged if it %s", async (_, custody, file, vaults) => {
     expect(await restored(custody, file, vaults)).toMatchObject({ custody, isRestarted: false, hasData: true });
   });
 
@@ -188,7 +188,7 @@ describe("CUSTODY", () => {
     expect(text).toContain(`Set SIGNER_URLS and CUSTODY="${ours}"`);
   });
 
-  it("refuses a damaged file", async () => {
+  it("is refused if its file in the backup is damaged", async () => {
     await expect(restored(fresh, "0;1:", {})).rejects.toThrow("Nothing was changed");
   });
 });

@@ -77,7 +77,7 @@ it("the bridge forgets a spent UTXO once the spend is final", () => {
   expect([old, recent, unspent].map(({ outpoint }) => coinAt(draft, outpoint)?.height)).toEqual([undefined, 1, 1]);
 });
 
-it("a payout encodes its withdrawal numbers, and is signed like btc-signer does, yielding per input", async () => {
+it("a payout encodes its withdrawal numbers, matches btc-signer's signatures, and yields to the event loop per input", async () => {
   const coins = coinsOf(3, 40_000n);
   const { payout } = planFor([50_000n, 60_000n], coins);
   let pauses = 0;
@@ -95,7 +95,7 @@ it("a payout encodes its withdrawal numbers, and is signed like btc-signer does,
   expect([pauses, payoutTagIn(readTransaction(signed))]).toEqual([3, { first: 0n, detail: 1 }]);
 });
 
-it("the largest payout has a standard weight", () => {
+it("the largest payout stays within the weight that Bitcoin's nodes relay", () => {
   const { payout } = planFor(Array(2 * MAX_PAYMENTS).fill(499_000n), coinsOf(2_000, 100_000n));
   expect([payout.coins.length, payout.withdrawals.length]).toEqual([MAX_INPUTS, MAX_PAYMENTS]);
   expect(4 * virtualSize(payout.coins.length, payout.outputs)).toBeLessThan(400_000);

@@ -97,7 +97,7 @@ it("the status stops reporting a Bitcoin outage once the bridge works again", as
   await expect.poll(reasons, { timeout: 10_000 }).toEqual([]);
 });
 
-it("with validation against Bitcoin on, the advice for a reorged deposit names the account that covers it", async ({
+it("with validation against Bitcoin on, the status names the account to pay when a reorg has removed a credited deposit", async ({
   fixture,
 }) => {
   await fixture.credited(500_000n);

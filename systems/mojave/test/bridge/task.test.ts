@@ -35,7 +35,7 @@ describe("deposits", () => {
     await expect.poll(mint).toBeDefined();
   });
 
-  it("are not credited twice after a reorg deeper than the confirmation depth", async ({ fixture }) => {
+  it("are not credited twice after a reorg deeper than the required confirmations", async ({ fixture }) => {
     fixture.deposit(50_000n);
     fixture.bitcoin.mine(CONFIRMATIONS + 2);
     await expect.poll(() => fixture.amounts).toEqual([500_000n]);
@@ -45,7 +45,7 @@ describe("deposits", () => {
     await expect.poll(() => fixture.amounts).toEqual([500_000n, 600_000n]);
   });
 
-  it("without an account, or with two, are credited to nobody", async ({ fixture }) => {
+  it("that name no recipient account, or two, are credited to nobody", async ({ fixture }) => {
     const { script } = fixture;
     const named = { satoshis: 0n, script: accountScript };
     fixture.bitcoin.pay([{ satoshis: 1_000n, script }]);
@@ -254,7 +254,9 @@ describe("after a backup was restored", () => {
     return backup;
   }
 
-  it("that predates the bridge, all deposits since the rollup began are credited", async ({ fixture }) => {
+  it("all deposits since the rollup began are credited, even if the backup predates the bridge", async ({
+    fixture,
+  }) => {
     fixture.node.mine({});
     fixture.deposit(10_000n);
     fixture.bitcoin.mine(20);
@@ -300,7 +302,7 @@ describe("after a backup was restored", () => {
     expect(fixture.paid).toHaveLength(1);
   });
 
-  it("everybody is paid once, even if a payout that the mempool had dropped replaces a new one", async ({
+  it("each withdrawal is paid once, even if an old payout that the mempool had dropped is mined in place of a new one", async ({
     fixture,
   }) => {
     fixture.bitcoin.fee = 20;

@@ -174,7 +174,7 @@ it("withdrawals wait while a sequencer of the previous release could take over, 
   expect([fixture.paidRounded, fixture.status.problems]).toEqual([[10], []]);
 });
 
-describe("after a sequencer of the previous release has led in between", () => {
+describe("after a sequencer of the previous release has been the leader during a rolling upgrade", () => {
   /** The change of this version's payout is smaller than another coin, and a second withdrawal is due. */
   async function payOnce(fixture) {
     await fixture.credited(900_000n);
@@ -186,7 +186,9 @@ describe("after a sequencer of the previous release has led in between", () => {
     return largest;
   }
 
-  it("and paid from another UTXO after the backup, a restore does not pay again", async ({ fixture }) => {
+  it("and paid from another UTXO after the backup was made, a restore does not pay the withdrawal again", async ({
+    fixture,
+  }) => {
     const largest = await payOnce(fixture);
     const backup = [...fixture.term.records.copy()];
     await fixture.bitcoin.send(payoutOf(fixture, [`${largest}:0`], 200_000n, 800_000n));
@@ -195,7 +197,9 @@ describe("after a sequencer of the previous release has led in between", () => {
     expect([fixture.paidRounded, fixture.status.shortfall]).toEqual([[10, 20], "0"]);
   });
 
-  it("and read the confirmation of a payout, the next one still spends its change", async ({ fixture }) => {
+  it("and read the confirmation of a payout, the next payout still spends that payout's change", async ({
+    fixture,
+  }) => {
     await payOnce(fixture);
     const { records } = fixture.term;
     const change = coinsIn(records).find(({ isAnchor }) => isAnchor);
@@ -219,7 +223,9 @@ describe("after a sequencer of the previous release has led in between", () => {
     expect(fixture.status).toMatchObject({ satoshis: "500000", shortfall: wei(400_000n) });
   });
 
-  it("and recorded a payment as matching no payout, that payment completes its withdrawal", async ({ fixture }) => {
+  it("and recorded a Bitcoin payment as unexplained, that payment still completes its withdrawal", async ({
+    fixture,
+  }) => {
     const bitcoin = await payFrom(fixture, await fixture.credited(900_000n), (payout, id) => [
       ...asPayout({ ...payout, spends: [] }),
       [`advance/${id}:0`, encodeRlp([someone.script, 200_000n, 200_000n, 20, 0])],
@@ -229,7 +235,9 @@ describe("after a sequencer of the previous release has led in between", () => {
     expect(fixture.status).toMatchObject({ withdrawalsWaiting: 0, shortfall: "0" });
   });
 
-  it("and deleted a payout, a later one with the same record key blocks nothing", async ({ fixture }) => {
+  it("and deleted a payout, a later payout that reuses its record key does not block withdrawals", async ({
+    fixture,
+  }) => {
     const deposit = await fixture.credited(900_000n);
     await fixture.stop();
     fixture.term.records.write([

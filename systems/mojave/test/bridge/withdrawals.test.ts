@@ -27,7 +27,7 @@ describe("withdrawals", () => {
     ]);
   });
 
-  it("that can't be paid are refused, and the coins stay", () => {
+  it("that can't be paid make the contract revert, so the sender keeps the coins", () => {
     const before = node.chain.state.account(WITHDRAWALS_ADDRESS).balance;
     for (const [satoshis, to] of [
       [9_999n, "too little"],

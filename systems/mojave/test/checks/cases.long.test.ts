@@ -167,7 +167,7 @@ it("a node waits while its Bitcoin node is on another chain", async () => {
   expect(held?.message).toContain(activationIn(sequencer.rollup.records)?.chain);
 });
 
-it("a high base fee postpones a forced transaction, but does not allow dropping it", async () => {
+it("a high base fee postpones a forced transaction (one posted on Bitcoin), but does not let the sequencers drop it", async () => {
   const { network, sequencer, step, reader } = await fixture();
   const raw = transfer(10n ** 8n);
   force(network, raw);

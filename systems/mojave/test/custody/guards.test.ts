@@ -42,7 +42,7 @@ function rollup(policy: Partial<Policy> = {}, given: Partial<TestTerm> = {}) {
   };
 }
 
-it.each([0, 500])("CUSTODY and BITCOIN_DATA=%i exclude each other, whichever comes first", async (dataFrom) => {
+it.each([0, 500])("CUSTODY is refused with BITCOIN_DATA=%i, whichever of the two is set first", async (dataFrom) => {
   const { bridge, set, records } = rollup({ dataFrom });
   await expect(bridge(ours)).rejects.toThrow("set BITCOIN_DATA=true");
   expect(custodyIn(records)).toBeUndefined();

@@ -73,7 +73,7 @@ it.each([
   expect(coins.length * inputSize + outputs.length * 43 + 11 - size).toSatisfy((rest) => rest >= 0 && rest < 200);
 });
 
-it("a signing request is either well formed or refused", () => {
+it("parsing any signing request either returns a well-formed one or refuses it", () => {
   const random = new Random(31);
   const good = { kind: "payout", numbers: [1, 2], feeRate: 2.5, txid: a };
   const bad = [undefined, null, -1, Number.NaN, "", "accept", {}, [2, 1], [1, 1], [-1], [0.5], [...Array(101).keys()]];
@@ -119,13 +119,13 @@ describe("collecting signatures", () => {
     );
   });
 
-  it("ends at its timeout", async () => {
+  it("fails when its timeout has passed", async () => {
     const silent = { name: "silent", sign: () => new Promise(() => undefined) };
     await expect(ask([silent], 1)).rejects.toThrow("silent: no answer within 1 ms");
   });
 });
 
-it("spending a UTXO left with the sequencers' key neither changes the vault nor completes a withdrawal", () => {
+it("spending a UTXO left at the sequencers' old address neither changes the bridge's address nor completes a withdrawal", () => {
   const state = new VaultState(own.script);
   const take = (from: string | undefined, scripts: Uint8Array[], first = 0n) => {
     const outputs = scripts.map((script) => ({ script, value: 50_000n }));

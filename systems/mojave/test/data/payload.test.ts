@@ -71,7 +71,7 @@ describe("the block data published on Bitcoin", () => {
     await expect(decodePayload(payload())).rejects.toThrow(reason);
   });
 
-  it("takes at most 100 bytes of Bitcoin for a transfer, with commit and reveal", async () => {
+  it("takes at most 100 bytes on Bitcoin per transfer, including the commit and reveal transactions", async () => {
     const noise = (n: number, kind: number) => keccak256(toWord(8 * n + kind));
     // Each is for a new account, and has an amount of nine digits. Signatures are noise to a compressor anyway.
     const transfer = (n: number) => {

@@ -14,7 +14,7 @@ const signed = (fields = {}) =>
   signedBy(KEY, { chainId: 7n, gasLimit: 5_000_000n, maxFeePerGas: 10n ** 8n, ...fields });
 const witnessOf = (script: Uint8Array) => [new Uint8Array(64), script, new Uint8Array(33)];
 
-it("spam delays the deadlines of later forced transactions, and evicts none", () => {
+it("a flood of forced transactions delays the deadlines of later ones, and evicts none", () => {
   const records = memoryRecords();
   for (const [height, count] of [
     [100, 300],

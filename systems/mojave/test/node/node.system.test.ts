@@ -109,22 +109,25 @@ describe("nodes", () => {
     expect([node.lag, follower.lag]).toEqual([undefined, undefined]);
   });
 
-  it.each([3, 5, 8])("are not ready with 5 blocks of an abandoned branch, if the new one has %i", async (count) => {
-    const key = sequencers!.privateKey;
-    const old = await testSource({ dir: join(dir, `old-${count}`), key, now: () => Date.now() - 60_000 });
-    const restored = await testSource({ dir: join(dir, `restored-${count}`), key });
-    ends.push(old.close, restored.close);
-    old.mine(5);
-    restored.mine(count);
-    const before = await serveFeed(old, { host: HOST, port: 0 });
-    const { port } = before;
-    const left = await follow(`left-${count}`, [port]);
-    await expect.poll(() => [left.node.chain.head.number, left.lag], { timeout: 15_000 }).toEqual([5n, undefined]);
-    await before.stop();
-    const after = await serveFeed(restored, { host: HOST, port });
-    ends.push(() => after.stop());
-    await expect.poll(() => left.lag, { timeout: 15_000 }).toMatch("the sequencers have signed another branch");
-  });
+  it.each([3, 5, 8])(
+    "are not ready if they hold 5 blocks of an abandoned branch and the new branch has %i",
+    async (count) => {
+      const key = sequencers!.privateKey;
+      const old = await testSource({ dir: join(dir, `old-${count}`), key, now: () => Date.now() - 60_000 });
+      const restored = await testSource({ dir: join(dir, `restored-${count}`), key });
+      ends.push(old.close, restored.close);
+      old.mine(5);
+      restored.mine(count);
+      const before = await serveFeed(old, { host: HOST, port: 0 });
+      const { port } = before;
+      const left = await follow(`left-${count}`, [port]);
+      await expect.poll(() => [left.node.chain.head.number, left.lag], { timeout: 15_000 }).toEqual([5n, undefined]);
+      await before.stop();
+      const after = await serveFeed(restored, { host: HOST, port });
+      ends.push(() => after.stop());
+      await expect.poll(() => left.lag, { timeout: 15_000 }).toMatch("the sequencers have signed another branch");
+    },
+  );
 
   it("keep syncing when a peer goes away", async () => {
     await first.stop();

@@ -33,14 +33,14 @@ async function lead(those, options = {}, term = site.term.next()) {
   await running;
 }
 
-it("the proof coordinator has each batch executed once, and records the signed proof", async () => {
+it("the proof coordinator gets each batch executed once, and records the signed proof", async () => {
   const one = await started();
   await lead([one]);
   expect(site.proven()).toEqual(all.map(() => one.name));
   expect(one.executed.sort()).toEqual(all);
 });
 
-it("the proof coordinator resumes after a leader's crash at any step, and has no batch executed twice", async () => {
+it("the proof coordinator resumes after a leader's crash at any step, and no batch is executed twice", async () => {
   const quick = { makeWitness: site.blocksAlone, dir: join(site.dir, "blocks") };
   let step = 0;
   for (let isOver = false; !isOver; step++) {

@@ -18,7 +18,7 @@ const asking = (address) => async (method, parameter?) => {
   return error ? error.code : result;
 };
 
-it("a prover queues batches up to a limit, and none twice", async () => {
+it("a prover queues batches up to its capacity, and refuses a duplicate", async () => {
   const ends = [];
   const one = await prover(undefined, () => new Promise((_, reject) => void ends.push(reject)));
   const call = asking(one.address);

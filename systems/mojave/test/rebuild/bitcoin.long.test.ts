@@ -55,7 +55,7 @@ const at = (head: bigint, settled: bigint, lag?: string) => ({
 });
 
 describe("a node that syncs from Bitcoin marks no block as safe or finalized", () => {
-  it("whose committed range of blocks executes to another hash", async () => {
+  it("if executing its committed range of blocks gives another hash", async () => {
     await using rollup = await openRollup();
     const bitcoin = funded();
     await commit(rollup, bitcoin);
@@ -64,7 +64,7 @@ describe("a node that syncs from Bitcoin marks no block as safe or finalized", (
     await expect.poll(await follow(bitcoin), SOON).toEqual(at(4n, 2n, "does not lead to the hash"));
   });
 
-  it("whose commitment a Bitcoin reorg has removed", async () => {
+  it("if a Bitcoin reorg has removed its commitment", async () => {
     await using rollup = await openRollup();
     const bitcoin = funded();
     await commit(rollup, bitcoin);
@@ -76,7 +76,7 @@ describe("a node that syncs from Bitcoin marks no block as safe or finalized", (
     await expect.poll(status, SOON).toEqual(at(2n, 2n));
   });
 
-  it("whose commitment was replaced after an old backup was restored", async () => {
+  it("if its commitment was replaced after an old backup was restored", async () => {
     await using rollup = await openRollup();
     await using restored = await openRollup(false);
     const bitcoin = funded();
@@ -89,7 +89,7 @@ describe("a node that syncs from Bitcoin marks no block as safe or finalized", (
     await expect.poll(status, SOON).toEqual(at(4n, 2n, "Empty this node's folder"));
   });
 
-  it("that is marked so on its disk but has no commitment on Bitcoin", async () => {
+  it("if it has no commitment on Bitcoin, even if the node's disk marks it as final", async () => {
     await using rollup = await openRollup();
     rollup.mine();
     markFinality(rollup.chain, { safe: 1n, finalized: 1n });
@@ -119,7 +119,7 @@ it("neither a node nor a rebuild accepts a committed block that mints coins with
   );
 });
 
-it("a rebuild from the key alone does not enable validation against Bitcoin", async () => {
+it("a rebuild from Bitcoin without a backup does not switch on validation against Bitcoin", async () => {
   await using lost = await openRollup();
   await using rollup = await openRollup(false);
   const bitcoin = funded();
@@ -140,7 +140,7 @@ it("a rebuild includes a commitment that is mined while it runs", async () => {
   expect(settlementStatus(rollup.records).committed).toBe(2);
 });
 
-it("readers given a rollup's first reveal transaction ignore an earlier copy of it", async () => {
+it("readers of commitments that are given the id of the first reveal transaction ignore an earlier copy of it", async () => {
   await using rollup = await openRollup();
   const bitcoin = funded();
   // The simulated chain runs no scripts, like Bitcoin for an output of an unknown witness version.

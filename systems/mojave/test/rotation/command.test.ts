@@ -68,7 +68,7 @@ it("a rollup restored from before a key rotation refuses another rotation, even 
   await expect(rotate(restored)).rejects.toThrow("Bitcoin has a rotation that this rollup lacks");
 });
 
-it("the key can't be rotated until the last of its coins has moved to the signers", async () => {
+it("the sequencers' key can't be rotated until all bridge coins have moved from it to the multisig", async () => {
   await using rollup = await openRollup();
   const { records } = rollup;
   const { rotate } = await begin(rollup);

@@ -13,12 +13,12 @@ const opened = (key, keyHistory, chainId = 1n) =>
   openBlockSeal(HASH, chainId, sealBlock(HASH, chainId, key, keyHistory));
 
 describe("a seal (the sequencers' signature)", () => {
-  it("has only its signature until the key is rotated", () => {
+  it("contains only the signature while the key has never been rotated", () => {
     expect(sealBlock(HASH, 1n, a)).toHaveLength(65);
     expect(opened(a, undefined)).toEqual({ first: addressOfKey(a), signer: addressOfKey(a) });
   });
 
-  it("proves its signer's succession from the rollup's first account", () => {
+  it("proves that its signer's key descends by rotations from the rollup's first key", () => {
     expect(opened(c, abc)).toMatchObject({ first: addressOfKey(a), signer: addressOfKey(c) });
     const { rotations } = decodeKeyHistory(abc.encoded);
     expect(rotations).toEqual([to(b, 10n), to(c, 20n)]);
@@ -49,7 +49,7 @@ describe("a seal (the sequencers' signature)", () => {
   ])("is invalid %s", (_, open) => expect(open()).toBeUndefined());
 });
 
-it("a rotated key can sign only blocks below its successor's first height, and can't name a second successor", () => {
+it("a replaced key can sign only blocks from before its rotation, and can't name a second successor", () => {
   const rival = withRotation(undefined, to(thief, 30n), 1n, a);
   const allowed = (keyHistory, known) => [9n, 10n, 19n, 20n].filter((height) => maySeal(keyHistory, height, known));
   expect(allowed(undefined, abc)).toEqual([9n]);

@@ -151,7 +151,7 @@ describe("the committer", { timeout: 120_000 }, () => {
     expect(await numbersOnBitcoin(term)).toEqual([1, 2, 3, 4, 5, 6, 7]);
   });
 
-  it("is compared with a node by mojave-node verify-l1, which names the first difference", async () => {
+  it("agrees with a node's blocks under mojave-node verify-l1, which otherwise names the first difference", async () => {
     const served = await serveBlocks(term.key);
     const sources = { bitcoin: node.bitcoin, node: rollupNode(served.url), fromHeight: 100 };
     try {

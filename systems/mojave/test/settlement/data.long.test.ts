@@ -22,7 +22,7 @@ async function sendCommitments(rollup: TestRollup): Promise<readonly string[]> {
   return ids;
 }
 
-it("large commitments fill the mempool's limit with standard transactions, and survive a lost reveal script", async () => {
+it("large commitments use standard transactions up to the mempool's chain limit, and continue if a reveal's script is lost", async () => {
   await node.mine(1, WALLET.address);
   await node.mine(100);
   await using lost = await openRollup();

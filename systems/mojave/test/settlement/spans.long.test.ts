@@ -43,7 +43,7 @@ describe("commitments", () => {
     expect((await spansOn(bitcoin)).slice(3)).toEqual(["8-9 with data", "10-11 with data"]);
   });
 
-  it("keep the first format until batch ranges, and then block data, are enabled", async () => {
+  it("keep the single-batch format until batch ranges, and then block data, are enabled", async () => {
     await using rollup = await openRollup();
     const bitcoin = funded();
     rollup.records.write([[recordNames.policy, undefined]]);
@@ -65,7 +65,7 @@ describe("commitments", () => {
     expect(follower.chain.headHash).toEqual(rollup.chain.headHash);
   });
 
-  it("are not made over a rollup's history on Bitcoin after its sequencers have lost their disks", async () => {
+  it("are not made by sequencers that have lost their disks, so that the rollup's history on Bitcoin is not replaced", async () => {
     const bitcoin = funded();
     await using lost = await openRollup();
     await commit(lost, bitcoin);

@@ -8,95 +8,106 @@ import { START_HEIGHT, startPrograms } from "./programs.ts";
 
 const LONG = { timeout: 400_000 };
 
-it.concurrent("two of three signers pay, also from a chain that was rebuilt from Bitcoin", LONG, async ({ expect }) => {
-  await using rollup = await startPrograms(3);
-  const { signers, ask, run, mineUntil } = rollup;
-  const custody = custodyText(
-    START_HEIGHT,
-    2,
-    signers.map(({ key }) => key),
-  );
-  const { address: vault } = parseCustody(custody, "regtest").vaults[0];
-  const statusOf = (n: number) => signers[n].client.status().catch(() => undefined);
-  for (const n of [0, 1, 2]) await rollup.startSigner(n, custody);
-  await Promise.all([rollup.startProver(), rollup.startSequencer(custody)]);
-  expect(await rollup.deposit(0.5)).toBe(vault);
-
-  await rollup.kill("signer 0");
-  expect(await rollup.received(await rollup.withdraw())).toBeCloseTo(0.1, 3);
-  expect(JSON.parse((await run("sequencer", ["custody", "--json"])).stdout)).toMatchObject({
-    quorum: { threshold: 2 },
-    signers: [{ problem: expect.stringContaining("no answer") }, { key: signers[1].key }, { key: signers[2].key }],
-  });
-
-  const { height } = await mineUntil(
-    () => statusOf(1),
-    (status) => status?.vault?.held === "40000000",
-  );
-  const hashAt = async () => (await ask("eth_getBlockByNumber", `0x${height.toString(16)}`, false))?.hash;
-  const hash = await hashAt();
-  await rollup.loseAllData();
-  await rollup.bitcoin.mine(2);
-  const backup = await run("sequencer", ["rebuild", "--from-height", START_HEIGHT]);
-  expect(await run("sequencer", ["restore"], Buffer.from(backup.stdout, "latin1"))).toMatchObject({ code: 0 });
-  await rollup.startSigner(0, custody);
-  await Promise.all([rollup.startProver(), rollup.startSequencer(custody)]);
-  expect(await mineUntil(hashAt, Boolean)).toBe(hash);
-
-  // One signer is not enough, so this withdrawal stays due. Who asks for another transaction than its payout gets none.
-  const home = await rollup.withdraw();
-  const request = { kind: "payout", numbers: [1], feeRate: 2, txid: "ab".repeat(32) } as const;
-  const refusalOf = async (changes = {}) => {
-    const answer = await signers[0].client
-      .sign({ ...request, ...changes })
-      .catch((error) => ({ refusal: error.message }));
-    expect(answer).not.toHaveProperty("signatures");
-    return answer.refusal;
-  };
-  await mineUntil(refusalOf, (refusal) => refusal.includes("plans another transaction"));
-  for (const number of [0, 2])
-    expect(await refusalOf({ numbers: [number] })).toContain(`withdrawal ${number} has ended`);
-  expect(await refusalOf({ feeRate: 201 })).toContain("above its limit");
-  expect(await refusalOf({ numbers: "all" })).toContain("A request to sign needs");
-  await expect(connectSigner(signers[0].client.name, "another").status()).rejects.toThrow("SIGNER_TOKEN");
-  expect(await run("sequencer", ["custody"])).toMatchObject({ code: 1, stdout: expect.stringContaining("and 1 can") });
-
-  await rollup.startSigner(2, custody);
-  expect(await rollup.received(home)).toBeCloseTo(0.1, 3);
-  const audit = JSON.parse((await run("sequencer", ["audit", "--json"])).stdout);
-  expect(audit).toMatchObject({ isClean: true, deposits: 1, withdrawals: 2 });
-});
-
-it.concurrent("an operator enables threshold custody, and replaces a signer", LONG, async ({ expect }) => {
-  await using rollup = await startPrograms(3);
-  const { signers, run, mineUntil } = rollup;
-  const [a, b, c] = signers.map(({ key }) => key);
-  for (const n of [0, 1, 2]) await rollup.startSigner(n);
-  await Promise.all([rollup.startProver(), rollup.startSequencer()]);
-  await rollup.deposit(0.5);
-  await rollup.deposit(0.001, toHex(WITHDRAWALS_ADDRESS));
-  const status = (n: number) => run("signer", ["status", "--health.port", signers[n].healthPort]);
-  await mineUntil(() => Promise.all(signers.map(({ client }) => client.status())).catch(() => false), Boolean);
-  expect(await status(0)).toMatchObject({ code: 1, stdout: expect.stringContaining("CUSTODY is not set") });
-
-  const moveTo = async (threshold: number, ...keys: string[]) => {
-    const { stdout, stderr } = await run("sequencer", ["custody", "plan", "--threshold", threshold, ...keys]);
-    expect(stderr).toBe("");
-    const custody = stdout.trim();
-    for (const n of [0, 1, 2]) await rollup.startSigner(n, custody);
-    await rollup.startSequencer(custody);
-    const { address } = parseCustody(custody, "regtest").vaults.at(-1);
-    const vaults = () => Promise.all(signers.map(({ client }) => client.status().catch(() => undefined)));
-    await mineUntil(vaults, (all) => all.every((each) => each?.vault?.address === address));
-    await mineUntil(
-      () => rollup.operator("bridge"),
-      (bridge) => bridge?.address === address,
+it.concurrent(
+  "two of three multisig signers pay withdrawals, also after the chain was rebuilt from Bitcoin",
+  LONG,
+  async ({ expect }) => {
+    await using rollup = await startPrograms(3);
+    const { signers, ask, run, mineUntil } = rollup;
+    const custody = custodyText(
+      START_HEIGHT,
+      2,
+      signers.map(({ key }) => key),
     );
-  };
-  await moveTo(2, a, b);
-  await moveTo(2, a, c);
-  expect(await status(1)).toMatchObject({ code: 1, stdout: expect.stringContaining("not one of the vault's") });
-  await rollup.kill("signer 1");
-  expect(await rollup.received(await rollup.withdraw())).toBeCloseTo(0.1, 3);
-  expect(await status(2)).toMatchObject({ code: 0, stdout: expect.stringContaining("can sign") });
-});
+    const { address: vault } = parseCustody(custody, "regtest").vaults[0];
+    const statusOf = (n: number) => signers[n].client.status().catch(() => undefined);
+    for (const n of [0, 1, 2]) await rollup.startSigner(n, custody);
+    await Promise.all([rollup.startProver(), rollup.startSequencer(custody)]);
+    expect(await rollup.deposit(0.5)).toBe(vault);
+
+    await rollup.kill("signer 0");
+    expect(await rollup.received(await rollup.withdraw())).toBeCloseTo(0.1, 3);
+    expect(JSON.parse((await run("sequencer", ["custody", "--json"])).stdout)).toMatchObject({
+      quorum: { threshold: 2 },
+      signers: [{ problem: expect.stringContaining("no answer") }, { key: signers[1].key }, { key: signers[2].key }],
+    });
+
+    const { height } = await mineUntil(
+      () => statusOf(1),
+      (status) => status?.vault?.held === "40000000",
+    );
+    const hashAt = async () => (await ask("eth_getBlockByNumber", `0x${height.toString(16)}`, false))?.hash;
+    const hash = await hashAt();
+    await rollup.loseAllData();
+    await rollup.bitcoin.mine(2);
+    const backup = await run("sequencer", ["rebuild", "--from-height", START_HEIGHT]);
+    expect(await run("sequencer", ["restore"], Buffer.from(backup.stdout, "latin1"))).toMatchObject({ code: 0 });
+    await rollup.startSigner(0, custody);
+    await Promise.all([rollup.startProver(), rollup.startSequencer(custody)]);
+    expect(await mineUntil(hashAt, Boolean)).toBe(hash);
+
+    // One signer is not enough, so this withdrawal stays due. A request for any other transaction is refused.
+    const home = await rollup.withdraw();
+    const request = { kind: "payout", numbers: [1], feeRate: 2, txid: "ab".repeat(32) } as const;
+    const refusalOf = async (changes = {}) => {
+      const answer = await signers[0].client
+        .sign({ ...request, ...changes })
+        .catch((error) => ({ refusal: error.message }));
+      expect(answer).not.toHaveProperty("signatures");
+      return answer.refusal;
+    };
+    await mineUntil(refusalOf, (refusal) => refusal.includes("plans another transaction"));
+    for (const number of [0, 2])
+      expect(await refusalOf({ numbers: [number] })).toContain(`withdrawal ${number} has ended`);
+    expect(await refusalOf({ feeRate: 201 })).toContain("above its limit");
+    expect(await refusalOf({ numbers: "all" })).toContain("A request to sign needs");
+    await expect(connectSigner(signers[0].client.name, "another").status()).rejects.toThrow("SIGNER_TOKEN");
+    expect(await run("sequencer", ["custody"])).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining("and 1 can"),
+    });
+
+    await rollup.startSigner(2, custody);
+    expect(await rollup.received(home)).toBeCloseTo(0.1, 3);
+    const audit = JSON.parse((await run("sequencer", ["audit", "--json"])).stdout);
+    expect(audit).toMatchObject({ isClean: true, deposits: 1, withdrawals: 2 });
+  },
+);
+
+it.concurrent(
+  "an operator moves the bridge's coins to a multisig, and replaces one of its signers",
+  LONG,
+  async ({ expect }) => {
+    await using rollup = await startPrograms(3);
+    const { signers, run, mineUntil } = rollup;
+    const [a, b, c] = signers.map(({ key }) => key);
+    for (const n of [0, 1, 2]) await rollup.startSigner(n);
+    await Promise.all([rollup.startProver(), rollup.startSequencer()]);
+    await rollup.deposit(0.5);
+    await rollup.deposit(0.001, toHex(WITHDRAWALS_ADDRESS));
+    const status = (n: number) => run("signer", ["status", "--health.port", signers[n].healthPort]);
+    await mineUntil(() => Promise.all(signers.map(({ client }) => client.status())).catch(() => false), Boolean);
+    expect(await status(0)).toMatchObject({ code: 1, stdout: expect.stringContaining("CUSTODY is not set") });
+
+    const moveTo = async (threshold: number, ...keys: string[]) => {
+      const { stdout, stderr } = await run("sequencer", ["custody", "plan", "--threshold", threshold, ...keys]);
+      expect(stderr).toBe("");
+      const custody = stdout.trim();
+      for (const n of [0, 1, 2]) await rollup.startSigner(n, custody);
+      await rollup.startSequencer(custody);
+      const { address } = parseCustody(custody, "regtest").vaults.at(-1);
+      const vaults = () => Promise.all(signers.map(({ client }) => client.status().catch(() => undefined)));
+      await mineUntil(vaults, (all) => all.every((each) => each?.vault?.address === address));
+      await mineUntil(
+        () => rollup.operator("bridge"),
+        (bridge) => bridge?.address === address,
+      );
+    };
+    await moveTo(2, a, b);
+    await moveTo(2, a, c);
+    expect(await status(1)).toMatchObject({ code: 1, stdout: expect.stringContaining("not one of the vault's") });
+    await rollup.kill("signer 1");
+    expect(await rollup.received(await rollup.withdraw())).toBeCloseTo(0.1, 3);
+    expect(await status(2)).toMatchObject({ code: 0, stdout: expect.stringContaining("can sign") });
+  },
+);
