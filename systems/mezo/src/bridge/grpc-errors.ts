@@ -5,12 +5,14 @@ import { codeOf, MezoError, messageOf } from "../errors.ts";
 
 /** What gRPC puts around the reason why it has no connection. */
 const WRAPPING = /^No connection established\. Last error: (?:Error: )?|\.? Resolution note:\s*$/g;
+/** The timestamp or durations that gRPC appends. With them every error would differ, and be logged as a new one. */
+const TIMES = / \(\d{4}-[\d-]+T[\d:.]+Z\)$|(?<=^Deadline exceeded) after .*$/;
 
 export function callError(cause: ServiceError | null, address: string): MezoError {
   // A broken connection and a sidecar that can't reach Ethereum have the same code, but only an answer has headers.
   const hasAnswered = cause?.code !== status.DEADLINE_EXCEEDED && cause?.metadata.get("content-type").length;
   const what = hasAnswered ? "reports" : "gave no answer";
-  const reason = cause?.details.replace(WRAPPING, "");
+  const reason = cause?.details.replace(WRAPPING, "").replace(TIMES, "");
   return new MezoError("unreachable", `The Ethereum sidecar at ${address} ${what}: ${reason}`, { cause });
 }
 

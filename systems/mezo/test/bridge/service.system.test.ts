@@ -1,4 +1,6 @@
 /** The service as other programs see it: the client uses proto/ethereum_sidecar.proto with another library. */
+import { once } from "node:events";
+import { createServer } from "node:net";
 import { fileURLToPath } from "node:url";
 import { credentials, loadPackageDefinition, status } from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
@@ -105,4 +107,24 @@ describe("a validator's sidecar client", () => {
     await expect(late.find("1")).rejects.toThrow(/gave no answer: connect ECONNREFUSED 127\.0\.0\.1:\d+$/);
     late.close();
   });
+
+  it.each([
+    ["never answers", () => undefined, 250, /gave no answer: Deadline exceeded$/],
+    ["closes each connection", (socket) => socket.end(), 5000, /gave no answer: \D+$/],
+  ])(
+    "puts no time into its error if the sidecar %s, so that it is logged once",
+    async (_, serve, timeoutMs, reason) => {
+      const sockets = [];
+      await using server = createServer((socket) => {
+        sockets.push(socket);
+        serve(socket.on("error", () => undefined).resume());
+      });
+      await once(server.listen(0, "127.0.0.1"), "listening");
+      const sidecar = connectSidecar(`127.0.0.1:${server.address().port}`, timeoutMs);
+      const error = await sidecar.payer().catch((error) => error);
+      sidecar.close();
+      for (const socket of sockets) socket.destroy();
+      expect(error.message).toMatch(reason);
+    },
+  );
 });
