@@ -1,5 +1,6 @@
 import { Command } from "commander";
 import { expect, it } from "vitest";
+import { bitcoinAddress } from "../src/bitcoin/access.ts";
 import { NODE_OPTIONS } from "../src/node/settings.ts";
 import { addOptions } from "../src/options/table.ts";
 
@@ -19,3 +20,12 @@ it("a boolean option takes true or false, and is true without a value", () => {
 it.each(["0", "1", "off", "yes", "FALSE"])("a boolean option refuses %j", (text) => {
   expect(() => archiveOf("--archive", text)).toThrow("Expected true or false.");
 });
+
+it.each(["http://rpc:secret@bitcoin:8332", "http://rpc:secret@bitcoin:port"])(
+  "the Bitcoin URL %s is refused, and the error does not repeat its password",
+  (url) => {
+    const read = () => bitcoinAddress({ "bitcoin.url": url }, {});
+    expect(read).toThrow("expected http://HOST:PORT");
+    expect(read).not.toThrow("secret");
+  },
+);

@@ -56,11 +56,9 @@ function parseTxid(text: string): string {
 export function bitcoinAddress(settings: BitcoinSettings, env = process.env): BitcoinAddress | undefined {
   const { "bitcoin.url": url, "bitcoin.user": user = "", "bitcoin.cookie": cookie } = settings;
   if (!url) return undefined;
+  // The message leaves out the URL, because it may contain a password.
   if (!URL.canParse(url) || new URL(url).username)
-    throw new MojaveError(
-      "config",
-      `${url} is not an address for --bitcoin.url: expected http://HOST:PORT, without a user.`,
-    );
+    throw new MojaveError("config", "--bitcoin.url is not valid: expected http://HOST:PORT, without a user.");
   const { BITCOIN_PASSWORD: password = "", BITCOIN_PASSWORD_FILE: file } = env;
   const passwordNow = async () => (file ? await readSecret(file, "password") : password);
   return { url, credentials: async () => (cookie ? readSecret(cookie, "cookie") : `${user}:${await passwordNow()}`) };
