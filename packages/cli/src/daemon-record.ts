@@ -1,6 +1,6 @@
 /** The PID file of the embedded cluster's daemon, by which later commands find it. */
 import { execFileSync } from "node:child_process";
-import { readFile, rm } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { isAlive, type ProcessIdentity } from "@coracle/cluster/identity";
 import type { Home } from "./home.ts";
 
@@ -25,17 +25,15 @@ export interface SavedDaemon extends DaemonRecord {
   readonly identity?: ProcessIdentity;
 }
 
-/** The record of the running cluster. Undefined if none is running. Removes the record of a cluster that crashed. */
+/**
+ * The record of the running cluster. Undefined if none is running. The record of a cluster that crashed stays until the
+ * next one replaces it: removing it here could remove that of a cluster which has just started.
+ */
 export async function runningDaemon(home: Home): Promise<DaemonRecord | undefined> {
-  const text = await readFile(home.daemonFile, "utf8").catch(() => undefined);
-  if (text === undefined) return undefined;
-  const saved = parse(text);
-  if (saved !== undefined) {
-    const { identity, ...record } = saved;
-    if (identity ? isAlive(identity) : await isDaemonOf(home, record.pid)) return record;
-  }
-  await rm(home.daemonFile, { force: true });
-  return undefined;
+  const saved = parse(await readFile(home.daemonFile, "utf8").catch(() => ""));
+  if (saved === undefined) return undefined;
+  const { identity, ...record } = saved;
+  return (identity ? isAlive(identity) : await isDaemonOf(home, record.pid)) ? record : undefined;
 }
 
 function parse(text: string): SavedDaemon | undefined {

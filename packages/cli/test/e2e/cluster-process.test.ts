@@ -57,6 +57,8 @@ it.each([
   await writeFile(recordFile(), JSON.stringify(recordOf(pid)));
   expect(await coracle.ok("coracle cluster stop")).toBe("No cluster runs here.\n");
   expect(isAlive(identityOf(pid))).toBe(true);
+  // Only a cluster writes or removes the file, since another one may be starting just now.
+  expect(JSON.parse(await readFile(recordFile(), "utf8"))).toEqual(recordOf(pid));
 });
 
 it("the cluster starts once for two concurrent commands, in a folder with mode 0700", async () => {
