@@ -75,8 +75,11 @@ function parseGivenValue(name: string, value: string): GivenValue {
 }
 
 const isKnown = (name: string): boolean => isOption(name) || REASONS.has(name);
-/** Bitcoin Core's `InterpretBool`: text that is not a number counts as 0, so both `false` and `true` mean off. */
-const isTrue = (value: string): boolean => value === "" || Boolean(Number.parseInt(value, 10));
+/**
+ * As in Bitcoin Core, text that is not a number counts as 0. Unlike there, words for yes are the exception: otherwise
+ * `regtest=true` would start a node of the main network.
+ */
+const isTrue = (value: string): boolean => /^(|true|yes|on)$/i.test(value) || Boolean(Number.parseInt(value, 10));
 
 function readFile(datadir: string, conf: string | undefined): string {
   const path = conf && isAbsolute(conf) ? conf : join(datadir, conf ?? "bitcoin.conf");
