@@ -149,16 +149,16 @@ const save = (chunks: AsyncIterable<Buffer>, file: string): Promise<void> =>
 const EOF_MARK_BYTES = 40;
 
 /**
- * The dump as Redis sends it to replicas, after the replies to `skipped` other commands. It begins either with
+ * The dump as Redis sends it to replicas, after the replies to `earlierReplies` other commands. It begins either with
  * `$length`, or with `$EOF:mark`, and then ends with that mark.
  */
-async function* dumpIn(socket: Socket, skipped: number): AsyncGenerator<Buffer> {
+async function* dumpIn(socket: Socket, earlierReplies: number): AsyncGenerator<Buffer> {
   let buffered: Buffer = Buffer.alloc(0);
-  let [left, lines]: [number | undefined, number] = [undefined, skipped];
+  let [bytesLeft, repliesToSkip]: [number | undefined, number] = [undefined, earlierReplies];
   let mark: Buffer | undefined;
   for await (const chunk of socket) {
     buffered = Buffer.concat([buffered, chunk as Buffer]);
-    while (left === undefined && !mark) {
+    while (bytesLeft === undefined && !mark) {
       const end = buffered.indexOf("\n");
       if (end < 0) break;
       const line = buffered.toString("latin1", 0, end).trim();
@@ -166,9 +166,9 @@ async function* dumpIn(socket: Socket, skipped: number): AsyncGenerator<Buffer> 
       // Redis sends blank lines while it is still writing the dump.
       if (line === "") continue;
       if (line.startsWith("-")) throw refused(line.slice(1));
-      if (lines-- > 0) continue;
+      if (repliesToSkip-- > 0) continue;
       if (line.startsWith("$EOF:")) mark = Buffer.from(line.slice(5), "latin1");
-      else left = Number(line.slice(1));
+      else bytesLeft = Number(line.slice(1));
     }
     if (mark) {
       const isLast = buffered.length >= EOF_MARK_BYTES && buffered.subarray(-EOF_MARK_BYTES).equals(mark);
@@ -176,12 +176,12 @@ async function* dumpIn(socket: Socket, skipped: number): AsyncGenerator<Buffer> 
       if (ready.length > 0) yield ready;
       buffered = buffered.subarray(ready.length);
       if (isLast) return;
-    } else if (left !== undefined) {
-      const ready = buffered.subarray(0, left);
-      left -= ready.length;
+    } else if (bytesLeft !== undefined) {
+      const ready = buffered.subarray(0, bytesLeft);
+      bytesLeft -= ready.length;
       buffered = buffered.subarray(ready.length);
       if (ready.length > 0) yield ready;
-      if (left === 0) return;
+      if (bytesLeft === 0) return;
     }
   }
   throw new KvStoreError("connection", "the connection ended before the dump did");

@@ -34,8 +34,8 @@ export async function restoreOffline(options: OfflineOptions): Promise<RestoreRe
     return await restoreInto(options);
   } catch (error) {
     // A folder that was there may be a mount point.
-    const made = names ? (await readdir(dataDir)).map((name) => join(dataDir, name)) : [dataDir];
-    for (const path of made) await rm(path, { recursive: true, force: true });
+    const createdPaths = names ? (await readdir(dataDir)).map((name) => join(dataDir, name)) : [dataDir];
+    for (const path of createdPaths) await rm(path, { recursive: true, force: true });
     throw error;
   }
 }

@@ -202,10 +202,10 @@ const PROBE_KEY = "kvstore:restore:probe";
 
 async function compare(client: Client, content: AsyncIterable<SnapshotRows>, now: () => number): Promise<number> {
   const cutoff = now() + EXPIRY_MARGIN_MS;
-  const changing = new Set<string>();
+  const expiringHashes = new Set<string>();
   const [expected, found] = [
-    await digest(content, cutoff, changing),
-    await digest(liveContent(client), cutoff, changing),
+    await digest(content, cutoff, expiringHashes),
+    await digest(liveContent(client), cutoff, expiringHashes),
   ];
   if (expected.sum !== found.sum)
     throw new KvStoreError(
@@ -233,19 +233,20 @@ async function* liveContent(client: Client): AsyncGenerator<SnapshotRows> {
 }
 
 /**
- * A digest of the content. It can be compared because rows always arrive in the order of their keys. `changing` collects
- * the hashes in which a field expires soon: once it is removed, their rows no longer show why they were left out.
+ * A digest of the content. It can be compared because rows always arrive in the order of their keys. `expiringHashes`
+ * collects the hashes in which a field expires soon: once it is removed, their rows no longer show why they were left
+ * out.
  */
 async function digest(
   content: AsyncIterable<SnapshotRows>,
   cutoff: number,
-  changing: Set<string>,
+  expiringHashes: Set<string>,
 ): Promise<{ sum: string; count: number }> {
   const changesSoon = (database: number, { key, stored }: Row): boolean => {
     const isDue = (firstExpiryIn(stored) ?? Number.POSITIVE_INFINITY) <= cutoff;
     const id = (): string => `${database}:${key.toString("latin1")}`;
-    if (isDue && hasFieldTimes(stored)) changing.add(id());
-    return isDue || (changing.size > 0 && changing.has(id()));
+    if (isDue && hasFieldTimes(stored)) expiringHashes.add(id());
+    return isDue || (expiringHashes.size > 0 && expiringHashes.has(id()));
   };
   const hash = createHash("sha256");
   const expiringIds = new Set<number>();

@@ -21,11 +21,11 @@ const PROBE_MS = 2;
 const MAX_WAIT_MS = 30_000;
 
 /**
- * `asked` must be the primary; with shards, it may be any member. If the switchover is impossible, rejects with `refused`
- * and the reason, and nothing has changed.
+ * `contacted` must be the primary; with shards, it may be any member. If the switchover is impossible, rejects with
+ * `refused` and the reason, and nothing has changed.
  */
-export async function switchover(asked: Target, to: string | undefined, shard?: number): Promise<SwitchoverResult> {
-  const { target, key } = await findGroup(asked, to, shard);
+export async function switchover(contacted: Target, to: string | undefined, shard?: number): Promise<SwitchoverResult> {
+  const { target, key } = await findGroup(contacted, to, shard);
   const { id: from, role, primary, epoch } = await readStatus(target);
   if (role !== "primary")
     throw new KvStoreError("refused", `${from} is a replica. Ask the primary, ${primary ?? "once there is one"}.`);
@@ -51,7 +51,7 @@ async function findGroup(
   const newKey = (): string => `kvstore:switchover:${randomUUID()}`;
   if (!layout && !shard) return { target, key: newKey() };
   const ofMember = layout?.shards.find(({ members }) => members.some(({ id }) => id === to));
-  const found = layout?.shards.find((one) => one.shard === (shard ?? ofMember?.shard ?? layout.shard));
+  const found = layout?.shards.find((candidate) => candidate.shard === (shard ?? ofMember?.shard ?? layout.shard));
   if (!found) throw new KvStoreError("refused", `There is no shard ${shard}. See: kvstore status`);
   let key = found.slots.length > 0 ? newKey() : undefined;
   while (key !== undefined && !hasSlot(found.slots, slotOf(Buffer.from(key)))) key = newKey();
@@ -62,16 +62,16 @@ async function findGroup(
 function probe(target: Target, key: string) {
   const waiting: (() => void)[] = [];
   let isStopping = false;
-  let last: number | undefined;
+  let lastSuccessAt: number | undefined;
   let longestGapMs = 0;
-  const once = async (): Promise<void> => {
+  const writeOnce = async (): Promise<void> => {
     // Only a write that was sent after `succeeded` was called proves that writes work now.
     const waiters = waiting.splice(0);
     try {
       await callOnce(target, "DEL", key);
       const now = performance.now();
-      longestGapMs = Math.max(longestGapMs, now - (last ?? now));
-      last = now;
+      longestGapMs = Math.max(longestGapMs, now - (lastSuccessAt ?? now));
+      lastSuccessAt = now;
       for (const resolve of waiters) resolve();
     } catch {
       waiting.unshift(...waiters);
@@ -79,7 +79,7 @@ function probe(target: Target, key: string) {
   };
   const loop = (async () => {
     while (!isStopping) {
-      await once();
+      await writeOnce();
       await delay(PROBE_MS);
     }
   })();
@@ -94,15 +94,15 @@ function probe(target: Target, key: string) {
 }
 
 async function within(ms: number, work: Promise<void>): Promise<void> {
-  const end = new AbortController();
-  const late = delay(ms, undefined, { signal: end.signal }).then(() => {
+  const timer = new AbortController();
+  const timeout = delay(ms, undefined, { signal: timer.signal }).then(() => {
     throw new KvStoreError("refused", `No write was acknowledged for ${ms / 1000} s. See: kvstore status`);
   });
   try {
-    await Promise.race([work, late]);
+    await Promise.race([work, timeout]);
   } finally {
-    end.abort();
-    late.catch(() => undefined);
+    timer.abort();
+    timeout.catch(() => undefined);
   }
 }
 

@@ -36,7 +36,7 @@ export class KeyCommands {
   add(element: RdbElement): readonly Words[] {
     switch (element.kind) {
       case "string":
-        return this.#string(element.value);
+        return this.#addString(element.value);
       case "item":
         return this.#append(["RPUSH"], [element.value]);
       case "member":
@@ -44,7 +44,7 @@ export class KeyCommands {
       case "scored":
         return this.#append(["ZADD"], [element.score, element.member]);
       case "field":
-        return this.#field(element);
+        return this.#addField(element);
       case "pending": {
         const { group, consumer, id, deliveredAt, deliveries } = element;
         return this.#append(["RESTORE-PENDING", group, consumer], [textOfId(id), `${deliveredAt}`, `${deliveries}`]);
@@ -59,35 +59,35 @@ export class KeyCommands {
     return [...this.#flush(), ...(needsExpiry ? [["PEXPIREAT", this.#key, String(this.#expiresAt)]] : [])];
   }
 
-  #string(value: Buffer): readonly Words[] {
-    const step = this.#maxWordBytes;
+  #addString(value: Buffer): readonly Words[] {
+    const maxBytes = this.#maxWordBytes;
     const expiry = this.#expiresAt === undefined ? [] : ["PXAT", String(this.#expiresAt)];
-    const commands: Words[] = [["SET", this.#key, value.subarray(0, step), ...expiry]];
-    for (let at = step; at < value.length; at += step)
-      commands.push(["APPEND", this.#key, value.subarray(at, at + step)]);
+    const commands: Words[] = [["SET", this.#key, value.subarray(0, maxBytes), ...expiry]];
+    for (let at = maxBytes; at < value.length; at += maxBytes)
+      commands.push(["APPEND", this.#key, value.subarray(at, at + maxBytes)]);
     this.#hasExpiry = true;
     return commands;
   }
 
-  #field({ field, value, expiresAt }: RdbElement & { kind: "field" }): readonly Words[] {
+  #addField({ field, value, expiresAt }: RdbElement & { kind: "field" }): readonly Words[] {
     if (expiresAt !== undefined && expiresAt <= this.#now) return [];
-    const complete = this.#append(["HSET"], [field, value]);
-    if (expiresAt === undefined) return complete;
+    const finishedCommands = this.#append(["HSET"], [field, value]);
+    if (expiresAt === undefined) return finishedCommands;
     const time = Math.min(expiresAt, MAX_FIELD_TIME_MS);
     if (!this.#expiring.get(time)?.push(field)) this.#expiring.set(time, [field]);
-    return complete;
+    return finishedCommands;
   }
 
-  #append([name = "", ...before]: Words, element: Words): readonly Words[] {
+  #append([name = "", ...leadingArgs]: Words, element: Words): readonly Words[] {
     const sizeBytes = bytesOf(element);
     const isFull =
       this.#pending && (this.#pending.elements >= MAX_ELEMENTS || this.#pending.sizeBytes + sizeBytes > MAX_BYTES);
-    const complete = isFull ? this.#flush() : [];
-    this.#pending ??= { words: [name, this.#key, ...before], elements: 0, sizeBytes: 0 };
+    const finishedCommands = isFull ? this.#flush() : [];
+    this.#pending ??= { words: [name, this.#key, ...leadingArgs], elements: 0, sizeBytes: 0 };
     this.#pending.words.push(...element);
     this.#pending.elements++;
     this.#pending.sizeBytes += sizeBytes;
-    return complete;
+    return finishedCommands;
   }
 
   #flush(): readonly Words[] {

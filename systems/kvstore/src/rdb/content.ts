@@ -44,9 +44,9 @@ export async function* itemsIn(
     spool[Symbol.dispose]();
   };
   try {
-    for await (const some of content) {
-      if ("rows" in some) yield* smallKeys(some, largeHeads, emptySpool);
-      for (const part of "parts" in some ? some.parts : []) {
+    for await (const chunk of content) {
+      if ("rows" in chunk) yield* smallKeys(chunk, largeHeads, emptySpool);
+      for (const part of "parts" in chunk ? chunk.parts : []) {
         const library = libraryIn(part);
         if (library) yield { library };
         if (collectionIdOf(part.key) !== collectionId) {
@@ -83,7 +83,7 @@ function keyOf([database, { key, stored }]: Head, parts: ReadablePartsTable): Rd
   return { database, key, expiresAt: expiryIn(stored), value: valueFor(space, key, stored) };
 }
 
-/** Elements that are read anew for each walk. */
+/** An iterable that calls `walk` again for each iteration, so the elements are never all in memory. */
 const lazily = <T, U = T>(walk: () => Iterable<T>, convert = (item: T) => item as unknown as U): Iterable<U> => ({
   *[Symbol.iterator]() {
     for (const item of withoutRetaining(walk())) yield convert(item);
@@ -135,7 +135,9 @@ function streamOf(stream: StreamReader): RdbValue {
     lastId,
     entriesRead: read,
     pending: lazily(() => reader.pending(name)),
-    consumers: reader.consumers(name).map((one) => ({ ...one, owned: lazily(() => reader.owned(name, one.name)) })),
+    consumers: reader
+      .consumers(name)
+      .map((consumer) => ({ ...consumer, owned: lazily(() => reader.owned(name, consumer.name)) })),
   }));
   const { size, oldest, meta } = stream;
   return { type: "stream", size, oldest, entries: lazily(() => stream.range()), ...meta, groups };

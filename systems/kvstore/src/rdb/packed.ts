@@ -2,7 +2,7 @@
 import { chargeMemory, OBJECT_BYTES } from "../store/meter.ts";
 import { damaged } from "./format.ts";
 
-const bad = (): Error => damaged("a packed collection that can't be read");
+const unreadable = (): Error => damaged("a packed collection that can't be read");
 
 /** Reads values from a string. Throws at its end. */
 class Cursor {
@@ -15,7 +15,7 @@ class Cursor {
   }
 
   take(length: number): Buffer {
-    if (this.at + length > this.#bytes.length) throw bad();
+    if (this.at + length > this.#bytes.length) throw unreadable();
     this.at += length;
     return this.#bytes.subarray(this.at - length, this.at);
   }
@@ -24,13 +24,14 @@ class Cursor {
     return this.take(1)[0] as number;
   }
 
+  /** Reads a little-endian integer of `length` bytes, and returns it as decimal text. */
   signed(length: number): Buffer {
     const bytes = this.take(length);
-    return text(length === 8 ? bytes.readBigInt64LE() : bytes.readIntLE(0, length));
+    return decimal(length === 8 ? bytes.readBigInt64LE() : bytes.readIntLE(0, length));
   }
 }
 
-const text = (value: number | bigint): Buffer => Buffer.from(String(value));
+const decimal = (value: number | bigint): Buffer => Buffer.from(String(value));
 
 const LISTPACK_HEADER = 6;
 const END = 0xff;
@@ -48,26 +49,33 @@ export function* listpackItems(bytes: Buffer): Generator<Buffer> {
 }
 
 /** The size of the field after an item that holds the item's length, for reading backwards. */
-const backLength = (length: number): number =>
+const backLengthBytes = (length: number): number =>
   length <= 127 ? 1 : length < 16_383 ? 2 : length < 2_097_151 ? 3 : length < 268_435_455 ? 4 : 5;
 
-/** Where a length just fills its bytes, some servers write a zero before them and others do not. */
+/**
+ * Skips the length after an item. If it just fills its bytes, some servers write a zero before them and others do not.
+ */
 function skipBackLength(cursor: Cursor, length: number): void {
   const size = Math.ceil((32 - Math.clz32(length)) / 7);
   cursor.take(cursor.byte() === 0 ? size : size - 1);
 }
 
+/**
+ * The tag's leading bits tell the encoding: 0 is an integer of 7 bits, 10 a string with a length of 6 bits, 110 an
+ * integer of 13 bits, 1110 a string with a length of 12 bits. 0xf0 is a longer string, and 0xf1 to 0xf4 are larger
+ * integers.
+ */
 function listpackItem(cursor: Cursor, tag: number): Buffer {
-  if (tag < 0x80) return text(tag);
+  if (tag < 0x80) return decimal(tag);
   if (tag < 0xc0) return cursor.take(tag & 0x3f);
   if (tag < 0xe0) {
     const value = ((tag & 0x1f) << 8) | cursor.byte();
-    return text(value >= 4096 ? value - 8192 : value);
+    return decimal(value >= 4096 ? value - 8192 : value);
   }
   if (tag < 0xf0) return cursor.take(((tag & 0x0f) << 8) | cursor.byte());
   if (tag === 0xf0) return cursor.take(cursor.take(4).readUInt32LE());
   const size = { 241: 2, 242: 3, 243: 4, 244: 8 }[tag];
-  if (!size) throw bad();
+  if (!size) throw unreadable();
   return cursor.signed(size);
 }
 
@@ -77,21 +85,25 @@ const BIG_PREVIOUS_LENGTH = 0xfe;
 export function* ziplistItems(bytes: Buffer): Generator<Buffer> {
   const cursor = new Cursor(bytes, ZIPLIST_HEADER);
   for (;;) {
-    const before = cursor.byte();
-    if (before === END) return;
-    if (before === BIG_PREVIOUS_LENGTH) cursor.take(4);
+    const previousLength = cursor.byte();
+    if (previousLength === END) return;
+    if (previousLength === BIG_PREVIOUS_LENGTH) cursor.take(4);
     chargeMemory(OBJECT_BYTES);
     yield ziplistItem(cursor, cursor.byte());
   }
 }
 
+/**
+ * The tag's leading bits tell the encoding: 00, 01 and 10 are strings with a length of 6, 14 and 32 bits. 0xf1 to 0xfd
+ * are the numbers 0 to 12. The other tags give the size of an integer that follows.
+ */
 function ziplistItem(cursor: Cursor, tag: number): Buffer {
   if (tag < 0x40) return cursor.take(tag);
   if (tag < 0x80) return cursor.take(((tag & 0x3f) << 8) | cursor.byte());
   if (tag === 0x80) return cursor.take(cursor.take(4).readUInt32BE());
-  if (tag > 0xf0 && tag < 0xfe) return text((tag & 0x0f) - 1);
+  if (tag > 0xf0 && tag < 0xfe) return decimal((tag & 0x0f) - 1);
   const size = { 192: 2, 208: 4, 224: 8, 240: 3, 254: 1 }[tag];
-  if (!size) throw bad();
+  if (!size) throw unreadable();
   return cursor.signed(size);
 }
 
@@ -115,7 +127,7 @@ export function* intsetItems(bytes: Buffer): Generator<Buffer> {
   const cursor = new Cursor(bytes, 0);
   const size = cursor.take(4).readUInt32LE();
   const count = cursor.take(4).readUInt32LE();
-  if (![2, 4, 8].includes(size) || count * size > bytes.length) throw bad();
+  if (![2, 4, 8].includes(size) || count * size > bytes.length) throw unreadable();
   chargeMemory(count * OBJECT_BYTES);
   for (let left = count; left > 0; left--) yield cursor.signed(size);
 }
@@ -150,7 +162,7 @@ function numberEntry(value: number | bigint): Buffer {
 
 /** An item's length with seven bits per byte, the lowest last. All bytes but the first have the high bit set. */
 function encodeBackLength(length: number): Buffer {
-  const size = backLength(length);
+  const size = backLengthBytes(length);
   const bytes = Buffer.alloc(size);
   let rest = length;
   for (let i = size - 1; i >= 0; i--, rest = Math.floor(rest / 128)) bytes[i] = (rest % 128) | (i > 0 ? 128 : 0);

@@ -29,6 +29,9 @@ export function* readByte(): Parser<number> {
   return (yield 1)[0] as number;
 }
 
+/**
+ * The top two bits of the first byte tell the form: 00 for 6 bits, 01 for 14 bits, 10 for 32 or 64 bits that follow.
+ */
 function* lengthFrom(first: number): Parser<number> {
   if (first < 0x40) return first;
   if (first < 0x80) return ((first & 63) << 8) | (yield* readByte());
@@ -113,7 +116,10 @@ export function* readModuleName(): Parser<string> {
   return Array.from({ length: 9 }, (_, i) => NAME_LETTERS[Number((id >> BigInt(58 - 6 * i)) & 63n)]).join("");
 }
 
-/** Modules tag everything that they write, so that others can pass over it. */
+/**
+ * Modules tag all that they write, so others can skip it: 1 and 2 are integers, 3 a float, 4 a double, 5 a string, 0
+ * the end.
+ */
 export function* skipModuleData(): Parser {
   for (let tag = yield* readLength(); tag !== 0; tag = yield* readLength()) {
     chargeSteps(1);

@@ -58,6 +58,7 @@ export function* readStream(version: number): Parser {
  */
 function* entriesOf(nodeId: Id, packed: Iterable<Buffer>): Generator<StreamEntry> {
   const items = packed[Symbol.iterator]();
+  // The first item is the number of live entries, which is not needed.
   if (items.next().done) return;
   const required = (item: Buffer | undefined): Buffer => {
     if (!item) throw damaged("a node of a stream that ends too early");
@@ -69,16 +70,18 @@ function* entriesOf(nodeId: Id, packed: Iterable<Buffer>): Generator<StreamEntry
     while (found.length < count) found.push(next());
     return found;
   };
-  const addDelta = (half: bigint): bigint => BigInt.asUintN(64, half + integerIn(next()));
+  const addDelta = (base: bigint): bigint => BigInt.asUintN(64, base + integerIn(next()));
   // The second count, of deleted entries, is not needed either: each entry has a flag.
   next();
   const names = nextItems(integerIn(next()));
+  // A zero ends the node's header.
   next();
-  for (let first = items.next(); !first.done; first = items.next()) {
-    const flags = Number(integerIn(first.value));
+  for (let flagsItem = items.next(); !flagsItem.done; flagsItem = items.next()) {
+    const flags = Number(integerIn(flagsItem.value));
     const id = idOf(addDelta(msOf(nodeId)), addDelta(numberOf(nodeId)));
     const fields =
       flags & HAS_SAME_FIELDS ? names.flatMap((name) => [name, next()]) : nextItems(2n * integerIn(next()));
+    // The entry's number of items, for reading backwards.
     next();
     if ((flags & IS_DELETED) === 0) yield { id, fields };
   }
@@ -97,6 +100,7 @@ function* readId(): Parser<Id> {
 function* readCounters(version: number): Parser<StreamCounters> {
   const [length, lastId] = [yield* readLength(), yield* readId()];
   if (version < HAS_COUNTERS) return { lastId, maxDeletedId: 0n, added: Math.min(length, MAX_COUNT) };
+  // The id of the first entry, which is known from the entries themselves.
   yield* readId();
   return { lastId, maxDeletedId: yield* readId(), added: Math.min(yield* readLength(), MAX_COUNT) };
 }
@@ -127,6 +131,7 @@ function* readConsumers(group: Buffer, version: number): Parser {
   yield* readOwned(NO_CONSUMER, released);
 }
 
+/** An id, the time of the last delivery (48 bits), and the number of deliveries (32 bits). */
 const DELIVERY_BYTES = ID_BYTES + 6 + 4;
 
 /** When and how often the pending entries of one group were delivered, in the order of their ids. */

@@ -21,7 +21,7 @@ import type { RdbElement } from "./types.ts";
 /** Redis 8.10 can store the names of fields once for many hashes. These are the lists of names, by their id. */
 export type Templates = ReadonlyMap<number, readonly Buffer[]>;
 
-type Read = (templates: Templates) => Parser;
+type ValueReader = (templates: Templates) => Parser;
 type Unpack = (bytes: Buffer) => Iterable<Buffer>;
 
 /** How many items of a packed collection make one element, and which. */
@@ -48,22 +48,24 @@ const SCORED: PackedLayout = [2, (member, score) => scored(member, scoreIn(score
 /** The time is 0 for a field that never expires. */
 const EXPIRING_FIELD: PackedLayout = [3, (name, value, time) => field(name, value, Number(String(time)) || undefined)];
 
-/** A count, then so many elements. */
-const each = (read: () => Parser<RdbElement>): Read =>
+/** Reads a count, and then that many elements. */
+const repeated = (read: () => Parser<RdbElement>): ValueReader =>
   function* () {
     for (let left = yield* readLength(); left > 0; left--) yield yield* read();
   };
 
-const plain = ([size, make]: PackedLayout): Read =>
-  each(function* () {
+/** A collection whose items are stored as separate strings. */
+const plainElements = ([size, make]: PackedLayout): ValueReader =>
+  repeated(function* () {
     const first = yield* readString();
     return size === 1 ? make(first) : make(first, yield* readString());
   });
 
-function* packed(unpack: Unpack, [size, make]: PackedLayout): Parser {
-  const some: Buffer[] = [];
-  for (const item of yield* readPacked(unpack)) if (some.push(item) === size) yield make(...some.splice(0));
-  if (some.length > 0) throw damaged("a packed collection with an incomplete element");
+/** A collection whose items are all packed into one string. */
+function* packedElements(unpack: Unpack, [size, make]: PackedLayout): Parser {
+  const items: Buffer[] = [];
+  for (const item of yield* readPacked(unpack)) if (items.push(item) === size) yield make(...items.splice(0));
+  if (items.length > 0) throw damaged("a packed collection with an incomplete element");
 }
 
 /** Old dumps have scores as text with a length before it. The highest lengths stand for values that are not finite. */
@@ -73,11 +75,15 @@ function* textScore(): Parser<number> {
   return [Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY][length - 253] as number;
 }
 
+/**
+ * A list that is stored as a chain of packed nodes. `hasKinds` is for the form of Redis 7, whose nodes say how they are
+ * stored.
+ */
 function* quicklist(hasKinds: boolean): Parser {
   for (let nodes = yield* readLength(); nodes > 0; nodes--) {
     // A long item is stored alone and unpacked, as a node of its own.
     if (hasKinds && (yield* readLength()) === 1) yield { kind: "item", value: yield* readString() };
-    else yield* packed(hasKinds ? listpackItems : ziplistItems, ITEM);
+    else yield* packedElements(hasKinds ? listpackItems : ziplistItems, ITEM);
   }
 }
 
@@ -120,12 +126,16 @@ function* packedValuesOf(namesOf: (id: number) => readonly Buffer[]): Parser {
   for (const [i, name] of names.entries()) yield field(name, values[i] as Buffer);
 }
 
-function* moduleValue(): Parser {
+function* skipModuleValue(): Parser {
   yield unsupported("key", `has a value of the module type ${yield* readModuleName()}`);
   yield* skipModuleData();
 }
 
-function* array(): Parser {
+/**
+ * Reports an array as unsupported and reads past it. Each element is an index, a tag, and a number (tags 1 and 2) or a
+ * string.
+ */
+function* skipArray(): Parser {
   yield unsupported("key", "holds an array, a type of Redis 8.8");
   const count = yield* readLength();
   if ((yield* readLength()) === 1) yield* readLength();
@@ -137,46 +147,48 @@ function* array(): Parser {
   }
 }
 
-const SHARED: Readonly<Record<number, Read>> = {
+/** The readers of the encodings that Redis and Valkey share, by type byte (`RDB_TYPE_*` in Redis' rdb.h). */
+const SHARED_READERS: Readonly<Record<number, ValueReader>> = {
   0: function* () {
     yield { kind: "string", value: yield* readString() };
   },
-  1: plain(ITEM),
-  2: plain(MEMBER),
-  3: each(function* () {
+  1: plainElements(ITEM),
+  2: plainElements(MEMBER),
+  3: repeated(function* () {
     return scored(yield* readString(), yield* textScore());
   }),
-  4: plain(FIELD),
-  5: each(function* () {
+  4: plainElements(FIELD),
+  5: repeated(function* () {
     return scored(yield* readString(), (yield 8).readDoubleLE());
   }),
-  7: moduleValue,
-  9: () => packed(zipmapItems, FIELD),
-  10: () => packed(ziplistItems, ITEM),
-  11: () => packed(intsetItems, MEMBER),
-  12: () => packed(ziplistItems, SCORED),
-  13: () => packed(ziplistItems, FIELD),
+  7: skipModuleValue,
+  9: () => packedElements(zipmapItems, FIELD),
+  10: () => packedElements(ziplistItems, ITEM),
+  11: () => packedElements(intsetItems, MEMBER),
+  12: () => packedElements(ziplistItems, SCORED),
+  13: () => packedElements(ziplistItems, FIELD),
   14: () => quicklist(false),
   15: () => readStream(1),
-  16: () => packed(listpackItems, FIELD),
-  17: () => packed(listpackItems, SCORED),
+  16: () => packedElements(listpackItems, FIELD),
+  17: () => packedElements(listpackItems, SCORED),
   18: () => quicklist(true),
   19: () => readStream(2),
-  20: () => packed(listpackItems, MEMBER),
+  20: () => packedElements(listpackItems, MEMBER),
   21: () => readStream(3),
 };
 
-const READERS: Readonly<Record<Dialect, Readonly<Record<number, Read>>>> = {
+/** From type byte 22 on, Redis and Valkey give the same numbers different meanings. */
+const READERS: Readonly<Record<Dialect, Readonly<Record<number, ValueReader>>>> = {
   redis: {
-    ...SHARED,
+    ...SHARED_READERS,
     24: hashWithExpiries,
     25: function* () {
       yield* readTime();
-      yield* packed(listpackItems, EXPIRING_FIELD);
+      yield* packedElements(listpackItems, EXPIRING_FIELD);
     },
     26: () => readStream(4),
     27: () => readStream(5),
-    28: array,
+    28: skipArray,
     29: function* () {
       const names = yield* ownTemplate();
       yield* packedValuesOf(() => names);
@@ -190,8 +202,8 @@ const READERS: Readonly<Record<Dialect, Readonly<Record<number, Read>>>> = {
     },
   },
   valkey: {
-    ...SHARED,
-    22: each(function* () {
+    ...SHARED_READERS,
+    22: repeated(function* () {
       const [name, value, time] = [yield* readString(), yield* readString(), yield* readTime()];
       return field(name, value, time === -1 ? undefined : time);
     }),

@@ -14,7 +14,7 @@ import type { HashField, RdbKey, RdbLibrary, RdbValue, StreamGroupValue } from "
 export const RDB_TARGETS = { redis5: 9, redis7: 10, "redis7.4": 12, valkey9: 80 } as const;
 export type RdbTarget = keyof typeof RDB_TARGETS;
 
-const OLDEST = RDB_TARGETS.redis5;
+const OLDEST_VERSION = RDB_TARGETS.redis5;
 /** A node of a stream ends when it has this many entries or bytes. */
 const NODE_ENTRIES = 100;
 const NODE_BYTES = 4096;
@@ -32,7 +32,7 @@ export async function* dumpOf(
   const version = RDB_TARGETS[target];
   const magic = dialectOf(version) === "valkey" ? "VALKEY" : "REDIS";
   const crc = new Crc64();
-  let parts: Buffer[] = [Buffer.from(magic + String(version).padStart(9 - magic.length, "0")), select(0)];
+  let parts: Buffer[] = [Buffer.from(magic + String(version).padStart(9 - magic.length, "0")), selectDatabase(0)];
   let [size, database] = [0, 0];
   const flush = (): Buffer => {
     const chunk = Buffer.concat(parts);
@@ -43,7 +43,7 @@ export async function* dumpOf(
   for await (const item of items) {
     if ("key" in item && item.database !== database) {
       database = item.database;
-      parts.push(select(database));
+      parts.push(selectDatabase(database));
     }
     for (const part of "library" in item ? libraryParts(item.library) : keyParts(item, version)) {
       parts.push(part);
@@ -56,23 +56,23 @@ export async function* dumpOf(
   yield crc.bytes;
 }
 
-const select = (database: number): Buffer => Buffer.of(OPCODE.select, database);
+const selectDatabase = (database: number): Buffer => Buffer.of(OPCODE.select, database);
 
 export function* libraryParts(code: Buffer): Generator<Buffer> {
   yield Buffer.of(OPCODE.function2);
-  yield* text(code);
+  yield* stringParts(code);
 }
 
 function* keyParts({ key, expiresAt, value }: RdbKey, version: number): Generator<Buffer> {
-  if (expiresAt !== undefined) yield* [Buffer.of(OPCODE.expiryMs), time(expiresAt)];
+  if (expiresAt !== undefined) yield* [Buffer.of(OPCODE.expiryMs), encodeTime(expiresAt)];
   const { code, parts } = encoded(value, version);
   yield Buffer.of(code);
-  yield* text(key);
+  yield* stringParts(key);
   yield* parts;
 }
 
 interface EncodedValue {
-  /** The number of the encoding. */
+  /** The type byte. values.ts lists them all. */
   readonly code: number;
   /** The first version of dumps that has it. */
   readonly version: number;
@@ -83,23 +83,28 @@ interface EncodedValue {
 export function encoded(value: RdbValue, version: number): EncodedValue {
   switch (value.type) {
     case "string":
-      return { code: 0, version: OLDEST, parts: text(value.value) };
+      return { code: 0, version: OLDEST_VERSION, parts: stringParts(value.value) };
     case "list":
     case "set":
-      return { code: value.type === "list" ? 1 : 2, version: OLDEST, parts: withCount(value.size, value.items, text) };
+      return {
+        code: value.type === "list" ? 1 : 2,
+        version: OLDEST_VERSION,
+        parts: withCount(value.size, value.items, stringParts),
+      };
     case "zset":
-      return { code: 5, version: OLDEST, parts: withCount(value.size, value.scored, scoredParts) };
+      return { code: 5, version: OLDEST_VERSION, parts: withCount(value.size, value.scored, scoredParts) };
     case "hash":
       return encodedHash(value.fields, version);
+    // Versions 10 (Redis 7.0) and 11 (Redis 7.2) each brought an encoding of streams with more fields.
     case "stream": {
-      const [code, first] = version >= 11 ? [21, 11] : version === 10 ? [19, 10] : [15, OLDEST];
-      return { code, version: first, parts: streamParts(value, first) };
+      const [code, sinceVersion] = version >= 11 ? [21, 11] : version === 10 ? [19, 10] : [15, OLDEST_VERSION];
+      return { code, version: sinceVersion, parts: streamParts(value, sinceVersion) };
     }
   }
 }
 
 function* withCount<T>(count: number, items: Iterable<T>, partsOf: (item: T) => Iterable<Buffer>): Generator<Buffer> {
-  yield length(count);
+  yield encodeLength(count);
   for (const item of items) yield* partsOf(item);
 }
 
@@ -112,25 +117,34 @@ function countOf(items: Iterable<unknown>): number {
 function scoredParts({ name, score }: { readonly name: Buffer; readonly score: number }): readonly Buffer[] {
   const bytes = Buffer.alloc(8);
   bytes.writeDoubleLE(score);
-  return [...text(name), bytes];
+  return [...stringParts(name), bytes];
 }
 
 /** values.ts describes the two encodings for fields that expire. */
 function encodedHash(fields: Iterable<HashField>, version: number): EncodedValue {
   let [count, earliest] = [0, Number.POSITIVE_INFINITY];
   for (const { expiresAt = earliest } of fields) [count, earliest] = [count + 1, Math.min(earliest, expiresAt)];
-  const pair = ({ field, value }: HashField): readonly Buffer[] => [...text(field), ...text(value)];
-  if (earliest === Number.POSITIVE_INFINITY) return { code: 4, version: OLDEST, parts: withCount(count, fields, pair) };
+  const pair = ({ field, value }: HashField): readonly Buffer[] => [...stringParts(field), ...stringParts(value)];
+  if (earliest === Number.POSITIVE_INFINITY)
+    return { code: 4, version: OLDEST_VERSION, parts: withCount(count, fields, pair) };
   if (dialectOf(version) === "valkey")
-    return { code: 22, version, parts: withCount(count, fields, (one) => [...pair(one), time(one.expiresAt ?? -1)]) };
+    return {
+      code: 22,
+      version,
+      parts: withCount(count, fields, (item) => [...pair(item), encodeTime(item.expiresAt ?? -1)]),
+    };
   const parts = function* (): Generator<Buffer> {
-    yield time(earliest);
-    yield* withCount(count, fields, (one) => [length(one.expiresAt ? one.expiresAt - earliest + 1 : 0), ...pair(one)]);
+    yield encodeTime(earliest);
+    yield* withCount(count, fields, (item) => [
+      encodeLength(item.expiresAt ? item.expiresAt - earliest + 1 : 0),
+      ...pair(item),
+    ]);
   };
   return { code: 24, version: RDB_TARGETS["redis7.4"], parts: parts() };
 }
 
-function length(value: number | bigint): Buffer {
+/** The top two bits of the first byte tell the form: 6 bits, 14 bits, or a number of 32 or 64 bits that follows. */
+function encodeLength(value: number | bigint): Buffer {
   if (value < 64) return Buffer.of(Number(value));
   if (value < 16_384) return Buffer.of(0x40 | (Number(value) >> 8), Number(value) & 255);
   const bytes = Buffer.alloc(value < 2 ** 32 ? 5 : 9);
@@ -140,21 +154,21 @@ function length(value: number | bigint): Buffer {
   return bytes;
 }
 
-const text = (bytes: Buffer): readonly Buffer[] => [length(bytes.length), bytes];
+const stringParts = (bytes: Buffer): readonly Buffer[] => [encodeLength(bytes.length), bytes];
 
-function time(ms: number): Buffer {
+function encodeTime(ms: number): Buffer {
   const bytes = Buffer.alloc(8);
   bytes.writeBigInt64LE(BigInt(ms));
   return bytes;
 }
 
-const encodeId = (id: Id): Buffer => Buffer.concat([length(msOf(id)), length(numberOf(id))]);
+const encodeId = (id: Id): Buffer => Buffer.concat([encodeLength(msOf(id)), encodeLength(numberOf(id))]);
 
 function* streamParts(stream: RdbValue & { type: "stream" }, version: number): Generator<Buffer> {
   const { entries, size, lastId, oldest, maxDeletedId, added, groups } = stream;
   yield* withCount(countOf(nodesOf(entries)), nodesOf(entries), nodeParts);
-  yield* [length(size), encodeId(lastId)];
-  if (version >= 10) yield* [encodeId(oldest), encodeId(maxDeletedId), length(added)];
+  yield* [encodeLength(size), encodeId(lastId)];
+  if (version >= 10) yield* [encodeId(oldest), encodeId(maxDeletedId), encodeLength(added)];
   yield* withCount(groups.length, groups, (group) => groupParts(group, version));
 }
 
@@ -174,12 +188,12 @@ function* nodesOf(entries: Iterable<StreamEntry>): Generator<readonly StreamEntr
  * which are none here. Each entry ends with the number of items that it consists of.
  */
 function nodeParts(entries: readonly StreamEntry[]): readonly Buffer[] {
-  const first = entries[0]?.id ?? 0n;
+  const firstId = entries[0]?.id ?? 0n;
   const items = entries.flatMap(({ id, fields }) => {
-    const difference = [msOf(id) - msOf(first), numberOf(id) - numberOf(first)];
+    const difference = [msOf(id) - msOf(firstId), numberOf(id) - numberOf(firstId)];
     return [0, ...difference, fields.length / 2, ...fields, fields.length + 4];
   });
-  return [...text(idBytes(first)), ...text(listpackOf([entries.length, 0, 0, 0, ...items]))];
+  return [...stringParts(idBytes(firstId)), ...stringParts(listpackOf([entries.length, 0, 0, 0, ...items]))];
 }
 
 /** Stands for an unknown count. */
@@ -187,16 +201,16 @@ const MINUS_ONE = 2n ** 64n - 1n;
 
 function* groupParts(group: StreamGroupValue, version: number): Generator<Buffer> {
   const { name, lastId, entriesRead, pending, consumers } = group;
-  yield* [...text(name), encodeId(lastId)];
-  if (version >= 10) yield length(entriesRead ?? MINUS_ONE);
-  yield* withCount(countOf(pending), pending, (one) => [
-    idBytes(one.id),
-    time(one.deliveredAt),
-    length(one.deliveries),
+  yield* [...stringParts(name), encodeId(lastId)];
+  if (version >= 10) yield encodeLength(entriesRead ?? MINUS_ONE);
+  yield* withCount(countOf(pending), pending, (entry) => [
+    idBytes(entry.id),
+    encodeTime(entry.deliveredAt),
+    encodeLength(entry.deliveries),
   ]);
   yield* withCount(consumers.length, consumers, function* ({ name, seenAt, activeAt, owned }) {
-    yield* [...text(name), time(seenAt)];
-    if (version >= 11) yield time(activeAt || -1);
+    yield* [...stringParts(name), encodeTime(seenAt)];
+    if (version >= 11) yield encodeTime(activeAt || -1);
     yield* withCount(countOf(owned), owned, (id) => [idBytes(id)]);
   });
 }

@@ -74,10 +74,10 @@ export function eventsBetween(before: GroupView, after: GroupView): readonly Sen
   if (isSwitch) events.push({ channel: "+switch-master", from: before.primary?.id ?? primary.id });
   // A former primary may have left already.
   for (const id of new Set([...members.keys(), ...before.members.keys()])) {
-    const [was, is] = [before.members.get(id), members.get(id) ?? false];
-    const change = was === undefined || was === is ? undefined : is ? "-sdown" : "+sdown";
-    const replicaChannel = isSwitch || was === undefined ? "+slave" : change;
-    const sentinelChannel = was === undefined ? "+sentinel" : change;
+    const [wasReady, isReady] = [before.members.get(id), members.get(id) ?? false];
+    const change = wasReady === undefined || wasReady === isReady ? undefined : isReady ? "-sdown" : "+sdown";
+    const replicaChannel = isSwitch || wasReady === undefined ? "+slave" : change;
+    const sentinelChannel = wasReady === undefined ? "+sentinel" : change;
     if (replicaChannel && id !== primary.id) events.push({ channel: replicaChannel, kind: "slave", id });
     if (sentinelChannel && id !== self) events.push({ channel: sentinelChannel, kind: "sentinel", id });
   }

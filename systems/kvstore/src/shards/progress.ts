@@ -85,7 +85,7 @@ function problemsOf(shard: number, storeId: string | undefined, statuses: Status
     other && other.record?.incarnation !== incarnation && `is in a move with shard ${partner}, which has lost its data`,
     shard === 0 &&
       !record &&
-      statuses.all().some((one) => one.record) &&
+      statuses.all().some((reported) => reported.record) &&
       "has lost its data, and takes no slots that others may own",
   ];
   return problems.flatMap((problem) => (problem ? [`shard ${shard} ${problem}`] : []));

@@ -8,8 +8,8 @@ export type SlotRange = readonly [first: number, last: number];
 /** In order, without overlaps. */
 export type SlotRanges = readonly SlotRange[];
 
-const OPEN = 0x7b;
-const CLOSE = 0x7d;
+const OPENING_BRACE = 0x7b;
+const CLOSING_BRACE = 0x7d;
 
 /** CRC-16/XMODEM, whose polynomial is 0x1021. */
 const CRC_TABLE = Uint16Array.from({ length: 256 }, (_, byte) => {
@@ -29,9 +29,9 @@ function crc16(bytes: Uint8Array, start: number, end: number): number {
 export function slotOf(key: Uint8Array): number {
   const { length } = key;
   let open = 0;
-  while (open < length && key[open] !== OPEN) open++;
+  while (open < length && key[open] !== OPENING_BRACE) open++;
   let close = open + 1;
-  while (close < length && key[close] !== CLOSE) close++;
+  while (close < length && key[close] !== CLOSING_BRACE) close++;
   const hasTag = close < length && close > open + 1;
   return (hasTag ? crc16(key, open + 1, close) : crc16(key, 0, length)) & (SLOTS - 1);
 }

@@ -34,15 +34,18 @@ export function tlsPolicyOf(settings: TlsSettings): TlsPolicy | undefined {
   const asksClients = tlsAuthClients !== "no";
   if (certFile === undefined || keyFile === undefined) {
     if ((certFile ?? keyFile ?? tlsCaFile) === undefined && !tlsRequired && !asksClients) return undefined;
-    throw wrong("TLS needs a certificate and its key: set TLS_CERT_FILE and TLS_KEY_FILE, or KVSTORE_TLS_DIR.");
+    throw badConfig("TLS needs a certificate and its key: set TLS_CERT_FILE and TLS_KEY_FILE, or KVSTORE_TLS_DIR.");
   }
   const caFile = asksClients ? (tlsCaFile ?? inDir(SECRET_FILES.ca)) : undefined;
-  if (asksClients && caFile === undefined) throw wrong("TLS_AUTH_CLIENTS needs TLS_CA_FILE, to verify clients with.");
+  if (asksClients && caFile === undefined)
+    throw badConfig("TLS_AUTH_CLIENTS needs TLS_CA_FILE, to verify clients with.");
   if (!asksClients && tlsCaFile !== undefined)
-    throw wrong("TLS_CA_FILE is for verifying clients: set TLS_AUTH_CLIENTS to yes or optional, or leave it out.");
+    throw badConfig("TLS_CA_FILE is for verifying clients: set TLS_AUTH_CLIENTS to yes or optional, or leave it out.");
   const needsClientCertificate = tlsAuthClients === "yes";
   if (needsClientCertificate && tlsRequired === false)
-    throw wrong("With TLS_REQUIRED=false, plain clients would get past TLS_AUTH_CLIENTS=yes. Use optional meanwhile.");
+    throw badConfig(
+      "With TLS_REQUIRED=false, plain clients would get past TLS_AUTH_CLIENTS=yes. Use optional meanwhile.",
+    );
   const hasOwnFile = tlsCertFile !== undefined;
   const isRequired = tlsRequired ?? (needsClientCertificate || hasOwnFile);
   return {
@@ -53,4 +56,4 @@ export function tlsPolicyOf(settings: TlsSettings): TlsPolicy | undefined {
   };
 }
 
-const wrong = (message: string): KvStoreError => new KvStoreError("bad-config", message);
+const badConfig = (message: string): KvStoreError => new KvStoreError("bad-config", message);

@@ -53,21 +53,23 @@ export async function snapshotOfShards(options: BackupOptions): Promise<Snapshot
   }
 }
 
+/** Copies every shard's snapshot to a file. Starts again while a slot is in two snapshots, or in none. */
 function copyAll(options: BackupOptions, fileOf: (shard: number) => string) {
-  const misses: string[] = [];
+  const missingPerAttempt: string[] = [];
   const isAcceptable = (missing: SlotRanges): boolean => {
-    misses.push(JSON.stringify(missing));
-    const isLasting = misses.length >= MAX_MISSES && new Set(misses.slice(-MAX_MISSES)).size === 1;
+    missingPerAttempt.push(JSON.stringify(missing));
+    const isLasting =
+      missingPerAttempt.length >= MAX_MISSES && new Set(missingPerAttempt.slice(-MAX_MISSES)).size === 1;
     return missing.length === 0 || (isLasting && options.allowMissingSlots === true);
   };
   return withAllSlots(options.target, async (owners) => {
     const outcomes = await Promise.allSettled(owners.map((shard) => openAt(options, shard, fileOf(shard.shard))));
-    const all = outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? [outcome.value] : []));
+    const snapshots = outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? [outcome.value] : []));
     try {
       for (const outcome of outcomes)
         if (outcome.status === "rejected" && !(options.allowMissingSlots && isUnreachable(outcome.reason)))
           throw outcome.reason;
-      const withSlots = all.filter(({ header }) => slotsIn(header).length > 0);
+      const withSlots = snapshots.filter(({ header }) => slotsIn(header).length > 0);
       const missing = missingIn(withSlots.map(({ header }) => header));
       if (!missing || withSlots.length === 0 || !isAcceptable(missing)) return undefined;
       const copies = withSlots.map(async ({ file, header, content }) => ({
@@ -77,7 +79,7 @@ function copyAll(options: BackupOptions, fileOf: (shard: number) => string) {
       }));
       return { copies: await allSettledOrThrow(copies), missing, from: withSlots.map(({ host }) => host).join(", ") };
     } finally {
-      for (const one of all) await one[Symbol.asyncDispose]();
+      for (const snapshot of snapshots) await snapshot[Symbol.asyncDispose]();
     }
   });
 }

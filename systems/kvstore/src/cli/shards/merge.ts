@@ -102,14 +102,17 @@ const byKey = (a: Row, b: Row): number => Buffer.compare(a.key, b.key);
 
 /** A k-way merge of sorted batches. Each round yields the rows up to the smallest of the batches' last keys. */
 async function* inKeyOrder(sources: readonly AsyncGenerator<readonly Row[]>[]): AsyncGenerator<readonly Row[]> {
-  let open = sources.map((source) => ({ source, rows: [] as Row[] }));
+  let cursors = sources.map((source) => ({ source, rows: [] as Row[] }));
   try {
     for (;;) {
-      for (const one of open) if (one.rows.length === 0) one.rows = [...((await one.source.next()).value ?? [])];
-      open = open.filter(({ rows }) => rows.length > 0);
-      const [bound] = open.map(({ rows }) => rows.at(-1) as Row).sort(byKey);
-      if (!bound) return;
-      const ready = open.flatMap(({ rows }) => rows.splice(0, rows.findLastIndex((row) => byKey(row, bound) <= 0) + 1));
+      for (const cursor of cursors)
+        if (cursor.rows.length === 0) cursor.rows = [...((await cursor.source.next()).value ?? [])];
+      cursors = cursors.filter(({ rows }) => rows.length > 0);
+      const [smallestLastRow] = cursors.map(({ rows }) => rows.at(-1) as Row).sort(byKey);
+      if (!smallestLastRow) return;
+      const ready = cursors.flatMap(({ rows }) =>
+        rows.splice(0, rows.findLastIndex((row) => byKey(row, smallestLastRow) <= 0) + 1),
+      );
       yield ready.sort(byKey);
     }
   } finally {

@@ -19,7 +19,7 @@ export async function readShardsStatus(target: Target): Promise<ShardsStatus | u
 
 export function shardsText({ layout, progress }: ShardsStatus): string {
   const rows = progress.shards.map(({ shard, slots, keys, isReachable, isBusy }) => {
-    const { primary = "none", members = [] } = layout.shards.find((one) => one.shard === shard) ?? {};
+    const { primary = "none", members = [] } = layout.shards.find((candidate) => candidate.shard === shard) ?? {};
     const ready = `${members.filter(({ isReady }) => isReady).length}/${members.length}`;
     return [
       `${shard}`,

@@ -55,7 +55,7 @@ export const groupOf = ({ topology }: Shards, shard: number): ShardGroup | undef
 export function primaryOf(shards: Shards, session: ClientSession, shard: number): ShardMember | undefined {
   const group = groupOf(shards, shard);
   const id = shard === shards.topology.shard ? session.server.backend.log.status().primary : group?.primary;
-  const member = group?.members.find((one) => one.id === id);
+  const member = group?.members.find((candidate) => candidate.id === id);
   return member && withAnnouncedAddress(member, session);
 }
 

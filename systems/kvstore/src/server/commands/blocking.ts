@@ -184,7 +184,9 @@ const blockingPop = ({ name, baseCommand, kind, summary }: PopDefinition, write:
       const keys = args.slice(0, -1);
       const take: BlockingRequest["take"] = (session, context, isWaiting) => {
         const { space } = context;
-        const key = keys.find((one) => (isWaiting ? isOfKind(space, one, kind) : space.get(one) !== undefined));
+        const key = keys.find((candidate) =>
+          isWaiting ? isOfKind(space, candidate, kind) : space.get(candidate) !== undefined,
+        );
         if (!key) return undefined;
         const { reply, operations } = write(session, context, baseCommand, [key]);
         if (reply instanceof ReplyError) return { reply, operations };

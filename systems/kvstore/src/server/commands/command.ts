@@ -42,8 +42,8 @@ const subcommandsOf = (command: Command): readonly Command[] =>
 function find(commands: readonly Command[], name: Buffer): Command | undefined {
   const fullName = name.toString("latin1").toLowerCase();
   const [parent] = fullName.split("|");
-  const command = commands.find((one) => one.name === parent);
-  return command && [command, ...subcommandsOf(command)].find((one) => one.name === fullName);
+  const command = commands.find((candidate) => candidate.name === parent);
+  return command && [command, ...subcommandsOf(command)].find((candidate) => candidate.name === fullName);
 }
 
 /** COMMAND LIST [FILTERBY PATTERN glob | ACLCAT category | MODULE name]. There are no modules to find. */
@@ -65,7 +65,7 @@ function list(commands: readonly Command[], [, filter, kind, value, ...more]: Ar
 
 /** COMMAND GETKEYS name arg ...: for proxies that must know a command's keys. */
 function keysAmong(commands: readonly Command[], [name, ...args]: Args): Reply {
-  const found = commands.find((one) => one.name === String(name).toLowerCase());
+  const found = commands.find((candidate) => candidate.name === String(name).toLowerCase());
   if (!found) return new ReplyError("ERR Invalid command specified");
   if (!found.keys && !found.keysIn) return new ReplyError("ERR The command has no key arguments");
   if (!hasArity(found, args.length + 1)) return new ReplyError("ERR Invalid number of arguments specified for command");

@@ -52,7 +52,9 @@ export class PlannedTransaction {
     const turn = new Turn(FIRST_ATTEMPT_MS);
     const isUnchanged =
       !session.transaction.hasChanged &&
-      unlessLong(session.server.workLimits, () => this.#watched.every((one) => isWatchedKeyUnchanged(one, context)));
+      unlessLong(session.server.workLimits, () =>
+        this.#watched.every((watchedKey) => isWatchedKeyUnchanged(watchedKey, context)),
+      );
     if (!isUnchanged) return asCommandResult(NO_LIST);
     const budget = new ReplyBudget(session, this.#queued);
     // Decided up front, so that commands such as CLIENT SETNAME do not run twice.
@@ -78,7 +80,7 @@ export class PlannedTransaction {
   }
 
   readonly #planLong: LongPlanCommand = async (session, _, context) => {
-    const areUnchanged = await mapInTurns(this.#watched, (one) => isWatchedKeyUnchanged(one, context));
+    const areUnchanged = await mapInTurns(this.#watched, (watchedKey) => isWatchedKeyUnchanged(watchedKey, context));
     if (session.transaction.hasChanged || areUnchanged.includes(false)) return asCommandResult(NO_LIST);
     const { backend, longScript, connectionOf } = session.server;
     const budget = new ReplyBudget(session, this.#queued);

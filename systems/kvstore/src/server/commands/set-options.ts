@@ -11,8 +11,8 @@ export interface SetOptions {
 }
 
 const FLAGS: Readonly<Record<string, string>> = { NX: "N", XX: "X", GET: "G", KEEPTTL: "K", PERSIST: "P" };
-/** Groups of flags that exclude each other; T stands for a time. */
-const EXCLUSIVE = ["NX", "KPT"];
+/** The flags (letters) of one group exclude each other: N and X; K, P and T, which stands for a time. */
+const EXCLUSIVE_GROUPS = ["NX", "KPT"];
 
 /** `allowed` are the command's flags. As in Redis, the syntax of all options is checked before the time is. */
 export function setOptions(command: string, allowed: string, args: Args, now: number): SetOptions | ReplyError {
@@ -33,6 +33,6 @@ export function setOptions(command: string, allowed: string, args: Args, now: nu
 }
 
 const clashes = (flags: string, flag: string): boolean =>
-  EXCLUSIVE.some(
+  EXCLUSIVE_GROUPS.some(
     (group) => group.includes(flag) && [...flags].some((other) => other !== flag && group.includes(other)),
   );

@@ -62,7 +62,8 @@ const reset: Handler = ({ server: { commandStats } }, [, ...kinds]) => {
 const histogram: Handler = ({ server: { commandStats } }, [, ...names]) => {
   const requested = names.map((name) => String(name).toLowerCase());
   const isRequested = (name: string): boolean =>
-    requested.length === 0 || requested.some((one) => name === one || name.startsWith(`${one}|`));
+    requested.length === 0 ||
+    requested.some((requestedName) => name === requestedName || name.startsWith(`${requestedName}|`));
   const histograms = [...commandStats.commands].flatMap(([name, { latency }]) =>
     latency && isRequested(name) ? [[name, distribution(latency)] as const] : [],
   );

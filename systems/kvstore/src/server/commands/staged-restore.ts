@@ -126,6 +126,7 @@ function runCommands(session: Session, [, id, number, ...words]: Args): Reply | 
   return session.commit(restoreOperation("perform", String(id), [String(number), ...operations]));
 }
 
+/** Makes a subcommand that commits the operation which `plan` returns, unless writes are refused. */
 const committing =
   (plan: (args: Args) => Operation | ReplyError) =>
   (session: Session, args: Args): Reply | Promise<Reply> => {
@@ -157,8 +158,8 @@ async function finish(session: Session, args: Args): Promise<Reply> {
   if (refusal) return refusal;
   const [id, parts] = [String(args[1]), Number(args[2])];
   const metadata = metadataToKeep(session, id, parts);
-  const older = metadata.length > 0 ? session.server.metadata.refusal() : undefined;
-  if (older) return older;
+  const outdatedRefusal = metadata.length > 0 ? session.server.metadata.refusal() : undefined;
+  if (outdatedRefusal) return outdatedRefusal;
   const last = restoreOperation("finish", id, [String(parts + metadata.length)]);
   const reply = (await session.commitAll([...metadata, last])).at(-1) ?? null;
   if (!(reply instanceof ReplyError) && session.restoreId === String(args[1])) session.restoreId = undefined;

@@ -58,15 +58,20 @@ const pending: ReadCommand["run"] = (space, [key, name, ...words]) => {
 };
 
 function summary(groups: GroupsReader, { name }: Group): Reply {
-  let [total, first, last]: [number, Id, Id] = [0, LAST_ID, 0n];
+  let [total, firstId, lastId]: [number, Id, Id] = [0, LAST_ID, 0n];
   for (const { id } of groups.pending(name)) {
     total++;
-    if (id < first) first = id;
-    last = id;
+    if (id < firstId) firstId = id;
+    lastId = id;
   }
   if (total === 0) return [0, null, null, NO_LIST];
   const consumers = groups.consumers(name).filter((consumer) => consumer.pending > 0);
-  return [total, textOfId(first), textOfId(last), consumers.map((one) => [one.name, String(one.pending)])];
+  return [
+    total,
+    textOfId(firstId),
+    textOfId(lastId),
+    consumers.map((consumer) => [consumer.name, String(consumer.pending)]),
+  ];
 }
 
 type InfoHandler = (space: ReadableKeyspace, args: Args) => Reply;
@@ -100,7 +105,7 @@ const infoStream: InfoHandler = (space, [word, key, ...words]) => {
     ["recorded-first-entry-id", textOfId(stream.oldest)],
   ];
   if (limit === undefined) {
-    const [oldest, newest] = [first(stream, false), first(stream, true)];
+    const [oldest, newest] = [firstEntry(stream, false), firstEntry(stream, true)];
     return new ReplyMap([
       ...common,
       ["groups", groups.all().length],
@@ -115,7 +120,7 @@ const infoStream: InfoHandler = (space, [word, key, ...words]) => {
   ]);
 };
 
-const first = (stream: StreamReader, isReverse: boolean) => [...stream.range({ limit: 1, isReverse })][0];
+const firstEntry = (stream: StreamReader, isReverse: boolean) => [...stream.range({ limit: 1, isReverse })][0];
 
 function firstOf<T>(items: Iterable<T>, count: number): readonly T[] {
   if (count > 0) chargeSteps(SEEK_STEPS);

@@ -51,18 +51,18 @@ function parseReadOptions(isGroup: boolean, words: Args): ReadOptions {
   let [limit, blockMs, noAck]: [number, number | undefined, boolean] = [0, undefined, false];
   let group: ReadOptions["group"];
   for (let i = 0; i < words.length; i++) {
-    const [option, more] = [keyword(words[i]), words.length - i - 1];
-    if (option === "BLOCK" && more > 0) {
+    const [option, wordsLeft] = [keyword(words[i]), words.length - i - 1];
+    if (option === "BLOCK" && wordsLeft > 0) {
       blockMs = integer(words[++i], "timeout is not an integer or out of range");
       if (blockMs < 0) throw refusal("timeout is negative");
       if (blockMs + Date.now() >= 2 ** 63) throw refusal("timeout is out of range");
-    } else if (option === "COUNT" && more > 0) limit = Math.max(0, integer(words[++i]));
-    else if (option === "STREAMS" && more > 0) {
-      if (more % 2 !== 0) throw refusal(isGroup ? unbalanced("xreadgroup", ">") : unbalanced("xread", "$"));
+    } else if (option === "COUNT" && wordsLeft > 0) limit = Math.max(0, integer(words[++i]));
+    else if (option === "STREAMS" && wordsLeft > 0) {
+      if (wordsLeft % 2 !== 0) throw refusal(isGroup ? unbalanced("xreadgroup", ">") : unbalanced("xread", "$"));
       if (isGroup && !group) throw refusal("Missing GROUP option for XREADGROUP");
-      const [keys, ids] = [words.slice(i + 1, i + 1 + more / 2), words.slice(i + 1 + more / 2)];
+      const [keys, ids] = [words.slice(i + 1, i + 1 + wordsLeft / 2), words.slice(i + 1 + wordsLeft / 2)];
       return { count: limit || undefined, blockMs, group, noAck, keys, ids };
-    } else if (option === "GROUP" && more > 1) {
+    } else if (option === "GROUP" && wordsLeft > 1) {
       if (!isGroup) throw refusal(onlyGroups("GROUP"));
       group = [words[++i] as Buffer, words[++i] as Buffer];
     } else if (option === "NOACK") {
@@ -86,8 +86,8 @@ const OPTION_WORDS: Readonly<Record<string, number>> = { BLOCK: 1, COUNT: 1, GRO
 function streamKeys(args: Args): Args {
   let at = 0;
   while (at < args.length && keyword(args[at]) !== "STREAMS") at += 1 + (OPTION_WORDS[keyword(args[at])] ?? 0);
-  const behind = args.slice(at + 1);
-  return behind.slice(0, Math.ceil(behind.length / 2));
+  const keysAndIds = args.slice(at + 1);
+  return keysAndIds.slice(0, Math.ceil(keysAndIds.length / 2));
 }
 
 const ONLY_WITH_GROUP =
@@ -206,7 +206,7 @@ const xreadgroup = blocking({
       const parsed = parseReadOptions(true, args);
       const take: BlockingRequest["take"] = (session, context, isWaiting) => {
         checkGroups(parsed, context.space);
-        const write = (one: Args) => writeNow(session, groupCommand, one, context);
+        const write = (editArgs: Args) => writeNow(session, groupCommand, editArgs, context);
         const outcomes = parsed.keys.map((_, i) => readForGroup(parsed, i, context.space, isWaiting, write));
         return joinOutcomes(parsed.keys, outcomes as CommandResult[]);
       };
@@ -221,7 +221,7 @@ const xreadgroup = blocking({
         });
         const refused = refusals.find((refusal) => refusal instanceof ReplyError);
         if (refused) return { reply: refused, operations: [] };
-        const write = (one: Args) => writeOrOffload(session, groupCommand, one, context, session.respVersion);
+        const write = (editArgs: Args) => writeOrOffload(session, groupCommand, editArgs, context, session.respVersion);
         const outcomes = await mapInTurns(indexes, (i) => {
           longScript.check();
           return readForGroup(parsed, i, space, false, write);

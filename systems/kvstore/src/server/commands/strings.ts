@@ -45,6 +45,7 @@ function valuesAt(space: ReadableKeyspace, keys: Args): Reply {
   return values;
 }
 
+/** set-options.ts explains the letters that stand for the options. */
 function planSet(args: Args, now: number): Operation | ReplyError {
   const [key, value] = [at(args, 0), at(args, 1)];
   if (args.length === 2) return operationOn("put", [key, storedValue(value)]);

@@ -9,6 +9,7 @@ import { hashOf } from "../../store/key-hash.ts";
 import type { LayeredKeyspace } from "../../store/layered-keyspace.ts";
 
 const BUCKET_SLOTS = 8;
+/** A slot has a key's hash (4 bytes), the time of its last access (8), and its counter (1). */
 const SLOT_BYTES = 13;
 const FIRST_SLOTS = 2 ** 16;
 /** A full bucket makes the table grow only once this share of all slots is taken. */

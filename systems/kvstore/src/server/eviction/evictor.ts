@@ -183,7 +183,7 @@ export class Evictor {
       if (isCommitted && freedBytes < excessBytes && (!this.#foundNoVictim || this.#store.nextReap() === 0))
         queueMicrotask(() => this.#requestBatch());
     };
-    const sizeBytes = operations.reduce((sum, one) => sum + operationSize(one), 0);
+    const sizeBytes = operations.reduce((sum, eviction) => sum + operationSize(eviction), 0);
     return {
       operations,
       sizeBytes,

@@ -38,26 +38,26 @@ const UNITS: Readonly<Record<string, number>> = {
   ...{ kb: 2 ** 10, mb: 2 ** 20, gb: 2 ** 30 },
 };
 
-const wrong = (why: string): KvStoreError => new KvStoreError("bad-config", why);
+const badConfig = (why: string): KvStoreError => new KvStoreError("bad-config", why);
 
 /** Parses `100mb` and the like. Throws `bad-config`. */
 export function parseBytes(text: string): number {
   const [, digits, unit = ""] = /^(\d+)([a-z]*)$/.exec(text.toLowerCase()) ?? [];
   const bytes = Number(digits) * (UNITS[unit] ?? Number.NaN);
-  if (!Number.isSafeInteger(bytes)) throw wrong("argument must be a memory value");
+  if (!Number.isSafeInteger(bytes)) throw badConfig("argument must be a memory value");
   return bytes;
 }
 
 function parsePolicy(text: string): PolicyName {
   const name = POLICY_NAMES.find((known) => known === text.toLowerCase());
-  if (!name) throw wrong(`argument(s) must be one of the following: ${POLICY_NAMES.join(", ")}`);
+  if (!name) throw badConfig(`argument(s) must be one of the following: ${POLICY_NAMES.join(", ")}`);
   return name;
 }
 
 function parseSamples(text: string): number {
-  if (!/^-?\d+$/.test(text)) throw wrong("argument couldn't be parsed into an integer");
+  if (!/^-?\d+$/.test(text)) throw badConfig("argument couldn't be parsed into an integer");
   const samples = Number(text);
-  if (samples < 1 || samples > MAX_SAMPLES) throw wrong(`argument must be between 1 and ${MAX_SAMPLES} inclusive`);
+  if (samples < 1 || samples > MAX_SAMPLES) throw badConfig(`argument must be between 1 and ${MAX_SAMPLES} inclusive`);
   return samples;
 }
 

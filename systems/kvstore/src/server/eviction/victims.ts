@@ -95,11 +95,11 @@ export class VictimPool {
   /** The best valid candidate. Drops those that were deleted, accessed or changed since they were sampled. */
   #bestOfPool(): (FoundKey & { readonly stored: Buffer }) | undefined {
     const { now } = this.#store.reader();
-    for (let last = this.#pool.at(-1); last; last = this.#pool.at(-1)) {
-      const { database, key } = keyAt(last[0]);
+    for (let candidate = this.#pool.at(-1); candidate; candidate = this.#pool.at(-1)) {
+      const { database, key } = keyAt(candidate[0]);
       const stored = this.#headerOf({ database, key });
       const rank = stored && !isExpired(stored, now) ? this.#rankOf({ database, key }, stored) : undefined;
-      if (rank !== undefined && (rank <= last[1] || this.#policy.order === "random"))
+      if (rank !== undefined && (rank <= candidate[1] || this.#policy.order === "random"))
         return { database, key, stored: stored as Buffer };
       this.#pool.pop();
     }
