@@ -3,7 +3,7 @@
  * change.
  */
 import { cp, open, readdir, readFile, truncate, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { checkBackup } from "../src/cli/backup-file.ts";
@@ -65,6 +65,13 @@ describe("a restore", () => {
     }
     await send("HSET", "large", "f0", "changed");
     expect(await send("HLEN", "large")).toBe(1000);
+  });
+
+  it("replaces the data from a backup file that was renamed, and saves the old data next to it", async () => {
+    const renamed = join(dir, "monday.bak");
+    await cp(await backedUp(), renamed);
+    const { verified, replaced = "" } = await again({ path: renamed });
+    expect([verified, dirname(replaced)]).toEqual([KEYS + 2, dir]);
   });
 
   it("saves the data that it replaces as a backup, which can be restored in turn", async () => {

@@ -67,7 +67,7 @@ export async function restore(options: RestoreOptions): Promise<RestoreResult> {
   const dumps = await findDumps(options);
   if (dumps) return (await readLayout(target)) ? restoreDumpsInShards(options, dumps) : restoreDumps(options, dumps);
   const checked = await checkBackup(await findBackup(path, from));
-  const dir = path.endsWith(".kvbackup") ? dirname(path) : path;
+  const dir = dirname(checked.file);
   if (await readLayout(target)) return restoreBackupInShards(options, checked, dir);
   if (!replace) await onPrimary(target, refuseIfNotEmpty);
   // Collections and databases can only be restored row by row, which needs a staged restore.
