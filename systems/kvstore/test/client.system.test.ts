@@ -10,3 +10,10 @@ it("concurrent calls on one client each get their own reply", async () => {
   const calls = [client.call(...incr), client.callAll([incr, incr]), refused(), client.call(...incr)];
   expect(await Promise.all(calls)).toEqual([1, [2, 3], "refused", 4]);
 });
+
+it("closes its connection if the server refuses the password", async () => {
+  await using solo = await startSolo();
+  await expect(Client.open({ ...solo.target, password: "wrong" })).rejects.toMatchObject({ code: "refused" });
+  await using client = await Client.open(solo.target);
+  await expect.poll(async () => String(await client.call("INFO", "clients"))).toContain("connected_clients:1\r\n");
+});

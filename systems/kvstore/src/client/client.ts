@@ -51,9 +51,14 @@ export class Client implements AsyncDisposable {
 
   static async open(target: Target): Promise<Client> {
     const client = new Client(await dial(target), target);
-    if (target.password !== undefined) await client.call("AUTH", target.password);
-    if (target.database) await client.call("SELECT", String(target.database));
-    return client;
+    try {
+      if (target.password !== undefined) await client.call("AUTH", target.password);
+      if (target.database) await client.call("SELECT", String(target.database));
+      return client;
+    } catch (error) {
+      await client[Symbol.asyncDispose]();
+      throw error;
+    }
   }
 
   /**
