@@ -1,8 +1,8 @@
 import { inSlices, type Steps, TimeSlicer } from "./time-slices.ts";
 
 /**
- * A queue for events that come by the thousand. Handles them in order, from the event loop's next turn on, and in time slices so that the loop is not
- * blocked.
+ * A queue for events that come by the thousand. Handles them in order, from the event loop's next turn on, and in time
+ * slices so that the loop is not blocked.
  */
 export class Backlog<T> {
   readonly #handle: (item: T) => void;

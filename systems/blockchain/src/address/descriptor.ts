@@ -5,7 +5,10 @@ const CHECKSUM_CHARACTERS = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
 const CHARACTER_INDEXES = new Map([...CHARACTERS].map((character, index) => [character, index]));
 const HALF_BITS = 20;
 const HALF_MASK = 2 ** HALF_BITS - 1;
-/** The generators of BIP 380's BCH code, each in two halves: the state has 40 bits, and JavaScript's bit operations have 32. */
+/**
+ * The generators of BIP 380's BCH code, each in two halves: the state has 40 bits, and JavaScript's bit operations have
+ * 32.
+ */
 const GENERATORS = [0xf5dee51989, 0xa9fdca3312, 0x1bab10e32d, 0x3706b1677a, 0x644d626ffd].map(
   (generator) => [Math.floor(generator / 2 ** HALF_BITS), generator % 2 ** HALF_BITS] as const,
 );

@@ -1,4 +1,7 @@
-/** The keys, key origins and scripts that a signer knows. Each is looked up by its HASH160, which is how scripts refer to it. */
+/**
+ * The keys, key origins and scripts that a signer knows. Each is looked up by its HASH160, which is how scripts refer
+ * to it.
+ */
 
 import { pointFromScalar } from "tiny-secp256k1";
 import { hash160, hashKey } from "../primitives/hash.ts";

@@ -55,8 +55,8 @@ async function waitUntilApart(context: ScenarioContext, [left, right]: readonly 
 }
 
 /**
- * Whether a node of the first side has a responsive peer on the second. Callers check both directions: if a connection goes through a Service, only one end
- * sees the other's address.
+ * Whether a node of the first side has a responsive peer on the second. Callers check both directions: if a connection
+ * goes through a Service, only one end sees the other's address.
  */
 async function hasLivePeerIn(side: Side, other: Side): Promise<boolean> {
   const addresses = new Set(other.map(({ pod }) => pod.status?.podIP));

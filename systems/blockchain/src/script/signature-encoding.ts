@@ -4,7 +4,10 @@ import type { ScriptResult } from "./script-error.ts";
 
 export const sigHash = { default: 0, all: 1, none: 2, single: 3, anyoneCanPay: 0x80 } as const;
 
-/** BIP 66: strict DER and a hash type. The bytes are: 0x30, total length, 0x02, length of R, R, 0x02, length of S, S, hash type. */
+/**
+ * BIP 66: strict DER and a hash type. The bytes are: 0x30, total length, 0x02, length of R, R, 0x02, length of S, S,
+ * hash type.
+ */
 export function isStrictDer(sig: Buffer): boolean {
   const size = sig.length;
   if (size < 9 || size > 73) return false;

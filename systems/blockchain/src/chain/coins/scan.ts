@@ -84,8 +84,8 @@ export async function countCoins(
 }
 
 /**
- * A coin in the form that Bitcoin Core hashes: txid (32 bytes), index (4), height and coinbase flag (4), amount (8), the script's length as a compact size,
- * and the script.
+ * A coin in the form that Bitcoin Core hashes: txid (32 bytes), index (4), height and coinbase flag (4), amount (8),
+ * the script's length as a compact size, and the script.
  */
 export function serializeCoin({ hash, index }: { readonly hash: Buffer; readonly index: number }, coin: Coin): Buffer {
   const { length } = coin.script;

@@ -1,4 +1,7 @@
-/** Prunes blocks, the lowest first, each in one atomic write. After a crash, the lowest kept block shows how far pruning came, so nothing needs repair. */
+/**
+ * Prunes blocks, the lowest first, each in one atomic write. After a crash, the lowest kept block shows how far pruning
+ * came, so nothing needs repair.
+ */
 import { type Block, blockTotalSize } from "../../primitives/block.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { outPointKey, type Transaction, txid } from "../../primitives/transaction.ts";

@@ -6,22 +6,28 @@ import { isPoint, pointCompress } from "tiny-secp256k1";
 import type { Coin } from "../types.ts";
 
 /**
- * The number of short forms: 0 is P2PKH, 1 P2SH, 2 and 3 a compressed key, 4 and 5 an uncompressed one. Any other script is stored after its length plus this
- * number.
+ * The number of short forms: 0 is P2PKH, 1 P2SH, 2 and 3 a compressed key, 4 and 5 an uncompressed one. Any other
+ * script is stored after its length plus this number.
  */
 const SHORT_FORMS = 6;
 const P2PKH = { head: Buffer.from([0x76, 0xa9, 20]), tail: Buffer.from([0x88, 0xac]) };
 const P2SH = { head: Buffer.from([0xa9, 20]), tail: Buffer.from([0x87]) };
 const CHECKSIG = Buffer.from([0xac]);
 
-/** Bitcoin Core's VARINT: seven bits per byte, the highest first. One is subtracted from all groups but the last, so that each number has only one form. */
+/**
+ * Bitcoin Core's VARINT: seven bits per byte, the highest first. One is subtracted from all groups but the last, so
+ * that each number has only one form.
+ */
 export function encodeNumber(value: bigint): Buffer {
   const groups = [Number(value & 0x7fn)];
   for (let rest = value >> 7n; rest > 0n; rest = (rest - 1n) >> 7n) groups.unshift(Number((rest - 1n) & 0x7fn) | 0x80);
   return Buffer.from(groups);
 }
 
-/** Bitcoin Core's `CompressAmount`. Amounts are mostly round, so their trailing zeros (at most 9) are replaced by their count. */
+/**
+ * Bitcoin Core's `CompressAmount`. Amounts are mostly round, so their trailing zeros (at most 9) are replaced by their
+ * count.
+ */
 export function compressAmount(amount: bigint): bigint {
   if (amount === 0n) return 0n;
   let zeros = 0n;

@@ -1,6 +1,6 @@
 /**
- * Decodes a script to its Miniscript expression (BIP 379). It reads from the end, where the opcodes identify each fragment, so the opcodes below are matched
- * in reverse order.
+ * Decodes a script to its Miniscript expression (BIP 379). It reads from the end, where the opcodes identify each
+ * fragment, so the opcodes below are matched in reverse order.
  */
 import { op } from "../../script/opcodes.ts";
 import { decodeNumber, isMinimalNumber, isMinimalPush, ScriptCursor } from "../../script/parse.ts";

@@ -1,4 +1,7 @@
-/** The names of the fragments (building blocks) of Miniscript, as in BIP 379, without the aliases that are only syntactic sugar. */
+/**
+ * The names of the fragments (building blocks) of Miniscript, as in BIP 379, without the aliases that are only
+ * syntactic sugar.
+ */
 export const WRAPPERS = ["a", "s", "c", "d", "v", "j", "n"] as const;
 /** Hash locks, each with the size of its hash in bytes. */
 export const HASHES = { sha256: 32, hash256: 32, ripemd160: 20, hash160: 20 } as const;

@@ -1,6 +1,6 @@
 /**
- * The type system of Miniscript: which expressions fit together. The rules below are the tables of BIP 379, with its letters, and x, y and z for a fragment's
- * first, second and third argument.
+ * The type system of Miniscript: which expressions fit together. The rules below are the tables of BIP 379, with its
+ * letters, and x, y and z for a fragment's first, second and third argument.
  */
 import type { Fragment } from "./fragments.ts";
 

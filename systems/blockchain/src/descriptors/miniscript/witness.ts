@@ -1,4 +1,7 @@
-/** The maximum size in bytes of the witness for a Miniscript expression (BIP 379), for estimating fees. Each item counts with its length byte. */
+/**
+ * The maximum size in bytes of the witness for a Miniscript expression (BIP 379), for estimating fees. Each item counts
+ * with its length byte.
+ */
 import { combinedCosts, countAlgebra, type SatisfactionCosts, thresholdCosts } from "./limits.ts";
 import type { Miniscript } from "./node.ts";
 

@@ -93,8 +93,8 @@ export function preferCompact(net: NetState, peer: Peer): void {
 }
 
 /**
- * Tells the peer that was chosen longest ago to stop announcing compact blocks. The only outbound one is never dropped for an inbound one: an attacker can
- * dial this node, but not choose whom it dials.
+ * Tells the peer that was chosen longest ago to stop announcing compact blocks. The only outbound one is never dropped
+ * for an inbound one: an attacker can dial this node, but not choose whom it dials.
  */
 function dropOldestAnnouncer(announcers: readonly Peer[], newAnnouncer: Peer): void {
   const outbound = announcers.filter(({ isInbound }) => !isInbound);

@@ -61,6 +61,7 @@ export function dustLimit({ script }: Pick<TxOutput, "script">): number {
   if (isUnspendable(script)) return 0;
   // The signature of a witness input costs only a quarter.
   const witness = witnessProgram(script) ? Math.floor(107 / 4) : 107;
-  // The output (amount and script), plus the input that spends it: outpoint (32 + 4), script length, signature and key, and sequence.
+  // The output (amount and script), plus the input that spends it: outpoint (32 + 4), script length, signature and key,
+  // and sequence.
   return (8 + compactSizeLength(script.length) + script.length + 32 + 4 + 1 + witness + 4) * DUST_FEE_RATE;
 }
