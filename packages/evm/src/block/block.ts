@@ -40,13 +40,29 @@ export function encodeBlock({ header, transactions, ommers, withdrawals }: Block
  * whether the block is valid. `senders` are the senders of all transactions, for a block from this node's own store.
  * Its transactions are then trusted, and decoded lazily.
  */
-export function decodeBlock(encoded: Bytes, senders: readonly Address[] = []): Block {
+export const decodeBlock = (encoded: Bytes, senders: readonly Address[] = []): Block =>
+  readBlock(encoded, (item, index) => {
+    const sender = senders[index];
+    if (!sender) return readTransaction(item, index, decodeTransaction);
+    return new StoredTransaction(item instanceof Uint8Array ? item : encodeRlp(item), sender);
+  });
+
+/** Like `decodeBlock`, but takes the transactions that `known` finds by their hashes instead of decoding them again. */
+export function decodeBlockWith(encoded: Bytes, known: (hash: Hash) => Transaction | undefined): Block {
+  const decode = (bytes: Bytes) => {
+    const found = known(keccak256(bytes));
+    return found && !found.sidecar ? found : decodeTransaction(bytes);
+  };
+  return readBlock(encoded, (item, index) => readTransaction(item, index, decode));
+}
+
+function readBlock(encoded: Bytes, read: (transaction: Rlp, index: number) => Transaction): Block {
   const items = asRlpList(decodeRlp(encoded));
   if (items.length !== 3 && items.length !== 4)
     throw new EvmError("malformed", `A block has three or four parts, not ${items.length}.`);
   return {
     header: readHeader(items[0]),
-    transactions: asRlpList(items[1]).map((item, index) => readTransaction(item, senders[index], index === 0)),
+    transactions: asRlpList(items[1]).map(read),
     ommers: asRlpList(items[2]).map(readHeader),
     ...(items[3] && { withdrawals: asRlpList(items[3]).map(readWithdrawal) }),
   };
@@ -63,17 +79,16 @@ export const withdrawalsRootOf = (withdrawals: readonly Withdrawal[]): Hash =>
 /** Within the block's list, legacy transactions are lists and all others are byte strings. */
 const writeTransaction = ({ type, encoded }: Transaction): RlpInput => (type === 0 ? decodeRlp(encoded) : encoded);
 
-function readTransaction(item: Rlp, sender: Address | undefined, isFirst: boolean): Transaction {
-  if (sender) return new StoredTransaction(item instanceof Uint8Array ? item : encodeRlp(item), sender);
-  if (!(item instanceof Uint8Array)) return decodeTransaction(encodeRlp(item));
-  const transaction = decodeTransaction(item);
+function readTransaction(item: Rlp, index: number, decode: (bytes: Bytes) => Transaction): Transaction {
+  if (!(item instanceof Uint8Array)) return decode(encodeRlp(item));
+  const transaction = decode(item);
   // A legacy transaction within a string would be a second encoding of the same block. Sidecars are never part of a
   // block.
   if (transaction.type === 0 || transaction.sidecar)
     throw new EvmError("malformed", "A block holds a transaction in a form that has no place there.");
   // A system transaction has no valid signature, so its sender can't be recovered. `executeBlock` checks whether this
   // chain allows such transactions.
-  if (isFirst && transaction.isSystem) return decodeTransaction(item, SYSTEM_SENDER);
+  if (index === 0 && transaction.isSystem) return decodeTransaction(item, SYSTEM_SENDER);
   return transaction;
 }
 

@@ -1,5 +1,6 @@
 /** An Ethereum node without networking: a chain together with its transaction pool. */
 import type { ChainEvent } from "../backend.ts";
+import { type Block, decodeBlockWith } from "../block/block.ts";
 import { blobBaseFee, nextBaseFee, nextExcessBlobGas } from "../block/fees.ts";
 import type { Header } from "../block/header.ts";
 import { areEqual } from "../bytes/bytes.ts";
@@ -116,6 +117,11 @@ export class ChainNode {
     const { pending } = this.pool.add(transaction, size, this.#now());
     this.#pending = undefined;
     if (pending.length > 0) this.#notify({ type: "pending", transactions: pending.map(({ hash }) => hash) });
+  }
+
+  /** Like `decodeBlock`, but faster for a block whose transactions are in the pool. */
+  decodeBlock(encoded: Bytes): Block {
+    return decodeBlockWith(encoded, (hash) => this.pool.get(hash));
   }
 
   /** Builds the next block as it would be now. Transactions that turn out to be invalid are removed from the pool. */

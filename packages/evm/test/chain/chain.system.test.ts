@@ -1,10 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { decodeBlock } from "../../src/block/block.ts";
+import { decodeBlock, encodeBlock } from "../../src/block/block.ts";
 import { hashHeader } from "../../src/block/header.ts";
 import { toHex } from "../../src/bytes/hex.ts";
 import { importBlocks } from "../../src/chain/import.ts";
 import { ChainNode } from "../../src/chain/node.ts";
 import { openChain } from "../../src/chain/open.ts";
+import { asRlpList, decodeRlp } from "../../src/rlp/decode.ts";
+import { encodeRlp } from "../../src/rlp/encode.ts";
 import { accounts, genesis, mineTransfers, openTestChain, testFolder, transfer } from "./support.ts";
 
 const [alice, bob] = accounts;
@@ -23,6 +25,25 @@ describe("a chain", () => {
     expect(copy.state.account(alice!.address)).toEqual(source.state.account(alice!.address));
     expect(copy.state.account(alice!.address)?.nonce).toBe(5n);
     expect(await importBlocks(copy, chunksOf(stream, 1_000))).toEqual({ added: 0, known: 5 });
+  });
+
+  it("decodes a block with the transactions that its pool has, and decodes the others", async () => {
+    const [source, node] = [new ChainNode(await openTestChain()), new ChainNode(await openTestChain())];
+    const [known, unknown] = [transfer(alice!, 0), transfer(alice!, 1)];
+    const { block } = source.build({ transactions: [known, unknown] });
+    node.submit(known.encoded);
+    const decoded = node.decodeBlock(encodeBlock(block));
+    expect(decoded.transactions[0]).toBe(node.pool.get(known.hash));
+    expect(encodeBlock(decoded)).toEqual(encodeBlock(block));
+    expect(node.chain.import(decoded)?.receipts).toHaveLength(2);
+  });
+
+  it("refuses a legacy transaction within a string of a block, even if its pool has it", async () => {
+    const node = new ChainNode(await openTestChain());
+    const legacy = transfer(alice!, 0, { type: 0 });
+    node.submit(legacy.encoded);
+    const [header, , ...rest] = asRlpList(decodeRlp(encodeBlock(node.build({}).block)));
+    expect(() => node.decodeBlock(encodeRlp([header!, [legacy.encoded], ...rest]))).toThrow("has no place there");
   });
 
   it("builds a block of given transactions, and none if one of them is invalid", async () => {

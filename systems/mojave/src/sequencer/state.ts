@@ -12,7 +12,6 @@ import {
   type Bytes,
   type Candidate,
   type ChainNode,
-  decodeBlock,
   decodeRlp,
   EvmError,
   encodeRlp,
@@ -142,7 +141,7 @@ export class SequencerState implements StateMachine {
   #decode(encoded: Bytes): Block {
     const own = this.#candidate?.block;
     const isSame = own && areEqual(keccak256(splitRlpList(encoded)[0] as Bytes), hashHeader(own.header));
-    return isSame ? own : decodeBlock(encoded);
+    return isSame ? own : this.#options.node.decodeBlock(encoded);
   }
 
   #record(changes: readonly RecordChange[], at: Position): void {
