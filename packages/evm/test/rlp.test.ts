@@ -1,7 +1,8 @@
 import { Random } from "@coracle/sim";
 import { describe, expect, it } from "vitest";
 import { fromHex, toHex } from "../src/bytes/hex.ts";
-import { decodeRlp, splitRlp, splitRlpList } from "../src/rlp/decode.ts";
+import { toCanonicalInteger } from "../src/bytes/integers.ts";
+import { asRlpBytes, asRlpList, decodeRlp, RlpFields, splitRlp, splitRlpList } from "../src/rlp/decode.ts";
 import { encodeRlp } from "../src/rlp/encode.ts";
 
 const text = (value) => new TextEncoder().encode(value);
@@ -83,6 +84,35 @@ describe("RLP", () => {
     const [first, second] = decodeRlp(encodeRlp([[large, 5n], large])) as [Uint8Array[], Uint8Array];
     expect([first[0]?.length, first[1]?.[0], second.every((byte) => byte === 7)]).toEqual([100_000, 5, true]);
     expect(() => encodeRlp(-1)).toThrow("negative");
+  });
+
+  it("reads the fields of a list, intact or damaged, exactly as it decodes the whole list", () => {
+    const random = new Random(2);
+    const attempt = (read: () => unknown) => {
+      try {
+        return read();
+      } catch (error) {
+        return error.code;
+      }
+    };
+    const integers = [0n, 1n, 0x80n, 2n ** 64n - 1n, 2n ** 64n, 2n ** 128n, 2n ** 256n - 1n, 2n ** 256n];
+    const intact = encodeRlp([...integers, [text("dog"), []], Uint8Array.of(0, 1)]);
+    const outcomes = new Set();
+    for (let round = 0; round < 1_000; round++) {
+      const bytes = intact.slice();
+      if (round > 0) bytes[random.int(bytes.length)] = random.int(256);
+      const whole = attempt(() =>
+        asRlpList(decodeRlp(bytes)).map((item) => [item, attempt(() => toCanonicalInteger(asRlpBytes(item)))]),
+      );
+      const byField = attempt(() => {
+        const fields = new RlpFields(Uint8Array.of(2, ...bytes), 1);
+        return Array.from(fields, (_, index) => [fields.item(index), attempt(() => fields.integer(index))]);
+      });
+      expect(byField).toEqual(whole);
+      if (round === 0) expect(byField.slice(0, 8).map(([, value]) => value)).toEqual(integers.with(7, "malformed"));
+      outcomes.add(typeof whole);
+    }
+    expect(outcomes).toEqual(new Set(["object", "string"]));
   });
 
   it("splits concatenated items", () => {

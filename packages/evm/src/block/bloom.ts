@@ -1,16 +1,18 @@
 /** The bloom filter of logs in receipts and headers (`logsBloom`). */
-import { keccak256 } from "../crypto/keccak.ts";
-import type { Bytes, Log } from "../types.ts";
+import { keccakView } from "../crypto/keccak.ts";
+import type { Bytes, Hash, Log } from "../types.ts";
 
 const BLOOM_SIZE = 256;
 
-/** Returns the three bits that an address or topic sets. Each position is 11 bits from two bytes of its hash. */
-function bitsOf(value: Bytes): readonly { readonly index: number; readonly mask: number }[] {
-  const hash = keccak256(value);
-  return [0, 2, 4].map((at) => {
-    const bit = (((hash[at] as number) << 8) | (hash[at + 1] as number)) & 2047;
-    return { index: BLOOM_SIZE - 1 - (bit >> 3), mask: 1 << (bit & 7) };
-  });
+/** An address or topic sets three bits. Each position is 11 bits from two bytes of its hash, at these offsets. */
+const offsets = [0, 2, 4] as const;
+const indexAt = (hash: Hash, at: number): number =>
+  BLOOM_SIZE - 1 - ((((hash[at] as number) & 7) << 5) | ((hash[at + 1] as number) >> 3));
+const maskAt = (hash: Hash, at: number): number => 1 << ((hash[at + 1] as number) & 7);
+
+function add(bloom: Bytes, value: Bytes): void {
+  const hash = keccakView(value);
+  for (const at of offsets) bloom[indexAt(hash, at)]! |= maskAt(hash, at);
 }
 
 /** Shared by all transactions without logs, which are the majority. */
@@ -20,22 +22,27 @@ const emptyBloom: Bytes = new Uint8Array(BLOOM_SIZE);
 export function bloomOf(logs: readonly Log[]): Bytes {
   if (logs.length === 0) return emptyBloom;
   const bloom = new Uint8Array(BLOOM_SIZE);
-  for (const { address, topics } of logs)
-    for (const value of [address, ...topics])
-      for (const { index, mask } of bitsOf(value)) bloom[index] = (bloom[index] as number) | mask;
+  for (const { address, topics } of logs) {
+    add(bloom, address);
+    for (const topic of topics) add(bloom, topic);
+  }
   return bloom;
 }
 
 export function joinBlooms(blooms: readonly Bytes[]): Bytes {
-  const joined = new Uint8Array(BLOOM_SIZE);
+  // Each filter is copied to where it can be read four bytes at a time.
+  const [joined, words] = [new Int32Array(BLOOM_SIZE / 4), new Int32Array(BLOOM_SIZE / 4)];
+  const bytes = new Uint8Array(words.buffer);
   for (const bloom of blooms) {
     if (bloom === emptyBloom) continue;
-    for (let index = 0; index < BLOOM_SIZE; index++)
-      joined[index] = (joined[index] as number) | (bloom[index] as number);
+    bytes.set(bloom);
+    for (let index = 0; index < joined.length; index++) joined[index]! |= words[index]!;
   }
-  return joined;
+  return new Uint8Array(joined.buffer);
 }
 
 /** False means that the logs have no such address or topic. True means that they may have it. */
-export const mayContain = (bloom: Bytes, value: Bytes): boolean =>
-  bitsOf(value).every(({ index, mask }) => ((bloom[index] as number) & mask) !== 0);
+export function mayContain(bloom: Bytes, value: Bytes): boolean {
+  const hash = keccakView(value);
+  return offsets.every((at) => ((bloom[indexAt(hash, at)] as number) & maskAt(hash, at)) !== 0);
+}

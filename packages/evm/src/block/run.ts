@@ -100,7 +100,7 @@ export class BlockRun {
     const { status, logs } = result;
     const outcome = this.#rules.isByzantium ? { status } : { stateRoot: this.#rootAfter(this.#machine.changes()) };
     const { type } = transaction;
-    this.#receipts.push({ type, ...outcome, cumulativeGasUsed: this.#gasUsed, logsBloom: bloomOf(logs), logs });
+    this.#receipts.push({ type, cumulativeGasUsed: this.#gasUsed, logsBloom: bloomOf(logs), logs, ...outcome });
     return result;
   }
 

@@ -17,4 +17,10 @@ export function concat(...parts: readonly Bytes[]): Bytes {
 /** Compares lexicographically. Returns a negative number, 0 or a positive number. */
 export const compare = (a: Bytes, b: Bytes): number => Buffer.compare(a, b);
 
-export const areEqual = (a: Bytes, b: Bytes): boolean => a.length === b.length && Buffer.compare(a, b) === 0;
+export function areEqual(a: Bytes, b: Bytes): boolean {
+  if (a.length !== b.length) return false;
+  // For hashes and addresses a loop is faster than a call of native code.
+  if (a.length > 32) return Buffer.compare(a, b) === 0;
+  for (let index = 0; index < a.length; index++) if (a[index] !== b[index]) return false;
+  return true;
+}

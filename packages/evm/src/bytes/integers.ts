@@ -13,18 +13,15 @@ export function fromInteger(value: bigint | number): Bytes {
   return bytes;
 }
 
+const MAX_LIMB = (1n << 64n) - 1n;
 const MAX_WORD = (1n << 256n) - 1n;
 /** A scratch buffer. Converting in 64-bit limbs is several times as fast as going through a hex string. */
 const word = new Uint8Array(32);
 const limbs = new DataView(word.buffer);
 
 function fromWord(value: bigint): Bytes {
-  let at = 32;
-  // `setBigUint64` stores only the lowest 64 bits of `rest`.
-  for (let rest = value; rest > 0n; rest >>= 64n) {
-    at -= 8;
-    limbs.setBigUint64(at, rest);
-  }
+  writeWord(limbs, 0, value);
+  let at = 0;
   while (word[at] === 0) at++;
   return word.slice(at);
 }
@@ -39,15 +36,21 @@ function fromSmallInteger(value: number): Bytes {
 }
 
 /** Reads a big-endian integer. No bytes mean 0. Accepts leading zeros, unlike `toCanonicalInteger`. */
-export function toInteger(padded: Bytes): bigint {
-  const bytes = withoutLeadingZeros(padded);
-  if (bytes.length <= 6) return BigInt(toSmallInteger(bytes));
-  if (bytes.length > 32)
-    return BigInt(`0x${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("hex")}`);
-  word.fill(0);
-  word.set(bytes, 32 - bytes.length);
+export const toInteger = (bytes: Bytes): bigint => integerAt(bytes, 0, bytes.length);
+
+/** Takes bounds, because a view of the bytes takes longer to make than the integer. */
+function integerAt(bytes: Bytes, from: number, end: number): bigint {
+  let start = from;
+  while (start < end && bytes[start] === 0) start++;
+  const length = end - start;
+  if (length === 0) return 0n;
+  if (length > 32) return BigInt(`0x${Buffer.from(bytes.buffer, bytes.byteOffset + start, length).toString("hex")}`);
+  let at = length <= 8 ? 24 : length <= 16 ? 16 : 0;
+  while (at < 32 - length) word[at++] = 0;
+  while (at < 32) word[at++] = bytes[start++] as number;
+  if (length <= 8) return limbs.getBigUint64(24);
   const low = (limbs.getBigUint64(16) << 64n) | limbs.getBigUint64(24);
-  if (bytes.length <= 16) return low;
+  if (length <= 16) return low;
   return (limbs.getBigUint64(0) << 192n) | (limbs.getBigUint64(8) << 128n) | low;
 }
 
@@ -55,15 +58,28 @@ export function toInteger(padded: Bytes): bigint {
  * Reads an integer as RLP requires it: without leading zeros, and at most `maxBytes` long. Throws `malformed`
  * otherwise.
  */
-export function toCanonicalInteger(bytes: Bytes, maxBytes = 32): bigint {
-  if (bytes[0] === 0) throw new EvmError("malformed", "an integer has leading zeros");
-  if (bytes.length > maxBytes)
-    throw new EvmError("malformed", `an integer has ${bytes.length} bytes; at most ${maxBytes} are allowed`);
-  return toInteger(bytes);
+export const toCanonicalInteger = (bytes: Bytes, maxBytes = 32): bigint =>
+  canonicalIntegerAt(bytes, 0, bytes.length, maxBytes);
+
+/** Like `toCanonicalInteger`, for the bytes between two positions. */
+export function canonicalIntegerAt(bytes: Bytes, start: number, end: number, maxBytes: number): bigint {
+  if (start < end && bytes[start] === 0) throw new EvmError("malformed", "an integer has leading zeros");
+  if (end - start > maxBytes)
+    throw new EvmError("malformed", `an integer has ${end - start} bytes; at most ${maxBytes} are allowed`);
+  return integerAt(bytes, start, end);
 }
 
 /** Returns the value as 32 bytes. Throws `malformed` if it has more than 256 bits. */
 export const toWord = (value: bigint | number): Bytes => padStart(fromInteger(value), 32);
+
+/** Writes a value of at most 256 bits as 32 bytes. */
+export function writeWord(target: DataView, at: number, value: bigint): void {
+  // `setBigUint64` stores only the lowest 64 bits.
+  for (let rest = value, offset = 24; offset >= 0; offset -= 8) {
+    target.setBigUint64(at + offset, rest);
+    rest = rest <= MAX_LIMB ? 0n : rest >> 64n;
+  }
+}
 
 /** Adds zeros before the bytes until they have this length. Throws `malformed` if they are longer. */
 export function padStart(bytes: Bytes, length: number): Bytes {
@@ -78,10 +94,4 @@ export function withoutLeadingZeros(bytes: Bytes): Bytes {
   let start = 0;
   while (start < bytes.length && bytes[start] === 0) start++;
   return start === 0 ? bytes : bytes.subarray(start);
-}
-
-function toSmallInteger(bytes: Bytes): number {
-  let value = 0;
-  for (const byte of bytes) value = value * 256 + byte;
-  return value;
 }

@@ -1,4 +1,3 @@
-import { withoutLeadingZeros } from "../bytes/integers.ts";
 import type { AccountChange, Bytes, Hash, StateChanges } from "../types.ts";
 import type { MemoryView } from "./memory-view.ts";
 
@@ -12,23 +11,23 @@ export function readChanges(
   const accounts: AccountChange[] = [];
   const codes = new Map<string, Hash>();
   for (let at = start; at < start + size; ) {
-    const [exists, isCleared, count, hasNewCode] = [32, 36, 40, 44].map((offset) =>
-      view.data.getUint32(at + offset, true),
-    );
+    const { data } = view;
+    const exists = data.getUint32(at + 32, true) !== 0;
+    const hasNewCode = data.getUint32(at + 44, true) !== 0;
     const codeHash = view.read(at + 88, 32);
-    const nonce = view.data.getBigUint64(at + 48, true);
-    const slotsAt = at + 120;
+    const nonce = data.getBigUint64(at + 48, true);
+    const end = at + 120 + data.getUint32(at + 40, true) * 64;
+    const storage = [];
+    for (let slotAt = at + 120; slotAt < end; slotAt += 64)
+      storage.push({ key: view.read(slotAt, 32), value: view.readTrimmed(slotAt + 32) });
     accounts.push({
       address: view.readAddress(at),
       account: exists ? { nonce, balance: view.readWord(at + 56), codeHash } : undefined,
-      isStorageCleared: isCleared === 1,
-      storage: Array.from({ length: count! }, (_, index) => ({
-        key: view.read(slotsAt + index * 64, 32),
-        value: withoutLeadingZeros(view.read(slotsAt + index * 64 + 32, 32)),
-      })),
+      isStorageCleared: data.getUint32(at + 36, true) === 1,
+      storage,
     });
     if (exists && hasNewCode) codes.set(Buffer.from(codeHash).toString("hex"), codeHash);
-    at = slotsAt + count! * 64;
+    at = end;
   }
   const written = [...codes.values()].map((hash) => ({ hash, code: codeOf(hash) }));
   return { accounts, codes: written.filter(({ code }) => code.length > 0) };

@@ -1,5 +1,5 @@
 /** Passes event logs to and from the memory of the EVM's WebAssembly module. */
-import type { Log } from "../types.ts";
+import type { Hash, Log } from "../types.ts";
 import type { CoreExports } from "../wasm/module.ts";
 import type { MemoryView } from "./memory-view.ts";
 
@@ -25,8 +25,9 @@ export function readLogs(core: Pick<CoreExports, "logsAt" | "logsEnd">, view: Me
     const topicsAt = at + HEAD_SIZE;
     const count = view.data.getUint32(at + 32, true);
     const size = view.data.getUint32(at + 36, true);
-    const topics = Array.from({ length: count }, (_, index) => view.read(topicsAt + index * 32, 32));
     const dataAt = topicsAt + count * 32;
+    const topics: Hash[] = [];
+    for (let topicAt = topicsAt; topicAt < dataAt; topicAt += 32) topics.push(view.read(topicAt, 32));
     logs.push({ address: view.readAddress(at), topics, data: view.read(dataAt, size) });
     at = dataAt + padded(size);
   }

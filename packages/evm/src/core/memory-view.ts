@@ -1,3 +1,5 @@
+import { EMPTY } from "../bytes/bytes.ts";
+import { writeWord } from "../bytes/integers.ts";
 import type { Address, Bytes } from "../types.ts";
 import type { CoreExports } from "../wasm/module.ts";
 
@@ -31,7 +33,7 @@ export class MemoryView {
 
   /** Returns a copy. */
   read(at: number, size: number): Bytes {
-    return this.bytes.slice(at, at + size);
+    return size === 0 ? EMPTY : this.bytes.slice(at, at + size);
   }
 
   readWord(at: number): bigint {
@@ -41,6 +43,14 @@ export class MemoryView {
     const high = (data.getBigUint64(at) << 64n) | data.getBigUint64(at + 8);
     const low = (data.getBigUint64(at + 16) << 64n) | data.getBigUint64(at + 24);
     return (high << 128n) | low;
+  }
+
+  /** Reads a word's bytes without its leading zeros. */
+  readTrimmed(at: number): Bytes {
+    const { bytes } = this;
+    let start = at;
+    while (start < at + 32 && bytes[start] === 0) start++;
+    return this.read(start, at + 32 - start);
   }
 
   /** Reads the address in the last 20 bytes of a word. */
@@ -54,22 +64,15 @@ export class MemoryView {
 
   /** Writes a 32-byte word with zeros before the bytes. */
   writePadded(at: number, bytes: Bytes): void {
+    const memory = this.bytes;
     const start = at + 32 - bytes.length;
-    this.bytes.fill(0, at, start);
-    this.bytes.set(bytes, start);
+    // `fill` calls native code, which takes longer than this loop.
+    for (let index = at; index < start; index++) memory[index] = 0;
+    memory.set(bytes, start);
   }
 
   writeWord(at: number, value: bigint): void {
-    const { data } = this;
-    if (value <= LIMB) {
-      this.bytes.fill(0, at, at + 24);
-      data.setBigUint64(at + 24, value);
-      return;
-    }
-    data.setBigUint64(at, value >> 192n);
-    data.setBigUint64(at + 8, (value >> 128n) & LIMB);
-    data.setBigUint64(at + 16, (value >> 64n) & LIMB);
-    data.setBigUint64(at + 24, value & LIMB);
+    writeWord(this.data, at, value);
   }
 
   /** Writes a word in the machine's own format: four 64-bit limbs, the lowest first. */

@@ -16,14 +16,18 @@ const input = core.inputRoom(MAX_INPUT_BYTES);
 /** Leaves room for a prefix before the hash. */
 const OUTPUT = core.exchange.value + 32;
 const memory = new Uint8Array(core.memory.buffer);
+const output = memory.subarray(OUTPUT, OUTPUT + 32);
 const text = Buffer.from(core.memory.buffer);
 
 /** Ethereum's hash: Keccak-256, with the padding from before NIST's SHA-3 changed it. */
-export function keccak256(bytes: Bytes): Hash {
+export const keccak256 = (bytes: Bytes): Hash => keccakView(bytes).slice();
+
+/** Like `keccak256`, without a copy: the result is valid only until the next hash is computed. */
+export function keccakView(bytes: Bytes): Hash {
   if (bytes.length > MAX_INPUT_BYTES) return keccak_256(bytes);
   memory.set(bytes, input);
   core.keccak(OUTPUT, input, bytes.length);
-  return memory.slice(OUTPUT, OUTPUT + 32);
+  return output;
 }
 
 /** Returns the hash as hexadecimal digits, without 0x. */

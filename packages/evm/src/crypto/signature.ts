@@ -1,9 +1,9 @@
 /** ECDSA on secp256k1, as Ethereum uses it: signing, and recovery of the signer's address. */
-import { fromInteger, padStart, toInteger } from "../bytes/integers.ts";
+import { toInteger, writeWord } from "../bytes/integers.ts";
 import { EvmError } from "../errors.ts";
 import type { Address, Bytes, Hash } from "../types.ts";
 import { curve, isPrivateKey } from "./curve.ts";
-import { keccak256 } from "./keccak.ts";
+import { keccakView } from "./keccak.ts";
 
 export interface Signature {
   readonly r: bigint;
@@ -14,12 +14,17 @@ export interface Signature {
 
 /** The order of the curve's group. */
 export const CURVE_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
+const HALF_ORDER = CURVE_ORDER / 2n;
 
 /**
  * Whether s is in the lower half. The same signature is also valid with the other sign of s. Since Homestead Ethereum
  * accepts only the lower one, so that nobody can change a transaction's hash.
  */
-export const isLowS = ({ s }: Signature): boolean => s <= CURVE_ORDER / 2n;
+export const isLowS = ({ s }: Signature): boolean => s <= HALF_ORDER;
+
+/** A scratch buffer for r and s. */
+const compact = new Uint8Array(64);
+const compactView = new DataView(compact.buffer);
 
 /**
  * Returns the signer's address, or undefined if the signature is invalid. Accepts high values of s; use `isLowS` to
@@ -27,10 +32,9 @@ export const isLowS = ({ s }: Signature): boolean => s <= CURVE_ORDER / 2n;
  */
 export function recoverAddress(hash: Hash, { r, s, yParity }: Signature): Address | undefined {
   if (yParity !== 0 && yParity !== 1) return undefined;
-  if (r === 0n || s === 0n || r >= CURVE_ORDER || s >= CURVE_ORDER) return undefined;
-  const compact = new Uint8Array(64);
-  compact.set(padStart(fromInteger(r), 32), 0);
-  compact.set(padStart(fromInteger(s), 32), 32);
+  if (r <= 0n || s <= 0n || r >= CURVE_ORDER || s >= CURVE_ORDER) return undefined;
+  writeWord(compactView, 0, r);
+  writeWord(compactView, 32, s);
   const key = curve.recover(hash, compact, yParity);
   return key && addressOfPublicKey(key);
 }
@@ -51,7 +55,7 @@ export function publicKeyOf(privateKey: Bytes): Bytes {
 /** Returns the address that belongs to a private key. Throws like `sign`. */
 export const addressOfKey = (privateKey: Bytes): Address => addressOfPublicKey(publicKeyOf(privateKey));
 
-const addressOfPublicKey = (key: Bytes): Address => keccak256(key.subarray(1)).slice(12);
+const addressOfPublicKey = (key: Bytes): Address => keccakView(key.subarray(1)).slice(12);
 
 function requireKey(key: Bytes): void {
   if (!isPrivateKey(key)) throw new EvmError("malformed", "A private key is 32 bytes between 1 and the curve's order.");

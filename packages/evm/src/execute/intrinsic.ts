@@ -23,6 +23,6 @@ export function floorGas(data: Uint8Array, rules: ForkRules): bigint {
 
 function countNonZeroes(data: Uint8Array): number {
   let count = 0;
-  for (const byte of data) if (byte !== 0) count++;
+  for (let index = 0; index < data.length; index++) if (data[index] !== 0) count++;
   return count;
 }

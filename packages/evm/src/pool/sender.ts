@@ -11,13 +11,15 @@ export class SenderQueue<T extends PoolTransaction> {
   #nonce: bigint;
   #balance: bigint;
   #pendingCount = 0;
+  /** `#nonce` plus `#pendingCount`. It is kept, because converting a number to a bigint is slow. */
+  #nextNonce: bigint;
   #totalCost = 0n;
   /** Cached for one base fee, because a full pool needs it for each new transaction. */
   #lowestTip: { readonly baseFee: bigint; tip: bigint } | undefined;
 
   constructor(address: string, account: Pick<Account, "nonce" | "balance">) {
     this.address = address;
-    this.#nonce = account.nonce;
+    this.#nonce = this.#nextNonce = account.nonce;
     this.#balance = account.balance;
   }
 
@@ -44,7 +46,7 @@ export class SenderQueue<T extends PoolTransaction> {
 
   /** The nonce for the sender's next transaction. */
   get nextNonce(): bigint {
-    return this.#nonce + BigInt(this.#pendingCount);
+    return this.#nextNonce;
   }
 
   get last(): Entry<T> | undefined {
@@ -61,7 +63,8 @@ export class SenderQueue<T extends PoolTransaction> {
     const { nonce } = entry.transaction;
     const index = this.#indexOf(nonce);
     const replaced = this.#entries[index]?.transaction.nonce === nonce ? this.#entries[index] : undefined;
-    this.#entries.splice(index, replaced ? 1 : 0, entry);
+    if (index === this.#entries.length) this.#entries.push(entry);
+    else this.#entries.splice(index, replaced ? 1 : 0, entry);
     this.#totalCost += entry.cost - (replaced?.cost ?? 0n);
     if (replaced) this.#lowestTip = undefined;
     else this.#promote();
@@ -75,6 +78,7 @@ export class SenderQueue<T extends PoolTransaction> {
     this.#totalCost -= entry.cost;
     if (index >= this.#pendingCount) return;
     this.#pendingCount = index;
+    this.#nextNonce = entry.transaction.nonce;
     this.#lowestTip = undefined;
   }
 
@@ -83,7 +87,7 @@ export class SenderQueue<T extends PoolTransaction> {
    * account can't pay any more.
    */
   update(account: Pick<Account, "nonce" | "balance">): readonly Entry<T>[] {
-    this.#nonce = account.nonce;
+    this.#nonce = this.#nextNonce = account.nonce;
     this.#balance = account.balance;
     const isGone = (entry: Entry<T>) => entry.transaction.nonce < account.nonce || entry.cost > account.balance;
     const dropped = this.#entries.filter(isGone);
@@ -118,6 +122,7 @@ export class SenderQueue<T extends PoolTransaction> {
         if (tip < this.#lowestTip.tip) this.#lowestTip.tip = tip;
       } else this.#lowestTip = undefined;
       this.#pendingCount++;
+      this.#nextNonce++;
     }
   }
 

@@ -3,6 +3,7 @@
  * All other encodings are `malformed`. Decoded strings are views of the input, not copies.
  */
 import { EMPTY } from "../bytes/bytes.ts";
+import { canonicalIntegerAt } from "../bytes/integers.ts";
 import { EvmError } from "../errors.ts";
 import type { Bytes } from "../types.ts";
 
@@ -18,8 +19,11 @@ export interface RlpLimits {
   readonly maxItems?: number;
 }
 
+const MAX_DEPTH = 16;
+const MAX_ITEMS = 1 << 20;
+
 /** Decodes one item that must fill the whole input. Throws `malformed`, or `too-large` beyond the limits. */
-export function decodeRlp(bytes: Bytes, { maxDepth = 16, maxItems = 1 << 20 }: RlpLimits = {}): Rlp {
+export function decodeRlp(bytes: Bytes, { maxDepth = MAX_DEPTH, maxItems = MAX_ITEMS }: RlpLimits = {}): Rlp {
   const head = readHead(bytes, 0, bytes.length);
   if (head.end !== bytes.length) throw malformed(`${bytes.length - head.end} bytes follow the item`, head.end);
   return read(bytes, head, { depth: maxDepth, items: maxItems });
@@ -50,13 +54,66 @@ export function splitRlpList(bytes: Bytes, maxItems = Number.POSITIVE_INFINITY):
   return items;
 }
 
+/**
+ * A list whose items are read by index, as strictly as `decodeRlp` reads them. It makes no views of integers, which
+ * would take most of the time for decoding a transaction. The inside of a nested list is checked only when it is read.
+ */
+export class RlpFields {
+  readonly #bytes: Bytes;
+  readonly #heads: Head[] = [];
+  readonly #remaining = { depth: MAX_DEPTH - 1, items: MAX_ITEMS };
+
+  /** The list must fill the input from `from` on. Throws like `decodeRlp`. */
+  constructor(bytes: Bytes, from = 0) {
+    const { isList, start, end } = readHead(bytes, from, bytes.length);
+    if (end !== bytes.length) throw malformed(`${bytes.length - end} bytes follow the item`, end);
+    if (!isList) throw expected("a list");
+    this.#bytes = bytes;
+    for (let at = start; at < end; ) {
+      const head = readHead(bytes, at, end);
+      if (this.#heads.push(head) >= MAX_ITEMS) throw tooManyItems();
+      at = head.end;
+    }
+  }
+
+  get length(): number {
+    return this.#heads.length;
+  }
+
+  /** The position after an item. */
+  endOf(index: number): number {
+    return this.#head(index).end;
+  }
+
+  isList(index: number): boolean {
+    return this.#heads[index]?.isList ?? false;
+  }
+
+  item(index: number): Rlp {
+    return read(this.#bytes, this.#head(index), this.#remaining);
+  }
+
+  /** Throws `malformed` unless the item is an integer of at most `maxBytes`, without leading zeros. */
+  integer(index: number, maxBytes = 32): bigint {
+    const { isList, start, end } = this.#head(index);
+    if (isList) throw expected("a byte string");
+    return canonicalIntegerAt(this.#bytes, start, end, maxBytes);
+  }
+
+  #head(index: number): Head {
+    const head = this.#heads[index];
+    if (!head) throw malformed("an item is missing", this.#bytes.length);
+    return head;
+  }
+}
+
 export function asRlpList(item: Rlp | undefined): readonly Rlp[] {
-  if (item === undefined || item instanceof Uint8Array) throw new EvmError("malformed", "RLP: a list was expected");
+  if (item === undefined || item instanceof Uint8Array) throw expected("a list");
   return item;
 }
 
 export function asRlpBytes(item: Rlp | undefined): Bytes {
-  if (!(item instanceof Uint8Array)) throw new EvmError("malformed", "RLP: a byte string was expected");
+  if (!(item instanceof Uint8Array)) throw expected("a byte string");
   return item;
 }
 
@@ -68,6 +125,8 @@ interface Head {
 }
 
 const malformed = (what: string, at: number): EvmError => new EvmError("malformed", `RLP: ${what} (at byte ${at})`);
+const expected = (what: string): EvmError => new EvmError("malformed", `RLP: ${what} was expected`);
+const tooManyItems = (): EvmError => new EvmError("too-large", "RLP: there are more items than this place allows");
 
 /** Reads the type of the item at `at` and the bounds of its payload, which must end before `limit`. */
 function readHead(bytes: Bytes, at: number, limit: number): Head {
@@ -93,7 +152,7 @@ function readLength(bytes: Bytes, from: number, to: number, limit: number): numb
 }
 
 function read(bytes: Bytes, { isList, start, end }: Head, remaining: { depth: number; items: number }): Rlp {
-  if (--remaining.items < 0) throw new EvmError("too-large", "RLP: there are more items than this place allows");
+  if (--remaining.items < 0) throw tooManyItems();
   if (!isList) return start === end ? EMPTY : bytes.subarray(start, end);
   if (--remaining.depth < 0) throw new EvmError("too-large", "RLP: lists are nested deeper than this place allows");
   const items: Rlp[] = [];

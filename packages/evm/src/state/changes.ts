@@ -66,7 +66,8 @@ function changeAccount(target: Target, account: string, change: AccountChange): 
   const old = rows.get(key);
   const oldRoot = old ? decodeAccountRow(old).storageRoot : EMPTY_ROOT;
   const storageRoot = changeSlots(target, account, change, oldRoot);
-  const changed = change.account && { ...change.account, storageRoot };
+  const { account: next } = change;
+  const changed = next && { nonce: next.nonce, balance: next.balance, codeHash: next.codeHash, storageRoot };
   const row = changed && encodeAccountRow(changed);
   if (row === old || (row && old && areEqual(row, old))) return "same";
   rows.rows.set(key, row);

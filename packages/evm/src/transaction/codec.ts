@@ -2,10 +2,10 @@
 import { keccak256, keccakList } from "../crypto/keccak.ts";
 import { type Signature, sign } from "../crypto/signature.ts";
 import { EvmError } from "../errors.ts";
-import { asRlpList, decodeRlp, type Rlp } from "../rlp/decode.ts";
+import { asRlpList, decodeRlp, RlpFields } from "../rlp/decode.ts";
 import { encodeTyped, type RlpInput } from "../rlp/encode.ts";
 import type { Address, Bytes, Hash } from "../types.ts";
-import { type Draft, formats, readInteger } from "./formats.ts";
+import { type Draft, formats } from "./formats.ts";
 import { readSidecar } from "./sidecar.ts";
 import {
   type BlobSidecar,
@@ -30,12 +30,11 @@ export function decodeTransaction(bytes: Bytes, sender?: Address): Transaction {
       "malformed",
       bytes.length < 2 ? "typed transaction too short" : "transaction type not supported",
     );
-  const items = asRlpList(decodeRlp(bytes.subarray(1)));
-  if (first === 3 && Array.isArray(items[0])) {
-    const body = asRlpList(items[0]);
-    return decodeTyped(3, body, encodeTyped(3, items[0]), sender, readSidecar(items));
-  }
-  return decodeTyped(first as TransactionType, items, bytes, sender);
+  const items = new RlpFields(bytes, 1);
+  if (first !== 3 || !items.isList(0)) return decodeTyped(first as TransactionType, items, bytes, sender);
+  const parts = asRlpList(decodeRlp(bytes.subarray(1)));
+  const encoded = encodeTyped(3, asRlpList(parts[0]));
+  return decodeTyped(3, new RlpFields(encoded, 1), encoded, sender, readSidecar(parts));
 }
 
 /** Returns the canonical encoding, as in blocks: without a sidecar. */
@@ -90,9 +89,9 @@ function v({ type, chainId }: TransactionFields, { yParity }: Signature): bigint
 }
 
 function decodeLegacy(bytes: Bytes, sender?: Address): Transaction {
-  const items = asRlpList(decodeRlp(bytes));
+  const items = new RlpFields(bytes);
   const fields = read(0, items);
-  const value = readInteger(items[6], 33);
+  const value = items.integer(6, 33);
   // v has neither of the two valid forms, so the signature can't be valid.
   if (value < 35n && value !== 27n && value !== 28n) throw new EvmError("malformed", INVALID_SIGNATURE);
   const isProtected = value >= 35n;
@@ -103,28 +102,18 @@ function decodeLegacy(bytes: Bytes, sender?: Address): Transaction {
 
 function decodeTyped(
   type: TransactionType,
-  items: readonly Rlp[],
+  items: RlpFields,
   encoded: Bytes,
   sender?: Address,
   sidecar?: BlobSidecar,
 ): Transaction {
   const fields = read(type, items);
-  const yParity = Number(readInteger(items[items.length - 3], 1));
+  const yParity = Number(items.integer(items.length - 3, 1));
   const signature = readSignature(items, yParity);
-  return new DecodedTransaction(fields, signature, encoded, sender, sidecar, sizeOfLast(items, 3));
+  return new DecodedTransaction(fields, signature, encoded, sender, sidecar, items.endOf(items.length - 4));
 }
 
-/** Returns how many bytes the last items take up, none of which is longer than 55. */
-function sizeOfLast(items: readonly Rlp[], count: number): number {
-  let size = 0;
-  for (let index = items.length - count; index < items.length; index++) {
-    const item = items[index] as Bytes;
-    size += item.length === 1 && (item[0] as number) < 0x80 ? 1 : 1 + item.length;
-  }
-  return size;
-}
-
-function read(type: TransactionType, items: readonly Rlp[]): TransactionFields {
+function read(type: TransactionType, items: RlpFields): TransactionFields {
   const format = formats[type];
   if (items.length !== format.length + 3)
     throw new EvmError(
@@ -132,17 +121,15 @@ function read(type: TransactionType, items: readonly Rlp[]): TransactionFields {
       `A transaction of type ${type} has ${format.length + 3} fields, not ${items.length}.`,
     );
   const draft: Draft = { type };
-  format.forEach((field, index) => {
-    field.read(items[index], draft);
-  });
+  for (const [index, field] of format.entries()) field.read(items, index, draft);
   // The type is safe, because each format sets all fields that its transaction type requires.
   return draft as TransactionFields;
 }
 
-const readSignature = (items: readonly Rlp[], yParity: number): Signature => ({
+const readSignature = (items: RlpFields, yParity: number): Signature => ({
   yParity,
-  r: readInteger(items[items.length - 2]),
-  s: readInteger(items[items.length - 1]),
+  r: items.integer(items.length - 2),
+  s: items.integer(items.length - 1),
 });
 
 class DecodedTransaction implements Transaction {
@@ -163,8 +150,8 @@ class DecodedTransaction implements Transaction {
   readonly encoded: Bytes;
   readonly isSystem: boolean;
   readonly sidecar?: BlobSidecar;
-  /** The size of the signature at the end of `encoded`. Undefined if the signing hash needs a new encoding. */
-  readonly #signatureBytes: number | undefined;
+  /** The position of the signature in `encoded`. Undefined if the signing hash needs a new encoding. */
+  readonly #signatureAt: number | undefined;
   #hash: Hash | undefined;
   #sender: Address | undefined;
 
@@ -174,7 +161,7 @@ class DecodedTransaction implements Transaction {
     encoded: Bytes,
     sender?: Address,
     sidecar?: BlobSidecar,
-    signatureBytes?: number,
+    signatureAt?: number,
   ) {
     this.type = fields.type;
     this.chainId = fields.chainId;
@@ -193,7 +180,7 @@ class DecodedTransaction implements Transaction {
     this.encoded = encoded;
     this.isSystem = signature.r === 0n && signature.s === 0n;
     this.#sender = sender;
-    this.#signatureBytes = signatureBytes;
+    this.#signatureAt = signatureAt;
     if (sidecar) this.sidecar = sidecar;
   }
 
@@ -209,11 +196,11 @@ class DecodedTransaction implements Transaction {
 
   /** Computes the signing hash directly from the encoded bytes. Returns undefined if that is not possible. */
   static signedHash(transaction: TransactionFields): Hash | undefined {
-    if (!(transaction instanceof DecodedTransaction) || transaction.#signatureBytes === undefined) return undefined;
+    if (!(transaction instanceof DecodedTransaction) || transaction.#signatureAt === undefined) return undefined;
     const { type, encoded } = transaction;
     const head = encoded[1] as number;
     const start = head < 0xf8 ? 2 : 2 + head - 0xf7;
-    return keccakList(type, encoded, start, encoded.length - transaction.#signatureBytes);
+    return keccakList(type, encoded, start, transaction.#signatureAt);
   }
 
   /** Whether `sender` is available without recovering it. */

@@ -1,7 +1,6 @@
 /** The RLP layout of each transaction type, as a table of fields. */
-import { toCanonicalInteger } from "../bytes/integers.ts";
 import { EvmError } from "../errors.ts";
-import { asRlpBytes, asRlpList, type Rlp } from "../rlp/decode.ts";
+import { asRlpBytes, asRlpList, type Rlp, type RlpFields } from "../rlp/decode.ts";
 import type { RlpInput } from "../rlp/encode.ts";
 import type { Address, Bytes, Executable, Hash } from "../types.ts";
 import { readAuthorization, writeAuthorization } from "./authorization.ts";
@@ -13,7 +12,7 @@ export type Draft = { -readonly [Name in keyof TransactionFields]?: TransactionF
 interface Field {
   write(fields: TransactionFields): RlpInput;
   /** Throws `malformed` if the item is not the canonical encoding of its value. */
-  read(item: Rlp | undefined, draft: Draft): void;
+  read(items: RlpFields, index: number, draft: Draft): void;
 }
 
 type AccessList = NonNullable<Executable["accessList"]>;
@@ -25,16 +24,13 @@ function readExact(item: Rlp | undefined, length: number): Bytes {
   return bytes;
 }
 
-export const readInteger = (item: Rlp | undefined, maxBytes = 32): bigint =>
-  toCanonicalInteger(asRlpBytes(item), maxBytes);
-
 const integer = (
   name: "chainId" | "nonce" | "gasLimit" | "value" | "maxFeePerGas" | "maxPriorityFeePerGas" | "maxFeePerBlobGas",
   maxBytes = 32,
 ): Field => ({
   write: (fields) => fields[name] ?? 0n,
-  read(item, draft) {
-    draft[name] = readInteger(item, maxBytes);
+  read(items, index, draft) {
+    draft[name] = items.integer(index, maxBytes);
   },
 });
 
@@ -46,38 +42,39 @@ const dynamicFees = [integer("maxPriorityFeePerGas"), integer("maxFeePerGas")];
 
 const gasPrice: Field = {
   write: ({ maxFeePerGas }) => maxFeePerGas,
-  read(item, draft) {
-    draft.maxFeePerGas = readInteger(item);
+  read(items, index, draft) {
+    draft.maxFeePerGas = items.integer(index);
     draft.maxPriorityFeePerGas = draft.maxFeePerGas;
   },
 };
 
 const receiver: Field = {
   write: ({ to }) => to ?? new Uint8Array(),
-  read(item, draft) {
-    draft.to = asRlpBytes(item).length === 0 ? undefined : readExact(item, 20);
+  read(items, index, draft) {
+    const to = asRlpBytes(items.item(index));
+    draft.to = to.length === 0 ? undefined : readExact(to, 20);
   },
 };
 
 /** For transaction types that can't create contracts. */
 const requiredReceiver: Field = {
   write: receiver.write,
-  read(item, draft) {
-    draft.to = readExact(item, 20);
+  read(items, index, draft) {
+    draft.to = readExact(items.item(index), 20);
   },
 };
 
 const data: Field = {
   write: (fields) => fields.data,
-  read(item, draft) {
-    draft.data = asRlpBytes(item);
+  read(items, index, draft) {
+    draft.data = asRlpBytes(items.item(index));
   },
 };
 
 const accessList: Field = {
   write: (fields) => (fields.accessList ?? []).map(({ address, storageKeys }) => [address, storageKeys]),
-  read(item, draft) {
-    draft.accessList = asRlpList(item).map(readAccess);
+  read(items, index, draft) {
+    draft.accessList = asRlpList(items.item(index)).map(readAccess);
   },
 };
 
@@ -91,15 +88,15 @@ const readHashes = (item: Rlp | undefined): readonly Hash[] => asRlpList(item).m
 
 const blobVersionedHashes: Field = {
   write: (fields) => fields.blobVersionedHashes ?? [],
-  read(item, draft) {
-    draft.blobVersionedHashes = readHashes(item);
+  read(items, index, draft) {
+    draft.blobVersionedHashes = readHashes(items.item(index));
   },
 };
 
 const authorizationList: Field = {
   write: (fields) => (fields.authorizationList ?? []).map(writeAuthorization),
-  read(item, draft) {
-    draft.authorizationList = asRlpList(item).map(readAuthorization);
+  read(items, index, draft) {
+    draft.authorizationList = asRlpList(items.item(index)).map(readAuthorization);
   },
 };
 

@@ -8,7 +8,9 @@ const MAX_DEPTH = 100;
 const MAX_VALUES = 500_000;
 const VALUE_BYTES = 64;
 
-const [quote, backslash, comma, openBracket, closeBracket, openBrace, closeBrace] = Buffer.from('"\\,[]{}');
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const [comma, openBracket, closeBracket, openBrace, closeBrace] = Buffer.from(",[]{}");
 
 /**
  * Estimates the memory that a request takes once it is parsed. Throws JSON-RPC's parse error if it has too many values,
@@ -18,13 +20,9 @@ export function measureMessage(body: Uint8Array): number {
   // Each level takes two brackets, so short requests need no check.
   if (body.length <= 2 * MAX_DEPTH) return body.length;
   let [depth, values] = [0, 0];
-  let isInString = false;
   for (let i = 0; i < body.length; i++) {
     const byte = body[i];
-    if (isInString) {
-      if (byte === backslash) i++;
-      else if (byte === quote) isInString = false;
-    } else if (byte === quote) isInString = true;
+    if (byte === QUOTE) i = closingQuote(body, i);
     else if (byte === comma) values++;
     else if (byte === openBracket || byte === openBrace) {
       values++;
@@ -33,6 +31,13 @@ export function measureMessage(body: Uint8Array): number {
   }
   if (values > MAX_VALUES) throw new RpcError(codes.parse, `parse error: more than ${MAX_VALUES} values`);
   return body.length + values * VALUE_BYTES;
+}
+
+/** Returns the position of the quote that ends a string, or one beyond the body if there is none. */
+function closingQuote(body: Uint8Array, opening: number): number {
+  let at = opening + 1;
+  while (at < body.length && body[at] !== QUOTE) at += body[at] === BACKSLASH ? 2 : 1;
+  return at;
 }
 
 /** Parses a request that `measureMessage` has accepted. Throws JSON-RPC's parse error. */
