@@ -24,7 +24,7 @@ const receiver = (index: number) => fromHex(`0x${(0xace00000 + (index % 1000)).t
 
 /** Blocks with 1,400 payments or 800 token transfers are half full. */
 function payments(name: string, perBlock: number, payload: (index: number) => Payload, perRequest?: number): Work {
-  const blocks = perRequest === 1 ? 1 : 4;
+  const blocks = 4;
   return {
     name,
     unit: "transactions",
