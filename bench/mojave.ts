@@ -4,7 +4,7 @@
  * a block each second and receives the same transfers; it must be on the PATH, or its command in the variable ANVIL.
  * Run: npm run bench -- mojave
  *
- *     npm run bench -- mojave [--transfers 20000] [--idle 20] [--rounds 3]
+ *     npm run bench -- mojave [--transfers 20000] [--idle 10] [--rounds 3]
  */
 
 import { once } from "node:events";
@@ -19,23 +19,33 @@ import { processTree, residentMb, startProcess } from "./harness/processes.ts";
 import { benchmark, spread, table } from "./harness/report.ts";
 import { type BenchCluster, podProcesses, startBenchCluster } from "./parts/cluster.ts";
 import { ask } from "./parts/ethereum.js";
-import { idlePercent, sendAll, signTransfers } from "./parts/transfers.js";
+import { idlePercent, sendAll, signTransfer, signTransfers, WINDOW } from "./parts/transfers.js";
 
-const { transfers, idle, rounds } = parseOptions({ transfers: 20_000, idle: 20, rounds: 3 });
+const { transfers, idle, rounds } = parseOptions({ transfers: 20_000, idle: 10, rounds: 3 });
 const PAYERS = 10;
 const CHAIN_ID = 1729n;
+const COIN = 10n ** 18n;
+/** For each payer. Together they are more than the 7,142 transfers of a full block, and fit into the pool. */
+const WIDE_WINDOW = 900;
 
-/** A server to measure, its processes, and accounts with coins on it. */
+const payers = randomAccounts(PAYERS);
+/** The first 40 % are sent with the usual window, and the rest with the wide one. */
+const signed = signTransfers(payers, 2.5 * transfers, CHAIN_ID);
+const firstCount = Math.ceil(transfers / PAYERS);
+
+/** A server to measure, on which the payers have coins, and its processes. */
 interface Target {
   readonly url: string;
   readonly pids: readonly number[];
-  readonly payers: readonly DevelopmentAccount[];
 }
 
-async function measure({ url, pids, payers }: Target) {
+async function measure({ url, pids }: Target) {
   const idleCpu = await idlePercent(pids, idle);
   const idleMb = pids.reduce((sum, pid) => sum + residentMb(pid), 0);
-  return { idleCpu, idleMb, ...(await sendAll([url], pids, signTransfers(payers, transfers, CHAIN_ID))) };
+  const [first, rest] = [signed.map((own) => own.slice(0, firstCount)), signed.map((own) => own.slice(firstCount))];
+  const usual = await sendAll([url], pids, first);
+  const wide = await sendAll([url], pids, rest, WIDE_WINDOW);
+  return { idleCpu, idleMb, ...usual, widePerSecond: wide.perSecond, wideMicros: wide.micros };
 }
 
 /** Resolves with the leader's name once there are `count` sequencers, all in sync. */
@@ -59,12 +69,17 @@ async function startRollup(count: number): Promise<Target> {
     await kubectl("apply", "-f", join(root, `systems/mojave/k8s/${file}.yaml`));
   await kubectl("scale", "statefulset/mojave-sequencer-deployment", `--replicas=${count}`);
   const leader = await waitForLeader(kubectl, count);
-  const payers = randomAccounts(PAYERS);
-  for (const { address } of payers)
-    await kubectl("exec", leader, "--", "mojave-sequencer", "pay", toHex(address), "100");
+  // Each `pay` waits for a block, so one account is paid, and passes the coins on.
+  const bank = randomAccounts(1)[0] as DevelopmentAccount;
+  await kubectl("exec", leader, "--", "mojave-sequencer", "pay", toHex(bank.address), String(100 * PAYERS + 1));
   const ip = await kubectl("get", "pod", leader, "-o", "jsonpath={.status.podIP}");
   const pids = podProcesses(cluster, ([program = ""]) => program.endsWith("mojave-sequencer.js"));
-  return { url: `http://${ip}:18545`, pids, payers };
+  const url = `http://${ip}:18545`;
+  const funds = payers.map(({ address }, nonce) =>
+    signTransfer(bank, nonce, CHAIN_ID, { to: address, value: 100n * COIN }),
+  );
+  await sendAll([url], pids, [funds]);
+  return { url, pids };
 }
 
 async function startAnvil(): Promise<Target> {
@@ -74,11 +89,10 @@ async function startAnvil(): Promise<Target> {
   await once(server, "spawn");
   const url = `http://127.0.0.1:${port}`;
   await eventually(() => ask(url, "eth_chainId"));
-  const payers = randomAccounts(PAYERS);
   for (const { address } of payers) await ask(url, "anvil_setBalance", toHex(address), "0x56bc75e2d63100000");
   // The command that npm installs is a Node.js script, which starts anvil as a child and takes twice its memory.
   const tree = processTree(server.pid as number);
-  return { url, pids: tree.length > 1 ? tree.filter((pid) => pid !== server.pid) : tree, payers };
+  return { url, pids: tree.length > 1 ? tree.filter((pid) => pid !== server.pid) : tree };
 }
 
 const CONTENDERS = [
@@ -97,9 +111,15 @@ await benchmark(async () => {
     spread(pluck(runs, "idleMb")),
     spread(pluck(runs, "perSecond")),
     spread(pluck(runs, "micros")),
+    spread(pluck(runs, "widePerSecond")),
+    spread(pluck(runs, "wideMicros")),
   ]);
   return [
     `A block each second. ${transfers} transfers in requests of 50, sent by a client on the same machine. Each of ${rounds} rounds has new processes. CPU time and memory are those of all processes together; 100 % is one core.`,
-    table(["", "idle, %", "memory, MB", "transfers/s", "CPU µs each"], rows),
+    `At most ${PAYERS * WINDOW} transfers wait at a time, so no more are in a block. The last two columns are for ${1.5 * transfers} further transfers, of which ${PAYERS * WIDE_WINDOW} may wait: more than a block holds.`,
+    table(
+      ["", "idle, %", "memory, MB", "transfers/s", "CPU µs each", "flat out, transfers/s", "flat out, CPU µs each"],
+      rows,
+    ),
   ];
 });

@@ -7,8 +7,8 @@ import { cpuSeconds } from "../harness/processes.ts";
 import { ask, askAll } from "./ethereum.js";
 
 const BATCH = 50;
-/** How many batches of one account may wait for a block. The pool holds 10,000 transfers. */
-const AHEAD = 5;
+/** How many transfers of one account may wait for a block, by default. */
+export const WINDOW = 250;
 const GWEI = 10n ** 9n;
 
 export interface SignedTransfer {
@@ -20,8 +20,9 @@ export function signTransfer(
   { address, privateKey }: DevelopmentAccount,
   nonce: number,
   chainId: bigint,
+  payment = { to: address, value: 1n },
 ): SignedTransfer {
-  const fields = { type: 2, chainId, nonce: BigInt(nonce), to: address, value: 1n } as const;
+  const fields = { type: 2, chainId, nonce: BigInt(nonce), ...payment } as const;
   const fees = { gasLimit: 21_000n, maxFeePerGas: 100n * GWEI, maxPriorityFeePerGas: GWEI };
   const { encoded, hash } = signTransaction({ ...fields, ...fees, data: new Uint8Array() }, privateKey);
   return { raw: toHex(encoded), hash: toHex(hash) };
@@ -37,8 +38,14 @@ export const signTransfers = (payers: readonly DevelopmentAccount[], count: numb
  * Sends each account's transfers in order, and those of all accounts at the same time. The accounts are distributed
  * over the nodes. Resolves when all transfers are in blocks, with their rate and the processes' CPU time for each.
  */
-export async function sendAll(urls: readonly string[], pids: readonly number[], transfers: SignedTransfer[][]) {
-  const send = () => Promise.all(transfers.map((own, index) => sendOwn(urls[index % urls.length] as string, own)));
+export async function sendAll(
+  urls: readonly string[],
+  pids: readonly number[],
+  transfers: SignedTransfer[][],
+  window = WINDOW,
+) {
+  const send = () =>
+    Promise.all(transfers.map((own, index) => sendOwn(urls[index % urls.length] as string, own, window)));
   const timing = await timed(send, () => cpuSeconds(pids));
   const count = transfers.flat().length;
   return { perSecond: count / timing.seconds, micros: (timing.cpuSeconds * 1e6) / count };
@@ -51,9 +58,9 @@ export async function idlePercent(pids: readonly number[], seconds: number): Pro
   return (100 * (cpuSeconds(pids) - before)) / seconds;
 }
 
-async function sendOwn(url: string, transfers: readonly SignedTransfer[]): Promise<void> {
+async function sendOwn(url: string, transfers: readonly SignedTransfer[], window: number): Promise<void> {
   for (let at = 0; at < transfers.length; at += BATCH) {
-    const waited = transfers[at - AHEAD * BATCH];
+    const waited = transfers[at - window];
     if (waited) await isMined(url, waited, 100);
     const raws = transfers.slice(at, at + BATCH).map(({ raw }) => raw);
     await askAll(url, "eth_sendRawTransaction", raws);
