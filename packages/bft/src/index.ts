@@ -29,6 +29,7 @@ export type { BftConnections, BftLimits, BftLogger, BftOptions, BftTiming, Genes
 export type {
   Application,
   BlockContext,
+  BroadcastContext,
   CommitContext,
   CommitResult,
   Key,

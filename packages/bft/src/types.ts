@@ -43,6 +43,14 @@ export interface CommitResult {
   readonly appHash: Uint8Array;
 }
 
+export interface BroadcastContext {
+  /**
+   * Whether one of this node's peers may have no connection to the sender. Data that must reach every node should then
+   * be broadcast again, once.
+   */
+  readonly needsRelay: boolean;
+}
+
 /** Snapshots of the application's whole state, for nodes that join late. */
 export interface Snapshots {
   /**
@@ -99,7 +107,7 @@ export interface Application {
    * Receives what another node's application sent with `Bft.broadcast`. Anybody who may connect can send anything, in
    * any order and repeatedly.
    */
-  onBroadcast?(data: Uint8Array): void;
+  onBroadcast?(data: Uint8Array, context: BroadcastContext): void;
   /** @deprecated Use `onBroadcast`. */
   told?(data: Uint8Array): void;
   readonly snapshots?: Snapshots | undefined;

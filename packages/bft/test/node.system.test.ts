@@ -6,6 +6,7 @@ import { memoryTmpdir, poll, tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { BlockStore } from "../src/driver/block-store.ts";
 import { Peers } from "../src/driver/peers.ts";
+import { StatusFilter } from "../src/driver/status-filter.ts";
 import { type Application, type Bft, type BftOptions, createKey, nodeIdOf, openBft } from "../src/index.ts";
 
 const secretOf = (n: number) => Buffer.alloc(32, n);
@@ -101,7 +102,41 @@ it("passes a broadcast to the applications of peers, also by the deprecated name
   await expect.poll(exchange).toEqual(["onBroadcast old", "told new"]);
 });
 
+it("a broadcast needs a relay as long as a peer has no connection to its sender", async () => {
+  let needsRelay: boolean | undefined;
+  const onBroadcast = (_: Uint8Array, context) => ({ needsRelay } = context);
+  const middle = await start(0, [], { application: Object.assign(new Ledger(), { onBroadcast }) });
+  const sender = await start(1, [middle.address]);
+  const broadcast = () => {
+    sender.node.broadcast(Buffer.from("data"));
+    return needsRelay;
+  };
+  const meshed = await start(2, addressesOf([middle, sender]));
+  await expect.poll(() => middle.node.status().peers.length).toBe(2);
+  needsRelay = undefined;
+  await expect.poll(broadcast).toBe(false);
+  await meshed.node.stop();
+  await start(2, [middle.address]);
+  await expect.poll(broadcast).toBe(true);
+});
+
 describe("four validators", () => {
+  it("stop sending statuses during a pause, but a validator that restarts then may sign before it ends", async () => {
+    const options = { timing: { ...timing, pauseMs: 3_600_000 } };
+    using isNeeded = vi.spyOn(StatusFilter.prototype, "isNeeded");
+    const nodes: Awaited<ReturnType<typeof start>>[] = [];
+    for (let n = 0; n < 4; n++) nodes.push(await start(n, addressesOf(nodes), options));
+    for (const { node } of nodes) await reach(node, 1);
+    // In two ticks, each of four nodes decides twice for each of three peers.
+    const lastDecisions = () => isNeeded.mock.results.slice(-24).map(({ value }) => value);
+    await expect.poll(lastDecisions).toEqual(Array(24).fill(false));
+
+    await nodes[3].node.stop();
+    const back = await start(3, addressesOf(nodes.slice(0, 3)), options);
+    await expect.poll(() => back.node.status().maySign).toBe(true);
+    expect(back.node.status().height).toBe(1);
+  });
+
   it("agree, continue with three, halt with two, and continue when the third returns", async () => {
     const nodes = await startAll(4);
     for (const { node } of nodes) await reach(node, 3);

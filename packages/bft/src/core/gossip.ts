@@ -206,6 +206,8 @@ function statusOf(node: Node): Status {
     blocks: [...candidates.keys()].slice(-8),
     prevotes: votes?.prevote.bitArray(chain.validators) ?? "",
     precommits: votes?.precommit.bitArray(chain.validators) ?? "",
+    // A validator that syncs counts the statuses of its peers before it signs.
+    isPaused: node.step === "pause" && node.signingState !== "syncing",
   };
 }
 

@@ -101,6 +101,8 @@ export interface Status {
   /** One digit per validator, in the set's order: 1 if the node has its vote of this round. */
   readonly prevotes: string;
   readonly precommits: string;
+  /** The node waits between two heights, and needs no status from peers that do the same. Earlier versions omit it. */
+  readonly isPaused?: boolean | undefined;
 }
 
 /** The chain after its last block. */

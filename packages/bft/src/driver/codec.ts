@@ -78,6 +78,7 @@ const SHAPES: MessageShapes = {
     blocks: list(hash, 8),
     prevotes: bitArray,
     precommits: bitArray,
+    isPaused: optional(bool),
   }),
   "ask-proposal": record({ type: type("ask-proposal"), height: number, round: number }),
   "ask-block": record({ type: type("ask-block"), height: number, hash }),

@@ -135,9 +135,13 @@ export class BftNode implements Bft {
     if (isHaltReached(this.chain, this.#deps.settings.halt)) this.#haltChain();
     await this.#peers.start();
     this.#enqueue({ type: "start" });
+    this.#ticker = setInterval(() => this.#tick(), this.#deps.settings.timing.tickMs);
+  }
+
+  #tick(): void {
+    this.#peers.sharePeerList();
     // Limit the queue, because ticks would pile up while the node waits for room on a full disk.
-    const tick = () => this.#inputs.length < MAX_WAITING && this.#enqueue({ type: "tick" });
-    this.#ticker = setInterval(tick, this.#deps.settings.timing.tickMs);
+    if (this.#inputs.length < MAX_WAITING) this.#enqueue({ type: "tick" });
   }
 
   stop(): Promise<void> {

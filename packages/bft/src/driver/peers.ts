@@ -1,15 +1,20 @@
 /** Connections to other nodes: dials those in `peers`, and accepts any node that proves its id. */
 import { createEndpoint, type WireEndpoint, WireError, type WirePeer } from "@coracle/wire";
-import type { Message } from "../core/types.ts";
+import type { Message, Status } from "../core/types.ts";
 import { BftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
+import type { Application } from "../types.ts";
 import { BroadcastBatcher, decodeBatch } from "./broadcast.ts";
 import { decodeMessage, encodeMessage } from "./codec.ts";
 import { identityOf, nodeIdOf } from "./keys.ts";
+import { PeerLists } from "./peer-lists.ts";
+import { StatusFilter } from "./status-filter.ts";
 
 export const PROTOCOL = "bft/1";
-/** The wire method that `broadcast` uses. */
+/** The wire methods for `broadcast`, and for a node's list of peers. Earlier versions refuse the second. */
 const BROADCAST = "tell";
+const PEER_LIST = "peers";
+const NOTHING = new Uint8Array(0);
 
 export class Peers {
   readonly #endpoint: WireEndpoint;
@@ -18,9 +23,9 @@ export class Peers {
   readonly #connected = new Map<string, number>();
   /** Peers in `#dialled` whose address refused the last connection. */
   readonly #down = new Set<string>();
-  readonly #batcher = new BroadcastBatcher((batch) => {
-    for (const peer of this.connected) this.#endpoint.request(peer, BROADCAST, batch).catch(() => {});
-  });
+  readonly #batcher = new BroadcastBatcher((batch) => this.#notifyAll(BROADCAST, batch));
+  readonly #peerLists = new PeerLists();
+  readonly #statusFilter = new StatusFilter();
 
   constructor(
     { genesis, nodeKey, listen, tls, peers = [], logger, application, connections }: Settings,
@@ -41,29 +46,47 @@ export class Peers {
       handlers: {
         message: (from, bytes) => {
           const message = decodeMessage(bytes);
-          if (message.type === "status") this.#connected.set(from, message.height - 1);
+          if (message.type === "status") this.#onStatus(from, message);
           onMessage(from, message, bytes.length);
         },
         request: async (from, method, payload) => {
-          if (method !== BROADCAST) return onRequest(from, method, payload);
-          const receive = application.onBroadcast ?? application.told; // Former name
-          await decodeBatch(payload, (item) => receive?.call(application, item));
-          return new Uint8Array(0);
+          if (method === BROADCAST) await this.#onBroadcast(from, payload, application);
+          else if (method === PEER_LIST) this.#peerLists.onList(from, payload);
+          else return onRequest(from, method, payload);
+          return NOTHING;
         },
         up: (peer) => {
           this.#down.delete(peer);
+          this.#onConnectionChange(peer);
           if (!this.#connected.has(peer)) this.#connected.set(peer, 0);
           logger.info({ peer, address: this.#addressOf(peer) }, "peer connected");
         },
         down: (peer, reason) => {
           if (isRefusal(reason)) this.#down.add(peer);
           else this.#down.delete(peer);
-          if (this.#connected.delete(peer))
-            logger.warn({ peer, address: this.#addressOf(peer), reason: reason.message }, "peer lost");
+          if (!this.#connected.delete(peer)) return;
+          this.#onConnectionChange(peer);
+          logger.warn({ peer, address: this.#addressOf(peer), reason: reason.message }, "peer lost");
         },
         refused: (address, reason) => logger.warn({ address, reason: reason.message }, "peer refused"),
       },
     });
+  }
+
+  #onStatus(from: string, status: Status): void {
+    this.#connected.set(from, status.height - 1);
+    this.#statusFilter.onReceived(from, status);
+  }
+
+  #onBroadcast(from: string, batch: Buffer, application: Application): Promise<void> {
+    const receive = application.onBroadcast ?? application.told; // Former name
+    const context = { needsRelay: !this.#peerLists.reachesAll(from, this.connected) };
+    return decodeBatch(batch, (item) => receive?.call(application, item, context));
+  }
+
+  #onConnectionChange(peer: string): void {
+    this.#peerLists.onConnectionChange(peer);
+    this.#statusFilter.forget(peer);
   }
 
   get port(): number {
@@ -117,9 +140,30 @@ export class Peers {
    * ask for what it lacks.
    */
   send(to: string | undefined, message: Message): boolean {
-    const bytes = encodeMessage(message);
     const targets = to === undefined ? this.connected : [to];
+    if (message.type === "status") return this.#sendStatus(targets, message);
+    const bytes = encodeMessage(message);
     return targets.map((peer) => this.#endpoint.send(peer, bytes)).every(Boolean);
+  }
+
+  #sendStatus(targets: readonly string[], status: Status): boolean {
+    const needing = targets.filter((peer) => this.#statusFilter.isNeeded(peer, status));
+    if (needing.length === 0) return true;
+    const bytes = encodeMessage(status);
+    const reached = needing.filter((peer) => this.#endpoint.send(peer, bytes));
+    for (const peer of reached) this.#statusFilter.onSent(peer, status);
+    return reached.length === needing.length;
+  }
+
+  /** Call this once per tick. */
+  sharePeerList(): void {
+    const list = this.#peerLists.listToSend(this.connected);
+    if (list) this.#notifyAll(PEER_LIST, list);
+  }
+
+  /** Sends a request to all connected peers, and ignores their answers. */
+  #notifyAll(method: string, payload: Uint8Array): void {
+    for (const peer of this.connected) this.#endpoint.request(peer, method, payload).catch(() => {});
   }
 }
 

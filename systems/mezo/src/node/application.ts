@@ -7,7 +7,15 @@
  * the next block must begin with a system call that mints those on which the votes agree (see minting.ts).
  */
 import { createHash } from "node:crypto";
-import type { Application, BftLogger, BlockContext, CommitContext, CommitResult, ProposalContext } from "@coracle/bft";
+import type {
+  Application,
+  BftLogger,
+  BlockContext,
+  BroadcastContext,
+  CommitContext,
+  CommitResult,
+  ProposalContext,
+} from "@coracle/bft";
 import {
   type Address,
   areEqual,
@@ -38,7 +46,7 @@ const RESERVED_BYTES = 4096;
 export interface ApplicationOptions {
   readonly node: ChainNode;
   /** Handles a transaction that a peer has sent. `senderOf` knows senders that were recovered for a proposal. */
-  readonly submit: (raw: Uint8Array, senderOf: (hash: Hash) => Address | undefined) => void;
+  readonly submit: (raw: Uint8Array, senderOf: (hash: Hash) => Address | undefined, context: BroadcastContext) => void;
   /** The key with which this node votes while the state lists it as a validator. */
   readonly publicKey: string;
   /** The chain's revision: the last number of its id, which rises with each restore. Default: 1. */
@@ -165,8 +173,8 @@ export class EvmApplication implements Application {
   }
 
   /** Handles a transaction that another node has received. */
-  onBroadcast(raw: Uint8Array): void {
-    this.#options.submit(raw, (hash) => this.#senders.get(toHex(hash)));
+  onBroadcast(raw: Uint8Array, context: BroadcastContext): void {
+    this.#options.submit(raw, (hash) => this.#senders.get(toHex(hash)), context);
   }
 
   /**

@@ -109,7 +109,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     const gossip = new TransactionGossip(node, broadcasts, admit);
     const application = new EvmApplication({
       node,
-      submit: (raw, senderOf) => gossip.addFromPeer(raw, senderOf),
+      submit: (raw, senderOf, context) => gossip.addFromPeer(raw, senderOf, context),
       publicKey,
       revision,
       extensionAfter: (state) => bridge.extensionAfter(state),

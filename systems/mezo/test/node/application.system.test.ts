@@ -106,7 +106,7 @@ it("the sender of a proposed transaction is not recovered again when a peer's br
 
   const submit = vi.spyOn(node, "submit");
   onTestFinished(() => submit.mockRestore());
-  for (const { encoded } of [proposed, other]) application.onBroadcast(encoded);
+  for (const { encoded } of [proposed, other]) application.onBroadcast(encoded, { needsRelay: false });
   expect(submit.mock.calls.map(([, sender]) => sender)).toEqual([accounts[3], undefined]);
   expect(node.pool.nextNonce(accounts[3]!)).toBe(2n);
   for (const transaction of [other, proposed]) node.pool.remove(transaction);
