@@ -8,7 +8,16 @@ export const EMPTY = Buffer.alloc(0);
 export const latin1 = (bytes: Uint8Array): string =>
   (bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)).toString("latin1");
 
-export const fromLatin1 = (text: string): Buffer => Buffer.from(text, "latin1");
+/** Up to this length, a loop over a string is faster than a call into native code. */
+const SHORT_TEXT = 48;
+
+export function fromLatin1(text: string): Buffer {
+  const { length } = text;
+  if (length > SHORT_TEXT) return Buffer.from(text, "latin1");
+  const bytes = Buffer.allocUnsafe(length);
+  for (let i = 0; i < length; i++) bytes[i] = text.charCodeAt(i);
+  return bytes;
+}
 
 /** Longer than the name of any command or option. */
 const MAX_WORD_BYTES = 24;
@@ -38,6 +47,15 @@ export function copyInto(target: Uint8Array, bytes: Uint8Array, offset: number):
   const { length } = bytes;
   if (length > SHORT_BYTES) target.set(bytes, offset);
   else for (let i = 0; i < length; i++) target[offset + i] = bytes[i] as number;
+}
+
+/** Up to this length, a loop is faster than `Buffer.copy`, which first makes a view of the range. */
+const SHORT_RANGE = 64;
+
+/** Like `source.copy(target, offset, from, to)`. The bytes must fit, and must not overlap their copy. */
+export function copyRange(target: Uint8Array, offset: number, source: Buffer, from: number, to: number): void {
+  if (to - from > SHORT_RANGE) source.copy(target, offset, from, to);
+  else for (let i = from; i < to; i++) target[offset + i - from] = source[i] as number;
 }
 
 /** Like `Buffer.from(bytes)`, which first asks native code what kind of object it was given. */

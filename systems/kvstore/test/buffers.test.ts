@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { copyInto, wordOf } from "../src/buffers.ts";
+import { copyInto, copyRange, fromLatin1, wordOf } from "../src/buffers.ts";
 
 describe("wordOf", () => {
   it("returns the bytes as text, whatever its cache holds from earlier calls", () => {
@@ -19,5 +19,21 @@ describe("copyInto", () => {
     const text = "abcdefghijklmnopq".slice(0, length);
     copyInto(target, Buffer.from(text), 2);
     expect(String(target)).toBe(`--${text}--`);
+  });
+});
+
+describe("copyRange", () => {
+  it.each([0, 1, 64, 65])("copies %i bytes from the middle to the middle", (length) => {
+    const source = Buffer.from(Array.from({ length: 100 }, (_, i) => i + 1));
+    const target = Buffer.alloc(length + 4);
+    copyRange(target, 2, source, 5, 5 + length);
+    expect([...target]).toEqual([0, 0, ...source.subarray(5, 5 + length), 0, 0]);
+  });
+});
+
+describe("fromLatin1", () => {
+  it.each([0, 1, 48, 49])("makes one byte of each of %i characters", (length) => {
+    const bytes = Buffer.from(Array.from({ length }, (_, i) => (255 * (i + 1)) % 256));
+    expect(fromLatin1(bytes.toString("latin1"))).toEqual(bytes);
   });
 });

@@ -100,16 +100,17 @@ export class LayeredKeyspace implements Keyspace {
   }
 
   get hasDatabases(): boolean {
-    return this.#directory !== undefined;
+    return this.#directory() !== undefined;
   }
 
-  get #directory(): DatabaseDirectory | undefined {
+  /** Not a getter: V8 calls into its runtime for each use of a private one, and every command comes here. */
+  #directory(): DatabaseDirectory | undefined {
     if (this.#knownDirectory === null)
       this.#knownDirectory = this.parts.isUnused ? undefined : readDirectory(this.parts);
     return this.#knownDirectory;
   }
 
-  set #directory(directory: DatabaseDirectory) {
+  #setDirectory(directory: DatabaseDirectory): void {
     writeDirectory(this.parts, directory);
     this.#knownDirectory = directory;
   }
@@ -126,7 +127,7 @@ export class LayeredKeyspace implements Keyspace {
   }
 
   physicalDbOf(database: number): number {
-    return this.#directory?.areas[database] ?? database;
+    return this.#directory()?.areas[database] ?? database;
   }
 
   /** How many hashes of a database have fields that expire. */
@@ -136,7 +137,7 @@ export class LayeredKeyspace implements Keyspace {
 
   /** The keys of a database, or of all. `main` may stand in for the table of keys, which takes long to count. */
   count(database?: number, main: KeyCounts = this.#rows): KeyCounts {
-    const physicalDbs = this.#directory?.areas ?? [MAIN_DB];
+    const physicalDbs = this.#directory()?.areas ?? [MAIN_DB];
     const tables = physicalDbs
       .filter((_, index) => index === (database ?? index))
       .map((physicalDb) => (physicalDb === MAIN_DB ? main : new PhysicalDbRows(this.parts, physicalDb)));
@@ -215,7 +216,7 @@ export class LayeredKeyspace implements Keyspace {
     this.onChange?.(from, undefined, this.operation, false, source);
     this.put(to, kept, undefined, target);
     const id = source !== target && this.rowsOf(target) === this.#rows ? collectionIdIn(kept) : undefined;
-    if (id !== undefined) spareUntilFlush(this.parts, id, this.#directory as DatabaseDirectory);
+    if (id !== undefined) spareUntilFlush(this.parts, id, this.#directory() as DatabaseDirectory);
   }
 
   flush(database = 0): void {
@@ -223,18 +224,18 @@ export class LayeredKeyspace implements Keyspace {
     clearHashCounts(this.parts, this.physicalDbOf(database));
     if (rows === this.#rows) this.#rows.clear();
     if (rows === this.#rows || rows.size > 0)
-      this.#directory = directoryAfterFlush(this.parts, this.#directory ?? FIRST_DIRECTORY, database);
+      this.#setDirectory(directoryAfterFlush(this.parts, this.#directory() ?? FIRST_DIRECTORY, database));
     this.onChange?.(undefined, undefined, this.operation, false, database);
   }
 
   swap(first: number, second: number): void {
     this.ownership.checkDatabases();
-    const directory = this.#directory ?? FIRST_DIRECTORY;
+    const directory = this.#directory() ?? FIRST_DIRECTORY;
     const { areas: physicalDbs } = directory;
-    this.#directory = {
+    this.#setDirectory({
       ...directory,
       areas: physicalDbs.with(first, physicalDbs[second] as number).with(second, physicalDbs[first] as number),
-    };
+    });
     for (const database of [first, second]) this.onChange?.(undefined, undefined, this.operation, false, database);
   }
 
@@ -267,7 +268,7 @@ export class LayeredKeyspace implements Keyspace {
   /** A throwaway overlay of the data, for a dry run that nobody else sees. */
   scratch(): LayeredKeyspace {
     const scratch = new LayeredKeyspace(this.#rows.scratch(), this.parts.scratch());
-    scratch.#knownDirectory = this.#directory;
+    scratch.#knownDirectory = this.#directory();
     scratch.#mayHaveDependents = this.#mayHaveDependents;
     scratch.ownership.inherit(this.ownership);
     return scratch;
@@ -315,7 +316,7 @@ export class LayeredKeyspace implements Keyspace {
 
   /** Finds the same keys on every replica, whether a replica still has them in memory or in LMDB. */
   reap(limit: number): number {
-    const directory = this.#directory;
+    const directory = this.#directory();
     const physicalDbs = (directory ?? FIRST_DIRECTORY).areas;
     const due = this.#dueKeys(this.#rows, limit);
     const dueElsewhere = directory ? this.#dueKeys(this.parts, limit) : [];
@@ -327,7 +328,7 @@ export class LayeredKeyspace implements Keyspace {
     }
     expireAll(this, keys, limit);
     if (directory && hasLeftovers(directory)) {
-      this.#directory = reclaim(this.parts, directory, limit);
+      this.#setDirectory(reclaim(this.parts, directory, limit));
       this.#markDisposed();
     }
     if (this.#hasDisposed()) this.#lastReaped = reapDisposed(this.parts, limit, this.#lastReaped);
@@ -345,7 +346,7 @@ export class LayeredKeyspace implements Keyspace {
 
   /** The time at which there is expired or deleted data to clean up; undefined if there never will be. */
   nextReap(): number | undefined {
-    const directory = this.#directory;
+    const directory = this.#directory();
     return (directory && hasLeftovers(directory)) || this.#hasDisposed() ? 0 : this.nextExpiry();
   }
 
@@ -373,7 +374,7 @@ export class LayeredKeyspace implements Keyspace {
   #replace(database: number, key: Uint8Array, stored: Buffer | undefined, before?: Buffer, isHidden = false): void {
     const rows = this.rowsOf(database);
     const isMain = rows === this.#rows;
-    if (!isMain && stored && !this.hasDatabases) this.#directory = FIRST_DIRECTORY;
+    if (!isMain && stored && !this.hasDatabases) this.#setDirectory(FIRST_DIRECTORY);
     this.#mayHaveDependents ??=
       !this.parts.isUnused && (lastCollectionId(this.parts) > 0 || hashCountsOf(this.parts, MAIN_DB).all > 0);
     const isOldNeeded = !isMain || this.#mayHaveDependents || (stored ? this.tellsNew : this.onChange !== undefined);

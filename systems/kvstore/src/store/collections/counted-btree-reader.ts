@@ -17,7 +17,7 @@ import { copyOf } from "../../buffers.ts";
 import { type Span, setUint48, spanOf, uint32At, uint48At, viewOf } from "../bytes.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
 import type { PartsReader } from "./parts.ts";
-import { compareItemAt, compareSpan, firstIndex, itemAt, itemEnd, itemOffset, itemOffsets } from "./runs.ts";
+import { compareItemAt, compareSpan, itemAt, itemEnd, itemOffset, itemOffsets } from "./runs.ts";
 
 export const NODES = 1;
 export const COUNTS = 2;
@@ -180,10 +180,19 @@ export class InnerNode {
   }
 
   childForItem(item: Buffer): number {
-    return firstIndex(this.size - 1, (i) => {
-      const start = this.#separatorOffset(i + 1);
-      return compareSpan(this.#bytes, start, this.#separatorOffset(i + 2) - start, item) > 0;
-    });
+    const bytes = this.#bytes;
+    const separatorsAt = this.#separatorOffset(0);
+    let low = 0;
+    for (let high = this.size - 1; low < high; ) {
+      const middle = (low + high) >>> 1;
+      // A child's entry ends with the end of its separator, which is where the next child's begins.
+      const endAt = this.#childTableOffset + middle * CHILD_BYTES + ID_BYTES;
+      const start = uint32At(bytes, endAt);
+      if (compareSpan(bytes, separatorsAt + start, uint32At(bytes, endAt + CHILD_BYTES) - start, item) > 0)
+        high = middle;
+      else low = middle + 1;
+    }
+    return low;
   }
 
   children(): Child[] {

@@ -3,7 +3,7 @@
  * changes affect a single leaf. The others split nodes, add a root above them, or remove nodes.
  */
 import { EMPTY } from "../../buffers.ts";
-import { type Span, setUint48, sizedLength, spanOf, viewOf, writeSized } from "../bytes.ts";
+import { type Span, setUint48, sizedLength, spanOf, varintAt, varintEnd, viewOf, writeSized } from "../bytes.ts";
 import {
   CHILD_BYTES,
   type Child,
@@ -16,7 +16,7 @@ import {
 } from "./counted-btree-reader.ts";
 import type { CollectionParts } from "./parts.ts";
 import {
-  compareItemAt,
+  compareSpan,
   decodeRun,
   encodeRun,
   fitsInNode,
@@ -35,9 +35,15 @@ const TALL_HEIGHT = 224;
 /** Four children of this size fit into a node. */
 const CAPPED_CHILD_BYTES = 512;
 
+/** An inner node on the way to a leaf, and the child that the way takes. Its counts may be changed. */
+interface Ancestor {
+  readonly node: InnerNode;
+  readonly child: number;
+  readonly parent: Ancestor | undefined;
+}
+
 interface LeafPath {
-  /** The inner nodes from the root down, each with the child that the path takes. Their counts may be changed. */
-  readonly ancestors: readonly (readonly [node: InnerNode, child: number])[];
+  readonly parent: Ancestor | undefined;
   readonly leaf: number;
   readonly count: number;
 }
@@ -100,7 +106,7 @@ export class CountedBTree extends CountedBTreeReader {
    */
   #tryEditInPlaceAt(index: number, removed: 0 | 1, item?: Buffer): boolean {
     if (this.#isSorted && removed === 0) return false;
-    const ancestors: [InnerNode, number][] = [];
+    let parent: Ancestor | undefined;
     let { id, height } = this.root;
     let [left, count] = [index, this.itemCount];
     for (; height > 0; height--) {
@@ -108,33 +114,33 @@ export class CountedBTree extends CountedBTreeReader {
       // Lists grow and shrink at their ends. For the last child, subtract instead of adding up all counts before it.
       const last = { child: node.size - 1, itemsBefore: count - node.itemsUnder(node.size - 1) };
       const { child, itemsBefore } = left >= last.itemsBefore ? last : node.childForIndex(left);
-      ancestors.push([node, child]);
+      parent = { node, child, parent };
       left -= itemsBefore;
       count = node.itemsUnder(child);
       id = node.childId(child);
     }
     const run = this.nodeBytes(id);
     const at = left === count ? run.end : itemOffset(run.bytes, left, run.start);
-    return this.#tryEditInPlace({ ancestors, leaf: id, count }, run, at, removed, item);
+    return this.#tryEditInPlace({ parent, leaf: id, count }, run, at, removed, item);
   }
 
   #pathOf(item: Buffer): LeafPath {
-    const ancestors: [InnerNode, number][] = [];
+    let parent: Ancestor | undefined;
     let { id, height } = this.root;
     let count = this.itemCount;
     for (; height > 0; height--) {
       const node = this.#writableInner(id);
       const child = node.childForItem(item);
-      ancestors.push([node, child]);
+      parent = { node, child, parent };
       count = node.itemsUnder(child);
       id = node.childId(child);
     }
-    return { ancestors, leaf: id, count };
+    return { parent, leaf: id, count };
   }
 
   /** Changes one leaf. `at` is the change's offset in `bytes`. Returns false if the leaf would be empty or overfull. */
   #tryEditInPlace(
-    { ancestors, leaf, count }: LeafPath,
+    { parent, leaf, count }: LeafPath,
     { bytes, start, end }: Span,
     at: number,
     removed: 0 | 1,
@@ -147,7 +153,7 @@ export class CountedBTree extends CountedBTreeReader {
     if (count + difference === 0 || !fitsInNode(count + difference, end - start - (to - at) + added)) return false;
     const changed = this.#parts.splice(NODES, leaf, at - start, to - start, added);
     if (item) writeSized(changed.bytes, item, changed.start + at - start);
-    if (difference !== 0) for (const [node, child] of ancestors) node.addToCount(child, difference);
+    if (difference !== 0) for (let up = parent; up; up = up.parent) up.node.addToCount(up.child, difference);
     this.itemCount += difference;
     return true;
   }
@@ -302,7 +308,12 @@ interface Change {
 /** Where the first item begins that is not less than `item`. */
 function lowerBoundOffset({ bytes, start, end }: Span, item: Buffer): number {
   let at = start;
-  while (at < end && compareItemAt(bytes, at, item) < 0) at = itemEnd(bytes, at);
+  while (at < end) {
+    const from = varintEnd(bytes, at);
+    const length = varintAt(bytes, at);
+    if (compareSpan(bytes, from, length, item) >= 0) break;
+    at = from + length;
+  }
   return at;
 }
 

@@ -5,11 +5,12 @@
 
 import { EMPTY } from "../../buffers.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
+import { withoutRetaining } from "../meter.ts";
 import { CountedBTree } from "./counted-btree.ts";
 import { CountedBTreeReader, rootBytes, rootIn } from "./counted-btree-reader.ts";
 import { headAt, headIn, isPacked, putHead, type UnpackedHead } from "./head.ts";
 import { CollectionParts, newCollection, PartsReader } from "./parts.ts";
-import { countItems, decodeRun, itemAt, itemEnd, itemOffset, spliceRun } from "./runs.ts";
+import { countItems, decodeRun, indexesInRun, itemAt, itemEnd, itemOffset, spliceRun } from "./runs.ts";
 
 /** At this size, rewriting the row costs as much as changing a tree. The threshold changes no list's content. */
 const MAX_PACKED_BYTES = 2048;
@@ -85,6 +86,26 @@ export class List implements ReadableItems {
     return this.#items.from(index, isReverse);
   }
 
+  get isPacked(): boolean {
+    return !this.#unpacked;
+  }
+
+  /** Up to `max` indexes at which the item occurs: the first ones or, in reverse, the last ones. */
+  indexesOf(item: Buffer, max: number, isReverse: boolean): number[] {
+    if (!this.#unpacked) {
+      const all = indexesInRun(this.#packed, item);
+      return (isReverse ? all.reverse() : all).slice(0, max);
+    }
+    const indexes: number[] = [];
+    let index = isReverse ? this.size - 1 : 0;
+    for (const other of withoutRetaining(this.from(index, isReverse))) {
+      if (item.equals(other)) indexes.push(index);
+      if (indexes.length >= max) break;
+      index += isReverse ? -1 : 1;
+    }
+    return indexes;
+  }
+
   get #items(): ReadableItems {
     return this.#unpacked?.tree ?? new PackedItems(this.#packed);
   }
@@ -119,7 +140,7 @@ export class List implements ReadableItems {
 
   #repack(index: number, removed: number, items: readonly Buffer[]): void {
     const from = itemOffset(this.#packed, index);
-    const to = from + itemOffset(this.#packed.subarray(from), removed);
+    const to = itemOffset(this.#packed, removed, from);
     this.#packed = spliceRun(this.#packed, from, to, items);
     if (this.#packed.length <= MAX_PACKED_BYTES || items.length === 0) return;
     const parts = newCollection(this.#space.parts);

@@ -2,7 +2,6 @@
 import { NO_LIST, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
-import { withoutRetaining } from "../meter.ts";
 import {
   type Args,
   at,
@@ -103,24 +102,12 @@ const insert: Edit = (space, args) => {
   if (offset === undefined) return SYNTAX_ERROR;
   const list = new List(space, at(args, 0));
   if (list.size === 0) return 0;
-  const [index] = indexesOf(list, at(args, 2), 1, false);
+  const [index] = list.indexesOf(at(args, 2), 1, false);
   if (index === undefined) return -1;
   list.insert(index + offset, [at(args, 3)]);
   list.save();
   return list.size;
 };
-
-/** Up to `max` indexes at which the item occurs. */
-function indexesOf(list: List, item: Buffer, max: number, isReverse: boolean): number[] {
-  const indexes: number[] = [];
-  let index = isReverse ? list.size - 1 : 0;
-  for (const other of withoutRetaining(list.from(index, isReverse))) {
-    if (item.equals(other)) indexes.push(index);
-    if (indexes.length >= max) break;
-    index += isReverse ? -1 : 1;
-  }
-  return indexes;
-}
 
 /** When more than one in this many items is removed, rewriting the others is cheaper. */
 const REWRITE_RATIO = 64;
@@ -128,9 +115,10 @@ const REWRITE_RATIO = 64;
 const remove: Edit = (space, args) => {
   const number = integer(args[1]);
   const list = new List(space, at(args, 0));
-  const indexes = indexesOf(list, at(args, 2), Math.abs(number) || Number.POSITIVE_INFINITY, number < 0);
+  const indexes = list.indexesOf(at(args, 2), Math.abs(number) || Number.POSITIVE_INFINITY, number < 0);
   if (indexes.length === 0) return 0;
-  if (indexes.length * REWRITE_RATIO > list.size) {
+  const isOneSplice = list.isPacked && indexes.length === 1;
+  if (!isOneSplice && indexes.length * REWRITE_RATIO > list.size) {
     const removedIndexes = new Set(indexes);
     const kept = [...list.from(0)].filter((_, index) => !removedIndexes.has(index));
     list.remove(0, list.size);

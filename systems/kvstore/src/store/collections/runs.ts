@@ -4,7 +4,7 @@
  */
 
 import { Buffer } from "node:buffer";
-import { EMPTY } from "../../buffers.ts";
+import { copyRange, EMPTY } from "../../buffers.ts";
 import { sizedLength, varintAt, varintEnd, writeSized } from "../bytes.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
 
@@ -57,10 +57,10 @@ export function spliceRun(run: Buffer, from: number, to: number, items: readonly
   const length = run.length - (to - from) + runBytes(items);
   chargeSteps(0, length);
   const next = Buffer.allocUnsafe(length);
-  run.copy(next, 0, 0, from);
+  copyRange(next, 0, run, 0, from);
   let at = from;
   for (const item of items) at = writeSized(next, item, at);
-  run.copy(next, at, to);
+  copyRange(next, at, run, to, run.length);
   return next;
 }
 
@@ -125,6 +125,15 @@ export function isItemAt(run: Buffer, start: number, other: Uint8Array): boolean
   const from = varintEnd(run, start);
   for (let i = other.length - 1; i >= 0; i--) if (run[from + i] !== other[i]) return false;
   return true;
+}
+
+/** The indexes at which the item occurs, in ascending order. */
+export function indexesInRun(run: Buffer, item: Uint8Array): number[] {
+  const indexes: number[] = [];
+  let index = 0;
+  for (let at = 0; at < run.length; at = itemEnd(run, at), index++) if (isItemAt(run, at, item)) indexes.push(index);
+  chargeSteps(index / 8);
+  return indexes;
 }
 
 /** Binary search: the first index from 0 to `size` from which on `predicate` is true. */

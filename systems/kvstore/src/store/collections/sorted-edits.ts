@@ -19,29 +19,31 @@ const isFlag = (word: Buffer): boolean => (word[0] ?? 0) > NINE && FLAGS.has(key
 export const scoreReply = (score: number): ReplyDouble => new ReplyDouble(formatScore(score));
 
 /** ZADD key [NX|XX] [GT|LT] [CH] [INCR] score member [score member ...] */
-function add(space: Keyspace, [key, ...words]: Args, impliedFlags: ReadonlySet<string>): Reply {
-  const first = words.findIndex((word) => !isFlag(word));
-  const flags = first === 0 ? impliedFlags : new Set([...words.slice(0, first).map(keyword), ...impliedFlags]);
-  const pairs = first < 0 ? [] : words.slice(first);
-  if (pairs.length === 0 || pairs.length % 2 === 1) throw refusal(SYNTAX_ERROR);
-  checkFlags(flags, pairs.length / 2);
-  const requested: ScoredMember[] = [];
-  for (let i = 0; i < pairs.length; i += 2) requested.push({ score: decimal(pairs[i]), name: pairs[i + 1] as Buffer });
-  const set = new SortedSet(space, key as Buffer);
-  const outcome = { added: 0, updated: 0, score: undefined as number | undefined };
-  for (const { name, score } of requested) {
+function add(space: Keyspace, args: Args, impliedFlags: ReadonlySet<string>): Reply {
+  let first = 1;
+  while (first < args.length && isFlag(at(args, first))) first++;
+  const flags = first === 1 ? impliedFlags : new Set([...args.slice(1, first).map(keyword), ...impliedFlags]);
+  const pairs = (args.length - first) / 2;
+  if (pairs < 1 || !Number.isInteger(pairs)) throw refusal(SYNTAX_ERROR);
+  if (flags.size > 0) checkFlags(flags, pairs);
+  const scores = new Array<number>(pairs);
+  for (let i = 0; i < pairs; i++) scores[i] = decimal(args[first + 2 * i]);
+  const set = new SortedSet(space, at(args, 0));
+  const outcome = { added: 0, changed: 0, score: undefined as number | undefined };
+  for (let i = 0; i < pairs; i++) {
+    const name = at(args, first + 2 * i + 1);
     const old = set.scoreOf(name);
-    const next = nextScore(old, score, flags);
+    const next = nextScore(old, scores[i] as number, flags);
     if (next === undefined) continue;
     outcome.score = next;
     if (next === old) continue;
-    outcome[old === undefined ? "added" : "updated"]++;
+    if (old === undefined) outcome.added++;
+    outcome.changed++;
     set.set(name, next, old);
   }
-  const changed = outcome.added + outcome.updated;
-  if (changed > 0) set.save();
+  if (outcome.changed > 0) set.save();
   if (flags.has("INCR")) return outcome.score === undefined ? null : scoreReply(outcome.score);
-  return flags.has("CH") ? changed : outcome.added;
+  return flags.has("CH") ? outcome.changed : outcome.added;
 }
 
 function checkFlags(flags: ReadonlySet<string>, pairs: number): void {

@@ -5,7 +5,7 @@
  */
 
 import { Buffer } from "node:buffer";
-import { EMPTY } from "../../buffers.ts";
+import { copyInto, EMPTY } from "../../buffers.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps, meteredCompare } from "../meter.ts";
 import { CountedBTree } from "./counted-btree.ts";
@@ -15,7 +15,7 @@ import type { ReadableItems } from "./list.ts";
 import { type Member, Members, type PackingLimits, pairsIn } from "./members.ts";
 import { PartsReader } from "./parts.ts";
 import { compareItemAt, countItems, itemAt, itemEnd, itemOffset } from "./runs.ts";
-import { SCORE_BYTES, scoreIn, writeScore } from "./scores.ts";
+import { SCORE_BYTES, scoreBytes, scoreIn, writeScore } from "./scores.ts";
 
 const LIMITS: PackingLimits = { members: 128, bytes: 64, insertionOffset };
 
@@ -34,7 +34,7 @@ const itemOfMember = ([name, score]: Member): Buffer => Buffer.concat([score, na
 function itemOf(name: Uint8Array, score: number): Buffer {
   const item = Buffer.allocUnsafe(SCORE_BYTES + name.length);
   writeScore(item, score, 0);
-  item.set(name, SCORE_BYTES);
+  copyInto(item, name, SCORE_BYTES);
   return item;
 }
 
@@ -114,7 +114,7 @@ export class SortedSet {
   /** `old` is the member's present score, as `scoreOf` returns it. */
   set(name: Buffer, score: number, old: number | undefined): void {
     const item = itemOf(name, score);
-    this.#members.set(name, item.subarray(0, SCORE_BYTES), old === undefined);
+    this.#members.set(name, scoreBytes(score), old === undefined);
     if (this.#tree) {
       if (old !== undefined) this.#tree.delete(itemOf(name, old));
       this.#tree.add(item);

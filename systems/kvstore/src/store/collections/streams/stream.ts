@@ -5,7 +5,7 @@
 import { Buffer } from "node:buffer";
 import { setUint48, uint48At } from "../../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../../keyspace.ts";
-import { headAt, isPacked, putHead, type UnpackedHead } from "../head.ts";
+import { headIn, isPacked, putHead, type UnpackedHead } from "../head.ts";
 import { CollectionParts, newCollection, type Part, PartsReader } from "../parts.ts";
 import { decodeRun, encodeRun } from "../runs.ts";
 import { ID_BYTES, type Id, idBytes, idIn, writeId } from "./ids.ts";
@@ -96,13 +96,13 @@ function encodeMeta({ lastId, maxDeletedId, added, firstId }: StreamMeta): Buffe
   return bytes;
 }
 
-const streamHeadAt = (space: ReadableKeyspace, key: Uint8Array): UnpackedHead | undefined => {
-  const head = headAt(space, key, "stream");
+const streamHeadIn = (stored: Buffer | undefined): UnpackedHead | undefined => {
+  const head = headIn(stored, "stream");
   return head && !isPacked(head) ? head : undefined;
 };
 
 export function readStream(space: ReadableKeyspace, key: Uint8Array): StreamReader | undefined {
-  const head = streamHeadAt(space, key);
+  const head = streamHeadIn(space.get(key));
   return head && new StreamReader(new PartsReader(space.parts, head.id), head.size, decodeMeta(head.typeMeta));
 }
 
@@ -114,8 +114,10 @@ export class Stream {
   readonly #space: Keyspace;
   readonly #key: Uint8Array;
   readonly #changes: number;
+  #storedRow: Buffer | undefined;
 
-  private constructor(space: Keyspace, key: Uint8Array, head: UnpackedHead | undefined) {
+  private constructor(space: Keyspace, key: Uint8Array, head?: UnpackedHead, storedRow?: Buffer) {
+    this.#storedRow = storedRow;
     this.#space = space;
     this.#key = key;
     this.parts = head ? new CollectionParts(space.parts, head.id) : newCollection(space.parts);
@@ -125,12 +127,13 @@ export class Stream {
   }
 
   static at(space: Keyspace, key: Uint8Array): Stream | undefined {
-    const head = streamHeadAt(space, key);
-    return head && new Stream(space, key, head);
+    const stored = space.get(key);
+    const head = streamHeadIn(stored);
+    return head && new Stream(space, key, head, stored);
   }
 
   static make(space: Keyspace, key: Uint8Array): Stream {
-    return new Stream(space, key, undefined);
+    return new Stream(space, key);
   }
 
   get reader(): StreamReader {
@@ -183,7 +186,9 @@ export class Stream {
   save(): void {
     const { id } = this.parts;
     const head = { id, size: this.size, changes: this.#changes + 1, typeMeta: encodeMeta(this.meta) };
-    putHead(this.#space, this.#key, "stream", head);
+    putHead(this.#space, this.#key, "stream", head, this.#storedRow);
+    // The stream may be changed and saved again.
+    this.#storedRow = undefined;
   }
 }
 
